@@ -76,6 +76,7 @@ const DELIMITERS = /(\\?[*_~])\1*/y;
 const JOINS_BEFORE = /(?:[\p{L}\p{N}]|[)\]}/\\.=^$@#%+<¯])\p{M}*$/u;
 const JOINS_AFTER = /^(?:[\p{L}\p{N}([{/=^$@#+]|\\(?![*_~`])|\.[a-z\d*])/iu;
 const NOT_PUNCTUATION = /[^\s!-/:-@[-`{-~]/;
+const QUOTING = /^(?:quote|link|strike|code|pre)$/;
 /** Limits the nesting depth and the work done for each closing delimiter. */
 const OPENERS_MAX = 32;
 /**
@@ -110,6 +111,18 @@ export function writeMarkup(source: string, syntax: Syntax): void {
 
 export function writeInline(line: string, syntax: Syntax): void {
   new InlineParser(line, syntax).write();
+}
+
+/** Removes the group mentions that are not the author's own words: those in a quote, a link label, code or deleted text. */
+export function withoutQuotedGroupMentions<
+  T extends { readonly type: string; readonly offset?: number; readonly length?: number },
+>(entities: readonly T[]): T[] {
+  let quotedEnd = 0;
+  // Entities are in text order, outermost first.
+  return entities.filter(({ type, offset = 0, length = 0 }) => {
+    if (QUOTING.test(type)) quotedEnd = Math.max(quotedEnd, offset + length);
+    return !type.startsWith('mention_') || offset >= quotedEnd;
+  });
 }
 
 export function matchAt(sticky: RegExp, text: string, at: number): RegExpExecArray | undefined {

@@ -1,5 +1,6 @@
 /** Builds, joins and splits text with entities. Offsets are UTF-16 units. */
 import { findGraphemeStart } from '../text-cleanup.ts';
+import { withoutQuotedGroupMentions } from './parser.ts';
 
 /** Like a message entity, except that a mention identifies the user by their key in the source system. */
 export interface TextEntity {
@@ -60,7 +61,7 @@ export class TextWriter {
 
   /** Entities are in text order, outermost first. */
   build(): FormattedText {
-    return { body: this.#body, entities: this.#entities };
+    return { body: this.#body, entities: withoutQuotedGroupMentions(this.#entities) };
   }
 }
 

@@ -39,6 +39,14 @@ describe('a Slack payload', () => {
     );
   });
 
+  it('does not notify everyone from a quote or deleted text', () => {
+    const broadcast = { type: 'broadcast', range: 'channel' };
+    const quote = richText({ type: 'rich_text_quote', elements: [broadcast] });
+    for (const payload of [{ text: '&gt; <!channel>' }, { text: '~<!here>~' }, { blocks: [quote] }])
+      assert.doesNotMatch(convert(payload).join(), /mention_/);
+    assert.match(convert({ text: '&gt; down\n<!here>' }).join(), /mention_here/);
+  });
+
   it('keeps every character of a title and of its link', () => {
     const [title, url] = ['[FIRING:1] Load > 8 | a_b_ <db>', 'https://m.example/?q=a|b>c&d'];
     assert.deepEqual(convert({ attachments: [{ title, title_link: url }] }), [

@@ -43,6 +43,7 @@ export function MentionList({ id, mentions }: MentionListProps): ReactNode {
             <>
               <FlagAvatar id={option.userId} name={getDisplayName(option)} size="small" />
               <UserLabel user={option} />
+              {mentions.isOutsider(option) && <span className="under">{strings.notMember}</span>}
             </>
           )}
         </div>

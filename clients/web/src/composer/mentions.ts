@@ -3,6 +3,7 @@ import type { Client, Conversation, User } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type RefObject, useEffect, useMemo, useState } from 'react';
 import { type MentionResolver, foldName, MENTION_START } from '../markup/markup.ts';
+import { lookUpUsers, getOutsiders } from './outsiders.ts';
 import { getDisplayName } from '../text/names.ts';
 
 /** Matches a word that starts with `@` and ends at the caret. */
@@ -10,13 +11,15 @@ const BEGUN = new RegExp(`(?<!/)${MENTION_START.source}([\\p{L}\\p{M}\\p{N}._-]*
 const SHOWN_MAX = 6;
 const GROUP_NAMES = ['channel', 'here', 'everyone', 'all'];
 
-/** A member, or one of GROUP_NAMES. */
+/** A user, or one of GROUP_NAMES. */
 type MentionOption = User | string;
 
 export interface Mentions {
   /** The suggestions that match the input. Empty if no mention is being typed. */
   readonly options: readonly MentionOption[];
   readonly active: number;
+  /** Whether the user is known not to be a member, and so would not be notified. */
+  readonly isOutsider: (user: User) => boolean;
   readonly select: (option: MentionOption) => void;
   /** Returns true if the list handled the key. */
   readonly onKey: (key: string) => boolean;
@@ -25,25 +28,37 @@ export interface Mentions {
 }
 
 export function createMentionResolver(client: Client, conversation: Conversation): MentionResolver {
-  if (conversation.info.get().kind !== 'group') return () => undefined;
   let find: MentionResolver | undefined;
-  return (name) => (find ??= createMemberResolver(getMembers(client, conversation)))(name);
+  return (name) =>
+    (find ??= createMemberResolver(
+      getMembers(client, conversation),
+      getOutsiders(client),
+      getGroupNames(conversation),
+    ))(name);
 }
 
-/** Usernames take precedence, then group mentions, then display names that are unique among the members. */
-export function createMemberResolver(members: readonly User[]): MentionResolver {
+/**
+ * Usernames of members take precedence, then group mentions, then display names that are unique among the members, and
+ * then the usernames of `others`.
+ */
+export function createMemberResolver(
+  members: readonly User[],
+  others: readonly User[] = [],
+  groupNames: readonly string[] = GROUP_NAMES,
+): MentionResolver {
   const byName = new Map<string | undefined, User | undefined>();
   for (const user of members) {
     const name = foldName(getDisplayName(user));
     byName.set(name, byName.has(name) ? undefined : user);
   }
+  for (const user of others) if (!byName.has(user.username)) byName.set(user.username, user);
   for (const name of GROUP_NAMES) byName.delete(name);
   for (const user of members) byName.set(user.username, user);
   return (name) => {
     const user = byName.get(name);
     if (user !== undefined)
       return { type: 'mention', userId: user.userId, name: getDisplayName(user) };
-    if (!GROUP_NAMES.includes(name)) return undefined;
+    if (!groupNames.includes(name)) return undefined;
     return { type: name === 'here' ? 'mention_here' : 'mention_all' };
   };
 }
@@ -54,23 +69,26 @@ export function useMentions(
   write: (text: string) => void,
 ): Mentions {
   const client = useClient();
-  const { items } = useStore(conversation.members);
-  const { kind } = useStore(conversation.info);
+  const { items, complete } = useStore(conversation.members);
+  const { kind, encrypted, onServer } = useStore(conversation.info);
   const [begun, setBegun] = useState<string | undefined>(undefined);
   const [active, setActive] = useState(0);
-  const isSuggesting = begun !== undefined && kind === 'group';
+  const [lookups, setLookups] = useState(0);
+  const isSuggesting = begun !== undefined;
   useEffect(() => {
     // Cached members are suggested until this finishes loading, or if the device is offline.
-    if (isSuggesting) conversation.members.load().catch(() => undefined);
-  }, [conversation, isSuggesting]);
+    if (isSuggesting && kind === 'group') conversation.members.load().catch(() => undefined);
+  }, [conversation, isSuggesting, kind]);
+  // The server must not see any text of an encrypted message. A new DM may turn out to be encrypted.
+  const query = encrypted || !onServer ? '' : (begun ?? '');
+  useEffect(() => lookUpUsers(client, query, () => setLookups((n) => n + 1)), [client, query]);
   const options = useMemo(
-    () =>
-      isSuggesting
-        ? filterByPrefix(getMembers(client, conversation), begun, client.me.get().userId)
-        : [],
-    // oxlint-disable-next-line react-hooks/exhaustive-deps -- `items` are the members that are read inside
-    [client, conversation, begun, isSuggesting, items],
+    () => (isSuggesting ? suggest(client, conversation, begun) : []),
+    // oxlint-disable-next-line react-hooks/exhaustive-deps -- `items` and `lookups` track the users that are read inside
+    [client, conversation, begun, isSuggesting, items, lookups],
   );
+  const isOutsider = ({ userId }: User): boolean =>
+    (complete || kind === 'direct') && !getMemberIds(client, conversation).includes(userId);
   const update = (): void => {
     const { value = '', selectionStart = 0 } = field.current ?? {};
     setBegun(BEGUN.exec(value.slice(0, selectionStart))?.[1]);
@@ -95,7 +113,7 @@ export function useMentions(
     else return false;
     return true;
   };
-  return { options, active, select, onKey, update };
+  return { options, active, isOutsider, select, onKey, update };
 }
 
 /**
@@ -113,21 +131,41 @@ export function insertText(
   return area.value;
 }
 
+/** A DM's members are known even before the DM exists on the server. */
+function getMemberIds(client: Client, conversation: Conversation): string[] {
+  const { peer } = conversation.info.get();
+  return peer === undefined
+    ? conversation.members.get().items.map(({ userId }) => userId)
+    : [...new Set([client.me.get().userId, peer])];
+}
+
 function getMembers(client: Client, conversation: Conversation): User[] {
-  return conversation.members
-    .get()
-    .items.map(({ userId }) => client.people.get(userId).get())
+  return getMemberIds(client, conversation)
+    .map((userId) => client.people.get(userId).get())
     .filter((user) => user !== undefined);
 }
 
-function filterByPrefix(users: readonly User[], begun: string, me: string): MentionOption[] {
+function getGroupNames(conversation: Conversation): readonly string[] {
+  return conversation.info.get().kind === 'group' ? GROUP_NAMES : [];
+}
+
+/** Lists the users and groups that a mention would notify first, so that Enter selects them. */
+function suggest(client: Client, conversation: Conversation, begun: string): MentionOption[] {
   const wanted = foldName(begun);
   const fits = (text: string): boolean => foldName(text).startsWith(wanted);
-  const members = users
-    .filter(({ userId, username }) => userId !== me && username !== undefined)
-    .filter((user) => fits(user.username ?? '') || getDisplayName(user).split(/\s+/).some(fits))
-    .slice(0, SHOWN_MAX);
+  const match = (users: readonly User[]): User[] =>
+    users
+      .filter(({ userId, username }) => userId !== client.me.get().userId && username !== undefined)
+      .filter((user) => fits(user.username ?? '') || getDisplayName(user).split(/\s+/).some(fits));
+  const all = getMembers(client, conversation);
+  const members = match(all).slice(0, SHOWN_MAX);
   // The synonyms of `channel` appear only when the user starts to type them.
-  const groups = GROUP_NAMES.filter(fits).slice(0, 2);
-  return [...members, ...groups.filter((name) => !users.some(({ username }) => username === name))];
+  const groups = getGroupNames(conversation)
+    .filter(fits)
+    .slice(0, 2)
+    .filter((name) => !all.some(({ username }) => username === name));
+  const others = match(wanted === '' ? [] : getOutsiders(client))
+    .filter((user) => !all.some(({ userId }) => userId === user.userId))
+    .slice(0, SHOWN_MAX - members.length);
+  return [...members, ...groups, ...others];
 }

@@ -6,6 +6,8 @@ export const deMessages = {
   reactedWith: (emoji: string, more: number) =>
     `${more > 0 ? ` und ${more} weitere` : ''} – Reaktion mit ${emoji}`,
   guestBadge: 'Gast',
+  disabledBadge: 'Deaktiviert',
+  notMember: 'Kein Mitglied',
   forwardedFrom: (name: string) => `Weitergeleitet, ursprünglich von ${name}`,
   emojiCategories: {
     smileys: 'Smileys',

@@ -314,6 +314,8 @@ export const enChat = {
   mentionGroup: (count: number): string => `${count} ${count === 1 ? 'member' : 'members'}`,
   userGroupNote: 'A mention notifies only the members who are in the conversation.',
   userGroupDeleted: 'This user group was deleted.',
+  notMember: 'Not a member',
+  disabledBadge: 'Disabled',
   mentionOnline: 'Notify members who are online',
   mentionWhom: 'People to mention',
   askWhat: 'Commands',

@@ -12,6 +12,7 @@ import {
   type Output,
   type Token,
   UNSPACED_SCRIPTS,
+  withoutQuotedGroupMentions,
   writeInline,
   writeMarkup,
 } from './parser.ts';
@@ -40,6 +41,14 @@ export const MENTION_START: RegExp = /(?<![\p{sc=Latn}\d_@])[@＠]/uy;
 const NAME_UNITS_MAX = 50;
 /** Matches at positions in the middle of a word, where a name cannot end. */
 const NAME_CONTINUES = /[._-]*[\p{L}\p{N}]|\p{M}/uy;
+/** A group mention stands alone if only spaces, sentence punctuation, emoji or formatting delimiters touch it. */
+const APART = `\\s,;!?—–…、。，！？：\\p{ExtPict}\\uFE0F`;
+const APART_BEFORE = new RegExp(
+  `(?<=(?:^|[${APART}:(（]|${UNSPACED_SCRIPTS.source})[*_]{0,3})`,
+  'uy',
+);
+const APART_AFTER = new RegExp(`[.:)）*_]{0,9}(?:$|[${APART}]|${UNSPACED_SCRIPTS.source})`, 'uy');
+const QUOTATION = /(?<![\p{sc=Latn}\d])"[^"]*"|[“„][^“”„]*[“”]|«[^«»]*»|「[^「」]*」/gu;
 
 export function parseMarkup(
   source: string,
@@ -125,7 +134,7 @@ class EntityWriter implements Output {
   }
 
   result(): ParsedMarkup {
-    return { body: this.#body, entities: this.#entities };
+    return { body: this.#body, entities: withoutQuotedGroupMentions(this.#entities) };
   }
 
   matchToken(line: string, at: number): Token | undefined {
@@ -161,6 +170,8 @@ class EntityWriter implements Output {
       const found = this.#find(foldName(line.slice(at + 1, end)));
       if (found === undefined) continue;
       const { name = '', ...entity } = found;
+      if (entity.type !== 'mention' && !isFreeStanding(line, { from: at, to: end }))
+        return undefined;
       const nameEnd = at + 1 + name.length;
       const isFullName =
         foldName(line.slice(at + 1, nameEnd)) === foldName(name) && isNameBoundary(line, nameEnd);
@@ -180,6 +191,14 @@ export function foldName(name: string): string {
 function isNameBoundary(line: string, end: number): boolean {
   const next = matchAt(NAME_CONTINUES, line, end)?.[0];
   return next === undefined || (UNSPACED_SCRIPTS.test(next) && !/\p{M}/u.test(next));
+}
+
+/** Returns false for a part of a path, address or expression, such as `@all/core`, and inside quotation marks. */
+function isFreeStanding(line: string, { from, to }: { from: number; to: number }): boolean {
+  if (!matchAt(APART_BEFORE, line, from) || !matchAt(APART_AFTER, line, to)) return false;
+  return ![...line.matchAll(QUOTATION)].some(
+    ({ index, 0: text }) => index < from && from < index + text.length,
+  );
 }
 
 const SIGNS: Readonly<Record<string, string>> = { bold: '**', italic: '*', strike: '~~' };
