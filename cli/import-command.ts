@@ -182,6 +182,9 @@ async function fetchLimits(admin: AdminCalls): Promise<ImportLimits> {
     settings.find(({ name }) => name === wanted)?.value ?? '';
   return {
     groupMembersMax: Number(getSetting('PARLEY_GROUP_MEMBERS_MAX')),
+    channelMembersMax: Number(
+      getSetting('PARLEY_CHANNEL_MEMBERS_MAX') || getSetting('PARLEY_GROUP_MEMBERS_MAX'),
+    ),
     mediaFileBytesMax: Number(getSetting('PARLEY_MEDIA_FILE_BYTES_MAX')),
     mediaUserBytesMax: Number(getSetting('PARLEY_MEDIA_USER_BYTES_MAX')),
     mediaTypes: getSetting('PARLEY_MEDIA_TYPES').split(','),

@@ -3,7 +3,9 @@
  * reads sends in place instead. These are on-disk formats, covered by golden tests (command-codec.test.ts).
  */
 import { ByteReader, ByteWriter, readU53, toDataView, allocateTransient } from './bytes.ts';
+import { CHANNEL_MEMBERS_DEFAULT } from './channel-rules.ts';
 import {
+  CHANNEL_FLAG,
   COMMAND_OFFSET,
   COMMAND_HEADER_BYTES,
   COMMAND_KIND,
@@ -44,12 +46,13 @@ export function encodeCommand(command: Exclude<Command, SendCommand>): Uint8Arra
   out
     .u8(COMMAND_VERSION)
     .u8(command.kind)
-    .u16(encodeFlags(command))
+    .u16(encodeFlags(command) | (command.nameClaim ? CHANNEL_FLAG.nameClaim : 0))
     .u32(0)
     .u53(command.timeMs)
     .u53(ifVersion);
   out.raw(command.key).raw(command.caller);
   encodeTail(command, out);
+  if (command.nameClaim) out.text(command.nameClaim.name).u53(command.nameClaim.untilMs);
   return out.finish();
 }
 
@@ -168,6 +171,8 @@ function encodeInvite(command: CreateInviteCommand, out: ByteWriter): void {
 function encodeShardSettings(command: ShardSettingsCommand, out: ByteWriter): void {
   out.raw(command.clusterId).u53(command.epoch).u32(command.membersMax).u53(command.editWindowMs);
   out.u32(command.editsMax).u32(command.featureLevel).bytes(command.hashKey);
+  const { channelMembersMax = CHANNEL_MEMBERS_DEFAULT } = command;
+  if (channelMembersMax !== CHANNEL_MEMBERS_DEFAULT) out.u32(channelMembersMax);
 }
 
 function encodeSettings(settings: GroupSettings, out: ByteWriter): void {
@@ -246,6 +251,17 @@ export function decodeCommand(bytes: Uint8Array): Command {
   if (kind === COMMAND_KIND.send) return decodeSend(bytes, header);
   const input = new ByteReader(bytes, COMMAND_HEADER_BYTES);
   const flags = view.getUint16(COMMAND_OFFSET.flags, true);
+  const command = decodeTail(kind, header, flags, input);
+  if ((flags & CHANNEL_FLAG.nameClaim) === 0) return command;
+  return { ...command, nameClaim: { name: input.text(), untilMs: input.u53() } };
+}
+
+function decodeTail(
+  kind: CommandKind,
+  header: CommonFields,
+  flags: number,
+  input: ByteReader,
+): Command {
   if (kind === COMMAND_KIND.mark) return decodeMark(header, flags, input);
   if (kind === COMMAND_KIND.createGroup) return decodeCreate(header, flags, input);
   if (isSystemKind(kind)) return decodeSystemCommand(kind, header, flags, input);
@@ -387,6 +403,7 @@ function decodeOtherCommand(kind: CommandKind, header: CommonFields, input: Byte
         editsMax: input.u32(),
         featureLevel: input.u32(),
         hashKey: input.bytes(),
+        ...(input.remaining === 0 ? {} : { channelMembersMax: input.u32() }),
       };
     case COMMAND_KIND.consumed:
       return {

@@ -76,6 +76,7 @@ interface CommandHeader {
   readonly key: Uint8Array;
   /** The user on whose behalf the command is proposed, or zero for the broker itself. */
   readonly caller: Uint8Array;
+  readonly nameClaim?: NameClaim | undefined;
 }
 
 export const SEND_FLAG = {
@@ -103,6 +104,23 @@ export const SEND_FLAG = {
 export const MARK_FLAG = { hidesReads: 1 } as const;
 export const CREATE_FLAG = { sealed: 1, properties: 2 } as const;
 export const UPSERT_FLAG = { extension: 2 } as const;
+/**
+ * These flags mean the same in every command, as do 0x4000 (attached-rows.ts) and 0x8000 (origin-time.ts). Replicas ignore
+ * them below feature level `channelRules`.
+ */
+export const CHANNEL_FLAG = {
+  /** A `NameClaim` follows the command's own fields. */
+  nameClaim: 0x1000,
+  /** The gateway verified that the caller, or the creator of the accepted invitation, is a server admin. */
+  serverAdmin: 0x2000,
+} as const;
+
+/** The channel name that the proposer has reserved, or an empty name if it expects the command to list no new name. */
+export interface NameClaim {
+  readonly name: string;
+  /** The reservation may end after this time. */
+  readonly untilMs: number;
+}
 
 /** A user's send. See Row for the meaning of the fields. `after` is 0 for the outbox's first send in this conversation. */
 export interface SendCommand extends CommandHeader {
@@ -156,6 +174,9 @@ export interface ConversationProperties {
   readonly topic: string;
   /** A whole number of seconds, or 0 if messages do not expire. */
   readonly messageTimerMs: number;
+  /** This property and the next apply only to channels, and require feature level `channelRules`. */
+  readonly membersCanPin: boolean;
+  readonly membersCanSetTopic: boolean;
 }
 
 export interface CreateGroupCommand extends CommandHeader {
@@ -389,6 +410,8 @@ export interface ShardSettingsCommand extends CommandHeader {
   readonly clusterId: Uint8Array;
   readonly epoch: number;
   readonly membersMax: number;
+  /** Absent for the default. Ignored below feature level `channelRules`. */
+  readonly channelMembersMax?: number | undefined;
   readonly editWindowMs: number;
   readonly editsMax: number;
   readonly featureLevel: number;
@@ -519,6 +542,15 @@ export function commandCaller(bytes: Uint8Array): Uint8Array {
 export function hideReads(mark: Uint8Array): void {
   invariant(commandKind(mark) === COMMAND_KIND.mark, 'command.mark-hides-reads');
   mark[COMMAND_OFFSET.flags] = (mark[COMMAND_OFFSET.flags] ?? 0) | MARK_FLAG.hidesReads;
+}
+
+/** Sets `CHANNEL_FLAG.serverAdmin` on an encoded command, in place, if the condition holds. */
+export function markServerAdmin(command: Uint8Array, isServerAdmin: boolean): Uint8Array {
+  if (!isServerAdmin) return command;
+  const view = toDataView(command);
+  const flags = view.getUint16(COMMAND_OFFSET.flags, true);
+  view.setUint16(COMMAND_OFFSET.flags, flags | CHANNEL_FLAG.serverAdmin, true);
+  return command;
 }
 
 /** Limitation: if a timestamp is further ahead than this, the recorded offset is capped at this value. The condition lasts for at most a minute. */

@@ -9,6 +9,8 @@ export function encodeProperties(given: Partial<ConversationProperties>, out: By
     given.isDefault,
     given.topic,
     given.messageTimerMs,
+    given.membersCanPin,
+    given.membersCanSetTopic,
   ];
   out.u8(
     values.reduce<number>((mask, value, i) => (value === undefined ? mask : mask | (1 << i)), 0),
@@ -27,5 +29,7 @@ export function decodeProperties(input: ByteReader): Partial<ConversationPropert
     ...((present & 4) === 0 ? {} : { isDefault: input.u8() === 1 }),
     ...((present & 8) === 0 ? {} : { topic: input.text() }),
     ...((present & 16) === 0 ? {} : { messageTimerMs: input.u53() }),
+    ...((present & 32) === 0 ? {} : { membersCanPin: input.u8() === 1 }),
+    ...((present & 64) === 0 ? {} : { membersCanSetTopic: input.u8() === 1 }),
   };
 }

@@ -36,6 +36,7 @@ import { createGroupMentionResolver } from '../services/workspace/user-groups/se
 import { ConversationStore } from '../services/server-api/conversation-store.ts';
 import type { GatewayCalls } from './threads/gateway-thread.ts';
 import type { ApplicationId } from '../core/application.ts';
+import type { NameReservations } from '../api/conversations/channel-names.ts';
 
 interface GrpcFrontendOptions extends MainStoresOptions {
   readonly config: Config;
@@ -45,6 +46,7 @@ interface GrpcFrontendOptions extends MainStoresOptions {
   readonly getWebhooks: GetWebhooks;
   readonly index: ConversationFinder;
   readonly search: SearchPort;
+  readonly channelNames: NameReservations;
   /** Returns undefined until the gateway thread has been created. */
   readonly gateway: () =>
     | Pick<GatewayCalls, 'getState' | 'connectEdge' | 'countApplication'>

@@ -530,6 +530,7 @@ export class ParleyNode {
       getWebhooks: () => this.#workers?.webhooks,
       topics: Workers.createCalls(() => this.#workers),
       search: Workers.createCalls(() => this.#workers),
+      channelNames: Workers.createChannelNames(() => this.#workers),
       index: Workers.createFinder(() => this.#workers),
     };
     return startGrpcFrontend({ ...this.#options, ...stores, ...services, gateway });

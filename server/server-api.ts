@@ -36,6 +36,7 @@ import { IdentityGateway } from './accounts/identity-port.ts';
 import { createSendContext } from './broker-client/send-context.ts';
 import type { Config } from './config/config-table.ts';
 import type { Cluster } from './storage/cluster.ts';
+import type { NameReservations } from '../api/conversations/channel-names.ts';
 
 interface ServerApiOptions {
   readonly config: Config;
@@ -46,6 +47,7 @@ interface ServerApiOptions {
   readonly getWebhooks: GetWebhooks;
   readonly index: ConversationFinder;
   readonly search: SearchPort;
+  readonly channelNames: NameReservations;
   readonly stores: Stores;
   readonly media: MediaService | undefined;
 }
@@ -74,7 +76,7 @@ export function createBrokerAccess({
 }
 
 export function createServerApi(options: ServerApiOptions): ServerApiPort {
-  const { accounts, audit, backends, cluster, config, media } = options;
+  const { accounts, audit, backends, channelNames, cluster, config, media } = options;
   const users = new UserDirectory(accounts.appUsers, backends);
   const store = new ConversationStore(
     options.stores,
@@ -93,7 +95,16 @@ export function createServerApi(options: ServerApiOptions): ServerApiPort {
   const files = new BackendFiles({ store, access, media, context });
   const releaseFiles = async (conversation: Uint8Array): Promise<void> =>
     media?.mediaChanged({ conversation, sequence: 0 });
-  const conversations = { access, store, members, users, context, files, releaseFiles };
+  const conversations = {
+    access,
+    store,
+    members,
+    users,
+    context,
+    files,
+    releaseFiles,
+    channelNames,
+  };
   const handlers = {
     ...createWebhookHandlers(options.getWebhooks),
     ...createApplicationHandlers(() => accounts.requireOpen().registry),

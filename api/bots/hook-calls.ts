@@ -31,7 +31,11 @@ function* createHook(
   caller: Caller,
   context: GatewayContext,
 ): Routine<Reply<'Bots.CreateHook'>> {
-  const { conversationId } = yield* requireManager(request.conversationId, caller);
+  const { conversationId } = yield* requireManager(
+    request.conversationId,
+    caller,
+    'create-webhook',
+  );
   yield* requireUnmuted(conversationId, caller, context.wallMs());
   const params = { conversationId, name: request.name };
   const hook = yield* callIdentity('Bots.CreateHook', params, caller);
@@ -74,7 +78,11 @@ function* revokeHook(
   caller: Caller,
 ): Routine<Reply<'Bots.RevokeHook'>> {
   const { hookId } = request;
-  const { conversationId } = yield* requireManager(request.conversationId, caller);
+  const { conversationId } = yield* requireManager(
+    request.conversationId,
+    caller,
+    'revoke-webhook',
+  );
   const hooks = yield* fetchHooks(conversationId, caller);
   if (!hooks.some((hook) => hook.hookId === hookId))
     throw badField('hookId', 'is not a webhook of this conversation');

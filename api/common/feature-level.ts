@@ -18,6 +18,8 @@ export const LEVEL = {
   kept: 7,
   /** Turning on encryption in an existing conversation. */
   hardening: 8,
+  /** The rights of a channel's members. */
+  channelRules: 9,
 } as const;
 
 /** Rejects with FEATURE_DISABLED if any node is still running an older version. */

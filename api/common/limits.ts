@@ -53,6 +53,8 @@ export const CONVERSATION_FIELDS = [
   'topic',
   'archived',
   'messageTimerMs',
+  'membersCanPin',
+  'membersCanSetTopic',
 ] as const;
 export const MY_FIELDS = [
   'notify',

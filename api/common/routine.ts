@@ -12,6 +12,7 @@ import type { MediaOperations } from '../media/media-operations.ts';
 import type { RequestOf, ResponseOf } from '../methods/method-names.ts';
 import type { IdentityMethod } from '../methods/method-table.ts';
 import type { Content, VisiblePresence } from './contract.ts';
+import type { ChannelOperations } from '../conversations/channel-operations.ts';
 
 /** How much of a response is decoded: all of it, only the outermost message, or nothing. */
 export type DecodeMode = 'whole' | 'opened' | 'bytes';
@@ -71,6 +72,7 @@ export type RoutineRequest =
       readonly call: keyof MediaOperations;
       readonly args: readonly unknown[];
     }
+  | { readonly ask: 'channels'; readonly call: keyof ChannelOperations; readonly argument: unknown }
   /** Returns the subset of `users` who list the caller as a friend. */
   | { readonly ask: 'friends'; readonly users: readonly Uint8Array[]; readonly caller: Caller }
   | { readonly ask: 'button-press'; readonly press: SystemButtonPress }
@@ -254,6 +256,13 @@ export function* findUnknownUsers(users: readonly Uint8Array[]): Routine<readonl
 
 export function* isAppUser({ user }: Caller): Routine<boolean> {
   return (yield* perform({ ask: 'app-users', users: [user] })).length > 0;
+}
+
+export function callChannels<C extends keyof ChannelOperations>(
+  call: C,
+  argument: Parameters<ChannelOperations[C]>[0],
+): Routine<Awaited<ReturnType<ChannelOperations[C]>>> {
+  return yieldOne({ ask: 'channels', call, argument });
 }
 
 export function callMedia<C extends keyof MediaOperations>(

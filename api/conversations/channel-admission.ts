@@ -10,25 +10,33 @@ import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { Caller } from '../common/caller.ts';
 import { isAppUser, perform, type Routine } from '../common/routine.ts';
 import { isInGroup, readAsMember } from './delegated-access.ts';
+import type { AddMembersCommand } from '../../core/command.ts';
+import { ROLE } from '../../core/facts.ts';
+import { isManager, managesAsServerAdmin, overrideRole } from './server-admins.ts';
 
-/** `conversation` is the caller's view of it. */
+/** `conversation` is the caller's view of it. Returns true if the caller acts as a server admin. */
 export function* authorizeChannelAdd(
   conversation: Plain<Conversation>,
-  users: readonly Uint8Array[],
+  { users, role }: Pick<AddMembersCommand, 'users' | 'role'>,
   caller: Caller,
-): Routine<void> {
-  if (!conversation.channel || !conversation.me?.role) return;
+): Routine<boolean> {
+  if (!conversation.channel || !conversation.me?.role) return false;
   const appUsers = yield* perform({ ask: 'app-users', users: [caller.user, ...users] });
   if (appUsers.some((user) => sameBytes(user, caller.user)))
     throw new ParleyError(
       'SCOPE_REQUIRED',
       'an application manages this account, so it cannot add members to a channel: contact an owner or admin of the channel',
     );
+  const mayAdd = conversation.settings?.add === 'all' && conversation.me.role === 'member';
+  if (mayAdd && role === ROLE.member && appUsers.length === 0) return false;
+  const userIds = users.map((user) => encodeId('usr', user));
+  if (yield* overrideRole(conversation, caller, 'add-members', userIds)) return true;
   if (appUsers.length > 0 && !isManager(conversation))
     throw new ParleyError(
       'ROLE_REQUIRED',
       "only owners and admins can add an application's users to a channel",
     );
+  return false;
 }
 
 export function* authorizeChannelInvite(
@@ -42,13 +50,10 @@ export function* authorizeChannelInvite(
   const conversation = yield* readAsMember(encodeId('usr', creator), conversationId, caller);
   // The log rejects the invitation of a former member.
   if (conversation?.channel !== true || isManager(conversation)) return;
+  if (yield* managesAsServerAdmin(conversation, encodeId('usr', creator))) return;
   if (yield* isInGroup(caller.userId, conversationId, caller)) return;
   throw new ParleyError(
     'ROLE_REQUIRED',
     "this link does not admit an application's users: request a link from an owner or admin of the channel",
   );
-}
-
-function isManager({ me }: Plain<Conversation>): boolean {
-  return me?.role === 'owner' || me?.role === 'admin';
 }

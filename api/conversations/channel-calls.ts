@@ -1,21 +1,23 @@
 /** Implements Channels.List, Channels.Preview and Channels.Join. */
 import { utf8 } from '../../core/bytes.ts';
-import { COMMAND_KIND } from '../../core/command.ts';
+import { COMMAND_KIND, markServerAdmin } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
-import { parseId } from '../../core/ids.ts';
+import { ParleyError } from '../../core/errors.ts';
+import { encodeId, parseId } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type * as api from '../../proto/gen/parley/client/v1/channels_pb.ts';
-import type { Caller } from '../common/caller.ts';
+import type { Caller, Commit } from '../common/caller.ts';
 import { requireDirectoryAccess, searchDirectory } from './channel-directory.ts';
 import type { GatewayContext } from '../common/contract.ts';
 import { commandHeader, getConversation } from './conversation-calls.ts';
 import { LEVEL, requireFeatureLevel } from '../common/feature-level.ts';
 import { badField, checkCount } from '../common/field-errors.ts';
 import { NAME_CODE_POINTS_MAX } from '../common/limits.ts';
-import { queryAll, rawQuery, runCommand, type Routine } from '../common/routine.ts';
+import { callChannels, queryAll, rawQuery, runCommand, type Routine } from '../common/routine.ts';
 import { fromBase64Url, toBase64Url } from '../sync/sync-token.ts';
 import { checkText } from '../common/text-rules.ts';
 import { toReply, type Handlers, type Reply } from '../common/handler.ts';
+import { recordOverride } from './server-admins.ts';
 
 const PAGE_DEFAULT = 50;
 const PAGE_MAX = 100;
@@ -49,14 +51,23 @@ function* joinChannel(
   caller: Caller,
 ): Routine<Reply<'Channels.Join'>> {
   const key = yield* resolveChannel(request.conversationId, caller);
-  const { replayed } = yield* runCommand(
-    encodeCommand({
-      kind: COMMAND_KIND.joinChannel,
-      ...commandHeader(key, caller),
-      isAutomatic: false,
-    }),
-  );
+  const { replayed } = yield* commitJoin(key, caller);
   return { response: yield* getConversation(key, caller), replayed };
+}
+
+/** A server admin can also join an archived channel, or one that removed them, in order to manage it. */
+function* commitJoin(key: Uint8Array, caller: Caller): Routine<Commit> {
+  const header = { kind: COMMAND_KIND.joinChannel, ...commandHeader(key, caller) };
+  const encode = (): Uint8Array => encodeCommand({ ...header, isAutomatic: false });
+  try {
+    return yield* runCommand(encode());
+  } catch (error) {
+    const { reason } = error instanceof ParleyError ? error : {};
+    if (reason !== 'CONVERSATION_CLOSED' && reason !== 'NOT_A_MEMBER') throw error;
+    if (!(yield* callChannels('isServerAdmin', caller.userId))) throw error;
+  }
+  yield* recordOverride(encodeId('cnv', key), caller, 'join');
+  return yield* runCommand(markServerAdmin(encode(), true));
 }
 
 function* listChannels(

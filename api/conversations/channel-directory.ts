@@ -1,12 +1,10 @@
-/** Searches the channel indexes of all shards, and checks who may use the directory and which names are available. */
-import type { ConversationProperties } from '../../core/command.ts';
+/** Searches the channel indexes of all shards, and checks who may use the directory. */
 import { ParleyError } from '../../core/errors.ts';
-import { encodeId, ID_BYTES } from '../../core/ids.ts';
+import { ID_BYTES } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type * as link from '../../proto/gen/parley/broker/v1/channel_link_pb.ts';
 import type { Caller } from '../common/caller.ts';
 import type { GatewayContext } from '../common/contract.ts';
-import { readConversation } from '../encryption/encryption-rules.ts';
 import { repeatAfterSplit } from '../common/repeat-after-split.ts';
 import { isAppUser, queryAll, type Routine } from '../common/routine.ts';
 import { isShardFailure, listUnavailableShards } from '../sync/availability.ts';
@@ -78,43 +76,4 @@ function* searchShards(
         )
       : error;
   }
-}
-
-/** Limitation: a name can be taken twice by simultaneous requests, or while its channel's shard is unavailable. */
-export function* requireFreeName(
-  key: Uint8Array,
-  name: string,
-  caller: Caller,
-  shards: Shards,
-): Routine<void> {
-  const { matches } = yield* searchDirectory(
-    { query: name, exact: true, limit: 2 },
-    caller,
-    shards,
-  );
-  if (
-    matches.length > 0 &&
-    !matches.some(({ conversationId }) => conversationId === encodeId('cnv', key))
-  )
-    throw new ParleyError(
-      'BAD_FIELD',
-      'a channel with this name already exists: choose another name',
-      { field: 'name', rule: 'taken' },
-    );
-}
-
-/** Checks an update that renames, publishes or unarchives a channel. */
-export function* checkListingChange(
-  key: Uint8Array,
-  change: Partial<ConversationProperties> & { readonly name: string | undefined },
-  caller: Caller,
-  shards: Shards,
-): Routine<void> {
-  if (change.name === undefined && change.channel !== true && change.archived !== false) return;
-  if (change.channel === true) yield* requireDirectoryAccess(caller);
-  const { channel, name, me } = yield* readConversation(key, caller);
-  // The log rejects other roles, which must not learn here whether a name exists.
-  const isAdmin = me?.role === 'owner' || me?.role === 'admin';
-  if (isAdmin && (change.channel ?? channel))
-    yield* requireFreeName(key, change.name ?? name, caller, shards);
 }

@@ -127,9 +127,7 @@ describe('an encrypted group', () => {
     const request = { requestId: randomUUID(), name: '', encryption: 'mls', members: [] };
     const unset = { settings: undefined, channel: false, topic: '', messageTimerMs: 0 };
     const call = createGroup({ ...request, ...unset }, createCaller(), {
-      isShardUnavailable: () => false,
       features: [],
-      shardCount: 1,
     });
     assert.throws(() => call.next(), { reason: 'FEATURE_DISABLED' });
   });

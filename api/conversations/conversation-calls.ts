@@ -2,22 +2,28 @@
  * Calls that modify a conversation. Each call is turned into a single command in the conversation's log, and the
  * conversation is then read back to build the response.
  */
-import { COMMAND_KIND, NOTIFY_OVERRIDE, type GroupSettings } from '../../core/command.ts';
+import { CHANNEL_DEFAULTS } from '../../core/channel-rules.ts';
+import {
+  COMMAND_KIND,
+  markServerAdmin,
+  NOTIFY_OVERRIDE,
+  type GroupSettings,
+  type NameClaim,
+} from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { ROLE } from '../../core/facts.ts';
-import { compareBytes, isZero } from '../../core/bytes.ts';
+import { compareBytes, isZero, sameBytes } from '../../core/bytes.ts';
 import { decodeUuid, encodeId, groupConversationRaw, parseId } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type * as requests from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import type { ConversationSettings, Me } from '../../proto/gen/parley/v1/types_pb.ts';
 import { parseAddress, type Address } from '../common/address.ts';
 import { authorizeChannelAdd } from './channel-admission.ts';
-import {
-  checkListingChange,
-  requireDirectoryAccess,
-  requireFreeName,
-} from './channel-directory.ts';
+import { requireDirectoryAccess } from './channel-directory.ts';
+import { commitWithName } from './channel-names.ts';
+import { commitUpdate } from './channel-updates.ts';
+import { findOwnView, overrideRole } from './server-admins.ts';
 import { joinIds } from '../sync/changes.ts';
 import {
   DESCRIPTION_CODE_POINTS_MAX,
@@ -79,7 +85,7 @@ export const CONVERSATION_HANDLERS: Handlers<
 export function* createGroup(
   request: Plain<requests.CreateConversationRequest>,
   caller: Caller,
-  context: Pick<GatewayContext, 'features' | 'shardCount' | 'isShardUnavailable'>,
+  context: Pick<GatewayContext, 'features'>,
 ): Routine<Reply<'Conversations.Create'>> {
   const requestId = decodeUuid(request.requestId);
   if (requestId === undefined || isZero(requestId))
@@ -93,11 +99,8 @@ export function* createGroup(
   const properties = parseProperties(request, context);
   const key = groupConversationRaw(caller.user, requestId);
   if (properties !== undefined) yield* requireFeatureLevel(key, caller, LEVEL.hardening);
-  if (request.channel) {
-    yield* requireDirectoryAccess(caller);
-    yield* requireFreeName(key, name, caller, context);
-  }
-  yield* requireCapacity(key, members, caller, { creates: true, ifVersion: 0 });
+  if (request.channel) yield* requireDirectoryAccess(caller);
+  else yield* requireCapacity(key, members, caller, { creates: true, ifVersion: 0 });
   yield* requireUsersExist(members, caller);
   yield* requireNotBlocked(caller, members);
   if (isSealed) {
@@ -105,9 +108,10 @@ export function* createGroup(
     // Replicas that do not support encryption would create an unencrypted group.
     yield* requireFeatureLevel(key, caller, LEVEL.sealed);
   }
-  const commit = yield* runCommand(
+  const encode = (nameClaim?: NameClaim): Uint8Array =>
     encodeCommand({
       kind: COMMAND_KIND.createGroup,
+      nameClaim,
       ...commandHeader(key, caller),
       requestId,
       name,
@@ -115,8 +119,10 @@ export function* createGroup(
       settings,
       isSealed,
       ...(properties && { properties }),
-    }),
-  );
+    });
+  const commit = yield* request.channel
+    ? commitWithName(encodeId('cnv', key), name, encode)
+    : runCommand(encode());
   const response = yield* getConversation(key, caller);
   return { response, replayed: commit.replayed };
 }
@@ -157,11 +163,10 @@ function* updateConversation(
   if (keepMs !== undefined) yield* requireFeatureLevel(conversation, caller, LEVEL.kept);
   const properties = parseProperties(given ?? {}, context, fields);
   if (properties !== undefined) yield* requireFeatureLevel(conversation, caller, LEVEL.hardening);
-  yield* checkListingChange(conversation, { ...properties, name }, caller, context);
   const mayCreate = peer !== undefined && fields.has('messageTimerMs');
   if (mayCreate) yield* requireUsersExist([peer], caller);
-  const commit = yield* runCommand(
-    encodeCommand({
+  const commit = yield* commitUpdate(
+    {
       kind: COMMAND_KIND.updateConversation,
       ...commandHeader(conversation, caller),
       ifVersion: parseEtag(request.ifMatch),
@@ -172,7 +177,9 @@ function* updateConversation(
       ...(keepMs === undefined ? {} : { keepMs }),
       ...(properties && { properties }),
       ...(mayCreate ? { peer } : {}),
-    }),
+    },
+    [...fields],
+    caller,
   );
   return {
     response: yield* getConversation(conversation, caller),
@@ -208,16 +215,19 @@ export function* addMembers(
   yield* requireUsersExist(users, caller);
   yield* requireNotBlocked(caller, users);
   const conversation = yield* readConversation(address.conversation, caller);
-  yield* authorizeChannelAdd(conversation, users, caller);
+  const isOverride = yield* authorizeChannelAdd(conversation, { users, role }, caller);
   if (conversation.encryption === 'mls') yield* requireKeys(users, caller);
   const commit = yield* runCommand(
-    encodeCommand({
-      kind: COMMAND_KIND.addMembers,
-      ...commandHeader(address.conversation, caller),
-      ifVersion,
-      users,
-      role,
-    }),
+    markServerAdmin(
+      encodeCommand({
+        kind: COMMAND_KIND.addMembers,
+        ...commandHeader(address.conversation, caller),
+        ifVersion,
+        users,
+        role,
+      }),
+      isOverride,
+    ),
   );
   const response = yield* buildMembersResponse(address, users, caller, commit.sequence);
   return { response, replayed: commit.replayed };
@@ -261,14 +271,15 @@ export function* removeMember(
 ): Routine<Reply<'Conversations.RemoveMember'>> {
   const { conversation } = parseAddress(request.conversationId, caller.user, 'conversationId');
   const user = parseUser(request.userId, caller, 'userId');
-  const commit = yield* runCommand(
-    encodeCommand({
-      kind: COMMAND_KIND.removeMember,
-      ...commandHeader(conversation, caller),
-      ifVersion: parseEtag(request.ifMatch),
-      user,
-    }),
-  );
+  const command = encodeCommand({
+    kind: COMMAND_KIND.removeMember,
+    ...commandHeader(conversation, caller),
+    ifVersion: parseEtag(request.ifMatch),
+    user,
+  });
+  const view = sameBytes(user, caller.user) ? undefined : yield* findOwnView(conversation, caller);
+  const isOverride = yield* overrideRole(view, caller, 'remove-member', [request.userId]);
+  const commit = yield* runCommand(markServerAdmin(command, isOverride));
   // Skip this if the user was not a member of this group, because they may be a guest in another group.
   if (!commit.replayed) yield* revokeGuests([user]);
   return { response: { members: [], sequence: commit.sequence }, replayed: commit.replayed };
@@ -442,7 +453,7 @@ function parseSettings(
   isChannel = false,
 ): GroupSettings {
   // Anyone can join a channel, so by default any member can also add others.
-  const add = settings?.add || (isChannel ? 'all' : '');
+  const add = settings?.add || (isChannel && CHANNEL_DEFAULTS.membersCanAdd ? 'all' : '');
   const slowModeMs = settings?.slowModeMs ?? 0;
   if (slowModeMs < 0 || slowModeMs > SLOW_MODE_MS_MAX)
     throw badField('settings.slowModeMs', 'must be between 0 and 1 day');

@@ -29,11 +29,14 @@ export function parseProperties(
     throw featureDisabled('channels');
   if (has('messageTimerMs') && messageTimerMs > 0 && !features.includes('expiry'))
     throw featureDisabled('expiry');
+  const { membersCanPin = false, membersCanSetTopic = false } = given;
   const properties = {
     ...(has('channel') ? { channel } : {}),
     ...(has('archived') ? { archived } : {}),
     ...(has('topic') ? { topic: topic.replaceAll(/\s+/g, ' ').trim() } : {}),
     ...(has('messageTimerMs') ? { messageTimerMs: Math.ceil(messageTimerMs / 1000) * 1000 } : {}),
+    ...(has('membersCanPin') ? { membersCanPin } : {}),
+    ...(has('membersCanSetTopic') ? { membersCanSetTopic } : {}),
   };
   return Object.keys(properties).length === 0 ? undefined : properties;
 }

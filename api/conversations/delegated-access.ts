@@ -14,6 +14,7 @@ import type { Caller } from '../common/caller.ts';
 import { badField } from '../common/field-errors.ts';
 import { perform, query, type Routine } from '../common/routine.ts';
 import { listMutedMembers } from './muted-members.ts';
+import { isManager, managesAsServerAdmin, overrideRole } from './server-admins.ts';
 
 interface HookCreator {
   readonly caller: Caller;
@@ -40,7 +41,7 @@ export function* isInviteAuthorized(
   return blocked.length === 0;
 }
 
-/** Rejects unless the webhook's creator has an active account, is an owner or admin of the group, and is not muted. */
+/** Rejects unless the webhook's creator has an active account, manages the group, and is not muted. */
 export function* requireHookCreator(hook: HookCreator, nowMs: number): Routine<void> {
   if (!(yield* canCreatorManage(hook)))
     throw new ParleyError(
@@ -59,8 +60,8 @@ export function* canCreatorManage({
   conversationId,
   creatorId,
 }: HookCreator): Routine<boolean> {
-  const role = yield* getRole(creatorId, conversationId, caller);
-  if (role !== 'owner' && role !== 'admin') return false;
+  const view = yield* readAsMember(creatorId, conversationId, caller);
+  if (view === undefined || !isManager(view)) return yield* managesAsServerAdmin(view, creatorId);
   return !(yield* isDisabled(parseId('usr', creatorId, 'creatorId')));
 }
 
@@ -72,19 +73,22 @@ export function* isInGroup(
   return (yield* getRole(userId, conversationId, caller)) !== '';
 }
 
-/** Rejects callers who do not manage the group. */
-export function* requireManager(named: string, caller: Caller): Routine<Address> {
+/** Rejects callers who do not manage the group. If a server admin overrides their role, `action` is audited. */
+export function* requireManager(named: string, caller: Caller, action?: string): Routine<Address> {
   const address = parseAddress(named, caller.user, 'conversationId');
   const { conversation: key, conversationId } = address;
-  const { kind, me } = yield* query({
+  const view = yield* query({
     method: 'Conversations.Get',
     key,
     caller,
     request: { conversationId },
   });
-  if (kind !== 'group')
+  if (view.kind !== 'group')
     throw badField('conversationId', 'is not a group: webhooks can only post to groups');
-  if (me?.role !== 'owner' && me?.role !== 'admin')
+  const isOverride = yield* action === undefined
+    ? managesAsServerAdmin(view, caller.userId)
+    : overrideRole(view, caller, action);
+  if (!isOverride && !isManager(view))
     throw new ParleyError('ROLE_REQUIRED', 'only owners and admins can manage webhooks');
   return address;
 }

@@ -8,6 +8,8 @@ import { rawQuery, type Routine } from '../common/routine.ts';
 import type { Caller } from '../common/caller.ts';
 import type { Response, GatewayContext } from '../common/contract.ts';
 import { getConversationByKey, KEY_PREFIX } from './key-lookup.ts';
+import { NO_ID } from '../../core/command.ts';
+import { findOwnView, managesAsServerAdmin } from './server-admins.ts';
 
 type ReadMethod = MethodsWith<{ handler: 'store' }> | 'Messages.List';
 
@@ -24,7 +26,11 @@ export function* forwardRead(
   const { conversation: key, conversationId, peer } = address;
   try {
     const resolved = { ...request, conversationId };
-    return yield* rawQuery({ method, key, caller, request: resolved });
+    const seesAll =
+      method === 'Conversations.ListInvites' &&
+      (yield* managesAsServerAdmin(yield* findOwnView(key, caller), caller.userId));
+    const reader = seesAll ? { ...caller, user: NO_ID, device: NO_ID } : caller;
+    return yield* rawQuery({ method, key, caller: reader, request: resolved });
   } catch (error) {
     const isUncreated = error instanceof ParleyError && error.reason === 'CONVERSATION_UNKNOWN';
     if (peer === undefined || !isUncreated) throw error;

@@ -1,6 +1,6 @@
 /** Handles group invitations, including accepting one with an account or as a guest. */
 import { isZero } from '../../core/bytes.ts';
-import { COMMAND_KIND, NO_ID } from '../../core/command.ts';
+import { COMMAND_KIND, markServerAdmin, NO_ID } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { decodeId, decodeInviteCode, decodeUuid, encodeId, parseId } from '../../core/ids.ts';
@@ -21,6 +21,7 @@ import { requireFeatureLevel } from '../common/feature-level.ts';
 import { badField } from '../common/field-errors.ts';
 import { REQUEST_RULES } from '../methods/request-rules.ts';
 import {
+  callChannels,
   callIdentity,
   isAppUser,
   callMedia,
@@ -31,6 +32,7 @@ import {
 import { normalizeName } from '../common/text-rules.ts';
 import type { Handlers, Reply } from '../common/handler.ts';
 import { BUILT_IN, getApplication } from '../../core/application.ts';
+import { findOwnView, overrideRole } from './server-admins.ts';
 
 /** A secret that does not match any invitation, so the log accepts it only from an existing member who is retrying the request. */
 const NO_SECRET = new Uint8Array(8);
@@ -75,16 +77,22 @@ function* createInvite(
       'SCOPE_REQUIRED',
       'an application manages this account, so it cannot create invitations: add members directly',
     );
+  const view = yield* findOwnView(address.conversation, caller);
+  // Unlike a member's link, a server admin's link admits guests.
+  const isOverride = yield* overrideRole(view, caller, 'create-invite', [encodeId('inv', invite)]);
   const commit = yield* runCommand(
-    encodeCommand({
-      kind: COMMAND_KIND.createInvite,
-      ...commandHeader(address.conversation, caller),
-      invite,
-      secret: context.newUuid().slice(8),
-      target,
-      usesMax,
-      expireTimeMs,
-    }),
+    markServerAdmin(
+      encodeCommand({
+        kind: COMMAND_KIND.createInvite,
+        ...commandHeader(address.conversation, caller),
+        invite,
+        secret: context.newUuid().slice(8),
+        target,
+        usesMax,
+        expireTimeMs,
+      }),
+      isOverride,
+    ),
   );
   const { invites } = yield* query({
     method: 'Conversations.ListInvites',
@@ -107,12 +115,17 @@ function* revokeInvite(
   const invite = parseId('inv', request.inviteId, 'inviteId');
   yield* requireFeatureLevel(conversation, caller);
   const { guests = [] } = (yield* tryFindInvite(conversation, { invite })) ?? {};
+  const view = yield* findOwnView(conversation, caller);
+  const isOverride = yield* overrideRole(view, caller, 'revoke-invite', [request.inviteId]);
   const commit = yield* runCommand(
-    encodeCommand({
-      kind: COMMAND_KIND.revokeInvite,
-      ...commandHeader(conversation, caller),
-      invite,
-    }),
+    markServerAdmin(
+      encodeCommand({
+        kind: COMMAND_KIND.revokeInvite,
+        ...commandHeader(conversation, caller),
+        invite,
+      }),
+      isOverride,
+    ),
   );
   yield* revokeGuests(guests);
   return { response: {}, replayed: commit.replayed };
@@ -131,7 +144,13 @@ function* acceptInvite(
   const isBacked = found !== undefined && (yield* isInviteAuthorized(found, caller));
   if (isBacked) yield* authorizeChannelInvite(conversation, found.creator, caller);
   const presented = isBacked ? secret : NO_SECRET;
-  const commit = yield* submitAccept({ conversation, secret: presented, caller, isGuest: false });
+  const commit = yield* submitAccept({
+    conversation,
+    secret: presented,
+    caller,
+    isGuest: false,
+    isByServerAdmin: found?.isByServerAdmin === true,
+  });
   return { response: yield* getConversation(conversation, caller), replayed: commit.replayed };
 }
 
@@ -167,14 +186,24 @@ export function* createGuest(
 ): Routine<Reply<'Auth.CreateGuest'>> {
   const displayName = normalizeName(request.displayName, 'displayName');
   // Allow an invitation that is used up, since this may be a retry from the caller who used it last.
-  yield* requireUsableInvite(request.inviteCode, context, request.requestId !== '');
+  const { isByServerAdmin } = yield* requireUsableInvite(
+    request.inviteCode,
+    context,
+    request.requestId !== '',
+  );
   const { conversation, secret } = parseInviteCode(request.inviteCode);
   const response = yield* callIdentity('Auth.CreateGuest', { ...request, displayName }, undefined);
   const user = decodeId('usr', response.tokens?.userId ?? '') ?? NO_ID;
   // If this fails, the tokens never leave this gateway. Don't revoke them, because that would also invalidate the
   // request ID, which is needed for a retry.
   const caller = { ...ANONYMOUS, user };
-  const { replayed } = yield* submitAccept({ conversation, secret, caller, isGuest: true });
+  const { replayed } = yield* submitAccept({
+    conversation,
+    secret,
+    caller,
+    isGuest: true,
+    isByServerAdmin,
+  });
   return { response, replayed };
 }
 
@@ -183,11 +212,15 @@ function* submitAccept(o: {
   readonly secret: Uint8Array;
   readonly caller: Caller;
   readonly isGuest: boolean;
+  readonly isByServerAdmin: boolean;
 }): ReturnType<typeof runCommand> {
   const { conversation, secret, caller, isGuest } = o;
   const kind = COMMAND_KIND.acceptInvite;
   return yield* runCommand(
-    encodeCommand({ kind, ...commandHeader(conversation, caller), secret, isGuest }),
+    markServerAdmin(
+      encodeCommand({ kind, ...commandHeader(conversation, caller), secret, isGuest }),
+      o.isByServerAdmin,
+    ),
   );
 }
 
@@ -196,7 +229,7 @@ function* requireUsableInvite(
   code: string,
   context: GatewayContext,
   mayBeUsedUp = false,
-): Routine<Plain<InviteAnswer>> {
+): Routine<FoundInvite> {
   yield [{ ask: 'look' }];
   const { conversation, secret } = parseInviteCode(code);
   const found = yield* queryInvite(conversation, { secret });
@@ -213,13 +246,14 @@ function* requireUsableInvite(
   return found;
 }
 
+type FoundInvite = Plain<InviteAnswer> & { readonly isByServerAdmin: boolean };
 type InviteSelector = { readonly secret: Uint8Array } | { readonly invite: Uint8Array };
 
 /** Returns undefined if the invitation does not exist. */
 function* tryFindInvite(
   conversation: Uint8Array,
   by: InviteSelector,
-): Routine<Plain<InviteAnswer> | undefined> {
+): Routine<FoundInvite | undefined> {
   try {
     return yield* queryInvite(conversation, by);
   } catch (error) {
@@ -228,13 +262,20 @@ function* tryFindInvite(
   }
 }
 
-function* queryInvite(conversation: Uint8Array, by: InviteSelector): Routine<Plain<InviteAnswer>> {
-  return yield* query({
-    method: 'Link.Invite',
-    key: conversation,
-    caller: ANONYMOUS,
-    request: { conversationId: encodeId('cnv', conversation), ...by },
-  });
+function* queryInvite(conversation: Uint8Array, by: InviteSelector): Routine<FoundInvite> {
+  const read = (creatorIsServerAdmin: boolean): Routine<Plain<InviteAnswer>> =>
+    query({
+      method: 'Link.Invite',
+      key: conversation,
+      caller: ANONYMOUS,
+      request: { conversationId: encodeId('cnv', conversation), ...by, creatorIsServerAdmin },
+    });
+  const found = yield* read(false);
+  const isByServerAdmin =
+    found.channel &&
+    'secret' in by &&
+    (yield* callChannels('isServerAdmin', encodeId('usr', found.creator)));
+  return { ...(isByServerAdmin && found.usedUp ? yield* read(true) : found), isByServerAdmin };
 }
 
 function parseInviteCode(code: string): {

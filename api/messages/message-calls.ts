@@ -8,7 +8,7 @@ import type {
 } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { parseAddress } from '../common/address.ts';
 import { isBot } from '../bots/bots.ts';
-import { toSenderError, type SendDecision } from './send-checks.ts';
+import { encodeDecidedSend, toSenderError, type SendDecision } from './send-checks.ts';
 import { MARKERS_PER_REPORT_MAX } from '../common/limits.ts';
 import { encodeMarkerCommand } from './mark-command.ts';
 import { reportMediaChange } from '../media/media-calls.ts';
@@ -82,7 +82,7 @@ function* handleSend(
 }
 
 function* commitSend(send: PreparedSend, judgement: SendDecision): Routine<Commit> {
-  const bytes = send.command(judgement.veto, judgement.changed, judgement.targetShape);
+  const bytes = encodeDecidedSend(send, judgement);
   try {
     return yield* runCommand(bytes);
   } catch (error) {

@@ -21,6 +21,8 @@ import { badField } from '../common/field-errors.ts';
 import { MENTIONS_MAX } from '../common/limits.ts';
 import { findVeto } from './send-veto.ts';
 import { getVisibleContent } from './visible-fields.ts';
+import { markServerAdmin } from '../../core/command.ts';
+import { overridePinRole } from '../conversations/server-admins.ts';
 
 export interface SendDecision {
   readonly veto?: Reason | undefined;
@@ -34,6 +36,7 @@ export interface SendDecision {
   readonly isTextKept?: boolean;
   /** The shape of the poll that the send edits or votes on. */
   readonly targetShape?: number;
+  readonly isServerAdmin?: boolean;
 }
 
 type TextMessage = NonNullable<Content['message']>;
@@ -95,6 +98,8 @@ function* applyRules(
     attributed = { changed: addForwardAuthor(send.content, source) };
   });
   if (veto !== undefined) return { ...attributed, veto };
+  if (send.content?.pin !== undefined)
+    return { isServerAdmin: yield* overridePinRole(send.conversation, caller) };
   const visible = send.content && isModerated(caller, context) && getVisibleContent(send.content);
   if (visible && context.hasSendHook(caller, visible.kind)) {
     const verdict = yield* callSendHook(visible, send, caller);
@@ -108,6 +113,11 @@ function* applyRules(
         : { changed: replaceText(send.content, verdict.text) };
   }
   return send.isVariantReaction ? { changed: yield* findStoredReaction(send, caller) } : attributed;
+}
+
+export function encodeDecidedSend(send: PreparedSend, decision: SendDecision): Uint8Array {
+  const { veto, changed, targetShape, isServerAdmin = false } = decision;
+  return markServerAdmin(send.command(veto, changed, targetShape), isServerAdmin);
 }
 
 /** Passes a rejection through the log, which reports whether an earlier attempt succeeded. */

@@ -16,6 +16,7 @@ import type {
 import type { MediaOperations } from '../media/media-operations.ts';
 import type { SafetyHeaders } from '../codecs/server-headers.ts';
 import type { TimePosition } from '../../core/time-pages.ts';
+import type { ChannelOperations } from '../conversations/channel-operations.ts';
 
 /**
  * Validates access tokens. Rejects with TOKEN_INVALID, TOKEN_EXPIRED, SESSION_REVOKED, DEVICE_UNKNOWN or
@@ -237,6 +238,7 @@ export interface IdentityPort {
   findDisabledUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]>;
   /** Returns the users whose accounts an application manages. */
   findAppUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]>;
+  callChannels(call: keyof ChannelOperations, argument: unknown): Promise<unknown>;
   findAppRole(user: Uint8Array): Promise<string | undefined>;
   /** Ends all sessions of any guests among the given users, because they have left the only group they belong to. */
   revokeGuests(users: readonly Uint8Array[]): Promise<void>;

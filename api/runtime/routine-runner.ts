@@ -262,6 +262,8 @@ export class RoutineRunner {
         return;
       case 'app-users':
         return this.#settle(identity.findAppUsers(request.users), done);
+      case 'channels':
+        return this.#settle(identity.callChannels(request.call, request.argument), done);
       case 'app-role':
         return this.#settle(identity.findAppRole(request.user), done);
       case 'disabled-users':

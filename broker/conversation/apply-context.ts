@@ -32,6 +32,8 @@ export interface ApplyContext {
   readonly clockMs: number;
   /** True if the command imports history from another system. Imported messages count as read, and roles are not checked. */
   readonly isImported: boolean;
+  /** See `CHANNEL_FLAG.serverAdmin`. */
+  readonly isServerAdmin: boolean;
   /** A copy of the conversation ID. */
   readonly conversation: Uint8Array;
 }

@@ -33,6 +33,8 @@ import { accept, appendSent, type SendContext } from './sent-row.ts';
 import { findSequence } from './send-window.ts';
 import { removeReply } from './threads.ts';
 import { checkLock } from './locks.ts';
+import { getActingRole, hasMemberRight } from './channel-rules.ts';
+import { MEMBER_RIGHT } from './header.ts';
 
 interface Target {
   readonly sequence: number;
@@ -184,10 +186,10 @@ function applyPin(context: ApplyContext, sending: SendContext): ApplyResult {
   const target = resolveTarget(context, sending);
   if ('is' in target) return reject(context, target);
   const { live, conversation } = context;
-  if (!live.header.isDirect && !canModerate(context, sending) && !context.isImported)
+  if (!live.header.isDirect && !canPin(context, sending) && !context.isImported)
     return reject(
       context,
-      createRejection('ROLE_REQUIRED', 'only owners and admins can pin messages in a group'),
+      createRejection('ROLE_REQUIRED', 'only owners and admins can pin messages here'),
     );
   const locked = checkLock(context, sending.send.caller, 'pins');
   if (locked !== undefined) return reject(context, locked);
@@ -211,6 +213,14 @@ function applyPin(context: ApplyContext, sending: SendContext): ApplyResult {
   else addPin(live, target.sequence, { sequence, timeMs });
   accept(context, sending, { sequence, timeMs });
   return { conversation, answer: commitResult(context, sequence), row, resourceChanged: true };
+}
+
+function canPin(context: ApplyContext, sending: SendContext): boolean {
+  return (
+    canModerate(context, sending) ||
+    getActingRole(context) === ROLE.admin ||
+    hasMemberRight(context, MEMBER_RIGHT.pin)
+  );
 }
 
 function canModerate(context: ApplyContext, { send }: SendContext): boolean {

@@ -70,7 +70,7 @@ function authorize(context: ApplyContext, caller: Uint8Array): Rejection | undef
 /** The gateway also checks the members, but a user could join between that check and this command. */
 export function checkEncryptableMembers({ live, settings }: ApplyContext): Rejection | undefined {
   if (live.header.isDirect) return undefined;
-  const membersMax = getMembersMax(settings, true);
+  const membersMax = getMembersMax(settings, { isSealed: true });
   if (live.header.memberCount > membersMax)
     return createRejection('GROUP_FULL', 'the group has too many members to be encrypted', {
       membersMax,

@@ -9,6 +9,7 @@ import { BODY_KIND } from '../../core/row.ts';
 import { createRejection, type ApplyContext, type Rejection } from './apply-context.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import type { ShardSettings } from './shard-settings.ts';
+import { CHANNEL_MEMBERS_DEFAULT } from '../../core/channel-rules.ts';
 
 const SEALED_MEMBERS_MAX = 350;
 
@@ -62,6 +63,11 @@ export function featureDisabledError(): Rejection {
 }
 
 /** Returns the maximum group size. A commit contains data for every member, so the maximum row size limits the size of encrypted groups. */
-export function getMembersMax({ membersMax }: ShardSettings, isSealed: boolean): number {
+export function getMembersMax(
+  { membersMax, channelMembersMax, featureLevel }: ShardSettings,
+  { isSealed = false, isChannel = false }: { isSealed?: boolean; isChannel?: boolean | undefined },
+): number {
+  if (isChannel && featureLevel >= FEATURE_LEVEL.channelRules)
+    return channelMembersMax ?? CHANNEL_MEMBERS_DEFAULT;
   return isSealed ? Math.min(SEALED_MEMBERS_MAX, membersMax) : membersMax;
 }

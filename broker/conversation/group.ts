@@ -21,6 +21,7 @@ import { getMembersMax, encryptionMismatchError } from './encrypted-rows.ts';
 import { checkProperties, setProperties } from './properties.ts';
 import { checkLock } from './locks.ts';
 import { SYSTEM_USER } from '../../core/system-user.ts';
+import { checkNameClaim, getActingRole, withChannelDefaults } from './channel-rules.ts';
 
 /** Keeps the header small. Gateways limit names to 100 code points, so a valid name never exceeds this many bytes. */
 export const NAME_BYTES_MAX = 400;
@@ -52,12 +53,17 @@ export function applyCreateGroup(context: ApplyContext, command: CreateGroupComm
     );
   const isSealed =
     command.isSealed === true && context.settings.featureLevel >= FEATURE_LEVEL.sealed;
-  const membersMax = getMembersMax(context.settings, isSealed);
+  const membersMax = getMembersMax(context.settings, {
+    isSealed,
+    isChannel: command.properties?.channel,
+  });
   if (users.length > membersMax) return reject(context, groupFullError(membersMax));
   const name = utf8(command.name);
   if (name.length > NAME_BYTES_MAX) return reject(context, badTextError('name'));
   if (isSealed && name.length > 0) return reject(context, encryptionMismatchError());
-  const invalid = checkProperties(command.properties ?? {}, isSealed);
+  const invalid =
+    checkProperties(command.properties ?? {}, isSealed) ??
+    checkNameClaim(context, command.nameClaim, { ...command.properties, name: command.name });
   if (invalid !== undefined) return reject(context, invalid);
   live.create(HEADER_KIND.group, nowMs);
   live.header.creator = caller;
@@ -65,7 +71,8 @@ export function applyCreateGroup(context: ApplyContext, command: CreateGroupComm
   live.header.slowModeMs = command.settings.slowModeMs;
   if (isSealed) live.markEncrypted();
   live.setName(name);
-  if (command.properties !== undefined) setProperties(live, command.properties);
+  if (command.properties !== undefined)
+    setProperties(live, withChannelDefaults(context, command.properties));
   const facts = { is: 'created', name: command.name, users } as const;
   const { row, sequence } = appendFacts(context, caller, facts);
   const members = users.map((user, i): MembershipChange => {
@@ -115,10 +122,11 @@ export function authorizeChange(
 ): Rejection | undefined {
   const stranger = checkMembership(context, caller);
   if (stranger !== undefined) return stranger;
-  const { header, member } = context.live;
+  const { header } = context.live;
   if (header.isDirect)
     return createRejection('ROLE_REQUIRED', 'a direct conversation cannot be changed');
-  const may = member.role === ROLE.owner || (!ownersOnly && member.role === ROLE.admin);
+  const role = getActingRole(context);
+  const may = role === ROLE.owner || (!ownersOnly && role === ROLE.admin);
   if (!may)
     return createRejection(
       'ROLE_REQUIRED',

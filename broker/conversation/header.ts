@@ -46,7 +46,7 @@
  * - Settings bit `encryptedLater`: u48 row that turned on encryption (enable-encryption.ts).
  * - Settings bit `application`: u16 key length, u16 custom data length, the key, the data (application-data.ts).
  * - Settings bit `restrictions`: u16 count, then the bans and mutes (restrictions.ts).
- * - Property bit `section`: u32 message timer in seconds, u16 topic length, the topic (properties.ts).
+ * - Property bit `section`: u32 message timer in seconds, u16 topic length and member rights, the topic (properties.ts).
  * - Property bit `controls`: u16 locked properties, u8 type length, the type (application-data.ts).
  *
  * The marker histories of the slots in the header come last (marker-history.ts).
@@ -98,6 +98,10 @@ export const PROPERTY_BIT = {
   controls: 64,
   deleted: 128,
 } as const;
+
+/** These bits share a u16 with the topic's length. Replicas below feature level `channelRules` cannot read a header that has any. */
+export const MEMBER_RIGHT = { pin: 0x4000, topic: 0x8000 } as const;
+const RIGHTS_MASK = MEMBER_RIGHT.pin | MEMBER_RIGHT.topic;
 
 export const HEADER_FLAG = {
   closed: 1,
@@ -463,6 +467,11 @@ export class HeaderCursor {
       ? this.view.getUint32(this.at + this.propertiesOffset, true)
       : 0;
   }
+  /** A mask of `MEMBER_RIGHT` values. */
+  get memberRights(): number {
+    if (!this.hasPropertiesSection) return 0;
+    return this.view.getUint16(this.at + this.propertiesOffset + 4, true) & RIGHTS_MASK;
+  }
   get hasControls(): boolean {
     return (this.propertyBits & PROPERTY_BIT.controls) !== 0;
   }
@@ -478,7 +487,9 @@ export class HeaderCursor {
   get controlsOffset(): number {
     const offset = this.propertiesOffset;
     if (!this.hasPropertiesSection) return offset;
-    return offset + PROPERTIES_BYTES + this.view.getUint16(this.at + offset + 4, true);
+    return (
+      offset + PROPERTIES_BYTES + (this.view.getUint16(this.at + offset + 4, true) & ~RIGHTS_MASK)
+    );
   }
   get propertiesOffset(): number {
     if (!this.hasRestrictions) return this.restrictionsOffset;

@@ -39,6 +39,7 @@ import { U48_MAX } from './packed.ts';
 import { getMembersMax, encryptionMismatchError } from './encrypted-rows.ts';
 import { isBanned } from './restrictions.ts';
 import { checkWritable } from './properties.ts';
+import { getActingRole } from './channel-rules.ts';
 
 /** Any member who is allowed to add members is also allowed to create invitations. */
 export function applyCreateInvite(
@@ -77,7 +78,8 @@ export function applyRevokeInvite(
   const { live, conversation } = context;
   const stranger = checkMembership(context, command.caller);
   if (stranger !== undefined) return reject(context, stranger);
-  const { slot, role } = live.member;
+  const { slot } = live.member;
+  const role = getActingRole(context);
   const all = readInvitations(live.header);
   const i = all.findIndex(({ id }) => sameBytes(id, command.invite));
   const invitation = all[i];
@@ -131,7 +133,7 @@ export function applyAcceptInvite(
   if (isGuest && live.header.isSealed) return reject(context, encryptionMismatchError());
   // Anyone can become a member of a channel, so membership alone must not be enough to open it to outsiders.
   live.seekMember(invitation.makerSlot);
-  if (isGuest && live.header.isChannel && !canRoleInvite(live.member.role, false))
+  if (isGuest && live.header.isChannel && !canRoleInvite(getActingRole(context), false))
     return reject(
       context,
       createRejection(
@@ -165,7 +167,7 @@ export function endUserInvitations({ live, settings }: ApplyContext, user: Uint8
   if (settings.featureLevel < FEATURE_LEVEL.hardening || live.header.invitationCount === 0) return;
   live.seekUser(user);
   const { slot, isPresent } = live.member;
-  if (isPresent && canInvite(live)) return;
+  if (isPresent && canInvite(live, live.member.role)) return;
   const guests = groupGuestsByInvitation(live);
   const newestFirst = [...readInvitations(live.header).entries()].reverse();
   for (const [i, { makerSlot, target, number }] of newestFirst) {
@@ -182,12 +184,13 @@ export function canRoleInvite(role: number, membersMayAdd: boolean): boolean {
   return role === ROLE.owner || role === ROLE.admin || (role === ROLE.member && membersMayAdd);
 }
 
-function canInvite({ header, member }: ApplyContext['live']): boolean {
-  return canRoleInvite(member.role, (header.settings & SETTINGS_BIT.addMembersToo) !== 0);
+function canInvite({ header }: ApplyContext['live'], role: number): boolean {
+  return canRoleInvite(role, (header.settings & SETTINGS_BIT.addMembersToo) !== 0);
 }
 
-function authorizeInvite({ live }: ApplyContext): Rejection | undefined {
-  if (live.header.isDirect || !canInvite(live))
+function authorizeInvite(context: ApplyContext): Rejection | undefined {
+  const { live } = context;
+  if (live.header.isDirect || !canInvite(live, getActingRole(context)))
     return createRejection(
       'ROLE_REQUIRED',
       'you are not allowed to invite users to this conversation',
@@ -196,11 +199,12 @@ function authorizeInvite({ live }: ApplyContext): Rejection | undefined {
 }
 
 function authorizeAccept(
-  { live, clockMs, settings }: ApplyContext,
+  context: ApplyContext,
   caller: Uint8Array,
   invitation: Invitation | undefined,
   wasHere: boolean,
 ): Rejection | undefined {
+  const { live, clockMs, settings } = context;
   const isOpen = invitation !== undefined && isZero(invitation.target);
   if (invitation === undefined || (!isOpen && !sameBytes(invitation.target, caller)))
     return unknownInviteError();
@@ -225,12 +229,12 @@ function authorizeAccept(
       'you were removed from this group: a member must add or invite you',
     );
   live.seekMember(invitation.makerSlot);
-  if (isStrict && !(live.member.isPresent && canInvite(live)))
+  if (isStrict && !(live.member.isPresent && canInvite(live, getActingRole(context))))
     return createRejection(
       'INVITE_EXPIRED',
       'the creator of this invitation can no longer invite users: request a new invitation',
     );
-  const membersMax = getMembersMax(settings, live.header.isSealed);
+  const membersMax = getMembersMax(settings, live.header);
   return live.header.memberCount >= membersMax ? groupFullError(membersMax) : undefined;
 }
 

@@ -16,6 +16,7 @@ import { MEMBER_FLAG } from './member.ts';
 import { appendMemberFact } from './membership.ts';
 import { checkWritable } from './properties.ts';
 import { isBanned } from './restrictions.ts';
+import { getMembersMax } from './encrypted-rows.ts';
 
 export function applyJoinChannel(
   context: ApplyContext,
@@ -29,8 +30,8 @@ export function applyJoinChannel(
   if (wasMember && (live.member.isPresent || isAutomatic)) return noopResult(context);
   const forbidden = authorizeJoin(context, caller, wasMember);
   if (forbidden !== undefined) return reject(context, forbidden);
-  if (header.memberCount >= settings.membersMax)
-    return reject(context, groupFullError(settings.membersMax));
+  const membersMax = getMembersMax(settings, header);
+  if (header.memberCount >= membersMax) return reject(context, groupFullError(membersMax));
   // Only a former owner can reclaim a channel. Anyone else could take it over, hide it and delete its history.
   const reclaims = header.ownerCount === 0 && wasMember && live.member.role === ROLE.owner;
   const role = reclaims ? ROLE.owner : ROLE.member;
@@ -47,7 +48,7 @@ export function applyJoinChannel(
 }
 
 function authorizeJoin(
-  { live: { header, member } }: ApplyContext,
+  { live: { header, member }, isServerAdmin }: ApplyContext,
   caller: Uint8Array,
   wasMember: boolean,
 ): Rejection | undefined {
@@ -56,6 +57,8 @@ function authorizeJoin(
       'NOT_A_MEMBER',
       'you are banned from this channel: a moderator must lift the ban first',
     );
+  // A server admin manages a channel as a member, and must be able to unarchive it.
+  if (isServerAdmin) return undefined;
   if (wasMember && member.has(MEMBER_FLAG.removed))
     return createRejection(
       'NOT_A_MEMBER',

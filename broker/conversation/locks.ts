@@ -16,6 +16,8 @@ type UpdateField = Exclude<
 const LOCK_BY_FIELD: Readonly<Record<string, number>> = {
   ...LOCK_BIT,
   encrypt: LOCK_BIT.encryption,
+  membersCanPin: LOCK_BIT.settings,
+  membersCanSetTopic: LOCK_BIT.settings,
 } satisfies Record<UpdateField, number>;
 
 export function checkUpdateLocks(

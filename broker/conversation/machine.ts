@@ -6,6 +6,7 @@
 import { EMPTY, toDataView } from '../../core/bytes.ts';
 import {
   readLeaderClock,
+  CHANNEL_FLAG,
   COMMAND_OFFSET,
   COMMAND_KIND,
   commandCaller,
@@ -276,6 +277,9 @@ export class PackedConversationMachine implements ConversationMachine {
           : computeImportTime(lastMs, originMs, stamp),
       clockMs: readLeaderClock(view),
       isImported: originMs !== undefined,
+      isServerAdmin:
+        (view.getUint16(COMMAND_OFFSET.flags, true) & CHANNEL_FLAG.serverAdmin) !== 0 &&
+        this.#settings.featureLevel >= FEATURE_LEVEL.channelRules,
       conversation: command.slice(COMMAND_OFFSET.key, COMMAND_OFFSET.key + 16),
     };
     const applied = this.#withHold(dispatch(context, command));

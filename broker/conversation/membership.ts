@@ -38,6 +38,7 @@ import { getMembersMax, encryptionMismatchError } from './encrypted-rows.ts';
 import { isSystemUser } from '../../core/system-user.ts';
 import { checkBans, isBanned } from './restrictions.ts';
 import { checkWritable } from './properties.ts';
+import { getActingRole } from './channel-rules.ts';
 
 export function applyAddMembers(context: ApplyContext, command: AddMembersCommand): ApplyResult {
   const { live, conversation, nowMs } = context;
@@ -51,7 +52,7 @@ export function applyAddMembers(context: ApplyContext, command: AddMembersComman
   const inviterSlot = live.member.slot;
   const absent = dedupeUsers(command.users).filter((user) => !isPresent(context, user));
   if (absent.length === 0) return noopResult(context);
-  const membersMax = getMembersMax(context.settings, live.header.isSealed);
+  const membersMax = getMembersMax(context.settings, live.header);
   if (live.header.memberCount + absent.length > membersMax)
     return reject(context, groupFullError(membersMax));
   const { row, sequence } = appendMemberFact(context, 'added', {
@@ -119,7 +120,7 @@ export function joinWithoutInviter(
 ): ApplyResult {
   const { live, nowMs, conversation } = context;
   const { role, users } = added;
-  const membersMax = getMembersMax(context.settings, live.header.isSealed);
+  const membersMax = getMembersMax(context.settings, live.header);
   if (live.header.memberCount + users.length > membersMax)
     return reject(context, groupFullError(membersMax));
   const { row, sequence } = appendMemberFact(context, 'added', added);
@@ -147,7 +148,7 @@ export function applyRemoveMember(
       ? { conversation, answer: replayLeave(context) }
       : reject(context, stranger);
   if (live.header.isDirect) return reject(context, directMembersError());
-  const callerRole = live.member.role;
+  const callerRole = getActingRole(context);
   if (!leaves && !isOwnerOrAdmin(callerRole)) return reject(context, roleRequiredError());
   const stale = checkVersion(context, command);
   if (stale !== undefined) return reject(context, stale);
@@ -226,15 +227,16 @@ export function applySetRole(context: ApplyContext, command: SetRoleCommand): Ap
 }
 
 function authorizeAdd(context: ApplyContext, role: number): Rejection | undefined {
-  const { header, member } = context.live;
+  const { header } = context.live;
+  const own = getActingRole(context);
   if (header.isDirect) return directMembersError();
   if (!isRole(role)) return createRejection('BAD_FIELD', 'unknown role', { field: 'role' });
   const membersToo = (header.settings & SETTINGS_BIT.addMembersToo) !== 0;
-  const mayAdd = isOwnerOrAdmin(member.role) || (member.role === ROLE.member && membersToo);
+  const mayAdd = isOwnerOrAdmin(own) || (own === ROLE.member && membersToo);
   if (!mayAdd) return roleRequiredError();
   // Only owners can assign any role. Admins can add members and guests, and everyone else can add only members.
-  const plain = role === ROLE.member || (role === ROLE.guest && isOwnerOrAdmin(member.role));
-  if (!plain && member.role !== ROLE.owner) return roleRequiredError();
+  const plain = role === ROLE.member || (role === ROLE.guest && isOwnerOrAdmin(own));
+  if (!plain && own !== ROLE.owner) return roleRequiredError();
   return checkWritable(header);
 }
 

@@ -159,7 +159,13 @@ describe('a channel', () => {
     assert.equal(join(shard, id, CID).members?.length, 1);
     assertRejected(shard.update(id, ANN, { encrypt: true }), 'ENCRYPTION_MISMATCH');
     const view = shard.machine.view(id);
-    assert.deepEqual(view?.properties, { ...properties, archived: false, isDefault: false });
+    assert.deepEqual(view?.properties, {
+      ...properties,
+      archived: false,
+      isDefault: false,
+      membersCanPin: false,
+      membersCanSetTopic: false,
+    });
     assert.equal(view.me(BOB)?.historyFrom, 1);
   });
 });

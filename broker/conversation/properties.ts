@@ -4,7 +4,13 @@ import type { Command, ConversationProperties } from '../../core/command.ts';
 import { ROLE } from '../../core/facts.ts';
 import { createRejection, type ApplyContext, type Rejection } from './apply-context.ts';
 import { FEATURE_LEVEL } from './features.ts';
-import { PROPERTIES_BYTES, PROPERTY_BIT, SETTINGS_BIT, type HeaderCursor } from './header.ts';
+import {
+  MEMBER_RIGHT,
+  PROPERTIES_BYTES,
+  PROPERTY_BIT,
+  SETTINGS_BIT,
+  type HeaderCursor,
+} from './header.ts';
 import type { LiveConversation } from './live-conversation.ts';
 
 type Change = Partial<ConversationProperties>;
@@ -19,6 +25,8 @@ const NONE: ConversationProperties = {
   isDefault: false,
   topic: '',
   messageTimerMs: 0,
+  membersCanPin: false,
+  membersCanSetTopic: false,
 };
 
 export function readProperties(header: HeaderCursor): ConversationProperties {
@@ -32,15 +40,19 @@ export function readProperties(header: HeaderCursor): ConversationProperties {
       ? text(header.bytes.subarray(topicAt, header.at + header.controlsOffset))
       : '',
     messageTimerMs: header.messageTimerS * 1000,
+    membersCanPin: (header.memberRights & MEMBER_RIGHT.pin) !== 0,
+    membersCanSetTopic: (header.memberRights & MEMBER_RIGHT.topic) !== 0,
   };
 }
 
 /** Older replicas ignore a command's properties, so every replica must ignore them until all are upgraded. */
 export function omitUnsupported({ settings }: ApplyContext, command: Command): Command {
-  if (settings.featureLevel >= FEATURE_LEVEL.hardening || !('properties' in command))
+  if (settings.featureLevel >= FEATURE_LEVEL.channelRules || !('properties' in command))
     return command;
-  const { properties: _, ...supported } = command;
-  return supported;
+  const { properties, ...supported } = command;
+  if (settings.featureLevel < FEATURE_LEVEL.hardening) return supported;
+  const { membersCanPin: _pin, membersCanSetTopic: _topic, ...known } = properties ?? {};
+  return { ...command, properties: known };
 }
 
 export function checkProperties(
@@ -63,7 +75,12 @@ export function setProperties(live: LiveConversation, change: Change): string[] 
   const before = readProperties(header);
   const after = { ...before, ...change };
   const topic = utf8(after.topic);
-  const hasSection = topic.length > 0 || after.messageTimerMs > 0;
+  const rights = after.channel
+    ? (after.membersCanPin ? MEMBER_RIGHT.pin : 0) |
+      (after.membersCanSetTopic ? MEMBER_RIGHT.topic : 0)
+    : 0;
+  const changesRights = before.channel && after.channel && rights !== header.memberRights;
+  const hasSection = topic.length > 0 || after.messageTimerMs > 0 || rights !== 0;
   const offset = header.propertiesOffset;
   live.spliceHeader(
     offset,
@@ -78,14 +95,15 @@ export function setProperties(live: LiveConversation, change: Change): string[] 
     (hasSection ? PROPERTY_BIT.section : 0);
   if (hasSection) {
     header.view.setUint32(header.at + offset, Math.ceil(after.messageTimerMs / 1000), true);
-    header.view.setUint16(header.at + offset + 4, topic.length, true);
+    header.view.setUint16(header.at + offset + 4, topic.length | rights, true);
     header.bytes.set(topic, header.at + offset + PROPERTIES_BYTES);
   }
   live.markHeaderDirty();
   if (after.channel && !before.channel) revealHistory(live);
   // Otherwise any member, or a link that a member created earlier, could admit users to the private group.
   if (before.channel && !after.channel) header.settings &= ~SETTINGS_BIT.addMembersToo;
-  return ANNOUNCED.filter((name) => before[name] !== after[name]);
+  const changed = ANNOUNCED.filter((name) => before[name] !== after[name]);
+  return changesRights ? [...changed, 'settings'] : changed;
 }
 
 /** Rejects a change to a conversation that is closed or archived. */

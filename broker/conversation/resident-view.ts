@@ -97,8 +97,8 @@ export class ResidentView implements ConversationView {
     return this.#live.header.memberCount;
   }
   get membersMax(): number {
-    const { isDirect, isSealed } = this.#live.header;
-    return isDirect ? DIRECT_MEMBERS_MAX : getMembersMax(this.#settings, isSealed);
+    const { header } = this.#live;
+    return header.isDirect ? DIRECT_MEMBERS_MAX : getMembersMax(this.#settings, header);
   }
   get settings(): ConversationView['settings'] {
     const { settings, slowModeMs } = this.#live.header;

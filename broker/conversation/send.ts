@@ -298,6 +298,8 @@ function authorize(context: ApplyContext, send: SendView): Rejection | undefined
   // Members of an announcement-only group can still vote. In a channel, they can also react.
   if (send.bodyKind === BODY_KIND.reaction && (header.isChannel || isVote(context, send)))
     return undefined;
+  if (send.bodyKind === BODY_KIND.pin && context.isServerAdmin && header.isChannel)
+    return undefined;
   if ((header.settings & SETTINGS_BIT.sendAdminsOnly) !== 0)
     return createRejection('ROLE_REQUIRED', 'only owners and admins can send messages here');
   const isMessage =

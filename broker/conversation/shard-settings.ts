@@ -1,13 +1,14 @@
 /**
  * The configuration that `apply` depends on. It comes from entries in the shard's own log, never from a file or a flag.
  * It is stored as a special kind of header under the entry's key. Version 1 of the on-disk format starts with a u8
- * version, a u8 kind (always 3) and two zero bytes. The fields follow in the order written below. The list of holds and
- * the cluster map come last, and are omitted if they are empty and nothing follows them.
+ * version, a u8 kind (always 3) and two zero bytes. The fields follow in the order written below. The list of holds,
+ * the cluster map and the channel size limit come last, and are omitted if they are empty and nothing follows them.
  */
 import { ByteReader, ByteWriter, EMPTY } from '../../core/bytes.ts';
 import type { ShardSettingsCommand } from '../../core/command.ts';
 import { invariant } from '../../core/invariant.ts';
 import { HEADER_KIND } from './header.ts';
+import { FEATURE_LEVEL } from './features.ts';
 
 const SETTINGS_VERSION = 1;
 
@@ -16,6 +17,8 @@ export interface ShardSettings {
   readonly clusterId: Uint8Array;
   readonly epoch: number;
   readonly membersMax: number;
+  /** Undefined for the default. */
+  readonly channelMembersMax?: number | undefined;
   readonly editWindowMs: number;
   readonly editsMax: number;
   readonly featureLevel: number;
@@ -52,6 +55,10 @@ export function toShardSettings(
     clusterId: command.clusterId.slice(),
     epoch: command.epoch,
     membersMax: command.membersMax,
+    ...(command.channelMembersMax !== undefined &&
+      command.featureLevel >= FEATURE_LEVEL.channelRules && {
+        channelMembersMax: command.channelMembersMax,
+      }),
     editWindowMs: command.editWindowMs,
     editsMax: command.editsMax,
     featureLevel: command.featureLevel,
@@ -70,6 +77,12 @@ export function encodeShardSettings(settings: ShardSettings): Uint8Array {
   out.raw(settings.clusterId).u53(settings.epoch).u32(settings.membersMax);
   out.u53(settings.editWindowMs).u32(settings.editsMax).u32(settings.featureLevel);
   out.bytes(settings.hashKey);
+  if (settings.channelMembersMax !== undefined)
+    return out
+      .bytes(settings.held)
+      .bytes(settings.clusterMap)
+      .u32(settings.channelMembersMax)
+      .finish();
   if (settings.clusterMap.length > 0)
     return out.bytes(settings.held).bytes(settings.clusterMap).finish();
   return (settings.held.length === 0 ? out : out.bytes(settings.held)).finish();
@@ -88,5 +101,6 @@ export function decodeShardSettings(value: Uint8Array): ShardSettings {
     hashKey: input.bytes().slice(),
     held: input.remaining === 0 ? EMPTY : input.bytes().slice(),
     clusterMap: input.remaining === 0 ? EMPTY : input.bytes().slice(),
+    ...(input.remaining === 0 ? {} : { channelMembersMax: input.u32() }),
   };
 }

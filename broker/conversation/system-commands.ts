@@ -37,6 +37,7 @@ import { clearDeletion, deleteConversation, erasingError, isErasing } from './de
 import { createDirect } from './direct.ts';
 import { freezeMarkers } from './frozen-markers.ts';
 import { createKeyedGroup, membersOnlyError, updateFields } from './system-upsert.ts';
+import { checkNameClaim } from './channel-rules.ts';
 
 export function applySystemCommand(context: ApplyContext, command: SystemCommand): ApplyResult {
   const { live } = context;
@@ -108,7 +109,10 @@ function ensureDirect(context: ApplyContext, { caller, users }: CreateDirectComm
   };
 }
 
-function setLifecycle(context: ApplyContext, { state }: SetLifecycleCommand): ApplyResult {
+function setLifecycle(
+  context: ApplyContext,
+  { state, nameClaim }: SetLifecycleCommand,
+): ApplyResult {
   if (state === 'deleted') return deleteConversation(context);
   const { isDirect, memberCount, slotCount } = context.live.header;
   // A third slot belongs to the system user.
@@ -117,7 +121,11 @@ function setLifecycle(context: ApplyContext, { state }: SetLifecycleCommand): Ap
       'a user was removed from this conversation: call CreateDirectConversation to restore it';
     return reject(context, createRejection('NOT_A_MEMBER', message));
   }
-  return setClosed(context, SYSTEM_USER, state === 'closed');
+  const closed = state === 'closed';
+  const unclaimed = checkNameClaim(context, nameClaim, { closed });
+  return unclaimed === undefined
+    ? setClosed(context, SYSTEM_USER, closed)
+    : reject(context, unclaimed);
 }
 
 function addMembers(context: ApplyContext, command: ManageMembersCommand): ApplyResult {

@@ -36,6 +36,7 @@ import {
   setRetention,
   setSettings,
 } from './update-conversation.ts';
+import { checkNameClaim } from './channel-rules.ts';
 
 /** An application that adds a user later, such as a support agent, expects that user to see the earlier messages. */
 const INITIAL_SETTINGS: GroupSettings = {
@@ -84,7 +85,8 @@ export function updateFields(context: ApplyContext, command: UpsertGroupCommand)
   const invalid =
     (hasGroupFields(command) ? checkIsGroup(context) : undefined) ??
     checkEncryptionRules(context, command) ??
-    checkExtension(context, command);
+    checkExtension(context, command) ??
+    checkNameClaim(context, command.nameClaim, { ...properties, name: command.name });
   if (invalid !== undefined) return reject(context, invalid);
   const fields = setFields(context, command);
   const encrypts = encrypt && !live.header.isSealed;

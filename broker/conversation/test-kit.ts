@@ -392,6 +392,7 @@ export class Shard {
 
   settings(settings: {
     membersMax?: number;
+    channelMembersMax?: number;
     editWindowMs?: number;
     editsMax?: number;
     featureLevel?: number;
@@ -405,6 +406,7 @@ export class Shard {
         clusterId: testId(1, 4),
         epoch: 1_700_000_000,
         membersMax: settings.membersMax ?? 500,
+        channelMembersMax: settings.channelMembersMax,
         editWindowMs: settings.editWindowMs ?? 48 * 3_600_000,
         editsMax: settings.editsMax ?? 100,
         featureLevel: settings.featureLevel ?? FEATURE_LEVEL_MAX,

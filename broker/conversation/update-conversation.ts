@@ -4,7 +4,7 @@
  * set retention for direct conversations.
  */
 import { isZero, sameBytes, utf8 } from '../../core/bytes.ts';
-import type { UpdateConversationCommand } from '../../core/command.ts';
+import type { ConversationProperties, UpdateConversationCommand } from '../../core/command.ts';
 import { directConversationRaw } from '../../core/ids.ts';
 import { isSystemUser } from '../../core/system-user.ts';
 import {
@@ -26,7 +26,7 @@ import {
   checkMembership,
   checkVersion,
 } from './group.ts';
-import { SETTINGS_BIT, encodeSettingsByte } from './header.ts';
+import { MEMBER_RIGHT, SETTINGS_BIT, encodeSettingsByte } from './header.ts';
 import { U48_MAX } from './packed.ts';
 import { encryptionMismatchError } from './encrypted-rows.ts';
 import { checkProperties, checkWritable, setProperties } from './properties.ts';
@@ -35,6 +35,7 @@ import { checkMute } from './restrictions.ts';
 import { createDirect } from './direct.ts';
 import { isManaged } from './application-data.ts';
 import { checkUpdateLocks } from './locks.ts';
+import { checkNameClaim, hasMemberRight, withChannelDefaults } from './channel-rules.ts';
 
 const PICTURE_BYTES_MAX = 64;
 /** Large enough for 500 code points. */
@@ -48,12 +49,15 @@ export function applyUpdate(
   if (locked !== undefined) return reject(context, locked);
   if (command.encrypt === true) return applyEnableEncryption(context, command);
   const { live, conversation } = context;
-  if (isTimerChange(command) && (!live.isCreated || live.header.isDirect))
+  if (setsOnly(command, 'messageTimerMs') && (!live.isCreated || live.header.isDirect))
     return applyDirectTimer(context, command);
   const forbidden = authorizeUpdate(context, command) ?? checkMutedUpdate(context, command);
   if (forbidden !== undefined) return reject(context, forbidden);
   const { header } = live;
-  const invalid = checkVersion(context, command) ?? checkChannelRules(context, command);
+  const invalid =
+    checkVersion(context, command) ??
+    checkChannelRules(context, command) ??
+    checkNameClaim(context, command.nameClaim, { ...command.properties, name: command.name });
   if (invalid !== undefined) return reject(context, invalid);
   // In an end-to-end encrypted group, only members can see the name and description. The avatar does not need to be
   // hidden from the server, because the server is what serves it.
@@ -80,7 +84,8 @@ export function applyUpdate(
     return reject(context, badTextError('description'));
   const { properties } = command;
   const listing = header.isChannel || properties?.channel === true ? { listingChanged: true } : {};
-  const fields = properties === undefined ? [] : setProperties(live, properties);
+  const fields =
+    properties === undefined ? [] : setProperties(live, withChannelDefaults(context, properties));
   if (name !== undefined && !sameBytes(name, readName(context))) {
     live.setName(name);
     fields.push('name');
@@ -93,7 +98,11 @@ export function applyUpdate(
     live.setDescription(description);
     fields.push('description');
   }
-  if (command.settings !== undefined && setSettings(context, command.settings))
+  if (
+    command.settings !== undefined &&
+    setSettings(context, command.settings) &&
+    !fields.includes('settings')
+  )
     fields.push('settings');
   const keeps = command.keepMs !== undefined && setRetention(context, command);
   if (keeps) fields.push('keepMs');
@@ -114,11 +123,13 @@ export function applyUpdate(
   };
 }
 
-/** Whether the command sets the message timer and nothing else. */
-function isTimerChange(command: UpdateConversationCommand): boolean {
+function setsOnly(
+  command: UpdateConversationCommand,
+  property: keyof ConversationProperties,
+): boolean {
   const { name, description, pictureMediaId, settings, keepMs, properties = {} } = command;
   return (
-    Object.keys(properties).join() === 'messageTimerMs' &&
+    Object.keys(properties).join() === property &&
     (name ?? description ?? pictureMediaId ?? settings ?? keepMs) === undefined
   );
 }
@@ -180,6 +191,13 @@ function checkChannelRules(
       'ROLE_REQUIRED',
       'an application manages this group, so it cannot be a channel',
     );
+  const setsRights = (properties.membersCanPin ?? properties.membersCanSetTopic) !== undefined;
+  if (setsRights && !(properties.channel ?? header.isChannel))
+    return createRejection(
+      'BAD_FIELD',
+      'membersCanPin and membersCanSetTopic apply only to channels: omit them',
+      { field: 'updateMask' },
+    );
   if ((properties.channel ?? header.isChannel) && settings?.historyAll === false)
     return createRejection(
       'BAD_FIELD',
@@ -192,10 +210,17 @@ function checkChannelRules(
 /** Moves the member cursor to the caller's record. Changes made by the operator do not have a caller. */
 function authorizeUpdate(
   context: ApplyContext,
-  { caller, keepMs, properties }: UpdateConversationCommand,
+  command: UpdateConversationCommand,
 ): Rejection | undefined {
   const { live } = context;
+  const { caller, keepMs, properties } = command;
   if (isZero(caller)) return live.isCreated ? undefined : unknownConversationError();
+  if (
+    setsOnly(command, 'topic') &&
+    checkMembership(context, caller) === undefined &&
+    hasMemberRight(context, MEMBER_RIGHT.topic)
+  )
+    return checkWritable(live.header);
   const ownersOnly = keepMs !== undefined || properties?.channel !== undefined;
   const forbidden = authorizeChange(context, caller, ownersOnly);
   if (forbidden !== undefined || keepMs === undefined || !live.header.isKeptByOperator)

@@ -8,10 +8,15 @@ import { COMMAND_KIND, NO_ID, type ShardSettingsCommand } from '../../core/comma
 import { encodeCommand } from '../../core/command-codec.ts';
 import { ID_BYTES } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
+import { CHANNEL_MEMBERS_DEFAULT } from '../../core/channel-rules.ts';
+import { FEATURE_LEVEL } from '../conversation/features.ts';
 
 export type ShardSettings = Omit<ShardSettingsCommand, 'kind' | 'timeMs' | 'key' | 'caller'>;
 /** The settings that come from a node's configuration. */
-export type ConfiguredSettings = Pick<ShardSettings, 'membersMax' | 'editWindowMs' | 'editsMax'>;
+export type ConfiguredSettings = Pick<
+  ShardSettings,
+  'membersMax' | 'channelMembersMax' | 'editWindowMs' | 'editsMax'
+>;
 
 /**
  * Returns the key for a shard's settings entry and for the header unit that the settings are flushed to. The key maps
@@ -39,6 +44,8 @@ export function encodeSettingsCommand(shard: number, settings: ShardSettings): U
 export function isConfigured(wanted: ConfiguredSettings, applied: ConfiguredSettings): boolean {
   return (
     wanted.membersMax === applied.membersMax &&
+    (wanted.channelMembersMax ?? CHANNEL_MEMBERS_DEFAULT) ===
+      (applied.channelMembersMax ?? CHANNEL_MEMBERS_DEFAULT) &&
     wanted.editWindowMs === applied.editWindowMs &&
     wanted.editsMax === applied.editsMax
   );
@@ -51,12 +58,9 @@ export function getSettingsUpdate(
 ): ShardSettings | undefined {
   if (applied === undefined) return wanted;
   invariant(sameBytes(wanted.clusterId, applied.clusterId), 'placement.same-cluster');
-  if (isConfigured(wanted, applied) && wanted.featureLevel <= applied.featureLevel)
-    return undefined;
-  return {
-    ...wanted,
-    featureLevel: Math.max(wanted.featureLevel, applied.featureLevel),
-    epoch: applied.epoch,
-    hashKey: applied.hashKey,
-  };
+  const featureLevel = Math.max(wanted.featureLevel, applied.featureLevel);
+  const next = { ...wanted, featureLevel, epoch: applied.epoch, hashKey: applied.hashKey };
+  // The shard would ignore the limit, so it would be proposed forever.
+  if (featureLevel < FEATURE_LEVEL.channelRules) delete next.channelMembersMax;
+  return isConfigured(next, applied) && featureLevel === applied.featureLevel ? undefined : next;
 }

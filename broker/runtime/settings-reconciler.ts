@@ -138,7 +138,8 @@ export class SettingsReconciler {
   get #target(): ShardSettings {
     const { settings: wanted } = this.#options;
     const adopted = this.#isChanged ? undefined : this.#adopted;
-    return { ...wanted, ...adopted, clusterId: wanted.clusterId };
+    const { channelMembersMax } = adopted ?? wanted;
+    return { ...wanted, ...adopted, channelMembersMax, clusterId: wanted.clusterId };
   }
 
   /** The first shard's settings, or undefined if this node does not know them yet. */

@@ -46,7 +46,9 @@ async function listInvites(
   const { view, raw, index } = readable;
   const { user } = context.caller;
   const role = view.me(user)?.role;
-  const leads = role === ROLE.owner || role === ROLE.admin;
+  // A gateway reads as the server on behalf of a server admin.
+  const leads =
+    role === ROLE.owner || role === ROLE.admin || (isZero(user) && view.properties.channel);
   const seen = view.listInvitations().filter(({ maker }) => leads || sameBytes(maker, user));
   return { response: { invites: seen.reverse().map((each) => renderInvite(raw, each)) }, index };
 }
@@ -85,7 +87,10 @@ async function readInvite(
   if (reads.isQuarantined(raw)) throw quarantinedError('conversation');
   const { usesMax, uses, expireTimeMs, guests, maker, target } = found;
   const role = view.me(maker)?.role;
-  const mayStillInvite = role !== undefined && canRoleInvite(role, view.settings.addMembersToo);
+  const { channel } = view.properties;
+  const mayStillInvite =
+    role !== undefined &&
+    ((channel && request.creatorIsServerAdmin) || canRoleInvite(role, view.settings.addMembersToo));
   const isOrphaned = reads.featureLevel(raw) >= FEATURE_LEVEL.hardening && !mayStillInvite;
   return {
     response: {
@@ -100,6 +105,7 @@ async function readInvite(
       application: view.applicationId,
       creator: maker,
       target,
+      channel,
     },
     index,
   };

@@ -191,7 +191,8 @@ function toStandardFields(
   const reader = { raw: view.conversation, slot: view.findSlot(user) };
   const peer = view.kind === 'direct' ? view.peer(user) : undefined;
   const peerMarks = peer === undefined ? undefined : view.member(peer, user);
-  const { channel, topic, archived, messageTimerMs } = view.properties;
+  const { channel, topic, archived, messageTimerMs, membersCanPin, membersCanSetTopic } =
+    view.properties;
   return {
     conversationId: encodeId('cnv', view.conversation),
     kind: view.kind,
@@ -235,6 +236,8 @@ function toStandardFields(
     topic,
     archived,
     messageTimerMs,
+    membersCanPin,
+    membersCanSetTopic,
     type: view.type,
     lockedProperties: listLocked(view.locks),
   };

@@ -56,7 +56,7 @@ Server.ResumeWebhook: Resumes a paused webhook from where it stopped.
 Server.ReplayWebhook: Resends events from the last three days.
 Channels.List: Lists or searches channels, ordered by name. Names that start with the query come first.
 Channels.Preview: Returns a channel and up to 50 of its messages without joining it. To download files, join the channel. A banned user gets \`NOT_A_MEMBER\`. Replies that appear only in a thread are omitted, unless \`around\` names one.
-Channels.Join: Joins a channel. The call also succeeds if you are already a member. It fails with \`NOT_A_MEMBER\` if you were removed or are banned, \`CONVERSATION_CLOSED\` if the channel is archived and has an owner, or \`GROUP_FULL\`.
+Channels.Join: Joins a channel. The call also succeeds if you are already a member. It fails with \`NOT_A_MEMBER\` if you were removed or are banned, \`CONVERSATION_CLOSED\` if the channel is archived and has an owner, or \`GROUP_FULL\`. A server admin can also join after a removal and while the channel is archived.
 Channels.SetDefault: Sets whether new users join a channel automatically. You must be a server admin (\`ROLE_REQUIRED\`). A server can have 20 default channels (\`QUOTA_EXCEEDED\`). Archiving a channel or making it private clears the setting.
 Bots.SetCommands: Replaces the calling bot's slash commands. A bot can have up to 50 commands.
 Bots.Press: Presses a button in a message. The bot receives an event immediately, or when it reconnects. Retrying with the same \`requestId\` does not create a second event. For a system message, the application's backend receives a \`button_pressed\` event.
@@ -306,6 +306,8 @@ Conversation.key: The key that a named application gave the group. The built-in 
 Conversation.type: \`direct\`, \`group\`, or the type that an application gave the group. It never changes.
 Conversation.lockedProperties: The fields that only the application's backend can change, such as \`name\` or \`pins\`.
 Conversation.groupDm: True if the group is a DM between three or more users. It notifies like a DM and can never become a channel.
+Conversation.membersCanPin: True if a channel's members can pin and unpin messages. On in a new channel. Guests never can, and neither can members while \`settings.send\` is \`admins\`.
+Conversation.membersCanSetTopic: True if a channel's members can set its topic, with the same default and exceptions as \`membersCanPin\`.
 Me.role: \`member\`, \`owner\`, \`admin\` or \`guest\`. Empty if the user is not a member.
 Me.historyFrom: The first sequence that the user can read.
 Me.notify: \`all\`, \`mentions\` or \`none\`.
@@ -570,7 +572,7 @@ CreateConversationRequest.requestId: A UUID chosen by the caller. Retrying with 
 CreateConversationRequest.channel: Creates a channel, which is never encrypted and always shows its full history. Fails with BAD_FIELD if an active channel has the same name.
 CreateConversationRequest.topic: At most 250 code points. Not allowed in an encrypted group.
 CreateConversationRequest.messageTimerMs: New messages disappear this long after they are sent, rounded up to whole seconds. 0 means never.
-UpdateConversationRequest.conversation: The fields that can be updated are name, description, pictureMediaId, settings, keepMs, encryption, channel, topic, archived and messageTimerMs.
+UpdateConversationRequest.conversation: The fields that can be updated are name, description, pictureMediaId, settings, keepMs, encryption, channel, topic, archived, messageTimerMs, membersCanPin and membersCanSetTopic.
 UpdateConversationRequest.updateMask: The names of the fields to update. If empty, all fields that are set are updated.
 UpdateConversationRequest.ifMatch: If set, the call succeeds only if the conversation's etag still matches.
 CloseConversationRequest.ifMatch: If set, the call succeeds only if the conversation's etag still matches.

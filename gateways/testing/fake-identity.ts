@@ -244,6 +244,13 @@ export class FakeIdentity implements IdentityPort, TokenVerifier, HookVerifier {
     return Promise.resolve(users.filter((user) => this.disabled.has(encodeId('usr', user))));
   }
 
+  /** Nobody is a server admin, and every name is free. */
+  callChannels(call: string, wanted: unknown): Promise<unknown> {
+    return Promise.resolve(
+      call === 'reserveName' && { ...(wanted as object), untilMs: Number.MAX_SAFE_INTEGER },
+    );
+  }
+
   findAppRole(): Promise<undefined> {
     return Promise.resolve(undefined);
   }

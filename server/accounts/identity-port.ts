@@ -52,6 +52,7 @@ import type { IdentityHandlers } from './identity-handlers.ts';
 import { readTimePage } from '../../core/time-pages.ts';
 import { getDeviceList, getSessionList } from '../../services/identity/account-lists.ts';
 import { SEARCH_MAX } from '../../services/identity/profiles.ts';
+import type { ChannelOperations } from '../../api/conversations/channel-operations.ts';
 
 /** The services, other than accounts, that users and applications can call. */
 type ExtraServices = PushCalls & TopicCalls & SignInService & WorkspaceCalls;
@@ -114,6 +115,10 @@ export class IdentityGateway implements IdentityPort {
 
   async findAppUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
     return toRawIds(await this.#identity.findAppUsers(toUserIds(users)));
+  }
+
+  callChannels(call: keyof ChannelOperations, argument: unknown): Promise<unknown> {
+    return this.#requireExtraServices().handleChannelCall(call, argument);
   }
 
   async findAppRole(user: Uint8Array): Promise<string | undefined> {

@@ -29,6 +29,7 @@ import { decodeId, encodeId } from '../../core/ids.ts';
 import { isKafkaUrl } from '../../services/kafka/kafka-url.ts';
 import { isTurnUrl } from '../../services/workspace/calls/turn-credential.ts';
 import { isSearchUrl } from '../../services/search/opensearch/search-url.ts';
+import { CHANNEL_MEMBERS_DEFAULT } from '../../core/channel-rules.ts';
 
 /** The roles that a node can have: storing conversations, serving users, sending notifications, and relaying clients. */
 export type Role = 'broker' | 'gateway' | 'worker' | 'edge';
@@ -98,6 +99,7 @@ export interface Config {
   readonly uncommittedStoreBytesMax: number;
   readonly syncTokenTtlMs: number;
   readonly groupMembersMax: number;
+  readonly channelMembersMax: number;
   readonly groupHeadsMembersMin: number;
   readonly editWindowMs: number;
   readonly featuresOff: readonly string[];
@@ -625,7 +627,15 @@ export const CONFIG_TABLE: ConfigTable = {
       500,
       'members',
       { min: 2, max: 10_000 },
-      'Maximum members per group. Adding more fails with GROUP_FULL. In a cluster, the value most recently changed on any node applies.',
+      'Maximum members per private group. Adding more fails with GROUP_FULL. In a cluster, the value most recently changed on any node applies.',
+    ),
+  ),
+  channelMembersMax: reloadable(
+    integer(
+      CHANNEL_MEMBERS_DEFAULT,
+      'members',
+      { min: 2, max: 10_000 },
+      'Maximum members per channel. Joining a full channel fails with GROUP_FULL. In a cluster, the value most recently changed on any node applies.',
     ),
   ),
   groupHeadsMembersMin: integer(

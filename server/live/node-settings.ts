@@ -102,7 +102,7 @@ export class NodeSettings {
       }),
       store()?.configure({
         limits: { historyMs, undeliveredMs },
-        settings: { membersMax, editWindowMs },
+        settings: { membersMax, channelMembersMax: config.channelMembersMax, editWindowMs },
       }),
       workers()?.follow(),
     ]);

@@ -80,6 +80,7 @@ export function buildStoreOptions({
       epoch: cluster.epoch,
       hashKey: cluster.hashKey,
       membersMax: config.groupMembersMax,
+      channelMembersMax: config.channelMembersMax,
       editWindowMs: config.editWindowMs,
       editsMax: EDITS_MAX,
       featureLevel: cluster.level,

@@ -159,7 +159,7 @@ export interface StoreCalls {
 /** The settings that can be changed while a store is running. */
 export interface StoreSettings {
   readonly limits: Pick<StoreLimits, 'historyMs' | 'undeliveredMs'>;
-  readonly settings: Pick<ShardSettings, 'membersMax' | 'editWindowMs'>;
+  readonly settings: Pick<ShardSettings, 'membersMax' | 'channelMembersMax' | 'editWindowMs'>;
 }
 
 /** The process exit code for a fatal store failure. */

@@ -30,7 +30,7 @@ export interface WorkersOptions {
   readonly membership: { readonly nodes: readonly number[] };
   /** Queries each node about the users that it serves. */
   readonly nodes: Pick<ClusterService, 'getLiveConnections' | 'fetchHops' | 'broadcastHint'>;
-  readonly audit: Pick<AuditLog, 'enqueue'> & Pick<AuditStore, 'list'>;
+  readonly audit: AuditLog & Pick<AuditStore, 'list'>;
   /** False until the database's owner has been checked, if the node started during an outage. */
   readonly isDatabaseOpen: () => boolean;
   readonly probe: WorkProbe;

@@ -46,6 +46,7 @@ import { createSendContext } from '../broker-client/send-context.ts';
 import type { WorkspaceCalls } from '../../services/workspace/contract.ts';
 import type { WorkersOptions } from './workers-options.ts';
 import { Workspace } from './workspace.ts';
+import type { NameReservations } from '../../api/conversations/channel-names.ts';
 
 export class Workers {
   readonly ids: IdResolver;
@@ -100,6 +101,7 @@ export class Workers {
       server: formatIdentity(cluster),
       surroundings: createSendContext(config, cluster),
       secret: options.secret ?? cluster.hashKey,
+      channelNames: Workers.createChannelNames(() => this),
       exportWorkspaceData: async (userId) => this.workspace?.exportUser(userId),
     });
     this.groups = new GroupService({ ...options, broker, shards, identity, clock: REAL_CLOCK });
@@ -220,14 +222,19 @@ export class Workers {
         if (started === undefined) throw startingError();
         return started.sendHook.moderate(message);
       },
-      handleWorkspaceCall: async (...args) => {
-        const workspace = workers()?.workspace;
-        if (workspace === undefined) throw startingError();
-        return workspace.handleWorkspaceCall(...args);
-      },
+      handleWorkspaceCall: async (...args) =>
+        requireWorkspace(workers()).handleWorkspaceCall(...args),
+      handleChannelCall: async (...args) => requireWorkspace(workers()).handleChannelCall(...args),
       webPushKey: async () => push().webPushKey(),
       testPush: async (...args) => push().testPush(...args),
       notify: async (...args) => push().notify(...args),
+    };
+  }
+
+  static createChannelNames(workers: () => Workers | undefined): NameReservations {
+    return {
+      reserveName: async (wanted) => requireWorkspace(workers()).channelCalls.reserveName(wanted),
+      releaseName: async (held) => workers()?.workspace?.channelCalls.releaseName(held),
     };
   }
 
@@ -262,6 +269,11 @@ export class Workers {
       this.workspace?.stop(),
     ]);
   }
+}
+
+function requireWorkspace(workers: Workers | undefined): Workspace {
+  if (workers?.workspace === undefined) throw startingError();
+  return workers.workspace;
 }
 
 function startingError(): ParleyError {

@@ -26,6 +26,8 @@ import { ConversationStore } from '../../services/server-api/conversation-store.
 import type { BrokerReader } from '../broker-client/broker-reader.ts';
 import type { WorkersOptions } from './workers-options.ts';
 import { createPolicyLookup } from '../accounts/policies.ts';
+import type { ChannelOperations } from '../../api/conversations/channel-operations.ts';
+import { ChannelAuthority } from '../../services/workspace/channels/channel-authority.ts';
 
 interface WorkspaceOptions extends WorkersOptions {
   readonly target: DatabaseTarget;
@@ -41,6 +43,7 @@ interface WorkspaceOptions extends WorkersOptions {
 }
 
 export class Workspace implements WorkspaceCalls {
+  readonly channelCalls: ChannelOperations;
   readonly #database: Database;
   readonly #services: readonly WorkspaceService[];
   readonly #handlers: WorkspaceHandlers;
@@ -55,6 +58,14 @@ export class Workspace implements WorkspaceCalls {
     const isEnabled = (): boolean => !options.config.featuresOff.includes('channels');
     const channels = new DefaultChannels({ ...options, database, isEnabled, timers: REAL_TIMERS });
     channels.start();
+    const { hashKey } = options.cluster;
+    this.channelCalls = new ChannelAuthority({
+      ...options,
+      database,
+      hashKey,
+      clock: REAL_CLOCK,
+      timers: REAL_TIMERS,
+    });
     const getPolicy = createPolicyLookup(options.applications);
     const calls = new CallService({
       ...options,
@@ -106,6 +117,11 @@ export class Workspace implements WorkspaceCalls {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     return this.#handlers[method](request as never, caller);
   };
+
+  // `callChannels` in api/common/routine.ts checks the argument's type.
+  handleChannelCall: WorkspaceCalls['handleChannelCall'] = async (call, argument) =>
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+    this.channelCalls[call](argument as never);
 
   async exportUser(userId: string): Promise<object> {
     const fields = {};

@@ -49,6 +49,9 @@ export interface SourceConversation {
   readonly isChannel?: boolean;
   /** True for the channel that every new user of the source system joins. */
   readonly isDefault?: boolean;
+  /** If absent, the default of a new channel applies. */
+  readonly membersCanPin?: boolean;
+  readonly membersCanSetTopic?: boolean;
   readonly isArchived?: boolean;
   readonly messageTimerMs?: number;
   readonly settings?: SourceSettings;

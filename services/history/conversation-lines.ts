@@ -50,6 +50,7 @@ export async function* exportConversation(
   // messages from before that point.
   const { encryption, encryptedFrom } = state.conversation;
   const encrypted = encryption === 'mls' && encryptedFrom === 0;
+  const { membersCanPin, membersCanSetTopic } = state.conversation;
   const pins = new Set(state.conversation.pins);
   const { settings, keepMs, keptByOperator, topic, channel, archived, messageTimerMs } =
     state.conversation;
@@ -72,6 +73,7 @@ export async function* exportConversation(
     encrypted,
     messageTimerMs,
     ...(kind === 'group' ? { settings, keepMs, keptByOperator, topic, channel, archived } : {}),
+    ...(channel && { membersCanPin, membersCanSetTopic }),
   };
   const key = reader === undefined ? owner?.reference : '';
   yield formatLine({

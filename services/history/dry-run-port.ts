@@ -26,6 +26,7 @@ import { prepareRow } from './imported-row.ts';
 
 export interface ImportLimits {
   readonly groupMembersMax: number;
+  readonly channelMembersMax?: number;
   readonly mediaFileBytesMax: number;
   readonly mediaUserBytesMax: number;
   readonly mediaTypes: readonly string[];
@@ -47,6 +48,7 @@ export class DryRunPort implements ImportPort {
   /** Pin counts by conversation ID. */
   readonly #pins = new Map<string, number>();
   /** Member counts by conversation ID. */
+  readonly #channels = new Set<string>();
   readonly #members = new Map<string, number>();
 
   constructor(limits: ImportLimits) {
@@ -74,6 +76,7 @@ export class DryRunPort implements ImportPort {
         ? directConversationRaw(one, other)
         : groupConversationRaw(one, newRawId(1));
     const conversationId = encodeId('cnv', raw);
+    if (request.channel) this.#channels.add(conversationId);
     if (request.kind !== 'direct') this.#countMembers(conversationId, request.members.length);
     return { conversationId, resumeAt: new Uint8Array(0), duplicateName: false };
   };
@@ -121,7 +124,8 @@ export class DryRunPort implements ImportPort {
 
   #countMembers(conversationId: string, added: number): void {
     const count = (this.#members.get(conversationId) ?? 0) + added;
-    if (count > this.#limits.groupMembersMax)
+    const { groupMembersMax, channelMembersMax = groupMembersMax } = this.#limits;
+    if (count > (this.#channels.has(conversationId) ? channelMembersMax : groupMembersMax))
       throw new ParleyError('GROUP_FULL', 'too many members');
     this.#members.set(conversationId, count);
   }

@@ -23,6 +23,7 @@ import { exportAccount } from './account-export.ts';
 import type { AdminHandlers } from '../admin/admin-calls.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
 import type { PublishDependencies } from '../../api/runtime/service-send.ts';
+import type { NameReservations } from '../../api/conversations/channel-names.ts';
 
 export interface HistoryHandlers extends ImportHandlers, Pick<AdminHandlers, 'readExport'> {
   /** `gone` returns the disabled accounts. */
@@ -40,6 +41,7 @@ interface HistoryOptions extends OwnerSources {
   readonly shards: ShardCount;
   readonly surroundings: PublishDependencies['surroundings'];
   readonly stores: Stores;
+  readonly channelNames: NameReservations;
   readonly broker: BrokerQueries &
     OwnerSources['broker'] & {
       createEventSource(shards: ShardCount): {

@@ -1,7 +1,7 @@
 /** Creates imported groups with their settings, roles and per-member history visibility. */
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { hex, sameBytes } from '../../core/bytes.ts';
-import { COMMAND_KIND, NO_ID } from '../../core/command.ts';
+import { COMMAND_KIND, NO_ID, type CreateGroupCommand } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
 import { ROLE, ROLES } from '../../core/facts.ts';
 import { decodeId, encodeId, groupConversationRaw, parseId } from '../../core/ids.ts';
@@ -16,12 +16,15 @@ import type { Plain } from '../../proto/codec.ts';
 import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import { deriveGroupRequestId } from './row-names.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
+import type { NameReservations } from '../../api/conversations/channel-names.ts';
+import { createChannel } from './imported-channels.ts';
 
 type GroupRequest = Plain<admin.ImportConversationRequest>;
 
 interface ImportedGroupsOptions {
   readonly broker: Pick<BrokerQueries, 'standing' | 'pages' | 'requireLevel' | 'findChannels'>;
   readonly shards: ShardCount;
+  readonly channelNames: NameReservations;
   /** Resolves to false while the feature is disabled or an upgrade is unfinished. */
   readonly supports: (key: Uint8Array, feature: 'channels' | 'expiry') => Promise<boolean>;
   /** Commits a command with `timeMs` as its original time. */
@@ -38,27 +41,34 @@ export class ImportedGroups {
   /**
    * Creates the group, or adds any new members if it already exists. If the group already has messages, its current
    * settings and roles are left unchanged. If it does not, the setup is repeated, because it may have been interrupted.
+   * Returns true if a new channel was renamed because its name was taken.
    */
-  async open(key: Uint8Array, request: GroupRequest, hasImportedRows: boolean): Promise<void> {
-    const { broker, propose } = this.#options;
+  async open(key: Uint8Array, request: GroupRequest, hasImportedRows: boolean): Promise<boolean> {
+    const { broker, propose, supports, channelNames } = this.#options;
     checkGroupSettings(request);
     const { name, timeMs, slowModeMs, sendAdminsOnly, membersCanAdd: addMembersToo } = request;
     const members = request.members.map(({ userId }) => parseId('usr', userId, 'members'));
     if (members.length === 0) await broker.requireLevel(key, FEATURE_LEVEL.hardening);
     const before = await broker.standing.standing(key, WITH_MEMBERS);
     const isNew = !hasImportedRows && (before?.conversation?.messageCount ?? 0) === 0;
-    const create = encodeCommand({
+    const create = {
       ...{ kind: COMMAND_KIND.createGroup, timeMs: 0, key, name, members },
       caller: parseId('usr', request.creatorUserId, 'creatorUserId'),
       requestId: deriveGroupRequestId(request.source, request.key),
       settings: { historyAll: !request.historyFromJoin, sendAdminsOnly, addMembersToo, slowModeMs },
-    });
-    await propose(create, timeMs);
+    };
+    const commit = (command: CreateGroupCommand): Promise<unknown> =>
+      propose(encodeCommand(command), timeMs);
+    let isRenamed = false;
+    if (before?.conversation === undefined && request.channel && (await supports(key, 'channels')))
+      isRenamed = await createChannel(create, request, channelNames, commit);
+    else await commit(create);
     const after = await broker.standing.standing(key, WITH_MEMBERS);
-    if (after?.conversation?.closed !== false || after.conversation.archived) return;
+    if (after?.conversation?.closed !== false || (after.conversation.archived && !isNew))
+      return isRenamed;
     const owner = after.members.find(({ role }) => role === 'owner')?.user;
     if (isNew) await this.#applyDetails(key, request, owner ?? NO_ID);
-    if (owner === undefined) return;
+    if (owner === undefined) return isRenamed;
     const unassigned = new Set(
       after.members.filter(({ role }) => role === 'member').map(({ user }) => hex(user)),
     );
@@ -69,6 +79,7 @@ export class ImportedGroups {
       const header = { timeMs: 0, key, caller: owner };
       await propose(encodeCommand({ kind: COMMAND_KIND.setRole, ...header, user, role }), timeMs);
     }
+    return isRenamed;
   }
 
   /** Adds members without giving them access to the existing rows. Fails if the group was not created by an import. */
@@ -103,7 +114,8 @@ export class ImportedGroups {
     );
     if (wanted.length === 0 && !request.closed) return;
     const state = await broker.standing.standing(key, WITH_MEMBERS);
-    if (state?.conversation?.closed !== false || state.conversation.archived) return;
+    if (state?.conversation?.closed !== false || (state.conversation.archived && !request.archived))
+      return;
     const { kind, epoch, head } = state.conversation;
     const fields = await this.#filterUntouched(key, wanted, { epoch, head, first: state.first });
     const caller =
@@ -148,12 +160,6 @@ export class ImportedGroups {
     return untouched;
   }
 
-  async hasDuplicateName(conversationId: string, name: string): Promise<boolean> {
-    const { broker, shards } = this.#options;
-    const ids = await broker.findChannels(shards, { query: name, exact: true, limit: 2 });
-    return ids.length > 1 && ids.includes(conversationId);
-  }
-
   /** Call this after the messages, because an automatic join would move later messages to the current time. */
   async setFirstDefault(key: Uint8Array, timeMs: number): Promise<void> {
     const { broker, shards, propose } = this.#options;
@@ -166,18 +172,14 @@ export class ImportedGroups {
 
   async #applyDetails(key: Uint8Array, request: GroupRequest, owner: Uint8Array): Promise<void> {
     const { propose } = this.#options;
-    const { channel, topic, keepMs, keptByOperator, timeMs } = request;
-    const hasProperties =
-      (channel || topic !== '') && (await this.#options.supports(key, 'channels'));
+    const { topic, keepMs, keptByOperator, timeMs } = request;
+    const hasProperties = topic !== '' && (await this.#options.supports(key, 'channels'));
     const description = request.description || (hasProperties ? '' : topic);
     const update = { ...UPDATE, key };
     if (description !== '')
       await propose(encodeCommand({ ...update, caller: owner, description }), timeMs);
     if (hasProperties)
-      await propose(
-        encodeCommand({ ...update, caller: owner, properties: { channel, topic } }),
-        timeMs,
-      );
+      await propose(encodeCommand({ ...update, caller: owner, properties: { topic } }), timeMs);
     const caller = keptByOperator ? NO_ID : owner;
     // If the owner has not joined yet, wait until they do before setting retention. Setting it without a caller would
     // make it an operator setting.

@@ -13,6 +13,7 @@ import { isTemporary, withRetries, type ImportPort } from './import-port.ts';
 import type { ParsedHistory } from './read-history.ts';
 import { TIME_US_MAX } from './row-names.ts';
 import { truncateLine } from '../../core/truncate-line.ts';
+import { CHANNEL_DEFAULTS } from '../../core/channel-rules.ts';
 
 export interface ImporterOptions {
   readonly port: ImportPort;
@@ -45,7 +46,7 @@ const TOPIC_MAX = 250;
 const DESCRIPTION_MAX = 500;
 const IMPORT_BOT = '(import)';
 const DUPLICATE_NAME =
-  'channels with the same name as an existing channel (both are kept: rename or archive one in its Details, and check Default channel there)';
+  'channels with the same name as an existing channel (imported with a number after the name: rename or archive either channel in its Details, and check Default channel there)';
 const WARNING = { isExpected: true };
 
 export class Importer {
@@ -178,9 +179,13 @@ export class Importer {
     } catch (thrown) {
       const { reason, message } = toParleyError(thrown);
       if (isTemporary(thrown) || reason === 'INVARIANT') throw thrown;
+      const tooLarge =
+        conversation.isChannel === true
+          ? 'channels with more members than PARLEY_CHANNEL_MEMBERS_MAX'
+          : 'groups with more members than PARLEY_GROUP_MEMBERS_MAX';
       const what =
         reason === 'GROUP_FULL'
-          ? 'groups with more members than PARLEY_GROUP_MEMBERS_MAX (raise it, then import again)'
+          ? `${tooLarge} (raise it, then import again)`
           : `conversations that were rejected: ${message}`;
       const place = `${name || key} (${conversation.members?.length ?? 'unlisted'} members)`;
       report.note(what, place, { kind: 'conversations' });
@@ -229,6 +234,12 @@ export class Importer {
       request: {
         ...{ source, key, kind, members, creatorUserId, timeMs, description, topic, ...settings },
         channel: conversation.isChannel === true,
+        ...(conversation.isChannel === true && {
+          archived: conversation.isArchived === true,
+          membersCanAdd: settings?.membersCanAdd ?? CHANNEL_DEFAULTS.membersCanAdd,
+          pinAdminsOnly: conversation.membersCanPin === false,
+          topicAdminsOnly: conversation.membersCanSetTopic === false,
+        }),
         name: isDirect ? '' : name || 'group',
       },
       joining: joining.sort((a, b) => a.joinTimeMs - b.joinTimeMs),

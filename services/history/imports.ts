@@ -33,6 +33,7 @@ import { ImportedGroups } from './imported-groups.ts';
 import { prepareRow } from './imported-row.ts';
 import type { AdminHandlers } from '../admin/admin-calls.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
+import type { NameReservations } from '../../api/conversations/channel-names.ts';
 
 export type ImportHandlers = Pick<
   AdminHandlers,
@@ -46,6 +47,7 @@ export interface ImportsOptions {
   readonly surroundings: PublishDependencies['surroundings'];
   readonly identity: Pick<IdentityService, 'findHidingReads'>;
   readonly media: MediaService;
+  readonly channelNames: NameReservations;
 }
 
 /** The maximum number of rows per call. This also limits how many rows can be committed while earlier rows are missing. */
@@ -75,6 +77,7 @@ export class Imports implements ImportHandlers {
     this.#groups = new ImportedGroups({
       broker: options.broker,
       shards: options.shards,
+      channelNames: options.channelNames,
       supports: (key, feature) => this.#supports(key, feature),
       propose: (command, timeMs) => this.#propose(command, timeMs),
     });
@@ -92,7 +95,8 @@ export class Imports implements ImportHandlers {
   ): Promise<Fields<admin.ImportConversationResponse>> {
     const tag = deriveConversationTag(request.source, request.key);
     const rows = await this.#readNewestRows(raw, tag);
-    if (request.kind !== 'direct') await this.#groups.open(raw, request, rows.length > 0);
+    const duplicateName =
+      request.kind !== 'direct' && (await this.#groups.open(raw, request, rows.length > 0));
     this.#sequenceCaches.delete(hex(raw));
     const known = this.#getSequenceCache(raw);
     for (const { name, sequence } of rows) known.set(hex(name), sequence);
@@ -103,10 +107,6 @@ export class Imports implements ImportHandlers {
     const oldest = last.map(({ name }) => name).sort(compareNames)[0];
     const resumeAt = rows.length < ROWS_MAX ? new Uint8Array(0) : oldest;
     const conversationId = encodeId('cnv', raw);
-    const duplicateName =
-      request.channel &&
-      (await this.#supports(raw, 'channels')) &&
-      (await this.#groups.hasDuplicateName(conversationId, request.name));
     return { conversationId, duplicateName, ...(resumeAt && { resumeAt }) };
   }
 

@@ -26,6 +26,7 @@ import {
 } from './native-fields.ts';
 import { truncateLine } from '../../core/truncate-line.ts';
 import { findUnknownFields } from './unknown-fields.ts';
+import { CHANNEL_DEFAULTS } from '../../core/channel-rules.ts';
 
 export const FORMAT_VERSION = 1;
 /** Starts the line types of an application that is separate from the workspace. Older versions skip unknown types. */
@@ -141,6 +142,10 @@ function readConversation(line: Json, where: string, sink: HistorySink): void {
     isClosed: readBoolean(line, 'closed'),
     topic: readString(line, 'topic'),
     isChannel: readBoolean(line, 'channel'),
+    ...('membersCanPin' in line && { membersCanPin: readBoolean(line, 'membersCanPin') }),
+    ...('membersCanSetTopic' in line && {
+      membersCanSetTopic: readBoolean(line, 'membersCanSetTopic'),
+    }),
     isArchived: readBoolean(line, 'archived'),
     messageTimerMs: readDuration(line, 'messageTimerMs'),
     ...(isDirect || !('settings' in line || 'keepMs' in line)
@@ -169,7 +174,10 @@ function parseSettings(line: Json): SourceSettings {
   return {
     historyFromJoin: readChoice(settings, 'history', ['all', 'from_join']) === 'from_join',
     sendAdminsOnly: readChoice(settings, 'send', ['all', 'admins']) === 'admins',
-    membersCanAdd: readChoice(settings, 'add', ['admins', 'all']) === 'all',
+    membersCanAdd:
+      'add' in settings
+        ? readChoice(settings, 'add', ['admins', 'all']) === 'all'
+        : readBoolean(line, 'channel') && CHANNEL_DEFAULTS.membersCanAdd,
     slowModeMs: readDuration(settings, 'slowModeMs'),
     keepMs: readDuration(line, 'keepMs'),
     keptByOperator: readBoolean(line, 'keptByOperator'),

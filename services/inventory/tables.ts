@@ -28,6 +28,7 @@ const ACCOUNT_TABLES = {
   bot_tokens: 'durable',
   bot_urls: 'durable',
   calls: 'durable',
+  channel_name_claims: 'temporary',
   contacts: 'durable',
   custom_emoji: 'durable',
   devices: 'durable',

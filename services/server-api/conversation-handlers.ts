@@ -1,6 +1,6 @@
 /** The handlers for conversations and their members. */
 import { badField } from '../../api/common/field-errors.ts';
-import { COMMAND_KIND } from '../../core/command.ts';
+import { COMMAND_KIND, type NameClaim } from '../../core/command.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import { ROLE } from '../../core/facts.ts';
 import { decodeId, directConversationRaw, encodeId } from '../../core/ids.ts';
@@ -26,6 +26,13 @@ import {
   type ConversationAccess,
 } from './conversation-access.ts';
 import { toServerConversation } from './conversation-resource.ts';
+import { proposeWithName, type NameReservations } from '../../api/conversations/channel-names.ts';
+import {
+  EMPTY_CLAIM,
+  findNewName,
+  type ListingChange,
+} from '../../api/conversations/channel-operations.ts';
+import type { DetailsAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 
 interface ConversationDependencies {
   readonly access: ConversationAccess;
@@ -34,9 +41,12 @@ interface ConversationDependencies {
   /** Schedules the removal of the files that a deleted conversation referenced. */
   readonly releaseFiles: (conversation: Uint8Array) => Promise<void>;
   readonly store: ConversationStore;
+  readonly channelNames: NameReservations;
   readonly members: GroupMembers;
   readonly users: UserReferences;
 }
+
+type Details = Plain<DetailsAnswer> | undefined;
 
 const UPSERTS_AT_ONCE = 32;
 
@@ -93,6 +103,7 @@ export function createLifecycleHandlers({
   store,
   members,
   releaseFiles,
+  channelNames,
 }: ConversationDependencies): Pick<
   ServerHandlers,
   'closeConversation' | 'reopenConversation' | 'deleteConversation'
@@ -112,7 +123,9 @@ export function createLifecycleHandlers({
     async reopenConversation(request, call) {
       const { raw, application, ifVersion, details } = await access.openForChange(request, call);
       await access.requireOwned(details);
-      await store.change(raw, { kind, state: 'open', ifVersion }, application);
+      await changeListing(channelNames, details, { closed: false }, (nameClaim) =>
+        store.change(raw, { kind, state: 'open', ifVersion, nameClaim }, application),
+      );
       return readConversation(store, raw);
     },
     async deleteConversation(request, call) {
@@ -219,7 +232,7 @@ async function upsertGroups(
 
 /** An invalid request changes nothing. If a user cannot be added, the call fails but its other changes remain. */
 async function upsertGroup(
-  { access, context, files, store, members }: ConversationDependencies,
+  { access, context, files, store, members, channelNames }: ConversationDependencies,
   request: Plain<UpsertConversationRequest>,
   lookUp: UserLookup,
   call: ServerCallContext,
@@ -239,15 +252,19 @@ async function upsertGroup(
     .filter(({ role = ROLE.member }) => role === ROLE.member)
     .map(({ raw }) => raw);
   if (request.pictureMediaId) await files.retainGroupImage(group, request.pictureMediaId, call);
-  const commit = await store.change(
-    group,
-    {
-      kind: COMMAND_KIND.upsertGroup,
-      ...fields,
-      members: regular,
-      ifVersion,
-    },
-    application,
+  const listing = { ...fields.extension?.properties, name: fields.name };
+  const commit = await changeListing(channelNames, target.details, listing, (nameClaim) =>
+    store.change(
+      group,
+      {
+        kind: COMMAND_KIND.upsertGroup,
+        ...fields,
+        members: regular,
+        ifVersion,
+        nameClaim,
+      },
+      application,
+    ),
   );
   const joinedCount = commit.sequence === 1 && !commit.replayed ? regular.length : 0;
   if (joinedCount < listed.length) {
@@ -266,7 +283,7 @@ async function resolveUpsert(
   { key, ifMatch }: Plain<UpsertConversationRequest>,
   needsOwnership: boolean,
   call: ServerCallContext,
-): Promise<ChangeTarget> {
+): Promise<ChangeTarget & { readonly details: Details }> {
   const { application } = call;
   const raw = parseReference(key, call, 'key');
   const isOrdinaryKey = decodeId('cnv', key) === undefined && !key.startsWith(PARLEY_PREFIX);
@@ -276,7 +293,22 @@ async function resolveUpsert(
   if (details === undefined && decodeReference('cnv', key)) throw unknownConversationError();
   if (details !== undefined && (needsOwnership || details.conversation?.kind === 'direct'))
     await access.requireOwned(details);
-  return { raw, application: application.id, ifVersion };
+  return { raw, application: application.id, ifVersion, details };
+}
+
+/** A group that was found by its key has no `details`, and is never a channel. */
+function changeListing<T>(
+  names: NameReservations,
+  details: Details,
+  change: ListingChange,
+  propose: (claim?: NameClaim) => Promise<T>,
+): Promise<T> {
+  if (details?.conversation === undefined) return propose();
+  const { conversationId } = details.conversation;
+  const name = findNewName(details.conversation, change);
+  return name === undefined
+    ? propose(EMPTY_CLAIM)
+    : proposeWithName(names, { conversationId, name }, propose);
 }
 
 async function readConversation(

@@ -4,6 +4,7 @@ import type { Caller } from '../../api/common/caller.ts';
 import type { WorkspaceMethod } from '../../api/methods/method-table.ts';
 import type { MethodOf, RequestOf, ResponseOf } from '../../api/methods/method-names.ts';
 import type { Fields } from '../../proto/codec.ts';
+import type { ChannelOperations } from '../../api/conversations/channel-operations.ts';
 
 /** Has a handler for every method of the services that the method table routes here. A handler validates its request. */
 export type WorkspaceHandlers<Service extends string = string> = {
@@ -25,4 +26,5 @@ export interface WorkspaceService {
 
 export interface WorkspaceCalls {
   handleWorkspaceCall(method: WorkspaceMethod, request: object, caller: Caller): Promise<object>;
+  handleChannelCall(call: keyof ChannelOperations, argument: unknown): Promise<unknown>;
 }

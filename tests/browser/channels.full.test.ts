@@ -3,12 +3,17 @@
 // @covers clients/web/src/channels services/workspace/channels
 /** Tests creating, finding, previewing, linking and archiving channels. */
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
 import { checkAccessibility } from './accessibility-check.ts';
 import { logIn, sendTexts } from './api.ts';
 import { BrowserFixture, type TestUser } from './browser-fixture.ts';
 import { getComposer, openDirect, openFromList, pageErrors } from './user-actions.ts';
+
+const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 
 function click(page: Page, name: string): Promise<void> {
   return page.getByRole('button', { name, exact: true }).last().click();
@@ -87,6 +92,40 @@ describe('channels in a browser', () => {
     await click(page, 'Save');
     await page.locator('[data-key]', { hasText: 'Please see' }).locator('button.mention').click();
     await page.locator('.head h1', { hasText: 'design' }).waitFor();
+  });
+
+  it('lets a member pin and edit the topic until an owner forbids it, and a server admin manage', async () => {
+    const { page } = bo;
+    await page.evaluate((to) => location.assign(to), hash);
+    await page.locator('[data-sequence="122"]').click({ button: 'right' });
+    await page.getByText('Pin for everyone').click();
+    await page.locator('.head-who').click();
+    await click(page, 'Edit topic');
+    await page.getByLabel('Topic', { exact: true }).fill('Reviews on Friday');
+    await click(page, 'Save');
+    await ana.page.locator('.head', { hasText: 'Reviews on Friday' }).waitFor();
+    await ana.page.locator('.head-who').click();
+    await ana.page.getByRole('switch', { name: 'Members can edit the topic' }).click();
+    await page.getByRole('button', { name: 'Edit topic' }).waitFor({ state: 'detached' });
+    await ana.page.keyboard.press('Escape');
+    for (const [role, state] of [
+      ['admin', 'visible'],
+      ['none', 'detached'],
+    ] as const) {
+      await page.keyboard.press('Escape');
+      await promisify(execFile)(process.execPath, [
+        PARLEY,
+        '--data-dir',
+        fixture.server.dataDir,
+        'user',
+        'role',
+        bo.username,
+        role,
+      ]);
+      await page.locator('.head-who').click();
+      await page.getByRole('button', { name: 'Webhooks' }).waitFor({ state });
+    }
+    await page.keyboard.press('Escape');
   });
 
   it('explains why a member cannot post, and offers to rejoin after leaving', async () => {

@@ -183,5 +183,8 @@ describe('an exception in apply on three nodes', () => {
     await assert.rejects(parley('doctor'), { stdout: /stopped shard 0 after a fault/ });
     const directory = await read('/v1/channels');
     assert.ok(directory.includes('"partial":true') && directory.includes(remote), directory);
+    const body = { name: 'unchecked' };
+    const renamed = await ann.request('PATCH', `/v1/conversations/${remote}`, body);
+    assert.equal(renamed['reason'], 'SHARD_UNAVAILABLE');
   });
 });

@@ -116,6 +116,13 @@ class ScopedAccounts implements IdentityPort, TokenVerifier {
     return this.#later(() => []);
   }
 
+  /** Nobody is a server admin, and every name is free. */
+  callChannels(call: string, wanted: unknown): Promise<unknown> {
+    return Promise.resolve(
+      call === 'reserveName' && { ...(wanted as object), untilMs: Number.MAX_SAFE_INTEGER },
+    );
+  }
+
   findAppRole(): Promise<undefined> {
     return Promise.resolve(undefined);
   }

@@ -67,10 +67,10 @@ describe('channels', () => {
   it('searches names and topics across pages, and rejects duplicate names', async () => {
     for (const name of ['cafe-b', 'Café', 'cafe-a', 'big cafe']) await create(name);
     const id = await create('all', { topic: 'The cafe menu' });
-    const hidden = await create('cafe', { channel: false });
+    const hidden = await create('café', { channel: false });
     assert.deepEqual(await list('cafe'), ['Café', 'cafe-a', 'cafe-b', 'all', 'big cafe']);
-    await expectReason(post('#CAFE'), 'BAD_FIELD');
-    await expectReason(update(id, { name: 'cafe' }), 'BAD_FIELD');
+    await expectReason(post('#CAFÉ'), 'BAD_FIELD');
+    await expectReason(update(id, { name: 'café' }), 'BAD_FIELD');
     await expectReason(update(hidden, { channel: true }), 'BAD_FIELD');
     await expectReason(bob.request('GET', '/v1/channels?pageToken=abc'), 'BAD_FIELD');
     const retry = { requestId: randomUUID() };

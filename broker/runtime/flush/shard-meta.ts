@@ -8,6 +8,7 @@ import { invariant } from '../../../core/invariant.ts';
 import { decodeBackend, encodeBackend } from '../../consensus/log-backend.ts';
 import type { Configuration, SnapshotDescriptor } from '../../consensus/message.ts';
 import type { ShardSettings } from '../../placement/shard-settings.ts';
+import { CHANNEL_MEMBERS_DEFAULT } from '../../../core/channel-rules.ts';
 
 export const SHARD_PART = {
   applied: 0,
@@ -105,7 +106,11 @@ export function decodeEpochStart(bytes: Uint8Array): number {
 /** Encodes the configuration that the shards have adopted from this node. The result is only ever compared, never decoded. */
 export function encodeConfigured(settings: ShardSettings): Uint8Array {
   const { membersMax, editWindowMs, editsMax } = settings;
-  return new ByteWriter(24).u8(VERSION).u32(membersMax).u53(editWindowMs).u32(editsMax).finish();
+  const { channelMembersMax = CHANNEL_MEMBERS_DEFAULT } = settings;
+  const out = new ByteWriter(24).u8(VERSION).u32(membersMax).u53(editWindowMs).u32(editsMax);
+  return (
+    channelMembersMax === CHANNEL_MEMBERS_DEFAULT ? out : out.u32(channelMembersMax)
+  ).finish();
 }
 
 /** A complete state that is stored as staged parts. */

@@ -32,8 +32,13 @@ export function coordinate(inputs: CoordinatorInputs): void {
   const { options, maps, heard, checksum } = inputs;
   const { cluster, nodes, log } = options;
   if (cluster === undefined || !maps.canCommit) return;
-  const { membersMax, editWindowMs, editsMax } = inputs.settings;
-  const settings = { membersMax, editWindowMs, editsMax };
+  const { membersMax, channelMembersMax, editWindowMs, editsMax } = inputs.settings;
+  const settings = {
+    membersMax,
+    editWindowMs,
+    editsMax,
+    ...(channelMembersMax && { channelMembersMax }),
+  };
   const map = maps.readStored();
   const shards = maps.placement.length;
   if (map === undefined) {

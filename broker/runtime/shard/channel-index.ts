@@ -14,6 +14,7 @@ import type { StateStore } from '../../../storage-engine/contract.ts';
 import { keyAfter, readDueKey } from '../../../storage-engine/keys.ts';
 import type { ConversationView } from '../../conversation/contract.ts';
 import { getChannelRange, toChannelEntry, type ExpiryIndex } from '../trims/expiry-index.ts';
+import { toChannelNameKey } from '../../../core/channel-rules.ts';
 
 /** The name and topic are normalized for case and accents. */
 interface Listing {
@@ -21,6 +22,7 @@ interface Listing {
   readonly slot: number;
   readonly flags: number;
   readonly name: string;
+  readonly nameKey: string;
   readonly topic: string;
   readonly sortKey: string;
 }
@@ -67,13 +69,14 @@ export class ChannelIndex {
       .sort((a, b) => (a.sortKey < b.sortKey ? -1 : 1));
     const query = foldName(request.query);
     const words = query.split(' ');
+    const wantedKey = toChannelNameKey(request.query);
     const found = this.#sorted.filter(
-      ({ slot, flags, name, topic }) =>
+      ({ slot, flags, name, nameKey, topic }) =>
         slot % shards === this.#shard &&
         (request.includeArchived || (flags & FLAG.archived) === 0) &&
         (!request.defaultsOnly || (flags & FLAG.isDefault) !== 0) &&
         (request.exact
-          ? name === query
+          ? nameKey === wantedKey
           : words.every((word) => name.includes(word) || topic.includes(word))),
     );
     const matches: Plain<ChannelMatch>[] = [];
@@ -104,9 +107,18 @@ export class ChannelIndex {
 
 function decodeListing(conversationId: string, value: Uint8Array): Listing {
   const input = new ByteReader(value, 0);
-  const [flags, name, topic] = [input.u8(), foldName(input.text()), foldText(input.text())];
+  const [flags, written, topic] = [input.u8(), input.text(), foldText(input.text())];
+  const [name, nameKey] = [foldName(written), toChannelNameKey(written)];
   const slot = getSlot(parseId('cnv', conversationId, 'conversationId'));
-  return { conversationId, slot, flags, name, topic, sortKey: `${name}\t${conversationId}` };
+  return {
+    conversationId,
+    slot,
+    flags,
+    name,
+    nameKey,
+    topic,
+    sortKey: `${name}\t${conversationId}`,
+  };
 }
 
 function foldName(name: string): string {

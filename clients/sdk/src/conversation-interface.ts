@@ -47,6 +47,10 @@ export interface Info {
   /** True if every user of the server can find, preview and join this group. */
   readonly channel: boolean;
   readonly topic: string;
+  /** True if a channel's members can pin messages. Guests cannot, and neither can members who cannot send. */
+  readonly membersCanPin?: boolean;
+  /** True if a channel's members can set its topic, with the same exceptions. */
+  readonly membersCanSetTopic?: boolean;
   /** True if the group is read-only until it is unarchived. `archived` is this user's own setting. */
   readonly archivedForAll: boolean;
   /** New messages disappear this long after they are sent. 0 means never. */
@@ -353,6 +357,9 @@ export interface Conversation {
     /** Opens the group and its entire history to all users, or makes it private. Only owners can change this. */
     readonly channel?: boolean;
     readonly topic?: string;
+    /** This field and the next apply only to channels. */
+    readonly membersCanPin?: boolean;
+    readonly membersCanSetTopic?: boolean;
     /** Makes the group read-only for everyone. See `Info.archivedForAll`. */
     readonly archived?: boolean;
     /** Either user of a direct conversation can also set this. 0 turns the timer off. */

@@ -67,6 +67,7 @@ export {
   joinChannel,
   listChannels,
   previewChannel,
+  refreshMe,
   setDefaultChannel,
   type Channel,
   type ChannelPage,

@@ -17,6 +17,7 @@ import { reportMediaChange } from '../../../api/media/media-calls.ts';
 import { badField } from '../../../api/common/field-errors.ts';
 import {
   toSenderError,
+  encodeDecidedSend,
   notifySender,
   type SendDecision,
 } from '../../../api/messages/send-checks.ts';
@@ -205,6 +206,7 @@ export class Requests {
       send.isVariantReaction ||
       send.mentionsGroups ||
       send.pollTarget > 0 ||
+      send.content?.pin !== undefined ||
       isRestrictedPeer(send.peer, this.#caller(), this.#context) ||
       isModerated(this.#caller(), this.#context);
     if (forwardOf !== undefined || mediaIds.length > 0 || commit !== undefined || needsCheck) {
@@ -260,7 +262,7 @@ export class Requests {
 
   /** For a message that was modified, `onNotified` is called once the sender has been notified of the outcome. */
   #propose(id: number, send: PreparedSend, judgement: SendDecision, onNotified?: () => void): void {
-    const command = send.command(judgement.veto, judgement.changed, judgement.targetShape);
+    const command = encodeDecidedSend(send, judgement);
     const respond = this.#createResponder(id, send, judgement);
     const done: Done<Commit> =
       onNotified === undefined

@@ -6,6 +6,7 @@ import type { Config } from '../../config/config-table.ts';
 import { readUsedStores } from '../../ownership/used-stores.ts';
 import type { Finding } from './contract.ts';
 import { formatCount } from './wording.ts';
+import { countSkipped } from '../../../services/workspace/channels/skipped-users.ts';
 
 type Queries = Pick<Database, 'query'>;
 
@@ -93,6 +94,15 @@ export async function findStalePositions(
       advice: `a backup from before a split was restored, so repeat the split: parley shard split --to ${count} --yes`,
     },
   ];
+}
+
+export async function findSkippedUsers(database: Queries): Promise<Finding[]> {
+  return (await countSkipped(database)).map(({ conversationId, count }) => ({
+    node: 0,
+    what: `the default channel ${conversationId} is full or quarantined, and has skipped ${formatCount(count, 'new user')}`,
+    advice:
+      'raise PARLEY_CHANNEL_MEMBERS_MAX, remove members or end the quarantine, and the users join automatically; to stop waiting, turn off Default channel in its Details',
+  }));
 }
 
 /** Services create their tables on first use. */

@@ -20,6 +20,7 @@ import { diagnoseFork } from './backup-check.ts';
 import type { ProbeResult } from './contract.ts';
 import {
   findDroppedWebhooks,
+  findSkippedUsers,
   findStalePositions,
   findUncopiedDatabase,
 } from './database-probes.ts';
@@ -167,7 +168,8 @@ export class NodeProbes {
       what: `has made no progress with ${task} for over a minute: ${cause}`,
       advice: 'fix that cause or any problems above; the work then catches up automatically',
     }));
-    return { troubles: [...stale, ...stalls] };
+    const skipped = await findSkippedUsers(this.#requireData().database);
+    return { troubles: [...stale, ...stalls, ...skipped] };
   }
 
   #requireData(): StoredData {

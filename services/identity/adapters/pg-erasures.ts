@@ -28,7 +28,7 @@ const COLUMNS =
 /** Also frees the external ID and revokes its JWTs, which would otherwise create the user again. */
 const BEGIN: Statement = {
   name: 'erasures_begin',
-  text: `with marked as (update users set kind = 'deleted', suspended_at = coalesce(suspended_at, $3),
+  text: `with marked as (update users set kind = 'deleted', skipped_channels = null, suspended_at = coalesce(suspended_at, $3),
         role = '', external_key = null, updated_at = $3, version = version + 1
       where user_id = $1 and kind in ('person', 'guest') returning user_id),
     jwts as (insert into app_revocations as r (external_key, revoked_at)

@@ -40,6 +40,7 @@ import { CALLS } from '../../database/migrations/0029-calls.ts';
 import { SCHEDULED_ITEMS } from '../../database/migrations/0026-scheduled-items.ts';
 import { APPLICATIONS } from '../../database/migrations/0030-applications.ts';
 import { ApplicationTable } from '../../applications/application-table.ts';
+import { CHANNEL_RULES } from '../../database/migrations/0035-channel-rules.ts';
 import { PgAccounts } from './pg-accounts.ts';
 import { PgAdministration } from './pg-administration.ts';
 import { PgAppUsers } from './pg-app-users.ts';
@@ -96,6 +97,7 @@ export const MIGRATIONS: readonly Migration[] = [
   FORMER_APP_USERS,
   USER_GROUPS,
   SCHEDULED_PEERS,
+  CHANNEL_RULES,
 ];
 
 interface PgStoresOptions extends DatabaseOptions {

@@ -18,11 +18,22 @@ import { readUserId, toUuid } from '../../database/rows.ts';
 import type { WorkProbe } from '../../database/work-probe.ts';
 import type { WorkspaceHandlers, WorkspaceService } from '../contract.ts';
 import { isQuarantinedError } from '../../../core/quarantine-error.ts';
+import { isServerAdmin } from './channel-authority.ts';
+import {
+  clearSkipped,
+  countSkipped,
+  listSkipped,
+  markSkipped,
+  SKIPPED_USERS,
+} from './skipped-users.ts';
 
 interface DefaultChannelsOptions {
   readonly database: Database;
   readonly stores: Pick<Stores, 'command'>;
-  readonly broker: Pick<BrokerQueries, 'requireLevel' | 'findChannels'>;
+  readonly broker: Pick<
+    BrokerQueries,
+    'requireLevel' | 'findChannels' | 'standing' | 'isQuarantined'
+  >;
   readonly shards: ShardCount;
   readonly isEnabled: () => boolean;
   readonly probe: WorkProbe;
@@ -32,11 +43,13 @@ interface DefaultChannelsOptions {
 
 const DEFAULTS_MAX = 20;
 const USERS_AT_ONCE = 100;
-/** Retrying would not help after these errors: the channel is private, archived or full, or the user is banned. */
+const RETRY_MS = 3_000;
+/** A position past the end of any log, so that the response has no members. */
+const END = { through: 2 ** 40, changesThrough: 2 ** 40 };
+/** Retrying would not help after these errors: the channel is private or archived, or the user is banned. */
 const FINAL_REASONS: ReadonlySet<string> = new Set([
   'CONVERSATION_UNKNOWN',
   'CONVERSATION_CLOSED',
-  'GROUP_FULL',
   'MESSAGE_REFUSED',
   'NOT_A_MEMBER',
 ]);
@@ -52,11 +65,6 @@ const MARK_JOINED: Statement = {
   text: `update users set awaits_channels = false where user_id in
     (select user_id from users where user_id = any($1::uuid[]) for no key update skip locked)`,
 };
-const FIND_ADMIN: Statement = {
-  name: 'channels_find_admin',
-  text: `select 1 from users where user_id = $1 and role = 'admin'`,
-  isRead: true,
-};
 
 export class DefaultChannels implements WorkspaceService {
   readonly handlers: WorkspaceHandlers<'Channels'> = {
@@ -68,12 +76,14 @@ export class DefaultChannels implements WorkspaceService {
   constructor(options: DefaultChannelsOptions) {
     const { timers, log } = options;
     this.#options = options;
-    this.#loops = new WorkLoops({ name: 'joining default channels', max: 1, timers, log });
+    this.#loops = new WorkLoops({ name: 'joining default channels', max: 2, timers, log });
   }
 
   start(): void {
     const trigger = this.#options.probe.whenExists(NEW_USERS);
     this.#loops.repeat(async () => ((await this.#addNewUsers()) === USERS_AT_ONCE ? 0 : trigger));
+    const whenSkipped = this.#options.probe.whenExists(SKIPPED_USERS);
+    this.#loops.repeat(async () => (await this.#addSkippedUsers()) ?? whenSkipped);
   }
 
   stop(): Promise<void> {
@@ -86,8 +96,7 @@ export class DefaultChannels implements WorkspaceService {
   ): Promise<object> {
     const { database, broker } = this.#options;
     const key = parseId('cnv', conversationId, 'conversationId');
-    const [admin] = await database.query(FIND_ADMIN, [toUuid('usr', caller.userId)]);
-    if (admin === undefined)
+    if (!(await isServerAdmin(database, caller.userId)))
       throw new ParleyError('ROLE_REQUIRED', 'only server admins can choose default channels');
     await broker.requireLevel(key, FEATURE_LEVEL.hardening);
     const defaults = isDefault ? await this.#listDefaults() : [];
@@ -109,28 +118,78 @@ export class DefaultChannels implements WorkspaceService {
 
   /** Returns the number of users. Nodes may repeat each other's work, because an automatic join skips former members. */
   async #addNewUsers(): Promise<number> {
-    const { database, isEnabled } = this.#options;
+    const { database, isEnabled, log } = this.#options;
     const users = (await database.query(LIST_NEW, [])).map((row) => readUserId(row));
     if (users.length === 0) return 0;
-    for (const id of isEnabled() ? await this.#listDefaults() : [])
-      await Promise.all(
-        users.map((userId) => this.#join(parseId('cnv', id, 'conversationId'), userId)),
+    for (const conversationId of isEnabled() ? await this.#listDefaults() : []) {
+      const done = await this.#joinAll(conversationId, users);
+      const skipped = users.filter((userId) => !done.includes(userId));
+      if (skipped.length === 0) continue;
+      await markSkipped(database, conversationId, skipped);
+      log.warn(
+        'a default channel is full or quarantined, so new users will join it later: run parley doctor',
+        { conversationId, users: skipped.length },
       );
+    }
     await database.query(MARK_JOINED, [users.map((userId) => toUuid('usr', userId))]);
     return users.length;
   }
 
-  async #join(key: Uint8Array, userId: string): Promise<void> {
+  /** Returns the delay until the next attempt, or undefined if nobody is waiting. */
+  async #addSkippedUsers(): Promise<number | undefined> {
+    const { database, isEnabled, log } = this.#options;
+    const channels = await countSkipped(database);
+    if (channels.length === 0) return undefined;
+    const defaults = isEnabled() ? await this.#listDefaults() : [];
+    let delayMs = RETRY_MS;
+    for (const { conversationId } of channels) {
+      const isDefault = defaults.includes(conversationId);
+      const limit = isDefault ? await this.#countFreePlaces(conversationId) : USERS_AT_ONCE;
+      if (limit <= 0) continue;
+      const users = await listSkipped(database, conversationId, Math.min(limit, USERS_AT_ONCE));
+      const done = isDefault ? await this.#joinAll(conversationId, users) : users;
+      if (done.length === 0) continue;
+      await clearSkipped(database, conversationId, done);
+      if (isDefault)
+        log.info('added waiting users to a default channel', {
+          conversationId,
+          users: done.length,
+        });
+      delayMs = 0;
+    }
+    return delayMs;
+  }
+
+  /** Every rejected join would add an entry to the shard's log. */
+  async #countFreePlaces(conversationId: string): Promise<number> {
+    const { broker } = this.#options;
+    const key = parseId('cnv', conversationId, 'conversationId');
+    if (await broker.isQuarantined(key)) return 0;
+    const { membersMax = 0, memberCount = 0 } =
+      (await broker.standing.standing(key, END))?.conversation ?? {};
+    return membersMax - memberCount;
+  }
+
+  /** Returns the users who need no further attempt. */
+  async #joinAll(conversationId: string, users: readonly string[]): Promise<readonly string[]> {
+    const key = parseId('cnv', conversationId, 'conversationId');
+    const isDone = await Promise.all(users.map((userId) => this.#join(key, userId)));
+    return users.filter((_, i) => isDone[i]);
+  }
+
+  async #join(key: Uint8Array, userId: string): Promise<boolean> {
     const header = { timeMs: 0, key, caller: parseId('usr', userId, 'userId') };
     try {
       await this.#commit(
         encodeCommand({ kind: COMMAND_KIND.joinChannel, ...header, isAutomatic: true }),
       );
     } catch (error) {
-      // Waiting for the release would keep new users out of the other default channels.
-      if (isQuarantinedError(error)) return;
-      if (!(error instanceof ParleyError && FINAL_REASONS.has(error.reason))) throw error;
+      if (!(error instanceof ParleyError)) throw error;
+      // Retrying here would keep new users out of the other default channels.
+      if (isQuarantinedError(error) || error.reason === 'GROUP_FULL') return false;
+      if (!FINAL_REASONS.has(error.reason)) throw error;
     }
+    return true;
   }
 
   #listDefaults(): Promise<readonly string[]> {

@@ -298,6 +298,8 @@ export interface ConversationResource {
   readonly topic?: string;
   readonly archived?: boolean;
   readonly messageTimerMs?: number;
+  readonly membersCanPin?: boolean;
+  readonly membersCanSetTopic?: boolean;
   readonly pins?: readonly Sequence[];
   readonly epoch?: number;
   readonly head?: Sequence;

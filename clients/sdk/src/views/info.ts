@@ -77,6 +77,8 @@ export function buildInfo(
     closed,
     channel: resource?.channel === true,
     topic: resource?.topic ?? '',
+    ...(resource?.membersCanPin && { membersCanPin: true }),
+    ...(resource?.membersCanSetTopic && { membersCanSetTopic: true }),
     archivedForAll,
     messageTimerMs: resource?.messageTimerMs ?? 0,
     keepMs: resource?.keepMs ?? 0,

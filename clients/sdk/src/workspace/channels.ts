@@ -108,3 +108,8 @@ export async function setDefaultChannel(
 ): Promise<void> {
   await client.call('Channels.SetDefault', { conversationId, isDefault });
 }
+
+/** Reloads `client.me` in the background. The server does not notify clients when a user gains or loses the admin role. */
+export function refreshMe(client: Client): void {
+  getEngine(client).myself.read();
+}

@@ -12,17 +12,22 @@ import { readField } from '../text/form-text.ts';
 import { describeChannelError } from './channel-errors.ts';
 import { TopicField } from './new-channel.tsx';
 import { useRequest } from './use-request.tsx';
+import { canManage, hasRight } from '../info/roles.ts';
 
 interface ChannelProps {
   readonly conversation: Conversation;
 }
 
 export function ChannelActions({ conversation }: ChannelProps): ReactNode {
-  const { channel, archivedForAll, role, encrypted, closed, onServer } = useInfo(conversation);
+  const info = useInfo(conversation);
+  const me = useMe();
+  const { channel, archivedForAll, role, encrypted, closed, onServer } = info;
   const hasChannels = useHasFeature()('channels');
   const [open, setOpen] = useState<'topic' | 'visibility' | 'archive'>();
   const [problem, setProblem] = useState<string>();
-  if (closed || !onServer || (role !== 'owner' && role !== 'admin')) return null;
+  const isManager = canManage(info, me);
+  const isEditable = !encrypted && !archivedForAll && hasRight(info, me, 'membersCanSetTopic');
+  if (closed || !onServer || !(isManager || isEditable)) return null;
   const close = (): void => setOpen(undefined);
   const update = (change: Parameters<Conversation['update']>[0]): void => {
     close();
@@ -53,7 +58,6 @@ export function ChannelActions({ conversation }: ChannelProps): ReactNode {
         onConfirm={() => update({ archived: true })}
       />
     );
-  const isEditable = !encrypted && !archivedForAll;
   return (
     <>
       <div className="card-list">
@@ -63,11 +67,13 @@ export function ChannelActions({ conversation }: ChannelProps): ReactNode {
         {role === 'owner' && (channel || (isEditable && hasChannels)) && (
           <ActionRow icon="hash" label={visibility} onClick={() => setOpen('visibility')} />
         )}
-        <ActionRow
-          icon="archive"
-          label={archivedForAll ? strings.unarchiveForAll : strings.archiveForAll}
-          onClick={() => (archivedForAll ? update({ archived: false }) : setOpen('archive'))}
-        />
+        {isManager && (
+          <ActionRow
+            icon="archive"
+            label={archivedForAll ? strings.unarchiveForAll : strings.archiveForAll}
+            onClick={() => (archivedForAll ? update({ archived: false }) : setOpen('archive'))}
+          />
+        )}
       </div>
       <Problem text={problem} />
       {open === 'topic' && <TopicSheet conversation={conversation} onClose={close} />}
@@ -77,8 +83,10 @@ export function ChannelActions({ conversation }: ChannelProps): ReactNode {
 
 export function ChannelSwitches({ conversation }: ChannelProps): ReactNode {
   const client = useClient();
-  const { id, role, settings } = useInfo(conversation);
-  const isServerAdmin = useMe().role === 'admin';
+  const info = useInfo(conversation);
+  const me = useMe();
+  const { id, settings } = info;
+  const isServerAdmin = me.role === 'admin';
   const [problem, setProblem] = useState<string>();
   const { value, reload } = useRequest(
     useCallback(
@@ -92,7 +100,7 @@ export function ChannelSwitches({ conversation }: ChannelProps): ReactNode {
   };
   return (
     <>
-      {(role === 'owner' || role === 'admin') && (
+      {canManage(info, me) && (
         <SettingSwitch
           label={strings.announcementOnly}
           note={strings.announcementOnlyNote}
@@ -104,6 +112,17 @@ export function ChannelSwitches({ conversation }: ChannelProps): ReactNode {
           }
         />
       )}
+      {canManage(info, me) &&
+        settings.send !== 'admins' &&
+        (['membersCanPin', 'membersCanSetTopic'] as const).map((right) => (
+          <SettingSwitch
+            key={right}
+            label={strings[right]}
+            note={strings[`${right}Note`]}
+            isOn={info[right] === true}
+            onChange={(isOn) => report(conversation.update({ [right]: isOn }))}
+          />
+        ))}
       {value && (
         <SettingSwitch
           label={strings.defaultChannel}
@@ -112,6 +131,7 @@ export function ChannelSwitches({ conversation }: ChannelProps): ReactNode {
           onChange={(isOn) => report(setDefaultChannel(client, id, isOn).then(reload))}
         />
       )}
+      {isServerAdmin && info.role === 'member' && <p className="note">{strings.managesAsAdmin}</p>}
       <Problem text={problem} />
     </>
   );

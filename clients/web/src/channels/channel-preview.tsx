@@ -5,7 +5,7 @@ import {
   joinChannel,
   previewChannel,
 } from '@parley/sdk';
-import { useClient } from '@parley/sdk/react';
+import { useClient, useMe } from '@parley/sdk/react';
 import { type ReactNode, useCallback, useEffect, useRef, useState } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon } from '../art/icons.tsx';
@@ -132,6 +132,8 @@ function PreviewMessage({
 function JoinBar({ channel }: { readonly channel: Channel }): ReactNode {
   const client = useClient();
   const [problem, setProblem] = useState<string>();
+  const isServerAdmin = useMe().role === 'admin';
+  const archivedNote = isServerAdmin ? strings.joinToUnarchive : strings.archivedChannelNote;
   const join = (): void => {
     joinChannel(client, channel.conversationId).catch((error: unknown) =>
       setProblem(describeChannelError(error)),
@@ -140,15 +142,13 @@ function JoinBar({ channel }: { readonly channel: Channel }): ReactNode {
   return (
     <div className="channel-join">
       {channel.description && <p dir="auto">{channel.description}</p>}
-      <p className="muted">
-        {channel.archived ? strings.archivedChannelNote : strings.joinChannelNote}
-      </p>
+      <p className="muted">{channel.archived ? archivedNote : strings.joinChannelNote}</p>
       {problem && (
         <p className="error" role="alert">
           {problem}
         </p>
       )}
-      {!channel.archived && (
+      {(!channel.archived || isServerAdmin) && (
         <button type="button" className="button primary" onClick={join}>
           {strings.joinChannel}
         </button>

@@ -1,6 +1,6 @@
 /** Earlier versions stored a disappearing message timer on each device. This notice warns that it no longer applies. */
 import type { Conversation } from '@parley/sdk';
-import { useStore } from '@parley/sdk/react';
+import { useStore, useMe } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { strings } from '../i18n/strings.ts';
 import { canSetTimer } from '../info/message-timer-field.tsx';
@@ -12,6 +12,7 @@ const KEY = 'parley.vanishing';
 
 export function LegacyTimerNotice({ conversation }: { conversation: Conversation }): ReactNode {
   const info = useStore(conversation.info);
+  const me = useMe();
   const notify = useToast();
   const [timers, setTimers] = useState(readTimers);
   const messageTimerMs = timers[conversation.id];
@@ -31,9 +32,9 @@ export function LegacyTimerNotice({ conversation }: { conversation: Conversation
     <div className="composer-note legacy-timer">
       <p role="alert">
         {strings.timer.legacy(formatTimer(messageTimerMs))}{' '}
-        {!canSetTimer(info) && strings.timer.adminsOnly}
+        {!canSetTimer(info, me) && strings.timer.adminsOnly}
       </p>
-      {canSetTimer(info) && (
+      {canSetTimer(info, me) && (
         <button type="button" className="link-button" onClick={adopt}>
           {strings.timer.adopt}
         </button>

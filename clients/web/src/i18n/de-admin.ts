@@ -386,6 +386,7 @@ export const deAdmin: typeof enAdmin = {
   settingTexts: {
     SIGNUP: ['Wer sich registrieren kann', 'Admins können immer Konten erstellen.'],
     GROUP_MEMBERS_MAX: ['Maximale Gruppengröße', 'So viele Mitglieder kann eine Gruppe haben.'],
+    CHANNEL_MEMBERS_MAX: ['Maximale Kanalgröße', 'So viele Mitglieder kann ein Kanal haben.'],
     EDIT_WINDOW_MS: ['Zeitlimit zum Bearbeiten', 'So lange lässt sich eine Nachricht bearbeiten.'],
     VAULT_BYTES_MAX: [
       'Verschlüsselter Verlauf pro Person',

@@ -31,6 +31,14 @@ export const deChannels = {
   noRecentMessages: 'Keine aktuellen Nachrichten.',
   announcementOnly: 'Nur Ankündigungen',
   announcementOnlyNote: 'Nur Kanal-Admins können schreiben. Alle können reagieren.',
+  membersCanPin: 'Mitglieder können Nachrichten anheften',
+  membersCanPinNote: 'Sie können sie auch wieder lösen. Gäste können das nicht.',
+  membersCanSetTopic: 'Mitglieder können das Thema ändern',
+  membersCanSetTopicNote: 'Änderungen werden im Kanal angezeigt.',
+  managesAsAdmin:
+    'Du verwaltest diesen Kanal als Server-Admin. Deine Änderungen stehen im Audit-Log.',
+  joinToUnarchive:
+    'Dieser Kanal ist archiviert. Als Server-Admin kannst du beitreten und die Archivierung aufheben.',
   defaultChannel: 'Standardkanal',
   defaultChannelNote: 'Neue Benutzer treten automatisch bei.',
   allMembers: 'Alle Mitglieder anzeigen',

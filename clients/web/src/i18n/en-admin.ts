@@ -388,6 +388,7 @@ export const enAdmin = {
   settingTexts: {
     SIGNUP: ['Who can sign up', 'Admins can always create accounts.'],
     GROUP_MEMBERS_MAX: ['Maximum group size', 'The number of members that a group can have.'],
+    CHANNEL_MEMBERS_MAX: ['Maximum channel size', 'The number of members that a channel can have.'],
     EDIT_WINDOW_MS: ['Time limit for editing', 'How long a sent message can be edited.'],
     VAULT_BYTES_MAX: [
       'Encrypted history per user',

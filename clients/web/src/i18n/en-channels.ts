@@ -29,6 +29,13 @@ export const enChannels = {
   noRecentMessages: 'No recent messages.',
   announcementOnly: 'Announcements only',
   announcementOnlyNote: 'Only channel admins can post. Everyone can react.',
+  membersCanPin: 'Members can pin messages',
+  membersCanPinNote: 'They can also unpin them. Guests can’t.',
+  membersCanSetTopic: 'Members can edit the topic',
+  membersCanSetTopicNote: 'Changes are announced in the channel.',
+  managesAsAdmin:
+    'You manage this channel as a server admin. Your changes appear in the audit log.',
+  joinToUnarchive: 'This channel is archived. As a server admin, you can join and unarchive it.',
   defaultChannel: 'Default channel',
   defaultChannelNote: 'New users join automatically.',
   allMembers: 'Show all members',

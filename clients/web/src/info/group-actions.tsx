@@ -1,6 +1,6 @@
 /** Actions that affect an entire group and all of its messages. Irreversible actions require confirmation. */
 import type { Conversation } from '@parley/sdk';
-import { useInfo } from '@parley/sdk/react';
+import { useInfo, useMe } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { InlineConfirm } from '../chat/inline-confirm.tsx';
 import { useHasFeature } from '../chat/use-feature.ts';
@@ -12,33 +12,35 @@ import { ActionRow } from './action-row.tsx';
 import { GroupSettings } from './group-settings.tsx';
 import { InviteSheet } from './invite-sheet.tsx';
 import { WebhookSheet } from './webhook-sheet.tsx';
+import { canAddMembers, canManage } from './roles.ts';
 
 interface GroupProps {
   readonly conversation: Conversation;
 }
 
 export function GroupActions({ conversation }: GroupProps): ReactNode {
-  const { role, canAdd, onServer, closed, encrypted, channel, archivedForAll } =
-    useInfo(conversation);
+  const info = useInfo(conversation);
+  const me = useMe();
+  const { onServer, closed, encrypted, channel, archivedForAll } = info;
   const offers = useHasFeature();
   const [open, setOpen] = useState<'invite' | 'settings' | 'webhooks' | undefined>(undefined);
-  const canInvite = canAdd && offers('invites');
-  const canManage = role === 'owner' || role === 'admin';
-  if (!onServer || closed || archivedForAll || !(canInvite || canManage)) return null;
+  const canInvite = canAddMembers(info, me) && offers('invites');
+  const isManager = canManage(info, me);
+  if (!onServer || closed || archivedForAll || !(canInvite || isManager)) return null;
   const close = (): void => setOpen(undefined);
   return (
     <div className="card-list">
       {canInvite && (
         <ActionRow icon="link" label={strings.inviteByLink} onClick={() => setOpen('invite')} />
       )}
-      {canManage && (
+      {isManager && (
         <ActionRow
           icon="settings"
           label={channel ? strings.channelSettings : strings.groupSettings}
           onClick={() => setOpen('settings')}
         />
       )}
-      {canManage && offers('bots') && !encrypted && (
+      {isManager && offers('bots') && !encrypted && (
         <ActionRow icon="bot" label={strings.webhooks} onClick={() => setOpen('webhooks')} />
       )}
       {open === 'webhooks' && <WebhookSheet conversation={conversation} onClose={close} />}

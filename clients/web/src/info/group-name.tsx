@@ -1,10 +1,11 @@
 /** Renames a group inline. */
 import type { Conversation } from '@parley/sdk';
-import { useStore } from '@parley/sdk/react';
+import { useMe, useStore } from '@parley/sdk/react';
 import { type SubmitEvent, type ReactNode, useState } from 'react';
 import { readField } from '../text/form-text.ts';
 import { describeChannelError } from '../channels/channel-errors.ts';
 import { strings } from '../i18n/strings.ts';
+import { canManage } from './roles.ts';
 
 const NAME_MAX = 100;
 
@@ -12,7 +13,8 @@ export function GroupName({ conversation }: { conversation: Conversation }): Rea
   const info = useStore(conversation.info);
   const [isEditing, setEditing] = useState(false);
   const [problem, setProblem] = useState<string | undefined>(undefined);
-  if ((info.role !== 'owner' && info.role !== 'admin') || !info.onServer) return null;
+  const me = useMe();
+  if (!canManage(info, me) || !info.onServer) return null;
   if (!isEditing) {
     return (
       <button type="button" className="link-button" onClick={() => setEditing(true)}>

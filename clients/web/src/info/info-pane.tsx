@@ -2,9 +2,9 @@
  * The conversation details pane. It shows either the other user, or the group with its members and the actions
  * available to the current user's role.
  */
-import type { Conversation, Member, Role } from '@parley/sdk';
-import { useClient, useMembers, useStore } from '@parley/sdk/react';
-import { type ReactNode, useRef, useState } from 'react';
+import { type Conversation, type Member, type Role, refreshMe } from '@parley/sdk';
+import { useClient, useMembers, useStore, useMe } from '@parley/sdk/react';
+import { type ReactNode, useRef, useState, useEffect } from 'react';
 import { BotBadge } from '../art/bot-badge.tsx';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon } from '../art/icons.tsx';
@@ -29,6 +29,7 @@ import { RetentionField } from './retention-field.tsx';
 import { type ActionRunner, MemberMenu } from './member-menu.tsx';
 import { UserActions } from './user-actions.tsx';
 import { MessageTimerField } from './message-timer-field.tsx';
+import { canAddMembers, canManage, getActingRole } from './roles.ts';
 
 export interface InfoProps {
   readonly conversation: Conversation;
@@ -44,6 +45,10 @@ export function InfoBody({ conversation, onMessage }: InfoProps): ReactNode {
   const isGroup = info.kind === 'group';
   const body = useRef<HTMLDivElement>(null);
   useRetainFocus(body);
+  const me = useMe();
+  useEffect(() => {
+    if (info.channel) refreshMe(client);
+  }, [client, info.channel]);
   return (
     <div className="pane-body" ref={body} tabIndex={-1}>
       <div className="pane-who">
@@ -70,7 +75,7 @@ export function InfoBody({ conversation, onMessage }: InfoProps): ReactNode {
         {isGroup && !info.archivedForAll && <GroupName conversation={conversation} />}
         {isGroup &&
           !info.archivedForAll &&
-          (info.role === 'owner' || info.role === 'admin') &&
+          canManage(info, me) &&
           client.features.get()?.has('media') === true && (
             <PhotoButton
               hasPicture={info.picture !== undefined}
@@ -143,6 +148,7 @@ function MemberList({ conversation, onMessage }: InfoProps): ReactNode {
   const members = useMembers(conversation);
   const { phase } = useEncryption();
   const [problem, setProblem] = useState<string | undefined>(undefined);
+  const me = useMe();
   const [isAdding, setAdding] = useState(false);
   const [showsAll, setShowsAll] = useState(false);
   const shown = sortMembers(members.items).slice(0, showsAll ? undefined : MEMBERS_SHOWN);
@@ -160,7 +166,7 @@ function MemberList({ conversation, onMessage }: InfoProps): ReactNode {
       <section className="section" aria-labelledby="members-title">
         <div className="section-head">
           <h3 id="members-title">{strings.peopleTitle}</h3>
-          {info.canAdd && info.onServer && (
+          {canAddMembers(info, me) && info.onServer && (
             <button type="button" className="button small" onClick={() => setAdding(true)}>
               <Icon name="plus" size={16} />
               {strings.add}
@@ -179,7 +185,7 @@ function MemberList({ conversation, onMessage }: InfoProps): ReactNode {
               conversation={conversation}
               member={member}
               hasPresence={members.items.length - 1 <= PRESENCE_MEMBERS_MAX}
-              myRole={info.role}
+              myRole={getActingRole(info, me)}
               isEncrypted={info.encrypted && phase !== 'off'}
               onMessage={onMessage}
               runAction={act}

@@ -1,22 +1,24 @@
 /** Sets the conversation's disappearing message timer. */
-import type { Conversation, Info } from '@parley/sdk';
-import { useStore } from '@parley/sdk/react';
+import type { Conversation, Info, User } from '@parley/sdk';
+import { useMe, useStore } from '@parley/sdk/react';
 import { type ReactNode, useId, useState } from 'react';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { useIsReadOnly } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { formatTimer } from '../text/message-timer.ts';
 import { describeReason, getReason } from '../text/reason-text.ts';
+import { canManage, getActingRole } from './roles.ts';
 
 const CHOICES_MS = [0, 300_000, 3_600_000, 86_400_000, 604_800_000, 2_419_200_000];
 
-export function canSetTimer({ kind, role, canSend }: Info): boolean {
-  return canSend && (kind !== 'group' || role === 'owner' || role === 'admin');
+export function canSetTimer(info: Info, me: Pick<User, 'role'>): boolean {
+  return info.canSend && (info.kind !== 'group' || canManage(info, me));
 }
 
 export function MessageTimerField({ conversation }: { conversation: Conversation }): ReactNode {
   const id = useId();
   const info = useStore(conversation.info);
+  const me = useMe();
   const isReadOnly = useIsReadOnly();
   const [savingMs, setSavingMs] = useState<number>();
   const [error, setError] = useState('');
@@ -38,7 +40,7 @@ export function MessageTimerField({ conversation }: { conversation: Conversation
         id={id}
         className="input"
         value={savingMs ?? info.messageTimerMs}
-        disabled={isReadOnly || !canSetTimer(info)}
+        disabled={isReadOnly || !canSetTimer(info, me)}
         aria-describedby={`${id}-note`}
         onChange={(e) => save(Number(e.target.value))}
       >
@@ -50,7 +52,7 @@ export function MessageTimerField({ conversation }: { conversation: Conversation
       </select>
       <p className="note" id={`${id}-note`}>
         {savingMs === undefined ? strings.timer.note : strings.schedule.saving}{' '}
-        {info.kind === 'group' && info.role === 'member' && strings.timer.adminsOnly}
+        {info.kind === 'group' && getActingRole(info, me) === 'member' && strings.timer.adminsOnly}
       </p>
       {error && (
         <p className="error" role="alert">

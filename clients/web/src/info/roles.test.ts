@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { getRoleChoices } from './roles.ts';
+import { canManage, getRoleChoices, hasRight } from './roles.ts';
 
 describe('role permissions', () => {
   it('let owners assign any role and remove users', () => {
@@ -20,5 +20,27 @@ describe('role permissions', () => {
     assert.equal(getRoleChoices('member', 'member'), undefined);
     assert.equal(getRoleChoices('guest', 'guest'), undefined);
     assert.equal(getRoleChoices(undefined, 'member'), undefined);
+  });
+});
+
+describe('channel rights', () => {
+  const channel = { role: 'member', channel: true, settings: {}, membersCanPin: true } as const;
+
+  it('let a server admin manage a channel that they joined, but not a private group', () => {
+    const admin = { role: 'admin' } as const;
+    assert.equal(canManage(channel, admin), true);
+    assert.equal(canManage(channel, {}), false);
+    assert.equal(canManage({ ...channel, channel: false }, admin), false);
+    assert.equal(canManage({ channel: true, settings: {} }, admin), false);
+  });
+
+  it('exclude guests and members who cannot post', () => {
+    assert.equal(hasRight(channel, {}, 'membersCanPin'), true);
+    assert.equal(hasRight(channel, {}, 'membersCanSetTopic'), false);
+    assert.equal(hasRight({ ...channel, role: 'guest' }, {}, 'membersCanPin'), false);
+    assert.equal(
+      hasRight({ ...channel, settings: { send: 'admins' } }, {}, 'membersCanPin'),
+      false,
+    );
   });
 });

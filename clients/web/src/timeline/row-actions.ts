@@ -1,11 +1,12 @@
 /** The actions available for a message, in menu order. */
-import type { Conversation, MessageRow } from '@parley/sdk';
+import type { Conversation, MessageRow, User } from '@parley/sdk';
 import type { IconName } from '../art/icons.tsx';
 import type { HasFeature } from '../chat/use-feature.ts';
 import { strings } from '../i18n/strings.ts';
 import { getThreadOpener } from '../threads/thread-navigation.ts';
 import { getFailure, isEditable } from './failure.ts';
 import { getRowText } from './row-text.ts';
+import { hasRight } from '../info/roles.ts';
 
 export interface Action {
   readonly does:
@@ -27,6 +28,7 @@ export interface Action {
 
 export interface ActionContext {
   readonly conversation: Conversation;
+  readonly me: Pick<User, 'role'>;
   readonly edit: (key: string) => void;
   readonly reply: (key: string) => void;
   readonly isReadOnly: boolean;
@@ -97,7 +99,7 @@ function getModifyActions(row: MessageRow, context: ActionContext): Action[] {
     const run = (): void => context.edit(key);
     actions.push({ does: 'edit', label: strings.edit, icon: 'edit', keys: 'E', run });
   }
-  if (canPin(row, context.conversation) && offers('pins')) {
+  if (canPin(row, context) && offers('pins')) {
     const isPinned = context.conversation.info.get().pins.includes(row.sequence ?? 0);
     actions.push({
       does: 'pin',
@@ -149,9 +151,10 @@ function canDelete(row: MessageRow, conversation: Conversation): boolean {
   return row.mine || (conversation.info.get().kind === 'group' && isAdmin(conversation));
 }
 
-function canPin(row: MessageRow, conversation: Conversation): boolean {
+function canPin(row: MessageRow, { conversation, me }: ActionContext): boolean {
   if (row.sequence === undefined) return false;
-  return conversation.info.get().kind === 'direct' || isAdmin(conversation);
+  const info = conversation.info.get();
+  return info.kind === 'direct' || hasRight(info, me, 'membersCanPin');
 }
 
 function isAdmin({ info }: Conversation): boolean {

@@ -36,6 +36,7 @@ import { getFailure } from './failure.ts';
 import { hasReacted, QuickReactions } from './reactions.tsx';
 import { ReceiptSummary } from './receipt-summary.tsx';
 import { type Action, getActions, getDeleteScopes } from './row-actions.ts';
+import { useMe } from '@parley/sdk/react';
 
 export interface RowMenuHandle {
   readonly open: (key: string, near: MenuAnchor) => void;
@@ -158,9 +159,11 @@ function useActions(
   const isReadOnly = useIsReadOnly();
   const copy = useCopy();
   const offers = useHasFeature();
+  const me = useMe();
   return (row) =>
     getActions(row, {
       ...props,
+      me,
       offers,
       isReadOnly,
       copy,

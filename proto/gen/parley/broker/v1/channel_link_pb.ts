@@ -33,7 +33,7 @@ export type ChannelsQuery = Message<"parley.broker.v1.ChannelsQuery"> & {
   query: string;
 
   /**
-   * If true, the name must equal the query, ignoring case and accents.
+   * If true, the name must equal the query, ignoring case and Unicode form.
    *
    * @generated from field: bool exact = 3;
    */

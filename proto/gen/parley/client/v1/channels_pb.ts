@@ -278,7 +278,8 @@ export const ChannelsService: GenService<{
   },
   /**
    * Joins a channel. The call also succeeds if you are already a member. It fails with `NOT_A_MEMBER` if you were
-   * removed or are banned, `CONVERSATION_CLOSED` if the channel is archived and has an owner, or `GROUP_FULL`.
+   * removed or are banned, `CONVERSATION_CLOSED` if the channel is archived and has an owner, or `GROUP_FULL`. A
+   * server admin can also join after a removal and while the channel is archived.
    *
    * @generated from rpc parley.client.v1.ChannelsService.Join
    */

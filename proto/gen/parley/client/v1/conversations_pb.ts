@@ -106,7 +106,7 @@ export type UpdateConversationRequest = Message<"parley.client.v1.UpdateConversa
 
   /**
    * The fields that can be updated are name, description, pictureMediaId, settings, keepMs, encryption, channel, topic,
-   * archived and messageTimerMs.
+   * archived, messageTimerMs, membersCanPin and membersCanSetTopic.
    *
    * @generated from field: parley.v1.Conversation conversation = 2;
    */
@@ -645,6 +645,10 @@ export const ConversationsService: GenService<{
    * Owners and admins can set `topic`, `archived` and `messageTimerMs`. Either user of a DM can set `messageTimerMs`.
    * The timer applies to every new message, unless its sender chose a shorter expiry. Owners can set `channel`, which
    * opens the group and its entire history to all users. To turn a field off, list it in `updateMask`.
+   *
+   * In a channel, owners and admins can set `membersCanPin` and `membersCanSetTopic`. A server admin who has joined a
+   * channel acts as one of its admins. Renaming, publishing or unarchiving fails with `BAD_FIELD` if an active channel has
+   * the name.
    *
    * ```http
    * PATCH /v1/conversations/cnv_crew

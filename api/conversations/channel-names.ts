@@ -1,0 +1,50 @@
+/** Keeps a channel's name reserved from the check until the commit. */
+import type { NameClaim } from '../../core/command.ts';
+import { ParleyError } from '../../core/errors.ts';
+import type { Commit } from '../common/caller.ts';
+import { callChannels, runCommand, type Routine } from '../common/routine.ts';
+import {
+  EMPTY_CLAIM,
+  isFinalRejection,
+  type ChannelOperations,
+  type WantedName,
+} from './channel-operations.ts';
+
+export type NameReservations = Pick<ChannelOperations, 'reserveName' | 'releaseName'>;
+
+/** `name` is the name that the command adds to the directory, if any. */
+export function* commitWithName(
+  conversationId: string,
+  name: string | undefined,
+  encode: (claim: NameClaim) => Uint8Array,
+): Routine<Commit> {
+  if (name === undefined) return yield* runCommand(encode(EMPTY_CLAIM));
+  const reservation = yield* callChannels('reserveName', { conversationId, name });
+  let isSettled = true;
+  try {
+    return yield* runCommand(encode(reservation));
+  } catch (error) {
+    isSettled = error instanceof ParleyError && isFinalRejection(error);
+    throw error;
+  } finally {
+    if (isSettled) yield* callChannels('releaseName', reservation);
+  }
+}
+
+/** Like `commitWithName`, for services. */
+export async function proposeWithName<T>(
+  names: NameReservations,
+  wanted: WantedName,
+  propose: (claim: NameClaim) => Promise<T>,
+): Promise<T> {
+  const reservation = await names.reserveName(wanted);
+  let isSettled = true;
+  try {
+    return await propose(reservation);
+  } catch (error) {
+    isSettled = error instanceof ParleyError && isFinalRejection(error);
+    throw error;
+  } finally {
+    if (isSettled) await names.releaseName(reservation);
+  }
+}

@@ -1,0 +1,35 @@
+/** Commits an update to a conversation, with the name reservation and server admin rights that a channel may need. */
+import { markServerAdmin, type UpdateConversationCommand } from '../../core/command.ts';
+import { encodeCommand } from '../../core/command-codec.ts';
+import { encodeId } from '../../core/ids.ts';
+import type { Caller, Commit } from '../common/caller.ts';
+import { LEVEL, requireFeatureLevel } from '../common/feature-level.ts';
+import type { Routine } from '../common/routine.ts';
+import { requireDirectoryAccess } from './channel-directory.ts';
+import { commitWithName } from './channel-names.ts';
+import { findNewName } from './channel-operations.ts';
+import { findOwnView, hasMemberRight, isManager, overrideRole } from './server-admins.ts';
+
+/** `fields` lists the fields that the command sets. */
+export function* commitUpdate(
+  command: UpdateConversationCommand,
+  fields: readonly string[],
+  caller: Caller,
+): Routine<Commit> {
+  const { key, name, keepMs, properties = {} } = command;
+  if ((properties.membersCanPin ?? properties.membersCanSetTopic) !== undefined)
+    yield* requireFeatureLevel(key, caller, LEVEL.channelRules);
+  if (properties.channel === true) yield* requireDirectoryAccess(caller);
+  const view = yield* findOwnView(key, caller);
+  const needsOwner = (keepMs ?? properties.channel) !== undefined;
+  const isOwnRight =
+    view && fields.join() === 'topic' && hasMemberRight(view, 'membersCanSetTopic');
+  const isOverride =
+    !needsOwner && !isOwnRight && (yield* overrideRole(view, caller, 'update', fields));
+  // The log rejects other roles, which must not learn here whether a name exists.
+  const mayList = view !== undefined && (isOverride || isManager(view));
+  const listed = mayList ? findNewName(view, { ...properties, name }) : undefined;
+  return yield* commitWithName(encodeId('cnv', key), listed, (nameClaim) =>
+    markServerAdmin(encodeCommand({ ...command, nameClaim }), isOverride),
+  );
+}

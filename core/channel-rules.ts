@@ -1,0 +1,30 @@
+/** The defaults of a new channel, and the rule that decides whether two channel names are the same. */
+import { normalizeUnicode } from './normalize-unicode.ts';
+
+/** These apply whether the channel is created or imported. */
+export const CHANNEL_DEFAULTS = {
+  membersCanAdd: true,
+  membersCanPin: true,
+  membersCanSetTopic: true,
+} as const;
+
+export const CHANNEL_MEMBERS_DEFAULT = 10_000;
+
+/** The first group matches the invisible characters that change a flag, an emoji or the spelling of a word. */
+const INVISIBLE =
+  /(\u{1f3f4}[\u{e0020}-\u{e007f}]+|(?<=[\p{Script=Arabic}\p{M}\p{So}\p{Sk}])(?:\u200c|\u200d))|\p{Default_Ignorable_Code_Point}/gu;
+
+/**
+ * Names with the same key are the same name. Unlike search, the key keeps accents and every letter, because they
+ * distinguish words. Full case folding would merge `Maße` and `Masse`. The result depends on the Unicode version, so
+ * `apply` must not use it.
+ */
+export function toChannelNameKey(name: string): string {
+  const lower = normalizeUnicode(name.replace(INVISIBLE, '$1'), 'NFKC').toLowerCase();
+  return normalizeUnicode(lower.replaceAll('i\u0307', 'i'), 'NFC')
+    .replaceAll('ς', 'σ')
+    .replaceAll(/[\u2018\u2019\u02bc]/g, "'")
+    .replaceAll(/\s+/g, ' ')
+    .replace(/^[# ]+/, '')
+    .trimEnd();
+}
