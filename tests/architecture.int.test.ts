@@ -135,7 +135,16 @@ const SERVICE_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   events: ['applications', 'consumers', 'database', 'identity', 'push', 'system'],
   queries: ['consumers', 'database', 'identity', 'system'],
   'server-api': ['applications', 'audit', 'consumers', 'identity', 'media', 'queries', 'webhooks'],
-  workspace: ['consumers', 'database', 'identity', 'media', 'push', 'server-api', 'system'],
+  workspace: [
+    'audit',
+    'consumers',
+    'database',
+    'identity',
+    'media',
+    'push',
+    'server-api',
+    'system',
+  ],
   kafka: ['consumers', 'database', 'events', 'system'],
   webhooks: [
     'admin',

@@ -5,11 +5,17 @@
 import { NO_ID } from '../../core/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId } from '../../core/ids.ts';
+import type { Address } from '../common/address.ts';
 import type { Caller } from '../common/caller.ts';
 import type { Content } from '../common/contract.ts';
 import { callIdentity, query, type Routine } from '../common/routine.ts';
 import { readMessageAt, UNREADABLE } from './read-message.ts';
-import type { PreparedSend } from './send.ts';
+
+interface MentioningSend extends Address {
+  readonly content: Content | undefined;
+  /** The sequence number of the edited message, or 0. */
+  readonly changes: number;
+}
 
 /** The mentioned users, by user group ID. */
 type Audiences = ReadonlyMap<string, readonly string[]>;
@@ -23,7 +29,7 @@ export const KEEPS_GROUP_MENTIONS = 'history';
  * the users of the groups that the message already mentions.
  */
 export function* resolveGroupMentions(
-  send: PreparedSend,
+  send: MentioningSend,
   caller: Caller,
   content: Content | undefined = send.content,
 ): Routine<Content | undefined> {
@@ -77,7 +83,7 @@ function listGroupEntities(content: Content | undefined): readonly Entity[] {
 }
 
 function* findMembers(
-  { conversation: key, conversationId, peer }: PreparedSend,
+  { conversation: key, conversationId, peer }: Address,
   userIds: string[],
   caller: Caller,
 ): Routine<readonly string[]> {

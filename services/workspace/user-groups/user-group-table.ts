@@ -63,8 +63,9 @@ const DELETE: Statement = {
   name: 'user_groups_delete',
   text: 'delete from user_groups where user_group_id = $1',
 };
-const SAVE = `insert into user_groups (user_group_id, handle_key, sso_key, encrypted) values ($1, $2, $3, $4)
-  on conflict (user_group_id) do update set handle_key = $2, sso_key = $3, encrypted = $4, updated_at = now()`;
+const SAVE = `insert into user_groups (user_group_id, handle_key, sso_key, encrypted, created_at, updated_at)
+  values ($1, $2, $3, $4, $5, $5)
+  on conflict (user_group_id) do update set handle_key = $2, sso_key = $3, encrypted = $4, updated_at = $5`;
 const ADD = `insert into user_group_members select $1, user_id from users
   where user_id = any($2::uuid[]) and ${IS_ELIGIBLE} on conflict do nothing`;
 const REMOVE = `delete from user_group_members where user_group_id = $1
@@ -158,8 +159,9 @@ export class UserGroupTable implements UserGroupStore {
         if (isFull) continue;
         if (isAdded) await session.run(ADD, [group, [user]]);
         else await session.run(REMOVE, [group, [user], false, []]);
-        await session.run('update user_groups set updated_at = now() where user_group_id = $1', [
+        await session.run('update user_groups set updated_at = $2 where user_group_id = $1', [
           group,
+          new Date(this.#deps.clock.nowMs()),
         ]);
       }
       return changes;
@@ -191,7 +193,7 @@ export class UserGroupTable implements UserGroupStore {
     profile: UserGroupProfile,
     { userGroupId, addUserIds, removeUserIds, removeOthers }: UserGroupChange,
   ): Promise<void> {
-    const { cipher } = this.#deps;
+    const { cipher, clock } = this.#deps;
     const group = toUuid('ugr', userGroupId);
     const added = addUserIds.map((id) => toUuid('usr', id));
     const [ineligible] = await session.run(
@@ -211,6 +213,7 @@ export class UserGroupTable implements UserGroupStore {
       hashUsername(cipher, profile.handle),
       profile.ssoGroup === '' ? null : this.#hashSsoGroup(profile.ssoGroup),
       cipher.seal(`user group ${group}`, profile),
+      new Date(clock.nowMs()),
     ]);
     await session.run(ADD, [group, added]);
     const removed = removeUserIds.map((id) => toUuid('usr', id));

@@ -4,6 +4,7 @@ import { linkChannels } from '../channels/channel-links.ts';
 import { findLoadedEmoji } from '../emoji/lazy-emoji.tsx';
 import { parseMarkup } from '../markup/markup.ts';
 import { createMentionResolver } from './mentions.ts';
+import { createUserGroupResolver, getUserGroups } from './user-groups.ts';
 
 export function parseDraft(
   markup: string,
@@ -11,8 +12,11 @@ export function parseDraft(
   conversation: Conversation,
   previous?: Text,
 ): Text {
+  const isGroup = conversation.info.get().kind === 'group';
+  const findGroup = createUserGroupResolver(isGroup ? getUserGroups(client) : [], previous);
+  const findUser = createMentionResolver(client, conversation);
   const { body, entities } = linkChannels(
-    parseMarkup(markup, createMentionResolver(client, conversation), findLoadedEmoji),
+    parseMarkup(markup, (name) => findGroup(name) ?? findUser(name), findLoadedEmoji),
     previous,
   );
   return entities.length === 0 ? { body } : { body, entities };
