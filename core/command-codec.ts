@@ -25,6 +25,7 @@ import {
   type GroupChange,
   type GroupSettings,
   type MarkCommand,
+  type OpenGroupDmCommand,
   type SendCommand,
   type SetMyStateCommand,
   type ShardSettingsCommand,
@@ -77,6 +78,8 @@ function encodeTail(command: Exclude<Command, SendCommand>, out: ByteWriter): vo
       return encodeCreate(command, out);
     case COMMAND_KIND.joinChannel:
       return void out.u8(Number(command.isAutomatic));
+    case COMMAND_KIND.openGroupDm:
+      return encodeGroupDm(command, out);
     case COMMAND_KIND.addMembers:
       out.u8(command.role).u16(command.users.length);
       for (const user of command.users) out.raw(user);
@@ -145,6 +148,19 @@ function encodeCreate(command: CreateGroupCommand, out: ByteWriter): void {
   for (const member of command.members) out.raw(member);
   encodeSettings(command.settings, out);
   if (command.properties !== undefined) encodeProperties(command.properties, out);
+}
+
+function encodeGroupDm(command: OpenGroupDmCommand, out: ByteWriter): void {
+  out.u16(command.users.length);
+  for (const user of command.users) out.raw(user);
+  out.text(command.name).bytes(command.alias);
+  out.u8(Number(command.isBlocked)).u8(Number(command.hasKeys));
+}
+
+function decodeGroupDm(header: CommonFields, input: ByteReader): OpenGroupDmCommand {
+  const [users, name, alias] = [decodeUsers(input), input.text(), input.bytes()];
+  const [isBlocked, hasKeys] = [input.u8() === 1, input.u8() === 1];
+  return { kind: COMMAND_KIND.openGroupDm, ...header, users, name, alias, isBlocked, hasKeys };
 }
 
 const FOLLOWING = [undefined, true, false] as const;
@@ -371,6 +387,8 @@ function decodeConversationCommand(
       return { kind, ...header, secret: input.raw(8), isGuest: input.u8() === 1 };
     case COMMAND_KIND.joinChannel:
       return { kind, ...header, isAutomatic: input.u8() === 1 };
+    case COMMAND_KIND.openGroupDm:
+      return decodeGroupDm(header, input);
     case COMMAND_KIND.forgetMember:
       return { kind, ...header, user: input.raw(16) };
     default:

@@ -34,6 +34,7 @@ export const COMMAND_KIND = {
   setLifecycle: 21,
   joinChannel: 24,
   updateThread: 25,
+  openGroupDm: 26,
   accountMembership: 32,
   accountSessionRevoked: 33,
   accountForgotten: 34,
@@ -315,6 +316,21 @@ export interface JoinChannelCommand extends CommandHeader {
   readonly isAutomatic: boolean;
 }
 
+/** Requires feature level `groupDms`. An imported command creates a group DM or an alias, or converts a group. */
+export interface OpenGroupDmCommand extends CommandHeader {
+  readonly kind: typeof COMMAND_KIND.openGroupDm;
+  /** Includes the caller. */
+  readonly users: readonly Uint8Array[];
+  /** The name that released clients show. */
+  readonly name: string;
+  /** True if the caller blocked one of the users or the reverse. Nobody can then join. */
+  readonly isBlocked: boolean;
+  /** True if the gateway checked that all users have encryption keys. */
+  readonly hasKeys: boolean;
+  /** The target of the alias that an import creates, or of a stale alias that a user replaces. Otherwise empty. */
+  readonly alias: Uint8Array;
+}
+
 /** Sent by the server when a member's account is erased. */
 export interface ForgetMemberCommand extends CommandHeader {
   readonly kind: typeof COMMAND_KIND.forgetMember;
@@ -473,6 +489,7 @@ export type Command =
   | RevokeInviteCommand
   | AcceptInviteCommand
   | JoinChannelCommand
+  | OpenGroupDmCommand
   | ForgetMemberCommand
   | SystemCommand
   | AccountMembershipCommand

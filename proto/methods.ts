@@ -42,6 +42,7 @@ export interface ClientMethods {
   'Channels.Join': { request: client_channels.JoinChannelRequest; response: types.Conversation };
   'Channels.SetDefault': { request: client_channels.SetDefaultChannelRequest; response: client_channels.SetDefaultChannelResponse };
   'Conversations.Create': { request: client_conversations.CreateConversationRequest; response: types.Conversation };
+  'Conversations.OpenGroupDm': { request: client_conversations.OpenGroupDmRequest; response: types.Conversation };
   'Conversations.Get': { request: client_conversations.GetConversationRequest; response: types.Conversation };
   'Conversations.Update': { request: client_conversations.UpdateConversationRequest; response: types.Conversation };
   'Conversations.Close': { request: client_conversations.CloseConversationRequest; response: types.Conversation };

@@ -65,6 +65,7 @@ const ITEMS_MAX: Readonly<Record<string, number>> = {
   'HttpBodyEnd.trailers': 10_000,
   // An update can send back a resource as the client read it, including the fields that only the server sets.
   'User.commands': BOT_COMMANDS_MAX,
+  'Conversation.memberUserIds': NAMES_MAX,
   'Conversation.pins': NAMES_MAX,
   'Conversation.lockedProperties': NAMES_MAX,
   'Me.hidden': limits.HIDE_MAX,

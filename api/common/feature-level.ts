@@ -20,6 +20,7 @@ export const LEVEL = {
   hardening: 8,
   /** The rights of a channel's members. */
   channelRules: 9,
+  groupDms: 9,
 } as const;
 
 /** Rejects with FEATURE_DISABLED if any node is still running an older version. */

@@ -43,7 +43,7 @@ export function* enableEncryption(
  */
 function* checkMembers(
   key: Uint8Array,
-  { kind, peerUserId, memberCount, me }: Plain<Conversation>,
+  { kind, groupDm, peerUserId, memberCount, me }: Plain<Conversation>,
   caller: Caller,
 ): Routine<void> {
   if (kind === 'direct') {
@@ -59,7 +59,7 @@ function* checkMembers(
   }
   // In these two cases, the log rejects the command with the appropriate reason.
   const isAdmin = me?.role === 'owner' || me?.role === 'admin';
-  if (!isAdmin || memberCount > ENCRYPTED_MEMBERS_MAX) return;
+  if (!(isAdmin || groupDm) || memberCount > ENCRYPTED_MEMBERS_MAX) return;
   yield* requireKeys(yield* listMembers(key, caller), caller);
 }
 

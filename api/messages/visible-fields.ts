@@ -21,7 +21,7 @@ type UncheckedMethod =
   | `Bots.${'SetCommands' | 'Press' | 'Run'}`
   // The request has no text that clients display.
   | `Users.${'DeleteMe' | 'SetContact'}`
-  | `Conversations.${'Close' | 'AddMembers' | 'UpdateMember' | 'RemoveMember' | 'SetMyState'}`
+  | `Conversations.${'OpenGroupDm' | 'Close' | 'AddMembers' | 'UpdateMember' | 'RemoveMember' | 'SetMyState'}`
   | `Conversations.${'Create' | 'Revoke' | 'Accept'}Invite`
   | `Channels.${'Preview' | 'Join' | 'SetDefault'}`
   | `Calls.${'Join' | 'Heartbeat' | 'Leave' | 'Signal'}`

@@ -2,6 +2,7 @@
 import { BOT_HANDLERS } from '../bots/bot-calls.ts';
 import { CHANNEL_HANDLERS } from '../conversations/channel-calls.ts';
 import { CONVERSATION_HANDLERS } from '../conversations/conversation-calls.ts';
+import { GROUP_DM_HANDLERS } from '../conversations/group-dm-calls.ts';
 import { authorizeCall } from './authorize.ts';
 import { isHandledBy, METHOD_RULES, type MethodsWith, type RoutineMethod } from './method-table.ts';
 import { searchUsers } from '../conversations/guests.ts';
@@ -56,6 +57,7 @@ const HANDLERS: Handlers<UserMethod> = {
   ...BOT_HANDLERS,
   ...CHANNEL_HANDLERS,
   ...CONVERSATION_HANDLERS,
+  ...GROUP_DM_HANDLERS,
   ...HOOK_HANDLERS,
   ...INVITE_HANDLERS,
   ...MEDIA_HANDLERS,

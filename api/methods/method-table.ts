@@ -158,6 +158,7 @@ const TABLE = {
   'Sync.SyncConversation': { handler: 'store', callers: 'signed-in', feature: 'none', outage: 'grace', guests: true, applications: 'allowed' },
 
   'Conversations.Create': { handler: 'gateway', callers: 'signed-in', feature: 'groups', outage: 'grace', applications: 'create_groups' },
+  'Conversations.OpenGroupDm': { handler: 'gateway', callers: 'signed-in', feature: 'groups', outage: 'grace', applications: 'start_dms' },
   'Conversations.Get': { handler: 'store', callers: 'signed-in', feature: 'none', outage: 'grace', guests: true, applications: 'allowed' },
   'Conversations.Update': { handler: 'gateway', callers: 'signed-in', feature: 'none', outage: 'grace', applications: 'change_settings' },
   'Conversations.Close': { handler: 'gateway', callers: 'signed-in', feature: 'none', outage: 'grace', applications: 'change_settings' },

@@ -1,4 +1,5 @@
 /** The field rules of requests, by the name of the message in the OpenAPI document. */
+import { GROUP_DM_MEMBERS_MAX } from '../../core/group-dm.ts';
 import * as bounds from '../../core/field-limits.ts';
 import { getIdPattern } from '../../core/ids.ts';
 import { SEARCH_KINDS } from '../../core/search-normalization.ts';
@@ -185,6 +186,7 @@ const PARSED_RULES: RuleTable = {
   CreateHookRequest: { name: required(PROFILE_TEXT) },
   RevokeHookRequest: { hookId: USER },
 
+  OpenGroupDmRequest: { userIds: { ...MEMBERS, maxItems: GROUP_DM_MEMBERS_MAX } },
   CreateConversationRequest: {
     ...PROPERTIES,
     name: GROUP_NAME,

@@ -62,6 +62,12 @@ const GUARDS: { readonly [M in MethodName]?: Guard<RequestOf<M>> } = {
       yield* requireOwnUsers(parseUsers(request.members, 'members'), caller);
     return request;
   },
+  *'Conversations.OpenGroupDm'(request, caller, context) {
+    yield* requireWorkspaceUsers(request.userIds, 'userIds', caller, context);
+    if (isConfined(caller, context))
+      yield* requireOwnUsers(parseUsers(request.userIds, 'userIds'), caller);
+    return request;
+  },
   *'Conversations.AddMembers'(request, caller, context) {
     yield* requireWorkspaceGroup(request, caller, context);
     yield* requireWorkspaceUsers(request.userIds, 'userIds', caller, context);

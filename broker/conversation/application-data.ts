@@ -39,7 +39,7 @@ export function writeApplicationData(live: LiveConversation, data: ApplicationDa
 }
 
 export function readType(header: HeaderCursor): string {
-  if (!header.hasControls) return header.isDirect ? 'direct' : 'group';
+  if (!header.hasControls) return header.isDirect || header.isGroupDm ? 'direct' : 'group';
   const at = header.at + header.controlsOffset + CONTROLS_BYTES;
   return text(header.bytes.subarray(at, header.at + header.historiesOffset));
 }

@@ -31,6 +31,8 @@ export function checkBoundary(context: ApplyContext, command: Command): Rejectio
       if (command.properties?.channel === true && getApplication(caller) !== BUILT_IN)
         return createRejection('ROLE_REQUIRED', 'an application has no channels: create a group');
       return checkCaller(context, caller) ?? checkUsers(caller, command.members);
+    case COMMAND_KIND.openGroupDm:
+      return checkCaller(context, caller) ?? checkUsers(caller, command.users);
     case COMMAND_KIND.addMembers:
       return checkCaller(context, caller) ?? checkNewMembers(context, caller, command.users);
     case COMMAND_KIND.createInvite:

@@ -233,12 +233,14 @@ export interface ConversationView {
   readonly kind: 'direct' | 'group';
   /** True for a DM between three or more users. Its `kind` is `group`. */
   readonly isGroupDm: boolean;
+  /** The current members of a group DM, up to GROUP_DM_MEMBERS_MAX. Empty for any other conversation. */
+  readonly groupDmUsers: readonly Uint8Array[];
   readonly name: string;
   readonly description: string;
   readonly pictureMediaId: string;
   readonly properties: ConversationProperties;
   readonly applicationId: ApplicationId;
-  /** Equals `kind` unless an application gave the group a type. */
+  /** `direct` for a group DM. Otherwise equals `kind`, unless an application gave the group a type. */
   readonly type: string;
   /** A mask of `LOCK_BIT` values. */
   readonly locks: number;

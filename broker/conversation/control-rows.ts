@@ -186,7 +186,8 @@ function applyPin(context: ApplyContext, sending: SendContext): ApplyResult {
   const target = resolveTarget(context, sending);
   if ('is' in target) return reject(context, target);
   const { live, conversation } = context;
-  if (!live.header.isDirect && !canPin(context, sending) && !context.isImported)
+  const isDm = live.header.isDirect || live.header.isGroupDm;
+  if (!isDm && !canPin(context, sending) && !context.isImported)
     return reject(
       context,
       createRejection('ROLE_REQUIRED', 'only owners and admins can pin messages here'),

@@ -44,7 +44,7 @@ export function applyEnableEncryption(
   return { conversation, answer: commitResult(context, sequence), row, resourceChanged: true };
 }
 
-/** Allows either member of a direct conversation, and the owners and admins of a group. */
+/** Allows any member of a direct conversation or group DM, and the owners and admins of a group. */
 function authorize(context: ApplyContext, caller: Uint8Array): Rejection | undefined {
   const stranger = checkMembership(context, caller);
   if (stranger !== undefined) return stranger;
@@ -60,7 +60,8 @@ function authorize(context: ApplyContext, caller: Uint8Array): Rejection | undef
       'ENCRYPTION_MISMATCH',
       'a channel cannot be encrypted: make it private first',
     );
-  if (!header.isDirect) return authorizeChange(context, caller, false) ?? checkWritable(header);
+  if (!header.isDirect && !header.isGroupDm)
+    return authorizeChange(context, caller, false) ?? checkWritable(header);
   if (header.isClosed) return createRejection('CONVERSATION_CLOSED', 'the conversation is closed');
   return header.isBlocked
     ? createRejection('BLOCKED', 'one of you has blocked the other')

@@ -154,6 +154,9 @@ export class HeaderCursor {
   get kind(): number {
     return (this.bytes[this.at + 1] ?? 0) & KIND_MASK;
   }
+  set kind(value: number) {
+    this.bytes[this.at + 1] = value | this.propertyBits;
+  }
   get propertyBits(): number {
     return (this.bytes[this.at + 1] ?? 0) & ~KIND_MASK;
   }

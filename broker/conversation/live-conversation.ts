@@ -12,7 +12,6 @@ import {
   BUCKET_MS,
   HEADER_FIXED_BYTES,
   HEADER_FLAG,
-  HEADER_KIND,
   HEADER_VERSION,
   HeaderCursor,
   INLINE_SLOTS_MAX,
@@ -333,7 +332,7 @@ export class LiveConversation {
 
   #moveToPages(): void {
     const header = this.header;
-    invariant(header.kind === HEADER_KIND.group, 'conversation.only-groups-grow');
+    invariant(!header.isDirect, 'conversation.only-groups-grow');
     const from = header.at + HEADER_FIXED_BYTES;
     const slots = header.bytes.slice(from, from + INLINE_SLOTS_MAX * MEMBER_BYTES);
     const { historiesOffset, lengthBytes } = header;

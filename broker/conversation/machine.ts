@@ -89,6 +89,7 @@ import { applyUpdate } from './update-conversation.ts';
 import { applySystemCommand } from './system-commands.ts';
 import { THREAD_INDEX_SEQUENCE } from './thread-index.ts';
 import { applyThreadUpdate } from './threads.ts';
+import { announceMembers, applyOpenGroupDm, checkGroupDm } from './group-dm.ts';
 import { checkBoundary, checkCaller } from './boundary.ts';
 import { isSystemUser, SYSTEM_USER } from '../../core/system-user.ts';
 
@@ -440,7 +441,7 @@ function dispatch(context: ApplyContext, bytes: Uint8Array): ApplyResult {
   if (earlier !== undefined) return earlier;
   const applied = dispatchDecoded(context, omitUnsupported(context, decodeCommand(bytes)));
   recordChange(context, bytes, applied.answer);
-  return applied;
+  return announceMembers(context, applied);
 }
 
 /** A user's send needs no boundary check, because it requires membership. All backends store the same sender. */
@@ -461,9 +462,11 @@ function openSend({ settings }: ApplyContext, bytes: Uint8Array): SendView {
 }
 
 function dispatchDecoded(context: ApplyContext, command: Command): ApplyResult {
-  const outsider = checkBoundary(context, command);
-  if (outsider !== undefined) return reject(context, outsider);
+  const forbidden = checkBoundary(context, command) ?? checkGroupDm(context, command);
+  if (forbidden !== undefined) return reject(context, forbidden);
   switch (command.kind) {
+    case COMMAND_KIND.openGroupDm:
+      return applyOpenGroupDm(context, command);
     case COMMAND_KIND.createGroup:
       return context.isImported && context.live.isCreated
         ? applyLaterMembers(context, command)

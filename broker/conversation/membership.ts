@@ -9,7 +9,7 @@ import type {
   RemoveMemberCommand,
   SetRoleCommand,
 } from '../../core/command.ts';
-import { sameBytes } from '../../core/bytes.ts';
+import { EMPTY, sameBytes } from '../../core/bytes.ts';
 import { ROLE, type MemberChange } from '../../core/facts.ts';
 import {
   appendFacts,
@@ -187,6 +187,14 @@ export function applyForgetMember(
   member.clearPrivateState();
   clearHistories(live);
   live.markMemberDirty(slot);
+  if (header.isGroupDm) {
+    // The name, and the description that Slack generates, list the members.
+    live.setName(EMPTY);
+    if (header.descriptionBytes > 0) live.setDescription(EMPTY);
+    live.markHeaderDirty();
+    live.seekMember(slot);
+    member.setFlag(MEMBER_FLAG.removed, true);
+  }
   if (header.isDirect) {
     if (header.isClosed) return noopResult(context);
     header.flags |= HEADER_FLAG.closed;

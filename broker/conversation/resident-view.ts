@@ -2,6 +2,7 @@
 import { getApplication, type ApplicationId } from '../../core/application.ts';
 import { sameBytes, text } from '../../core/bytes.ts';
 import { isSystemUser, SYSTEM_USER } from '../../core/system-user.ts';
+import { GROUP_DM_MEMBERS_MAX } from '../../core/group-dm.ts';
 import type {
   ApplicationData,
   BucketView,
@@ -53,6 +54,16 @@ export class ResidentView implements ConversationView {
   get isGroupDm(): boolean {
     return this.#live.header.isGroupDm;
   }
+  get groupDmUsers(): readonly Uint8Array[] {
+    const live = this.#live;
+    const users: Uint8Array[] = [];
+    if (!live.header.isGroupDm) return users;
+    for (let slot = 0; slot < live.header.slotCount; slot++) {
+      live.seekMember(slot);
+      if (live.member.isPresent) users.push(live.member.user.slice());
+    }
+    return users.slice(0, GROUP_DM_MEMBERS_MAX);
+  }
   get name(): string {
     const { header } = this.#live;
     const at = header.at + header.nameOffset;
@@ -98,6 +109,7 @@ export class ResidentView implements ConversationView {
   }
   get membersMax(): number {
     const { header } = this.#live;
+    if (header.isGroupDm) return Math.max(header.memberCount, GROUP_DM_MEMBERS_MAX);
     return header.isDirect ? DIRECT_MEMBERS_MAX : getMembersMax(this.#settings, header);
   }
   get settings(): ConversationView['settings'] {

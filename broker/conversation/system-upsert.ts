@@ -112,7 +112,7 @@ function checkKeyReuse({ live: { header } }: ApplyContext): Rejection | undefine
   return isErasing(header) ? erasingError() : undefined;
 }
 
-function hasGroupFields({
+export function hasGroupFields({
   name,
   description,
   settings,

@@ -49,7 +49,11 @@ export function applyUpdate(
   if (locked !== undefined) return reject(context, locked);
   if (command.encrypt === true) return applyEnableEncryption(context, command);
   const { live, conversation } = context;
-  if (setsOnly(command, 'messageTimerMs') && (!live.isCreated || live.header.isDirect))
+  const isGroupDmMember = live.isCreated && live.header.isGroupDm && !isZero(command.caller);
+  if (
+    setsOnly(command, 'messageTimerMs') &&
+    (!live.isCreated || live.header.isDirect || isGroupDmMember)
+  )
     return applyDirectTimer(context, command);
   const forbidden = authorizeUpdate(context, command) ?? checkMutedUpdate(context, command);
   if (forbidden !== undefined) return reject(context, forbidden);

@@ -82,6 +82,7 @@ async function buildNotice(
     conversation: raw,
     kind: view.kind,
     groupDm: view.isGroupDm,
+    groupDmUsers: view.groupDmUsers,
     name: view.name,
     head,
     messages: messages.map((row) => renderMessage({ raw, slot: -1 }, row)),

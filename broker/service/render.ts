@@ -197,6 +197,7 @@ function toStandardFields(
     conversationId: encodeId('cnv', view.conversation),
     kind: view.kind,
     groupDm: view.isGroupDm,
+    memberUserIds: view.groupDmUsers.map((member) => encodeId('usr', member)),
     name: view.name,
     pictureMediaId: view.pictureMediaId,
     creatorUserId: encodeOptionalId('usr', view.creator),

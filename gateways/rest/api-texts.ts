@@ -70,6 +70,7 @@ Calls.Leave: Leaves the call. Without \`participant_id\`, declines it on all of 
 Calls.Signal: Sends a participant a \`hint\` frame with the topic \`callSignal\`. The signal is not stored and can be lost.
 Calls.List: Lists up to 20 running calls that you were invited to or have joined.
 Conversations.Create: Creates a group. \`requestId\` is a UUID that you generate. Retrying with the same UUID returns the same group. \`settings\` is optional.
+Conversations.OpenGroupDm: Returns the group DM of you and 2 to 8 other users, and creates it if necessary. The same users always get the same conversation. Any of them who left it become members again.
 Conversations.Get: Returns a conversation and your own state in it. An application's user can also pass \`key:\` followed by the backend's key for a group, such as \`key:order-42\`.
 Conversations.Update: Updates a group's \`name\`, \`description\` or \`settings\`. You must be an owner or admin. An update to \`settings\` replaces all of the following: \`history\` (\`from_join\` or \`all\`), \`send\` (\`all\` or \`admins\`), \`add\` (\`admins\` or \`all\`) and \`slowModeMs\`, the minimum interval between a member's messages. Owners can also set \`keepMs\`, the retention period after which messages are deleted for everyone. Set it to 0 to use the server's retention period. If \`keptByOperator\` is true, only the operator can change the retention period.
 Conversations.Close: Permanently closes a group. You must be an owner. The group's messages remain readable.
@@ -303,11 +304,12 @@ Conversation.topic: The group's current topic, shown in its header.
 Conversation.archived: True if the group is read-only for everyone until it is unarchived. \`me.archived\` is a separate, personal setting.
 Conversation.messageTimerMs: New messages disappear this long after they are sent. 0 means never. Outside threads, a silent encrypted message expires only if its sender applies the timer, as the SDK does.
 Conversation.key: The key that a named application gave the group. The built-in application's keys are not shown to members.
-Conversation.type: \`direct\`, \`group\`, or the type that an application gave the group. It never changes.
+Conversation.type: \`direct\` (also for a group DM), \`group\`, or the type that an application gave the group. It never changes.
 Conversation.lockedProperties: The fields that only the application's backend can change, such as \`name\` or \`pins\`.
 Conversation.groupDm: True if the group is a DM between three or more users. It notifies like a DM and can never become a channel.
 Conversation.membersCanPin: True if a channel's members can pin and unpin messages. On in a new channel. Guests never can, and neither can members while \`settings.send\` is \`admins\`.
 Conversation.membersCanSetTopic: True if a channel's members can set its topic, with the same default and exceptions as \`membersCanPin\`.
+Conversation.memberUserIds: In a group DM, up to nine current members. Build its title from their names, because \`name\` is never updated.
 Me.role: \`member\`, \`owner\`, \`admin\` or \`guest\`. Empty if the user is not a member.
 Me.historyFrom: The first sequence that the user can read.
 Me.notify: \`all\`, \`mentions\` or \`none\`.
@@ -572,6 +574,7 @@ CreateConversationRequest.requestId: A UUID chosen by the caller. Retrying with 
 CreateConversationRequest.channel: Creates a channel, which is never encrypted and always shows its full history. Fails with BAD_FIELD if an active channel has the same name.
 CreateConversationRequest.topic: At most 250 code points. Not allowed in an encrypted group.
 CreateConversationRequest.messageTimerMs: New messages disappear this long after they are sent, rounded up to whole seconds. 0 means never.
+OpenGroupDmRequest.userIds: The other users or bots, in any order. Your own ID is ignored.
 UpdateConversationRequest.conversation: The fields that can be updated are name, description, pictureMediaId, settings, keepMs, encryption, channel, topic, archived, messageTimerMs, membersCanPin and membersCanSetTopic.
 UpdateConversationRequest.updateMask: The names of the fields to update. If empty, all fields that are set are updated.
 UpdateConversationRequest.ifMatch: If set, the call succeeds only if the conversation's etag still matches.

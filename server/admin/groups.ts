@@ -128,8 +128,8 @@ export class GroupService implements GroupHandlers {
           changesThrough: BEHIND_ALL,
         });
         const conversation = answer?.conversation;
-        if (conversation?.kind !== 'group' || !foldName(conversation.name).includes(search))
-          return [];
+        if (conversation?.kind !== 'group' || conversation.groupDm) return [];
+        if (!foldName(conversation.name).includes(search)) return [];
         const { group, isDeleted } = await this.#describeGroup(raw, conversation);
         return isDeleted && answer?.held !== true ? [] : [group];
       });

@@ -12,6 +12,7 @@ import type {
   WorkspaceService,
 } from '../../services/workspace/contract.ts';
 import { EmojiService } from '../../services/workspace/emoji/emoji-service.ts';
+import { GroupDmBackfill } from '../../services/history/group-dm-backfill.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { DefaultChannels } from '../../services/workspace/channels/default-channels.ts';
 import type { CallPusher } from '../../services/push/contract.ts';
@@ -47,6 +48,7 @@ export class Workspace implements WorkspaceCalls {
   readonly #database: Database;
   readonly #services: readonly WorkspaceService[];
   readonly #handlers: WorkspaceHandlers;
+  readonly #groupDms: GroupDmBackfill;
 
   constructor(options: WorkspaceOptions) {
     const database = new Database({ target: options.target, poolMax: 4 });
@@ -66,6 +68,8 @@ export class Workspace implements WorkspaceCalls {
       clock: REAL_CLOCK,
       timers: REAL_TIMERS,
     });
+    this.#groupDms = new GroupDmBackfill({ ...options, database, timers: REAL_TIMERS });
+    this.#groupDms.start();
     const getPolicy = createPolicyLookup(options.applications);
     const calls = new CallService({
       ...options,
@@ -131,6 +135,7 @@ export class Workspace implements WorkspaceCalls {
 
   async stop(): Promise<void> {
     await Promise.all(this.#services.map(async (service) => service.stop?.()));
+    await this.#groupDms.stop();
     await this.#database.stop();
   }
 }

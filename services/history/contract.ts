@@ -47,6 +47,8 @@ export interface SourceConversation {
   readonly topic?: string;
   /** True only if every full member of the source system could read the conversation. */
   readonly isChannel?: boolean;
+  /** True for a DM between more than two users. Its kind is `group`. */
+  readonly isGroupDm?: boolean;
   /** True for the channel that every new user of the source system joins. */
   readonly isDefault?: boolean;
   /** If absent, the default of a new channel applies. */

@@ -72,6 +72,7 @@ export async function* exportConversation(
     closed,
     encrypted,
     messageTimerMs,
+    ...(state.conversation.groupDm && { groupDm: true }),
     ...(kind === 'group' ? { settings, keepMs, keptByOperator, topic, channel, archived } : {}),
     ...(channel && { membersCanPin, membersCanSetTopic }),
   };

@@ -1,8 +1,9 @@
 /** Creates imported groups with their settings, roles and per-member history visibility. */
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { hex, sameBytes } from '../../core/bytes.ts';
-import { COMMAND_KIND, NO_ID, type CreateGroupCommand } from '../../core/command.ts';
+import { COMMAND_KIND, commandKey, NO_ID, type CreateGroupCommand } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
+import { toParleyError } from '../../core/errors.ts';
 import { ROLE, ROLES } from '../../core/facts.ts';
 import { decodeId, encodeId, groupConversationRaw, parseId } from '../../core/ids.ts';
 import type { ShardCount } from '../../core/shard-count.ts';
@@ -14,6 +15,11 @@ import {
 import { badField } from '../../api/common/field-errors.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
+import {
+  encodeGroupDmAlias,
+  encodeImportedGroupDm,
+  hasSlackGroupDmPurpose,
+} from './imported-group-dms.ts';
 import { deriveGroupRequestId } from './row-names.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
 import type { NameReservations } from '../../api/conversations/channel-names.ts';
@@ -51,6 +57,14 @@ export class ImportedGroups {
     if (members.length === 0) await broker.requireLevel(key, FEATURE_LEVEL.hardening);
     const before = await broker.standing.standing(key, WITH_MEMBERS);
     const isNew = !hasImportedRows && (before?.conversation?.messageCount ?? 0) === 0;
+    if (before?.conversation?.groupDm === true && !isNew) return;
+    if (request.groupDm && (await this.#supportsGroupDms(key))) {
+      const caller = parseId('usr', request.creatorUserId, 'creatorUserId');
+      await propose(encodeImportedGroupDm(key, { caller, users: members, name }), timeMs);
+      const description = hasSlackGroupDmPurpose(request.description) ? '' : request.description;
+      if (isNew) await this.#applyDetails(key, { ...request, description, channel: false }, NO_ID);
+      return;
+    }
     const create = {
       ...{ kind: COMMAND_KIND.createGroup, timeMs: 0, key, name, members },
       caller: parseId('usr', request.creatorUserId, 'creatorUserId'),
@@ -109,8 +123,9 @@ export class ImportedGroups {
   /** Applies the state that would have rejected or expired the imported messages. */
   async finish(key: Uint8Array, request: Plain<admin.EndImportRequest>): Promise<void> {
     const { broker, propose, supports } = this.#options;
-    const wanted = (['messageTimerMs', 'archived'] as const).filter((field) =>
-      Boolean(request[field]),
+    const isGroupDm = request.groupDm && (await this.#finishGroupDm(key, request.timeMs));
+    const wanted = (['messageTimerMs', 'archived'] as const).filter(
+      (field) => Boolean(request[field]) && !(isGroupDm && field === 'archived'),
     );
     if (wanted.length === 0 && !request.closed) return;
     const state = await broker.standing.standing(key, WITH_MEMBERS);
@@ -126,7 +141,7 @@ export class ImportedGroups {
       const properties = { messageTimerMs: Math.min(request.messageTimerMs, EXPIRE_AFTER_MS_MAX) };
       await propose(encodeCommand({ ...update, properties }), timeMs);
     }
-    if (kind === 'direct' || !(request.closed || fields.has('archived'))) return;
+    if (kind === 'direct' || isGroupDm || !(request.closed || fields.has('archived'))) return;
     if (!request.closed && (await supports(key, 'channels')))
       await propose(encodeCommand({ ...update, properties: { archived: true } }), timeMs);
     else if (caller !== NO_ID)
@@ -134,6 +149,29 @@ export class ImportedGroups {
         encodeCommand({ kind: COMMAND_KIND.closeConversation, timeMs: 0, key, caller }),
         timeMs,
       );
+  }
+
+  /** Returns false while an upgrade is unfinished. group-dm-backfill.ts converts the group afterward. */
+  async #finishGroupDm(key: Uint8Array, timeMs: number): Promise<boolean> {
+    const { broker, propose } = this.#options;
+    if (!(await this.#supportsGroupDms(key))) return false;
+    await propose(encodeImportedGroupDm(key), timeMs);
+    const state = await broker.standing.standing(key, WITH_MEMBERS);
+    const alias = encodeGroupDmAlias(key, state?.members.map(({ user }) => user) ?? []);
+    const isOpen = state?.conversation?.closed === false;
+    if (alias !== undefined && isOpen && (await this.#supportsGroupDms(commandKey(alias))))
+      await propose(alias, timeMs);
+    return true;
+  }
+
+  async #supportsGroupDms(key: Uint8Array): Promise<boolean> {
+    try {
+      await this.#options.broker.requireLevel(key, FEATURE_LEVEL.groupDms);
+      return true;
+    } catch (thrown) {
+      if (toParleyError(thrown).reason === 'FEATURE_DISABLED') return false;
+      throw thrown;
+    }
   }
 
   /**

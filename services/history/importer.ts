@@ -174,6 +174,7 @@ export class Importer {
         archived,
         messageTimerMs,
         isDefault: conversation.isDefault === true,
+        groupDm: conversation.isGroupDm === true,
       });
       report.add('imported', { conversations: 1 });
     } catch (thrown) {
@@ -240,7 +241,8 @@ export class Importer {
           pinAdminsOnly: conversation.membersCanPin === false,
           topicAdminsOnly: conversation.membersCanSetTopic === false,
         }),
-        name: isDirect ? '' : name || 'group',
+        groupDm: conversation.isGroupDm === true && joining.length === 0,
+        name: isDirect ? '' : name || (conversation.isGroupDm === true ? '' : 'group'),
       },
       joining: joining.sort((a, b) => a.joinTimeMs - b.joinTimeMs),
     };
@@ -255,7 +257,7 @@ export class Importer {
     const isDirect = conversation.kind === 'direct';
     const listed = this.#getListedMembers(conversation);
     const present = listed.filter(
-      ({ person: user }) => isDirect || users.get(user)?.isGone !== true,
+      ({ person: user }) => isDirect || conversation.isGroupDm || users.get(user)?.isGone !== true,
     );
     const members = new Map<string, JoiningMember>();
     for (const { person: user, role, historyFromMs = 0 } of present.length > 0 ? present : listed) {
@@ -265,6 +267,10 @@ export class Importer {
       members.set(userId, { userId, role: isGuest ? 'guest' : role, joinTimeMs: historyFromMs });
     }
     if (isDirect) return [...members.values()];
+    if (conversation.isGroupDm === true && members.size > 0)
+      return [...members.values()]
+        .map(({ userId, joinTimeMs }) => ({ userId, joinTimeMs, role: 'member' as const }))
+        .sort((a, b) => a.joinTimeMs - b.joinTimeMs);
     const rank = ({ userId, role }: JoiningMember): number =>
       [
         role === 'owner',

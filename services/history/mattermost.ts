@@ -144,6 +144,7 @@ class MattermostReader {
     this.#sink.conversation({
       key,
       kind: isOfTwo ? 'direct' : 'group',
+      ...(!isOfTwo && { isGroupDm: true }),
       name: isOfTwo ? '' : users.map((name) => this.#users.get(name) ?? name).join(', '),
       description: '',
       members: users.map((user) => ({ person: user, role: 'member' })),

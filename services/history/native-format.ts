@@ -1,4 +1,5 @@
 /** Parley's own format: JSON Lines, as written by an export or by other programs (docs/administer/import-and-export.md). */
+import { hasSlackGroupDmPurpose } from './imported-group-dms.ts';
 import { BUILT_IN_NAME } from '../../core/application.ts';
 import { EmojiNames } from '../../core/markup/emoji-names.ts';
 import type {
@@ -132,10 +133,15 @@ function readConversation(line: Json, where: string, sink: HistorySink): void {
   const members = readList(line, 'members')?.map(parseMember);
   const isCalledDirect = readChoice(line, 'kind', ['group', 'direct']) === 'direct';
   const isDirect = isCalledDirect && [1, 2].includes(members?.length ?? 0);
+  const isGroupDm =
+    (isCalledDirect && (members?.length ?? 0) > 2) ||
+    readBoolean(line, 'groupDm') ||
+    hasSlackGroupDmPurpose(readString(line, 'description'));
   const conversation: SourceConversation = {
     ...{ key, members },
+    ...(isGroupDm && { isGroupDm }),
     kind: isDirect ? 'direct' : 'group',
-    name: readString(line, 'name') || (isDirect ? '' : key),
+    name: readString(line, 'name') || (isDirect || isGroupDm ? '' : key),
     description: readString(line, 'description'),
     creator: readString(line, 'creator'),
     timeMs: readTime(line, 'time') || readTime(line, 'timeMs'),
@@ -152,8 +158,8 @@ function readConversation(line: Json, where: string, sink: HistorySink): void {
       ? {}
       : { settings: parseSettings(line) }),
   };
-  if (isCalledDirect && !isDirect) {
-    const what = 'direct conversations without one or two members (imported as groups)';
+  if (isCalledDirect && !isDirect && !isGroupDm) {
+    const what = 'direct conversations without members (imported as groups)';
     sink.reportSkipped(what, where, WARNING);
   }
   sink.conversation(conversation);

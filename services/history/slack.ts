@@ -217,6 +217,7 @@ class SlackReader {
       kind: isOfTwo ? 'direct' : 'group',
       name: list === 'mpims' ? this.#joinNames(users) : folder,
       description: readField('purpose'),
+      ...((list === 'mpims' || (isDirect && !isOfTwo)) && { isGroupDm: true }),
       topic: list === 'mpims' ? '' : readField('topic'),
       isChannel: isPublic && !this.#hasSeveralWorkspaces,
       members: users.length === 0 && isPublic ? undefined : members,

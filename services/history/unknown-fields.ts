@@ -7,7 +7,7 @@ const toSet = (names: string): ReadonlySet<string> => new Set(names.split(' '));
 const LINE_FIELDS: Readonly<Record<string, ReadonlySet<string>>> = {
   person: toSet('type id username name bot gone'),
   conversation: toSet(
-    'type id kind name description members creator time timeMs closed encrypted settings keepMs keptByOperator membersCanPin membersCanSetTopic topic channel archived messageTimerMs',
+    'type id kind name description members creator time timeMs closed encrypted settings keepMs keptByOperator membersCanPin membersCanSetTopic topic groupDm channel archived messageTimerMs',
   ),
   message: toSet(
     'type id conversation sender senderName time timeMs text entities files replyTo thread editTimeMs pinned reactions expireAfterMs custom',

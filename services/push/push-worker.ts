@@ -31,6 +31,7 @@ import {
   type Candidate,
   type DecidedCandidate,
 } from './candidates.ts';
+import { getGroupTitle, listTitleUsers } from './group-dm-title.ts';
 import { decide } from './decision.ts';
 import { fetchDueNotices } from './due-notices.ts';
 import { NoticeFetcher, type FetchedNotice } from './notice-fetcher.ts';
@@ -388,8 +389,12 @@ export class PushWorker implements Consumer, Metered {
     tries?: ReadonlyMap<string, number>,
   ): Promise<void> {
     const { tables, people: users, clock } = this.#options;
+    const named = evaluated.flatMap(({ message, found }) => [
+      getSenderUuid(message),
+      ...listTitleUsers(found.notice),
+    ]);
     const [names, badges, addIds] = await Promise.all([
-      users.getNames([...new Set(evaluated.map(({ message }) => getSenderUuid(message)))]),
+      users.getNames([...new Set(named)]),
       tables.badges([...new Set(evaluated.map(({ delivery }) => delivery.user))]),
       loadApplicationIds(this.#options.ids, evaluated.map(toSubject)),
     ]);
@@ -399,7 +404,7 @@ export class PushWorker implements Consumer, Metered {
       const context = {
         conversation: delivery.conversation,
         isGroup: found.notice.kind === 'group',
-        name: found.notice.name,
+        name: getGroupTitle(found.notice, delivery.user, names),
         sender: names.get(getSenderUuid(message)) ?? '',
         message,
         isMention,

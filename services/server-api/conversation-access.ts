@@ -64,7 +64,7 @@ export class ConversationAccess {
     const details = await this.find(raw, call.application);
     const ifVersion = resolveCondition(details, request.ifMatch);
     if (details === undefined) throw unknownConversationError();
-    if (details.conversation?.kind === 'direct') await this.requireOwned(details);
+    if (isDm(details)) await this.requireOwned(details);
     return { raw, application: call.application.id, ifVersion, details };
   }
 
@@ -119,6 +119,11 @@ export class ConversationAccess {
     const founders = await this.#accounts.findIncludingErased(details.founderUserIds as UserId[]);
     return isApplicationOwned(details, (id) => founders.some(({ userId }) => userId === id));
   }
+}
+
+/** A backend can change only its own application's DMs and group DMs. */
+export function isDm({ conversation }: Details): boolean {
+  return conversation?.kind === 'direct' || conversation?.groupDm === true;
 }
 
 /** Checks an `ifMatch` field, and returns the `ifVersion` for the request's commands. */

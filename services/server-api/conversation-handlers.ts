@@ -24,6 +24,7 @@ import {
   resolveCondition,
   type ChangeTarget,
   type ConversationAccess,
+  isDm,
 } from './conversation-access.ts';
 import { toServerConversation } from './conversation-resource.ts';
 import { proposeWithName, type NameReservations } from '../../api/conversations/channel-names.ts';
@@ -291,7 +292,7 @@ async function resolveUpsert(
   if (details === undefined) await access.rejectBareId(key, call, 'key');
   const ifVersion = resolveCondition(details, ifMatch);
   if (details === undefined && decodeReference('cnv', key)) throw unknownConversationError();
-  if (details !== undefined && (needsOwnership || details.conversation?.kind === 'direct'))
+  if (details !== undefined && (needsOwnership || isDm(details)))
     await access.requireOwned(details);
   return { raw, application: application.id, ifVersion, details };
 }

@@ -7,7 +7,7 @@ import { getCodec, type Plain } from '../../proto/codec.ts';
 import type { SendMessageRequest } from '../../proto/gen/parley/server/v1/server_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { ServerCallContext } from './contract.ts';
-import type { ConversationAccess } from './conversation-access.ts';
+import { isDm, type ConversationAccess } from './conversation-access.ts';
 import type { ResolvedSend } from './message-sender.ts';
 import { decodeReference, PARLEY_PREFIX } from './request-rules.ts';
 import { requireAccount, type UserLookup } from './request-targets.ts';
@@ -55,7 +55,7 @@ async function checkSystemTarget(
 ): Promise<void> {
   if (call.application.isConfined || decodeReference('cnv', conversation) === undefined) return;
   const { details } = await access.open(conversation, call);
-  if (details.conversation?.kind === 'direct') await access.requireOwned(details);
+  if (isDm(details)) await access.requireOwned(details);
 }
 
 function parseBody({ text, body }: Request): Content {

@@ -60,8 +60,7 @@ describe('a new user’s first day in a browser', () => {
       await page.locator('.picked button').nth(i).waitFor();
       assert.equal(await users.inputValue(), '');
     }
-    await page.getByText('Enter a group name.').waitFor();
-    await page.keyboard.press('Enter');
+    await page.getByLabel('Group name (optional)').focus();
     await page.keyboard.type('Crew');
     await page.keyboard.press('Enter');
     await page.locator('.head h1', { hasText: 'Crew' }).waitFor();

@@ -19,6 +19,7 @@ import { serverApi, bots, webhooks, consumerGroups, projections } from './featur
 import {
   conversations,
   messageActions,
+  groupDms,
   channels,
   guests,
   syncTokens,
@@ -53,6 +54,7 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
   projections,
   conversations,
   messageActions,
+  groupDms,
   channels,
   guests,
   syncTokens,

@@ -67,6 +67,7 @@ OVERRIDES = {
         "Calls.Signal": lambda f: {**f.running_call, "recipientId": f.running_call["callId"]},
         "Channels.Preview Channels.Join Channels.SetDefault": lambda f: {"conversationId": f.channel},
         "Conversations.GetInvite Conversations.AcceptInvite": lambda f: {"code": f.invite["code"]},
+        "Conversations.OpenGroupDm": lambda f: {"userIds": [f.peer, f.bot]},
         "Media.OpenParts Media.Complete": lambda f: {"mediaId": f.upload},
         "Plain.put-media-media_id": lambda f: {"media_id": f.upload},
         "Server.DeleteMessage Server.GetMessage": lambda f: {"sequence": f.app_group["sequence"]},

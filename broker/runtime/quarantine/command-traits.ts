@@ -38,6 +38,7 @@ const HARMLESS_KINDS: ReadonlySet<number> = new Set([
   COMMAND_KIND.acceptInvite,
   COMMAND_KIND.joinChannel,
   COMMAND_KIND.updateThread,
+  COMMAND_KIND.openGroupDm,
 ]);
 
 /** Whether the command belongs to one conversation or account. */

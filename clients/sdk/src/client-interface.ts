@@ -179,6 +179,8 @@ export interface Client {
    */
   openConversation(key: string): Promise<Conversation>;
   direct(user: UserId): Conversation;
+  /** Opens or creates the group DM with 2 to 8 other users. Works offline if the conversation is cached. */
+  openGroupDm(users: readonly UserId[]): Promise<Conversation>;
   /** Works offline. The group's ID is derived locally, and messages are queued until the server has created the group. */
   createGroup(group: { readonly name: string; readonly members: readonly UserId[] }): Conversation;
   /** Available only if the client was created with the `e2ee` option. */

@@ -145,6 +145,10 @@ class LiveClient implements Client {
     return this.#engine.direct(user);
   }
 
+  openGroupDm(users: readonly UserId[]): Promise<Conversation> {
+    return this.#engine.openGroupDm(users);
+  }
+
   createGroup(group: { readonly name: string; readonly members: readonly UserId[] }): Conversation {
     return this.#engine.createGroup(group);
   }

@@ -26,7 +26,9 @@ export interface Info {
   readonly kind: 'direct' | 'group';
   /** True for a DM between three or more users. Its `kind` is `group`. */
   readonly groupDm?: boolean;
-  /** The group's name, or the other user's display name in a direct conversation. Empty until known. */
+  /** The members of a group DM, including this user. */
+  readonly memberUserIds?: readonly UserId[];
+  /** The group's name, or the display names of the other users in a DM or group DM. Empty until known. */
   readonly name: string;
   /** The group's description, or '' if it has none. */
   readonly description: string;
@@ -110,6 +112,7 @@ export interface Info {
 /** One row of the conversation list. */
 export interface ConversationRow {
   readonly channel?: true;
+  readonly groupDm?: true;
   readonly id: ConversationId;
   readonly kind: 'direct' | 'group';
   readonly name: string;

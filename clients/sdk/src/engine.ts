@@ -306,6 +306,28 @@ export class Engine implements ViewContext {
     return this.conversation(id);
   }
 
+  async openGroupDm(userIds: readonly UserId[]): Promise<LiveConversation> {
+    this.#assertStarted();
+    const users = new Set([this.me(), ...userIds]);
+    const cached = this.#listGroupDms(this.me()).find(
+      ({ resource: { memberUserIds: members = [], me } }) =>
+        me?.role && members.length === users.size && members.every((id) => users.has(id)),
+    );
+    if (cached !== undefined && !this.isReady()) return this.conversation(cached.id);
+    const resource = await this.callWhenReady<ConversationResource>('Conversations.OpenGroupDm', {
+      userIds,
+    });
+    this.#sync.push({ is: 'resource', resource });
+    await this.#sync.waitForQueue();
+    return this.conversation(resource.conversationId);
+  }
+
+  #listGroupDms(member: UserId): ConversationLog[] {
+    return [...this.#sync.machine.logs.values()].filter(({ resource }) =>
+      resource.memberUserIds?.includes(member),
+    );
+  }
+
   direct(peer: UserId): LiveConversation {
     this.#assertStarted();
     return this.conversation(this.#directs.open(peer));
@@ -328,6 +350,7 @@ export class Engine implements ViewContext {
       connection: this.connection.state,
       outbox: () => this.outbox,
       logs: () => this.#sync.machine.logs.values(),
+      me: () => this.me(),
     });
     return this.#views.list(source, query);
   }
@@ -520,6 +543,7 @@ export class Engine implements ViewContext {
 
   #onUserChange(userId: UserId): void {
     if (this.me() !== '') this.#views.onNameChange(directConversationId(this.me(), userId));
+    for (const { id } of this.#listGroupDms(userId)) this.#views.onNameChange(id);
     if (userId === this.me()) this.myself.changed();
   }
 }

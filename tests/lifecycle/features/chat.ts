@@ -86,6 +86,20 @@ export const messageActions: Feature<{ group: string; paths: string[] }> = {
   observe: (world, { paths }) => world.read(world.shared.ana, ...paths),
 };
 
+export const groupDms: Feature<{ id: string; userIds: string[] }> = {
+  async fill(world) {
+    const userIds = [world.shared.bob.userId, (await world.signUp('third')).userId];
+    const opened = await world.call(world.shared.ana, 'POST /v1/group-dms', { userIds });
+    return { id: String(opened['conversationId']), userIds };
+  },
+  async write(world, { id, userIds }) {
+    const opened = await world.call(world.shared.ana, 'POST /v1/group-dms', { userIds });
+    assert.deepEqual([opened['conversationId'], opened['groupDm']], [id, true]);
+    await world.send(world.shared.bob, id, 'Between the three of us');
+  },
+  observe: (world, { id }) => world.read(world.shared.ana, `/v1/conversations/${id}/members`),
+};
+
 export const channels: Feature<Commit> = {
   async fill(world) {
     const { ana, bob } = world.shared;

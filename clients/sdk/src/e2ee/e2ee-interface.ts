@@ -51,7 +51,7 @@ export interface SafetyNumber {
 export interface EndToEnd extends E2eePort {
   readonly state: Store<EncryptionState>;
   /**
-   * Permanently enables encryption in a conversation. Either member of a direct conversation, or an admin of a group,
+   * Permanently enables encryption in a conversation. Any member of a DM or group DM, or an admin of a group,
    * can call this method. Earlier messages remain readable. Rejects with KEYS_EXHAUSTED if a member does not have keys
    * yet, or with ENCRYPTION_MISMATCH if a member is a guest or a bot (`metadata.userId` identifies the member). Also
    * rejects with GROUP_FULL if the group is too large, and with BACKEND_UNAVAILABLE while offline.

@@ -279,6 +279,7 @@ export interface ConversationResource {
   readonly conversationId: ConversationId;
   readonly kind?: 'direct' | 'group';
   readonly groupDm?: boolean;
+  readonly memberUserIds?: readonly UserId[];
   readonly name?: string;
   readonly pictureMediaId?: string;
   readonly creatorUserId?: UserId;

@@ -40,6 +40,7 @@ export interface InfoContext {
 }
 
 const NO_PINS: readonly Sequence[] = [];
+const NO_USERS: readonly UserId[] = [];
 const EMPTY_SETTINGS: ConversationSettings = {};
 
 export function buildInfo(
@@ -65,8 +66,8 @@ export function buildInfo(
   return {
     id,
     kind,
-    ...(resource?.groupDm && { groupDm: true }),
-    name: peer === undefined ? (resource?.name ?? '') : context.getName(peer),
+    ...(resource?.groupDm && { groupDm: true, memberUserIds: resource.memberUserIds ?? NO_USERS }),
+    name: peer === undefined ? getGroupName(resource, context) : context.getName(peer),
     description: resource?.description ?? '',
     ...(resource && pickBackendFields(resource)),
     ...(resource?.lockedProperties && { lockedProperties: resource.lockedProperties }),
@@ -112,6 +113,16 @@ export function buildInfo(
   };
 }
 
+/** A group DM falls back to its stored name until the members' names are known. */
+function getGroupName(
+  resource: ConversationLog['resource'] | undefined,
+  context: InfoContext,
+): string {
+  const others = resource?.memberUserIds?.filter((id) => id !== context.me) ?? [];
+  const names = others.map((id) => context.getName(id)).filter(Boolean);
+  return names.sort((a, b) => a.localeCompare(b)).join(', ') || (resource?.name ?? '');
+}
+
 export function buildListRow(
   info: Info,
   last: Message | undefined,
@@ -129,6 +140,7 @@ export function buildListRow(
     id: info.id,
     kind: info.kind,
     ...(info.channel && { channel: true }),
+    ...(info.groupDm && { groupDm: true }),
     name: info.name,
     ...pickBackendFields(info),
     ...(info.peer === undefined ? {} : { peer: info.peer }),

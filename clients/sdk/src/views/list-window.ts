@@ -2,7 +2,7 @@
 import type { ConnectionState } from '../client-interface.ts';
 import type { ConversationRow, Filter, ListQuery, ListWindow } from '../conversation-interface.ts';
 import type { Store } from '../store.ts';
-import type { ConversationId } from '../protocol/contract.ts';
+import type { ConversationId, UserId } from '../protocol/contract.ts';
 import type { ConversationLog } from '../log/conversation-log.ts';
 import { getQueuedServerMs } from '../outbox/outbox-entry.ts';
 import type { Outbox } from '../outbox/outbox.ts';
@@ -117,7 +117,9 @@ export class LiveListWindow implements ListWindow {
   }
 
   #isShown(log: ConversationLog, hasPending: boolean): boolean {
-    const isKept = log.isOnServer || hasPending || this.#source.shouldList(log.id);
+    // Like a DM, a group DM appears with its first message.
+    const isUnused = log.resource.groupDm === true && log.head <= 1;
+    const isKept = (log.isOnServer && !isUnused) || hasPending || this.#source.shouldList(log.id);
     // Hide a conversation that this user has left, unless they still have unsent messages in it. It can still be found
     // by searching for its name.
     const isLeft = log.resource.me?.role === '';
@@ -145,6 +147,7 @@ interface ListDependencies {
   /** Each start and takeover creates a new outbox. */
   outbox(): Outbox;
   logs(): Iterable<ConversationLog>;
+  me(): UserId;
 }
 
 export function createListSource(
@@ -153,8 +156,9 @@ export function createListSource(
   const { own, people: users, connection } = deps;
   return {
     logs: () => deps.logs(),
-    getNames: ({ resource }) =>
-      resource.kind === 'group' ? [resource.name ?? ''] : users.getNames(resource.peerUserId ?? ''),
+    getNames: ({ resource: { kind, name = '', peerUserId = '', memberUserIds } }) =>
+      memberUserIds?.filter((id) => id !== deps.me()).flatMap((id) => users.getNames(id)) ??
+      (kind === 'group' ? [name] : users.getNames(peerUserId)),
     pendingTimeMs: (id) => {
       const newest = deps.outbox().machine.getEntries(id).at(-1);
       return newest === undefined ? undefined : getQueuedServerMs(newest);

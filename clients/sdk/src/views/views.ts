@@ -164,8 +164,9 @@ export class Views {
   people(others: readonly UserId[]): Set<UserId> {
     const users = new Set(others);
     for (const conversation of this.#timelines.values()) {
-      const { peer } = conversation.info.get();
+      const { peer, memberUserIds = [] } = conversation.info.get();
       if (peer !== undefined) users.add(peer);
+      for (const id of memberUserIds) users.add(id);
     }
     for (const list of this.#windows)
       for (const { peer, last } of list.get().rows) {

@@ -1,7 +1,7 @@
 /** Avatars, drawn as signal flags with initials. The pattern and color are derived from the ID. A group's flag has a notch. */
 import { useClient, useStore } from '@parley/sdk/react';
 import { type CSSProperties, type ReactNode, useEffect, useState } from 'react';
-import { getInitials } from '../text/names.ts';
+import { getDisplayName, getInitials } from '../text/names.ts';
 import { deriveFlag, type Pattern } from './flag-pattern.ts';
 
 interface FlagProps {
@@ -19,12 +19,29 @@ interface FlagProps {
   readonly picture?: string | undefined;
 }
 
-/** Shows the user's or group's picture, if there is one. */
+/** Shows the user's or group's picture, if there is one. A group DM shows two of its other members. */
 export function FlagAvatar({ picture, ...flag }: FlagProps): ReactNode {
-  const { people: users } = useClient();
-  const user = useStore(flag.id.startsWith('usr_') ? users.get(flag.id) : undefined);
+  const client = useClient();
+  const user = useStore(flag.id.startsWith('usr_') ? client.people.get(flag.id) : undefined);
+  const info = useStore(
+    flag.group && !flag.channel ? client.conversation(flag.id).info : undefined,
+  );
+  const others = info?.memberUserIds?.filter((id) => id !== client.me.get().userId) ?? [];
+  if (others.length > 1)
+    return (
+      <span className={`flag pair ${flag.size ?? 'medium'}`} aria-hidden="true">
+        {others.slice(0, 2).map((id) => (
+          <MemberFlag key={id} id={id} />
+        ))}
+      </span>
+    );
   const shown = picture ?? user?.pictureMediaId;
   return <Flag {...flag} src={shown ? `/v1/pictures/${shown}` : undefined} />;
+}
+
+function MemberFlag({ id }: { readonly id: string }): ReactNode {
+  const user = useStore(useClient().people.get(id));
+  return <FlagAvatar id={id} name={getDisplayName(user)} />;
 }
 
 interface PlainFlagProps extends Omit<FlagProps, 'picture'> {

@@ -19,7 +19,7 @@ export function EnableEncryption({ conversation }: { conversation: Conversation 
   const isOffered = useHasFeature()('optionalEncryption');
   const { phase } = useEncryption();
   const isBot = usePerson(info.peer)?.kind === 'bot';
-  const isGroup = info.kind === 'group';
+  const isGroup = info.kind === 'group' && !info.groupDm;
   const isOpen = info.role !== undefined && !info.closed && !info.blocked;
   if (info.channel || info.archivedForAll) return null;
   if (!isOffered || !isOpen || isBot || (isGroup && !info.onServer)) return null;

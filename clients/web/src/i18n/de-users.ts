@@ -21,7 +21,11 @@ export const deUsers: typeof enUsers = {
   makeTheGroup: (count) => `Gruppe erstellen (${count})`,
   writeToThem: 'Chat starten',
   chooseSomebody: 'Wähle eine Person aus oder mehrere für eine Gruppe.',
-  needsName: 'Gib einen Gruppennamen ein.',
+  needsName: 'Gib einen Gruppennamen ein. Ein Chat ohne Namen kann bis zu 9 Personen haben.',
+  groupDmMembers:
+    'Niemand sonst kann diesem Chat beitreten. Starte einen neuen, um weitere Personen einzubeziehen.',
+  askLeaveGroupDm:
+    'Du erhältst keine Nachrichten mehr, bis jemand erneut einen Chat mit denselben Personen startet.',
   add: 'Hinzufügen',
   addPeople: 'Personen hinzufügen',
   choosePeopleFirst: 'Wähle mindestens eine Person aus.',

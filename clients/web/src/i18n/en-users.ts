@@ -20,7 +20,10 @@ export const enUsers = {
   makeTheGroup: (count: number) => `Create group (${count})`,
   writeToThem: 'Start chat',
   chooseSomebody: 'Select one person, or several to start a group.',
-  needsName: 'Enter a group name.',
+  needsName: 'Enter a group name. A chat without one can have up to 9 people.',
+  groupDmMembers: 'Nobody else can join this chat. To include more people, start a new one.',
+  askLeaveGroupDm:
+    'You’ll stop receiving messages until someone starts a chat with the same people again.',
   add: 'Add',
   addPeople: 'Add people',
   choosePeopleFirst: 'Select at least one person.',

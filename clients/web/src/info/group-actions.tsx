@@ -82,7 +82,8 @@ export function ClearHistory({ conversation }: GroupProps): ReactNode {
 }
 
 export function LeaveGroup({ conversation }: GroupProps): ReactNode {
-  const { channel } = useInfo(conversation);
+  const { channel, groupDm } = useInfo(conversation);
+  const follows = groupDm ? strings.askLeaveGroupDm : strings.askLeaveMore;
   const notify = useToast();
   const [isConfirming, setConfirming] = useState(false);
   if (!isConfirming) {
@@ -101,7 +102,7 @@ export function LeaveGroup({ conversation }: GroupProps): ReactNode {
   return (
     <InlineConfirm
       question={channel ? strings.askLeaveChannel : strings.askLeave}
-      follows={channel ? strings.askLeaveChannelMore : strings.askLeaveMore}
+      follows={channel ? strings.askLeaveChannelMore : follows}
       yes={strings.leave}
       no={strings.stay}
       onCancel={() => setConfirming(false)}

@@ -197,6 +197,7 @@ function MemberList({ conversation, onMessage }: InfoProps): ReactNode {
             {showsAll ? strings.fewerMembers : strings.allMembers}
           </button>
         )}
+        {info.groupDm && <p className="note">{strings.groupDmMembers}</p>}
         {members.former !== undefined && (
           <ReaderNames summary={strings.formerReaders} userIds={members.former} />
         )}

@@ -12,7 +12,7 @@ import { canManage, getActingRole } from './roles.ts';
 const CHOICES_MS = [0, 300_000, 3_600_000, 86_400_000, 604_800_000, 2_419_200_000];
 
 export function canSetTimer(info: Info, me: Pick<User, 'role'>): boolean {
-  return info.canSend && (info.kind !== 'group' || canManage(info, me));
+  return info.canSend && (info.kind !== 'group' || info.groupDm === true || canManage(info, me));
 }
 
 export function MessageTimerField({ conversation }: { conversation: Conversation }): ReactNode {
@@ -52,7 +52,10 @@ export function MessageTimerField({ conversation }: { conversation: Conversation
       </select>
       <p className="note" id={`${id}-note`}>
         {savingMs === undefined ? strings.timer.note : strings.schedule.saving}{' '}
-        {info.kind === 'group' && getActingRole(info, me) === 'member' && strings.timer.adminsOnly}
+        {info.kind === 'group' &&
+          !info.groupDm &&
+          getActingRole(info, me) === 'member' &&
+          strings.timer.adminsOnly}
       </p>
       {error && (
         <p className="error" role="alert">

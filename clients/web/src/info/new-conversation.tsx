@@ -1,15 +1,16 @@
 /**
- * Selecting one user creates a direct conversation. Selecting several users or entering a name creates a group. This
- * works offline because the ID is derived locally.
+ * Selecting one user opens a direct conversation, and selecting several opens their group DM. Entering a name creates a
+ * group instead. Only a new group DM needs a connection.
  */
 import type { User } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
-import { type ReactNode, useId, useRef, useState } from 'react';
+import { type ReactNode, useContext, useEffect, useId, useRef, useState } from 'react';
 import { InvitePeople } from '../account/invite-people.tsx';
 import { FooterButton, Sheet } from '../chat/sheet.tsx';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { useEncryptChoice } from '../encryption/encrypt-switch.tsx';
-import { describeReason } from '../text/reason-text.ts';
+import { EncryptionContext } from '../encryption/use-encryption.ts';
+import { describeReason, getReason } from '../text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { UserPicker } from './user-picker.tsx';
 
@@ -21,6 +22,7 @@ export interface NewConversationProps {
 }
 
 const NAME_MAX = 100;
+const GROUP_DM_OTHERS_MAX = 8;
 const NO_USERS: ReadonlySet<string> = new Set();
 
 export function NewConversation(props: NewConversationProps): ReactNode {
@@ -30,8 +32,10 @@ export function NewConversation(props: NewConversationProps): ReactNode {
   const [name, setName] = useState('');
   const [only] = picked;
   const isGroup = picked.length > 1 || name.trim() !== '';
+  const isGroupDm = name.trim() === '' && picked.length > 1 && picked.length <= GROUP_DM_OTHERS_MAX;
   const offers = useHasFeature();
   const { encrypted, inTheWay, field } = useEncryptChoice(picked, isGroup && offers('groups'));
+  const { isOpening, problem, openGroupDm } = useGroupDm(props);
   const nameField = useRef<HTMLInputElement>(null);
   const missing =
     picked.length > 1 && !offers('groups')
@@ -39,10 +43,12 @@ export function NewConversation(props: NewConversationProps): ReactNode {
       : (describeMissingInput(picked.length, name) ?? inTheWay);
   const start = (): void => {
     if (missing !== undefined) return nameField.current?.focus();
+    const members = picked.map((user) => user.userId);
+    if (isGroupDm) return isOpening ? undefined : void openGroupDm(members, encrypted);
     const maker = (encrypted ? client.encrypted : undefined) ?? client;
     const made =
       isGroup || only === undefined
-        ? maker.createGroup({ name: name.trim(), members: picked.map((user) => user.userId) })
+        ? maker.createGroup({ name: name.trim(), members })
         : client.direct(only.userId);
     props.close();
     props.onOpen(made.id);
@@ -52,8 +58,8 @@ export function NewConversation(props: NewConversationProps): ReactNode {
       title={strings.newConversation}
       close={props.close}
       foot={
-        <FooterButton missing={missing} onClick={start}>
-          {isGroup ? strings.makeTheGroup(picked.length + 1) : strings.writeToThem}
+        <FooterButton missing={isOpening ? strings.oneMoment : missing} onClick={start}>
+          {isGroup && !isGroupDm ? strings.makeTheGroup(picked.length + 1) : strings.writeToThem}
         </FooterButton>
       }
     >
@@ -62,7 +68,7 @@ export function NewConversation(props: NewConversationProps): ReactNode {
         {offers('groups') && (
           <div className="field">
             <label htmlFor={id}>
-              {picked.length > 1 ? strings.groupName : strings.groupNameOptional}
+              {picked.length > GROUP_DM_OTHERS_MAX ? strings.groupName : strings.groupNameOptional}
             </label>
             <input
               ref={nameField}
@@ -82,6 +88,11 @@ export function NewConversation(props: NewConversationProps): ReactNode {
           </div>
         )}
         {field}
+        {problem !== undefined && (
+          <p className="error" role="alert">
+            {problem}
+          </p>
+        )}
         {picked.length === 0 && <InvitePeople isAdmin={client.me.get().role === 'admin'} />}
         {picked.length === 0 && offers('invites') && (
           <button type="button" className="link-button" onClick={props.join}>
@@ -93,7 +104,37 @@ export function NewConversation(props: NewConversationProps): ReactNode {
   );
 }
 
+/** The conversation opens only once it is encrypted as requested, so that nothing is sent in plaintext. */
+function useGroupDm({ close, onOpen }: NewConversationProps) {
+  const client = useClient();
+  const endToEnd = useContext(EncryptionContext);
+  const [isOpening, setOpening] = useState(false);
+  const [problem, setProblem] = useState<string>();
+  const isShown = useRef(false);
+  useEffect(() => {
+    isShown.current = true;
+    return () => {
+      isShown.current = false;
+    };
+  }, []);
+  const openGroupDm = async (users: readonly string[], encrypted: boolean): Promise<void> => {
+    setOpening(true);
+    setProblem(undefined);
+    try {
+      const { id } = await client.openGroupDm(users);
+      if (encrypted) await endToEnd?.enable(id);
+      if (!isShown.current) return;
+      close();
+      onOpen(id);
+    } catch (error) {
+      setProblem(describeReason(getReason(error)));
+      setOpening(false);
+    }
+  };
+  return { isOpening, problem, openGroupDm };
+}
+
 function describeMissingInput(count: number, name: string): string | undefined {
-  if (name.trim() !== '' || count === 1) return undefined;
+  if (name.trim() !== '' || (count > 0 && count <= GROUP_DM_OTHERS_MAX)) return undefined;
   return count === 0 ? strings.chooseSomebody : strings.needsName;
 }

@@ -154,7 +154,7 @@ function canDelete(row: MessageRow, conversation: Conversation): boolean {
 function canPin(row: MessageRow, { conversation, me }: ActionContext): boolean {
   if (row.sequence === undefined) return false;
   const info = conversation.info.get();
-  return info.kind === 'direct' || hasRight(info, me, 'membersCanPin');
+  return info.kind === 'direct' || info.groupDm === true || hasRight(info, me, 'membersCanPin');
 }
 
 function isAdmin({ info }: Conversation): boolean {

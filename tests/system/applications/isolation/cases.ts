@@ -161,6 +161,7 @@ export function listCases(target: Ids, own: Own): Cases {
     'Media.MakeLinkCard': [{ url: '' }],
 
     'Conversations.Create': [withRequestId({ name, members: [userId] })],
+    'Conversations.OpenGroupDm': [{ userIds }, { userIds: [userId, own.ownerId] }],
     'Conversations.Get': [...chats, { conversationId: `key:${target.key}` }, { conversationId: 'key:order' }],
     'Conversations.Update': [
       ...chats.map((chat) => ({ ...chat, conversation: { messageTimerMs: 86_400_000 } })),

@@ -15,7 +15,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/client/v1/conversations.proto.
  */
 export const file_parley_client_v1_conversations: GenFile = /*@__PURE__*/
-  fileDesc("CiRwYXJsZXkvY2xpZW50L3YxL2NvbnZlcnNhdGlvbnMucHJvdG8SEHBhcmxleS5jbGllbnQudjEizwEKGUNyZWF0ZUNvbnZlcnNhdGlvblJlcXVlc3QSEgoKcmVxdWVzdF9pZBgBIAEoCRIMCgRuYW1lGAIgASgJEg8KB21lbWJlcnMYAyADKAkSMQoIc2V0dGluZ3MYBCABKAsyHy5wYXJsZXkudjEuQ29udmVyc2F0aW9uU2V0dGluZ3MSEgoKZW5jcnlwdGlvbhgFIAEoCRIPCgdjaGFubmVsGAYgASgIEg0KBXRvcGljGAcgASgJEhgKEG1lc3NhZ2VfdGltZXJfbXMYCCABKAMiMQoWR2V0Q29udmVyc2F0aW9uUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkiigEKGVVwZGF0ZUNvbnZlcnNhdGlvblJlcXVlc3QSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEi0KDGNvbnZlcnNhdGlvbhgCIAEoCzIXLnBhcmxleS52MS5Db252ZXJzYXRpb24SEwoLdXBkYXRlX21hc2sYAyADKAkSEAoIaWZfbWF0Y2gYBCABKAkiRQoYQ2xvc2VDb252ZXJzYXRpb25SZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIQCghpZl9tYXRjaBgCIAEoCSJUChJMaXN0TWVtYmVyc1JlcXVlc3QSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEhEKCXBhZ2Vfc2l6ZRgCIAEoBRISCgpwYWdlX3Rva2VuGAMgASgJIlIKE0xpc3RNZW1iZXJzUmVzcG9uc2USIgoHbWVtYmVycxgBIAMoCzIRLnBhcmxleS52MS5NZW1iZXISFwoPbmV4dF9wYWdlX3Rva2VuGAIgASgJIl4KEUFkZE1lbWJlcnNSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIQCgh1c2VyX2lkcxgCIAMoCRIMCgRyb2xlGAMgASgJEhAKCGlmX21hdGNoGAQgASgJIl8KE1VwZGF0ZU1lbWJlclJlcXVlc3QSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEg8KB3VzZXJfaWQYAiABKAkSDAoEcm9sZRgDIAEoCRIQCghpZl9tYXRjaBgEIAEoCSJRChNSZW1vdmVNZW1iZXJSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIPCgd1c2VyX2lkGAIgASgJEhAKCGlmX21hdGNoGAMgASgJIkYKDk1lbWJlcnNDaGFuZ2VkEiIKB21lbWJlcnMYASADKAsyES5wYXJsZXkudjEuTWVtYmVyEhAKCHNlcXVlbmNlGAIgASgDImoKEVNldE15U3RhdGVSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIZCgJtZRgCIAEoCzINLnBhcmxleS52MS5NZRITCgt1cGRhdGVfbWFzaxgDIAMoCRIMCgRoaWRlGAQgAygDIoQBChNDcmVhdGVJbnZpdGVSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRISCgpyZXF1ZXN0X2lkGAIgASgJEhAKCHVzZXNfbWF4GAMgASgFEhYKDmV4cGlyZV90aW1lX21zGAQgASgDEhYKDnRhcmdldF91c2VyX2lkGAUgASgJIi0KEkxpc3RJbnZpdGVzUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkiOQoTTGlzdEludml0ZXNSZXNwb25zZRIiCgdpbnZpdGVzGAEgAygLMhEucGFybGV5LnYxLkludml0ZSJBChNSZXZva2VJbnZpdGVSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIRCglpbnZpdGVfaWQYAiABKAkiFgoUUmV2b2tlSW52aXRlUmVzcG9uc2UiIAoQR2V0SW52aXRlUmVxdWVzdBIMCgRjb2RlGAEgASgJIlsKDUludml0ZVByZXZpZXcSDAoEbmFtZRgBIAEoCRITCgtwaWN0dXJlX3VybBgCIAEoCRIUCgxtZW1iZXJfY291bnQYAyABKAUSEQoJZW5jcnlwdGVkGAQgASgIIiMKE0FjY2VwdEludml0ZVJlcXVlc3QSDAoEY29kZRgBIAEoCTKiDwoUQ29udmVyc2F0aW9uc1NlcnZpY2UScAoGQ3JlYXRlEisucGFybGV5LmNsaWVudC52MS5DcmVhdGVDb252ZXJzYXRpb25SZXF1ZXN0GhcucGFybGV5LnYxLkNvbnZlcnNhdGlvbiIgkrUYHAoEUE9TVBIRL3YxL2NvbnZlcnNhdGlvbnMYyQESewoDR2V0EigucGFybGV5LmNsaWVudC52MS5HZXRDb252ZXJzYXRpb25SZXF1ZXN0GhcucGFybGV5LnYxLkNvbnZlcnNhdGlvbiIxkAIBkrUYKgoDR0VUEiMvdjEvY29udmVyc2F0aW9ucy97Y29udmVyc2F0aW9uX2lkfRKAAQoGVXBkYXRlEisucGFybGV5LmNsaWVudC52MS5VcGRhdGVDb252ZXJzYXRpb25SZXF1ZXN0GhcucGFybGV5LnYxLkNvbnZlcnNhdGlvbiIwkrUYLAoFUEFUQ0gSIy92MS9jb252ZXJzYXRpb25zL3tjb252ZXJzYXRpb25faWR9En8KBUNsb3NlEioucGFybGV5LmNsaWVudC52MS5DbG9zZUNvbnZlcnNhdGlvblJlcXVlc3QaFy5wYXJsZXkudjEuQ29udmVyc2F0aW9uIjGStRgtCgZERUxFVEUSIy92MS9jb252ZXJzYXRpb25zL3tjb252ZXJzYXRpb25faWR9EpUBCgtMaXN0TWVtYmVycxIkLnBhcmxleS5jbGllbnQudjEuTGlzdE1lbWJlcnNSZXF1ZXN0GiUucGFybGV5LmNsaWVudC52MS5MaXN0TWVtYmVyc1Jlc3BvbnNlIjmQAgGStRgyCgNHRVQSKy92MS9jb252ZXJzYXRpb25zL3tjb252ZXJzYXRpb25faWR9L21lbWJlcnMSjAEKCkFkZE1lbWJlcnMSIy5wYXJsZXkuY2xpZW50LnYxLkFkZE1lbWJlcnNSZXF1ZXN0GiAucGFybGV5LmNsaWVudC52MS5NZW1iZXJzQ2hhbmdlZCI3krUYMwoEUE9TVBIrL3YxL2NvbnZlcnNhdGlvbnMve2NvbnZlcnNhdGlvbl9pZH0vbWVtYmVycxKbAQoMVXBkYXRlTWVtYmVyEiUucGFybGV5LmNsaWVudC52MS5VcGRhdGVNZW1iZXJSZXF1ZXN0GiAucGFybGV5LmNsaWVudC52MS5NZW1iZXJzQ2hhbmdlZCJCkrUYPgoFUEFUQ0gSNS92MS9jb252ZXJzYXRpb25zL3tjb252ZXJzYXRpb25faWR9L21lbWJlcnMve3VzZXJfaWR9EpwBCgxSZW1vdmVNZW1iZXISJS5wYXJsZXkuY2xpZW50LnYxLlJlbW92ZU1lbWJlclJlcXVlc3QaIC5wYXJsZXkuY2xpZW50LnYxLk1lbWJlcnNDaGFuZ2VkIkOStRg/CgZERUxFVEUSNS92MS9jb252ZXJzYXRpb25zL3tjb252ZXJzYXRpb25faWR9L21lbWJlcnMve3VzZXJfaWR9En8KClNldE15U3RhdGUSIy5wYXJsZXkuY2xpZW50LnYxLlNldE15U3RhdGVSZXF1ZXN0GhcucGFybGV5LnYxLkNvbnZlcnNhdGlvbiIzkrUYLwoFUEFUQ0gSJi92MS9jb252ZXJzYXRpb25zL3tjb252ZXJzYXRpb25faWR9L21lEoQBCgxDcmVhdGVJbnZpdGUSJS5wYXJsZXkuY2xpZW50LnYxLkNyZWF0ZUludml0ZVJlcXVlc3QaES5wYXJsZXkudjEuSW52aXRlIjqStRg2CgRQT1NUEisvdjEvY29udmVyc2F0aW9ucy97Y29udmVyc2F0aW9uX2lkfS9pbnZpdGVzGMkBEpUBCgtMaXN0SW52aXRlcxIkLnBhcmxleS5jbGllbnQudjEuTGlzdEludml0ZXNSZXF1ZXN0GiUucGFybGV5LmNsaWVudC52MS5MaXN0SW52aXRlc1Jlc3BvbnNlIjmQAgGStRgyCgNHRVQSKy92MS9jb252ZXJzYXRpb25zL3tjb252ZXJzYXRpb25faWR9L2ludml0ZXMSpwEKDFJldm9rZUludml0ZRIlLnBhcmxleS5jbGllbnQudjEuUmV2b2tlSW52aXRlUmVxdWVzdBomLnBhcmxleS5jbGllbnQudjEuUmV2b2tlSW52aXRlUmVzcG9uc2UiSJK1GEQKBkRFTEVURRI3L3YxL2NvbnZlcnNhdGlvbnMve2NvbnZlcnNhdGlvbl9pZH0vaW52aXRlcy97aW52aXRlX2lkfRjMARJyCglHZXRJbnZpdGUSIi5wYXJsZXkuY2xpZW50LnYxLkdldEludml0ZVJlcXVlc3QaHy5wYXJsZXkuY2xpZW50LnYxLkludml0ZVByZXZpZXciIJACAZK1GBkKA0dFVBISL3YxL2ludml0ZXMve2NvZGV9EnUKDEFjY2VwdEludml0ZRIlLnBhcmxleS5jbGllbnQudjEuQWNjZXB0SW52aXRlUmVxdWVzdBoXLnBhcmxleS52MS5Db252ZXJzYXRpb24iJZK1GCEKBFBPU1QSGS92MS9pbnZpdGVzL3tjb2RlfTphY2NlcHRiBnByb3RvMw", [file_parley_v1_options, file_parley_v1_types]);
+  fileDesc("CiRwYXJsZXkvY2xpZW50L3YxL2NvbnZlcnNhdGlvbnMucHJvdG8SEHBhcmxleS5jbGllbnQudjEizwEKGUNyZWF0ZUNvbnZlcnNhdGlvblJlcXVlc3QSEgoKcmVxdWVzdF9pZBgBIAEoCRIMCgRuYW1lGAIgASgJEg8KB21lbWJlcnMYAyADKAkSMQoIc2V0dGluZ3MYBCABKAsyHy5wYXJsZXkudjEuQ29udmVyc2F0aW9uU2V0dGluZ3MSEgoKZW5jcnlwdGlvbhgFIAEoCRIPCgdjaGFubmVsGAYgASgIEg0KBXRvcGljGAcgASgJEhgKEG1lc3NhZ2VfdGltZXJfbXMYCCABKAMiJgoST3Blbkdyb3VwRG1SZXF1ZXN0EhAKCHVzZXJfaWRzGAEgAygJIjEKFkdldENvbnZlcnNhdGlvblJlcXVlc3QSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJIooBChlVcGRhdGVDb252ZXJzYXRpb25SZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRItCgxjb252ZXJzYXRpb24YAiABKAsyFy5wYXJsZXkudjEuQ29udmVyc2F0aW9uEhMKC3VwZGF0ZV9tYXNrGAMgAygJEhAKCGlmX21hdGNoGAQgASgJIkUKGENsb3NlQ29udmVyc2F0aW9uUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSEAoIaWZfbWF0Y2gYAiABKAkiVAoSTGlzdE1lbWJlcnNSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIRCglwYWdlX3NpemUYAiABKAUSEgoKcGFnZV90b2tlbhgDIAEoCSJSChNMaXN0TWVtYmVyc1Jlc3BvbnNlEiIKB21lbWJlcnMYASADKAsyES5wYXJsZXkudjEuTWVtYmVyEhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSJeChFBZGRNZW1iZXJzUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSEAoIdXNlcl9pZHMYAiADKAkSDAoEcm9sZRgDIAEoCRIQCghpZl9tYXRjaBgEIAEoCSJfChNVcGRhdGVNZW1iZXJSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIPCgd1c2VyX2lkGAIgASgJEgwKBHJvbGUYAyABKAkSEAoIaWZfbWF0Y2gYBCABKAkiUQoTUmVtb3ZlTWVtYmVyUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSDwoHdXNlcl9pZBgCIAEoCRIQCghpZl9tYXRjaBgDIAEoCSJGCg5NZW1iZXJzQ2hhbmdlZBIiCgdtZW1iZXJzGAEgAygLMhEucGFybGV5LnYxLk1lbWJlchIQCghzZXF1ZW5jZRgCIAEoAyJqChFTZXRNeVN0YXRlUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSGQoCbWUYAiABKAsyDS5wYXJsZXkudjEuTWUSEwoLdXBkYXRlX21hc2sYAyADKAkSDAoEaGlkZRgEIAMoAyKEAQoTQ3JlYXRlSW52aXRlUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSEgoKcmVxdWVzdF9pZBgCIAEoCRIQCgh1c2VzX21heBgDIAEoBRIWCg5leHBpcmVfdGltZV9tcxgEIAEoAxIWCg50YXJnZXRfdXNlcl9pZBgFIAEoCSItChJMaXN0SW52aXRlc1JlcXVlc3QSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJIjkKE0xpc3RJbnZpdGVzUmVzcG9uc2USIgoHaW52aXRlcxgBIAMoCzIRLnBhcmxleS52MS5JbnZpdGUiQQoTUmV2b2tlSW52aXRlUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSEQoJaW52aXRlX2lkGAIgASgJIhYKFFJldm9rZUludml0ZVJlc3BvbnNlIiAKEEdldEludml0ZVJlcXVlc3QSDAoEY29kZRgBIAEoCSJbCg1JbnZpdGVQcmV2aWV3EgwKBG5hbWUYASABKAkSEwoLcGljdHVyZV91cmwYAiABKAkSFAoMbWVtYmVyX2NvdW50GAMgASgFEhEKCWVuY3J5cHRlZBgEIAEoCCIjChNBY2NlcHRJbnZpdGVSZXF1ZXN0EgwKBGNvZGUYASABKAkyixAKFENvbnZlcnNhdGlvbnNTZXJ2aWNlEnAKBkNyZWF0ZRIrLnBhcmxleS5jbGllbnQudjEuQ3JlYXRlQ29udmVyc2F0aW9uUmVxdWVzdBoXLnBhcmxleS52MS5Db252ZXJzYXRpb24iIJK1GBwKBFBPU1QSES92MS9jb252ZXJzYXRpb25zGMkBEmcKC09wZW5Hcm91cERtEiQucGFybGV5LmNsaWVudC52MS5PcGVuR3JvdXBEbVJlcXVlc3QaFy5wYXJsZXkudjEuQ29udmVyc2F0aW9uIhmStRgVCgRQT1NUEg0vdjEvZ3JvdXAtZG1zEnsKA0dldBIoLnBhcmxleS5jbGllbnQudjEuR2V0Q29udmVyc2F0aW9uUmVxdWVzdBoXLnBhcmxleS52MS5Db252ZXJzYXRpb24iMZACAZK1GCoKA0dFVBIjL3YxL2NvbnZlcnNhdGlvbnMve2NvbnZlcnNhdGlvbl9pZH0SgAEKBlVwZGF0ZRIrLnBhcmxleS5jbGllbnQudjEuVXBkYXRlQ29udmVyc2F0aW9uUmVxdWVzdBoXLnBhcmxleS52MS5Db252ZXJzYXRpb24iMJK1GCwKBVBBVENIEiMvdjEvY29udmVyc2F0aW9ucy97Y29udmVyc2F0aW9uX2lkfRJ/CgVDbG9zZRIqLnBhcmxleS5jbGllbnQudjEuQ2xvc2VDb252ZXJzYXRpb25SZXF1ZXN0GhcucGFybGV5LnYxLkNvbnZlcnNhdGlvbiIxkrUYLQoGREVMRVRFEiMvdjEvY29udmVyc2F0aW9ucy97Y29udmVyc2F0aW9uX2lkfRKVAQoLTGlzdE1lbWJlcnMSJC5wYXJsZXkuY2xpZW50LnYxLkxpc3RNZW1iZXJzUmVxdWVzdBolLnBhcmxleS5jbGllbnQudjEuTGlzdE1lbWJlcnNSZXNwb25zZSI5kAIBkrUYMgoDR0VUEisvdjEvY29udmVyc2F0aW9ucy97Y29udmVyc2F0aW9uX2lkfS9tZW1iZXJzEowBCgpBZGRNZW1iZXJzEiMucGFybGV5LmNsaWVudC52MS5BZGRNZW1iZXJzUmVxdWVzdBogLnBhcmxleS5jbGllbnQudjEuTWVtYmVyc0NoYW5nZWQiN5K1GDMKBFBPU1QSKy92MS9jb252ZXJzYXRpb25zL3tjb252ZXJzYXRpb25faWR9L21lbWJlcnMSmwEKDFVwZGF0ZU1lbWJlchIlLnBhcmxleS5jbGllbnQudjEuVXBkYXRlTWVtYmVyUmVxdWVzdBogLnBhcmxleS5jbGllbnQudjEuTWVtYmVyc0NoYW5nZWQiQpK1GD4KBVBBVENIEjUvdjEvY29udmVyc2F0aW9ucy97Y29udmVyc2F0aW9uX2lkfS9tZW1iZXJzL3t1c2VyX2lkfRKcAQoMUmVtb3ZlTWVtYmVyEiUucGFybGV5LmNsaWVudC52MS5SZW1vdmVNZW1iZXJSZXF1ZXN0GiAucGFybGV5LmNsaWVudC52MS5NZW1iZXJzQ2hhbmdlZCJDkrUYPwoGREVMRVRFEjUvdjEvY29udmVyc2F0aW9ucy97Y29udmVyc2F0aW9uX2lkfS9tZW1iZXJzL3t1c2VyX2lkfRJ/CgpTZXRNeVN0YXRlEiMucGFybGV5LmNsaWVudC52MS5TZXRNeVN0YXRlUmVxdWVzdBoXLnBhcmxleS52MS5Db252ZXJzYXRpb24iM5K1GC8KBVBBVENIEiYvdjEvY29udmVyc2F0aW9ucy97Y29udmVyc2F0aW9uX2lkfS9tZRKEAQoMQ3JlYXRlSW52aXRlEiUucGFybGV5LmNsaWVudC52MS5DcmVhdGVJbnZpdGVSZXF1ZXN0GhEucGFybGV5LnYxLkludml0ZSI6krUYNgoEUE9TVBIrL3YxL2NvbnZlcnNhdGlvbnMve2NvbnZlcnNhdGlvbl9pZH0vaW52aXRlcxjJARKVAQoLTGlzdEludml0ZXMSJC5wYXJsZXkuY2xpZW50LnYxLkxpc3RJbnZpdGVzUmVxdWVzdBolLnBhcmxleS5jbGllbnQudjEuTGlzdEludml0ZXNSZXNwb25zZSI5kAIBkrUYMgoDR0VUEisvdjEvY29udmVyc2F0aW9ucy97Y29udmVyc2F0aW9uX2lkfS9pbnZpdGVzEqcBCgxSZXZva2VJbnZpdGUSJS5wYXJsZXkuY2xpZW50LnYxLlJldm9rZUludml0ZVJlcXVlc3QaJi5wYXJsZXkuY2xpZW50LnYxLlJldm9rZUludml0ZVJlc3BvbnNlIkiStRhECgZERUxFVEUSNy92MS9jb252ZXJzYXRpb25zL3tjb252ZXJzYXRpb25faWR9L2ludml0ZXMve2ludml0ZV9pZH0YzAEScgoJR2V0SW52aXRlEiIucGFybGV5LmNsaWVudC52MS5HZXRJbnZpdGVSZXF1ZXN0Gh8ucGFybGV5LmNsaWVudC52MS5JbnZpdGVQcmV2aWV3IiCQAgGStRgZCgNHRVQSEi92MS9pbnZpdGVzL3tjb2RlfRJ1CgxBY2NlcHRJbnZpdGUSJS5wYXJsZXkuY2xpZW50LnYxLkFjY2VwdEludml0ZVJlcXVlc3QaFy5wYXJsZXkudjEuQ29udmVyc2F0aW9uIiWStRghCgRQT1NUEhkvdjEvaW52aXRlcy97Y29kZX06YWNjZXB0YgZwcm90bzM", [file_parley_v1_options, file_parley_v1_types]);
 
 /**
  * @generated from message parley.client.v1.CreateConversationRequest
@@ -79,6 +79,25 @@ export const CreateConversationRequestSchema: GenMessage<CreateConversationReque
   messageDesc(file_parley_client_v1_conversations, 0);
 
 /**
+ * @generated from message parley.client.v1.OpenGroupDmRequest
+ */
+export type OpenGroupDmRequest = Message<"parley.client.v1.OpenGroupDmRequest"> & {
+  /**
+   * The other users or bots, in any order. Your own ID is ignored.
+   *
+   * @generated from field: repeated string user_ids = 1;
+   */
+  userIds: string[];
+};
+
+/**
+ * Describes the message parley.client.v1.OpenGroupDmRequest.
+ * Use `create(OpenGroupDmRequestSchema)` to create a new message.
+ */
+export const OpenGroupDmRequestSchema: GenMessage<OpenGroupDmRequest> = /*@__PURE__*/
+  messageDesc(file_parley_client_v1_conversations, 1);
+
+/**
  * @generated from message parley.client.v1.GetConversationRequest
  */
 export type GetConversationRequest = Message<"parley.client.v1.GetConversationRequest"> & {
@@ -93,7 +112,7 @@ export type GetConversationRequest = Message<"parley.client.v1.GetConversationRe
  * Use `create(GetConversationRequestSchema)` to create a new message.
  */
 export const GetConversationRequestSchema: GenMessage<GetConversationRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 1);
+  messageDesc(file_parley_client_v1_conversations, 2);
 
 /**
  * @generated from message parley.client.v1.UpdateConversationRequest
@@ -132,7 +151,7 @@ export type UpdateConversationRequest = Message<"parley.client.v1.UpdateConversa
  * Use `create(UpdateConversationRequestSchema)` to create a new message.
  */
 export const UpdateConversationRequestSchema: GenMessage<UpdateConversationRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 2);
+  messageDesc(file_parley_client_v1_conversations, 3);
 
 /**
  * @generated from message parley.client.v1.CloseConversationRequest
@@ -156,7 +175,7 @@ export type CloseConversationRequest = Message<"parley.client.v1.CloseConversati
  * Use `create(CloseConversationRequestSchema)` to create a new message.
  */
 export const CloseConversationRequestSchema: GenMessage<CloseConversationRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 3);
+  messageDesc(file_parley_client_v1_conversations, 4);
 
 /**
  * @generated from message parley.client.v1.ListMembersRequest
@@ -183,7 +202,7 @@ export type ListMembersRequest = Message<"parley.client.v1.ListMembersRequest"> 
  * Use `create(ListMembersRequestSchema)` to create a new message.
  */
 export const ListMembersRequestSchema: GenMessage<ListMembersRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 4);
+  messageDesc(file_parley_client_v1_conversations, 5);
 
 /**
  * @generated from message parley.client.v1.ListMembersResponse
@@ -205,7 +224,7 @@ export type ListMembersResponse = Message<"parley.client.v1.ListMembersResponse"
  * Use `create(ListMembersResponseSchema)` to create a new message.
  */
 export const ListMembersResponseSchema: GenMessage<ListMembersResponse> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 5);
+  messageDesc(file_parley_client_v1_conversations, 6);
 
 /**
  * @generated from message parley.client.v1.AddMembersRequest
@@ -241,7 +260,7 @@ export type AddMembersRequest = Message<"parley.client.v1.AddMembersRequest"> & 
  * Use `create(AddMembersRequestSchema)` to create a new message.
  */
 export const AddMembersRequestSchema: GenMessage<AddMembersRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 6);
+  messageDesc(file_parley_client_v1_conversations, 7);
 
 /**
  * @generated from message parley.client.v1.UpdateMemberRequest
@@ -275,7 +294,7 @@ export type UpdateMemberRequest = Message<"parley.client.v1.UpdateMemberRequest"
  * Use `create(UpdateMemberRequestSchema)` to create a new message.
  */
 export const UpdateMemberRequestSchema: GenMessage<UpdateMemberRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 7);
+  messageDesc(file_parley_client_v1_conversations, 8);
 
 /**
  * @generated from message parley.client.v1.RemoveMemberRequest
@@ -304,7 +323,7 @@ export type RemoveMemberRequest = Message<"parley.client.v1.RemoveMemberRequest"
  * Use `create(RemoveMemberRequestSchema)` to create a new message.
  */
 export const RemoveMemberRequestSchema: GenMessage<RemoveMemberRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 8);
+  messageDesc(file_parley_client_v1_conversations, 9);
 
 /**
  * @generated from message parley.client.v1.MembersChanged
@@ -328,7 +347,7 @@ export type MembersChanged = Message<"parley.client.v1.MembersChanged"> & {
  * Use `create(MembersChangedSchema)` to create a new message.
  */
 export const MembersChangedSchema: GenMessage<MembersChanged> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 9);
+  messageDesc(file_parley_client_v1_conversations, 10);
 
 /**
  * @generated from message parley.client.v1.SetMyStateRequest
@@ -365,7 +384,7 @@ export type SetMyStateRequest = Message<"parley.client.v1.SetMyStateRequest"> & 
  * Use `create(SetMyStateRequestSchema)` to create a new message.
  */
 export const SetMyStateRequestSchema: GenMessage<SetMyStateRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 10);
+  messageDesc(file_parley_client_v1_conversations, 11);
 
 /**
  * @generated from message parley.client.v1.CreateInviteRequest
@@ -410,7 +429,7 @@ export type CreateInviteRequest = Message<"parley.client.v1.CreateInviteRequest"
  * Use `create(CreateInviteRequestSchema)` to create a new message.
  */
 export const CreateInviteRequestSchema: GenMessage<CreateInviteRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 11);
+  messageDesc(file_parley_client_v1_conversations, 12);
 
 /**
  * @generated from message parley.client.v1.ListInvitesRequest
@@ -427,7 +446,7 @@ export type ListInvitesRequest = Message<"parley.client.v1.ListInvitesRequest"> 
  * Use `create(ListInvitesRequestSchema)` to create a new message.
  */
 export const ListInvitesRequestSchema: GenMessage<ListInvitesRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 12);
+  messageDesc(file_parley_client_v1_conversations, 13);
 
 /**
  * @generated from message parley.client.v1.ListInvitesResponse
@@ -446,7 +465,7 @@ export type ListInvitesResponse = Message<"parley.client.v1.ListInvitesResponse"
  * Use `create(ListInvitesResponseSchema)` to create a new message.
  */
 export const ListInvitesResponseSchema: GenMessage<ListInvitesResponse> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 13);
+  messageDesc(file_parley_client_v1_conversations, 14);
 
 /**
  * @generated from message parley.client.v1.RevokeInviteRequest
@@ -468,7 +487,7 @@ export type RevokeInviteRequest = Message<"parley.client.v1.RevokeInviteRequest"
  * Use `create(RevokeInviteRequestSchema)` to create a new message.
  */
 export const RevokeInviteRequestSchema: GenMessage<RevokeInviteRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 14);
+  messageDesc(file_parley_client_v1_conversations, 15);
 
 /**
  * @generated from message parley.client.v1.RevokeInviteResponse
@@ -481,7 +500,7 @@ export type RevokeInviteResponse = Message<"parley.client.v1.RevokeInviteRespons
  * Use `create(RevokeInviteResponseSchema)` to create a new message.
  */
 export const RevokeInviteResponseSchema: GenMessage<RevokeInviteResponse> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 15);
+  messageDesc(file_parley_client_v1_conversations, 16);
 
 /**
  * @generated from message parley.client.v1.GetInviteRequest
@@ -498,7 +517,7 @@ export type GetInviteRequest = Message<"parley.client.v1.GetInviteRequest"> & {
  * Use `create(GetInviteRequestSchema)` to create a new message.
  */
 export const GetInviteRequestSchema: GenMessage<GetInviteRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 16);
+  messageDesc(file_parley_client_v1_conversations, 17);
 
 /**
  * @generated from message parley.client.v1.InvitePreview
@@ -536,7 +555,7 @@ export type InvitePreview = Message<"parley.client.v1.InvitePreview"> & {
  * Use `create(InvitePreviewSchema)` to create a new message.
  */
 export const InvitePreviewSchema: GenMessage<InvitePreview> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 17);
+  messageDesc(file_parley_client_v1_conversations, 18);
 
 /**
  * @generated from message parley.client.v1.AcceptInviteRequest
@@ -553,7 +572,7 @@ export type AcceptInviteRequest = Message<"parley.client.v1.AcceptInviteRequest"
  * Use `create(AcceptInviteRequestSchema)` to create a new message.
  */
 export const AcceptInviteRequestSchema: GenMessage<AcceptInviteRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 18);
+  messageDesc(file_parley_client_v1_conversations, 19);
 
 /**
  * Manages groups, their members and invitations, and your own settings for each conversation.
@@ -585,6 +604,19 @@ export const ConversationsService: GenService<{
   create: {
     methodKind: "unary";
     input: typeof CreateConversationRequestSchema;
+    output: typeof ConversationSchema;
+  },
+  /**
+   * Returns the [group DM](docs/concepts/teams.md#group-dms) of you and 2 to 8 other users, and creates it if necessary.
+   * The same users always get the same conversation. Any of them who left it become members again.
+   *
+   * Errors: `USER_UNKNOWN`, `BLOCKED`, and `NOT_A_MEMBER` if a moderator removed you.
+   *
+   * @generated from rpc parley.client.v1.ConversationsService.OpenGroupDm
+   */
+  openGroupDm: {
+    methodKind: "unary";
+    input: typeof OpenGroupDmRequestSchema;
     output: typeof ConversationSchema;
   },
   /**
