@@ -337,9 +337,9 @@ describe('accounts and files in backups and restores', () => {
     const base = await backUp();
     for (const id of removed) await table().delete(id);
     await Promise.all([put('changed', bob), put('group', bob), signUp('user')]);
+    const next = await backUp();
     await restore(base, { isPointInTime: false });
     assert.deepEqual(await list(), [`changed ${bob}`, `deleted ${ana}`, `group ${bob}`]);
-    const next = await backUp();
     await restore(base);
     assert.deepEqual(await list(), [`changed ${ana}`, `deleted ${ana}`, `group ${bob}`]);
     await restore(base, { plan: { base, next, untilMs: next.timeMs } });

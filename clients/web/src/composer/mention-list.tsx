@@ -1,4 +1,5 @@
 /** Suggests users who match the mention being typed. Focus stays in the text field. */
+import type { UserGroup } from '@parley/sdk';
 import type { ReactNode } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon } from '../art/icons.tsx';
@@ -18,7 +19,9 @@ export function MentionList({ id, mentions }: MentionListProps): ReactNode {
     <div className="mentions" role="listbox" id={id} aria-label={strings.mentionWhom}>
       {mentions.options.map((option, i) => (
         <div
-          key={typeof option === 'string' ? option : option.userId}
+          key={
+            typeof option === 'string' ? option : 'handle' in option ? option.handle : option.userId
+          }
           id={`${id}-${i}`}
           role="option"
           aria-selected={i === mentions.active}
@@ -27,16 +30,14 @@ export function MentionList({ id, mentions }: MentionListProps): ReactNode {
           onPointerDown={(e) => e.preventDefault()}
           onClick={() => mentions.select(option)}
         >
-          {typeof option === 'string' ? (
+          {typeof option === 'string' || 'handle' in option ? (
             <>
               <span className="mention-group">
                 <Icon name="bell" />
               </span>
               <span className="stack">
-                <span className="name">@{option}</span>
-                <span className="preview under clip">
-                  {option === 'here' ? strings.mentionOnline : strings.mentionEveryone}
-                </span>
+                <span className="name">@{typeof option === 'string' ? option : option.handle}</span>
+                <span className="preview under clip">{describeGroup(option)}</span>
               </span>
             </>
           ) : (
@@ -50,4 +51,11 @@ export function MentionList({ id, mentions }: MentionListProps): ReactNode {
       ))}
     </div>
   );
+}
+
+function describeGroup(group: UserGroup | string): string {
+  if (typeof group === 'string')
+    return group === 'here' ? strings.mentionOnline : strings.mentionEveryone;
+  const count = strings.mentionGroup(group.memberCount ?? 0);
+  return group.name === undefined ? count : `${group.name} · ${count}`;
 }

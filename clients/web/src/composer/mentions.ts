@@ -1,9 +1,10 @@
 /** Mentions in the composer. Suggests users who match the text after an `@`, and resolves names in the text to users. */
-import type { Client, Conversation, User } from '@parley/sdk';
+import type { Client, Conversation, User, UserGroup } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type RefObject, useEffect, useMemo, useState } from 'react';
 import { type MentionResolver, foldName, MENTION_START } from '../markup/markup.ts';
 import { lookUpUsers, getOutsiders } from './outsiders.ts';
+import { matchUserGroups, useUserGroups } from './user-groups.ts';
 import { getDisplayName } from '../text/names.ts';
 
 /** Matches a word that starts with `@` and ends at the caret. */
@@ -11,8 +12,8 @@ const BEGUN = new RegExp(`(?<!/)${MENTION_START.source}([\\p{L}\\p{M}\\p{N}._-]*
 const SHOWN_MAX = 6;
 const GROUP_NAMES = ['channel', 'here', 'everyone', 'all'];
 
-/** A user, or one of GROUP_NAMES. */
-type MentionOption = User | string;
+/** A user, a user group, or one of GROUP_NAMES. */
+type MentionOption = User | UserGroup | string;
 
 export interface Mentions {
   /** The suggestions that match the input. Empty if no mention is being typed. */
@@ -82,10 +83,11 @@ export function useMentions(
   // The server must not see any text of an encrypted message. A new DM may turn out to be encrypted.
   const query = encrypted || !onServer ? '' : (begun ?? '');
   useEffect(() => lookUpUsers(client, query, () => setLookups((n) => n + 1)), [client, query]);
+  const userGroups = useUserGroups(kind === 'group', isSuggesting);
   const options = useMemo(
-    () => (isSuggesting ? suggest(client, conversation, begun) : []),
+    () => (isSuggesting ? suggest(client, conversation, begun, userGroups) : []),
     // oxlint-disable-next-line react-hooks/exhaustive-deps -- `items` and `lookups` track the users that are read inside
-    [client, conversation, begun, isSuggesting, items, lookups],
+    [client, conversation, begun, isSuggesting, items, lookups, userGroups],
   );
   const isOutsider = ({ userId }: User): boolean =>
     (complete || kind === 'direct') && !getMemberIds(client, conversation).includes(userId);
@@ -98,9 +100,9 @@ export function useMentions(
     const area = field.current;
     if (area === null) return;
     const from = area.selectionStart - (begun?.length ?? 0);
-    write(
-      insertText(area, `${typeof option === 'string' ? option : (option.username ?? '')} `, from),
-    );
+    const name =
+      typeof option === 'string' ? option : 'handle' in option ? option.handle : option.username;
+    write(insertText(area, `${name ?? ''} `, from));
     setBegun(undefined);
   };
   const onKey = (key: string): boolean => {
@@ -150,7 +152,12 @@ function getGroupNames(conversation: Conversation): readonly string[] {
 }
 
 /** Lists the users and groups that a mention would notify first, so that Enter selects them. */
-function suggest(client: Client, conversation: Conversation, begun: string): MentionOption[] {
+function suggest(
+  client: Client,
+  conversation: Conversation,
+  begun: string,
+  userGroups: readonly UserGroup[],
+): MentionOption[] {
   const wanted = foldName(begun);
   const fits = (text: string): boolean => foldName(text).startsWith(wanted);
   const match = (users: readonly User[]): User[] =>
@@ -167,5 +174,5 @@ function suggest(client: Client, conversation: Conversation, begun: string): Men
   const others = match(wanted === '' ? [] : getOutsiders(client))
     .filter((user) => !all.some(({ userId }) => userId === user.userId))
     .slice(0, SHOWN_MAX - members.length);
-  return [...members, ...groups, ...others];
+  return [...members, ...matchUserGroups(userGroups, fits), ...groups, ...others];
 }

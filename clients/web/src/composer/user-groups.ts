@@ -6,11 +6,13 @@ import { foldName, type MentionResolver } from '../markup/markup.ts';
 
 const MAX_AGE_MS = 300_000;
 const SUGGESTING_MAX_AGE_MS = 5_000;
+const SHOWN_MAX = 3;
+const NONE: readonly UserGroup[] = [];
 
 const known = new WeakMap<Client, { groups: readonly UserGroup[]; timeMs: number }>();
 
 export function getUserGroups(client: Client): readonly UserGroup[] {
-  return known.get(client)?.groups ?? [];
+  return known.get(client)?.groups ?? NONE;
 }
 
 /** Loads the groups when a composer opens, so that a pasted handle is a mention too, and again for suggestions. */
@@ -31,7 +33,17 @@ export function useUserGroups(isGroup: boolean, isSuggesting: boolean): readonly
       () => undefined,
     );
   }, [client, isWanted, isSuggesting]);
-  return isWanted ? getUserGroups(client) : [];
+  return isWanted ? getUserGroups(client) : NONE;
+}
+
+export function matchUserGroups(
+  groups: readonly UserGroup[],
+  fits: (word: string) => boolean,
+): readonly UserGroup[] {
+  const matching = groups.filter(({ handle, name = '' }) =>
+    [handle, ...name.split(' ')].some(fits),
+  );
+  return matching.slice(0, SHOWN_MAX);
 }
 
 /** The mentions of an `edited` message are kept, even if their groups have been renamed or deleted. */
