@@ -41,6 +41,7 @@ const SCENARIO_DEFAULTS: Readonly<Record<string, Partial<BenchOptions>>> = {
   push: { rate: PUSH_RATE, seconds: PUSH_SECONDS, warm: PUSH_WARM },
   team: { rate: TEAM_RATE },
   'conversation-query': { conversations: 100_000, seconds: 30 },
+  'channel-search': { messages: 1_000_000, channels: 500 },
   'idle-applications': { warm: 45, seconds: 60 },
 };
 
@@ -148,6 +149,8 @@ function prepareServer(
     'gateway-threads': { PARLEY_GATEWAY_THREADS: String(GATEWAY_THREADS.length) },
     'conversation-query': { PARLEY_RATE_LIMITS: 'off' },
     'idle-applications': { PARLEY_RATE_LIMITS: 'off', PARLEY_WEBHOOK_PRIVATE: 'on' },
+    // Indexing starts at once, so that the scenario does not wait for deferred conversations.
+    'channel-search': { PARLEY_SEARCH_LAZY_RATE: '10000000' },
     console: { PARLEY_RATE_LIMITS: 'off' },
     'thread-open': { PARLEY_RATE_LIMITS: 'off' },
     e2ee: { PARLEY_ENCRYPTION: 'on', PARLEY_RATE_LIMITS: 'off' },
@@ -265,14 +268,20 @@ const program: Command = new Command('bench')
     createNumberOption(
       'messages',
       100_000,
-      'messages to index, import or store first (search, import, resize, thread-open)',
+      'messages to index, import or store first (search, import, resize, thread-open; channel-search: 1,000,000)',
     ),
   )
   .option(
     '--corpus <folder>',
     'use real text in `fortune` format instead of generated words (search)',
   )
-  .addOption(createNumberOption('channels', 10_000, 'channels to create (channel-directory)'))
+  .addOption(
+    createNumberOption(
+      'channels',
+      10_000,
+      'channels to create (channel-directory; channel-search: 500)',
+    ),
+  )
   .addOption(createNumberOption('accounts', 100_000, 'accounts to create (console, upsert-users)'))
   .addOption(createNumberOption('connections', 10_000, 'idle connections (idle, online)'))
   .addOption(

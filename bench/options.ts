@@ -25,7 +25,7 @@ export interface BenchOptions {
   readonly corpus?: string;
   /** How much data to store before taking the backup or losing the disk. Used by the `backup` and `empty` scenarios. */
   readonly megabytes: number;
-  /** The number of channels that the `channel-directory` scenario creates. */
+  /** The number of channels that the `channel-directory` and `channel-search` scenarios create. */
   readonly channels: number;
   /** The number of accounts that the `console` and `upsert-users` scenarios create. */
   readonly accounts: number;

@@ -7,6 +7,7 @@ import { measureBackup } from './backups.ts';
 import { runTransports } from './transports.ts';
 import { runConsole } from './console.ts';
 import { runChannelDirectory } from './channel-directory.ts';
+import { runChannelSearch } from './channel-search.ts';
 import { runUpsertUsers } from './upsert-users.ts';
 import { runE2ee } from './e2ee.ts';
 import { runEdge } from './edge.ts';
@@ -378,6 +379,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   file: runLargeFile,
   pictures: runImages,
   search: runSearch,
+  'channel-search': runChannelSearch,
   findable: (server, options) => runFindable(server, options, buildPairLoads),
   import: runImport,
   e2ee: runE2ee,

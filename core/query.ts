@@ -41,6 +41,7 @@ export const QUERY = {
   'Link.Threads': 40,
   'Link.Activity': 41,
   'Link.Tail': 45,
+  'Link.Scan': 46,
   'Link.Quarantine': 60,
   'Link.Shared': 61,
 } as const;

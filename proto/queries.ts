@@ -46,6 +46,7 @@ export interface Queries {
   'Link.Threads': { request: broker_link.ThreadsQuery; response: broker_link.ThreadsAnswer };
   'Link.Activity': { request: broker_link.ActivityQuery; response: client_notifications.ListActivityResponse };
   'Link.Tail': { request: broker_search_link.TailQuery; response: broker_search_link.TailAnswer };
+  'Link.Scan': { request: broker_search_link.ScanQuery; response: broker_search_link.ScanAnswer };
   'Link.Quarantine': { request: broker_quarantine_link.QuarantineQuery; response: broker_quarantine_link.QuarantineAnswer };
   'Link.Shared': { request: broker_link.SharedQuery; response: broker_link.SharedAnswer };
 }
@@ -89,6 +90,7 @@ export const QUERY_SCHEMAS: {
   'Link.Threads': { input: broker_link.ThreadsQuerySchema, output: broker_link.ThreadsAnswerSchema },
   'Link.Activity': { input: broker_link.ActivityQuerySchema, output: client_notifications.ListActivityResponseSchema },
   'Link.Tail': { input: broker_search_link.TailQuerySchema, output: broker_search_link.TailAnswerSchema },
+  'Link.Scan': { input: broker_search_link.ScanQuerySchema, output: broker_search_link.ScanAnswerSchema },
   'Link.Quarantine': { input: broker_quarantine_link.QuarantineQuerySchema, output: broker_quarantine_link.QuarantineAnswerSchema },
   'Link.Shared': { input: broker_link.SharedQuerySchema, output: broker_link.SharedAnswerSchema },
 };

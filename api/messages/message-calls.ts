@@ -15,7 +15,6 @@ import { reportMediaChange } from '../media/media-calls.ts';
 import type { RequestOf } from '../methods/method-names.ts';
 import { badField } from '../common/field-errors.ts';
 import { runCommand, type RoutineRequest, type Routine } from '../common/routine.ts';
-import { listUnavailableShards } from '../sync/availability.ts';
 import { searchMessages } from '../search/search-calls.ts';
 import { prepareSend, type PreparedSend, type SendRequest } from './send.ts';
 import type { Caller, Commit } from '../common/caller.ts';
@@ -33,8 +32,7 @@ export const MESSAGE_HANDLERS: Handlers<
   'Messages.Report': handleReport,
   'Messages.List': (request, caller, context) =>
     toReply(forwardRead('Messages.List', withoutUnsetZeros(request), caller, context)),
-  'Messages.Search': (request, caller, context) =>
-    searchMessages(request, caller, listUnavailableShards(context)),
+  'Messages.Search': searchMessages,
 };
 
 /** The fields that specify where a page of messages starts. */

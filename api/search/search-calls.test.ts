@@ -1,12 +1,18 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import { hex } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { encodeId, parseId } from '../../core/ids.ts';
+import { encodeId, parseId, splitRawIds } from '../../core/ids.ts';
 import type { SearchableMessage } from '../../core/search-normalization.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { deriveSeed } from '../../core/testing/test-seed.ts';
+import { compareNewestFirst } from '../../services/search/search-scope.ts';
 import { TokenHashes } from '../../services/search/token-hashes.ts';
-import type { SearchPart, Tail } from './search-parts.ts';
+import { getCodec, type Plain } from '../../proto/codec.ts';
+import type { ScanQuery } from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
+import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
+import type { ScopeContext } from './channel-scope.ts';
+import { comparePositions, type IndexQuery, type Tail, type TailRange } from './search-parts.ts';
 import type { Caller } from '../common/caller.ts';
 import type { RoutineRequest, Routine } from '../common/routine.ts';
 import { searchMessages, type SearchRequest } from './search-calls.ts';
@@ -16,11 +22,17 @@ function createRawId(n: number, version: 7 | 8): Uint8Array {
   const bytes = new Uint8Array(16).fill(n);
   bytes[6] = version << 4;
   bytes[8] = 0x80;
+  bytes[9] = n >> 8;
   return bytes;
 }
 
 const HASHES = new TokenHashes(new Uint8Array(32));
-const CALLER = { user: createRawId(7, 7), userId: encodeId('usr', createRawId(7, 7)) } as Caller;
+const USER = createRawId(7, 7);
+const CALLER = {
+  user: USER,
+  userId: encodeId('usr', USER),
+  scopes: [] as readonly string[],
+} as Caller;
 const [ANN, BOB] = [8, 9].map((n) => encodeId('usr', createRawId(n, 7)));
 const EMPTY: SearchRequest = {
   query: '',
@@ -32,7 +44,15 @@ const EMPTY: SearchRequest = {
   order: '',
   pageSize: 0,
   pageToken: '',
+  includeChannels: false,
 };
+const CONTEXT: ScopeContext = {
+  features: ['search', 'channels'],
+  getPolicy: () => undefined,
+  shardCount: 1,
+  isShardUnavailable: () => false,
+};
+const contentCodec = getCodec(ContentSchema);
 
 interface StoredMessage {
   readonly sequence: number;
@@ -45,23 +65,31 @@ interface StoredMessage {
 /** A fake store that holds the caller's conversations, and a search index that may be stale. */
 class SearchFixture {
   readonly #messages = new Map<string, StoredMessage[]>();
-  readonly #parts: (SearchPart & { readonly hashes: ReadonlySet<number> })[] = [];
+  #parts: (TailRange & { readonly hashes: ReadonlySet<number> })[] = [];
+  readonly #through = new Map<string, number>();
   readonly left = new Set<string>();
   open: Uint8Array = new Uint8Array(0);
   encryption = 'none';
   turns = 0;
   isIncomplete = false;
+  /** The conversations that the caller has not joined, and finds in the directory. */
+  readonly channels: string[] = [];
+  /** Simulates a leader without Link.Scan. */
+  isOldLeader = false;
+  /** The time between two messages. */
+  stepMs = 1000;
   #timeMs = 1_000_000;
 
   addMessage(n: number, text: string, senderUserId = ANN ?? ''): StoredMessage {
     const id = this.id(n);
     const messages = this.#messages.get(id) ?? [];
     this.#messages.set(id, messages);
-    if (messages.length === 0) this.open = Uint8Array.of(...this.open, ...createRawId(n, 8));
+    if (messages.length === 0 && !this.channels.includes(id))
+      this.open = Buffer.concat([this.open, createRawId(n, 8)]);
     const content = {
       message: { text: { body: text }, attachments: [], fallback: '' },
     };
-    this.#timeMs += 1000;
+    this.#timeMs += this.stepMs;
     const sequence = messages.length + 1;
     const stored = { sequence, timeMs: this.#timeMs, senderUserId, deleted: false, content };
     messages.push(stored);
@@ -81,15 +109,24 @@ class SearchFixture {
         for (const one of some) HASHES.addMessage(one as SearchableMessage, hashes);
         const [first, last] = [some[0], some.at(-1)];
         if (first === undefined || last === undefined) continue;
+        this.#through.set(id, last.sequence);
         this.#parts.push({
           conversation: parseId('cnv', id, 'id'),
           first: first.sequence,
           last: last.sequence,
-          lastTimeMs: last.timeMs,
+          firstTimeMs: Math.min(...some.map(({ timeMs }) => timeMs)),
+          lastTimeMs: Math.max(...some.map(({ timeMs }) => timeMs)),
           hashes,
         });
       }
-    this.#parts.sort((a, b) => b.lastTimeMs - a.lastTimeMs);
+    this.#parts.sort(compareNewestFirst);
+  }
+
+  /** Replaces all parts, as the indexer does when it merges them. */
+  reindex(rows: number): void {
+    this.#parts = [];
+    this.#through.clear();
+    this.index(rows);
   }
 
   /** Returns the results from all pages. */
@@ -108,7 +145,7 @@ class SearchFixture {
 
   search(request: Partial<SearchRequest>) {
     const routine: Routine<ReturnType<typeof searchMessages> extends Routine<infer T> ? T : never> =
-      searchMessages({ ...EMPTY, ...request }, CALLER);
+      searchMessages({ ...EMPTY, ...request }, CALLER, CONTEXT);
     let step = routine.next();
     while (step.done !== true) {
       let answers: unknown[] | ParleyError;
@@ -123,8 +160,7 @@ class SearchFixture {
   }
 
   #getThrough(id: string): number {
-    const own = this.#parts.filter(({ conversation }) => encodeId('cnv', conversation) === id);
-    return Math.max(0, ...own.map(({ last }) => last));
+    return this.#through.get(id) ?? 0;
   }
 
   #findTail(): Tail {
@@ -145,34 +181,70 @@ class SearchFixture {
     };
   }
 
+  #findParts({ conversations, query, labels, before, limit }: IndexQuery): readonly TailRange[] {
+    const terms = HASHES.hashQuery(query, labels);
+    const scope = new Set(splitRawIds(conversations).map(hex));
+    return this.#parts
+      .filter(
+        ({ conversation, first: sequence, firstTimeMs: timeMs, hashes }) =>
+          scope.has(hex(conversation)) &&
+          (before === undefined ||
+            comparePositions({ timeMs, conversation, sequence }, before) < 0) &&
+          terms.every((forms) => forms.some((form) => form.every((hash) => hashes.has(hash)))),
+      )
+      .slice(0, limit);
+  }
+
+  #scan({ conversation, first, last, beforeTimeMs, beforeSequence, bytesMax }: Plain<ScanQuery>) {
+    if (this.isOldLeader) throw new ParleyError('PROTOCOL_UNSUPPORTED', 'unknown query');
+    const id = encodeId('cnv', conversation);
+    if (this.left.has(id)) return { denied: true, messages: [], restLast: 0 };
+    const all = (this.#messages.get(id) ?? [])
+      .slice(first - 1, last)
+      .filter(
+        ({ deleted, timeMs, sequence }) =>
+          !deleted && (timeMs - beforeTimeMs || sequence - beforeSequence) < 0,
+      )
+      .map(({ sequence, timeMs, senderUserId, content }) => ({
+        ...{ sequence, timeMs },
+        sender: parseId('usr', senderUserId, 'sender'),
+        content: contentCodec.encode(content ?? {}),
+      }))
+      .reverse();
+    let bytes = 0;
+    const messages = all
+      .slice(0, 64)
+      .filter(({ content }) => (bytes += content.length) <= bytesMax);
+    const rest = all.slice(messages.length);
+    const restTimeMs = Math.max(0, ...rest.map(({ timeMs }) => timeMs));
+    return {
+      denied: false,
+      messages,
+      restLast: rest[0]?.sequence ?? 0,
+      restTimeMs,
+      channelName: '',
+    };
+  }
+
   #answer(request: RoutineRequest): unknown {
     if (request.ask === 'search-turn') return void this.turns++;
-    if (request.ask === 'search') {
-      const { query, labels, after, limit } = request.wanted;
-      const terms = HASHES.hashQuery(query, labels);
-      const from = this.#parts.findIndex(
-        (part) => part.first === after?.first && part.lastTimeMs === after.lastTimeMs,
-      );
-      const parts = this.#parts
-        .slice(from + 1)
-        .filter(({ hashes }) =>
-          terms.every((forms) => forms.some((form) => form.every((hash) => hashes.has(hash)))),
-        )
-        .slice(0, limit);
-      return { parts, tail: request.wanted.tailFor && this.#findTail() };
-    }
+    if (request.ask === 'app-users') return [];
+    if (request.ask === 'search')
+      return { parts: this.#findParts(request.wanted), tail: this.#findTail() };
     assert.equal(request.ask, 'query');
     if (request.method === 'Link.Directory') return { open: this.open };
+    if (request.method === 'Link.Scan') return this.#scan(request.request as Plain<ScanQuery>);
+    if (request.method === 'Link.Channels')
+      return { matches: this.channels.map((conversationId) => ({ conversationId })) };
     if (request.method === 'Conversations.Get')
       return { encryption: this.encryption, encryptedFrom: 0 };
-    const { conversationId, after, limit } = request.request as {
+    const { conversationId, before, limit } = request.request as {
       conversationId: string;
-      after: number;
+      before: number;
       limit: number;
     };
-    if (this.left.has(conversationId)) throw new ParleyError('NOT_A_MEMBER', 'left');
-    const messages = this.#messages.get(conversationId) ?? [];
-    return { messages: messages.filter(({ sequence }) => sequence > after).slice(0, limit) };
+    const messages = (this.#messages.get(conversationId) ?? []).slice(0, before - 1).slice(-limit);
+    return { messages: messages.slice(-3), cut: messages.length > 3 };
   }
 }
 
@@ -197,6 +269,7 @@ describe('Messages.Search', () => {
         snippet: 'the meeting is at ten',
         media: [],
         highlights: [{ offset: 4, length: 7 }],
+        channelName: '',
       },
     ]);
   });
@@ -222,37 +295,13 @@ describe('Messages.Search', () => {
     assert.equal(hit.snippet.slice(offset, offset + length), 'needle');
   });
 
-  it('returns every match exactly once across pages, however the messages are distributed', () => {
-    const random = seededRandom(deriveSeed(3)).unit;
-    const words = ['alpha', 'beta', 'gamma', 'delta', '会議', 'été'];
-    for (let turn = 0; turn < 40; turn++) {
-      const fixture = new SearchFixture();
-      const texts: string[] = [];
-      for (let n = 0; n < 60; n++) {
-        const text = words.filter(() => random() < 0.3).join(' ') + ` ${n}`;
-        const sender = random() < 0.5 ? ANN : BOB;
-        fixture.addMessage(1 + Math.floor(random() * 3), text, sender);
-        if (text.includes('alpha') && text.includes('été') && sender === BOB) texts.push(text);
-      }
-      fixture.index(1 + Math.floor(random() * 7));
-      const request = { query: 'ete alpha', senderUserId: BOB ?? '' };
-      const pageSize = 1 + Math.floor(random() * 5);
-      assert.deepEqual(fixture.found({ ...request, pageSize }).toSorted(), texts.toSorted());
-      const newest = fixture.search({ ...request, pageSize: 100 }).response.hits;
-      assert.deepEqual(
-        newest.map(({ snippet }) => snippet),
-        texts.toReversed(),
-      );
-    }
-  });
-
   it('continues through more parts than one index lookup returns or one call reads', () => {
     const fixture = new SearchFixture();
-    for (let n = 0; n < 300; n++) fixture.addMessage(1, n % 50 === 0 ? `garden ${n}` : 'gardening');
-    for (let n = 0; n < 300; n++) fixture.addMessage(2, 'gardez');
+    const messages = Array.from({ length: 1200 }, (_, n) => fixture.addMessage(1, `garden ${n}`));
     fixture.index(1);
-    assert.equal(fixture.found({ query: 'garden', pageSize: 100 }).length, 300);
-    assert.equal(fixture.found({ query: 'gardening', pageSize: 100 }).length, 294);
+    for (const message of messages) message.deleted = message.sequence % 1100 !== 1;
+    assert.equal(fixture.search({ query: 'garden' }).response.hits.length, 1);
+    assert.deepEqual(fixture.found({ query: 'garden' }), ['garden 1100', 'garden 0']);
   });
 
   it('returns a page token after 1 MiB of text, or less for a long query, and loses no match', () => {
@@ -324,31 +373,85 @@ describe('Messages.Search', () => {
   });
 });
 
-describe('a search of messages that are not indexed yet', () => {
-  it('returns every match exactly once if they are indexed between any two pages', () => {
-    const { unit } = seededRandom(deriveSeed(4));
+describe('the order of search results', () => {
+  it('is newest first across pages, with every match once, while the index changes', () => {
+    const { unit } = seededRandom(deriveSeed(3));
     const roll = (sides: number): number => 1 + Math.floor(unit() * sides);
-    for (let turn = 0; turn < 30; turn++) {
+    for (let turn = 0; turn < 25; turn++) {
       const fixture = new SearchFixture();
-      const texts = Array.from(
-        { length: 200 },
-        (_, n) => `${roll(6) === 1 ? 'needle' : 'hay'} ${n}`,
-      );
-      const [indexed, conversations] = [roll(200), roll(6)];
-      for (const [n, text] of texts.entries()) {
+      fixture.isOldLeader = roll(5) === 1;
+      const [indexed, conversations, rarity] = [roll(200), roll(8), roll(6)];
+      const sent = Array.from({ length: 150 }, (_, n) => {
         if (n === indexed) fixture.index(roll(20));
-        fixture.addMessage(roll(conversations), text);
-      }
-      const found = fixture.found({ query: 'needle', pageSize: roll(8) }, () => {
-        if (roll(3) === 1) fixture.index(roll(20));
+        // Times repeat, and clock corrections move the times of indexed messages back.
+        fixture.stepMs = n < indexed && indexed < 150 && roll(30) === 1 ? -5 : roll(3) - 1;
+        const [place, text] = [
+          roll(conversations),
+          `${roll(rarity) === 1 ? 'needle' : 'hay'} ${n}`,
+        ];
+        const message = fixture.addMessage(place, text, roll(2) === 1 ? ANN : BOB);
+        return { ...message, text, place };
+      });
+      const senderUserId = roll(3) === 1 ? (BOB ?? '') : '';
+      const fromTimeMs = roll(3) === 1 ? 1_000_000 + roll(50) : 0;
+      const untilTimeMs = roll(3) === 1 ? 1_000_050 + roll(100) : 0;
+      const expected = sent
+        .filter(({ text }) => text.startsWith('needle'))
+        .filter((one) => senderUserId === '' || one.senderUserId === senderUserId)
+        .filter(({ timeMs }) => timeMs >= fromTimeMs && timeMs <= (untilTimeMs || Infinity))
+        .sort((a, b) => b.timeMs - a.timeMs || b.place - a.place || b.sequence - a.sequence);
+      const request = { query: 'needle', senderUserId, fromTimeMs, untilTimeMs, pageSize: roll(8) };
+      const found = fixture.found(request, () => {
+        if (roll(8) === 1) fixture.reindex(roll(64));
       });
       assert.deepEqual(
-        found.toSorted(),
-        texts.filter((text) => text.startsWith('needle')).toSorted(),
+        found,
+        expected.map(({ text }) => text),
       );
     }
   });
 
+  it('holds if more parts span a page boundary than one index lookup returns', () => {
+    const fixture = new SearchFixture();
+    const texts = Array.from({ length: 2200 }, (_, n) => `needle ${n}`);
+    // The parts with the newest hits come last in the index's order.
+    for (const [n, text] of texts.entries()) fixture.addMessage(1 + Math.min(n, 2199 - n), text);
+    fixture.index();
+    const { response } = fixture.search({ query: 'needle', untilTimeMs: 2_100_000 });
+    assert.deepEqual(
+      [response.hits.map(({ snippet }) => snippet), response.incomplete],
+      [texts.slice(1080, 1100).reverse(), false],
+    );
+  });
+
+  it('continues from a page token of release 0.3.0', () => {
+    const fixture = new SearchFixture();
+    for (let n = 1; n <= 9; n++) fixture.addMessage(1, `word ${n}`);
+    fixture.index();
+    const request = { query: 'word', pageSize: 3 };
+    const pageToken =
+      'AYAABwcHBwcHUllcvwEBAQEBAYABgAABAQEBAQEFAAAAAAAAAAgAAAAAAAAAgGEPAAAAAAAHAAAAAAAAAA';
+    const { hits } = fixture.search({ ...request, pageToken }).response;
+    assert.deepEqual(
+      hits.map(({ snippet }) => snippet),
+      ['word 6', 'word 5', 'word 4'],
+    );
+  });
+
+  it('does not reveal the words of an unreadable channel through a page token', () => {
+    const fixture = new SearchFixture();
+    fixture.channels.push(fixture.id(2));
+    fixture.left.add(fixture.id(2));
+    fixture.addMessage(1, 'old needle');
+    for (let n = 0; n < 1100; n++) fixture.addMessage(2, 'needle');
+    fixture.addMessage(1, 'new needle');
+    fixture.index(1);
+    const { response } = fixture.search({ query: 'needle', includeChannels: true });
+    assert.deepEqual([response.hits.length, response.nextPageToken], [2, '']);
+  });
+});
+
+describe('a search of messages that are not indexed yet', () => {
   it('pages through a long tail, and leaves part of a single page for the index', () => {
     const fixture = new SearchFixture();
     fixture.addMessage(1, 'old needle');
@@ -370,22 +473,13 @@ describe('a search of messages that are not indexed yet', () => {
     );
   });
 
-  it('reports an incomplete tail on every page, also if the token cannot carry it', () => {
-    for (const conversations of [2, 150]) {
-      const fixture = new SearchFixture();
-      for (let n = 1; n <= conversations; n++) fixture.addMessage(n, 'needle');
-      assert.equal(fixture.search({ query: 'absent' }).response.incomplete, false);
-      fixture.isIncomplete = conversations === 2;
-      const { incomplete, nextPageToken: pageToken } = fixture.search({
-        query: 'needle',
-        pageSize: 1,
-      }).response;
-      assert.ok(incomplete && pageToken.length < 5000);
-      assert.ok(fixture.search({ query: 'needle', pageToken }).response.incomplete);
-      assert.throws(() => fixture.search({ query: 'needle', pageToken: pageToken.slice(0, -4) }), {
-        reason: 'BAD_PAGE_TOKEN',
-      });
-    }
+  it('pages through the tails of many conversations, and reports an incomplete tail', () => {
+    const fixture = new SearchFixture();
+    for (let n = 1; n <= 150; n++) fixture.addMessage(n, 'needle');
+    assert.equal(fixture.found({ query: 'needle' }).length, 150);
+    assert.equal(fixture.search({ query: 'needle' }).response.incomplete, false);
+    fixture.isIncomplete = true;
+    assert.equal(fixture.search({ query: 'needle' }).response.incomplete, true);
   });
 });
 

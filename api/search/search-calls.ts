@@ -3,7 +3,7 @@
  * it does not cover yet. Both are read with the caller's permissions, newest first, and matched against the actual text.
  * As a result, leaving a group and sending, deleting, editing or expiring a message all take effect immediately.
  */
-import { sameBytes } from '../../core/bytes.ts';
+import { isZero, sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId } from '../../core/ids.ts';
 import {
@@ -19,34 +19,33 @@ import {
   kindLabel,
   SEARCH_KINDS,
   senderLabel,
-  getSearchText,
   getSpellings,
   type SearchKind,
 } from '../../core/search-normalization.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type {
-  ListMessagesResponse,
   SearchHit,
   SearchMessagesRequest,
 } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { checkFields } from '../common/field-rule.ts';
 import { SEARCH_ORDERS } from '../common/limits.ts';
 import { REQUEST_RULES } from '../methods/request-rules.ts';
-import { CandidateParts, type Candidate } from './candidate-parts.ts';
+import { addChannels, type SearchScope, type ScopeContext } from './channel-scope.ts';
+import { MessageMerge } from './message-merge.ts';
+import type { Candidate } from './part-reader.ts';
 import { decodeSearchToken, encodeSearchToken } from './search-cursor.ts';
-import type { SearchPart } from './search-parts.ts';
 import { parseAddress } from '../common/address.ts';
 import type { Caller } from '../common/caller.ts';
 import { splitIds } from '../sync/changes.ts';
-import { readDirectory, type Directory } from '../sync/directory.ts';
+import { listUnavailableShards } from '../sync/availability.ts';
+import { readDirectory } from '../sync/directory.ts';
 import { readConversation } from '../encryption/encryption-rules.ts';
 import { hashText } from '../sync/listing.ts';
 import { badField, oneOf } from '../common/field-errors.ts';
-import { query, queryAll, type Routine, type Query } from '../common/routine.ts';
-import { isQuarantinedError } from '../../core/quarantine-error.ts';
+import type { Routine } from '../common/routine.ts';
 
 export type SearchRequest = Plain<SearchMessagesRequest>;
-type Message = Plain<ListMessagesResponse>['messages'][number];
+type Content = ReturnType<Candidate['decode']>;
 type Hit = Plain<SearchHit>;
 
 interface SearchResult {
@@ -69,93 +68,75 @@ interface SearchCriteria {
   readonly untilTimeMs: number;
 }
 
-type Page = Plain<ListMessagesResponse>;
-
 const PAGE_DEFAULT = 20;
 const PAGE_MAX = 100;
-/**
- * For a common word, the first part is enough to fill a page. If the page is not full yet, each subsequent read covers
- * twice as many parts.
- */
-const PARTS_FIRST = 1;
-const PARTS_AT_ONCE_MAX = 16;
-const MESSAGES_MAX = 200;
-/** A part has at most 64 messages, so one call reads at most about 16,000 indexed messages. */
-const PARTS_MAX = 256;
 /** A search lets other work run after matching about this much normalized text. */
 const SLICE_UNITS = 2 ** 13;
 /** A request stops and returns a page token after scanning this much normalized text. */
 const TEXT_UNITS_MAX = 2 ** 20;
 /** In the worst case, matching compares the whole query at every offset, so longer queries scan proportionally less text. */
 const SHORT_QUERY_UNITS = 32;
-const UNREADABLE: ReadonlySet<string> = new Set(['NOT_A_MEMBER', 'CONVERSATION_UNKNOWN']);
 /** A page that has hits ends after this much unindexed text, so that a long tail does not delay them. */
 const TAIL_UNITS_MAX = TEXT_UNITS_MAX / 6;
-/** Reading a text costs about this share of matching it. */
+/** Decoding a byte costs about this share of matching a unit of text. */
 const READ_COST = 1 / 4;
 
-/** The unavailable shards in `skipShards` fail the search only if the index returns a part that is stored in them. */
+/** An unavailable shard fails the search only if the index returns a part that is stored in it. */
 export function* searchMessages(
   request: SearchRequest,
   caller: Caller,
-  skipShards: readonly number[] = [],
+  context: ScopeContext,
 ): Routine<SearchResult> {
   const wanted = parseCriteria(request);
-  yield* waitForTurn(caller, []);
-  const directory = yield* readDirectory(caller, 0, {
+  yield [{ ask: 'search-turn', userId: caller.userId, entitiesRead: 0 }];
+  const { open, epoch } = yield* readDirectory(caller, 0, {
     allowPartial: true,
-    skipShards: [...skipShards],
+    skipShards: [...listUnavailableShards(context)],
   });
-  return yield* searchWithin(request, caller, directory, wanted);
+  const own = { open: open.slice(), epoch };
+  const scope = request.includeChannels
+    ? yield* addChannels(own, parseNamed(request, caller), caller, context)
+    : own;
+  return yield* searchWithin(request, caller, scope, wanted);
 }
 
 /** Searches the given conversations with the caller's permissions. */
 export function* searchWithin(
   request: SearchRequest,
   caller: Caller,
-  directory: Pick<Directory, 'open' | 'epoch'>,
+  scope: SearchScope,
   wanted: SearchCriteria = parseCriteria(request),
 ): Routine<SearchResult> {
   const order = oneOf(request.order, SEARCH_ORDERS, 'order');
   const pageSize = request.pageSize <= 0 ? PAGE_DEFAULT : Math.min(request.pageSize, PAGE_MAX);
-  const { conversationId, pageToken } = request;
-  const own = directory.open.slice();
-  const named =
-    conversationId === ''
-      ? undefined
-      : parseAddress(conversationId, caller.user, 'conversationId').conversation;
-  const conversations = named ?? own;
+  const { open, epoch, mayPreview = false } = scope;
+  const named = parseNamed(request, caller);
   const owner = { user: caller.user, argumentsHash: hashArguments(request) };
-  const reached = pageToken === '' ? undefined : decodeSearchToken(pageToken, owner, conversations);
-  // Do not reveal a conversation that the caller is not a member of, even through a page token.
-  if (named !== undefined && !splitIds(own).some((one) => sameBytes(one, named)))
-    return buildResult([], '', false);
+  const cursor = request.pageToken === '' ? undefined : decodeSearchToken(request.pageToken, owner);
+  // Do not reveal a conversation that the caller cannot read, even through a page token.
+  if (named !== undefined && !splitIds(open).some((one) => sameBytes(one, named)))
+    return { response: { hits: [], nextPageToken: '', incomplete: false }, replayed: false };
   const { text, labels, fromTimeMs, untilTimeMs } = wanted;
-  const tailFor = { user: caller.user, epoch: directory.epoch };
-  const candidates = new CandidateParts(
-    { conversations, query: text, labels, fromTimeMs, untilTimeMs, tailFor },
-    reached,
+  const tailFor = { user: caller.user, epoch, mayPreview };
+  const merge = new MessageMerge(
+    { conversations: named ?? open, query: text, labels, fromTimeMs, untilTimeMs, tailFor },
+    caller,
+    cursor,
   );
-  const scan = new PageScan(candidates, wanted, caller, order === 'best' ? undefined : pageSize);
+  const scan = new PageScan(merge, wanted, caller, order === 'best' ? undefined : pageSize);
   const hasMore = yield* scan.run();
-  // Encrypted content is never a candidate, so this check is only needed if there was none.
-  if (scan.isEmpty && named !== undefined) yield* assertSearchable(named, caller);
-  if (order === 'best')
-    return pickBestHits(scan.hits, wanted, pageSize, {
-      hasMore,
-      incomplete: candidates.isIncomplete,
-    });
-  if (!hasMore) return buildResult(scan.hits, '', candidates.isIncomplete);
-  const { cursor } = candidates;
-  return buildResult(scan.hits, encodeSearchToken(cursor, owner), cursor.isIncomplete);
+  // Encrypted content is never a candidate, so this check is only needed if there was none. A channel is not encrypted.
+  if (merge.isEmpty && named !== undefined && !mayPreview) yield* assertSearchable(named, caller);
+  const incomplete = merge.isIncomplete || scope.isIncomplete === true;
+  if (order === 'best') return pickBestHits(scan.hits, wanted, pageSize, { hasMore, incomplete });
+  const nextPageToken = hasMore ? encodeSearchToken(merge.position, owner) : '';
+  return { response: { hits: scan.hits, nextPageToken, incomplete }, replayed: false };
 }
 
-/** Reads and matches candidates until the page is full or the request's budget is spent. */
+/** Matches candidates, newest first, until the page is full or the request's budget is spent. */
 class PageScan {
   readonly hits: Hit[] = [];
-  /** True if there were no candidates. */
-  isEmpty = true;
-  readonly #candidates: CandidateParts;
+  readonly #merge: MessageMerge;
   readonly #wanted: SearchCriteria;
   readonly #caller: Caller;
   readonly #pageSize: number | undefined;
@@ -163,15 +144,17 @@ class PageScan {
   readonly #reservedUnits: number;
   #unitsLeft: number;
   #tailUnits = 0;
+  /** The entities decoded since the last turn. They make a message expensive without adding to its text. */
+  #entitiesRead = 0;
 
   /** `pageSize` is undefined if the search has only one page. */
   constructor(
-    candidates: CandidateParts,
+    merge: MessageMerge,
     wanted: SearchCriteria,
     caller: Caller,
     pageSize: number | undefined,
   ) {
-    this.#candidates = candidates;
+    this.#merge = merge;
     this.#wanted = wanted;
     this.#caller = caller;
     this.#pageSize = pageSize;
@@ -181,41 +164,20 @@ class PageScan {
 
   /** Returns true if candidates may remain. */
   *run(): Routine<boolean> {
-    let limit = PARTS_FIRST;
-    for (let indexed = 0; indexed < PARTS_MAX; limit = Math.min(2 * limit, PARTS_AT_ONCE_MAX)) {
-      const parts = yield* this.#candidates.next(limit);
-      if (parts.length === 0) return false;
-      this.isEmpty = false;
-      const pages = yield* readParts(parts, this.#caller);
-      for (const [i, part] of parts.entries()) {
-        const before = yield* this.#matchPart(part, pages[i] ?? []);
-        this.#candidates.advance(part, before);
-        if (before > 0) return true;
-        if (part.range === undefined) indexed++;
+    const merge = this.#merge;
+    for (;;) {
+      const next = yield* merge.peek();
+      if (next === 'end' || next === 'budget') return next === 'budget';
+      if (next.isTail && this.#unitsLeft <= this.#reservedUnits) {
+        merge.abandonTail();
+        continue;
       }
+      if (this.#isSpent(next.isTail)) return true;
+      const hit = yield* this.#match(next);
+      if (hit !== undefined && this.hits.length === this.#pageSize) return true;
+      if (hit !== undefined) this.hits.push(hit);
+      merge.advance(next);
     }
-    return true;
-  }
-
-  /** Returns the sequence number before which the next page continues, or 0 if the part is finished. */
-  *#matchPart(part: Candidate, messages: readonly Message[]): Routine<number> {
-    const isTail = part.range !== undefined;
-    for (const message of this.#candidates.selectUnread(part, messages).toReversed()) {
-      const isWanted = matchesFilters(message, this.#wanted);
-      if (!isWanted && !isTail) continue;
-      if (isTail && this.#unitsLeft <= this.#reservedUnits) {
-        this.#candidates.abandonTail();
-        break;
-      }
-      if (this.#isSpent(isTail)) return message.sequence + 1;
-      const hit = yield* this.#matchMessage(part, message, isWanted);
-      // An edited message may appear in two parts.
-      if (hit === undefined || this.hits.some((one) => isSameHit(one, hit))) continue;
-      if (this.hits.length === this.#pageSize) return message.sequence + 1;
-      this.hits.push(hit);
-      this.#candidates.recordHit(part);
-    }
-    return 0;
   }
 
   #isSpent(isTail: boolean): boolean {
@@ -223,28 +185,30 @@ class PageScan {
     return this.#unitsLeft <= 0 || (canEndEarly && this.#tailUnits > TAIL_UNITS_MAX);
   }
 
-  *#matchMessage(part: Candidate, message: Message, isWanted: boolean): Routine<Hit | undefined> {
-    const texts = isWanted ? toSearchableTexts(message) : undefined;
-    const hit = texts && findHit(part, message, texts, this.#wanted);
-    const units = texts ? countUnits(texts) : getSearchText(message).length * READ_COST;
-    if (part.range !== undefined) this.#tailUnits += units;
-    this.#unitsLeft = yield* spendUnits(this.#unitsLeft, units, this.#caller);
+  *#match(candidate: Candidate): Routine<Hit | undefined> {
+    const { senderUserId, kind } = this.#wanted;
+    if (senderUserId !== '' && encodeId('usr', candidate.sender) !== senderUserId) return undefined;
+    const message = { senderUserId, content: candidate.decode() };
+    const isWanted =
+      message.content.message !== undefined && (kind === undefined || isOfKind(message, kind));
+    const texts = isWanted ? toSearchableTexts(message) : [];
+    const hit = findHit(candidate, message.content, texts, this.#wanted);
+    const units = Math.max(countUnits(texts), candidate.bytes * READ_COST);
+    if (candidate.isTail) this.#tailUnits += units;
+    this.#entitiesRead += message.content.message?.text?.entities?.length ?? 0;
+    if (units > this.#unitsLeft % SLICE_UNITS) {
+      yield [{ ask: 'search-turn', userId: this.#caller.userId, entitiesRead: this.#entitiesRead }];
+      this.#entitiesRead = 0;
+    }
+    this.#unitsLeft -= units;
     return hit;
   }
 }
 
-/** Returns the units that remain. */
-function* spendUnits(left: number, units: number, caller: Caller): Routine<number> {
-  if (units > left % SLICE_UNITS) yield* waitForTurn(caller, []);
-  return left - units;
-}
-
-/** `pages` have just been decoded. Entities make a page expensive without adding to its text. */
-function* waitForTurn({ userId }: Caller, pages: readonly Page[]): Routine<void> {
-  let entitiesRead = 0;
-  for (const { content } of pages.flatMap(({ messages }) => messages))
-    entitiesRead += content?.message?.text?.entities?.length ?? 0;
-  yield [{ ask: 'search-turn', userId, entitiesRead }];
+function parseNamed({ conversationId }: SearchRequest, { user }: Caller): Uint8Array | undefined {
+  return conversationId === ''
+    ? undefined
+    : parseAddress(conversationId, user, 'conversationId').conversation;
 }
 
 function getTextBudget({ text }: SearchCriteria): number {
@@ -286,15 +250,6 @@ function* assertSearchable(conversation: Uint8Array, caller: Caller): Routine<vo
     );
 }
 
-function buildResult(
-  hits: readonly Hit[],
-  nextPageToken: string,
-  incomplete: boolean,
-): SearchResult {
-  const newestFirst = hits.toSorted((a, b) => b.timeMs - a.timeMs || b.sequence - a.sequence);
-  return { response: { hits: newestFirst, nextPageToken, incomplete }, replayed: false };
-}
-
 function parseCriteria(request: SearchRequest): SearchCriteria {
   const { query: text, senderUserId, fromTimeMs, untilTimeMs } = request;
   checkFields(request, REQUEST_RULES.SearchMessagesRequest);
@@ -310,79 +265,19 @@ function parseCriteria(request: SearchRequest): SearchCriteria {
   return { text, terms, labels, senderUserId, kind, fromTimeMs, untilTimeMs };
 }
 
-/** Returns the messages of each part, oldest first. The list is empty for a part that the caller can no longer read. */
-function* readParts(
-  parts: readonly SearchPart[],
-  caller: Caller,
-): Routine<readonly (readonly Message[])[]> {
-  const requests = parts.map((part) => buildPageRequest(part, part.first - 1, caller));
-  let pages: readonly Page[];
-  try {
-    pages = yield* queryAll(requests);
-  } catch (error) {
-    if (parts.length === 1) {
-      if (isQuarantinedError(error)) return [[]];
-      if (error instanceof ParleyError && UNREADABLE.has(error.reason)) return [[]];
-      throw error;
-    }
-    const each: (readonly Message[])[] = [];
-    for (const part of parts) each.push((yield* readParts([part], caller))[0] ?? []);
-    return each;
-  }
-  yield* waitForTurn(caller, pages);
-  const whole: (readonly Message[])[] = [];
-  for (const [i, part] of parts.entries()) {
-    const messages = [...(pages[i]?.messages ?? [])];
-    let isCut = pages[i]?.cut === true;
-    while (isCut) {
-      const last = messages.at(-1)?.sequence ?? part.last;
-      const page = yield* query(buildPageRequest(part, last, caller));
-      yield* waitForTurn(caller, [page]);
-      messages.push(...page.messages);
-      isCut = page.cut && page.messages.length > 0;
-    }
-    whole.push(messages.filter(({ sequence }) => sequence <= part.last));
-  }
-  return whole;
-}
-
-function buildPageRequest(
-  { conversation, first, last }: SearchPart,
-  after: number,
-  caller: Caller,
-): Query<'Messages.List'> {
-  const request = {
-    conversationId: encodeId('cnv', conversation),
-    after,
-    limit: Math.min(last - first + 1, MESSAGES_MAX),
-  };
-  return { method: 'Messages.List', key: conversation, caller, request };
-}
-
-function matchesFilters(message: Message, wanted: SearchCriteria): boolean {
-  const { senderUserId, kind, fromTimeMs, untilTimeMs } = wanted;
-  return (
-    !message.deleted &&
-    message.content?.message !== undefined &&
-    (senderUserId === '' || message.senderUserId === senderUserId) &&
-    (kind === undefined || isOfKind(message, kind)) &&
-    message.timeMs >= fromTimeMs &&
-    (untilTimeMs === 0 || message.timeMs <= untilTimeMs)
-  );
-}
-
 function findHit(
-  { conversation }: SearchPart,
-  { sequence, senderUserId, timeMs, content }: Message,
+  { conversation, sequence, sender, timeMs, channelName }: Candidate,
+  content: Content,
   texts: readonly SearchableText[],
   { terms, kind }: SearchCriteria,
 ): Hit | undefined {
   const shown = findSnippet(terms, texts);
   if (shown === undefined) return undefined;
   const conversationId = encodeId('cnv', conversation);
-  const files = kind === 'media' ? (content?.message?.attachments ?? []) : [];
+  const senderUserId = isZero(sender) ? '' : encodeId('usr', sender);
+  const files = kind === 'media' ? (content.message?.attachments ?? []) : [];
   const media = files.filter(isMedia).map((file) => ({ ...file, preview: new Uint8Array() }));
-  return { conversationId, sequence, senderUserId, timeMs, ...shown, media };
+  return { conversationId, sequence, senderUserId, timeMs, ...shown, media, channelName };
 }
 
 /** An exact match of the whole query ranks highest, followed by whole-word matches. */
@@ -393,11 +288,8 @@ function rankHit({ snippet, highlights }: Hit, { text, terms }: SearchCriteria):
   return (isPhrase ? 100 : 0) + Math.min(wholeWords, 99);
 }
 
-function isSameHit(one: Hit, other: Hit): boolean {
-  return one.sequence === other.sequence && one.conversationId === other.conversationId;
-}
-
+/** Omits `includeChannels` unless it is set, so that the tokens of earlier versions stay valid. */
 function hashArguments(request: SearchRequest): number {
-  const { pageSize: _size, pageToken: _token, ...rest } = request;
-  return hashText(JSON.stringify(rest));
+  const { pageSize: _size, pageToken: _token, includeChannels, ...rest } = request;
+  return hashText(JSON.stringify(includeChannels ? { ...rest, includeChannels } : rest));
 }

@@ -1,10 +1,18 @@
 /** A query that asks the message index for conversation ranges that may contain the search terms. */
+import { compareBytes } from '../../core/bytes.ts';
+
+/** Orders messages across conversations: by time, then by conversation ID, and then by sequence. */
+export interface SearchPosition {
+  readonly timeMs: number;
+  readonly conversation: Uint8Array;
+  readonly sequence: number;
+}
 
 export interface SearchPart {
   readonly conversation: Uint8Array;
   readonly first: number;
   readonly last: number;
-  /** The time of the part's last message. */
+  /** The latest time of the part's messages. */
   readonly lastTimeMs: number;
 }
 
@@ -18,8 +26,8 @@ export interface IndexQuery {
   readonly fromTimeMs: number;
   /** 0 means up to the present. */
   readonly untilTimeMs: number;
-  /** If set, only parts after this one are returned. */
-  readonly after: SearchPart | undefined;
+  /** If set, omits the parts that have no message before this position. */
+  readonly before: SearchPosition | undefined;
   readonly limit: number;
   /** If set, the result includes the unindexed rows that this user can read. */
   readonly tailFor?: TailReader | undefined;
@@ -29,6 +37,8 @@ export interface TailReader {
   readonly user: Uint8Array;
   /** The log's current epoch. */
   readonly epoch: number;
+  /** Whether the user can read channels without joining them. */
+  readonly mayPreview: boolean;
 }
 
 /** Rows that were added or edited after the indexer last read their conversation. */
@@ -49,5 +59,12 @@ export interface Candidates {
   readonly tail?: Tail | undefined;
 }
 
-/** The number of unindexed rows that one search reads, over all of its pages. */
+/** The number of unindexed rows that one page of a search covers. */
 export const TAIL_ROWS_MAX = 8192;
+
+/** Negative if `a` is older. */
+export function comparePositions(a: SearchPosition, b: SearchPosition): number {
+  return (
+    a.timeMs - b.timeMs || compareBytes(a.conversation, b.conversation) || a.sequence - b.sequence
+  );
+}

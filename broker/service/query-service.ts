@@ -25,6 +25,7 @@ import { PresenceTracker } from './presence-tracker.ts';
 import { readJournal, readCurrentState, listStored } from './mirror-reads.ts';
 import { SYNC_READS } from './sync-reads.ts';
 import { readDetails, readUnread } from './backend-reads.ts';
+import { scanMessages } from './scan-reads.ts';
 import { readTail } from './tail-reads.ts';
 import { THREAD_READS } from './thread-reads.ts';
 import { readQuarantines } from './quarantine-reads.ts';
@@ -106,6 +107,7 @@ function createReads(clock: Clock): Reads<QueryMethod> {
     'Link.Activity': readActivity,
     'Link.Shared': readShared,
     'Link.Tail': readTail,
+    'Link.Scan': scanMessages,
     'Link.Unread': readUnread,
   };
 }

@@ -1,5 +1,4 @@
 /** Implements Link.Tail, which locates the rows that a search must read because they are not indexed yet. */
-import { encodeId } from '../../core/ids.ts';
 import { RowView } from '../../core/row.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type {
@@ -9,19 +8,20 @@ import type {
 } from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
 import { decodeOverlay } from '../conversation/overlay.ts';
 import type { CurrentRow } from '../runtime/contract.ts';
-import { openReadable, unknownConversationError } from './access.ts';
+import { unknownConversationError } from './access.ts';
 import { PAGE_BYTES_MAX, readRow } from './message-reads.ts';
 import type { ReadContext, ReadResult } from './read-context.ts';
+import { openSearchable } from './scan-reads.ts';
 
 /** Reactions and deletions count too. */
 const CHANGES_MAX = 256;
 
 export async function readTail(
   context: ReadContext,
-  { conversation, through, changesThrough, rowsMax }: Plain<TailQuery>,
+  { conversation, through, changesThrough, rowsMax, mayPreview }: Plain<TailQuery>,
 ): Promise<ReadResult<TailAnswer>> {
   const { reads } = context;
-  const readable = await openReadable(context, encodeId('cnv', conversation));
+  const readable = await openSearchable(context, conversation, mayPreview);
   const view = await reads.loadConversation(conversation);
   if (readable === undefined || view === undefined) throw unknownConversationError();
   const { raw, head, index } = readable;

@@ -365,16 +365,18 @@ ListMessagesResponse.asOf: The latest sequence number at the time of the read.
 ListMessagesResponse.first: The first sequence number that the caller can read.
 ListMessagesResponse.cut: True if fewer messages than requested were returned because of the size limit or an unavailable archive. The next page starts where this one ends.
 SearchMessagesRequest.query: Words, partial words and exact phrases in double quotes. A message must match all of them. May be empty if a filter is set.
-SearchMessagesRequest.conversationId: If empty, all conversations are searched.
+SearchMessagesRequest.conversationId: If empty, all of your conversations are searched.
 SearchMessagesRequest.kind: One of: file, link, media. If empty, all kinds match.
 SearchMessagesRequest.untilTimeMs: Defaults to the current time.
 SearchMessagesRequest.order: One of: newest, best. If set to best, the response is a single page with the best matches among the newest few thousand candidate messages.
 SearchMessagesRequest.pageSize: From 1 to 100. Defaults to 20.
-SearchMessagesResponse.hits: Newest first within a page. A page may have fewer hits than requested, or none, even if more exist.
+SearchMessagesRequest.includeChannels: Also searches the channels that you can preview but have not joined. Has no effect for guests and application users.
+SearchMessagesResponse.hits: Newest first across all pages. A page may have fewer hits than requested, or none, even if more exist.
 SearchMessagesResponse.truncated: With the order \`best\`, which has one page, true if more messages may match. Use \`newest\` to page through them all.
-SearchMessagesResponse.incomplete: True if some messages that are not indexed yet could not be searched, even with further pages. Search again later, or in one conversation.
+SearchMessagesResponse.incomplete: True if this page could not search some messages, usually because they are not indexed yet. Further pages do not make up for it. Search again later, or in one conversation.
 SearchHit.snippet: The text around the first match.
 SearchHit.media: The message's photos and videos, without previews. Set only in a search for the kind \`media\`.
+SearchHit.channelName: Set only if the message is in a channel that you have not joined. Open it with \`Channels.Preview\`.
 Highlight: A match, as a range of the snippet in UTF-16 code units.
 ListRowsResponse.cursor: Pass the cursor to the next call until its sequence reaches \`head\`. A page holds at most 512 KiB, so a short page is not always the last.
 ListReactionsRequest.emoji: Returns only users who reacted with this emoji. If empty, returns all users who reacted.

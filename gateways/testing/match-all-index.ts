@@ -5,16 +5,13 @@ import type { SearchPort } from '../../api/runtime/ports.ts';
 const ROWS_MAX = 64;
 
 export const MATCH_ALL_INDEX: SearchPort = {
-  findParts: ({ conversations, after }) =>
+  findParts: ({ conversations }) =>
     Promise.resolve({
-      parts:
-        after !== undefined
-          ? []
-          : Array.from({ length: conversations.length / ID_BYTES }, (_, i) => ({
-              conversation: conversations.slice(i * ID_BYTES, (i + 1) * ID_BYTES),
-              first: 1,
-              last: ROWS_MAX,
-              lastTimeMs: 0,
-            })),
+      parts: Array.from({ length: conversations.length / ID_BYTES }, (_, i) => ({
+        conversation: conversations.slice(i * ID_BYTES, (i + 1) * ID_BYTES),
+        first: 1,
+        last: ROWS_MAX,
+        lastTimeMs: Number.MAX_SAFE_INTEGER,
+      })),
     }),
 };

@@ -1,5 +1,5 @@
 /** The record types and interfaces used by the search index. */
-import type { IndexQuery } from '../../api/search/search-parts.ts';
+import type { IndexQuery, SearchPosition } from '../../api/search/search-parts.ts';
 import type { ShardPosition } from '../consumers/contract.ts';
 import type { TokenQuery } from './tokens.ts';
 
@@ -24,7 +24,8 @@ export interface SearchScope {
   readonly fromTimeMs: number;
   /** 0 means no upper bound. */
   readonly untilTimeMs: number;
-  readonly after: PartMatch | undefined;
+  /** If set, omits the parts that have no message before this position. */
+  readonly before: SearchPosition | undefined;
   readonly limit: number;
 }
 

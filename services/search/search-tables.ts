@@ -17,10 +17,9 @@ import {
   type SearchScope,
 } from './contract.ts';
 import {
-  clipToCursor,
   toPartMatch,
   readConversationId,
-  IN_SCOPE_OR_MERGED,
+  IN_SCOPE,
   NEWEST_FIRST,
   toScopeValues,
 } from './search-scope.ts';
@@ -220,11 +219,11 @@ export class SearchTables implements IndexStore {
       await session.run('begin read only; set local jit = off');
       const rows = await session.run(
         `select conversation_id, first_sequence, last_sequence, last_at from ${SCHEMA}.filters
-         where ${IN_SCOPE_OR_MERGED} and case when ${buildFilterCondition(query)} then true end ${NEWEST_FIRST}`,
+         where ${IN_SCOPE} and case when ${buildFilterCondition(query)} then true end ${NEWEST_FIRST}`,
         toScopeValues(scope),
       );
       await session.run('commit');
-      return rows.map((row) => clipToCursor(toPartMatch(row), scope.after));
+      return rows.map(toPartMatch);
     }, AbortSignal.timeout(FIND_MS_MAX));
   }
 

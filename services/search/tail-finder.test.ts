@@ -27,7 +27,7 @@ async function findTail(...states: readonly (number | ParleyError | 'unavailable
         },
       },
     },
-    { user: new Uint8Array(16), epoch: 1 },
+    { user: new Uint8Array(16), epoch: 1, mayPreview: false },
   );
   const conversations = Buffer.concat(states.map((_, n) => new Uint8Array(16).fill(n)));
   const found = finder.find({ conversations, fromTimeMs: 0, untilTimeMs: 0 });

@@ -115,10 +115,10 @@ export class TailFinder {
     conversation: Uint8Array,
     progress: IndexProgress | undefined,
   ): Promise<readonly TailRange[]> {
-    const { user, epoch } = this.#reader;
+    const { user, epoch, mayPreview } = this.#reader;
     const { through, changesThrough } =
       progress?.epoch === epoch ? progress : { through: 0, changesThrough: 0 };
-    const request = { conversation, through, changesThrough, rowsMax: TAIL_ROWS_MAX };
+    const request = { conversation, through, changesThrough, rowsMax: TAIL_ROWS_MAX, mayPreview };
     const { ranges, incomplete } = await this.#options.broker.readTail(conversation, request, user);
     this.#isIncomplete ||= incomplete;
     return ranges.map((range) => ({ ...range, conversation }));
@@ -154,13 +154,10 @@ function limitRows(ranges: readonly TailRange[]): readonly TailRange[] {
     if (length > rowsMax) break;
     left -= length;
   }
-  return ranges.map((range) => {
-    const { last, firstTimeMs, lastTimeMs } = range;
-    const share = rowsMax / countRows([range]);
-    if (share >= 1) return range;
-    const spanMs = Math.floor((lastTimeMs - firstTimeMs) * share);
-    return { ...range, first: last - rowsMax + 1, firstTimeMs: lastTimeMs - spanMs };
-  });
+  return ranges.map((range) => ({
+    ...range,
+    first: Math.max(range.first, range.last - rowsMax + 1),
+  }));
 }
 
 function countRows(ranges: readonly TailRange[]): number {

@@ -1,6 +1,6 @@
 /**
- * Tracks whether every node can search the unindexed tail. Until then, indexing is not deferred, and gateways issue only
- * the page tokens that older gateways accept.
+ * Tracks whether every node can search the unindexed tail. Until then, indexing is not deferred, and searches use only
+ * the index.
  */
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { toParleyError } from '../../core/errors.ts';

@@ -17,6 +17,7 @@ import { getQuery } from '../../api/codecs/methods.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type * as link from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import type { ScanAnswer, ScanQuery } from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
 import type * as conversations from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import type * as messages from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import type * as threads from '../../proto/gen/parley/client/v1/threads_pb.ts';
@@ -36,6 +37,7 @@ interface Queries {
   'Link.Directory': [link.DirectoryQuery, link.DirectoryAnswer];
   'Link.Level': [link.LevelQuery, link.LevelAnswer];
   'Link.Members': [link.MembersQuery, link.MembersAnswer];
+  'Link.Scan': [ScanQuery, ScanAnswer];
   'Link.Unread': [link.UnreadQuery, link.UnreadAnswer];
 }
 

@@ -19,7 +19,6 @@ import type { SearchHit } from '../../proto/gen/parley/client/v1/messages_pb.ts'
 import type * as pb from '../../proto/gen/parley/server/v1/server_pb.ts';
 import { isReminderGroup } from '../queries/conversation-source.ts';
 import type { ServerCallContext, ServerHandlers } from './contract.ts';
-import { unknownConversationError } from './conversation-store.ts';
 import type { QueryDependencies } from './query-handlers.ts';
 import { formatConversation, formatUsers, loadUser } from './request-targets.ts';
 
@@ -67,6 +66,7 @@ async function searchMessages(
   const request = {
     ...filters,
     order: 'newest',
+    includeChannels: false,
     conversationId: named === undefined ? '' : encodeId('cnv', named),
     senderUserId: sender === '' ? '' : (await loadUser(deps.users, sender, call)).userId,
   };
@@ -75,11 +75,7 @@ async function searchMessages(
   // An older leader does not let the built-in application's system user read.
   const reader = member ?? (id === BUILT_IN ? NO_ID : getSystemUser(id));
   const directory = { open: joinIds(scope.conversations), epoch: scope.epoch };
-  const { response } = await runSearch(
-    searchWithin(request, toCaller(reader), directory),
-    deps,
-    scope,
-  );
+  const { response } = await runSearch(searchWithin(request, toCaller(reader), directory), deps);
   return {
     hits: await describeHits(deps, response.hits, call),
     nextPageToken: response.nextPageToken,
@@ -120,19 +116,17 @@ async function findScope(
 async function runSearch<T>(
   routine: Routine<T>,
   { store, search }: SearchDependencies,
-  scope: SearchScope,
 ): Promise<T> {
   const execute = async (step: RoutineRequest): Promise<unknown> => {
     if (step.ask === 'search-turn') return setImmediate();
     if (step.ask === 'search') return search.findParts(step.wanted);
     invariant(
       step.ask === 'query' &&
-        (step.method === 'Messages.List' || step.method === 'Conversations.Get'),
+        (step.method === 'Link.Scan' ||
+          step.method === 'Messages.List' ||
+          step.method === 'Conversations.Get'),
       'server-api.search-step-known',
     );
-    // A page token names the conversation to continue in, which can be one that only the reader may see.
-    if (!scope.conversations.some((id) => sameBytes(id, step.key)))
-      throw unknownConversationError();
     return store.query(step.method, step.key, step.request, step.caller.user);
   };
   let state = routine.next([]);
@@ -165,7 +159,7 @@ async function describeHits(
     hits.map((hit) => hit.senderUserId),
     call,
   );
-  return hits.flatMap(({ media: _media, ...hit }) => {
+  return hits.flatMap(({ media: _media, channelName: _name, ...hit }) => {
     const conversation = references.get(hit.conversationId);
     return conversation === undefined
       ? []

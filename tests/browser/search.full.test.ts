@@ -163,6 +163,35 @@ describe('search in a browser', () => {
     await waitForJump('offsite');
   });
 
+  it('finds messages in a channel that the user has not joined, and previews each of them', async () => {
+    const owner = await logIn(fixture.server.url, bo.username);
+    const channel = { requestId: crypto.randomUUID(), name: 'sales', channel: true };
+    const { conversationId } = (await call(
+      `POST ${owner.url}/v1/conversations`,
+      channel,
+      owner.token,
+    )) as { conversationId: string };
+    const texts = Array.from(
+      { length: 130 },
+      (_, i) => `${i % 100 === 5 ? 'forecast' : 'chatter'} ${i}.`,
+    );
+    await sendTexts(owner, conversationId, texts);
+    await page.keyboard.press('Control+k');
+    const hits = page.locator('[data-found*="/"]');
+    for (const [query, text] of [
+      ['forecast', 'forecast 105.'],
+      ['in:sales forecast 5', 'forecast 5.'],
+    ] as const) {
+      await page.locator('.find input').fill(query);
+      if (query !== 'forecast') await hits.nth(1).waitFor({ state: 'detached' });
+      const hit = hits.filter({ hasText: text });
+      assert.equal(await hit.locator('.name').innerText(), 'sales');
+      await hit.click();
+      await page.locator('article[aria-current="true"]', { hasText: text }).waitFor();
+    }
+    await page.goto(chatUrl);
+  });
+
   it('opens the details from the title', async () => {
     await page.locator('.head-who h1').click();
     await page.locator('.pane-who').waitFor();

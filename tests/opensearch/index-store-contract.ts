@@ -94,7 +94,7 @@ export class IndexedConversation {
       conversations: this.id,
       fromTimeMs: 0,
       untilTimeMs: 0,
-      after: undefined,
+      before: undefined,
       limit: 256,
     };
     return this.#subject.store.find(HASHES.hashQuery(query, []), { ...all, ...scope });
@@ -178,7 +178,7 @@ function testQueries(create: () => IndexedConversation): void {
     assert.equal(await chat.findRanges(text, { conversations }), '1-1');
   });
 
-  it('pages through parts with equal times in a fixed order', async () => {
+  it('orders parts with equal times, and returns those that begin before a position', async () => {
     const chats = await Promise.all(
       [1, 2, 3].map(() =>
         create()
@@ -186,15 +186,26 @@ function testQueries(create: () => IndexedConversation): void {
           .index(),
       ),
     );
-    const conversations = Buffer.concat(chats.map(({ id }) => id));
-    const found: PartMatch[] = [];
-    for (let page = 0; page < 6; page++)
-      found.push(
-        ...(await create().find('haystack', { conversations, limit: 2, after: found.at(-1) })),
-      );
+    const [low, middle, high] = chats.map(({ id }) => id).sort((a, b) => Buffer.compare(a, b));
+    assert.ok(low && middle && high);
+    const conversations = Buffer.concat([low, middle, high]);
     const all = await Promise.all(chats.map((chat) => chat.find('haystack')));
-    assert.equal(found.length, 9);
-    assert.deepEqual(found, all.flat().toSorted(compareNewestFirst));
+    const sorted = all.flat().toSorted(compareNewestFirst);
+    assert.equal(sorted.length, 9);
+    // The second part of each conversation begins at 64 seconds.
+    for (const [timeMs, sequence, skipped] of [
+      [128_001, 0, 0],
+      [64_001, 0, 3],
+      [64_000, 65, 4],
+      [64_000, 64, 5],
+      [63_999, 0, 6],
+    ] as const) {
+      const before: SearchScope['before'] = { timeMs, conversation: middle, sequence };
+      assert.deepEqual(
+        await create().find('haystack', { conversations, before }),
+        sorted.slice(skipped),
+      );
+    }
   });
 }
 
@@ -202,10 +213,10 @@ function testChanges(create: () => IndexedConversation): void {
   it('merges small appends, and continues a page in the merged part', async () => {
     const chat = create();
     for (const text of filler(3)) await chat.send(text).index();
-    const [after] = await chat.find('haystack');
+    const before = { timeMs: 3000, conversation: chat.id, sequence: 3 };
     for (const text of filler(5)) await chat.send(text).index();
     assert.equal(await chat.findRanges('haystack'), '1-8');
-    assert.equal(await chat.findRanges('haystack', { after }), '1-2');
+    assert.equal(await chat.findRanges('haystack', { before }), '1-8');
   });
 
   it('removes the tokens of edited and deleted messages', async () => {

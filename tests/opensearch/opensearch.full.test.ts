@@ -9,6 +9,7 @@ import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
 import { findRunningPostgres } from '../../server/postgres/embedded-postgres.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
+import { testChannelSearch } from '../system/channel-search.ts';
 import { MediaClient } from '../system/media-client.ts';
 import { searchIndexed } from '../system/search-indexing.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
@@ -29,6 +30,8 @@ for (const product of PRODUCTS)
     if (product === 'opensearch') testZoneBalance(engine);
     describe('the index store', () => testStore(engine));
     describe('a server', () => testServer(engine));
+    describe('channels', () =>
+      testChannelSearch(() => ({ PARLEY_SEARCH_URL: engine.getUrl('parley-channels') })));
   });
 
 function testServer(engine: EngineUnderTest): void {

@@ -140,7 +140,7 @@ describe('searching messages that are not indexed yet', () => {
     const doctor = await cli.run(['doctor']);
     assert.doesNotMatch(doctor.out + doctor.output, /search (indexing|results)/);
     const first = await search('melon&pageSize=5');
-    assert.ok(first.nextPageToken.length > 500, 'the token carries the tail');
+    assert.ok((await fetchMetric(server.url, 'parley_search_unindexed_total')) > 0);
 
     await server.kill();
     await server.start(EAGER);
@@ -148,6 +148,6 @@ describe('searching messages that are not indexed yet', () => {
     const rest = await find(`melon&pageSize=100&pageToken=${first.nextPageToken}`);
     assert.deepEqual([...first.texts, ...rest].toSorted(), texts);
     assert.deepEqual((await find('melon&pageSize=100')).toSorted(), texts);
-    assert.ok((await search('melon&pageSize=5')).nextPageToken.length < 100, 'no tail is left');
+    assert.equal(await fetchMetric(server.url, 'parley_search_unindexed_total'), 0);
   });
 });

@@ -231,10 +231,13 @@ describe('the upgrade of the legacy index', () => {
    */
   async function rowsFound(query: string): Promise<number> {
     const scope = { conversations: conversation, fromTimeMs: 0, untilTimeMs: 0, limit: 3 };
-    let [rows, page] = [0, await upgrade.find(query, [], { ...scope, after: undefined })];
+    let [rows, page] = [0, await upgrade.find(query, [], { ...scope, before: undefined })];
     while (page.length > 0) {
       for (const { first, last } of page) rows += last - first + 1;
-      page = await upgrade.find(query, [], { ...scope, after: page.at(-1) });
+      // The time of row n is n milliseconds.
+      const sequence = page.at(-1)?.first ?? 0;
+      const position = { timeMs: sequence, conversation, sequence };
+      page = await upgrade.find(query, [], { ...scope, before: position });
     }
     return rows;
   }
@@ -299,13 +302,17 @@ describe('the upgrade of the legacy index', () => {
     const scope = { conversations: conversation, fromTimeMs: 0, untilTimeMs: 0, limit: 1 };
     await tables.clear();
     await tables.put({ ...replaceBlock, parts: [...buildParts(1, 10), ...buildParts(11, 12)] });
-    const [newest] = await upgrade.find('maschine', [], { ...scope, after: undefined });
+    const [newest] = await upgrade.find('maschine', [], { ...scope, before: undefined });
     assert.equal(newest?.first, 11);
 
     await tables.put({ ...replaceBlock, parts: buildParts(1, 20) });
-    const page = await upgrade.find('maschine', [], { ...scope, after: newest });
-    assert.deepEqual(page, [{ conversation, first: 1, last: 10, lastTimeMs: 12 }]);
-    assert.deepEqual(await upgrade.find('maschine', [], { ...scope, after: page[0] }), []);
+    const findBefore = (sequence: number) =>
+      upgrade.find('maschine', [], {
+        ...scope,
+        before: { timeMs: sequence, conversation, sequence },
+      });
+    assert.deepEqual(await findBefore(11), [{ conversation, first: 1, last: 20, lastTimeMs: 20 }]);
+    assert.deepEqual(await findBefore(1), []);
   });
 
   it('skips the backfill of a conversation that another worker has changed, and writes the others', async () => {

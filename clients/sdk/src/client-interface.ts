@@ -112,6 +112,8 @@ export interface MessageQuery {
   readonly kind?: 'file' | 'link' | 'media';
   readonly after?: Date;
   readonly before?: Date;
+  /** Also searches the channels that you can preview but have not joined. */
+  readonly includeChannels?: boolean;
 }
 
 export interface FoundMessage {
@@ -125,6 +127,8 @@ export interface FoundMessage {
   readonly highlights: readonly { readonly offset?: number; readonly length: number }[];
   /** The message's photos and videos. Set only in a search for the kind `media`. */
   readonly media?: readonly Attachment[];
+  /** Set only if the message is in a channel that you have not joined. Open it with `previewChannel`. */
+  readonly channelName?: string;
 }
 
 export interface Found {

@@ -1,4 +1,5 @@
 /** The index format in OpenSearch: the mapping, the documents and the query that finds them. */
+import type { SearchPosition } from '../../../api/search/search-parts.ts';
 import { encodeUuid, splitRawIds } from '../../../core/ids.ts';
 import type { IndexedPart, PartMatch, SearchScope } from '../contract.ts';
 import type { TokenQuery } from '../tokens.ts';
@@ -45,7 +46,7 @@ export function toPartDocument(part: IndexedPart): object {
 
 /** Uses the same scope and order as ../search-scope.ts, so page tokens are valid in either engine. */
 export function buildSearch(query: TokenQuery<number>, scope: SearchScope): object {
-  const { fromTimeMs, untilTimeMs, after, limit } = scope;
+  const { fromTimeMs, untilTimeMs, before, limit } = scope;
   const tokensPerForm = Math.ceil(TOKENS_PER_QUERY_MAX / query.flat().length);
   const matchForm = (hashes: readonly number[]): object =>
     allOf(hashes.slice(0, tokensPerForm).map((hash) => ({ term: { tokens: encodeToken(hash) } })));
@@ -59,7 +60,7 @@ export function buildSearch(query: TokenQuery<number>, scope: SearchScope): obje
       ),
       compare('lastTimeMs', 'gte', fromTimeMs),
       ...(untilTimeMs === 0 ? [] : [compare('firstTimeMs', 'lte', untilTimeMs)]),
-      ...(after === undefined ? [] : [matchAfter(after)]),
+      ...(before === undefined ? [] : [matchOlder(before)]),
       ...query.map((forms) => anyOf(forms.map(matchForm))),
     ]),
   };
@@ -76,14 +77,12 @@ export function splitBatches<T>(items: readonly T[], size: number): readonly (re
   );
 }
 
-function matchAfter({ conversation, first, lastTimeMs }: PartMatch): object {
+function matchOlder({ timeMs, conversation, sequence }: SearchPosition): object {
   const id = encodeUuid(conversation);
-  const earlier = matchBefore(id, first);
+  const onTie = anyOf([{ range: { conversation: { lt: id } } }, matchBefore(id, sequence)]);
   return anyOf([
-    compare('lastTimeMs', 'lt', lastTimeMs),
-    allOf([{ term: { lastTimeMs } }, anyOf([{ range: { conversation: { lt: id } } }, earlier])]),
-    // The part that the cursor's part has since been merged into.
-    allOf([earlier, compare('last', 'gte', first)]),
+    compare('firstTimeMs', 'lt', timeMs),
+    allOf([compare('firstTimeMs', 'lte', timeMs), onTie]),
   ]);
 }
 

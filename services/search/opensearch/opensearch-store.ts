@@ -16,7 +16,6 @@ import {
   type SearchScope,
 } from '../contract.ts';
 import { getBlockNumber } from '../part-builder.ts';
-import { clipToCursor } from '../search-scope.ts';
 import type { TokenQuery } from '../tokens.ts';
 import {
   buildSearch,
@@ -193,9 +192,12 @@ export class OpenSearchStore implements IndexStore {
     const routing =
       scope.conversations.length === ID_BYTES ? encodeUuid(scope.conversations) : undefined;
     const parts = await this.#search(buildSearch(query, scope), routing);
-    return parts.map(({ conversation, first, last, lastTimeMs }) =>
-      clipToCursor({ conversation: toRawId(conversation), first, last, lastTimeMs }, scope.after),
-    );
+    return parts.map(({ conversation, first, last, lastTimeMs }) => ({
+      conversation: toRawId(conversation),
+      first,
+      last,
+      lastTimeMs,
+    }));
   }
 
   /** Fails if any shard is unavailable, because partial results would look like missing messages. */

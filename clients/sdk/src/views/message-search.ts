@@ -27,6 +27,8 @@ export class MessageSearch implements FoundStore {
       kind: query.kind ?? '',
       fromTimeMs: query.after?.getTime() ?? 0,
       untilTimeMs: query.before?.getTime() ?? 0,
+      // Older servers reject the field.
+      ...(query.includeChannels && { includeChannels: true }),
     };
     this.#cell = new Cell<Found>(NOTHING, Object.is, (by) => {
       if (by === 1 && this.get() === NOTHING) void this.more();
@@ -53,7 +55,7 @@ export class MessageSearch implements FoundStore {
     const before = this.get().hits;
     try {
       let hits = before;
-      let incomplete = false;
+      let incomplete = this.get().incomplete === true;
       do {
         const request = { ...this.#request, pageToken: this.#pageToken };
         const page = await this.#context.callWhenReady<Page>('Messages.Search', request);

@@ -9,7 +9,7 @@ import { useClient, useMe } from '@parley/sdk/react';
 import { type ReactNode, useCallback, useEffect, useRef, useState } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon } from '../art/icons.tsx';
-import { closeConversation } from '../chat/route.ts';
+import { closeConversation, useLinkedSequence } from '../chat/route.ts';
 import { useTimes } from '../chat/use-times.tsx';
 import { useName } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
@@ -23,7 +23,7 @@ const UNAVAILABLE = ['CONVERSATION_UNKNOWN', 'SCOPE_REQUIRED', 'FEATURE_DISABLED
 
 export function ChannelPreview({ id }: { readonly id: string }): ReactNode {
   const client = useClient();
-  const linked = Number(/\/(\d+)$/.exec(location.hash)?.[1] ?? 0);
+  const linked = useLinkedSequence();
   const request = useRequest(
     useCallback(() => previewChannel(client, id, linked), [client, id, linked]),
   );

@@ -29,6 +29,11 @@ export function useThreadRoute(): number | undefined {
   );
 }
 
+/** Returns the message that the URL points to, or 0. */
+export function useLinkedSequence(): number {
+  return useSyncExternalStore(subscribe, () => Number(/\/(\d+)$/.exec(location.hash)?.[1] ?? 0));
+}
+
 function toHash(id: string, root?: number, sequence?: number): string {
   return `#/c/${id}${root ? `/t/${root}` : ''}${sequence ? `/${sequence}` : ''}`;
 }

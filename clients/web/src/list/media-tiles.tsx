@@ -21,7 +21,8 @@ export function MediaTiles(props: MediaTilesProps): ReactNode {
 function Tile({ hit, file, onOpen }: MediaTilesProps & { readonly file: Attachment }): ReactNode {
   const { conversationId, sequence } = hit;
   const box = useRef<HTMLLIElement>(null);
-  const isNear = useNearViewport(box);
+  // Only members can download a channel's files.
+  const isNear = useNearViewport(box) && hit.channelName === undefined;
   const kind = getFileKind(file);
   const isVideo = kind === 'video';
   const location = { conversationId, sequence, key: '', index: 0 };

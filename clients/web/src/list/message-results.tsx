@@ -70,10 +70,12 @@ function ResultRow({
     [client, hit.conversationId],
   );
   const info = useStore(conversation.info);
-  const title = useTitle(conversation);
+  const ownTitle = useTitle(conversation);
+  const title = hit.channelName ?? ownTitle;
+  const isChannel = hit.channelName !== undefined || info.channel;
   const sender = useName(hit.senderUserId);
   const isMine = hit.senderUserId === client.me.get().userId;
-  const isGroup = info.kind === 'group';
+  const isGroup = isChannel || info.kind === 'group';
   const senderName = isMine ? strings.youName : getFirstName(sender);
   return (
     <button
@@ -87,7 +89,7 @@ function ResultRow({
         id={isGroup ? info.id : (info.peer ?? info.id)}
         name={title}
         group={isGroup}
-        channel={info.channel}
+        channel={isChannel}
       />
       <span className="name">
         <span className="clip" dir="auto">

@@ -1,7 +1,8 @@
 /** Resolves the names in a search's filters to IDs and runs the search. */
-import type { Found, FoundStore } from '@parley/sdk';
+import { type Found, type FoundStore, listChannels } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
-import { useEffect, useMemo, useState } from 'react';
+import { useCallback, useEffect, useMemo, useState } from 'react';
+import { useRequest } from '../channels/use-request.tsx';
 import { useEncryption } from '../encryption/use-encryption.ts';
 import { strings } from '../i18n/strings.ts';
 import { parseSearch } from './search-filters.ts';
@@ -41,7 +42,10 @@ export function useMessageSearch(input: string, conversationId?: string): Messag
   const within = conversationId ?? place.id ?? '';
   const from = sender.id ?? '';
   const search = useMemo(
-    () => (problem === undefined ? client.search({ ...parsed, in: within, from }) : undefined),
+    () =>
+      problem === undefined
+        ? client.search({ ...parsed, in: within, from, includeChannels: true })
+        : undefined,
     [client, problem, parsed, within, from],
   );
   const found = useStore(search);
@@ -67,11 +71,31 @@ function useSender(name = ''): ResolvedName {
   };
 }
 
+/** The user's own chats take precedence over the channels that they have not joined. */
 function useNamedConversation(name = ''): ResolvedName {
+  const client = useClient();
   const rows = useConversationSearch(name);
+  const isExact = (chat: { name: string }): boolean =>
+    chat.name.toLowerCase() === name.toLowerCase();
+  const query = rows.some(isExact) ? '' : name;
+  const load = useCallback(async () => {
+    if (query === '') return undefined;
+    // Guests and application users have no directory.
+    const page = await listChannels(client, { query, includeArchived: true }).catch(
+      () => undefined,
+    );
+    return { query, channels: page?.channels ?? [] };
+  }, [client, query]);
+  const { value, isOnline } = useRequest(load);
   if (name === '') return {};
-  const exact = rows.filter((row) => row.name.toLowerCase() === name.toLowerCase());
-  const [first, second] = exact.length > 0 ? exact : rows;
+  const listed = value?.query === query ? value.channels : undefined;
+  if (query !== '' && isOnline && listed === undefined) return { status: strings.looking };
+  // The directory also matches topics.
+  const others = (listed ?? [])
+    .filter((channel) => !channel.joined && channel.name.toLowerCase().includes(name.toLowerCase()))
+    .map((channel) => ({ id: channel.conversationId, name: channel.name }));
+  const all = [...rows, ...others];
+  const [first, second] = all.some(isExact) ? all.filter(isExact) : all;
   if (first === undefined) return { status: strings.unknownChat(name) };
   return second === undefined ? { id: first.id } : { status: strings.ambiguousChat(name) };
 }

@@ -2,7 +2,7 @@
 // @generated from file parley/broker/v1/search_link.proto (package parley.broker.v1, syntax proto3)
 /* eslint-disable */
 
-// The internal query for the rows that the search index does not cover yet.
+// The internal queries of message search.
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/broker/v1/search_link.proto.
  */
 export const file_parley_broker_v1_search_link: GenFile = /*@__PURE__*/
-  fileDesc("CiJwYXJsZXkvYnJva2VyL3YxL3NlYXJjaF9saW5rLnByb3RvEhBwYXJsZXkuYnJva2VyLnYxIl0KCVRhaWxRdWVyeRIUCgxjb252ZXJzYXRpb24YASABKAwSDwoHdGhyb3VnaBgCIAEoAxIXCg9jaGFuZ2VzX3Rocm91Z2gYAyABKAMSEAoIcm93c19tYXgYBCABKAUiTAoKVGFpbEFuc3dlchIqCgZyYW5nZXMYASADKAsyGi5wYXJsZXkuYnJva2VyLnYxLlRhaWxSb3dzEhIKCmluY29tcGxldGUYAiABKAgiVAoIVGFpbFJvd3MSDQoFZmlyc3QYASABKAMSDAoEbGFzdBgCIAEoAxIVCg1maXJzdF90aW1lX21zGAMgASgDEhQKDGxhc3RfdGltZV9tcxgEIAEoA2IGcHJvdG8z");
+  fileDesc("CiJwYXJsZXkvYnJva2VyL3YxL3NlYXJjaF9saW5rLnByb3RvEhBwYXJsZXkuYnJva2VyLnYxInIKCVRhaWxRdWVyeRIUCgxjb252ZXJzYXRpb24YASABKAwSDwoHdGhyb3VnaBgCIAEoAxIXCg9jaGFuZ2VzX3Rocm91Z2gYAyABKAMSEAoIcm93c19tYXgYBCABKAUSEwoLbWF5X3ByZXZpZXcYBSABKAgiTAoKVGFpbEFuc3dlchIqCgZyYW5nZXMYASADKAsyGi5wYXJsZXkuYnJva2VyLnYxLlRhaWxSb3dzEhIKCmluY29tcGxldGUYAiABKAgiVAoIVGFpbFJvd3MSDQoFZmlyc3QYASABKAMSDAoEbGFzdBgCIAEoAxIVCg1maXJzdF90aW1lX21zGAMgASgDEhQKDGxhc3RfdGltZV9tcxgEIAEoAyKXAQoJU2NhblF1ZXJ5EhQKDGNvbnZlcnNhdGlvbhgBIAEoDBINCgVmaXJzdBgCIAEoAxIMCgRsYXN0GAMgASgDEhYKDmJlZm9yZV90aW1lX21zGAQgASgDEhcKD2JlZm9yZV9zZXF1ZW5jZRgFIAEoAxIRCglieXRlc19tYXgYBiABKAUSEwoLbWF5X3ByZXZpZXcYByABKAgijwEKClNjYW5BbnN3ZXISDgoGZGVuaWVkGAEgASgIEjIKCG1lc3NhZ2VzGAIgAygLMiAucGFybGV5LmJyb2tlci52MS5TY2FubmVkTWVzc2FnZRIRCglyZXN0X2xhc3QYAyABKAMSFAoMcmVzdF90aW1lX21zGAQgASgDEhQKDGNoYW5uZWxfbmFtZRgFIAEoCSJUCg5TY2FubmVkTWVzc2FnZRIQCghzZXF1ZW5jZRgBIAEoAxIPCgd0aW1lX21zGAIgASgDEg4KBnNlbmRlchgDIAEoDBIPCgdjb250ZW50GAQgASgMYgZwcm90bzM");
 
 /**
  * Locates a conversation's unindexed plaintext rows that the caller can read.
@@ -45,6 +45,13 @@ export type TailQuery = Message<"parley.broker.v1.TailQuery"> & {
    * @generated from field: int32 rows_max = 4;
    */
   rowsMax: number;
+
+  /**
+   * As in ScanQuery.
+   *
+   * @generated from field: bool may_preview = 5;
+   */
+  mayPreview: boolean;
 };
 
 /**
@@ -111,4 +118,138 @@ export type TailRows = Message<"parley.broker.v1.TailRows"> & {
  */
 export const TailRowsSchema: GenMessage<TailRows> = /*@__PURE__*/
   messageDesc(file_parley_broker_v1_search_link, 2);
+
+/**
+ * Reads the current messages in a range of rows, newest first.
+ *
+ * @generated from message parley.broker.v1.ScanQuery
+ */
+export type ScanQuery = Message<"parley.broker.v1.ScanQuery"> & {
+  /**
+   * A raw 16-byte ID.
+   *
+   * @generated from field: bytes conversation = 1;
+   */
+  conversation: Uint8Array;
+
+  /**
+   * @generated from field: int64 first = 2;
+   */
+  first: bigint;
+
+  /**
+   * @generated from field: int64 last = 3;
+   */
+  last: bigint;
+
+  /**
+   * Omits later messages, and messages with this time unless their sequence is below `before_sequence`.
+   *
+   * @generated from field: int64 before_time_ms = 4;
+   */
+  beforeTimeMs: bigint;
+
+  /**
+   * @generated from field: int64 before_sequence = 5;
+   */
+  beforeSequence: bigint;
+
+  /**
+   * @generated from field: int32 bytes_max = 6;
+   */
+  bytesMax: number;
+
+  /**
+   * If true, the caller can read a channel without being a member. The gateway has checked the kind of account.
+   *
+   * @generated from field: bool may_preview = 7;
+   */
+  mayPreview: boolean;
+};
+
+/**
+ * Describes the message parley.broker.v1.ScanQuery.
+ * Use `create(ScanQuerySchema)` to create a new message.
+ */
+export const ScanQuerySchema: GenMessage<ScanQuery> = /*@__PURE__*/
+  messageDesc(file_parley_broker_v1_search_link, 3);
+
+/**
+ * @generated from message parley.broker.v1.ScanAnswer
+ */
+export type ScanAnswer = Message<"parley.broker.v1.ScanAnswer"> & {
+  /**
+   * True if the conversation does not exist, is quarantined, or is not readable by the caller.
+   *
+   * @generated from field: bool denied = 1;
+   */
+  denied: boolean;
+
+  /**
+   * @generated from field: repeated parley.broker.v1.ScannedMessage messages = 2;
+   */
+  messages: ScannedMessage[];
+
+  /**
+   * If not 0, the rows from `first` through this one remain. None of them is later than `rest_time_ms`.
+   *
+   * @generated from field: int64 rest_last = 3;
+   */
+  restLast: bigint;
+
+  /**
+   * @generated from field: int64 rest_time_ms = 4;
+   */
+  restTimeMs: bigint;
+
+  /**
+   * Set if the caller is not a member.
+   *
+   * @generated from field: string channel_name = 5;
+   */
+  channelName: string;
+};
+
+/**
+ * Describes the message parley.broker.v1.ScanAnswer.
+ * Use `create(ScanAnswerSchema)` to create a new message.
+ */
+export const ScanAnswerSchema: GenMessage<ScanAnswer> = /*@__PURE__*/
+  messageDesc(file_parley_broker_v1_search_link, 4);
+
+/**
+ * @generated from message parley.broker.v1.ScannedMessage
+ */
+export type ScannedMessage = Message<"parley.broker.v1.ScannedMessage"> & {
+  /**
+   * @generated from field: int64 sequence = 1;
+   */
+  sequence: bigint;
+
+  /**
+   * @generated from field: int64 time_ms = 2;
+   */
+  timeMs: bigint;
+
+  /**
+   * A raw 16-byte ID.
+   *
+   * @generated from field: bytes sender = 3;
+   */
+  sender: Uint8Array;
+
+  /**
+   * An encoded parley.v1.Content. A search decodes only the messages that it reaches.
+   *
+   * @generated from field: bytes content = 4;
+   */
+  content: Uint8Array;
+};
+
+/**
+ * Describes the message parley.broker.v1.ScannedMessage.
+ * Use `create(ScannedMessageSchema)` to create a new message.
+ */
+export const ScannedMessageSchema: GenMessage<ScannedMessage> = /*@__PURE__*/
+  messageDesc(file_parley_broker_v1_search_link, 5);
 

@@ -1,0 +1,204 @@
+/**
+ * Merges the messages of indexed parts and of the unindexed tail into one sequence, newest first. Parts overlap in time,
+ * so a message is released only once no unread part can contain a newer one. The position of the last released message
+ * is therefore all that the next page needs.
+ */
+import { hex, sameBytes } from '../../core/bytes.ts';
+import { ParleyError } from '../../core/errors.ts';
+import { ID_BYTES } from '../../core/ids.ts';
+import { MIB } from '../../core/units.ts';
+import type { Caller } from '../common/caller.ts';
+import { perform, type Routine } from '../common/routine.ts';
+import { joinIds, splitIds } from '../sync/changes.ts';
+import {
+  listPart,
+  readParts,
+  type Candidate,
+  type PartContents,
+  type UnreadPart,
+} from './part-reader.ts';
+import type { SearchCursor } from './search-cursor.ts';
+import {
+  comparePositions,
+  type IndexQuery,
+  type SearchPart,
+  type SearchPosition,
+  type TailReader,
+} from './search-parts.ts';
+
+type MergeQuery = Omit<IndexQuery, 'before' | 'limit'> & { readonly tailFor: TailReader };
+
+/**
+ * One request reads this many indexed parts. The parts that span its starting position do not count, because it cannot
+ * advance without them. A conversation has about one such part.
+ */
+const PARTS_MAX = 512;
+/** A lookup requests many parts, because the index scans all of the caller's parts no matter how few are requested. */
+const LOOKUP_PARTS = 2 * PARTS_MAX;
+/** For a position that more parts span. OpenSearch returns no more than this. */
+const LOOKUP_PARTS_MAX = 10_000;
+/** For a common word in one conversation, one part fills a page. Each further read covers twice as many parts. */
+const PARTS_AT_ONCE_MAX = 32;
+/** After reading this much content, a request stops reading ahead. */
+const READ_AHEAD_BYTES_MAX = 4 * MIB;
+
+export class MessageMerge {
+  /** True if there were no candidate parts. */
+  isEmpty = true;
+  /** Whether some rows will not be searched. */
+  isIncomplete = false;
+  /** Every candidate at or after this position has been released. */
+  position: SearchPosition;
+  readonly #query: MergeQuery;
+  readonly #caller: Caller;
+  readonly #start: SearchPosition;
+  readonly #cursor: SearchCursor | undefined;
+  /** Both lists are sorted oldest first. */
+  #parts: UnreadPart[] = [];
+  #messages: Candidate[] = [];
+  /** The index has more parts, none of which is newer than this position. */
+  #horizon: SearchPosition | undefined;
+  #lookupLimit = 0;
+  /** The IDs of the unreadable conversations, in hex, and how many of them the last lookup excluded. */
+  readonly #denied = new Set<string>();
+  #excluded = 0;
+  #partsAtOnce = 1;
+  #partsRead = 0;
+  #bytesRead = 0;
+
+  constructor(query: MergeQuery, caller: Caller, cursor: SearchCursor | undefined) {
+    const timeMs = Math.min((query.untilTimeMs || Infinity) + 1, Number.MAX_SAFE_INTEGER);
+    const until = { timeMs, conversation: new Uint8Array(ID_BYTES), sequence: 0 };
+    this.#query = query;
+    this.#caller = caller;
+    this.#cursor = cursor;
+    this.#start = cursor !== undefined && isOlder(cursor, until) ? cursor : until;
+    this.position = this.#start;
+  }
+
+  /** Returns the newest remaining candidate, or `budget` if the search must continue in another request. */
+  *peek(): Routine<Candidate | 'budget' | 'end'> {
+    if (this.#lookupLimit === 0) yield* this.#lookUp();
+    for (;;) {
+      const [message, part] = [this.#messages.at(-1), this.#parts.at(-1)];
+      const next = part === undefined || (message && isOlder(part, message)) ? message : part;
+      const hasAdvanced = this.position !== this.#start;
+      if (this.#horizon !== undefined && (next === undefined || isOlder(next, this.#horizon))) {
+        // A page must not end because of parts that the caller cannot read. That would reveal their words.
+        if (hasAdvanced && this.#denied.size === this.#excluded) return 'budget';
+        yield* this.#lookUp();
+      } else if (next === undefined || next.timeMs < this.#query.fromTimeMs) return 'end';
+      else if (next === message) {
+        if (this.#isUnsearched(message)) return message;
+        this.#messages.pop();
+      } else if (hasAdvanced && this.#partsRead >= PARTS_MAX) return 'budget';
+      else yield* this.#read();
+    }
+  }
+
+  /** Moves past the candidate that `peek` returned. */
+  advance(candidate: Candidate): void {
+    this.position = candidate;
+  }
+
+  /** Continues with the index alone. */
+  abandonTail(): void {
+    this.#parts = this.#parts.filter(({ isTail }) => !isTail);
+    this.#messages = this.#messages.filter(({ isTail }) => !isTail);
+    this.isIncomplete = true;
+  }
+
+  /** An edited message can be in both the tail and the index. */
+  #isUnsearched(message: Candidate): boolean {
+    const cursor = this.#cursor;
+    return (
+      isOlder(message, this.position) &&
+      (cursor === undefined ||
+        message.sequence < cursor.sequence ||
+        message.sequence > cursor.searchedThrough ||
+        !sameBytes(message.conversation, cursor.conversation))
+    );
+  }
+
+  /** Replaces the parts, because the indexer may have merged some of them since the previous lookup. */
+  *#lookUp(): Routine<void> {
+    if (this.#lookupLimit === LOOKUP_PARTS_MAX && this.#denied.size === this.#excluded) {
+      this.#horizon = undefined;
+      this.isIncomplete = true;
+      return;
+    }
+    const limit = this.#lookupLimit === 0 ? LOOKUP_PARTS : LOOKUP_PARTS_MAX;
+    const all = this.#query.conversations;
+    const conversations =
+      this.#denied.size === 0
+        ? all
+        : joinIds(splitIds(all).filter((id) => !this.#denied.has(hex(id))));
+    const { timeMs, conversation, sequence } = this.position;
+    const before = { timeMs, conversation, sequence };
+    const wanted = { ...this.#query, conversations, untilTimeMs: timeMs, before, limit };
+    const { parts, tail } = yield* perform({ ask: 'search', wanted });
+    const indexed = parts.map((part) => toUnread(part, false));
+    const unindexed = tail?.ranges.map((range) => toUnread(range, true)) ?? [];
+    this.#parts = [...indexed, ...unindexed].sort(comparePositions);
+    this.#messages = [];
+    this.#horizon = indexed[limit - 1];
+    this.#lookupLimit = limit;
+    this.#excluded = this.#denied.size;
+    this.isEmpty &&= this.#parts.length === 0;
+    this.isIncomplete ||= tail?.isIncomplete === true;
+  }
+
+  /** Reads the newest parts. */
+  *#read(): Routine<void> {
+    const batch = this.#parts.splice(-this.#partsAtOnce).reverse();
+    this.#partsAtOnce = Math.min(2 * this.#partsAtOnce, PARTS_AT_ONCE_MAX);
+    const contents = yield* this.#readBatch(batch);
+    yield [{ ask: 'search-turn', userId: this.#caller.userId, entitiesRead: 0 }];
+    const deniedBefore = this.#denied.size;
+    for (const [i, part] of batch.entries()) {
+      const { isDenied, messages, rest } = contents[i] as PartContents;
+      if (isDenied) {
+        this.#denied.add(hex(part.conversation));
+        continue;
+      }
+      if (!part.isTail && isOlder(part, this.#start)) this.#partsRead++;
+      // Nothing newer than the first part remains, so the search advances even if the parts have no messages.
+      const above = { ...part, sequence: part.sequence + 1 };
+      if (i === 0 && isOlder(above, this.position)) this.position = above;
+      for (const { bytes } of messages) this.#bytesRead += bytes;
+      this.#messages.push(...messages);
+      if (rest !== undefined) this.#parts.push(rest);
+    }
+    if (this.#denied.size > deniedBefore)
+      this.#parts = this.#parts.filter(({ conversation }) => !this.#denied.has(hex(conversation)));
+    this.#parts.sort(comparePositions);
+    this.#messages.sort(comparePositions);
+  }
+
+  *#readBatch(batch: readonly UnreadPart[]): Routine<readonly PartContents[]> {
+    const caller = this.#caller;
+    const { mayPreview } = this.#query.tailFor;
+    const isMemoryLow = this.#bytesRead > READ_AHEAD_BYTES_MAX;
+    try {
+      return yield* readParts(batch, { caller, mayPreview, before: this.position, isMemoryLow });
+    } catch (error) {
+      if (!(error instanceof ParleyError) || error.reason !== 'PROTOCOL_UNSUPPORTED') throw error;
+      const contents: PartContents[] = [];
+      for (const part of batch) contents.push(yield* listPart(part, caller));
+      this.isIncomplete ||= mayPreview && contents.some(({ isDenied }) => isDenied);
+      this.#partsAtOnce = 1;
+      return contents;
+    }
+  }
+}
+
+function toUnread(
+  { conversation, first, last, lastTimeMs }: SearchPart,
+  isTail: boolean,
+): UnreadPart {
+  return { timeMs: lastTimeMs, conversation, sequence: last, first, isTail };
+}
+
+function isOlder(a: SearchPosition, b: SearchPosition): boolean {
+  return comparePositions(a, b) < 0;
+}
