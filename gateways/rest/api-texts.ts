@@ -370,7 +370,7 @@ SearchMessagesRequest.kind: One of: file, link, media. If empty, all kinds match
 SearchMessagesRequest.untilTimeMs: Defaults to the current time.
 SearchMessagesRequest.order: One of: newest, best. If set to best, the response is a single page with the best matches among the newest few thousand candidate messages.
 SearchMessagesRequest.pageSize: From 1 to 100. Defaults to 20.
-SearchMessagesRequest.includeChannels: Also searches the channels that you can preview but have not joined. Has no effect for guests and application users.
+SearchMessagesRequest.includeChannels: Also searches the channels that you can preview but have not joined. Has no effect for application users.
 SearchMessagesResponse.hits: Newest first across all pages. A page may have fewer hits than requested, or none, even if more exist.
 SearchMessagesResponse.truncated: With the order \`best\`, which has one page, true if more messages may match. Use \`newest\` to page through them all.
 SearchMessagesResponse.incomplete: True if this page could not search some messages, usually because they are not indexed yet. Further pages do not make up for it. Search again later, or in one conversation.

@@ -318,7 +318,7 @@ export type SearchMessagesRequest = Message<"parley.client.v1.SearchMessagesRequ
   pageToken: string;
 
   /**
-   * Also searches the channels that you can preview but have not joined. Has no effect for guests and application users.
+   * Also searches the channels that you can preview but have not joined. Has no effect for application users.
    *
    * @generated from field: bool include_channels = 10;
    */
