@@ -157,12 +157,8 @@ export class GroupDmBackfill {
     const users = await identity.getUsers(ANONYMOUS_CALLER, [creatorUserId, ...founderIds]);
     const isImported =
       rows.some(({ body }) => body?.message?.origin !== undefined) ||
-      users.some(({ userId, createTimeMs = 0 }) => {
-        return userId === creatorUserId && createTimeMs > group.createTimeMs;
-      });
-    const founders = users
-      .filter(({ userId }) => founderIds.includes(userId))
-      .map(({ username = '', displayName = '' }) => ({ username, displayName }));
+      users.some((user) => user.userId === creatorUserId && user.createTimeMs > group.createTimeMs);
+    const founders = users.filter(({ userId }) => founderIds.includes(userId));
     const creator = parseId('usr', creatorUserId, 'creatorUserId');
     if (!isImported || !wasGroupDm({ key, creator, name, founders, description })) return;
     if (memberCount > GROUP_DM_MEMBERS_MAX) {

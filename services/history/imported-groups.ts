@@ -57,13 +57,13 @@ export class ImportedGroups {
     if (members.length === 0) await broker.requireLevel(key, FEATURE_LEVEL.hardening);
     const before = await broker.standing.standing(key, WITH_MEMBERS);
     const isNew = !hasImportedRows && (before?.conversation?.messageCount ?? 0) === 0;
-    if (before?.conversation?.groupDm === true && !isNew) return;
+    if (before?.conversation?.groupDm === true && !isNew) return false;
     if (request.groupDm && (await this.#supportsGroupDms(key))) {
       const caller = parseId('usr', request.creatorUserId, 'creatorUserId');
       await propose(encodeImportedGroupDm(key, { caller, users: members, name }), timeMs);
       const description = hasSlackGroupDmPurpose(request.description) ? '' : request.description;
       if (isNew) await this.#applyDetails(key, { ...request, description, channel: false }, NO_ID);
-      return;
+      return false;
     }
     const create = {
       ...{ kind: COMMAND_KIND.createGroup, timeMs: 0, key, name, members },

@@ -35,7 +35,8 @@ describe('group DMs that version 0.3.0 imported', () => {
       (await call('ann', 'GET', '/v1/conversations'))['conversations'] as Json[];
     const findPath = async (name: string): Promise<string> => {
       const found = (await list()).find((conversation) => conversation['name'] === name);
-      return `/v1/conversations/${String(found?.['conversationId'] ?? assert.fail(name))}`;
+      assert.ok(found, name);
+      return `/v1/conversations/${String(found['conversationId'])}`;
     };
     const runImport = async (program: string, folder: string): Promise<unknown> =>
       promisify(execFile)(process.execPath, [
