@@ -5,6 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { Command } from 'commander';
 import { ParleyError } from '../core/errors.ts';
 import type { AdminCalls } from '../services/admin/admin-calls.ts';
+import { OMISSIONS } from '../services/history/export-coverage.ts';
 import { callServer } from './command-support.ts';
 import { checkWritable } from './output-file.ts';
 import { printMessage, formatSize } from './output.ts';
@@ -51,10 +52,28 @@ export function exportCommand(): Command {
       const { exportId } = await admin.startExport(request);
       return saveExport(admin, exportId, output);
     });
+    printOmissions(options);
     printMessage(
       `Wrote ${output} (${formatSize(bytes)}). Anyone who has this file can read the messages in it.`,
     );
   });
+}
+
+function printOmissions({ conversation, user, held }: ExportOptions): void {
+  const lines: string[] = Object.values(OMISSIONS).map(({ what }) => what);
+  if (conversation !== undefined || user !== undefined)
+    lines.push(
+      'user groups, custom emoji, drafts, saved messages, folders and scheduled messages (use --everything)',
+    );
+  if (user !== undefined && held !== true)
+    lines.push('other users’ removals, bans and mutes, and thread follows');
+  printMessage('This export, or an import of it, omits:');
+  for (const line of lines) printMessage(`  - ${line}`);
+  if (user !== undefined && held !== true)
+    printMessage(
+      'The user’s own profile, devices and private data are in account.json, which an import ignores.',
+    );
+  printMessage('To move a server with all of its data, use "parley backup" instead.');
 }
 
 /**

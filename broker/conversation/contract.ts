@@ -321,6 +321,8 @@ export interface ConversationView {
   listInvitations(): readonly InvitationView[];
   /** Returns the bans and mutes, which can include mutes that have ended. */
   listRestrictions(): readonly Restriction[];
+  /** Returns the former members who were removed. */
+  listRemoved(): readonly Uint8Array[];
   /** Computes receipts for the rows in [from, through] in a single pass over the members. */
   computeReceipts(span: ReceiptSpan): ReceiptCounter;
 }

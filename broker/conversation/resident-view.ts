@@ -322,6 +322,16 @@ export class ResidentView implements ConversationView {
     return readRestrictions(this.#live.header);
   }
 
+  listRemoved(): readonly Uint8Array[] {
+    const { header, member } = this.#live;
+    const removed: Uint8Array[] = [];
+    for (let slot = 0; slot < header.slotCount; slot++) {
+      this.#live.seekMember(slot);
+      if (!member.isPresent && member.has(MEMBER_FLAG.removed)) removed.push(member.user.slice());
+    }
+    return removed;
+  }
+
   computeReceipts(span: ReceiptSpan): ReceiptCounter {
     return new ReceiptTally(this.#live, span);
   }

@@ -1,15 +1,20 @@
 /** Reads for the server-side API. They return data that clients must not see, such as a group's key. */
+import { EMPTY } from '../../core/bytes.ts';
 import { encodeId, splitRawIds } from '../../core/ids.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type {
   DetailsAnswer,
   DetailsQuery,
+  ThreadFollowers,
   UnreadAnswer,
   UnreadConversation,
   UnreadQuery,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { ConversationView } from '../conversation/contract.ts';
+import { decodeOverlay } from '../conversation/overlay.ts';
+import { decodeThread, FOLLOW } from '../conversation/thread-state.ts';
 import { unknownConversationError } from './access.ts';
+import { PAGE_MAX, readRow } from './message-reads.ts';
 import { requireServerCaller } from './mirror-reads.ts';
 import type { ReadContext, ReadResult } from './read-context.ts';
 import { toConversationFields } from './render.ts';
@@ -21,6 +26,9 @@ export async function readDetails(
   requireServerCaller(context);
   const { reads, caller } = context;
   const index = await reads.readIndex(reads.getShard(request.conversation));
+  const threads: Plain<ThreadFollowers>[] = [];
+  for (const root of request.threadRoots.slice(0, PAGE_MAX))
+    threads.push(toFollowers((await readRow(reads, request.conversation, root))?.overlay));
   const view = await reads.loadConversation(request.conversation);
   if (view === undefined) throw unknownConversationError();
   const response = {
@@ -30,8 +38,19 @@ export async function readDetails(
     application: view.applicationId,
     founderUserIds: listFounders(view),
     deleted: view.isDeleted,
+    removedUserIds: (request.withRemoved ? view.listRemoved() : []).map((user) =>
+      encodeId('usr', user),
+    ),
+    threads,
   };
   return { response, index };
+}
+
+function toFollowers(overlay: Uint8Array = EMPTY): Plain<ThreadFollowers> {
+  const members = [...decodeThread(decodeOverlay(overlay).thread).members.values()];
+  const list = (state: number): string[] =>
+    members.filter(({ follow }) => follow === state).map(({ user }) => encodeId('usr', user));
+  return { followerUserIds: list(FOLLOW.on), unfollowerUserIds: list(FOLLOW.off) };
 }
 
 /** Returns the users of a direct conversation, or the creator of a group. */

@@ -54,6 +54,19 @@ Server.TestWebhook: Sends a \`test\` event and returns the receiver's status.
 Server.RotateWebhook: Creates a new signing secret. Requests are also signed with the previous secret for one day.
 Server.ResumeWebhook: Resumes a paused webhook from where it stopped.
 Server.ReplayWebhook: Resends events from the last three days.
+Emoji.List: Lists all custom emoji, oldest first. A server has at most 1,000.
+Emoji.GetImages: Returns the images of up to 8 custom emoji. Unknown names are omitted.
+Emoji.Create: Adds a custom emoji. Retrying with the same name and image returns the same emoji.
+Emoji.Delete: Deletes a custom emoji, if it exists. Messages and reactions that use the emoji show its name instead.
+Schedule.Create: Schedules a message or a reminder. Reminders arrive in a private group named Reminders.
+Schedule.Update: Edits or reschedules an item. A failed item becomes pending again.
+Schedule.Cancel: Cancels an item.
+Schedule.List: Lists your items that have not been sent or canceled, ordered by ID.
+Threads.Get: Returns a thread's root message and a page of its replies. Deleted replies are omitted, and a deleted root keeps its thread. A page of large replies can be shorter than \`limit\`.
+Threads.Update: Follows or unfollows a thread, or marks its replies as read, on all your devices. You follow a thread automatically if you wrote its root, reply in it or are mentioned in a reply. Unfollowing lasts until you reply or are mentioned again. When you start to follow, the existing replies count as read.
+Threads.List: Lists the threads that you follow, most recently active first. It covers the 500 most recently active threads of each conversation, and omits threads without replies. To read only \`unreadThreads\`, set \`pageSize\` to 1.
+UserData.Put: Creates, replaces or deletes a record. Your other devices receive a \`hint\` frame with the topic \`userData\`.
+UserData.List: Lists the records that changed after a revision, oldest change first. Only the latest 200 deletions are listed. If your number of records differs from \`total\` after the last page, discard them and list again from revision 0.
 Channels.List: Lists or searches channels, ordered by name. Names that start with the query come first.
 Channels.Preview: Returns a channel and up to 50 of its messages without joining it. To download files, join the channel. A banned user gets \`NOT_A_MEMBER\`. Replies that appear only in a thread are omitted, unless \`around\` names one.
 Channels.Join: Joins a channel. The call also succeeds if you are already a member. It fails with \`NOT_A_MEMBER\` if you were removed or are banned, \`CONVERSATION_CLOSED\` if the channel is archived and has an owner, or \`GROUP_FULL\`. A server admin can also join after a removal and while the channel is archived.
@@ -84,10 +97,6 @@ Conversations.ListInvites: Lists a group's invitations, newest first. Owners and
 Conversations.RevokeInvite: Revokes an invitation and removes the guests who joined with it.
 Conversations.GetInvite: Returns a preview of the group for an invitation code. The call requires no token and is limited to 20 requests per minute per IP address.
 Conversations.AcceptInvite: Joins the group with an invitation code. The call also succeeds if you are already a member.
-Emoji.List: Lists all custom emoji, oldest first. A server has at most 1,000.
-Emoji.GetImages: Returns the images of up to 8 custom emoji. Unknown names are omitted.
-Emoji.Create: Adds a custom emoji. Retrying with the same name and image returns the same emoji.
-Emoji.Delete: Deletes a custom emoji, if it exists. Messages and reactions that use the emoji show its name instead.
 Keys.Put: Publishes the keys that other users need to encrypt messages for you, and marks this device as able to read encrypted messages. In the response, \`packages\` is the number of remaining key packages.
 Keys.Get: Returns the public keys of up to 200 users, or your own by default. Users without keys are omitted. \`ready\` is true if a new conversation can be encrypted: the user is not a bot, and every device they have used in the last 30 days can read encrypted messages.
 Keys.Claim: Claims one key package for each of up to 200 users. Each package is issued only once, except for an account's last-resort package, which is reused when no others remain.
@@ -112,10 +121,6 @@ Session.Stream: Starts a session whose frames are delivered in this stream. The 
 Session.Connect: Streams the same frames as a WebSocket, in both directions. The first frame is \`hello\`, and replies are sent in the stream.
 Presence.Get: Returns the presence of up to 200 users. To include a group's members, list the group in \`conversations\`. Users whose presence you cannot see are omitted. For your own account, the response contains the status that you set.
 Presence.Set: Sets the status that others see while you are connected: \`online\`, \`away\`, \`busy\` or \`invisible\`.
-Schedule.Create: Schedules a message or a reminder. Reminders arrive in a private group named Reminders.
-Schedule.Update: Edits or reschedules an item. A failed item becomes pending again.
-Schedule.Cancel: Cancels an item.
-Schedule.List: Lists your items that have not been sent or canceled, ordered by ID.
 Auth.SignUp: Creates an account and signs the user in. \`displayName\`, \`device\` and \`inviteCode\` are optional. Repeating the call with the same password signs in to the existing account.
 Auth.LogIn: Signs in with a username and password. If you omit \`device.deviceId\`, the server creates a new device.
 Auth.CreateGuest: Joins a group as a guest, without an account, using an invitation code. A guest can read and send messages only in that group. Other calls fail with \`SCOPE_REQUIRED\`. \`requestId\` must be a secret UUID, because repeating the call returns the same guest until that guest is signed out (\`SESSION_REVOKED\`). A guest's access ends when the guest is removed or the invitation is revoked.
@@ -147,11 +152,6 @@ SignIn.BeginFactor: Starts setting up a two-factor authentication (2FA) method. 
 SignIn.AddFactor: Finishes setting up a 2FA method. Send the authenticator app's first \`code\`, or the browser's response as \`passkey\`. Adding the first method returns ten single-use recovery codes.
 SignIn.RemoveFactor: Removes a 2FA method. Removing the last method also deletes the recovery codes.
 SignIn.RenewRecoveryCodes: Replaces all your recovery codes with new ones.
-Threads.Get: Returns a thread's root message and a page of its replies. Deleted replies are omitted, and a deleted root keeps its thread. A page of large replies can be shorter than \`limit\`.
-Threads.Update: Follows or unfollows a thread, or marks its replies as read, on all your devices. You follow a thread automatically if you wrote its root, reply in it or are mentioned in a reply. Unfollowing lasts until you reply or are mentioned again. When you start to follow, the existing replies count as read.
-Threads.List: Lists the threads that you follow, most recently active first. It covers the 500 most recently active threads of each conversation, and omits threads without replies. To read only \`unreadThreads\`, set \`pageSize\` to 1.
-UserData.Put: Creates, replaces or deletes a record. Your other devices receive a \`hint\` frame with the topic \`userData\`.
-UserData.List: Lists the records that changed after a revision, oldest change first. Only the latest 200 deletions are listed. If your number of records differs from \`total\` after the last page, discard them and list again from revision 0.
 UserGroups.List: Lists user groups, ordered by handle. A server has at most 500. The list is empty for application users.
 Topics.List: Lists the event topics. The call requires a service token with the \`events:read\` scope.
 Topics.Read: Returns the events after the last commit of \`group\`, a consumer group name that you choose.
@@ -534,6 +534,45 @@ ServerCreateWebhookResponse.secret: The signing secret, which is not shown again
 ServerTestWebhookResponse.response: The response status, or the reason there was no response.
 ServerReplayWebhookRequest.eventId: Replays one event. Set either this or \`sinceTimeMs\`.
 ServerReplayWebhookRequest.sinceTimeMs: Replays all events since this time.
+CustomEmoji.name: The name without colons.
+CustomEmoji.creatorUserId: Omitted for guests, bots and application users.
+CustomEmoji.createTimeMs: An image never changes, so you can cache it by name and creation time.
+GetEmojiImagesRequest.names: At most 8 names.
+EmojiImage.image: A WebP image of at most 128 by 128 pixels and 32 KiB. It can be animated.
+CreateEmojiRequest.name: 2 to 30 characters from \`a-z 0-9 _ -\`.
+CreateEmojiRequest.image: A PNG, JPEG, GIF or WebP file of at most 128 KiB.
+ScheduledItem.itemId: The \`requestId\` that created the item.
+ScheduledItem.message: Absent for a reminder, and after the item is sent or canceled.
+ScheduledItem.sequence: The message that a reminder points to.
+ScheduledItem.state: One of: pending, sending, failed, sent, canceled.
+ScheduledItem.failureReason: The error reason of a failed item, such as \`NOT_A_MEMBER\` or \`SESSION_REVOKED\`. A pending item has one if it is delayed, such as \`SLOW_MODE\`.
+CreateScheduledRequest.requestId: A UUID. Repeating it returns the existing item.
+CreateScheduledRequest.conversationId: A conversation ID, or direct:usr_….
+CreateScheduledRequest.message: The message to send. It cannot be a forwarded message. Set either this field or \`sequence\`.
+CreateScheduledRequest.sequence: The message to be reminded about.
+CreateScheduledRequest.dueTimeMs: At most 366 days ahead. A time in the past means now.
+UpdateScheduledRequest.message: Unchanged if absent.
+UpdateScheduledRequest.dueTimeMs: Unchanged if 0. To send the item now, use a time in the past, such as 1.
+UpdateScheduledRequest.version: If not 0, the item must have this version.
+ListScheduledRequest.afterItemId: The ID of the last item on the previous page.
+GetThreadRequest: Set at most one of before, after and around. If none is set, the newest replies are returned.
+GetThreadRequest.root: The sequence of the root message.
+GetThreadRequest.limit: From 1 to 200. Defaults to 50.
+GetThreadResponse.replies: Oldest first.
+GetThreadResponse.asOf: The conversation's latest sequence number at the time of the read.
+UpdateThreadRequest.following: Unchanged if absent. If you start to follow and also set readThrough, the replies after it stay unread.
+UpdateThreadRequest.readThrough: The sequence of the last reply that you have read. The marker never moves back.
+ListThreadsRequest.pageSize: From 1 to 100. Defaults to 30.
+ListThreadsResponse.unreadThreads: The number of followed threads that have unread replies.
+UserRecord.value: Empty if the record was deleted.
+UserRecord.revision: Increases with every change to any of your records.
+PutUserDataRequest.kind: \`draft\`, \`saved\`, \`folder\` or \`folderItem\`.
+PutUserDataRequest.key: 1 to 100 characters from A-Z a-z 0-9 _ - / :.
+PutUserDataRequest.value: An empty value deletes the record.
+PutUserDataRequest.ifRevision: If set, the record must have this revision. 0 requires that the record does not exist or is deleted.
+ListUserDataRequest.since: The revision of the last record that you listed, or 0 for all records.
+ListUserDataResponse.records: At most 500 records, or about 128 KiB.
+ListUserDataResponse.total: The number of your records that are not deleted.
 ErrorInfo: Sent as a Connect/gRPC error detail, and as plain keys in every error body.
 ErrorInfo.retryAfterMs: How long to wait before retrying the same request. If 0, use backoff.
 ErrorInfo.metadata: Reason-specific details, such as \`field\`, \`lastAccepted\`, \`epoch\` and \`first\`.
@@ -596,13 +635,6 @@ ListInvitesResponse.invites: Newest first. Admins see all of the group's invitat
 InvitePreview.name: Empty if the group is encrypted, because the server does not know the name.
 InvitePreview.pictureUrl: Empty if the group has no picture.
 InvitePreview.encrypted: Only users with an account can join an encrypted group.
-CustomEmoji.name: The name without colons.
-CustomEmoji.creatorUserId: Omitted for guests, bots and application users.
-CustomEmoji.createTimeMs: An image never changes, so you can cache it by name and creation time.
-GetEmojiImagesRequest.names: At most 8 names.
-EmojiImage.image: A WebP image of at most 128 by 128 pixels and 32 KiB. It can be animated.
-CreateEmojiRequest.name: 2 to 30 characters from \`a-z 0-9 _ -\`.
-CreateEmojiRequest.image: A PNG, JPEG, GIF or WebP file of at most 128 KiB.
 PutKeysRequest.accountKey: The account's 32-byte Ed25519 public key.
 PutKeysRequest.packages: Key packages to add. Each is valid for one conversation and is at most 4 KiB. The newest 100 are kept. If \`replace\` is set, they overwrite the existing packages.
 PutKeysRequest.lastPackage: The last-resort package, which is returned as often as needed when no other packages are left. If empty, the existing one is kept.
@@ -712,20 +744,6 @@ Outage: Reports how long the client was disconnected before this connection, whi
 GetPresenceRequest.userIds: At most 200 IDs. A user is omitted from the response unless they have a direct conversation with the caller or are in one of \`conversations\`.
 GetPresenceRequest.conversations: At most 20 conversations whose members may be queried.
 SetPresenceRequest.status: One of: online, away, busy, invisible.
-ScheduledItem.itemId: The \`requestId\` that created the item.
-ScheduledItem.message: Absent for a reminder, and after the item is sent or canceled.
-ScheduledItem.sequence: The message that a reminder points to.
-ScheduledItem.state: One of: pending, sending, failed, sent, canceled.
-ScheduledItem.failureReason: The error reason of a failed item, such as \`NOT_A_MEMBER\` or \`SESSION_REVOKED\`. A pending item has one if it is delayed, such as \`SLOW_MODE\`.
-CreateScheduledRequest.requestId: A UUID. Repeating it returns the existing item.
-CreateScheduledRequest.conversationId: A conversation ID, or direct:usr_….
-CreateScheduledRequest.message: The message to send. It cannot be a forwarded message. Set either this field or \`sequence\`.
-CreateScheduledRequest.sequence: The message to be reminded about.
-CreateScheduledRequest.dueTimeMs: At most 366 days ahead. A time in the past means now.
-UpdateScheduledRequest.message: Unchanged if absent.
-UpdateScheduledRequest.dueTimeMs: Unchanged if 0. To send the item now, use a time in the past, such as 1.
-UpdateScheduledRequest.version: If not 0, the item must have this version.
-ListScheduledRequest.afterItemId: The ID of the last item on the previous page.
 DeviceInput.deviceId: The ID previously assigned to the device. Leave it empty for a new device.
 SignUpRequest.email: A server that requires an email address responds with EMAIL_CODE_REQUIRED. SignInService.Continue then creates the account.
 SignUpRequest.language: The language of the email, as a browser language tag such as en or de-AT. Defaults to English.
@@ -780,24 +798,6 @@ RecoveryCodes.recoveryCodes: Each code can be used once in place of 2FA. If empt
 SetEmailRequest.email: If empty, the account's email address is removed.
 SetEmailRequest.password: The account's password. If the account has no password, the user must have signed in within the last 15 minutes.
 SetEmailResponse.ticket: Pass this to ConfirmEmail. Empty if no confirmation is needed.
-GetThreadRequest: Set at most one of before, after and around. If none is set, the newest replies are returned.
-GetThreadRequest.root: The sequence of the root message.
-GetThreadRequest.limit: From 1 to 200. Defaults to 50.
-GetThreadResponse.replies: Oldest first.
-GetThreadResponse.asOf: The conversation's latest sequence number at the time of the read.
-UpdateThreadRequest.following: Unchanged if absent. If you start to follow and also set readThrough, the replies after it stay unread.
-UpdateThreadRequest.readThrough: The sequence of the last reply that you have read. The marker never moves back.
-ListThreadsRequest.pageSize: From 1 to 100. Defaults to 30.
-ListThreadsResponse.unreadThreads: The number of followed threads that have unread replies.
-UserRecord.value: Empty if the record was deleted.
-UserRecord.revision: Increases with every change to any of your records.
-PutUserDataRequest.kind: \`draft\`, \`saved\`, \`folder\` or \`folderItem\`.
-PutUserDataRequest.key: 1 to 100 characters from A-Z a-z 0-9 _ - / :.
-PutUserDataRequest.value: An empty value deletes the record.
-PutUserDataRequest.ifRevision: If set, the record must have this revision. 0 requires that the record does not exist or is deleted.
-ListUserDataRequest.since: The revision of the last record that you listed, or 0 for all records.
-ListUserDataResponse.records: At most 500 records, or about 128 KiB.
-ListUserDataResponse.total: The number of your records that are not deleted.
 UserGroup.handle: The text after the \`@\`. No user has the same username.
 UserGroup.memberCount: Excludes disabled accounts.
 UserGroup.userIds: The members whose accounts are enabled. Set only if the request has \`userGroupIds\`.

@@ -36,6 +36,7 @@ const GRAVE: ReadonlySet<string> = new Set([
   'EraseUser',
   'ImportConversation',
   'ImportFile',
+  'ImportItems',
   'ImportPeople',
   'ImportRows',
   'KeepMessages',

@@ -160,6 +160,7 @@ const RULES: Rules = {
   importConversation: { ...sensitiveRule('source'), makes: 'conversationId' },
   importRows: { ...bulkRule('conversationId'), isGrave: true },
   importFile: { ...bulkRule('ownerUserId'), isGrave: true },
+  importItems: { ...bulkRule('source'), isGrave: true },
   endImport: sensitiveRule('conversationId', ['closed']),
   createClaims: sensitiveRule('', ['userIds']),
   startExport: sensitiveRule('user', ['conversationId', 'held']),

@@ -124,6 +124,7 @@ export function createAdminHandlers(options: AdminServiceOptions): AdminHandlers
     importConversation: async (request) => requireHistory(options).importConversation(request),
     importRows: async (request) => requireHistory(options).importRows(request),
     importFile: async (request) => requireHistory(options).importFile(request),
+    importItems: async (request) => requireHistory(options).importItems(request),
     endImport: async (request) => requireHistory(options).endImport(request),
     startExport: async (request) =>
       requireHistory(options).startExport(

@@ -16,6 +16,8 @@ import * as messages from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { ConversationSchema, type Member, type Row } from '../../proto/gen/parley/v1/types_pb.ts';
 import * as link from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import {
+  ChannelAnswerSchema,
+  ChannelQuerySchema,
   ChannelsAnswerSchema,
   type ChannelsQuery,
   ChannelsQuerySchema,
@@ -107,13 +109,16 @@ export class BrokerReader implements BrokerQueries {
     return [...splitRawIds(open), ...splitRawIds(left)];
   }
 
-  readDetails(conversation: Uint8Array): Promise<Plain<link.DetailsAnswer>> {
+  readDetails(
+    conversation: Uint8Array,
+    wanted: Fields<link.DetailsQuery> = {},
+  ): Promise<Plain<link.DetailsAnswer>> {
     const query = this.#createQuery(
       'Link.Details',
       link.DetailsQuerySchema,
       link.DetailsAnswerSchema,
     );
-    return query(conversation, { conversation });
+    return query(conversation, { ...wanted, conversation });
   }
 
   /** Whether the user is currently a member of the conversation. */
@@ -151,6 +156,14 @@ export class BrokerReader implements BrokerQueries {
     const lists = Array.from({ length }, (_, shard) => this.#findChannelsInShard(shard, search));
     const found = (await Promise.all(lists)).flat();
     return length === countShards(shards) ? found : this.findChannels(shards, search);
+  }
+
+  async isDefaultChannel(conversation: Uint8Array): Promise<boolean> {
+    const query = this.#createQuery('Link.Channel', ChannelQuerySchema, ChannelAnswerSchema);
+    const { channel } = await query(conversation, {
+      conversationId: encodeId('cnv', conversation),
+    });
+    return channel?.isDefault === true;
   }
 
   async #findChannelsInShard(

@@ -102,7 +102,7 @@ export class Workers {
       surroundings: createSendContext(config, cluster),
       secret: options.secret ?? cluster.hashKey,
       channelNames: Workers.createChannelNames(() => this),
-      exportWorkspaceData: async (userId) => this.workspace?.exportUser(userId),
+      getWorkspace: () => this.workspace,
     });
     this.groups = new GroupService({ ...options, broker, shards, identity, clock: REAL_CLOCK });
     this.moderation = createModeration(options, this.groups);

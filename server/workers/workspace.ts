@@ -45,6 +45,8 @@ interface WorkspaceOptions extends WorkersOptions {
 
 export class Workspace implements WorkspaceCalls {
   readonly channelCalls: ChannelOperations;
+  readonly emoji: EmojiService;
+  readonly getUserGroups: () => UserGroups;
   readonly #database: Database;
   readonly #services: readonly WorkspaceService[];
   readonly #handlers: WorkspaceHandlers;
@@ -92,6 +94,7 @@ export class Workspace implements WorkspaceCalls {
     });
     schedule.start();
     const emoji = new EmojiService({ database, cipher });
+    this.emoji = emoji;
     const notifications = new Notifications({
       ...options,
       database,
@@ -100,6 +103,7 @@ export class Workspace implements WorkspaceCalls {
     });
     const userData = new UserData({ database, cipher, sendHint });
     const getUserGroups = (): UserGroups => options.accounts.requireOpen().userGroups;
+    this.getUserGroups = getUserGroups;
     const userGroups = {
       handlers: { 'UserGroups.List': async (...args) => getUserGroups().listVisible(...args) },
       exportUser: async (userId) => getUserGroups().exportUser(userId),

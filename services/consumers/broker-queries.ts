@@ -67,6 +67,7 @@ export interface BrokerQueries {
   hasQuarantinedCommands(user: Uint8Array): Promise<boolean>;
   /** Returns the IDs of the matching channels, up to `search.limit` from each shard. */
   findChannels(shards: ShardCount, search: Fields<ChannelsQuery>): Promise<readonly string[]>;
+  isDefaultChannel(conversation: Uint8Array): Promise<boolean>;
   /** Returns the current members. */
   listMembers(conversation: Uint8Array): Promise<readonly Plain<Member>[]>;
   /** Yields the rows that were erased while the conversation was on hold, page by page. */

@@ -45,7 +45,7 @@ describe('importing channels and threads', () => {
     }
   });
 
-  it('keeps broadcasts, and leaves nested, orphaned and excess replies out of threads', async () => {
+  it('keeps broadcasts, and orphans, and leaves nested and excess replies out of threads', async () => {
     const roots = [0, 0, 1, -1, ...Array.from({ length: 5000 }, () => 0)];
     const { messages } = await read({
       'channels.json': [open],
@@ -61,7 +61,7 @@ describe('importing channels and threads', () => {
     });
     const planner = new ThreadPlanner();
     const planned = messages.map((message) => planner.admit(message) && message.thread);
-    assert.deepEqual(planned.slice(0, 5), [false, 'broadcast', false, false, 'reply']);
-    assert.equal(planned.filter(Boolean).length, 4900);
+    assert.deepEqual(planned.slice(0, 5), [false, 'broadcast', false, 'reply', 'reply']);
+    assert.equal(planned.filter(Boolean).length, 5001);
   });
 });

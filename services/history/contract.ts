@@ -29,6 +29,14 @@ export interface SourceSettings {
   readonly keptByOperator: boolean;
 }
 
+/** A user who was removed from a group, or is banned or muted in it. */
+export interface SourceRestriction {
+  readonly person: string;
+  readonly removed: boolean;
+  readonly banned: boolean;
+  readonly mutedUntilMs: number;
+}
+
 export interface SourceConversation {
   readonly key: string;
   readonly kind: 'direct' | 'group';
@@ -54,17 +62,26 @@ export interface SourceConversation {
   /** If absent, the default of a new channel applies. */
   readonly membersCanPin?: boolean;
   readonly membersCanSetTopic?: boolean;
+  /** With `isDefault`, the channel is added even if the server has a default channel. */
+  readonly addsDefault?: boolean;
+  readonly restrictions?: readonly SourceRestriction[];
+  /** The user whose Reminders group this is. */
+  readonly remindersOf?: string;
   readonly isArchived?: boolean;
   readonly messageTimerMs?: number;
   readonly settings?: SourceSettings;
 }
 
-/** Like an entity in a message's content, except that a mention refers to a user's key. */
+/** Like an entity in a message's content, except that it refers to users and channels by their keys. */
 export interface SourceEntity {
   readonly type: string;
   readonly offset: number;
   readonly length: number;
   readonly person?: string;
+  readonly conversation?: string;
+  /** For a mention of a user group, the group and the users whom it mentioned. */
+  readonly userGroup?: string;
+  readonly people?: readonly string[];
   readonly url?: string;
   readonly language?: string;
 }
@@ -92,7 +109,24 @@ export interface SourceReaction {
   readonly people: readonly string[];
 }
 
-export interface SourceMessage {
+/** The parts that a scheduled message shares with a sent one. */
+export interface SourceContent {
+  readonly text: SourceText;
+  readonly files: readonly SourceFile[];
+  /** The message expires this long after it was written. 0 means that it never expires. */
+  readonly expireAfterMs: number;
+  /** Content from other applications, in base64. */
+  readonly custom?: { readonly schema: string; readonly data: string };
+  readonly fallback?: string;
+  readonly poll?: {
+    readonly question: string;
+    readonly options: readonly string[];
+    readonly multiple: boolean;
+  };
+  readonly card?: { readonly url: string; readonly title: string; readonly description: string };
+}
+
+export interface SourceMessage extends SourceContent {
   /** Microseconds since 1970. */
   readonly timeUs: number;
   /** The ID that replies refer to. Messages with the same ID are treated as duplicates. */
@@ -100,7 +134,6 @@ export interface SourceMessage {
   readonly sender: string;
   /** The author's name if the account represents several people, otherwise ''. */
   readonly senderName: string;
-  readonly text: SourceText;
   /** The ID of the message being replied to, or '' if this is not a reply. */
   readonly replyTo: string;
   /** Set if the reply is in the thread of `replyTo`. A `broadcast` also appears in the main timeline. */
@@ -108,14 +141,58 @@ export interface SourceMessage {
   readonly editTimeMs: number;
   readonly isPinned: boolean;
   readonly reactions: readonly SourceReaction[];
-  readonly files: readonly SourceFile[];
-  /** The message expires this long after it was written. 0 means that it never expires. */
-  readonly expireAfterMs: number;
-  /** Content from other applications, in base64. */
-  readonly custom?: { readonly schema: string; readonly data: string };
+  /** The time of `replyTo`, if its ID reveals it. An earlier import may have stored a root that this export lacks. */
+  readonly rootTimeUs?: number;
+  /** Set for a forwarded message. The value is the original's author, or '' if unknown. */
+  readonly forwardedFrom?: string;
+  /** True for a deleted message, which exists only as the root of its thread. */
+  readonly isDeleted?: boolean;
+  /** The users who follow the message's thread, and those who chose to stop. */
+  readonly followers?: readonly string[];
+  readonly unfollowers?: readonly string[];
   /** A human-readable description of where the message appears in the source files. */
   readonly where: string;
 }
+
+export interface SourceUserGroup {
+  readonly key: string;
+  readonly handle: string;
+  readonly name: string;
+  readonly ssoGroup: string;
+  readonly members: readonly string[];
+  readonly where: string;
+}
+
+/** Refers to a conversation, or to one of its messages unless `message` is ''. */
+export interface SourceReference {
+  readonly conversation: string;
+  readonly message: string;
+}
+
+/** Data that belongs to a user instead of a conversation's history. */
+export type SourceItem = { readonly person: string; readonly where: string } & (
+  | { readonly type: 'emoji'; readonly name: string; readonly image: string }
+  | {
+      readonly type: 'user_data';
+      readonly kind: string;
+      /** Used if the record refers to no conversation. */
+      readonly key: string;
+      readonly about?: SourceReference;
+      readonly value: string;
+    }
+  | {
+      readonly type: 'scheduled';
+      readonly id: string;
+      readonly dueTimeMs: number;
+      /** Set instead of `about` for the first message to this user. */
+      readonly to?: string;
+      /** The destination, and the message to reply to or be reminded of. */
+      readonly about?: SourceReference;
+      readonly thread?: 'reply' | 'broadcast';
+      /** Absent for a reminder. */
+      readonly content?: SourceContent;
+    }
+);
 
 export const ITEM_KINDS = [
   'people',

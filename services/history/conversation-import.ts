@@ -3,10 +3,14 @@
  * skipped.
  */
 import { compareBytes } from '../../core/bytes.ts';
+import { splitIntoChunks } from '../../core/chunks.ts';
+import { SYSTEM_USER_ID } from '../../core/system-user.ts';
 import { ITEM_KINDS, countItems, type ItemKind, type SkipInfo } from './contract.ts';
 import { uploadFile, type UploadResult, type UploadOptions } from './file-upload.ts';
 import type { ParsedHistory } from './read-history.ts';
-import { deriveConversationTag, buildRowName } from './row-names.ts';
+import { deriveConversationTag, deriveUnorderedName, buildRowName } from './row-names.ts';
+import { sendItems, type PendingItem } from './item-import.ts';
+import { resolveKeys, type KeyResolver } from './message-content.ts';
 import { buildRows, type Row } from './message-rows.ts';
 import type { PlacedMessage } from './spool.ts';
 import { ThreadPlanner } from './thread-planner.ts';
@@ -20,10 +24,10 @@ export interface JoiningMember {
   readonly keepMs?: number;
 }
 
-interface ConversationImportOptions extends UploadOptions {
+interface ConversationImportOptions extends UploadOptions, KeyResolver {
   readonly history: ParsedHistory;
   readonly key: string;
-  readonly resolveUserId: (user: string) => Promise<string | undefined>;
+  readonly getImportBotId: () => Promise<string>;
   readonly onProgress: (messages: number) => void;
 }
 
@@ -39,7 +43,12 @@ interface PendingMessage {
   readonly where: string;
 }
 
+/** A message whose sequence is needed, because something refers to it or its thread has followers. */
+type WantedMessage = Pick<PlacedMessage, 'id' | 'place' | 'where' | 'followers' | 'unfollowers'>;
+
 const ROWS_MAX = 500;
+/** Each removal takes two commits in turn. */
+const RESTRICTIONS_AT_ONCE = 100;
 const CHARS_MAX = 1_000_000;
 /**
  * Limitation: chosen so that a request stays under the server's 16 MiB limit, even with a full batch and three bytes per
@@ -55,6 +64,7 @@ export class ConversationImport {
   readonly #options: ConversationImportOptions;
   /** Items that have not been imported or skipped yet. */
   readonly #remaining: Partial<Record<ItemKind, number>>;
+  readonly #threads = new ThreadPlanner();
   #batch: PendingMessage[] = [];
   #batchRows = 0;
   #batchChars = 0;
@@ -73,12 +83,18 @@ export class ConversationImport {
     const { history, source, key } = this.#options;
     const tag = deriveConversationTag(source, key);
     const waiting = [...joining];
-    const threads = new ThreadPlanner();
+    const wanted: WantedMessage[] = [];
     let lastMs = 0;
     for (const message of history.spool.messages(key)) {
       lastMs = Math.floor(message.timeUs / 1000);
       const name = buildRowName(tag, message.place);
-      const inThread = threads.admit(message);
+      const inThread = this.#threads.admit(message);
+      const { id, place, where, followers = [], unfollowers = [] } = message;
+      const isWanted =
+        followers.length + unfollowers.length > 0 ||
+        history.references.has({ conversation: key, message: id });
+      if (isWanted && message.duplicate === undefined)
+        wanted.push({ id, place, where, followers, unfollowers });
       if (message.duplicate !== undefined) this.#skipDuplicate(message);
       else if (resumeAt.length > 0 && compareBytes(name.subarray(8), resumeAt.subarray(8)) < 0) {
         const what =
@@ -87,12 +103,58 @@ export class ConversationImport {
         this.#recordImported(countItems(message));
       } else {
         await this.#addMembers(to, waiting, lastMs);
-        await this.#add(to, await this.#prepare(message, tag, inThread));
+        await this.#add(
+          to,
+          await this.#prepare(to, history.references.translateReminder(message), tag, inThread),
+        );
       }
     }
     await this.#addMembers(to, waiting, Infinity);
     await this.#send(to);
+    await this.#restrictUsers(to);
+    history.references.setConversationId(key, to.conversationId);
+    for (const some of splitIntoChunks(wanted, ROWS_MAX)) await this.#linkMessages(to, some, tag);
     return lastMs;
+  }
+
+  async #restrictUsers(to: Destination): Promise<void> {
+    const { history, port, source, key, resolveUserId } = this.#options;
+    const restrictions = history.conversations.get(key)?.restrictions ?? [];
+    for (const some of splitIntoChunks(restrictions, RESTRICTIONS_AT_ONCE)) {
+      const restricted = [];
+      for (const { person, ...restriction } of some) {
+        const userId = await resolveUserId(person);
+        if (userId !== undefined) restricted.push({ userId, ...restriction });
+      }
+      await port.importRows({ ...to, source, key, restricted });
+    }
+  }
+
+  /** Records the messages' sequences, and restores who follows their threads. Call this after the last reply. */
+  async #linkMessages(
+    to: Destination,
+    messages: readonly WantedMessage[],
+    tag: Uint8Array,
+  ): Promise<void> {
+    const { history, port, key, resolveUserId } = this.#options;
+    const find = messages.map(({ place }) => ({
+      clientMessageId: buildRowName(tag, place),
+      timeMs: Math.floor(place.timeUs / 1000),
+    }));
+    const { sequences } = await port.importRows({ ...to, find });
+    const { conversationId } = to;
+    const follows: PendingItem[] = [];
+    for (const [i, { id, where, followers = [], unfollowers = [] }] of messages.entries()) {
+      const root = sequences[i] ?? 0;
+      history.references.setSequence({ conversation: key, message: id }, root);
+      for (const [at, person] of (root === 0 ? [] : [...followers, ...unfollowers]).entries()) {
+        const userId = await resolveUserId(person);
+        const thread = { conversationId, root, following: at < followers.length };
+        if (userId !== undefined)
+          follows.push({ what: 'thread follows', where, shape: { userId, thread } });
+      }
+    }
+    await sendItems(this.#options, follows);
   }
 
   /** Marks all unsent items as skipped. Called after the server rejects the conversation. */
@@ -127,13 +189,13 @@ export class ConversationImport {
   }
 
   async #prepare(
+    to: Destination,
     message: PlacedMessage,
     tag: Uint8Array,
     inThread: boolean,
   ): Promise<PendingMessage> {
-    const { resolveUserId } = this.#options;
-    const { where } = message;
-    const sender = (await resolveUserId(message.sender)) ?? '';
+    const { where, forwardedFrom = [] } = message;
+    const sender = await this.#resolveSender(message.sender);
     const uploads: UploadResult[] = [];
     for (const file of message.files) {
       const upload = await uploadFile(this.#options, sender, file);
@@ -141,29 +203,52 @@ export class ConversationImport {
       if ('problem' in upload)
         this.#skip(`files ${upload.problem}`, `${where}: ${file.path}`, { kind: 'files' });
     }
-    const users = new Map<string, string>();
-    const named = message.text.entities.flatMap(({ person: user }) => user ?? []);
-    for (const key of [...named, ...message.reactions.flatMap(({ people }) => people)]) {
-      const userId = users.has(key) ? undefined : await resolveUserId(key);
-      if (userId !== undefined) users.set(key, userId);
-    }
+    const reactors = message.reactions.flatMap(({ people }) => people);
+    const ids = await resolveKeys(this.#options, message.text, reactors.concat(forwardedFrom));
     const reportSkipped = (what: string, loss: SkipInfo): void => this.#skip(what, where, loss);
-    const rows = buildRows(message, { tag, inThread, sender, uploads, users, reportSkipped });
+    const first = inThread ? this.#threads.findFirstOrphan(message.replyTo) : undefined;
+    const placeholder = first && {
+      clientMessageId: deriveUnorderedName(tag, `root ${message.replyTo}`),
+      timeMs: Math.floor(first.timeUs / 1000),
+      // Only its members can write in a direct conversation.
+      senderUserId: await (to.directUserIds.length > 0
+        ? this.#resolveSender(first.sender)
+        : this.#options.getImportBotId()),
+    };
+    const context = { tag, inThread, placeholder, sender, uploads, reportSkipped };
+    const rows = buildRows(message, { ...context, ...ids });
     return { rows, where, files: uploads.filter((upload) => 'mediaId' in upload).length };
   }
 
+  async #resolveSender(sender: string): Promise<string> {
+    const { history, key, resolveUserId } = this.#options;
+    const isReminder = history.conversations.get(key)?.remindersOf !== undefined;
+    return isReminder && sender === SYSTEM_USER_ID ? sender : ((await resolveUserId(sender)) ?? '');
+  }
+
+  /**
+   * Overflowing reactions directly follow the call with their message. A resumed import therefore always repeats that
+   * message, and adding a reaction twice has no effect.
+   */
   async #add(to: Destination, message: PendingMessage): Promise<void> {
-    const { rows } = message;
+    const overflow = message.rows.filter(({ isOverflow }) => isOverflow);
+    const rows = message.rows.slice(0, message.rows.length - overflow.length);
     const chars = rows.reduce((sum, row) => sum + row.chars, 0);
     // Skip oversized messages here. All the rows of a message must be sent in one request, and a rejected request would
     // abort the import of the whole conversation.
     if (rows.length > ROWS_MAX || chars > MESSAGE_CHARS_MAX)
-      return this.#settle(message, new Map(rows.map((row) => [row, 'that are too large'])));
+      return this.#settle(message, new Map(message.rows.map((row) => [row, 'that are too large'])));
     if (this.#batchRows + rows.length > ROWS_MAX || this.#batchChars > CHARS_MAX)
       await this.#send(to);
-    this.#batch.push(message);
+    this.#batch.push({ ...message, rows });
     this.#batchRows += rows.length;
     this.#batchChars += chars;
+    if (overflow.length === 0) return;
+    await this.#send(to);
+    for (const some of splitIntoChunks(overflow, ROWS_MAX)) {
+      this.#batch.push({ ...message, rows: some });
+      await this.#send(to);
+    }
   }
 
   async #send(to: Destination): Promise<void> {
@@ -191,8 +276,9 @@ export class ConversationImport {
     const problem = problems.get(
       rows.find((row) => row.what === 'messages' && problems.has(row)) ?? rows[0],
     );
-    if (problem === undefined) this.#recordImported({ messages: 1, files });
-    else {
+    const hasMessage = rows[0]?.what === 'messages';
+    if (hasMessage && problem === undefined) this.#recordImported({ messages: 1, files });
+    else if (hasMessage) {
       this.#skip(`messages ${problem}`, where, { kind: 'messages' });
       this.#skip('files of skipped messages', where, { kind: 'files', count: files });
     }
@@ -200,7 +286,7 @@ export class ConversationImport {
       const { what } = row;
       if (what === 'messages') continue;
       const own = problems.get(row);
-      const cause = problems.has(rows[0]) ? 'of skipped messages' : own;
+      const cause = hasMessage && problems.has(rows[0]) ? 'of skipped messages' : own;
       if (own !== undefined)
         this.#skip(`${what} ${cause}`, where, what === 'edits' ? {} : { kind: what });
       else if (what !== 'edits') this.#recordImported({ [what]: 1 });

@@ -1,11 +1,14 @@
 /** Converts a conversation to export lines (services/history/native-format.ts), page by page. */
 import { text, utf8 } from '../../core/bytes.ts';
 import { encodeId } from '../../core/ids.ts';
-import type { Plain } from '../../proto/codec.ts';
+import { REMINDER_KEY_PREFIX } from '../../core/conversation-owner.ts';
+import { toParleyError } from '../../core/errors.ts';
+import type { DetailsAnswer, DetailsQuery } from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import type { Fields, Plain } from '../../proto/codec.ts';
 import type { Attachment } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
-import type { OwningApplication } from './export-owners.ts';
+import type { OwnerSources, OwningApplication } from './export-owners.ts';
 import { APPLICATION_PREFIX } from './native-format.ts';
 
 /** A file that a message references, and its path in the export. */
@@ -30,6 +33,9 @@ export interface ExportedConversation {
   readonly owner: OwningApplication | undefined;
 }
 
+type Broker = BrokerQueries & OwnerSources['broker'];
+
+const TRUE_BY_DEFAULT: ReadonlySet<string> = new Set(['membersCanPin', 'membersCanSetTopic']);
 const PAGE = 200;
 /** Stays below ext4's 255-byte limit on file names. */
 const FILE_NAME_BYTES_MAX = 240;
@@ -37,7 +43,7 @@ const WINDOWS_DEVICE = /^(con|prn|aux|nul|com\d|lpt\d)(\.|$)/i;
 
 /** Yields the parts of the conversation that `reader` can see, or the whole conversation if there is no reader. */
 export async function* exportConversation(
-  broker: BrokerQueries,
+  broker: Broker,
   { raw, reader, owner }: ExportedConversation,
   named: ExportReferences,
 ): AsyncGenerator<string> {
@@ -83,6 +89,7 @@ export async function* exportConversation(
     key,
     ...about,
     members,
+    ...(kind === 'group' && (await describeGroup(broker, { raw, reader, channel }, named))),
   });
   // A user can mention any ID, which must not reveal a profile that the application's policy hides.
   const listsMentioned = reader === undefined || owner?.isConfined !== true;
@@ -90,24 +97,40 @@ export async function* exportConversation(
   for (let after = 0; ; ) {
     const request = { conversationId, after, limit: PAGE };
     const { messages } = await pages.messages(raw, request, reader);
+    const threadRoots = messages.filter(hasReplies).map(({ sequence }) => sequence);
+    // Only the operator may see who follows a thread.
+    const needsFollowers = reader === undefined && threadRoots.length > 0;
+    const details = needsFollowers ? await readDetails(broker, raw, { threadRoots }) : undefined;
     for (const message of messages) {
-      const { content, sequence } = message;
+      const { content, sequence, senderUserId: sender, timeMs } = message;
+      const thread = details?.threads[threadRoots.indexOf(sequence)];
+      const common = {
+        ...getTypeFields('message', owner),
+        ...{ conversation: conversationId, id: String(sequence), sender },
+      };
+      const follows = {
+        followers: thread?.followerUserIds,
+        unfollowers: thread?.unfollowerUserIds,
+      };
+      if (message.deleted && hasReplies(message) && !encrypted) {
+        named.people.add(sender);
+        yield formatLine({ ...common, timeMs, deleted: true, ...follows });
+      }
       if (message.deleted || content?.message === undefined) continue;
       const reactions =
         message.reactions.length === 0
           ? []
           : await fetchReactions(broker, { raw, reader, sequence });
       for (const { people: users } of reactions) for (const id of users) named.people.add(id);
-      const shape = toExportedMessage(message, content.message, named);
-      for (const { userId } of content.message.text?.entities ?? [])
-        if (listsMentioned && userId !== '') named.people.add(userId);
-      const pinned = pins.has(sequence);
+      named.people.add(sender);
+      const { origin } = content.message;
       yield formatLine({
-        ...getTypeFields('message', owner),
-        conversation: conversationId,
-        ...shape,
-        pinned,
-        reactions,
+        ...{ ...common, senderName: origin?.sender, timeMs: origin?.timeMs ?? timeMs },
+        ...toExportedContent(
+          content.message,
+          listsMentioned ? named : { ...named, people: new Set() },
+        ),
+        ...{ editTimeMs: message.editTimeMs, pinned: pins.has(sequence), reactions, ...follows },
       });
     }
     const last = messages.at(-1);
@@ -118,37 +141,78 @@ export async function* exportConversation(
 
 type TextMessage = NonNullable<NonNullable<Plain<Message>['content']>['message']>;
 
-function toExportedMessage(
-  { sequence, senderUserId, timeMs, editTimeMs }: Plain<Message>,
-  {
-    text: written,
-    origin,
-    replyTo,
-    threadRoot,
-    threadBroadcast,
-    custom,
-    expireAfterMs,
-    attachments,
-  }: TextMessage,
+function hasReplies({ thread }: Plain<Message>): boolean {
+  return (thread?.replyCount ?? 0) > 0;
+}
+
+/** Returns the fields that are not part of the conversation's API resource. */
+async function describeGroup(
+  broker: Broker,
+  { raw, reader, channel }: Omit<ExportedConversation, 'owner'> & { readonly channel: boolean },
   named: ExportReferences,
-): object {
-  named.people.add(senderUserId);
-  // A channel's ID means nothing on another server, so only its name is exported.
-  const entities = written?.entities
-    .filter(({ type }) => type !== 'channel')
-    .map(({ userId, ...entity }) => ({ ...entity, person: userId }));
+): Promise<object> {
+  // Only the operator may see who was removed.
+  const wanted = reader === undefined ? { withRestrictions: true, withRemoved: true } : {};
+  const details =
+    (await readDetails(broker, raw, wanted)) ??
+    (await readDetails(broker, raw, { ...wanted, withRemoved: false }));
+  const restrictions = new Map<string, object>();
+  for (const id of details?.removedUserIds ?? []) restrictions.set(id, { id, removed: true });
+  for (const { user, isBanned: banned, mutedUntilMs } of details?.restrictions ?? []) {
+    const id = encodeId('usr', user);
+    restrictions.set(id, omitEmpty({ id, ...restrictions.get(id), banned, mutedUntilMs }));
+  }
+  const { key = '' } = details ?? {};
+  const remindersOf = key.startsWith(REMINDER_KEY_PREFIX)
+    ? key.slice(REMINDER_KEY_PREFIX.length)
+    : '';
+  for (const id of [...restrictions.keys(), remindersOf]) if (id !== '') named.people.add(id);
   return {
-    id: String(sequence),
-    sender: senderUserId,
-    senderName: origin?.sender,
-    timeMs: origin?.timeMs ?? timeMs,
+    default: channel && (await broker.isDefaultChannel(raw)),
+    restrictions: [...restrictions.values()],
+    remindersOf,
+  };
+}
+
+/** Returns undefined if the shard's leader runs a version that does not know the query or one of its fields. */
+async function readDetails(
+  broker: Broker,
+  raw: Uint8Array,
+  wanted: Fields<DetailsQuery>,
+): Promise<Plain<DetailsAnswer> | undefined> {
+  try {
+    return await broker.readDetails(raw, wanted);
+  } catch (thrown) {
+    if (['PROTOCOL_UNSUPPORTED', 'UNKNOWN_FIELD'].includes(toParleyError(thrown).reason))
+      return undefined;
+    throw thrown;
+  }
+}
+
+/** Returns the fields that a sent message shares with a scheduled one. */
+export function toExportedContent(message: TextMessage, named: ExportReferences): object {
+  const { text: written, replyTo, threadRoot, custom, card, forwardUserId } = message;
+  const entities = (written?.entities ?? []).map(
+    ({ userId, conversationId, userGroupId, userIds, ...entity }) => ({
+      ...{ ...entity, person: userId, conversation: conversationId },
+      ...{ userGroup: userGroupId, people: userIds },
+    }),
+  );
+  for (const id of [forwardUserId, ...entities.map(({ person }) => person)])
+    if (id) named.people.add(id);
+  return {
     text: written?.body,
-    entities: entities?.map(omitEmpty),
+    entities: entities.map(omitEmpty),
     replyTo: String(threadRoot || replyTo || ''),
-    thread: threadRoot > 0 && (threadBroadcast ? 'broadcast' : 'reply'),
-    ...{ editTimeMs, expireAfterMs },
+    thread: threadRoot > 0 && (message.threadBroadcast ? 'broadcast' : 'reply'),
+    forwarded: Boolean(message.forwardOf),
+    forwardedFrom: forwardUserId,
+    expireAfterMs: message.expireAfterMs,
     custom: custom && { schema: custom.schema, data: base64(custom.data) },
-    files: attachments.map((attachment) => toExportedFile(attachment, named)),
+    fallback: message.fallback,
+    poll: message.poll,
+    card: card && { url: card.url, title: card.title, description: card.description },
+    files: message.attachments.map((attachment) => toExportedFile(attachment, named)),
   };
 }
 
@@ -184,7 +248,11 @@ async function fetchReactions(
     const request = { conversationId, sequence, pageSize: PAGE, pageToken };
     const page = await pages.reactions(raw, request, reader);
     for (const { userId, emojis } of page.reactors)
-      for (const emoji of emojis) found.set(emoji, [...(found.get(emoji) ?? []), userId]);
+      for (const emoji of emojis) {
+        const users = found.get(emoji) ?? [];
+        users.push(userId);
+        found.set(emoji, users);
+      }
     pageToken = page.nextPageToken;
     if (pageToken === '') return [...found].map(([emoji, users]) => ({ emoji, people: users }));
   }
@@ -204,11 +272,11 @@ export function formatLine(fields: object): string {
 /** Omits empty fields. */
 function omitEmpty(fields: object): object {
   const nonEmpty = Object.entries(fields).filter(
-    ([, value]: [string, unknown]) =>
+    ([name, value]: [string, unknown]) =>
       value !== undefined &&
       value !== '' &&
       value !== 0 &&
-      value !== false &&
+      (value !== false || TRUE_BY_DEFAULT.has(name)) &&
       !(Array.isArray(value) && value.length === 0),
   );
   return Object.fromEntries(nonEmpty);

@@ -28,6 +28,7 @@ class Recorder {
   readonly #server = new DryRunPort(LIMITS);
   readonly port: ImportPort = {
     importFile: (request) => this.#server.importFile(request),
+    importItems: (request) => this.#server.importItems(request),
     endImport: (request) => this.#server.endImport(request),
     importPeople: async (fields) => {
       const codec = getCodec(admin.ImportPeopleRequestSchema);

@@ -14,6 +14,7 @@ import {
   newRawId,
   parseId,
 } from '../../core/ids.ts';
+import { parseVote } from '../../core/poll-shape.ts';
 import { FEATURES } from '../../api/methods/features.ts';
 import { getCodec, type Plain } from '../../proto/codec.ts';
 import * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
@@ -33,6 +34,12 @@ export interface ImportLimits {
   readonly historyMs: number;
 }
 
+interface Batch {
+  readonly emojiByMessage: Map<string, Set<string>>;
+  readonly rejected: Set<string>;
+  readonly polls: Set<string>;
+}
+
 const SEND_CONTEXT: Parameters<typeof prepareRow>[3] = {
   encodeContent: (content) => getCodec(ContentSchema).encode(content),
   hashPayload: (clientMessageId) => clientMessageId,
@@ -50,6 +57,8 @@ export class DryRunPort implements ImportPort {
   /** Member counts by conversation ID. */
   readonly #channels = new Set<string>();
   readonly #members = new Map<string, number>();
+  /** The latest messages of each conversation, because a later call can add reactions to them. */
+  readonly #batches = new Map<string, Batch>();
 
   constructor(limits: ImportLimits) {
     this.#limits = limits;
@@ -85,15 +94,23 @@ export class DryRunPort implements ImportPort {
     const codec = getCodec(admin.ImportRowsRequestSchema);
     const request = codec.decode(codec.encode(fields));
     this.#countMembers(request.conversationId, request.joined.length);
-    // All the rows of a message are sent in the same request.
-    const emojiByMessage = new Map<string, Set<string>>();
-    const rejected = new Set<string>();
+    const continues = request.rows[0]?.body?.reaction !== undefined;
+    const earlier = continues ? this.#batches.get(request.conversationId) : undefined;
+    const batch: Batch = earlier ?? {
+      emojiByMessage: new Map(),
+      rejected: new Set(),
+      polls: new Set(),
+    };
+    this.#batches.set(request.conversationId, batch);
+    const { rejected, polls } = batch;
     const refused = request.rows.flatMap((row, at) => {
+      if (row.deleted) return [];
       try {
         const hasTarget = row.target.length > 0 && !rejected.has(hex(row.target));
         prepareRow(request, row, hasTarget ? 1 : undefined, SEND_CONTEXT);
         if (row.body?.pin !== undefined) this.#countPin(request.conversationId);
-        countReaction(row, emojiByMessage);
+        if (row.body?.message?.poll !== undefined) polls.add(hex(row.clientMessageId));
+        countReaction(row, batch);
         return [];
       } catch (thrown) {
         rejected.add(hex(row.clientMessageId));
@@ -101,8 +118,10 @@ export class DryRunPort implements ImportPort {
         return [{ row: at, reason, message }];
       }
     });
-    return { refused };
+    return { refused, sequences: request.find.map(() => 1) };
   };
+
+  readonly importItems: ImportPort['importItems'] = async () => ({ refused: [], userGroupIds: [] });
 
   readonly importFile: ImportPort['importFile'] = async (request) => {
     const { ownerUserId = '', requestId = '', mimeType = '', sizeBytes = 0 } = request;
@@ -120,7 +139,10 @@ export class DryRunPort implements ImportPort {
     return { mediaId: encodeId('med', newRawId(1)), partBytes: 0, missing: [] };
   };
 
-  readonly endImport: ImportPort['endImport'] = async () => ({});
+  readonly endImport: ImportPort['endImport'] = async ({ conversationId = '' }) => {
+    this.#batches.delete(conversationId);
+    return {};
+  };
 
   #countMembers(conversationId: string, added: number): void {
     const count = (this.#members.get(conversationId) ?? 0) + added;
@@ -139,9 +161,10 @@ export class DryRunPort implements ImportPort {
 
 function countReaction(
   { body, target }: Plain<admin.ImportedRow>,
-  emojiByMessage: Map<string, Set<string>>,
+  { emojiByMessage, polls }: Batch,
 ): void {
   if (body?.reaction === undefined) return;
+  if (polls.has(hex(target)) && parseVote(body.reaction.emoji) > 0) return;
   const emoji = emojiByMessage.get(hex(target)) ?? new Set();
   const added = canonicalEmoji(body.reaction.emoji);
   if (!emoji.has(added) && emoji.size >= REACTION_KINDS_MAX)

@@ -41,6 +41,9 @@ interface ExportLine {
   readonly text?: string;
   readonly entities?: readonly ExportedEntity[];
   readonly replyTo?: string;
+  readonly forwarded?: boolean;
+  readonly forwardedFrom?: string;
+  readonly deleted?: boolean;
   readonly files?: readonly PageFile[];
   readonly reactions?: readonly { readonly emoji: string; readonly people: readonly string[] }[];
 }
@@ -201,11 +204,26 @@ function renderMessage(
   return [
     `<article id="c${place}-${escapeHtml(id)}"${own}>`,
     `<b>${escapeHtml(senderName ?? getName(sender))}</b> ${renderTime(timeMs)}${answers}`,
+    renderNotice(entry, getName),
     text === '' ? '' : `<p>${renderText(text, entry.entities ?? [])}</p>`,
     ...files.map((file) => renderFile(file, hasFile(file.path))),
     reactions.length === 0 ? '' : `<small>${reactions.join(' · ')}</small>`,
     '</article>\n',
   ].join('');
+}
+
+/** Explains a message whose text is missing or is not the sender's own. */
+function renderNotice(
+  { deleted, forwarded, forwardedFrom }: ExportLine,
+  getName: ExportPageOptions['getName'],
+): string {
+  const notice =
+    deleted === true
+      ? localize('This message was deleted.', 'Diese Nachricht wurde gelöscht.')
+      : forwardedFrom === undefined
+        ? forwarded === true && localize('Forwarded', 'Weitergeleitet')
+        : `${localize('Forwarded from', 'Weitergeleitet von')} ${escapeHtml(getName(forwardedFrom))}`;
+  return notice === false ? '' : `<p><small>${notice}</small></p>`;
 }
 
 /** Writes each link's URL after its label, so that the URL is not lost when the page is printed or copied. */

@@ -2,8 +2,8 @@
 import { BUILT_IN, type ApplicationId } from '../../core/application.ts';
 import { isApplicationOwned } from '../../core/conversation-owner.ts';
 import { toParleyError } from '../../core/errors.ts';
-import type { Plain } from '../../proto/codec.ts';
-import type { DetailsAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import type { Fields, Plain } from '../../proto/codec.ts';
+import type { DetailsAnswer, DetailsQuery } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { ApplicationDirectory } from '../applications/contract.ts';
 import type { IdResolver } from '../applications/id-resolver.ts';
 
@@ -17,7 +17,12 @@ export interface OwningApplication {
 export interface OwnerSources {
   readonly applications: Pick<ApplicationDirectory, 'get'>;
   readonly ids: Pick<IdResolver, 'resolveUsers'>;
-  readonly broker: { readDetails(conversation: Uint8Array): Promise<Plain<DetailsAnswer>> };
+  readonly broker: {
+    readDetails(
+      conversation: Uint8Array,
+      wanted?: Fields<DetailsQuery>,
+    ): Promise<Plain<DetailsAnswer>>;
+  };
 }
 
 /** Returns undefined for the workspace's conversations. */

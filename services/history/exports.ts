@@ -41,6 +41,8 @@ export interface ExportSelection {
   readonly reader?: Uint8Array;
   /** For a user's own export, returns the data that the server has about them. */
   readonly account?: () => Promise<AccountExport>;
+  /** For an export of everything, yields the lines that belong to no conversation. */
+  readonly items?: (named: ExportReferences) => AsyncIterable<string>;
   /** If true, deleted content that is on hold is also exported. */
   readonly held?: boolean;
   /** Called before each chunk is returned. If it rejects, the export is aborted. */
@@ -178,9 +180,10 @@ export class Exports {
     const kept = new Set<string>();
     const addFiles = async ({ files }: ExportReferences): Promise<void> => {
       for (const file of new Map(files.map((one) => [one.path, one])).values()) {
-        const bytes = await this.#open(file);
+        // A forwarded message shares its files with the original.
+        const bytes = kept.has(file.path) ? undefined : await this.#open(file);
         if (bytes === undefined) continue;
-        if (account !== undefined) kept.add(file.path);
+        kept.add(file.path);
         await add(file.path, bytes);
       }
     };
@@ -207,6 +210,11 @@ export class Exports {
       if (first.done === true) continue;
       await add(`held/${name}.ndjson`, prepend(first.value, lines));
       await addFiles(erased);
+    }
+    if (wanted.items !== undefined) {
+      const named: ExportReferences = { people: users, files: [] };
+      await add('workspace.jsonl', wanted.items(named));
+      await addFiles(named);
     }
     const names = new Map<string, string>();
     await add('people.jsonl', exportUsers(this.#options, wanted, [...users], names));
@@ -250,7 +258,7 @@ async function* prepend(first: string, rest: AsyncIterable<string>): AsyncGenera
 }
 
 async function* exportConversations(
-  broker: BrokerQueries,
+  broker: ExportsOptions['broker'],
   conversations: readonly ExportedConversation[],
 ): AsyncGenerator<string> {
   for (const conversation of conversations)
@@ -271,7 +279,7 @@ async function* exportUsers(
       // Mark these accounts so that an import does not create sign-in links for them. Webhooks never sign in, and
       // guests do not come back.
       const bot = kind === 'bot' || kind === 'service';
-      const gone = isGone === true || kind === 'guest';
+      const gone = isGone === true || kind === 'guest' || kind === 'deleted';
       const owner = owners.get(id);
       // An erased user's external ID can still be cached.
       const externalId = reader === undefined && kind !== 'deleted' ? owner?.reference : '';

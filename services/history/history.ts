@@ -19,13 +19,18 @@ import { findConversationOwner, type OwnerSources } from './export-owners.ts';
 import { Exports, type ExportSelection } from './exports.ts';
 import { withHeldNames, type HeldNames } from './held-names.ts';
 import { Imports, type ImportHandlers } from './imports.ts';
+import { storeItems } from './imported-items.ts';
+import { exportItems } from './item-lines.ts';
+import type { WorkspacePort } from './workspace-port.ts';
 import { exportAccount } from './account-export.ts';
 import type { AdminHandlers } from '../admin/admin-calls.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
 import type { PublishDependencies } from '../../api/runtime/service-send.ts';
 import type { NameReservations } from '../../api/conversations/channel-names.ts';
 
-export interface HistoryHandlers extends ImportHandlers, Pick<AdminHandlers, 'readExport'> {
+export interface HistoryHandlers
+  extends ImportHandlers,
+    Pick<AdminHandlers, 'readExport' | 'importItems'> {
   /** `gone` returns the disabled accounts. */
   startExport(
     request: Parameters<AdminHandlers['startExport']>[0],
@@ -50,8 +55,8 @@ interface HistoryOptions extends OwnerSources {
     };
   readonly identity: IdentityService;
   readonly files: MediaService & MediaReader;
-  /** Returns additional fields for a user's own export. */
-  readonly exportWorkspaceData: (userId: string) => Promise<object | undefined>;
+  /** Returns undefined until the workspace services have started. */
+  readonly getWorkspace: () => WorkspacePort | undefined;
   /** The secret that export links are derived from. */
   readonly secret: Uint8Array;
   readonly audit: Pick<AuditLog, 'enqueue'> & Pick<AuditStore, 'list'>;
@@ -88,6 +93,8 @@ export class History implements HistoryHandlers, ExportCalls {
     this.#imports.importRows(request);
   readonly importFile: HistoryHandlers['importFile'] = (request) =>
     this.#imports.importFile(request);
+  readonly importItems: HistoryHandlers['importItems'] = async (request) =>
+    storeItems({ ...this.#options, workspace: this.#workspace, clock: REAL_CLOCK }, request);
   readonly endImport: HistoryHandlers['endImport'] = (request) => this.#imports.endImport(request);
 
   readonly startExport: HistoryHandlers['startExport'] = async (request, gone, heldNames) => {
@@ -102,7 +109,11 @@ export class History implements HistoryHandlers, ExportCalls {
     if (one !== undefined && !(await this.#canExport(one, held)))
       throw new ParleyError('CONVERSATION_UNKNOWN', 'conversation not found');
     const conversations = one === undefined ? () => this.#listAllConversations() : () => [one];
-    const wanted = { conversations, getUsers: this.#createUserLookup(gone), held };
+    const sources = { database: this.#database, workspace: this.#workspace };
+    const wanted: ExportSelection = {
+      ...{ conversations, getUsers: this.#createUserLookup(gone), held },
+      ...(one === undefined && { items: (named) => exportItems(sources, named) }),
+    };
     return { exportId: this.#exports.start(withHeldNames(wanted, heldNames)) };
   };
 
@@ -128,6 +139,12 @@ export class History implements HistoryHandlers, ExportCalls {
     return this.#exports.read(id);
   }
 
+  get #workspace(): WorkspacePort {
+    const workspace = this.#options.getWorkspace();
+    if (workspace !== undefined) return workspace;
+    throw new ParleyError('BACKEND_UNAVAILABLE', 'the server is starting: try again shortly');
+  }
+
   /** Selects everything that the user can read, plus the user's own data. */
   #selectUserData(userId: string): ExportSelection {
     const { identity, broker, shards, audit } = this.#options;
@@ -145,7 +162,7 @@ export class History implements HistoryHandlers, ExportCalls {
       },
       account: async () => ({
         ...(await exportAccount(identity, audit, caller)),
-        ...(await this.#options.exportWorkspaceData(userId)),
+        ...(await this.#workspace.exportUser(userId)),
       }),
       getUsers: (ids) => identity.getUsers(caller, ids),
     };

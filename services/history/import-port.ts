@@ -14,6 +14,7 @@ export interface ImportPort {
   >;
   readonly importRows: Call<admin.ImportRowsRequest, admin.ImportRowsResponse>;
   readonly importFile: Call<admin.ImportFileRequest, admin.ImportFileResponse>;
+  readonly importItems: Call<admin.ImportItemsRequest, admin.ImportItemsResponse>;
   readonly endImport: Call<admin.EndImportRequest, admin.EndImportResponse>;
 }
 
@@ -44,6 +45,7 @@ export function withRetries(port: ImportPort, pause: (ms: number) => Promise<voi
     importConversation: (request) => retry(() => port.importConversation(request)),
     importRows: (request) => retry(() => port.importRows(request)),
     importFile: (request) => retry(() => port.importFile(request)),
+    importItems: (request) => retry(() => port.importItems(request)),
     endImport: (request) => retry(() => port.endImport(request)),
   };
 }

@@ -2,6 +2,8 @@
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { hex, sameBytes } from '../../core/bytes.ts';
 import { COMMAND_KIND, commandKey, NO_ID, type CreateGroupCommand } from '../../core/command.ts';
+import { REMINDER_KEY_PREFIX } from '../../core/conversation-owner.ts';
+import { SYSTEM_USER } from '../../core/system-user.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { ROLE, ROLES } from '../../core/facts.ts';
@@ -20,6 +22,9 @@ import {
   encodeImportedGroupDm,
   hasSlackGroupDmPurpose,
 } from './imported-group-dms.ts';
+import type { StandingAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import type { Member } from '../../proto/gen/parley/v1/types_pb.ts';
+import { DEFAULTS_MAX } from '../workspace/channels/default-channels.ts';
 import { deriveGroupRequestId } from './row-names.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
 import type { NameReservations } from '../../api/conversations/channel-names.ts';
@@ -28,7 +33,10 @@ import { createChannel } from './imported-channels.ts';
 type GroupRequest = Plain<admin.ImportConversationRequest>;
 
 interface ImportedGroupsOptions {
-  readonly broker: Pick<BrokerQueries, 'standing' | 'pages' | 'requireLevel' | 'findChannels'>;
+  readonly broker: Pick<
+    BrokerQueries,
+    'standing' | 'pages' | 'requireLevel' | 'findChannels' | 'listMembers'
+  >;
   readonly shards: ShardCount;
   readonly channelNames: NameReservations;
   /** Resolves to false while the feature is disabled or an upgrade is unfinished. */
@@ -96,18 +104,88 @@ export class ImportedGroups {
     return isRenamed;
   }
 
+  /** Creates the group that later reminders also use. */
+  async openReminders(key: Uint8Array, request: GroupRequest): Promise<void> {
+    const { broker, propose } = this.#options;
+    await broker.requireLevel(key, FEATURE_LEVEL.hardening);
+    if ((await broker.standing.standing(key, WITH_MEMBERS)) !== undefined) return;
+    const user = parseId('usr', request.remindersUserId, 'remindersUserId');
+    const create = encodeCommand({
+      ...{ kind: COMMAND_KIND.upsertGroup, timeMs: 0, key, caller: SYSTEM_USER },
+      ...{ applicationKey: REMINDER_KEY_PREFIX + request.remindersUserId, name: 'Reminders' },
+      ...{ settings: {}, members: request.members.length === 0 ? [] : [user] },
+    });
+    await propose(create, request.timeMs);
+  }
+
+  /** Removes, bans and mutes users. Fails if the group was not created by an import. */
+  async restrictUsers(key: Uint8Array, request: Plain<admin.ImportRowsRequest>): Promise<void> {
+    const { broker, propose } = this.#options;
+    if (request.restricted.length === 0) return;
+    const state = await broker.standing.standing(key, WITH_MEMBERS);
+    checkImported(key, request, state, 'restricted');
+    // Nobody can join a group DM.
+    if (state?.conversation?.groupDm === true) return;
+    await broker.requireLevel(key, FEATURE_LEVEL.hardening);
+    const members = new Map((await broker.listMembers(key)).map((each) => [each.userId, each]));
+    for (const { userId, removed, banned, mutedUntilMs } of request.restricted) {
+      const user = parseId('usr', userId, 'restricted');
+      const member = members.get(userId);
+      const mayExclude = member === undefined || (await this.#isImportedJoin(key, member));
+      const needsBan = mayExclude && removed && !(await this.#remove(key, user));
+      const isBanned = needsBan || (mayExclude && banned);
+      if (!isBanned && mutedUntilMs === 0) continue;
+      const restriction = {
+        ...(isBanned && { isBanned }),
+        ...(mutedUntilMs > 0 && { mutedUntilMs }),
+      };
+      const header = { timeMs: 0, key, caller: SYSTEM_USER };
+      const command = encodeCommand({
+        kind: COMMAND_KIND.restrictUser,
+        ...header,
+        user,
+        ...restriction,
+      });
+      await propose(command, LATEST_ROW_TIME);
+    }
+  }
+
+  /** Only a member can be removed, so the user first joins without any history. Returns false if the group is full. */
+  async #remove(key: Uint8Array, user: Uint8Array): Promise<boolean> {
+    const { propose } = this.#options;
+    const change = { timeMs: 0, key, users: [user], role: ROLE.member };
+    try {
+      await propose(
+        encodeCommand({ kind: COMMAND_KIND.addMembers, ...change, caller: user }),
+        LATEST_ROW_TIME,
+      );
+    } catch (thrown) {
+      if (toParleyError(thrown).reason === 'GROUP_FULL') return false;
+      throw thrown;
+    }
+    const removal = { ...change, caller: SYSTEM_USER, change: 'removed' } as const;
+    await propose(encodeCommand({ kind: COMMAND_KIND.manageMembers, ...removal }), LATEST_ROW_TIME);
+    return true;
+  }
+
+  /** Only in an import do users add themselves. This recognizes a removal that was interrupted after its join. */
+  async #isImportedJoin(
+    key: Uint8Array,
+    { userId, joinSequence }: Plain<Member>,
+  ): Promise<boolean> {
+    const request = { conversationId: encodeId('cnv', key), sequence: joinSequence };
+    const { messages } = await this.#options.broker.pages.messages(key, request);
+    const { change, by } = messages[0]?.content?.member ?? {};
+    return change === 'added' && by === userId;
+  }
+
   /** Adds members without giving them access to the existing rows. Fails if the group was not created by an import. */
   async addLateMembers(key: Uint8Array, request: Plain<admin.ImportRowsRequest>): Promise<void> {
     const { broker, propose } = this.#options;
-    const { joined: members, source } = request;
+    const { joined: members } = request;
     if (members.length === 0) return;
     const before = await broker.standing.standing(key, WITH_MEMBERS);
-    const creator = decodeId('usr', before?.conversation?.creatorUserId ?? '') ?? NO_ID;
-    if (!sameBytes(groupConversationRaw(creator, deriveGroupRequestId(source, request.key)), key))
-      throw badField(
-        'joined',
-        'is allowed only for a group that was imported with this source and key',
-      );
+    checkImported(key, request, before, 'joined');
     await broker.requireLevel(key, FEATURE_LEVEL.hardening);
     const hadOwner = before?.members.some(({ role }) => role === 'owner') === true;
     for (const { userId, role, joinTimeMs, keepMs } of members) {
@@ -199,11 +277,15 @@ export class ImportedGroups {
   }
 
   /** Call this after the messages, because an automatic join would move later messages to the current time. */
-  async setFirstDefault(key: Uint8Array, timeMs: number): Promise<void> {
+  async setDefault(
+    key: Uint8Array,
+    { timeMs, addsDefault }: Plain<admin.EndImportRequest>,
+  ): Promise<void> {
     const { broker, shards, propose } = this.#options;
     const group = (await broker.standing.standing(key, WITH_MEMBERS))?.conversation;
     if (group?.channel !== true || group.archived || group.closed) return;
-    if ((await broker.findChannels(shards, { defaultsOnly: true, limit: 1 })).length > 0) return;
+    const limit = addsDefault ? DEFAULTS_MAX : 1;
+    if ((await broker.findChannels(shards, { defaultsOnly: true, limit })).length >= limit) return;
     const properties = { isDefault: true };
     await propose(encodeCommand({ ...UPDATE, key, caller: NO_ID, properties }), timeMs);
   }
@@ -228,6 +310,8 @@ export class ImportedGroups {
 }
 
 const PAGE = 200;
+/** An imported row is never dated before the row that precedes it. */
+const LATEST_ROW_TIME = 1;
 const UPDATE = { kind: COMMAND_KIND.updateConversation, timeMs: 0, ifVersion: 0 };
 const WITH_MEMBERS = { through: 0, changesThrough: 0 };
 
@@ -236,6 +320,17 @@ export function checkGroupSettings(group: Pick<GroupRequest, 'slowModeMs' | 'kee
     throw badField('slowModeMs', 'must be between 0 and 24 hours');
   if (group.keepMs < 0 || group.keepMs > RETENTION_MS_MAX)
     throw badField('keepMs', 'is not between 0 and 100 years');
+}
+
+function checkImported(
+  raw: Uint8Array,
+  { source, key }: Plain<admin.ImportRowsRequest>,
+  state: Plain<StandingAnswer> | undefined,
+  field: string,
+): void {
+  const creator = decodeId('usr', state?.conversation?.creatorUserId ?? '') ?? NO_ID;
+  if (!sameBytes(groupConversationRaw(creator, deriveGroupRequestId(source, key)), raw))
+    throw badField(field, 'is allowed only for a group that was imported with this source and key');
 }
 
 function parseRole(name: string | undefined): number {

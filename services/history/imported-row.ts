@@ -10,7 +10,7 @@ import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 
 /** `target` is the sequence number of the message that the row replies to or changes. */
 export function prepareRow(
-  { conversationId, directUserIds }: Plain<admin.ImportRowsRequest>,
+  request: Plain<admin.ImportRowsRequest>,
   { senderUserId, clientMessageId, body, inThread }: Plain<admin.ImportedRow>,
   target: number | undefined,
   context: PublishDependencies['surroundings'],
@@ -18,15 +18,36 @@ export function prepareRow(
   const caller = resolveCaller(senderUserId, ['act_as', 'import', KEEPS_GROUP_MENTIONS]);
   if (body?.delete !== undefined)
     throw new ParleyError('BAD_FIELD', 'an import cannot delete messages', { field: 'body' });
+  const prepared = prepareImportedSend(
+    request,
+    { clientMessageId, caller },
+    withTarget(body, target, inThread),
+    context,
+  );
+  const forwardUserId = body?.message?.forwardUserId ?? '';
+  const { content } = prepared;
+  if (forwardUserId === '' || content?.message === undefined) return { caller, send: prepared };
+  // `prepareSend` removes the author that a sender claims, but an import may write on behalf of any user.
+  const attributed = { ...content, message: { ...content.message, forwardUserId } };
+  return { caller, send: { ...prepared, command: (veto) => prepared.command(veto, attributed) } };
+}
+
+export function prepareImportedSend(
+  { conversationId, directUserIds }: Plain<admin.ImportRowsRequest>,
+  { clientMessageId, caller }: { readonly clientMessageId: Uint8Array; readonly caller: Caller },
+  body: Body,
+  context: PublishDependencies['surroundings'],
+): PreparedSend {
+  const senderUserId = caller.userId;
   const other = directUserIds.find((id) => id !== senderUserId) ?? senderUserId;
   if (directUserIds.length > 0) checkDirect(conversationId, caller.user, other);
   const to = directUserIds.length === 0 ? conversationId : `direct:${other}`;
   const numbers = { outboxId: '', clientSeq: 0, after: 0 };
   const named = { to, clientMessageId: encodeUuid(clientMessageId), ...numbers };
-  return {
-    caller,
-    send: prepareSend({ ...named, body: withTarget(body, target, inThread) }, caller, context),
-  };
+  // Disabling these features must not turn a forward into the sender's own words, or expose a placeholder.
+  const isForced = body?.delete !== undefined || Boolean(body?.message?.forwardOf);
+  const forced = isForced && { features: [...context.features, 'forwarding', 'delete'] };
+  return prepareSend({ ...named, body }, caller, forced ? { ...context, ...forced } : context);
 }
 
 /** The audit log records `conversationId`, so the row must not be written to any other conversation. */

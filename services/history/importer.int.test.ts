@@ -49,8 +49,10 @@ class FakeServer implements ImportPort {
       const name = hex(row.clientMessageId ?? new Uint8Array(0));
       if (!this.rows.has(name)) this.rows.set(name, row);
     }
-    return { refused: [] };
+    return { refused: [], sequences: [] };
   };
+
+  readonly importItems: ImportPort['importItems'] = async () => ({ refused: [], userGroupIds: [] });
 
   readonly importFile: ImportPort['importFile'] = async ({ part = 0, data }) => {
     if (part === 3 && this.processing-- > 0) throw new ParleyError('MEDIA_NOT_READY', 'wait');

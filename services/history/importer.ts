@@ -4,14 +4,18 @@
  */
 import { SYSTEM_USER_ID } from '../../core/system-user.ts';
 import { toParleyError } from '../../core/errors.ts';
+import { encodeId, groupConversationRaw, parseId } from '../../core/ids.ts';
+import { truncate } from '../../core/text-cleanup.ts';
 import type { Fields } from '../../proto/codec.ts';
 import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { Archive } from './archive.ts';
 import type { SourceConversation, SourceMember, SourceUser } from './contract.ts';
 import { ConversationImport, type JoiningMember } from './conversation-import.ts';
 import { isTemporary, withRetries, type ImportPort } from './import-port.ts';
+import { importItems, importUserGroups } from './item-import.ts';
+import type { KeyResolver } from './message-content.ts';
 import type { ParsedHistory } from './read-history.ts';
-import { TIME_US_MAX } from './row-names.ts';
+import { deriveGroupRequestId, TIME_US_MAX } from './row-names.ts';
 import { truncateLine } from '../../core/truncate-line.ts';
 import { CHANNEL_DEFAULTS } from '../../core/channel-rules.ts';
 
@@ -52,6 +56,12 @@ const WARNING = { isExpected: true };
 export class Importer {
   readonly #options: ImporterOptions;
   readonly #users = new Map<string, Promise<ImportedUser | undefined>>();
+  #userGroupIds: ReadonlyMap<string, string> = new Map();
+  readonly #resolver: KeyResolver = {
+    resolveUserId: (key) => this.#resolveUserId(key),
+    resolveChannelId: (key) => this.#resolveChannelId(key),
+    resolveUserGroupId: async (key) => this.#userGroupIds.get(key),
+  };
 
   constructor(options: ImporterOptions) {
     this.#options = { ...options, port: withRetries(options.port, options.pause) };
@@ -78,14 +88,22 @@ export class Importer {
     const active = people.filter((user) => isActive(toImportedPerson(user, this.#options)));
     for (const some of paginate(active, USERS_AT_ONCE)) this.#importUsers(some);
     const users = await Promise.all(active.map(async ({ key }) => this.#users.get(key)));
-    const waiting = [...history.conversations.values()];
+    this.#userGroupIds = await importUserGroups({ ...this.#options, ...this.#resolver });
+    const all = [...history.conversations.values()];
+    await this.#importConversations(all.filter(({ remindersOf }) => remindersOf === undefined));
+    // Reminders refer to the messages of other conversations.
+    await this.#importConversations(all.filter(({ remindersOf }) => remindersOf !== undefined));
+    await importItems({ ...this.#options, ...this.#resolver });
+    for (const user of people) await this.#reportUser(user);
+    return users.filter((user) => user !== undefined);
+  }
+
+  async #importConversations(waiting: SourceConversation[]): Promise<void> {
     const worker = async (): Promise<void> => {
       for (let next = waiting.shift(); next !== undefined; next = waiting.shift())
         await this.#importConversation(next);
     };
     await Promise.all(Array.from({ length: CONVERSATIONS_AT_ONCE }, worker));
-    for (const user of people) await this.#reportUser(user);
-    return users.filter((user) => user !== undefined);
   }
 
   async #reportUser({ key, username, isBot, isGuest, isGone }: SourceUser): Promise<void> {
@@ -132,6 +150,16 @@ export class Importer {
     return (await this.#users.get(key))?.userId;
   }
 
+  /** A group's ID is derived from its source, so a link can precede the import of its channel. */
+  async #resolveChannelId(key: string): Promise<string | undefined> {
+    const { history, source } = this.#options;
+    const channel = history.conversations.get(key);
+    if (channel?.kind !== 'group') return undefined;
+    const creator = (await this.#resolveUserId(channel.creator)) ?? (await this.#getImportBotId());
+    const requestId = deriveGroupRequestId(source, key);
+    return encodeId('cnv', groupConversationRaw(parseId('usr', creator, 'creator'), requestId));
+  }
+
   /**
    * Returns the import bot, which acts as the creator of groups whose creator is unknown and as the owner of groups
    * that no one else can own.
@@ -159,10 +187,16 @@ export class Importer {
       const loss = { kind: 'conversations', isExpected: true } as const;
       return report.note('direct conversations without messages', key, loss);
     }
-    const resolveUserId = (user: string): Promise<string | undefined> => this.#resolveUserId(user);
-    const messages = new ConversationImport({ ...this.#options, key, resolveUserId });
+    const getImportBotId = (): Promise<string> => this.#getImportBotId();
+    const messages = new ConversationImport({
+      ...this.#options,
+      ...this.#resolver,
+      key,
+      getImportBotId,
+    });
     try {
-      const { request, joining } = await this.#planMembers(conversation);
+      const { request, joining } =
+        (await this.#planReminders(conversation)) ?? (await this.#planMembers(conversation));
       const { conversationId, resumeAt, duplicateName } = await port.importConversation(request);
       if (duplicateName && !archived) report.note(DUPLICATE_NAME, name, WARNING);
       const directUserIds = kind === 'direct' ? request.members.map(({ userId }) => userId) : [];
@@ -175,6 +209,7 @@ export class Importer {
         messageTimerMs,
         isDefault: conversation.isDefault === true,
         groupDm: conversation.isGroupDm === true,
+        addsDefault: conversation.addsDefault === true,
       });
       report.add('imported', { conversations: 1 });
     } catch (thrown) {
@@ -192,6 +227,18 @@ export class Importer {
       report.note(what, place, { kind: 'conversations' });
       messages.skipRest(name || key);
     }
+  }
+
+  /** Returns undefined unless the conversation is a Reminders group. */
+  async #planReminders({ key, remindersOf, timeMs, members = [] }: SourceConversation) {
+    const userId = remindersOf === undefined ? undefined : await this.#resolveUserId(remindersOf);
+    if (userId === undefined) return undefined;
+    const request = {
+      ...{ source: this.#options.source, key, kind: 'group', timeMs: timeMs || 1 },
+      remindersUserId: userId,
+      members: members.length === 0 ? [] : [{ userId }],
+    };
+    return { request, joining: [] };
   }
 
   /** Splits the members into those who can read the whole history and those who join partway through it. */
@@ -223,12 +270,13 @@ export class Importer {
       .filter((member) => !isInitial(member))
       .map((member) => (member.role === 'owner' ? { ...member, keepMs } : member));
     const name = truncateLine(conversation.name, NAME_MAX);
-    const description = truncateLine(conversation.description, DESCRIPTION_MAX);
+    const fullDescription = conversation.description.replace(/[^\P{Cc}\n]+/gu, ' ').trim();
+    const description = truncate(fullDescription, DESCRIPTION_MAX);
     const topic = truncateLine(conversation.topic ?? '', TOPIC_MAX);
     if (
       topic !== truncateLine(conversation.topic ?? '', Infinity) ||
       name !== truncateLine(conversation.name, Infinity) ||
-      description !== truncateLine(conversation.description, Infinity)
+      description !== fullDescription
     )
       history.report.note('group names, topics or descriptions that were shortened', name, WARNING);
     return {

@@ -122,7 +122,7 @@ describe('an import during an unfinished upgrade', () => {
       await imports.importRows(
         getCodec(ImportRowsRequestSchema).fromJson({ conversationId, rows }),
       ),
-      { refused: [] },
+      { refused: [], sequences: [] },
     );
     const sent = new SendView(commands.at(-1) ?? assert.fail());
     assert.deepEqual([sent.threadRoot, sent.target], [0, commands.length - 1]);

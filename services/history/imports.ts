@@ -19,18 +19,25 @@ import {
   groupConversationRaw,
   parseId,
 } from '../../core/ids.ts';
+import { REMINDER_KEY_PREFIX } from '../../core/conversation-owner.ts';
+import { deriveKeyedGroup } from '../../core/system-user.ts';
 import { setOriginTime } from '../../core/origin-time.ts';
 import type { ShardCount } from '../../core/shard-count.ts';
-import { referenceFiles, type PublishDependencies } from '../../api/runtime/service-send.ts';
-import type { Fields, Plain } from '../../proto/codec.ts';
+import {
+  referenceFiles,
+  resolveCaller,
+  type PublishDependencies,
+} from '../../api/runtime/service-send.ts';
+import { getCodec, type Fields, type Plain } from '../../proto/codec.ts';
+import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
-import { deriveConversationTag, deriveGroupRequestId } from './row-names.ts';
+import { deriveConversationTag, deriveGroupRequestId, deriveUnorderedName } from './row-names.ts';
 import type { IdentityService } from '../identity/contract.ts';
 import { parseUserId } from '../identity/new-ids.ts';
 import type { MediaService } from '../media/contract.ts';
 import { PART_BYTES, countParts } from '../media/ports.ts';
 import { ImportedGroups } from './imported-groups.ts';
-import { prepareRow } from './imported-row.ts';
+import { prepareImportedSend, prepareRow } from './imported-row.ts';
 import type { AdminHandlers } from '../admin/admin-calls.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
 import type { NameReservations } from '../../api/conversations/channel-names.ts';
@@ -61,6 +68,8 @@ const PAGE = 200;
 /** The number of rows per conversation that can be looked up by name without reading the log. */
 const KNOWN_MAX = 8192;
 const CONVERSATIONS_MAX = 16;
+/** A placeholder has this text until it is deleted, directly after it is stored. */
+const PLACEHOLDER_TEXT = 'The first message of this thread is not in the export.';
 
 /** Maps each row name to its sequence number, which may still be pending. */
 type SequenceCache = Map<string, number | Promise<number>>;
@@ -95,8 +104,10 @@ export class Imports implements ImportHandlers {
   ): Promise<Fields<admin.ImportConversationResponse>> {
     const tag = deriveConversationTag(request.source, request.key);
     const rows = await this.#readNewestRows(raw, tag);
-    const duplicateName =
-      request.kind !== 'direct' && (await this.#groups.open(raw, request, rows.length > 0));
+    let duplicateName = false;
+    if (request.remindersUserId !== '') await this.#groups.openReminders(raw, request);
+    else if (request.kind !== 'direct')
+      duplicateName = await this.#groups.open(raw, request, rows.length > 0);
     this.#sequenceCaches.delete(hex(raw));
     const known = this.#getSequenceCache(raw);
     for (const { name, sequence } of rows) known.set(hex(name), sequence);
@@ -112,7 +123,7 @@ export class Imports implements ImportHandlers {
 
   readonly importRows: ImportHandlers['importRows'] = async (request) => {
     const { conversationId } = request;
-    for (const field of ['rows', 'joined'] as const)
+    for (const field of ['rows', 'joined', 'restricted', 'find'] as const)
       if (request[field].length > ROWS_MAX)
         throw new ParleyError('BAD_FIELD', `${field} has more than ${ROWS_MAX} items`, { field });
     const raw = parseId('cnv', conversationId, 'conversationId');
@@ -145,13 +156,19 @@ export class Imports implements ImportHandlers {
     const known = this.#getSequenceCache(raw);
     const refused: Fields<admin.RefusedRow>[] = [];
     let passing: ParleyError | undefined;
+    const reject = (at: number, error: ParleyError): void => {
+      if (isTransient(error)) passing = error;
+      else refused.push({ row: at, reason: error.reason, message: error.message });
+    };
     const inFlight = new Set<Promise<void>>();
     for (const [at, row] of rows.entries()) {
       const name = hex(row.clientMessageId);
-      if (known.has(name)) continue;
-      const target = await this.#findTargetSequence(raw, row);
+      if (known.has(name) && !row.deleted) continue;
+      const target = await this.#resolveTarget(raw, request, row).catch(toParleyError);
+      if (target instanceof ParleyError) reject(at, target);
       // Stop after a transient error, because this row's target might not be imported until the next attempt.
       if (passing !== undefined) break;
+      if (target instanceof ParleyError || row.deleted) continue;
       // Wait for the command to be built before moving on. Otherwise later rows would overtake rows that need a file
       // lookup.
       const command = await this.#buildCommand(request, row, target).catch(toParleyError);
@@ -164,10 +181,7 @@ export class Imports implements ImportHandlers {
         (landed) => void known.set(name, landed),
         (thrown: unknown) => {
           known.delete(name);
-          const error = toParleyError(thrown);
-          const { reason, message } = error;
-          if (isTransient(error)) passing = error;
-          else refused.push({ row: at, reason, message });
+          reject(at, toParleyError(thrown));
         },
       );
       const done = settled.finally(() => inFlight.delete(done));
@@ -178,7 +192,67 @@ export class Imports implements ImportHandlers {
     evictOldest(known, KNOWN_MAX);
     // The caller will resend all the rows, and we recognize the ones that were already imported by their names.
     if (passing !== undefined) throw passing;
-    return { refused };
+    await this.#groups.restrictUsers(raw, request);
+    const sequences: number[] = [];
+    for (const { clientMessageId, timeMs } of request.find)
+      sequences.push((await this.#findSequence(raw, clientMessageId, timeMs)) ?? 0);
+    return { refused, sequences };
+  }
+
+  /** Returns the sequence of the row's target, if it has one. Stores any deleted message that the row needs or is. */
+  async #resolveTarget(
+    raw: Uint8Array,
+    request: Plain<admin.ImportRowsRequest>,
+    row: Plain<admin.ImportedRow>,
+  ): Promise<number | undefined> {
+    const known = this.#getSequenceCache(raw);
+    const { placeholder, target, targetTimeMs } = row;
+    if (row.deleted)
+      return this.#storeDeleted(raw, request, row, await known.get(hex(row.clientMessageId)));
+    if (placeholder === undefined || !row.inThread)
+      return this.#findSequence(raw, target, targetTimeMs);
+    const { clientMessageId, timeMs } = placeholder;
+    const key = `root ${hex(clientMessageId)}`;
+    const root =
+      (await known.get(key)) ??
+      (await this.#findSequence(raw, target, targetTimeMs)) ??
+      (await this.#storeDeleted(
+        raw,
+        request,
+        placeholder,
+        await this.#findSequence(raw, clientMessageId, timeMs),
+      ));
+    known.set(key, root);
+    return root;
+  }
+
+  /** Sends a placeholder unless it is already `stored`, and deletes it. Other messages are never deleted. */
+  async #storeDeleted(
+    raw: Uint8Array,
+    request: Plain<admin.ImportRowsRequest>,
+    { clientMessageId: name, timeMs, senderUserId }: Plain<admin.ImportedMessage>,
+    stored: number | undefined,
+  ): Promise<number> {
+    const { broker, surroundings } = this.#options;
+    const caller = resolveCaller(senderUserId, ['act_as', 'import']);
+    const send = async (clientMessageId: Uint8Array, content: object): Promise<number> => {
+      const body = getCodec(ContentSchema).fromJson(content);
+      const prepared = prepareImportedSend(
+        request,
+        { clientMessageId, caller },
+        body,
+        surroundings,
+      );
+      return (await this.#propose(prepared.command(), timeMs)).sequence;
+    };
+    const sequence =
+      stored ?? (await send(name, { message: { text: { body: PLACEHOLDER_TEXT }, silent: true } }));
+    this.#getSequenceCache(raw).set(hex(name), sequence);
+    const { conversationId } = request;
+    const [message] = (await broker.pages.messages(raw, { conversationId, sequence })).messages;
+    if (message?.content?.message?.text?.body === PLACEHOLDER_TEXT)
+      await send(deriveUnorderedName(name, 'delete'), { delete: { target: { sequence } } });
+    return sequence;
   }
 
   readonly importFile: ImportHandlers['importFile'] = async (request) => {
@@ -238,7 +312,7 @@ export class Imports implements ImportHandlers {
         }),
       );
     await this.#groups.finish(raw, request);
-    if (request.isDefault) await this.#groups.setFirstDefault(raw, timeMs);
+    if (request.isDefault) await this.#groups.setDefault(raw, request);
     return {};
   };
 
@@ -283,18 +357,27 @@ export class Imports implements ImportHandlers {
     return found;
   }
 
-  /** Returns undefined if the row does not have a target or the target does not exist. */
-  async #findTargetSequence(
+  /** Returns undefined if the name is empty or no message has it. */
+  async #findSequence(
     raw: Uint8Array,
-    { target, targetTimeMs: atTimeMs }: Plain<admin.ImportedRow>,
+    target: Uint8Array,
+    atTimeMs: number,
   ): Promise<number | undefined> {
     if (target.length === 0) return undefined;
     const known = this.#getSequenceCache(raw).get(hex(target));
     if (known !== undefined) return Promise.resolve(known).catch(() => undefined);
     const request = { conversationId: encodeId('cnv', raw), atTimeMs, limit: PAGE };
-    const { messages } = await this.#options.broker.pages.messages(raw, request);
+    const { messages } = await this.#options.broker.pages
+      .messages(raw, request)
+      .catch((thrown: unknown) => {
+        // A direct conversation does not exist until its first message.
+        if (toParleyError(thrown).reason === 'CONVERSATION_UNKNOWN') return { messages: [] };
+        throw thrown;
+      });
     const name = encodeUuid(target);
-    return messages.find(({ clientMessageId }) => clientMessageId === name)?.sequence;
+    const sequence = messages.find(({ clientMessageId }) => clientMessageId === name)?.sequence;
+    if (sequence !== undefined) this.#getSequenceCache(raw).set(hex(target), sequence);
+    return sequence;
   }
 
   async #buildCommand(
@@ -349,6 +432,8 @@ function deriveDirectId({ members }: Plain<admin.ImportConversationRequest>): Ui
 }
 
 function deriveGroupId(request: Plain<admin.ImportConversationRequest>): Uint8Array {
+  if (request.remindersUserId !== '')
+    return deriveKeyedGroup(REMINDER_KEY_PREFIX + request.remindersUserId);
   const creator = parseId('usr', request.creatorUserId, 'creatorUserId');
   return groupConversationRaw(creator, deriveGroupRequestId(request.source, request.key));
 }

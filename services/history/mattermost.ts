@@ -208,7 +208,7 @@ class MattermostReader {
         kind: 'messages',
         isExpected: sender !== '' && timeMs > 0,
       });
-      return '';
+      return id;
     }
     if (!this.#users.has(sender)) {
       this.#users.set(sender, sender);

@@ -1,63 +1,44 @@
 /** Converts one message into log rows. The message's parts come first, followed by any edits, pins and reactions. */
-import { text, utf8 } from '../../core/bytes.ts';
-import { joinLines, splitText } from '../../core/markup/text-writer.ts';
-import { CODE_LANGUAGE } from '../../api/messages/content-rules.ts';
+import { hex, text, utf8 } from '../../core/bytes.ts';
+import { NO_ID } from '../../core/command.ts';
+import { encodeId, messageIdRaw } from '../../core/ids.ts';
+import { EMOJI_CODE_POINTS_MAX as EMOJI_MAX } from '../../api/common/limits.ts';
 import type { Fields } from '../../proto/codec.ts';
 import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
-import type {
-  Attachment as AttachmentShape,
-  TextMessage,
-} from '../../proto/gen/parley/v1/content_pb.ts';
-import type { SkipInfo, SourceEntity, SourceFile, SourceText } from './contract.ts';
-import type { UploadResult } from './file-upload.ts';
-import { buildRowName } from './row-names.ts';
+import type { TextMessage } from '../../proto/gen/parley/v1/content_pb.ts';
+import { buildContents, type ContentContext } from './message-content.ts';
+import { buildRowName, deriveUnorderedName, TIME_US_MAX, type RowPosition } from './row-names.ts';
 import { truncateLine } from '../../core/truncate-line.ts';
 import type { PlacedMessage } from './spool.ts';
-
-interface Attachment {
-  readonly file: SourceFile;
-  readonly mediaId: string;
-  readonly sizeBytes: number;
-}
 
 export interface Row {
   readonly shape: Fields<admin.ImportedRow>;
   /** The approximate size of the row. */
   readonly chars: number;
   readonly what: 'messages' | 'edits' | 'pins' | 'reactions';
+  /** True for a reaction that does not fit in the call that carries its message. */
+  readonly isOverflow?: boolean;
 }
 
-interface MessageContext {
+interface MessageContext extends ContentContext {
   readonly tag: Uint8Array;
   readonly inThread?: boolean;
+  /** Set for a thread reply whose root is not in the export. */
+  readonly placeholder?: Fields<admin.ImportedMessage> | undefined;
   readonly sender: string;
-  readonly uploads: readonly UploadResult[];
-  /** The IDs of the users that the message references, keyed by their source key. */
-  readonly users: ReadonlyMap<string, string>;
-  readonly reportSkipped: (what: string, loss: SkipInfo) => void;
 }
 
-/** The protocol's limits for a message. */
-const CHARS_MAX = 8000;
-const FILES_MAX = 10;
-const EMOJI_MAX = 32;
-const URL_MAX = 2048;
-const FORMATS =
-  /^(bold|italic|strike|code|pre|mention|mention_all|mention_here|quote|bullet|number)$/;
-const SCRIPT_URL = /^\s*(javascript|vbscript|data|blob):/i;
-/** Limitation: all rows of a message are sent in one call. Reactions beyond this limit are dropped. */
-const ROWS_MAX = 400;
+/** Later reactions go in calls of their own. The limit must not change, because it determines the names of rows. */
+const NUMBERED_ROWS_MAX = 400;
 const ROW_CHARS = 200;
+const WARNING = { isExpected: true };
+/** Message IDs are not translated, so a forwarded message refers to an original that does not exist. */
+const UNKNOWN_ORIGINAL = encodeId('msg', messageIdRaw(1, 0, NO_ID));
 
 export function buildRows(message: PlacedMessage, about: MessageContext): readonly Row[] {
-  const { place, timeUs, editTimeMs, isPinned, answers } = message;
-  const { tag, inThread = false, sender: senderUserId, reportSkipped } = about;
+  const { place, timeUs, editTimeMs, isPinned, forwardedFrom } = message;
+  const { tag, inThread = false, sender: senderUserId } = about;
   const timeMs = Math.floor(timeUs / 1000);
-  if (message.replyTo !== '' && answers === undefined)
-    reportSkipped('replies to missing messages (imported as ordinary messages)', {
-      isExpected: true,
-    });
-  const contents = splitMessage(message, about);
   const rows: Row[] = [];
   const add = (
     row: Omit<Fields<admin.ImportedRow>, 'clientMessageId'>,
@@ -67,52 +48,91 @@ export function buildRows(message: PlacedMessage, about: MessageContext): readon
     const shape = { ...row, clientMessageId: buildRowName(tag, place, rows.length) };
     rows.push({ shape, chars: ROW_CHARS + computeSize(content), what });
   };
+  if (message.isDeleted === true) {
+    add({ senderUserId, timeMs, deleted: true }, 'messages');
+    return rows;
+  }
+  const contents = buildContents(message, about);
   const origin = { timeMs, sender: truncateLine(text(utf8(message.senderName)), 100) };
-  if (!inThread && message.thread !== undefined && answers !== undefined)
-    reportSkipped('replies in nested or very long threads (imported as quoted replies)', {
-      isExpected: true,
-    });
   const threadBroadcast = inThread && message.thread === 'broadcast';
+  const forward = forwardedFrom !== undefined && {
+    forwardOf: UNKNOWN_ORIGINAL,
+    forwardUserId: about.users.get(forwardedFrom) ?? '',
+  };
+  const parent = findParent(message, about);
   for (const [i, part] of contents.entries()) {
-    const target =
-      (i > 0 && !inThread) || answers === undefined
-        ? {}
-        : { target: buildRowName(tag, answers), targetTimeMs: Math.floor(answers.timeUs / 1000) };
+    const body = { message: { ...part, ...forward, origin, threadBroadcast } };
     add(
-      {
-        senderUserId,
-        timeMs,
-        body: { message: { ...part, origin, threadBroadcast } },
-        inThread,
-        ...target,
-      },
+      { senderUserId, timeMs, body, inThread, ...((i === 0 || inThread) && parent) },
       'messages',
       part,
     );
   }
   const target = { target: buildRowName(tag, place), targetTimeMs: timeMs };
   const [first] = contents;
-  if (editTimeMs > 0 && first !== undefined) {
+  // An edit would remove the poll or the original's author.
+  if (editTimeMs > 0 && first !== undefined && first.poll === undefined && !forwardedFrom) {
     const { expireAfterMs: _, ...edited } = first;
     const body = { edit: { message: edited } };
     // The actual edit time is not used, because it would prevent later messages from keeping their own timestamps.
     add({ senderUserId, timeMs, body, ...target }, 'edits', edited);
   }
   if (isPinned) add({ senderUserId, timeMs, body: { pin: { op: 'add' } }, ...target }, 'pins');
-  for (const { emoji, people: users } of message.reactions)
-    for (const user of users) {
-      const userId = about.users.get(user);
-      const isShort = Array.from(emoji).length <= EMOJI_MAX && emoji !== '' && !/\s/.test(emoji);
-      const body = { reaction: { emoji, op: 'add' } };
-      const loss = { kind: 'reactions' } as const;
-      if (userId === undefined) reportSkipped('reactions without a user', loss);
-      else if (!isShort)
-        reportSkipped(`reactions that are not 1 to ${EMOJI_MAX} characters without spaces`, loss);
-      else if (rows.length >= ROWS_MAX)
-        reportSkipped(`reactions beyond about ${ROWS_MAX} on one message`, loss);
-      else add({ senderUserId: userId, timeMs, body, ...target }, 'reactions');
+  for (const { emoji, userId } of listReactions(message, about)) {
+    const row = {
+      senderUserId: userId,
+      timeMs,
+      body: { reaction: { emoji, op: 'add' } },
+      ...target,
+    };
+    if (rows.length < NUMBERED_ROWS_MAX) add(row, 'reactions');
+    else {
+      const clientMessageId = deriveUnorderedName(tag, `${hex(target.target)} ${emoji} ${userId}`);
+      const shape = { ...row, clientMessageId };
+      rows.push({ shape, chars: ROW_CHARS, what: 'reactions', isOverflow: true });
     }
+  }
   return rows;
+}
+
+/** Returns the fields that name the message that this one replies to. */
+function findParent(
+  { answers, replyTo, thread, rootTimeUs = 0 }: PlacedMessage,
+  { tag, inThread, placeholder, reportSkipped }: MessageContext,
+): Fields<admin.ImportedRow> {
+  const toTarget = (place: RowPosition): Fields<admin.ImportedRow> => ({
+    target: buildRowName(tag, place),
+    targetTimeMs: Math.floor(place.timeUs / 1000),
+  });
+  if (placeholder !== undefined) {
+    reportSkipped(
+      'replies to a missing first message (their thread starts with a deleted message)',
+      WARNING,
+    );
+    const isTimeKnown = rootTimeUs > 0 && rootTimeUs <= TIME_US_MAX;
+    return { placeholder, ...(isTimeKnown && toTarget({ timeUs: rootTimeUs, order: 0 })) };
+  }
+  if (replyTo !== '' && answers === undefined)
+    reportSkipped('replies to missing messages (imported as ordinary messages)', WARNING);
+  if (answers === undefined) return {};
+  if (inThread !== true && thread !== undefined)
+    reportSkipped('replies in nested or very long threads (imported as quoted replies)', WARNING);
+  return toTarget(answers);
+}
+
+function* listReactions(
+  { reactions }: PlacedMessage,
+  { users, reportSkipped }: MessageContext,
+): Generator<{ readonly emoji: string; readonly userId: string }> {
+  const loss = { kind: 'reactions' } as const;
+  for (const { emoji, people } of reactions) {
+    const isShort = Array.from(emoji).length <= EMOJI_MAX && emoji !== '' && !/\s/.test(emoji);
+    for (const userId of people.map((user) => users.get(user)))
+      if (userId === undefined) reportSkipped('reactions without a user', loss);
+      else if (isShort) yield { emoji, userId };
+      else
+        reportSkipped(`reactions that are not 1 to ${EMOJI_MAX} characters without spaces`, loss);
+  }
 }
 
 /** Counts the characters of all strings and the bytes of all binary fields. */
@@ -120,73 +140,4 @@ function computeSize(value: unknown): number {
   if (typeof value === 'string' || value instanceof Uint8Array) return value.length;
   if (typeof value !== 'object' || value === null) return 1;
   return Object.values(value).reduce((sum: number, each) => sum + computeSize(each), 1);
-}
-
-/** Splits a message with long text or many files into several messages. */
-function splitMessage(
-  { text: given, custom, expireAfterMs }: PlacedMessage,
-  { uploads, users, reportSkipped }: MessageContext,
-): readonly Fields<TextMessage>[] {
-  const attachments = uploads.filter((upload) => 'mediaId' in upload);
-  const entities = given.entities.filter(isValidEntity).map(normalizeLanguage);
-  if (entities.length < given.entities.length)
-    reportSkipped('messages with invalid links or formatting (the text is imported)', {
-      isExpected: true,
-    });
-  // A skipped file is replaced by its name, so that the message is still imported along with its replies and reactions.
-  const names = uploads.flatMap((upload) =>
-    'problem' in upload ? [{ body: `📎 ${upload.file.name}`, entities: [] }] : [],
-  );
-  const valid = { body: given.body, entities };
-  const written = names.length === 0 ? valid : joinLines([valid, ...names]);
-  const texts = written.body === '' ? [] : splitText(written, CHARS_MAX);
-  const count = Math.max(1, texts.length, Math.ceil(attachments.length / FILES_MAX));
-  return Array.from({ length: count }, (_, i) => {
-    const some = attachments.slice(i * FILES_MAX, (i + 1) * FILES_MAX);
-    const part = texts[i];
-    const data = i === 0 && custom !== undefined ? Buffer.from(custom.data, 'base64') : undefined;
-    return {
-      ...(part === undefined ? {} : { text: toTextShape(part, users) }),
-      ...(some.length === 0 ? {} : { attachments: some.map(toAttachmentShape) }),
-      ...(data === undefined ? {} : { custom: { schema: custom?.schema ?? '', data } }),
-      ...(expireAfterMs === 0 ? {} : { expireAfterMs }),
-    };
-  });
-}
-
-/** The server rejects the whole message if a single entity is invalid. */
-function isValidEntity({ type, url = '' }: SourceEntity): boolean {
-  if (type !== 'link') return FORMATS.test(type) && url === '';
-  return url.trim() !== '' && url.length <= URL_MAX && !SCRIPT_URL.test(url);
-}
-
-function normalizeLanguage({ language: given = '', ...entity }: SourceEntity): SourceEntity {
-  const language = given.toLowerCase();
-  return entity.type === 'pre' && CODE_LANGUAGE.test(language) ? { ...entity, language } : entity;
-}
-
-/** Mentions of users who do not exist on this server are treated as plain text. */
-function toTextShape({ body, entities }: SourceText, users: ReadonlyMap<string, string>) {
-  const kept = entities.flatMap(({ person: user, ...entity }) => {
-    if (entity.type !== 'mention') return [entity];
-    const userId = user === undefined ? undefined : users.get(user);
-    return userId === undefined ? [] : [{ ...entity, userId }];
-  });
-  return { body: text(utf8(body)).replace(CONTROLS, ' '), entities: kept };
-}
-
-/**
- * Control characters that are not allowed in messages. They are replaced with spaces to preserve the offsets of the
- * text that follows.
- */
-// oxlint-disable-next-line no-control-regex -- the pattern matches these characters on purpose
-const CONTROLS = /[\u0000-\u0008\u000e-\u001f]/g;
-
-function toAttachmentShape({ file, mediaId, sizeBytes }: Attachment): Fields<AttachmentShape> {
-  const { name, mimeType, width = 0, height = 0, durationMs = 0, preview, waveform } = file;
-  return {
-    ...{ mediaId, name, mimeType, sizeBytes, width, height, durationMs },
-    ...(preview === undefined ? {} : { preview: Buffer.from(preview, 'base64') }),
-    ...(waveform === undefined ? {} : { waveform: Buffer.from(waveform, 'base64') }),
-  };
 }

@@ -4,13 +4,18 @@ import { BUILT_IN_NAME } from '../../core/application.ts';
 import { EmojiNames } from '../../core/markup/emoji-names.ts';
 import type {
   ItemKind,
+  SourceContent,
   SourceConversation,
   SourceEntity,
   SourceFile,
+  SourceItem,
   SourceMember,
   SourceMessage,
   SourceReaction,
+  SourceReference,
+  SourceRestriction,
   SourceSettings,
+  SourceUserGroup,
   HistorySink,
 } from './contract.ts';
 import type { FileLine } from './file-text.ts';
@@ -29,13 +34,15 @@ import { truncateLine } from '../../core/truncate-line.ts';
 import { findUnknownFields } from './unknown-fields.ts';
 import { CHANNEL_DEFAULTS } from '../../core/channel-rules.ts';
 
-export const FORMAT_VERSION = 1;
+export const FORMAT_VERSION = 2;
 /** Starts the line types of an application that is separate from the workspace. Older versions skip unknown types. */
 export const APPLICATION_PREFIX = 'application_';
 
 interface ServerSink {
   /** Called with the ID of the server that wrote the export. */
   readonly server: (id: string) => void;
+  readonly item: (item: SourceItem) => void;
+  readonly userGroup: (group: SourceUserGroup) => void;
 }
 
 type LineReader = (line: Json, where: string, sink: HistorySink) => void;
@@ -44,6 +51,11 @@ const READERS: ReadonlyMap<string, readonly [ItemKind, LineReader]> = new Map([
   ['person', ['people', readUser]],
   ['conversation', ['conversations', readConversation]],
   ['message', ['messages', readMessage]],
+]);
+const ITEM_READERS: ReadonlyMap<string, (line: Json, where: string) => SourceItem> = new Map([
+  ['emoji', parseEmoji],
+  ['user_data', parseUserData],
+  ['scheduled', parseScheduled],
 ]);
 const WARNING = { isExpected: true };
 const FIELD_NAME_MAX = 50;
@@ -66,6 +78,16 @@ function readLine(line: Json, where: string, sink: HistorySink & ServerSink): vo
     if (getNumber(line, 'version') > FORMAT_VERSION)
       sink.reportSkipped('data added by a newer version of Parley', where, WARNING);
     return sink.server(getString(line, 'server'));
+  }
+  const parseItem = ITEM_READERS.get(type);
+  if (parseItem !== undefined || type === 'user_group') {
+    try {
+      if (parseItem === undefined) return sink.userGroup(parseUserGroup(line, where));
+      return sink.item(parseItem(line, where));
+    } catch (thrown) {
+      if (!(thrown instanceof FieldError)) throw thrown;
+      return sink.reportSkipped(`${type} lines whose ${thrown.message}`, where);
+    }
   }
   const isConfined = type.startsWith(APPLICATION_PREFIX);
   const reader = READERS.get(isConfined ? type.slice(APPLICATION_PREFIX.length) : type);
@@ -137,6 +159,8 @@ function readConversation(line: Json, where: string, sink: HistorySink): void {
     (isCalledDirect && (members?.length ?? 0) > 2) ||
     readBoolean(line, 'groupDm') ||
     hasSlackGroupDmPurpose(readString(line, 'description'));
+  const restrictions = isDirect ? [] : readRecords(line, 'restrictions').map(parseRestriction);
+  const remindersOf = isDirect ? '' : readString(line, 'remindersOf');
   const conversation: SourceConversation = {
     ...{ key, members },
     ...(isGroupDm && { isGroupDm }),
@@ -152,6 +176,9 @@ function readConversation(line: Json, where: string, sink: HistorySink): void {
     ...('membersCanSetTopic' in line && {
       membersCanSetTopic: readBoolean(line, 'membersCanSetTopic'),
     }),
+    ...(readBoolean(line, 'default') && { isDefault: true, addsDefault: true }),
+    ...(restrictions.length > 0 && { restrictions }),
+    ...(remindersOf !== '' && { remindersOf }),
     isArchived: readBoolean(line, 'archived'),
     messageTimerMs: readDuration(line, 'messageTimerMs'),
     ...(isDirect || !('settings' in line || 'keepMs' in line)
@@ -172,6 +199,15 @@ function parseMember(member: unknown): SourceMember {
   const role = readChoice(member, 'role', ['member', 'owner', 'admin', 'guest']);
   const historyFromMs = readTime(member, 'historyFromMs');
   return { person: readRequired(member, 'id'), role, ...(historyFromMs > 0 && { historyFromMs }) };
+}
+
+function parseRestriction(entry: Json): SourceRestriction {
+  return {
+    person: readRequired(entry, 'id'),
+    removed: readBoolean(entry, 'removed'),
+    banned: readBoolean(entry, 'banned'),
+    mutedUntilMs: readTime(entry, 'mutedUntilMs'),
+  };
 }
 
 function parseSettings(line: Json): SourceSettings {
@@ -195,39 +231,116 @@ function readMessage(line: Json, where: string, sink: HistorySink): void {
   const sender = readRequired(line, 'sender');
   const timeMs = readTime(line, 'time') || readTime(line, 'timeMs');
   if (timeMs === 0) throw new FieldError('time is missing');
-  const body = readString(line, 'text');
-  const files = readRecords(line, 'files').map(parseFile);
-  const custom = getObject(line, 'custom');
-  const hasCustom = getString(custom, 'schema') !== '';
-  if (body.trim() === '' && files.length === 0 && !hasCustom)
+  const isDeleted = readBoolean(line, 'deleted');
+  const content = parseContent(isDeleted ? {} : line);
+  if (isEmpty(content) && !isDeleted)
     return sink.reportSkipped('messages without text or files', where, { kind: 'messages' });
-  const given = readRecords(line, 'entities');
-  const entities = given.flatMap((each) => parseEntity(each, body));
+  const forwardedFrom = readString(line, 'forwardedFrom');
+  const [followers, unfollowers] = [readIds(line, 'followers'), readIds(line, 'unfollowers')];
   const message: SourceMessage = {
-    ...{ sender, files, where },
+    ...{ ...content, sender, where },
     timeUs: timeMs * 1000,
     id: readString(line, 'id') || where,
     senderName: readString(line, 'senderName'),
-    text: { body, entities },
-    replyTo: readString(line, 'replyTo'),
-    ...(readString(line, 'thread') !== '' && {
-      thread: readChoice(line, 'thread', ['reply', 'broadcast']),
-    }),
+    replyTo: isDeleted ? '' : readString(line, 'replyTo'),
+    ...parseThread(line),
     editTimeMs: readTime(line, 'editTimeMs'),
-    isPinned: readBoolean(line, 'pinned'),
-    reactions: parseReactions(line),
-    expireAfterMs: readDuration(line, 'expireAfterMs'),
-    ...(hasCustom
-      ? { custom: { schema: getString(custom, 'schema'), data: getString(custom, 'data') } }
-      : {}),
+    isPinned: !isDeleted && readBoolean(line, 'pinned'),
+    reactions: isDeleted ? [] : parseReactions(line),
+    ...((readBoolean(line, 'forwarded') || forwardedFrom !== '') && { forwardedFrom }),
+    ...(isDeleted && { isDeleted }),
+    ...(followers.length + unfollowers.length > 0 && { followers, unfollowers }),
   };
-  if (entities.length < given.length)
+  if (!isDeleted && content.text.entities.length < readRecords(line, 'entities').length)
     sink.reportSkipped(
       'messages with formatting outside their text (the text is imported)',
       where,
       WARNING,
     );
   sink.message(conversation, message);
+}
+
+function parseThread(line: Json): Pick<SourceMessage, 'thread'> {
+  if (readString(line, 'thread') === '') return {};
+  return { thread: readChoice(line, 'thread', ['reply', 'broadcast']) };
+}
+
+function parseContent(line: Json): SourceContent {
+  const body = readString(line, 'text');
+  const [custom, poll, card] = [
+    getObject(line, 'custom'),
+    getObject(line, 'poll'),
+    getObject(line, 'card'),
+  ];
+  const [schema, fallback] = [getString(custom, 'schema'), readString(line, 'fallback')];
+  const [question, url] = [readString(poll, 'question'), readString(card, 'url')];
+  const options = (readList(poll, 'options') ?? []).map((each) => parseString(each, 'options'));
+  return {
+    text: {
+      body,
+      entities: readRecords(line, 'entities').flatMap((each) => parseEntity(each, body)),
+    },
+    files: readRecords(line, 'files').map(parseFile),
+    expireAfterMs: readDuration(line, 'expireAfterMs'),
+    ...(schema !== '' && { custom: { schema, data: getString(custom, 'data') } }),
+    ...(fallback !== '' && { fallback }),
+    ...(question !== '' && {
+      poll: { question, options, multiple: readBoolean(poll, 'multiple') },
+    }),
+    ...(url !== '' && {
+      card: { url, title: readString(card, 'title'), description: readString(card, 'description') },
+    }),
+  };
+}
+
+function isEmpty({ text, files, custom }: SourceContent): boolean {
+  return text.body.trim() === '' && files.length === 0 && custom === undefined;
+}
+
+function parseUserGroup(line: Json, where: string): SourceUserGroup {
+  const [key, handle] = [readRequired(line, 'id'), readRequired(line, 'handle')];
+  const [name, ssoGroup] = [readString(line, 'name') || handle, readString(line, 'ssoGroup')];
+  return { key, handle, name, ssoGroup, members: readIds(line, 'members'), where };
+}
+
+function parseEmoji(line: Json, where: string): SourceItem {
+  const [name, image] = [readRequired(line, 'name'), readRequired(line, 'image')];
+  return { type: 'emoji', person: readRequired(line, 'person'), where, name, image };
+}
+
+function parseUserData(line: Json, where: string): SourceItem {
+  const hasConversation = readString(line, 'conversation') !== '';
+  return {
+    ...{ type: 'user_data', person: readRequired(line, 'person'), where },
+    kind: readRequired(line, 'kind'),
+    key: hasConversation ? '' : readRequired(line, 'key'),
+    ...(hasConversation && { about: parseReference(line, 'message') }),
+    value: readRequired(line, 'value'),
+  };
+}
+
+function parseScheduled(line: Json, where: string): SourceItem {
+  const dueTimeMs = readTime(line, 'dueTimeMs');
+  if (dueTimeMs === 0) throw new FieldError('dueTimeMs is missing');
+  const content = parseContent(line);
+  if (isEmpty(content)) readRequired(line, 'message');
+  const to = readString(line, 'to');
+  return {
+    ...{ type: 'scheduled', person: readRequired(line, 'person'), where, dueTimeMs },
+    id: readRequired(line, 'id'),
+    ...(to === ''
+      ? { about: parseReference(line, isEmpty(content) ? 'message' : 'replyTo') }
+      : { to }),
+    ...(!isEmpty(content) && { content, ...parseThread(line) }),
+  };
+}
+
+function parseReference(line: Json, field: string): SourceReference {
+  return { conversation: readRequired(line, 'conversation'), message: readString(line, field) };
+}
+
+function readIds(line: Json, name: string): readonly string[] {
+  return (readList(line, name) ?? []).map((id) => parseString(id, name));
 }
 
 /** Resolves shortcodes such as `:tada:`. Custom emoji are left as names. */
@@ -268,8 +381,15 @@ function parseEntity(entity: Json, body: string): readonly SourceEntity[] {
   const url = getString(entity, 'url');
   const more = { ...(user === '' ? {} : { person: user }), ...(url === '' ? {} : { url }) };
   const language = getString(entity, 'language');
+  const conversation = readString(entity, 'conversation');
+  const userGroup = readString(entity, 'userGroup');
   return [
-    { type: getString(entity, 'type'), offset, length, ...more, ...(language && { language }) },
+    {
+      ...{ type: getString(entity, 'type'), offset, length, ...more },
+      ...(language && { language }),
+      ...(conversation && { conversation }),
+      ...(userGroup && { userGroup, people: readIds(entity, 'people') }),
+    },
   ];
 }
 

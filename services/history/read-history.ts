@@ -6,8 +6,10 @@ import {
   countItems,
   type SkipInfo,
   type SourceConversation,
+  type SourceItem,
   type SourceMessage,
   type SourceUser,
+  type SourceUserGroup,
   type HistorySink,
 } from './contract.ts';
 import { readLines } from './file-text.ts';
@@ -16,6 +18,7 @@ import type { ImportReport } from './import-report.ts';
 import { readMattermost } from './mattermost.ts';
 import { readNativeLines } from './native-format.ts';
 import { rejectPackedFiles } from './packed-files.ts';
+import { parseReminder, References } from './references.ts';
 import { TIME_US_MAX } from './row-names.ts';
 import { hasSlackLists, hasSlackUsers, isSlack, readSlack } from './slack.ts';
 import { Spool } from './spool.ts';
@@ -23,13 +26,17 @@ import { Spool } from './spool.ts';
 export const HISTORY_KINDS = ['slack', 'mattermost', 'parley'] as const;
 export type HistoryKind = (typeof HISTORY_KINDS)[number];
 
-const PARLEY_TYPES = /^(history|(application_)?(person|conversation|message))$/;
+const PARLEY_TYPES =
+  /^(history|emoji|user_data|user_group|scheduled|(application_)?(person|conversation|message))$/;
 const MATTERMOST_TYPES = /^(version|team|channel|user|post|direct_channel|direct_post)$/;
 
 export class ParsedHistory implements HistorySink {
   readonly people: Map<string, SourceUser> = new Map();
   readonly conversations: Map<string, SourceConversation> = new Map();
   readonly spool: Spool = new Spool();
+  readonly userGroups: SourceUserGroup[] = [];
+  readonly items: SourceItem[] = [];
+  readonly references: References = new References();
   /** The server that wrote the export, if it was a Parley server. */
   fromServer = '';
   readonly report: ImportReport;
@@ -68,9 +75,19 @@ export class ParsedHistory implements HistorySink {
         kind: 'messages',
       });
     this.spool.add(conversation, message);
+    this.references.add(parseReminder(message));
     this.report.add('read', countItems(message));
     for (const { people: users } of message.reactions)
       for (const user of users) if (user !== '') this.#reactors.add(user);
+  }
+
+  userGroup(group: SourceUserGroup): void {
+    this.userGroups.push(group);
+  }
+
+  item(item: SourceItem): void {
+    this.items.push(item);
+    if (item.type !== 'emoji') this.references.add(item.about);
   }
 
   server(id: string): void {

@@ -9,6 +9,7 @@
  * - the version and variant bits of a version 8 UUID (RFC 9562 §5.8)
  */
 import { createHash } from 'node:crypto';
+import { hex } from '../../core/bytes.ts';
 
 const TAG_BYTES = 6;
 export const SAME_TIME_MAX: number = 2 ** 11;
@@ -33,6 +34,18 @@ export function deriveGroupRequestId(source: string, key: string): Uint8Array {
 /** Returns the request ID for a file upload. The uploaded file belongs only to its sender. */
 export function deriveFileRequestId(source: string, path: string): Uint8Array {
   return setUuidVersion(deriveHash('file', source, path).slice(0, 16), 8);
+}
+
+/**
+ * Names a row that has no fixed position among a message's rows. The name lacks the conversation's tag, so it does not
+ * affect where an import resumes.
+ */
+export function deriveUnorderedName(tag: Uint8Array, key: string): Uint8Array {
+  return setUuidVersion(deriveHash('unordered', hex(tag), key).slice(0, 16), 8);
+}
+
+export function deriveItemId(source: string, key: string): Uint8Array {
+  return setUuidVersion(deriveHash('item', source, key).slice(0, 16), 8);
 }
 
 export function buildRowName(tag: Uint8Array, { timeUs, order }: RowPosition, row = 0): Uint8Array {

@@ -270,7 +270,6 @@ class SlackReader {
     const subtype = getString(entry, 'subtype');
     const id = getTimestamp(entry, 'ts');
     const thread = getTimestamp(entry, 'thread_ts');
-    // Skipping a thread's root would scatter its replies over the channel.
     const hasReplies = getNumber(entry, 'reply_count') > 0;
     if (SERVICE.test(subtype) && !hasReplies) {
       this.#sink.reportSkipped(
@@ -300,6 +299,7 @@ class SlackReader {
       text: isEmpty ? EMPTY_ROOT : text,
       ...this.#resolveSender(entry),
       replyTo: thread === id ? '' : thread,
+      ...(thread !== id && thread !== '' && { rootTimeUs: Math.round(Number(thread) * 1e6) }),
       thread: /^(thread|reply)_broadcast$/.test(subtype) ? 'broadcast' : 'reply',
       editTimeMs: Math.round(getNumber(getObject(entry, 'edited'), 'ts') * 1000),
       isPinned: getStrings(entry, 'pinned_to').length > 0,

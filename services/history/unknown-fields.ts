@@ -7,14 +7,15 @@ const toSet = (names: string): ReadonlySet<string> => new Set(names.split(' '));
 const LINE_FIELDS: Readonly<Record<string, ReadonlySet<string>>> = {
   person: toSet('type id username name bot gone'),
   conversation: toSet(
-    'type id kind name description members creator time timeMs closed encrypted settings keepMs keptByOperator membersCanPin membersCanSetTopic topic groupDm channel archived messageTimerMs',
+    'type id kind name description members creator time timeMs closed encrypted settings keepMs keptByOperator membersCanPin membersCanSetTopic topic groupDm channel archived messageTimerMs default restrictions remindersOf',
   ),
   message: toSet(
-    'type id conversation sender senderName time timeMs text entities files replyTo thread editTimeMs pinned reactions expireAfterMs custom',
+    'type id conversation sender senderName time timeMs text entities files replyTo thread editTimeMs pinned reactions expireAfterMs custom fallback poll card forwarded forwardedFrom deleted followers unfollowers',
   ),
 };
 const ITEM_FIELDS: ReadonlyMap<string, ReadonlySet<string>> = new Map([
   ['members', toSet('id role historyFromMs')],
+  ['restrictions', toSet('id removed banned mutedUntilMs')],
   ['files', toSet('path name mimeType width height durationMs preview waveform')],
   ['reactions', toSet('emoji people')],
 ]);

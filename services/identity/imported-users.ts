@@ -55,7 +55,7 @@ interface ImportDependencies {
 
 const USERS_MAX = 500;
 const USERNAME_MIN = 3;
-const USERNAME_MAX = 40;
+const USERNAME_MAX = 50;
 const DISPLAY_NAME_MAX = 100;
 /** The maximum number of imported users that can share a username. A numeric suffix is added to tell them apart. */
 const NAMESAKES_MAX = 1000;
@@ -116,7 +116,7 @@ async function createAccount(
   const name = deriveUsername(user.username);
   const displayName = truncateLine(text(utf8(user.displayName)), DISPLAY_NAME_MAX);
   for (let i = 1; i <= NAMESAKES_MAX; i++) {
-    const username = i === 1 ? name : `${name}-${i}`;
+    const username = i === 1 ? name : `${name.slice(0, USERNAME_MAX - `-${i}`.length)}-${i}`;
     const given = { username, displayName, passwordHash: '' };
     const row = { ...buildAccountRow(given, clock.nowMs()), userId };
     const outcome = await accounts.insertAccount(

@@ -43,7 +43,7 @@ const FIRST_RELEASE = 'e89b1c86';
 const SHARDS = 2;
 /** Checkpoints contain addresses, so they use fixed ports, below those of `findFreePort`. */
 const CHECKPOINT_PORT = 9700;
-const SETTINGS = {
+export const SETTINGS: Readonly<Record<string, string>> = {
   ...APP_JWT_SETTINGS,
   PARLEY_SHARDS: String(SHARDS),
   PARLEY_ENCRYPTION: 'on',

@@ -1,6 +1,13 @@
 /** Test helpers: an archive built from strings, and a sink that records what it receives. */
 import type { Archive } from '../archive.ts';
-import type { SourceConversation, SourceMessage, SourceUser, HistorySink } from '../contract.ts';
+import type {
+  SourceConversation,
+  SourceItem,
+  SourceMessage,
+  SourceUser,
+  SourceUserGroup,
+  HistorySink,
+} from '../contract.ts';
 
 export function createMemoryArchive(files: Readonly<Record<string, unknown>>): Archive {
   const bytes = new Map(
@@ -27,6 +34,8 @@ export class RecordingSink implements HistorySink {
   readonly people: SourceUser[] = [];
   readonly conversations: SourceConversation[] = [];
   readonly messages: (SourceMessage & { readonly conversation: string })[] = [];
+  readonly items: SourceItem[] = [];
+  readonly userGroups: SourceUserGroup[] = [];
   readonly left: string[] = [];
   fromServer = '';
 
@@ -38,6 +47,12 @@ export class RecordingSink implements HistorySink {
   }
   message(conversation: string, message: SourceMessage): void {
     this.messages.push({ ...message, conversation });
+  }
+  item(item: SourceItem): void {
+    this.items.push(item);
+  }
+  userGroup(group: SourceUserGroup): void {
+    this.userGroups.push(group);
   }
   reportSkipped(what: string, where: string): void {
     this.left.push(`${where}: ${what}`);

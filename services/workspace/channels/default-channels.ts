@@ -41,7 +41,7 @@ interface DefaultChannelsOptions {
   readonly log: Logger;
 }
 
-const DEFAULTS_MAX = 20;
+export const DEFAULTS_MAX = 20;
 const USERS_AT_ONCE = 100;
 const RETRY_MS = 3_000;
 /** A position past the end of any log, so that the response has no members. */

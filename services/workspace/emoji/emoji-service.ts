@@ -63,6 +63,21 @@ export class EmojiService implements WorkspaceService {
     this.#cipher = options.cipher;
   }
 
+  /** Yields every emoji with its image, oldest first. */
+  async *exportAll(): AsyncGenerator<Plain<pb.CustomEmoji> & Plain<pb.EmojiImage>> {
+    for (const row of await this.#database.query(LIST, [])) {
+      const emoji = this.#toEmoji(row);
+      const { images } = await this.#getImages({ names: [emoji.name] });
+      for (const image of images) yield { ...emoji, ...image };
+    }
+  }
+
+  /** The creator may have been an admin on the other server, so only the server's limit applies. */
+  async importOne(request: Plain<pb.CreateEmojiRequest>, userId: string): Promise<void> {
+    checkFields(request, REQUEST_RULES.CreateEmojiRequest);
+    await this.#add(request, { uuid: toUuid('usr', userId), isAdmin: true });
+  }
+
   async #list(caller: Caller): Promise<Plain<pb.ListEmojiResponse>> {
     const emoji = (await this.#database.query(LIST, [])).map((row) => this.#toEmoji(row));
     if ((await this.#findMember(caller)) !== undefined) return { emoji };
@@ -89,8 +104,14 @@ export class EmojiService implements WorkspaceService {
     caller: Caller,
   ): Promise<Plain<pb.CustomEmoji>> {
     checkFields(request, REQUEST_RULES.CreateEmojiRequest);
+    return this.#add(request, await this.#requireMember(caller));
+  }
+
+  async #add(
+    request: Plain<pb.CreateEmojiRequest>,
+    member: Member,
+  ): Promise<Plain<pb.CustomEmoji>> {
     const { name } = request;
-    const member = await this.#requireMember(caller);
     // The table of standard names is large, so it is loaded on first use.
     const { EmojiNames } = await import('../../../core/markup/emoji-names.ts');
     if (new EmojiNames().resolve(name) !== undefined) throw nameTaken();
@@ -103,7 +124,7 @@ export class EmojiService implements WorkspaceService {
         'QUOTA_EXCEEDED',
         `the limit is ${EMOJI_MAX} custom emoji per server and ${EMOJI_PER_USER_MAX} per user: delete one first`,
       );
-    if (readUserId(row) !== caller.userId || this.#decrypt(row, 'image') !== image)
+    if (toUuid('usr', readUserId(row)) !== member.uuid || this.#decrypt(row, 'image') !== image)
       throw nameTaken();
     return this.#toEmoji(row);
   }

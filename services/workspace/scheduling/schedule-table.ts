@@ -54,6 +54,8 @@ const RESTORED = [
   'CURSOR_TRUNCATED',
   'the server was restored from a backup: schedule this item again if you still need it',
 ];
+/** The session of an imported message, which has no session that could be revoked. */
+export const IMPORT_SESSION = '00000000-0000-7000-8000-696d706f7274';
 const ITEMS_MAX = 200;
 const PAGE_BYTES = 128 * 1024;
 
@@ -64,7 +66,8 @@ const IS_UNSENT = `state in ('pending', 'failed') and client_seq >= 0`;
 const IS_CLAIMED = `state = 'sending' and attempt_at = $3::text::timestamptz`;
 const NOW_US = '(extract(epoch from clock_timestamp()) * 1000000)::bigint';
 const CLEAR = `encrypted = null, failure = null, media_ids = '{}', session_id = null, attempt_at = null`;
-const COLUMNS = `i.*, kind = 'message' and not exists (select 1 from sessions s
+const COLUMNS = `i.*, kind = 'message' and session_id is distinct from '${IMPORT_SESSION}'
+  and not exists (select 1 from sessions s
   where s.session_id = i.session_id and revoked_at is null) as is_revoked`;
 const LOCK = `select 1 from users where user_id = $1 and kind <> 'deleted' for no key update`;
 const INSERT = `insert into scheduled_items

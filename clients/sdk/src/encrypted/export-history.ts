@@ -63,12 +63,20 @@ function toExportRecord({ sequence, senderUserId, timeMs, editTimeMs, content }:
     custom,
     expireAfterMs,
     fallback,
+    threadRoot,
+    threadBroadcast,
+    forwardOf,
+    poll,
   } = content?.message ?? {};
   return {
     ...{ id: String(sequence), sender: senderUserId, timeMs, editTimeMs, expireAfterMs, custom },
     text: text?.body ?? fallback,
     entities: text?.entities?.map(({ userId, ...entity }) => ({ ...entity, person: userId })),
-    ...(replyTo === undefined ? {} : { replyTo: String(replyTo) }),
+    replyTo: (threadRoot ?? replyTo)?.toString(),
+    thread: threadRoot !== undefined && (threadBroadcast === true ? 'broadcast' : 'reply'),
+    // Nobody verifies the author that an encrypted forward names.
+    forwarded: forwardOf !== undefined,
+    poll,
     files: attachments.map(({ mediaId, name = 'file', mimeType }) => {
       return { path: `files/${mediaId}/${name}`, name, mimeType };
     }),

@@ -1,0 +1,185 @@
+/**
+ * Declares whether each table and each field of the API's resources survives an export and an import. When you add a
+ * table or a field, either add it to the export format or name the omission that covers it.
+ */
+
+/** `parley export` prints each `what`. */
+export const OMISSIONS = {
+  credentials: {
+    what: 'passwords, email addresses, 2FA, single sign-on links, sessions, devices, tokens and invites',
+    why: 'The file is not encrypted, and credentials are valid on one server only.',
+  },
+  profiles: {
+    what: 'photos of users and groups, status texts, presence and the server admin role',
+    why: 'The format has no place for them.',
+  },
+  preferences: {
+    what: 'contacts, blocked users, and privacy and notification settings',
+    why: 'The format has no place for them.',
+  },
+  readState: {
+    what: 'unread counts, receipts, and the chats and messages that a user muted, pinned, archived, cleared or hid',
+    why: 'An import marks everything as read, so that it notifies nobody.',
+  },
+  changes: {
+    what: 'deleted messages, earlier versions and times of edits, join times, and notices such as "Ana joined"',
+    why: 'An export holds the current state of a conversation instead of its log.',
+  },
+  messageDetails: {
+    what: 'link preview images, quotes in thread replies, mentions of deleted user groups, follows of messages without replies, and retention, bans and mutes in DMs',
+    why: 'The format has no place for them.',
+  },
+  encryption: {
+    what: 'end-to-end encrypted messages and their keys',
+    why: 'Only the members’ devices can read them.',
+  },
+  guests: {
+    what: 'the group memberships of guests and disabled users (an import keeps their messages under disabled accounts)',
+    why: 'A guest’s access depends on an invite.',
+  },
+  integrations: {
+    what: 'webhooks, consumer groups, and bots’ commands, buttons and callback URLs',
+    why: 'They need credentials, and a second server must not call the same programs.',
+  },
+  applications: {
+    what: 'applications’ settings, custom data, user roles, conversation types and locks (an import also skips their users and conversations)',
+    why: 'An import writes only to the workspace.',
+  },
+  administration: {
+    what: 'server settings, the workspace’s name and logo, quotas, reports, legal holds, erasure requests, usage history and the audit log',
+    why: 'They belong to the server’s operator.',
+  },
+  recreated: {
+    what: 'IDs, sequence numbers, indexes, thumbnails and work in progress, such as calls (links to the old server stop working)',
+    why: 'The importing server assigns or computes its own.',
+  },
+} as const;
+
+export type Omission = keyof typeof OMISSIONS;
+export type Coverage = 'exported' | Omission;
+
+/** Lists names, separated by spaces, under their coverage. */
+type Names = Readonly<Partial<Record<Coverage, string>>>;
+
+/** The tables of services/inventory, by schema. The log engine's tables hold the conversations, which `RESOURCES` covers. */
+export const TABLES: Readonly<Record<string, Names>> = {
+  '': {
+    exported:
+      'users media media_uses custom_emoji scheduled_items user_data user_groups user_group_members',
+    credentials: `bot_tokens devices factors identity_keys provider_accounts push_keys recovery_codes sealing_keys
+      service_tokens sessions setup_codes sign_in_steps signup_codes user_mails`,
+    preferences: 'contacts notification_settings',
+    encryption: 'account_keys key_packages keyed_devices vault_entries',
+    integrations: 'bot_urls',
+    applications: 'app_revocations applications',
+    administration: `audit_head audit_log erasures hold_shards holds live_settings media_quotas report_acts reports
+      usage_samples workspace_profile`,
+    recreated: 'backfills calls channel_name_claims keyed_requests user_words',
+  },
+  parley_events: { integrations: 'groups recorded statuses' },
+  parley_webhooks: { integrations: 'webhooks deliveries' },
+  parley_consumers: { recreated: 'positions workers' },
+  parley_push: { recreated: 'unread changes counted rounds deliveries notices' },
+  parley_queries: { recreated: 'conversations postings' },
+  parley_search: { recreated: 'parts conversations filters progress generations' },
+  parley_tables: {
+    recreated: 'projection projection_shards names conversations_N members_N messages_N',
+  },
+};
+
+/** The protobuf messages that the client API's read methods return. A single omission covers a whole message. */
+export const RESOURCES: Readonly<Record<string, Names | Omission>> = {
+  User: {
+    exported: 'userId kind username displayName',
+    profiles: 'pictureMediaId pictureUrl statusText lastSeenTimeMs role',
+    preferences: 'privacy quietHours',
+    integrations: 'commands',
+    applications: 'custom externalId',
+    recreated: 'createTimeMs updateTimeMs etag',
+  },
+  Conversation: {
+    exported: `conversationId kind name creatorUserId settings closed pins me peerUserId createTimeMs description keepMs
+      keptByOperator channel topic archived messageTimerMs groupDm membersCanPin membersCanSetTopic`,
+    profiles: 'pictureMediaId',
+    readState: 'messageCount peerDeliveredThrough peerReadThrough',
+    encryption: 'encryption mlsEpoch mlsCommit encryptedFrom',
+    applications: 'custom key type lockedProperties',
+    recreated: 'memberCount membersMax epoch head lastMessage updateTimeMs etag',
+  },
+  ConversationSettings: { exported: 'history send add slowModeMs' },
+  Me: {
+    exported: 'role historyFrom',
+    readState: `readThrough deliveredThrough unreadCount mentionCount notify muteUntilMs archived pinned markedUnread
+      clearedThrough hidden notifyOverride`,
+  },
+  Member: { exported: 'userId role', changes: 'joinTimeMs joinSequence invitedBy' },
+  Channel: {
+    exported: 'conversationId name topic description joined archived isDefault announcementOnly',
+    recreated: 'memberCount',
+  },
+  Message: {
+    exported: 'sequence timeMs senderUserId content editTimeMs deleted reactions thread',
+    changes: 'editCount threadRoot',
+    recreated: 'senderDeviceId outboxId clientSeq clientMessageId changeSequence messageId',
+  },
+  Content: {
+    exported: 'message',
+    changes: 'edit delete reaction pin created member update trim',
+    encryption: 'sealed',
+  },
+  TextMessage: {
+    exported: `text attachments replyTo forwardOf custom fallback expireAfterMs card origin threadRoot threadBroadcast
+      poll forwardUserId`,
+    readState: 'silent',
+    integrations: 'buttons event',
+  },
+  Text: { exported: 'body entities' },
+  Entity: { exported: 'type offset length userId url conversationId language userGroupId userIds' },
+  Attachment: {
+    exported: 'mediaId name width height preview mimeType durationMs waveform',
+    recreated: 'key digest sizeBytes',
+  },
+  Custom: { exported: 'schema data' },
+  LinkCard: { exported: 'url title description', messageDetails: 'picture' },
+  Origin: { exported: 'sender', recreated: 'timeMs' },
+  Poll: { exported: 'question options multiple' },
+  ReactionCount: { exported: 'emoji count me' },
+  Reactor: { exported: 'userId emojis' },
+  Thread: {
+    exported: 'replyCount lastSequence lastTimeMs participantUserIds following',
+    readState: 'readThrough unreadCount',
+  },
+  FollowedThread: { exported: 'conversationId root lastReply' },
+  CustomEmoji: { exported: 'name creatorUserId', recreated: 'createTimeMs' },
+  EmojiImage: { exported: 'name image' },
+  ScheduledItem: {
+    exported: 'conversationId message sequence dueTimeMs state',
+    recreated: 'itemId failureReason failureText version',
+  },
+  UserGroup: { exported: 'userGroupId handle name memberCount userIds' },
+  UserRecord: { exported: 'kind key value', recreated: 'revision' },
+  AccountKeys: 'encryption',
+  ActivityItem: 'readState',
+  CallState: 'recreated',
+  Contact: 'preferences',
+  Cursor: 'recreated',
+  Device: 'credentials',
+  Hole: 'recreated',
+  Hook: 'integrations',
+  Invite: 'credentials',
+  InvitePreview: 'credentials',
+  Media: 'recreated',
+  NotificationSettings: 'preferences',
+  OwnSignIn: 'credentials',
+  Receipt: 'readState',
+  ReceiptCounts: 'readState',
+  RecentMessages: 'recreated',
+  Row: 'changes',
+  Sample: 'recreated',
+  SearchHit: 'recreated',
+  Session: 'credentials',
+  TopicEvent: 'integrations',
+  Unavailable: 'recreated',
+  UserPresence: 'profiles',
+  VaultEntry: 'encryption',
+};
