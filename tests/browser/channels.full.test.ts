@@ -96,8 +96,8 @@ describe('channels in a browser', () => {
 
   it('lets a member pin and edit the topic until an owner forbids it, and a server admin manage', async () => {
     const { page } = bo;
-    await page.evaluate((to) => location.assign(to), hash);
-    await page.locator('[data-sequence="122"]').click({ button: 'right' });
+    await page.evaluate((to) => location.assign(to), `${hash}/20`);
+    await page.locator('[data-sequence="20"]').click({ button: 'right' });
     await page.getByText('Pin for everyone').click();
     await page.locator('.head-who').click();
     await click(page, 'Edit topic');
@@ -107,7 +107,7 @@ describe('channels in a browser', () => {
     await ana.page.locator('.head-who').click();
     await ana.page.getByRole('switch', { name: 'Members can edit the topic' }).click();
     await page.getByRole('button', { name: 'Edit topic' }).waitFor({ state: 'detached' });
-    await ana.page.keyboard.press('Escape');
+    await ana.page.locator('.head-who').click();
     for (const [role, state] of [
       ['admin', 'visible'],
       ['none', 'detached'],

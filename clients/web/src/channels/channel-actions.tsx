@@ -94,6 +94,10 @@ export function ChannelSwitches({ conversation }: ChannelProps): ReactNode {
       [client, id, isServerAdmin],
     ),
   );
+  const rights = [
+    ['membersCanPin', strings.membersCanPin, strings.membersCanPinNote],
+    ['membersCanSetTopic', strings.membersCanSetTopic, strings.membersCanSetTopicNote],
+  ] as const;
   const report = (change: Promise<void>): void => {
     setProblem(undefined);
     change.catch((error: unknown) => setProblem(describeChannelError(error)));
@@ -114,11 +118,11 @@ export function ChannelSwitches({ conversation }: ChannelProps): ReactNode {
       )}
       {canManage(info, me) &&
         settings.send !== 'admins' &&
-        (['membersCanPin', 'membersCanSetTopic'] as const).map((right) => (
+        rights.map(([right, label, note]) => (
           <SettingSwitch
             key={right}
-            label={strings[right]}
-            note={strings[`${right}Note`]}
+            label={label}
+            note={note}
             isOn={info[right] === true}
             onChange={(isOn) => report(conversation.update({ [right]: isOn }))}
           />
