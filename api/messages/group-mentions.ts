@@ -11,7 +11,8 @@ import type { Content } from '../common/contract.ts';
 import { callIdentity, query, type Routine } from '../common/routine.ts';
 import { readMessageAt, UNREADABLE } from './read-message.ts';
 
-interface MentioningSend extends Address {
+interface MentioningSend extends Omit<Address, 'peer'> {
+  readonly peer: Uint8Array | undefined;
   readonly content: Content | undefined;
   /** The sequence number of the edited message, or 0. */
   readonly changes: number;
@@ -83,7 +84,7 @@ function listGroupEntities(content: Content | undefined): readonly Entity[] {
 }
 
 function* findMembers(
-  { conversation: key, conversationId, peer }: Address,
+  { conversation: key, conversationId, peer }: MentioningSend,
   userIds: string[],
   caller: Caller,
 ): Routine<readonly string[]> {

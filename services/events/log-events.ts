@@ -161,8 +161,8 @@ function toMessageData(message: Plain<TextMessage> | undefined): EventData {
     mimeType,
     sizeBytes,
   }));
-  const mentions = (text?.entities ?? []).flatMap(({ type, userId }) =>
-    type === 'mention' ? [userId] : [],
+  const mentions = (text?.entities ?? []).flatMap(({ type, userId, userIds }) =>
+    type === 'mention' ? [userId] : userIds,
   );
   const json = messageCodec.toJson(message);
   const isPlain = text?.entities.length === 0 && Object.keys(json).length === 1;

@@ -327,7 +327,12 @@ describe('accounts and files in backups and restores', () => {
   it('user groups return with their members, unless their handle was reused', async () => {
     const [{ userId: ana }, { userId: bob }] = [await signUp('ana'), await signUp('bob')];
     const table = (): UserGroupTable =>
-      new UserGroupTable({ ...live.stores, clock: live.clock, areNodesUpgraded: async () => true });
+      new UserGroupTable({
+        database: live.stores.database,
+        cipher: live.stores.cipher,
+        clock: live.clock,
+        areNodesUpgraded: async () => true,
+      });
     const put = (handle: string, userId: string): Promise<string> =>
       table().create({ handle, name: '', ssoGroup: '', userIds: [userId], replace: true });
     const list = async (): Promise<string[]> =>

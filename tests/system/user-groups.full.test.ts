@@ -153,7 +153,8 @@ describe('user groups', () => {
   });
   after(async () => {
     await server.remove();
-    await Promise.all([provider.stop(), proxy.stop(), postgres.remove()]);
+    proxy.stop();
+    await Promise.all([provider.stop(), postgres.remove()]);
   });
 
   it('are managed with the CLI, audited, and listed to members', async () => {
@@ -364,7 +365,7 @@ describe('user groups', () => {
 
   it('still notify during a database outage', async () => {
     const [id, group] = [await createChat(), await createUserGroup([bob])];
-    await proxy.stop();
+    proxy.stop();
     await assert.rejects(callAdmin('ListUserGroups'), /BACKEND_UNAVAILABLE/);
     await send(ana, id, { message: mention(group) });
     assert.deepEqual(await readAudiences(id), [toIds(bob)]);

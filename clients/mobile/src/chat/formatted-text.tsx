@@ -8,6 +8,7 @@ const MONOSPACE = { fontFamily: Platform.OS === 'ios' ? 'Menlo' : 'monospace', f
 const STYLES = new Map<string, TextStyle>([
   ['bold', { fontWeight: '700' }],
   ['mention', { fontWeight: '600' }],
+  ['mention_group', { fontWeight: '600' }],
   ['italic', { fontStyle: 'italic' }],
   ['quote', { fontStyle: 'italic' }],
   ['strike', { textDecorationLine: 'line-through' }],
