@@ -101,16 +101,17 @@ export class RowFrames implements RowEvent {
   #buildHeadFrame(): ServerFrame {
     const row = this.#view;
     const { conversationId, epoch, head, sequence, timeMs } = this;
-    const lastMessage = row.has(ROW_FLAG.countable)
-      ? {
-          lastMessage: {
-            ...this.#getFields(),
-            content: this.#getBody(),
-            changeSequence: sequence,
-            messageId: encodeId('msg', messageIdRaw(timeMs, sequence, this.#conversation)),
-          },
-        }
-      : {};
+    const lastMessage =
+      row.has(ROW_FLAG.countable) || isImportedMessage(row)
+        ? {
+            lastMessage: {
+              ...this.#getFields(),
+              content: this.#getBody(),
+              changeSequence: sequence,
+              messageId: encodeId('msg', messageIdRaw(timeMs, sequence, this.#conversation)),
+            },
+          }
+        : {};
     const item = { conversationId, epoch, head, messageCount: row.ordinal, ...lastMessage };
     return { heads: { items: [item] } };
   }
@@ -153,6 +154,12 @@ function getContentBytes(row: RowView): Uint8Array {
   if (aimed === undefined || (aimed.target?.clientSeq ?? 0) === 0) return row.body;
   aimed.target = { sequence: row.target, clientSeq: 0 };
   return contentCodec.encode(content);
+}
+
+/** An imported message does not count as unread, but conversation lists show it as the last message. */
+function isImportedMessage(row: RowView): boolean {
+  if (row.bodyKind !== BODY_KIND.message || row.has(ROW_FLAG.threadOnly)) return false;
+  return contentCodec.decode(row.body).message?.origin !== undefined;
 }
 
 const AIMED: ReadonlySet<number> = new Set([

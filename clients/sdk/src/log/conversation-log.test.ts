@@ -253,7 +253,7 @@ describe('conversation log', () => {
     // The edit was never pushed, so the client has to fetch a page to get the message.
     const unknown = createLog(3);
     const later = createContext();
-    unknown.applyGap({ scope: 'conversation', conversationId: 'cnv', from: 4, head: 4 });
+    unknown.applyResource({ ...unknown.resource, head: 4 });
     unknown.applySync(answer, { asked: 0, isLast: true }, later);
     assert.deepEqual([unknown.ranges, later.held.size], [[], 0]);
   });

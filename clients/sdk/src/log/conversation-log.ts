@@ -167,14 +167,16 @@ export class ConversationLog {
     if (resource.channel && !this.resource.channel && head >= heldHead) this.first = 1;
     if (head >= heldHead || resource.me?.role !== this.resource.me?.role)
       this.resource = mergePreview(this.resource, resource);
+    else this.#offerPreview(resource.lastMessage);
     this.first = Math.max(this.first, resource.me?.historyFrom ?? 0);
     this.#applyUnread(resource);
     this.#applyPeerMarkers(resource);
     this.receipts.setReported(resource.me?.deliveredThrough ?? 0, 0);
     if (head > this.head) this.head = head;
-    // With an empty cache, there are no stale rows to update, so record the missing rows as a hole.
-    if (this.owesSync && this.ranges.length === 0 && this.#buffered.length === 0)
-      this.#skipTo(this.head);
+    // With an empty cache, there are no stale rows to update, so record the missing rows as a hole. Rows after the
+    // resource's head still need a sync, because they change the preview and the unread count.
+    if (this.cursor < head && this.ranges.length === 0 && this.#buffered.length === 0)
+      this.#skipTo(head);
   }
 
   applyHead(item: Head): void {
@@ -189,7 +191,9 @@ export class ConversationLog {
       ...(item.lastMessage === undefined ? {} : { lastMessage: item.lastMessage }),
     });
     this.head = Math.max(this.head, head);
-    if (this.ranges.length === 0) this.#skipTo(this.head);
+    // Without a message, the update does not reveal which of the skipped rows is the newest message.
+    const isComplete = item.lastMessage !== undefined || head === this.cursor + 1;
+    if (this.ranges.length === 0 && isComplete) this.#skipTo(head);
   }
 
   applyGap(gap: Gap): void {
@@ -198,7 +202,6 @@ export class ConversationLog {
       gap.head ?? 0,
       (gap.from ?? 0) > this.cursor ? (gap.from ?? 0) : 0,
     );
-    if (this.owesSync && this.ranges.length === 0) this.#skipTo(this.head);
   }
 
   applyReceipts(frame: ReceiptsFrame, messages?: Messages): void {
@@ -331,14 +334,18 @@ export class ConversationLog {
     this.evict({ from, through });
   }
 
+  /** Makes the message the list's preview, unless the preview is newer. */
+  #offerPreview(message: Message | undefined): void {
+    const { resource } = this;
+    if (message === undefined || isHidden(resource, message.sequence)) return;
+    if (message.sequence > (resource.lastMessage?.sequence ?? 0))
+      this.resource = { ...resource, lastMessage: message };
+  }
+
   #moveHead(row: LogRow, message: Message | undefined, isMine: boolean, me: UserId): void {
     const countable = isCountable(row.body) && !isThreadOnly(row.body);
-    // An imported message counts as read, but the broker still makes it the preview.
-    const isImported = row.body?.message?.origin !== undefined && !isThreadOnly(row.body);
     // The resource may have arrived before the row, with or without its preview.
-    const lastSequence = this.resource.lastMessage?.sequence ?? 0;
-    if ((countable || isImported) && message !== undefined && row.sequence > lastSequence)
-      this.resource = { ...this.resource, lastMessage: message };
+    if (isPreviewed(row.body)) this.#offerPreview(message);
     if (row.sequence <= (this.resource.head ?? 0)) return;
     const mentions = (row.body?.message?.text?.entities ?? []).some(
       (each) => each.type === 'mention_all' || (each.type === 'mention' && each.userId === me),
@@ -449,6 +456,7 @@ export class ConversationLog {
     this.#controls.replay(message.sequence, context);
     if (message.senderUserId === context.me) outcome.own.push(message);
     else if (held === undefined && message.sequence > this.cursor) outcome.arrived.push(message);
+    if (isPreviewed(message.content)) this.#offerPreview(context.messages.get(message.sequence));
     const last = this.resource.lastMessage;
     if (last?.sequence === message.sequence)
       this.resource = { ...this.resource, lastMessage: pickNewer(last, message) };
@@ -509,6 +517,11 @@ export class ConversationLog {
   #applyPeerMarkers(resource: ConversationResource): void {
     this.receipts.advance(resource.peerDeliveredThrough ?? 0, resource.peerReadThrough ?? 0);
   }
+}
+
+/** An imported message counts as read, but the broker still makes it the preview. */
+function isPreviewed(body: LogRow['body']): boolean {
+  return (isCountable(body) || body?.message?.origin !== undefined) && !isThreadOnly(body);
 }
 
 /** Returns the incoming resource, with whichever of the two last-message previews is newer. */

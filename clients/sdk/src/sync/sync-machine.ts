@@ -285,6 +285,7 @@ export class SyncMachine {
         return this.#onHidden(event, outcome);
       case 'truncated':
         this.logs.get(event.conversationId)?.invalidate(event.first);
+        outcome.resources.add(event.conversationId);
         outcome.touched.add(event.conversationId);
         return;
     }
