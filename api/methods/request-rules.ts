@@ -136,6 +136,7 @@ const PARSED_RULES: RuleTable = {
   RemoveFactorRequest: { factorId: required(UUID) },
   AddFactorRequest: { name: PROFILE_TEXT },
   GetUserRequest: { userId: USER_OR_ME },
+  ListMembersRequest: { userIds: USERS },
   SearchUsersRequest: { ids: USERS, query: PROFILE_TEXT },
   User: {
     username: USERNAME,

@@ -1,5 +1,6 @@
 /** Implements Conversations.Get, .ListMembers, and the views used by lists and Resume. */
 import { ParleyError } from '../../core/errors.ts';
+import { USER_IDS_MAX } from '../../core/field-limits.ts';
 import { ROLE } from '../../core/facts.ts';
 import { encodeId, ID_BYTES, parseId } from '../../core/ids.ts';
 import { compareBytes, hex } from '../../core/bytes.ts';
@@ -100,7 +101,14 @@ async function listMembers(
   const { pageToken } = request;
   const after = pageToken === '' ? undefined : decodePageToken(pageToken, question, ID_BYTES);
   const limit = clampPageSize(request.pageSize);
-  const users = listMemberIds(readable.view).sort(compareBytes);
+  if (request.userIds.length > USER_IDS_MAX)
+    throw new ParleyError('BAD_FIELD', `userIds must have at most ${USER_IDS_MAX} items`, {
+      field: 'userIds',
+    });
+  const wanted = new Set(request.userIds.map((id) => hex(parseId('usr', id, 'userIds'))));
+  const users = listMemberIds(readable.view)
+    .filter((user) => wanted.size === 0 || wanted.has(hex(user)))
+    .sort(compareBytes);
   const rest = after === undefined ? users : users.filter((user) => compareBytes(user, after) > 0);
   const page = rest.slice(0, limit);
   const last = page.at(-1);

@@ -265,6 +265,7 @@ User.commands: Set only for bots.
 User.role: Returned only for the caller's own account. The \`admin\` role allows the user to administer the server (admin.v1).
 User.custom: Data that an application set through the server-side API.
 User.externalId: The application's own ID for the user. Set only for the users of a named application.
+User.disabled: True while the account is disabled. The user cannot sign in, and so does not read new messages.
 BotCommand: A bot command, which users invoke by typing \`/name\` followed by any arguments.
 BotCommand.name: 1 to 32 characters from a-z 0-9 _ -
 BotCommand.description: A one-line description of the command.
@@ -620,6 +621,7 @@ UpdateConversationRequest.conversation: The fields that can be updated are name,
 UpdateConversationRequest.updateMask: The names of the fields to update. If empty, all fields that are set are updated.
 UpdateConversationRequest.ifMatch: If set, the call succeeds only if the conversation's etag still matches.
 CloseConversationRequest.ifMatch: If set, the call succeeds only if the conversation's etag still matches.
+ListMembersRequest.userIds: If set, lists only those of these users who are members. At most 200 IDs.
 AddMembersRequest.role: One of: member, admin, owner. Defaults to member.
 AddMembersRequest.ifMatch: If set, the call succeeds only if the conversation's etag still matches.
 UpdateMemberRequest.ifMatch: If set, the call succeeds only if the conversation's etag still matches.

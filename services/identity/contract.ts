@@ -71,6 +71,8 @@ export interface User {
   readonly pictureMediaId?: string;
   readonly pictureUrl?: string;
   readonly statusText?: string;
+  /** Visible to everyone who can see the profile. */
+  readonly disabled?: true;
   readonly lastSeenTimeMs?: number;
   readonly privacy?: Privacy;
   /** Present only in the caller's own profile. */

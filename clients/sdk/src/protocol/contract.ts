@@ -80,6 +80,8 @@ export interface TextMessage extends ThreadFields {
   readonly forwardOf?: string;
   /** The author of the forwarded message. The server verifies it unless the conversation is encrypted. */
   readonly forwardUserId?: UserId;
+  /** In an encrypted conversation, the sender's earlier message that this one repeats. Set by `resend`. */
+  readonly resendOf?: Sequence;
   readonly custom?: { readonly schema: string; readonly data: string };
   readonly fallback?: string;
   /** How long after sending the message is deleted for everyone. */
@@ -172,6 +174,8 @@ export interface Body {
     readonly name?: string;
     /** Used in encrypted groups, where the description is shared between members as a message. */
     readonly description?: string;
+    /** Used in encrypted conversations. The sender of this row can never decrypt the messages in these ranges. */
+    readonly undecrypted?: readonly Omit<UndecryptedRange, 'userId'>[];
     readonly closed?: boolean;
     /** This and the following fields are new values if `fields` lists them. Absent means off or empty. */
     readonly channel?: boolean;
@@ -188,6 +192,13 @@ export interface Body {
     readonly through?: Sequence;
     readonly deleted?: boolean;
   };
+}
+
+/** A member can never decrypt other users' messages in this range, which includes both ends. */
+export interface UndecryptedRange {
+  readonly userId: UserId;
+  readonly from: Sequence;
+  readonly through: Sequence;
 }
 
 export interface MemberChange {
@@ -222,6 +233,8 @@ export interface User {
   /** The application's own ID for the user. */
   readonly externalId?: string;
   readonly statusText?: string;
+  /** True while the account is disabled. The user cannot sign in, and so does not read new messages. */
+  readonly disabled?: boolean;
   /** The commands that a bot accepts. */
   readonly commands?: readonly BotCommand[];
   readonly lastSeenTimeMs?: number;
@@ -289,6 +302,9 @@ export interface ConversationResource {
   readonly mlsCommit?: Sequence;
   /** Only set for MLS conversations: the row that enabled encryption. Absent if the conversation was encrypted from the start. */
   readonly encryptedFrom?: Sequence;
+  /** Only set for MLS conversations. This device derives these two fields from encrypted rows. */
+  readonly undecrypted?: readonly UndecryptedRange[];
+  readonly resent?: readonly (readonly [sender: UserId, message: Sequence])[];
   readonly memberCount?: number;
   readonly membersMax?: number;
   readonly settings?: ConversationSettings;

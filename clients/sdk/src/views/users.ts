@@ -46,6 +46,7 @@ const SHOWN = [
   'pictureMediaId',
   'pictureUrl',
   'statusText',
+  'disabled',
   'externalId',
 ] as const satisfies readonly (keyof User)[];
 
