@@ -15,6 +15,7 @@ import type {
   Role,
   Message,
   Sequence,
+  UndecryptedRange,
   UserId,
 } from './protocol/contract.ts';
 import type { Reason } from './protocol/reasons.ts';
@@ -82,6 +83,10 @@ export interface Info {
    * UI, because the server can read them and could have forged them.
    */
   readonly plaintextThrough?: Sequence;
+  /** The messages that members have reported as impossible to decrypt, for example after they reset their keys. */
+  readonly undecrypted?: readonly UndecryptedRange[];
+  /** The messages that their senders have since repeated with `resend`. */
+  readonly resent?: readonly (readonly [sender: UserId, message: Sequence])[];
   /**
    * Why a direct conversation is not encrypted even though this client supports encryption. The server may not offer
    * encryption, one of this user's devices (`here`) or one of the other user's devices (`there`) may not support it, or
@@ -331,12 +336,15 @@ export interface Conversation {
   pin(key: Key, on: boolean): MessageRef;
   /** Sends a copy to another conversation. The copy's content has `forwardOf` set, and mentioned users are not notified again. */
   forward(key: Key, to: Conversation): MessageRef;
+  /** Sends one of this user's encrypted messages again, as a new message for the current members and keys. */
+  resend(key: Key): MessageRef;
   /**
    * Reports a message to the server's operators, who receive its current text. For an encrypted message, this device
    * discloses the text along with the sender's signature.
    */
   report(key: Key, words: string): Promise<void>;
   setTyping(): void;
+  /** A message that this device cannot decrypt is never reported as read. It becomes unread again if its key arrives. */
   markRead(sequence: Sequence): void;
   markUnread(): void;
   /**

@@ -32,6 +32,7 @@ import { Lifecycle } from './tabs/lifecycle.ts';
 import type { FirstScreen, LoadedCache } from './storage/load.ts';
 import { type LiveListWindow, createListSource } from './views/list-window.ts';
 import { LostMessages } from './outbox/lost-messages.ts';
+import type { ReadRange } from './encrypted/encryption-interface.ts';
 import { Markers } from './local/markers.ts';
 import type { MessageBatch } from './sync/message-batch.ts';
 import { MySettings } from './local/my-settings.ts';
@@ -98,6 +99,12 @@ export class Engine implements ViewContext {
     this.#markers = new Markers(this.host, {
       getLog: (id) => this.getLog(id),
       getLogs: () => this.#sync.machine.logs.values(),
+      checkRead: (id, through, report) =>
+        this.checkRead(
+          id,
+          { after: this.getLog(id)?.receipts.reported.read ?? 0, through },
+          report,
+        ),
       notify: (frame) => this.connection.notify(frame),
     });
     this.focus = new Focus(this.host, (frame) => this.connection.notify(frame));
@@ -407,6 +414,21 @@ export class Engine implements ViewContext {
     log.read(clamped);
     this.#sync.push({ is: 'read', conversationId: id, sequence: clamped });
     this.#views.changed(id);
+  }
+
+  checkRead(id: ConversationId, range: ReadRange, report: (sequence: Sequence) => void): void {
+    const { encryption, encryptedFrom = 0 } = this.getLog(id)?.resource ?? {};
+    const reportIfNew = (sequence: Sequence): unknown => sequence > range.after && report(sequence);
+    if (encryption !== 'mls') report(range.through);
+    // A client without encryption can read only the plaintext history.
+    else if (this.sealed === undefined) reportIfNew(Math.min(range.through, encryptedFrom));
+    else void this.sealed.checkRead(id, range).then(reportIfNew);
+  }
+
+  rewindRead(log: ConversationLog, readThrough: Sequence): void {
+    this.#own.setRead(log.id, readThrough);
+    log.unread = { ...log.unread, readThrough };
+    this.#sync.push({ is: 'read', conversationId: log.id, sequence: 0 });
   }
 
   setTyping(id: ConversationId): void {

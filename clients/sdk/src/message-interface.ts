@@ -28,7 +28,11 @@ export type SendState =
       readonly step: 'saving' | 'queued' | 'uploading' | 'in-flight';
       readonly done?: number;
     }
-  | { readonly is: 'SENT' | 'STORED' | 'DELIVERED' | 'READ' }
+  | {
+      readonly is: 'SENT' | 'STORED' | 'DELIVERED' | 'READ';
+      /** Set if a recipient can never decrypt the message. The state is then never READ. See `Info.undecrypted`. */
+      readonly undecrypted?: true;
+    }
   /**
    * If `retryable` is false, the server will never accept this content, so either discard the message or change it with
    * `edit`. `metadata` comes from the server. For example, for BAD_TEXT it contains the invisible `character` that was

@@ -142,6 +142,11 @@ export interface EncryptionPort extends ContentPort {
    * is). For a commit, the element is the notice to show to users, or `{}`.
    */
   open(id: ConversationId, rows: readonly SealedRow[]): Promise<readonly (Body | undefined)[]>;
+  /**
+   * Returns the messages that this device will never decrypt, although it has the account's keys. Rejects if the server
+   * is unreachable. Without this method, an undecrypted message blocks the read marker.
+   */
+  findLost?(id: ConversationId, rows: readonly SealedRow[]): Promise<readonly Sequence[]>;
   /** Whether this device's own records show that the conversation was ever encrypted. */
   wasSealed(id: ConversationId): boolean;
   /** Permanently marks the conversation as encrypted on all of the account's devices. */

@@ -144,6 +144,17 @@ class Encryption implements EndToEnd, EncryptionPort {
     );
   }
 
+  async findLost(id: ConversationId, rows: readonly SealedRow[]): Promise<readonly number[]> {
+    const opened = await this.#open();
+    if (opened?.account.account === undefined) return [];
+    const { chain } = this.#getKeys(id, opened);
+    // `open` does not distinguish an unreachable server from a missing key.
+    for (const commit of new Set(rows.map(({ sealed }) => sealed.mlsEpoch ?? 0)))
+      await chain.secret(commit);
+    const bodies = await this.open(id, rows);
+    return rows.filter((_, i) => bodies[i] === undefined).map(({ sequence }) => sequence);
+  }
+
   wasSealed(id: ConversationId): boolean {
     return this.#encrypted.has(id);
   }

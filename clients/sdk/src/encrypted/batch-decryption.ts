@@ -28,6 +28,8 @@ import {
   recordMention,
   recordOrphanedEdits,
   recordPin,
+  recordResent,
+  recordUndecrypted,
   markSeen,
   MENTIONS_MAX,
   markWaiting,
@@ -302,7 +304,19 @@ export class BatchDecryption {
     const { update } = body;
     if (update !== undefined && (this.opened.has(sequence) || this.#sentRows.has(sequence))) {
       if (recordGroupInfo(record, sequence, update)) this.#isTouched = true;
+      if (update.undecrypted !== undefined) {
+        recordUndecrypted(
+          record,
+          { row: sequence, userId: senderUserId ?? me },
+          update.undecrypted,
+        );
+        this.#isTouched = true;
+      }
       if (update.fields?.length === 0) row[at] = NO_ROW;
+    }
+    if (body.message?.resendOf !== undefined) {
+      recordResent(record, senderUserId ?? me, body.message.resendOf);
+      this.#isTouched = true;
     }
     if (senderUserId !== me) this.#followIfMentioned(sequence, body);
     if (isThreadOnly(body)) return;

@@ -35,9 +35,14 @@ import {
   listPlaintextReactors,
   getPlaintextThrough,
 } from './plaintext-history.ts';
+import { ReadGate } from './read-gate.ts';
 import { mergeReaders } from './readers.ts';
 import { EncryptionClient } from './encryption-client.ts';
-import type { EncryptionContext, EncryptedConversations } from './encryption-interface.ts';
+import type {
+  EncryptionContext,
+  EncryptedConversations,
+  ReadRange,
+} from './encryption-interface.ts';
 import { SealedRecords } from './sealed-records.ts';
 import { type DisclosedContent, getDisclosedContent } from './disclosed-content.ts';
 import { StoredChanges } from './stored-changes.ts';
@@ -95,6 +100,7 @@ class LiveEncryptedConversations implements EncryptedConversations {
   readonly #plaintextReasons: PlaintextReasons;
   readonly #infoSender: GroupInfoSender;
   readonly #editCleanup: EditCleanup;
+  readonly #readGate: ReadGate;
   readonly #rejections = new Map<Key, RejectionCount>();
   readonly #pauses = new Set<() => void>();
   readonly #watchers = new Set<{ readonly id: ConversationId; readonly fn: () => void }>();
@@ -110,6 +116,7 @@ class LiveEncryptedConversations implements EncryptedConversations {
     this.#plaintextReasons = new PlaintextReasons(context);
     this.#infoSender = new GroupInfoSender(context, this.#records);
     this.#editCleanup = new EditCleanup(context, this.#records);
+    this.#readGate = new ReadGate(context, this.#records, () => this.#port);
     this.#decryptor = new Decryptor(context, this.#records, {
       getPort: () => this.#port,
       onKeys: (id) => this.#onKeys(id),
@@ -155,6 +162,7 @@ class LiveEncryptedConversations implements EncryptedConversations {
     this.#plaintextReasons.stop();
     this.#infoSender.stop();
     this.#editCleanup.stop();
+    this.#readGate.stop();
     this.#search.stop();
     this.#decryptor.stop();
     this.#client?.stop();
@@ -167,8 +175,19 @@ class LiveEncryptedConversations implements EncryptedConversations {
 
   info(id: ConversationId): ReturnType<EncryptedConversations['info']> {
     if (!this.#isEncrypted(id)) return this.#plaintextReasons.of(id);
-    const plaintextThrough = getPlaintextThrough(this.#context.client.getLog(id));
-    return { encrypted: true, ...(plaintextThrough > 0 ? { plaintextThrough } : {}) };
+    const log = this.#context.client.getLog(id);
+    const plaintextThrough = getPlaintextThrough(log);
+    const { undecrypted, resent } = log?.resource ?? {};
+    return {
+      encrypted: true,
+      ...(plaintextThrough > 0 ? { plaintextThrough } : {}),
+      ...(undecrypted && { undecrypted }),
+      ...(resent && { resent }),
+    };
+  }
+
+  checkRead(id: ConversationId, range: ReadRange): Promise<Sequence> {
+    return this.#readGate.check(id, range);
   }
 
   seal(id: ConversationId, body: Body, { key }: EncryptOptions): Body | Promise<Body> {
@@ -393,6 +412,7 @@ class LiveEncryptedConversations implements EncryptedConversations {
   }
 
   #retryDecrypt(id: ConversationId): void {
+    this.#readGate.allowFetch(id);
     // On failure, decryption is retried on the next connection.
     this.#decryptor.retry(id).catch(() => undefined);
   }

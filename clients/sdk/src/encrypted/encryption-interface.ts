@@ -10,7 +10,6 @@ import type { ContentPort } from '../protocol/content-port.ts';
 import type {
   ConversationId,
   DeviceId,
-  ListMessagesAnswer,
   Message,
   Sequence,
   User,
@@ -20,6 +19,7 @@ import type { Outbox } from '../outbox/outbox.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
 import type { CacheTable, StorePut } from '../storage/store-port.ts';
 import type { Store } from '../store.ts';
+import type { History } from '../sync/history.ts';
 import type { SyncEvent, SyncMachine } from '../sync/sync-machine.ts';
 
 /** Encrypts drafts for the account's own devices. Both methods return undefined if this device has no usable key. */
@@ -41,6 +41,18 @@ export interface SignalCipher {
   /** Rejects or returns undefined if the payload is not authentic. */
   decrypt(binding: SignalBinding, payload: string): Promise<unknown>;
 }
+
+/** The rows that a read marker would newly cover. If `root` is set, the marker applies to that thread. */
+export interface ReadRange {
+  readonly after: Sequence;
+  readonly through: Sequence;
+  readonly root?: Sequence;
+}
+
+/** The fields of `Info` that need encryption support. */
+export type EncryptionInfo = Partial<
+  Pick<Info, 'plainBecause' | 'encrypted' | 'plaintextThrough' | 'undecrypted' | 'resent'>
+>;
 
 export interface EncryptedConversations extends ContentPort, Encrypted {
   readonly drafts?: DraftCipher | undefined;
@@ -64,9 +76,9 @@ export interface EncryptedConversations extends ContentPort, Encrypted {
   /** Calls `fn` whenever the tree may have changed. Returns a function that unsubscribes. */
   watchReaders(id: ConversationId, fn: () => void): () => void;
   /** Returns the additional fields for `Conversation.info`. */
-  info(
-    id: ConversationId,
-  ): Partial<Pick<Info, 'plainBecause' | 'encrypted' | 'plaintextThrough'>> | undefined;
+  info(id: ConversationId): EncryptionInfo | undefined;
+  /** Resolves with the highest read marker that reports no undecrypted message as read. Never rejects. */
+  checkRead(id: ConversationId, range: ReadRange): Promise<Sequence>;
   /** Resolves once all work has finished and there are no pending calls. */
   stop(): Promise<void>;
 }
@@ -84,12 +96,7 @@ export interface EncryptionContext {
       callWhenReady<T>(method: string, request: unknown): Promise<T>;
       untilReady(): Promise<void>;
     };
-    readonly history: {
-      readPage(
-        id: ConversationId,
-        request: { readonly before: Sequence; readonly limit: number },
-      ): Promise<ListMessagesAnswer>;
-    };
+    readonly history: Pick<History, 'readPage' | 'readMessages'>;
     readonly outbox: Pick<Outbox, 'getBody' | 'add' | 'machine'>;
     readonly people: { known(id: UserId): User | undefined };
     me(): UserId;
@@ -97,6 +104,8 @@ export interface EncryptionContext {
     mayWrite(): boolean;
     call<T>(method: string, request: unknown): Promise<T>;
     getLog(id: ConversationId): ConversationLog | undefined;
+    /** Moves this device's read marker back. */
+    rewindRead(log: ConversationLog, readThrough: Sequence): void;
     createGroup(group: NewGroup): Conversation;
   };
   readonly store: ResilientStore;

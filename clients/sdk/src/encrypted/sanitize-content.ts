@@ -6,6 +6,7 @@
 import type { Body, Entity, TextMessage } from '../protocol/contract.ts';
 import { isId } from '../protocol/ids.ts';
 import { findGraphemeStart, toSingleLine } from '../protocol/text-cleanup.ts';
+import { REPORTED_SPANS_MAX } from './sealed-records.ts';
 import { pickThreadFields } from '../log/thread-summary.ts';
 import type { ThreadFields } from '../protocol/thread-contract.ts';
 import { parseVote } from '../protocol/poll.ts';
@@ -58,6 +59,7 @@ export function sanitizeBody(body: Body, envelope: ThreadFields & Expiry = {}): 
     return {
       message: {
         ...sanitizeMessage(message),
+        ...pickFields(toFields(message), { resendOf: 'count' }),
         ...sanitizePoll(toFields(message)),
         ...verifyThread(toFields(message), envelope),
         ...pickExpiry(toFields(message), envelope),
@@ -82,7 +84,13 @@ export function sanitizeBody(body: Body, envelope: ThreadFields & Expiry = {}): 
     const op = toFields(pin)['op'] === 'remove' ? 'remove' : 'add';
     return target === undefined ? NO_ROW : { pin: { target, op } };
   }
-  return sanitizeInfo(toFields(update));
+  const undecrypted = toList(toFields(update)['undecrypted'], REPORTED_SPANS_MAX).flatMap(
+    ({ from, through }) =>
+      isCount(from) && isCount(through) && from <= through ? [{ from, through }] : [],
+  );
+  return undecrypted.length > 0
+    ? { update: { fields: [], undecrypted } }
+    : sanitizeInfo(toFields(update));
 }
 
 /** The server writes a conversation's timer to the envelope. It can shorten the sender's lifetime, but not extend it. */

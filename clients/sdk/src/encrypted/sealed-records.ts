@@ -10,6 +10,7 @@ import type {
   ConversationId,
   ConversationResource,
   Sequence,
+  UndecryptedRange,
   UserId,
 } from '../protocol/contract.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
@@ -22,6 +23,11 @@ export interface SealedRecord {
   seen: Ranges;
   /** The range of rows that are still waiting to be decrypted. */
   waiting?: Span | undefined;
+  /** The rows that this device treats as read but has not reported, starting at an undecrypted message. See read-gate.ts. */
+  held?: Span | undefined;
+  /** The messages that members could not decrypt, and the messages that were sent again. */
+  undecrypted?: readonly UndecryptedRange[];
+  resent?: readonly (readonly [sender: UserId, message: Sequence])[];
   /** Other users' messages that mention this user, in ascending order. */
   mentions: readonly Sequence[];
   /** Thread replies whose mention has already made this user follow the thread. */
@@ -56,6 +62,10 @@ export interface VersionedText {
 
 /** This is more mentions than a user would realistically step through one by one. Older mentions are treated as read. */
 export const MENTIONS_MAX = 256;
+/** The maximum number of ranges in one report of undecrypted messages. */
+export const REPORTED_SPANS_MAX = 50;
+/** Limitation: beyond this number, the oldest undecrypted ranges and resent messages are forgotten. */
+const UNDECRYPTED_MAX = 1_000;
 const PINS_MAX = 50;
 /** Limitation: edits beyond this limit are left for the account's other devices or the group's admins to delete. */
 const ORPHANED_EDITS_MAX = 10_000;
@@ -152,6 +162,28 @@ export function recordGroupInfo(
   return isChanged;
 }
 
+/** Records a member's report, which can only refer to rows before its own. */
+export function recordUndecrypted(
+  record: SealedRecord,
+  { row, userId }: { readonly row: Sequence; readonly userId: UserId },
+  spans: readonly Span[],
+): void {
+  const all = record.undecrypted ?? [];
+  let merged: Ranges = all.filter((each) => each.userId === userId);
+  for (const span of spans) if (span.through < row) merged = addSpan(merged, span);
+  record.undecrypted = [
+    ...all.filter((each) => each.userId !== userId),
+    ...merged.map(({ from, through }) => ({ userId, from, through })),
+  ]
+    .sort((a, b) => a.from - b.from)
+    .slice(-UNDECRYPTED_MAX);
+}
+
+export function recordResent(record: SealedRecord, sender: UserId, message: Sequence): void {
+  const others = (record.resent ?? []).filter((each) => each[0] !== sender || each[1] !== message);
+  record.resent = [...others, [sender, message] as const].slice(-UNDECRYPTED_MAX);
+}
+
 export function recordNewcomer(record: SealedRecord, row: Sequence, by: UserId): void {
   if (row > (record.came?.row ?? 0)) record.came = { row, by };
 }
@@ -182,10 +214,17 @@ export function getLocalFields({
   pins,
   name,
   description,
-}: SealedRecord): Pick<ConversationResource, 'pins' | 'name' | 'description'> {
+  undecrypted,
+  resent,
+}: SealedRecord): Pick<
+  ConversationResource,
+  'pins' | 'name' | 'description' | 'undecrypted' | 'resent'
+> {
   const pinned = pins.filter(([, row]) => row > 0).map(([message]) => message);
   return {
     pins: pinned.slice(-PINS_MAX),
+    ...(undecrypted && { undecrypted }),
+    ...(resent && { resent }),
     ...(name === undefined ? {} : { name: name.text }),
     ...(description === undefined ? {} : { description: description.text }),
   };

@@ -19,6 +19,8 @@ const RECENT_MAX = 2_000;
 export interface MarkersHooks {
   getLog(id: ConversationId): ConversationLog | undefined;
   getLogs(): Iterable<ConversationLog>;
+  /** Calls `report` with the part of a read marker that covers no undecrypted message. */
+  checkRead(id: ConversationId, sequence: Sequence, report: (sequence: Sequence) => void): void;
   /** Returns false if there is no connection. */
   notify(frame: ClientFrame): boolean;
 }
@@ -60,7 +62,7 @@ export class Markers {
   }
 
   read(id: ConversationId, sequence: Sequence): void {
-    this.#enqueue('read', id, sequence);
+    this.#hooks.checkRead(id, sequence, (checked) => this.#enqueue('read', id, checked));
   }
 
   /** Discards a conversation's markers, because its sequence numbers now refer to different messages. */

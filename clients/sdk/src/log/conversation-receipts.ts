@@ -3,7 +3,12 @@
  * messages. The server's copy of the current user's markers determines what this device still needs to report. Markers
  * never move backward, except when a new epoch starts.
  */
-import type { ReceiptsFrame, Sequence } from '../protocol/contract.ts';
+import type {
+  ConversationResource,
+  ReceiptsFrame,
+  Sequence,
+  UserId,
+} from '../protocol/contract.ts';
 
 export interface Watermarks {
   /** In a direct conversation, the other user's marker. In a group, the newest message from this user that all recipients have received. */
@@ -76,4 +81,17 @@ export class ConversationReceipts {
     this.#others = NONE;
     this.#reported = NONE;
   }
+}
+
+/** Returns the members who could not decrypt one of this user's messages, although their read markers may cover it. */
+export function findUndecrypting(
+  { undecrypted = [] }: ConversationResource,
+  sequence: Sequence,
+  me: UserId,
+): Set<UserId> {
+  return new Set(
+    undecrypted.flatMap(({ userId, from, through }) =>
+      userId !== me && from <= sequence && sequence <= through ? [userId] : [],
+    ),
+  );
 }

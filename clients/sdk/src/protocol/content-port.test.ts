@@ -17,6 +17,7 @@ import type { Body } from './contract.ts';
 
 /** A fake encryption module that is slowest on the first message. */
 class SlowEncryption implements EncryptedConversations {
+  readonly checkRead = async (): Promise<number> => 0;
   readonly inUse = new Cell(false);
   readonly seen: string[] = [];
   readonly #waiting: (() => void)[] = [];

@@ -231,6 +231,16 @@ export class LiveConversation implements Conversation, TimelineOwner {
     );
   }
 
+  resend(key: Key): MessageRef {
+    const { content, sequence, mine } = this.#findRow(key) ?? {};
+    if (!content || !sequence || !mine || !this.info.get().encrypted)
+      throw new ClientError(
+        'MESSAGE_UNKNOWN',
+        'only your own loaded, encrypted messages can be resent',
+      );
+    return this.send({ ...content, resendOf: sequence }, { keepDraft: true });
+  }
+
   async reactors(key: Key, emoji = ''): Promise<readonly Reactor[]> {
     const sequence = this.#findSequence(key);
     // A message that exists only on this device cannot have reactions.

@@ -10,6 +10,7 @@ import type {
   UserId,
 } from '../protocol/contract.ts';
 import type { ConversationLog } from '../log/conversation-log.ts';
+import type { EncryptionInfo } from '../encrypted/encryption-interface.ts';
 import { notifyLevel } from './notify-level.ts';
 import { type OutboxEntry, toBody } from '../outbox/outbox-entry.ts';
 import type { Reason } from '../protocol/reasons.ts';
@@ -35,7 +36,7 @@ export interface InfoContext {
   isBlocked(id: UserId): boolean;
   readonly localGroup: LocalGroup | undefined;
   /** Fields that are only available in clients with encryption support. */
-  readonly more: Partial<Pick<Info, 'plainBecause' | 'encrypted' | 'plaintextThrough'>> | undefined;
+  readonly more: EncryptionInfo | undefined;
   readonly nowMs: number;
 }
 

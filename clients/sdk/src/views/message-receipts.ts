@@ -5,6 +5,7 @@
 import type { Receipts, ReceiptsStore } from '../conversation-interface.ts';
 import type { ConversationId, Receipt, ReceiptCounts, Sequence } from '../protocol/contract.ts';
 import type { ConversationLog } from '../log/conversation-log.ts';
+import { findUndecrypting } from '../log/conversation-receipts.ts';
 import type { ViewContext } from './view-context.ts';
 import { isPermanentError } from '../protocol/errors.ts';
 import { Cell, isShallowEqual, type Watch } from '../store.ts';
@@ -49,13 +50,25 @@ export class MessageReceipts {
         if (this.#pending.has(sequence)) this.#read(sequence).catch(() => undefined);
         return stop;
       },
-      who: async () => (await this.#read(sequence)).receipts ?? [],
+      who: async () => {
+        const { receipts = [] } = await this.#read(sequence);
+        const unable = this.#findUndecrypting(sequence);
+        return receipts.map((each) =>
+          unable.has(each.userId)
+            ? {
+                ...each,
+                readThrough: Math.min(each.readThrough ?? 0, sequence - 1),
+                messageReadTimeMs: 0,
+              }
+            : each,
+        );
+      },
     };
   }
 
   /** Called when the conversation's receipts change. */
   onChange(log: ConversationLog): void {
-    for (const [sequence, cell] of this.#cells) cell.set(getCounts(log, sequence));
+    for (const [sequence, cell] of this.#cells) cell.set(this.#getCounts(log, sequence));
   }
 
   /** Called on reconnect. Fetches the counts sequentially, because there may be many. */
@@ -96,11 +109,21 @@ export class MessageReceipts {
     this.#onChange();
   }
 
+  #findUndecrypting(sequence: Sequence): ReadonlySet<string> {
+    const resource = this.#context.getLog(this.#id)?.resource ?? { conversationId: this.#id };
+    return findUndecrypting(resource, sequence, this.#context.me());
+  }
+
+  #getCounts(log: ConversationLog, sequence: Sequence): Receipts {
+    const counts = getCounts(log, sequence);
+    return { ...counts, read: Math.max(0, counts.read - this.#findUndecrypting(sequence).size) };
+  }
+
   #getCell(sequence: Sequence): Cell<Receipts> {
     let cell = this.#cells.get(sequence);
     if (cell === undefined) {
       const log = this.#context.getLog(this.#id);
-      const counts = log === undefined ? NONE : getCounts(log, sequence);
+      const counts = log === undefined ? NONE : this.#getCounts(log, sequence);
       cell = new Cell<Receipts>(counts, isShallowEqual, this.#watch);
       this.#cells.set(sequence, cell);
       this.#evict();

@@ -1,10 +1,12 @@
 /**
  * The delivery states of the user's own messages in one conversation. Each message has its own store, so a receipt that
- * covers many messages only updates the indicators that actually change. States only move forward.
+ * covers many messages only updates the indicators that actually change. States only move forward,
+ * unless a recipient reports that it could not decrypt the message.
  */
 import type { Key, SendState } from '../message-interface.ts';
 import type { Sequence, UserId } from '../protocol/contract.ts';
 import type { ConversationLog } from '../log/conversation-log.ts';
+import { findUndecrypting } from '../log/conversation-receipts.ts';
 import { Cell, isShallowEqual, type Watch } from '../store.ts';
 
 /** Above this limit, the oldest unwatched states are evicted. They are rebuilt from the receipts on demand. */
@@ -65,6 +67,10 @@ export class SendStates {
 }
 
 function advanceState(tick: SendStateEntry, log: ConversationLog, me: UserId): void {
+  if (log.resource.undecrypted && findUndecrypting(log.resource, tick.sequence, me).size > 0) {
+    const isDelivered = tick.sequence <= log.receipts.watermarks.delivered;
+    return tick.state.set({ is: isDelivered ? 'DELIVERED' : 'SENT', undecrypted: true });
+  }
   const held = tick.state.get();
   // The only recipient of a note to self is its author.
   const next = log.resource.peerUserId === me ? 'READ' : getReceiptState(tick.sequence, log);

@@ -9,7 +9,7 @@ import type { HostPort } from '../host.ts';
 import type { LocalGroup } from './info.ts';
 import type { Outbox } from '../outbox/outbox.ts';
 import type { UserStore } from './users.ts';
-import type { EncryptedConversations } from '../encrypted/encryption-interface.ts';
+import type { EncryptedConversations, ReadRange } from '../encrypted/encryption-interface.ts';
 import type { Span } from '../log/ranges.ts';
 import type { ServerCalls } from '../connection/connection.ts';
 import type { SavedDraft } from '../local/draft.ts';
@@ -50,6 +50,8 @@ export interface ViewContext extends ServerCalls {
   /** Signals that the conversation is being viewed, so any pending sync should run now. */
   syncNow(id: ConversationId): void;
   markRead(id: ConversationId, sequence: Sequence): void;
+  /** Calls `report` with the part of a read marker that covers no undecrypted message, if there is one. */
+  checkRead(id: ConversationId, range: ReadRange, report: (sequence: Sequence) => void): void;
   /** `id` is a conversation ID, followed by `/ROOT` for a thread's draft. */
   createDraft(id: string): SavedDraft;
   setTyping(id: ConversationId): void;

@@ -112,9 +112,15 @@ class ThreadState {
   reportRead(): void {
     const { following, readThrough = 0 } = this.summary.get();
     if (!following || !this.#parent.context.isReady()) return;
-    if (this.#read <= Math.max(this.#root, this.#reported, readThrough)) return;
-    this.#reported = this.#read;
-    this.update({ readThrough: this.#read }).catch(() => (this.#reported = 0));
+    const after = Math.max(this.#root, this.#reported, readThrough);
+    const through = this.#read;
+    if (through <= after) return;
+    const { context, id } = this.#parent;
+    context.checkRead(id, { root: this.#root, after, through }, (checked) => {
+      if (checked <= this.#reported) return;
+      this.#reported = checked;
+      this.update({ readThrough: checked }).catch(() => (this.#reported = 0));
+    });
   }
 
   /** The server pushes the new summary to all of the user's devices, including this one. */
