@@ -1,6 +1,6 @@
 /** The notices above the composer. They load after the first paint. */
 import type { Conversation, ScheduledItem } from '@parley/sdk';
-import { useClient, useStore } from '@parley/sdk/react';
+import { useClient, usePerson, useStore } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
 import { Sheet } from '../chat/sheet.tsx';
@@ -8,6 +8,7 @@ import { strings } from '../i18n/strings.ts';
 import { formatDueTime } from '../schedule/schedule-text.ts';
 import { ScheduledItems } from '../schedule/scheduled-list.tsx';
 import { useScheduled } from '../schedule/use-scheduled.ts';
+import { getDisplayName } from '../text/names.ts';
 import { LegacyTimerNotice } from './legacy-timer-notice.tsx';
 
 export function ComposerNotices({ conversation }: { conversation: Conversation }): ReactNode {
@@ -15,9 +16,23 @@ export function ComposerNotices({ conversation }: { conversation: Conversation }
   const canSchedule = useStore(features)?.has('scheduling') === true && me.get().kind !== 'guest';
   return (
     <>
+      <DisabledNotice conversation={conversation} />
       <LegacyTimerNotice conversation={conversation} />
       {canSchedule && <ScheduledNotice conversation={conversation} />}
     </>
+  );
+}
+
+function DisabledNotice({ conversation }: { conversation: Conversation }): ReactNode {
+  const peer = usePerson(useStore(conversation.info).peer);
+  if (!peer?.disabled) return null;
+  return (
+    <div className="composer-note">
+      <Icon name="info" size={18} />
+      <span className="grow" role="status">
+        {strings.hints.peerDisabled(getDisplayName(peer))}
+      </span>
+    </div>
   );
 }
 

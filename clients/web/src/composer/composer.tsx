@@ -34,6 +34,7 @@ import type { StagedFiles } from '../media/staged-files.ts';
 import { StagedList } from '../media/staged-list.tsx';
 import { cleanField, hasVisibleText } from '../text/clean-text.ts';
 import { useToast } from '../status/toasts.tsx';
+import { rememberWritten } from '../timeline/written-mentions.ts';
 import { lazyModule } from '../chat/lazy-module.ts';
 import { loadRareStrings, strings } from '../i18n/strings.ts';
 import { CommandList } from './command-list.tsx';
@@ -264,7 +265,8 @@ function submitDraft(
     if (draft.editOf === undefined) {
       const files = staged.take();
       const options = replyTo === undefined ? {} : { replyTo };
-      conversation.send(content, { ...options, files: files.slice(0, FILES_MAX) });
+      const { key } = conversation.send(content, { ...options, files: files.slice(0, FILES_MAX) });
+      rememberWritten(key, text);
       for (let at = FILES_MAX; at < files.length; at += FILES_MAX)
         conversation.send(
           {},
@@ -278,6 +280,7 @@ function submitDraft(
       const { attachments } = edited?.content ?? {};
       const files = attachments === undefined ? {} : { attachments };
       conversation.edit(draft.editOf, { ...content, ...files });
+      rememberWritten(draft.editOf, text);
     }
     return undefined;
   } catch (error) {

@@ -9,6 +9,26 @@ export const deMessages = {
   disabledBadge: 'Deaktiviert',
   notMember: 'Kein Mitglied',
   forwardedFrom: (name: string) => `Weitergeleitet, ursprünglich von ${name}`,
+  hints: {
+    onlyYou: 'Nur für dich sichtbar',
+    notInChannel: (name: string) =>
+      `${name} ist nicht in diesem Kanal und wurde nicht benachrichtigt.`,
+    notInConversation: (name: string) =>
+      `${name} ist nicht in diesem Chat und wurde nicht benachrichtigt.`,
+    disabled: (name: string) =>
+      `${name} wurde nicht benachrichtigt, weil das Konto deaktiviert ist.`,
+    added: (name: string) =>
+      `${name} wurde hinzugefügt. Erst eine neue Erwähnung löst eine Benachrichtigung aus.`,
+    addedWithoutHistory: (name: string) =>
+      `${name} wurde hinzugefügt, sieht aber keine früheren Nachrichten. Sende diese noch einmal.`,
+    add: (name: string) => `${name} hinzufügen`,
+    dismiss: 'Ausblenden',
+    undecrypted: (name: string) => `Diese Nachricht ließ sich bei ${name} nicht entschlüsseln.`,
+    resend: 'Erneut senden',
+    resent: 'Du hast sie erneut gesendet.',
+    peerDisabled: (name: string) =>
+      `Das Konto von ${name} ist deaktiviert. Deine Nachrichten bleiben ungelesen, bis es wieder aktiviert wird.`,
+  },
   emojiCategories: {
     smileys: 'Smileys',
     people: 'Personen',

@@ -57,6 +57,7 @@ export const de: Strings = {
   youBlock: 'Du hast diese Person blockiert.',
   encrypted: 'Ende-zu-Ende-verschlüsselt',
   waitingForMessage: 'Warten auf diese Nachricht',
+  cannotDecrypt: 'Diese Nachricht ließ sich nicht entschlüsseln. Sie wurde erneut angefordert.',
   securedFromHere: 'Nachrichten ab hier sind Ende-zu-Ende-verschlüsselt',
   readersAdded: (who) =>
     `${formatList(who)} ${who.length > 1 ? 'können' : 'kann'} neue Nachrichten lesen`,

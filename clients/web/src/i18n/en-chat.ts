@@ -30,6 +30,7 @@ export const enChat = {
   youBlock: 'You blocked this person.',
   encrypted: 'End-to-end encrypted',
   waitingForMessage: 'Waiting for this message',
+  cannotDecrypt: 'This message could not be decrypted. The sender was asked to resend it.',
   securedFromHere: 'Messages from here on are end-to-end encrypted',
   readersAdded: (who: readonly string[]) => `${formatList(who)} can read new messages`,
   showAllReaders: 'Show all names',

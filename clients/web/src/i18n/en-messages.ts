@@ -5,6 +5,23 @@ export const enMessages = {
   reactWith: (emoji: string) => `React with ${emoji}`,
   reactedWith: (emoji: string, more: number) =>
     `${more > 0 ? ` and ${more} more` : ''} reacted with ${emoji}`,
+  hints: {
+    onlyYou: 'Only visible to you',
+    notInChannel: (name: string) => `${name} is not in this channel and was not notified.`,
+    notInConversation: (name: string) =>
+      `${name} is not in this conversation and was not notified.`,
+    disabled: (name: string) => `${name}’s account is disabled, so they were not notified.`,
+    added: (name: string) => `${name} was added. Mention them again to notify them.`,
+    addedWithoutHistory: (name: string) =>
+      `${name} was added, but cannot see earlier messages. Send this one again.`,
+    add: (name: string) => `Add ${name}`,
+    dismiss: 'Dismiss',
+    undecrypted: (name: string) => `${name} could not decrypt this message.`,
+    resend: 'Resend',
+    resent: 'You sent it again.',
+    peerDisabled: (name: string) =>
+      `${name}’s account is disabled. They cannot read your messages unless it is enabled again.`,
+  },
   findEmoji: 'Search emoji',
   noEmoji: 'No emoji found.',
   askDelete: 'Delete this message?',

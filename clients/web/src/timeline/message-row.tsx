@@ -34,6 +34,7 @@ import { FormattedText } from './formatted-text.tsx';
 import type { RunPosition } from './items.ts';
 import { QuoteText } from './inline-text.tsx';
 import { getRowText, useSpokenText } from './row-text.ts';
+import { writtenMentions } from './written-mentions.ts';
 
 export interface FeedItemProps {
   readonly isActive: boolean;
@@ -74,6 +75,8 @@ export const MessageArticle = memo(function MessageArticle(props: MessageProps):
   const time = useTimes().formatTime(row.timeMs);
   // Animate the message into place if the user has just written it.
   const [isFresh] = useState(row.sequence === undefined);
+  const hasHint = !row.deleted && (isUndecrypted(state) || writtenMentions.has(row.key));
+  const hints = useHints(hasHint);
   const label = [
     row.mine ? strings.youName : name,
     useSpokenText(row, useClient()),
@@ -123,10 +126,19 @@ export const MessageArticle = memo(function MessageArticle(props: MessageProps):
         <Reactions row={row} isActive={props.isActive} react={actions.react} />
       )}
       <ThreadLink row={row} isActive={props.isActive} />
+      {hints && hasHint && <hints.SenderHints row={row} isActive={props.isActive} />}
       {failure !== undefined && <FailureNotice failure={failure} />}
     </article>
   );
 });
+
+const useHints = lazyModule(
+  async () => (await Promise.all([import('./sender-hints.tsx'), loadRareStrings()]))[0],
+);
+
+function isUndecrypted(state: SendState | undefined): boolean {
+  return state !== undefined && 'undecrypted' in state;
+}
 
 function openMenuAt(e: MouseEvent<HTMLElement>, { row, actions }: MessageProps): void {
   if (window.getSelection()?.isCollapsed === false) return;

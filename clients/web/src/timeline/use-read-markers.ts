@@ -1,6 +1,5 @@
 /**
- * A row is considered read once half of it has been visible for 500 ms while the window has focus. Read markers only
- * move forward.
+ * A row is considered read once half of it has been visible for 500 ms while the window has focus.
  */
 import type { Conversation } from '@parley/sdk';
 import { type RefObject, useEffect, useRef } from 'react';
@@ -50,10 +49,18 @@ export function useReadMarkers(
       { root, threshold: [0, HALF, 1] },
     );
     watch.current = observer;
+    // The SDK makes a message unread again when it replaces a placeholder, and the message may be visible.
+    let { readThrough } = conversation.info.get();
+    const unsubscribe = conversation.info.subscribe(() => {
+      const before = readThrough;
+      ({ readThrough } = conversation.info.get());
+      if (readThrough < before) again();
+    });
     addEventListener('focus', again);
     document.addEventListener('visibilitychange', again);
     return () => {
       observer.disconnect();
+      unsubscribe();
       watch.current = null;
       clearTimeout(timer);
       removeEventListener('focus', again);

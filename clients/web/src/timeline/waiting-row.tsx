@@ -3,10 +3,12 @@
  * like the sender's other messages.
  */
 import type { WaitingRow } from '@parley/sdk';
+import { useClient, useStore } from '@parley/sdk/react';
 import { memo, type ReactNode } from 'react';
 import { useDistinctName } from '../chat/duplicate-names.tsx';
 import { useTimes } from '../chat/use-times.tsx';
 import { strings } from '../i18n/strings.ts';
+import { useConversationScope } from '../media/files.tsx';
 import type { FeedItemProps } from './message-row.tsx';
 
 interface WaitingProps extends FeedItemProps {
@@ -18,6 +20,13 @@ export const WaitingArticle = memo(function WaitingArticle(props: WaitingProps):
   const { row } = props;
   const name = useDistinctName(row.sender) || strings.someone;
   const time = useTimes().formatTime(row.timeMs);
+  const client = useClient();
+  const { undecrypted } = useStore(client.conversation(useConversationScope().conversationId).info);
+  const isLost = undecrypted?.some(
+    ({ userId, from, through }) =>
+      userId === client.me.get().userId && from <= row.sequence && row.sequence <= through,
+  );
+  const text = isLost && !row.mine ? strings.cannotDecrypt : strings.waitingForMessage;
   const side = row.mine ? 'mine' : props.isGroup ? 'theirs in-group' : 'theirs';
   return (
     <article
@@ -25,13 +34,13 @@ export const WaitingArticle = memo(function WaitingArticle(props: WaitingProps):
       data-key={row.key}
       data-sequence={row.sequence}
       tabIndex={props.isActive ? 0 : -1}
-      aria-label={[row.mine ? strings.youName : name, strings.waitingForMessage, time].join(', ')}
+      aria-label={[row.mine ? strings.youName : name, text, time].join(', ')}
       aria-posinset={row.sequence}
       aria-setsize={props.setSize}
     >
       <div className="bubble">
         <div className="flow" dir="auto">
-          <span className="text gone">{strings.waitingForMessage}</span>
+          <span className="text gone">{text}</span>
           <span className="meta" dir="ltr">
             <span className="at">{time}</span>
           </span>
