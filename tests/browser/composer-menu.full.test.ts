@@ -155,4 +155,27 @@ describe('scheduling, polls and the message timer', () => {
     await page.locator('.row.mine', { hasText: 'Book a table' }).waitFor();
     assert.deepEqual(pageErrors, []);
   });
+
+  it('shows that a scheduled message waits for slow mode', async () => {
+    const { page } = bo;
+    await ana.page.setViewportSize({ width: 1280, height: 800 });
+    await openFromList(ana.page, 'Planning');
+    await press(ana.page, 'Members and details');
+    await ana.page.getByRole('button', { name: 'Group settings' }).click();
+    await ana.page.getByLabel('Slow mode').selectOption('10 minutes');
+    await openFromList(page, 'Planning');
+    await page
+      .getByRole('feed')
+      .getByText(/slow mode|settings/i)
+      .waitFor();
+    await getComposer(page).fill('One more thing');
+    await chooseFromMenu(page, 'Schedule message');
+    await press(page, 'Schedule');
+    await press(page, 'View');
+    await press(page, 'Send now');
+    await page.getByText('Waiting for slow mode.').waitFor();
+    await checkAccessibility(page, 'delayed');
+    await page.setViewportSize({ width: 390, height: 780 });
+    await checkAccessibility(page, 'delayed');
+  });
 });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { Found } from '../client-interface.ts';
 import type { Body } from '../protocol/contract.ts';
+import { createPoll } from '../workspace/polls.ts';
 import {
   FakeEncryption,
   createCommit,
@@ -54,6 +55,19 @@ function startSearch(phone: TestDevice, text: string): () => Found {
 }
 
 describe('encrypted conversations', () => {
+  it('keep a poll unchanged, whichever client tries to edit it', async () => {
+    const fixture = new EncryptedFixture();
+    const poll = { question: 'Lunch?', options: ['Soup', 'Salad'] };
+    const sequence = fixture.theirs({ message: createPoll(poll) });
+    fixture.theirs({ edit: { target: { sequence }, message: textContent('Dinner?') } });
+    const chat = (await fixture.encrypted(BO)).client.direct(ANA);
+    const timeline = chat.timeline();
+    await fixture.advance(1_000);
+    const [row = assert.fail()] = messages(timeline);
+    assert.deepEqual(row.content?.poll?.options, poll.options);
+    assert.throws(() => chat.edit(row.key, textContent('Dinner?')), { reason: 'BAD_FIELD' });
+  });
+
   it('encrypt a DM from its first message, so that the server can read none of it', async () => {
     const fixture = new EncryptedFixture();
     const ana = await fixture.encrypted(ANA);
