@@ -79,6 +79,7 @@ describe('the isolation of applications', () => {
       syncToken,
       epoch: conversations[0]?.epoch ?? assert.fail(),
       agentId: env.agent.userId,
+      thirdId: caller.third.userId,
       jwt: caller.jwt || shop.jwt,
       peerToken,
       refreshToken,

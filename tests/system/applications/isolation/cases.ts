@@ -15,7 +15,7 @@ import {
 
 /** The caller's own IDs and credentials. */
 export type Own = Ids & { epoch: number; syncToken: string } & Record<
-    'agentId' | 'jwt' | 'peerToken' | 'refreshToken' | 'position' | 'webhookUrl',
+    'agentId' | 'thirdId' | 'jwt' | 'peerToken' | 'refreshToken' | 'position' | 'webhookUrl',
     string
   >;
 
@@ -161,7 +161,7 @@ export function listCases(target: Ids, own: Own): Cases {
     'Media.MakeLinkCard': [{ url: '' }],
 
     'Conversations.Create': [withRequestId({ name, members: [userId] })],
-    'Conversations.OpenGroupDm': [{ userIds }, { userIds: [userId, own.ownerId] }],
+    'Conversations.OpenGroupDm': [{ userIds: [userId, own.thirdId] }],
     'Conversations.Get': [...chats, { conversationId: `key:${target.key}` }, { conversationId: 'key:order' }],
     'Conversations.Update': [
       ...chats.map((chat) => ({ ...chat, conversation: { messageTimerMs: 86_400_000 } })),

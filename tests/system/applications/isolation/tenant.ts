@@ -60,6 +60,8 @@ export class Tenant {
   #phone!: Pick<ResponseOf<'Server.IssueTokens'>, 'accessToken' | 'deviceId'>;
   owner!: TestUser;
   peer!: TestUser;
+  /** Completes a group DM. */
+  third!: TestUser;
   /** The owner's WebSocket. */
   live!: TestClient;
   jwt = '';
@@ -204,6 +206,7 @@ export class Tenant {
     this.jwt = await signAppJwt('visitor', { aud: this.name });
     this.owner = await app.signIn('owner', { name });
     this.peer = await app.signIn('peer', { name, custom: { plan: 'pro' } });
+    this.third = await app.signIn('third', { name });
     await this.call('Server.UpsertUser', { id: ids.externalId, name });
     this.#phone = await this.call('Server.IssueTokens', { user: 'owner', device: 'phone' });
     ids.sessionId = (
@@ -241,6 +244,7 @@ export class Tenant {
     this.owner = new TestUser(fixture.server, await logIn());
     this.#phone = await logIn();
     this.peer = await fixture.createStaff(`${name}2`);
+    this.third = await fixture.createStaff(`${name}3`);
     ids.externalId = `${name}2`;
     ids.sessionId = this.owner.tokens.sessionId;
     const group = { name, members: [this.peer.userId, agent.userId] };
