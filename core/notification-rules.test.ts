@@ -11,6 +11,7 @@ describe('notification rules', () => {
     for (const [own, account, expected] of [
       [{}, 'mentions', 'mentions'],
       [{ kind: 'direct' }, 'mentions', 'all'],
+      [{ groupDm: true }, 'mentions', 'all'],
       [{ kind: 'direct' }, 'none', 'none'],
       [{ kind: 'direct', notify: 'mentions' }, 'all', 'mentions'],
       [{ notifyOverride: true }, 'none', 'all'],
@@ -29,14 +30,16 @@ describe('notification rules', () => {
       { type: 'mention', userId: 'you' },
       { type: 'mention_all' },
       { type: 'mention_here' },
+      { type: 'mention_group', userIds: ['you', 'me'] },
+      { type: 'mention_group', userIds: ['you'] },
     ];
     assert.deepEqual(
       entities.map((entity) => findMention({ entities: [entity] }, 'me', [])),
-      ['mention', undefined, 'mention', 'here'],
+      ['mention', undefined, 'mention', 'here', 'mention', undefined],
     );
     assert.deepEqual(
       entities.map((entity) => findMention({ body: 'go', entities: [entity] }, 'me', ['go'], true)),
-      ['mention', undefined, undefined, undefined],
+      ['mention', undefined, undefined, undefined, 'mention', undefined],
       'in a thread',
     );
   });
@@ -50,7 +53,7 @@ describe('notification rules', () => {
       ['Срочно!', 'срочно', true],
       ['несрочно', 'срочно', false],
       ['本番で障害が発生', '障害', true],
-      ['cafe\u0301', 'cafe', false],
+      ['cafe\u0301', 'caf', false],
       ['on\ncall', 'on call', true],
       ['I like C++.', 'c++', true],
       ['abc', '.*', false],
@@ -60,6 +63,29 @@ describe('notification rules', () => {
       ['a'.repeat(8_000), 'aa', false],
     ] as const)
       assert.equal(matches(body, keyword), expected, body);
+  });
+
+  for (const spellings of [
+    ["O'Brien", 'O’Brien', 'OʼBrien', 'O´Brien', 'OBrien'],
+    ['e-mail', 'e\u2011mail', 'e–mail', 'email', 'e\u00admail'],
+    ['on-call', 'on call'],
+    ['café', 'cafe'],
+    ['Müller', 'Mueller'],
+    ['ёлка', 'елка'],
+    ['علي', 'علی', 'عَلِي', 'عـلي'],
+    ['می\u200cروم', 'میروم'],
+    ['p1', 'p۱'],
+    ['サーバ', 'さーば', 'ｻｰﾊﾞ'],
+    ['👍', '👍🏽'],
+  ])
+    it(`match the keyword ${spellings[0]} however it is typed, like search`, () => {
+      for (const typed of spellings)
+        for (const keyword of spellings)
+          assert.ok(matches(`x ${typed} y`, keyword), `${keyword} in ${typed}`);
+    });
+
+  it('ignore a keyword that is empty after normalization', () => {
+    for (const keyword of ['\u200b', '\ufe0f', '。']) assert.ok(!matches('a b。', keyword));
   });
 
   it('find a word between spaces in any text, but never inside a longer word', () => {

@@ -126,6 +126,7 @@ async function main(): Promise<void> {
     ['clients/web/src/text/text-cleanup.ts', generateCopy('core/text-cleanup.ts')],
     ['clients/web/src/media/animated-image.ts', generateCopy('core/animated-image.ts')],
     ['clients/web/src/media/location-metadata.ts', generateCopy('core/location-metadata.ts')],
+    ['clients/sdk/src/protocol/mention-entities.ts', generateCopy('core/mention-entities.ts')],
     ['clients/sdk/src/protocol/notification-rules.ts', generateCopy('core/notification-rules.ts')],
     ['clients/sdk/src/protocol/emoji-forms.ts', generateCopy('core/emoji-forms.ts')],
     ['clients/web/src/text/emoji-forms.ts', generateCopy('core/emoji-forms.ts')],

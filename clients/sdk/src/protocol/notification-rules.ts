@@ -1,20 +1,38 @@
 // Copied from core/notification-rules.ts by `npm run generate`; do not edit.
-/** Decides which messages notify a user. The push worker, the Activity list and the SDK share these rules. */
-import { normalizeUnicode } from './normalize-unicode.ts';
+/**
+ * Decides which messages notify a user (docs/concepts/notifications.md). The push worker, the Activity list and the SDK
+ * share these rules. The broker applies them to counts and follows (edited-mentions.ts and threads.ts).
+ */
+import { countsAsMention, mentionsByName, type MentionText } from './mention-entities.ts';
+import { getSpellings, JOINER } from './search-normalization.ts';
 
 export type NotifyLevel = 'all' | 'mentions' | 'none';
 export type MentionKind = 'mention' | 'keyword' | 'here';
 
-interface ConversationPreference {
+interface ConversationKind {
   readonly kind: string;
+  readonly groupDm?: boolean;
+}
+
+interface ConversationPreference extends ConversationKind {
   readonly notify: string;
   readonly notifyOverride?: boolean;
   readonly muteUntilMs: number;
 }
 
-interface MessageText {
+interface MessageText extends MentionText {
   readonly body?: string;
-  readonly entities?: readonly { readonly type?: string; readonly userId?: string }[];
+}
+
+interface MessageAudience {
+  /** Whether `findMention` matches, or the message is a reply in a thread that the user follows. */
+  readonly isAddressed: boolean;
+  readonly isThreadOnly: boolean;
+}
+
+interface TextVariant {
+  readonly text: string;
+  marked?: string;
 }
 
 /** These scripts have no spaces between words, or attach particles to them, so any position can be a word boundary. */
@@ -23,23 +41,36 @@ const UNSPACED =
 const WORD = new RegExp(`(?:(?!${UNSPACED.source})[\\p{L}\\p{M}\\p{N}_])+`, 'gu');
 
 /** The push worker matches one message against many users in a row, so the last text is prepared only once. */
-let lastText: { readonly body: string; readonly folded: string; marked?: string } | undefined;
+let lastText: { readonly body: string; readonly variants: readonly TextVariant[] } | undefined;
+
+/** Group DMs notify like DMs. */
+export function isDirectMessage({ kind, groupDm }: ConversationKind): boolean {
+  return kind === 'direct' || groupDm === true;
+}
+
+export function shouldNotify(
+  level: NotifyLevel,
+  { isAddressed, isThreadOnly }: MessageAudience,
+): boolean {
+  return level !== 'none' && (isAddressed || (level === 'all' && !isThreadOnly));
+}
 
 /**
  * A conversation's own level applies until its end time, and an end time without a level silences the conversation.
  * Otherwise the account's default applies, under which every direct message counts as a mention.
  */
 export function resolveNotifyLevel(
-  { kind, notify, notifyOverride, muteUntilMs }: ConversationPreference,
+  preference: ConversationPreference,
   accountLevel: NotifyLevel,
   nowMs: number,
 ): NotifyLevel {
+  const { notify, notifyOverride, muteUntilMs } = preference;
   if (muteUntilMs === 0 || muteUntilMs > nowMs) {
     if (notify === 'mentions' || notify === 'none') return notify;
     if (muteUntilMs > 0) return 'none';
     if (notifyOverride === true) return 'all';
   }
-  return kind === 'direct' && accountLevel === 'mentions' ? 'all' : accountLevel;
+  return isDirectMessage(preference) && accountLevel === 'mentions' ? 'all' : accountLevel;
 }
 
 /**
@@ -47,29 +78,38 @@ export function resolveNotifyLevel(
  * that appears only in its thread, only a mention by name counts.
  */
 export function findMention(
-  { body = '', entities = [] }: MessageText,
+  text: MessageText,
   userId: string,
   keywords: readonly string[],
   isThreadOnly = false,
 ): MentionKind | undefined {
-  if (entities.some((each) => each.type === 'mention' && each.userId === userId)) return 'mention';
-  if (isThreadOnly) return undefined;
-  if (entities.some(({ type }) => type === 'mention_all')) return 'mention';
-  if (keywords.some((keyword) => containsWord(body, foldText(keyword)))) return 'keyword';
+  if (isThreadOnly) return mentionsByName(text, userId) ? 'mention' : undefined;
+  if (countsAsMention(text, userId)) return 'mention';
+  const { body = '', entities = [] } = text;
+  if (keywords.some((keyword) => containsKeyword(body, keyword))) return 'keyword';
   return entities.some(({ type }) => type === 'mention_here') ? 'here' : undefined;
 }
 
-/** Converting to both cases also equates ß with ss, the two lowercase sigmas, and the Turkish forms of i. */
-function foldText(text: string): string {
-  const folded = normalizeUnicode(text, 'NFKC').toLowerCase().toUpperCase();
-  return folded.replaceAll('I\u0307', 'I').replaceAll('\uFE0F', '').replaceAll(/\s+/g, ' ');
+/** Normalizes text like search does. A hyphen or apostrophe between letters may join two words or separate them. */
+function listVariants(text: string): readonly string[] {
+  return getSpellings(text)
+    .flatMap((each) =>
+      each.includes(JOINER) ? [each.replaceAll(JOINER, ''), each.replaceAll(JOINER, ' ')] : each,
+    )
+    .map((each) => each.replaceAll(/\s+/g, ' ').trim());
 }
 
-function containsWord(body: string, word: string): boolean {
-  if (lastText?.body !== body) lastText = { body, folded: foldText(body) };
-  if (word === '' || !lastText.folded.includes(word)) return false;
-  lastText.marked ??= markWords(lastText.folded);
-  return lastText.marked.includes(markWords(word));
+function containsKeyword(body: string, keyword: string): boolean {
+  if (lastText?.body !== body)
+    lastText = { body, variants: listVariants(body).map((text) => ({ text })) };
+  const { variants } = lastText;
+  return listVariants(keyword).some((word) => variants.some((each) => containsWord(each, word)));
+}
+
+function containsWord(variant: TextVariant, word: string): boolean {
+  if (word === '' || !variant.text.includes(word)) return false;
+  variant.marked ??= markWords(variant.text);
+  return variant.marked.includes(markWords(word));
 }
 
 /** Encloses each word in characters that folding removes, so that one substring search finds whole words. */
