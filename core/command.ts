@@ -84,6 +84,8 @@ export const SEND_FLAG = {
   countable: 1,
   silent: 2,
   mentionAll: 4,
+  /** `mentions` and `mentionAll` describe an edit's new text. Edits from older gateways do not describe it. */
+  replacesMentions: 8,
   outbox: 16,
   /** `peer` is set. The send was addressed to `direct:usr_x` and may create the conversation. */
   direct: 64,

@@ -292,7 +292,10 @@ describe('content', () => {
   it('accepts sequences or the sender’s own outbox numbers as targets', () => {
     assert.deepEqual([check({ delete: TARGET }).target, check({ delete: TARGET }).flags], [4, 0]);
     const own = check({ edit: { target: { clientSeq: 9 }, message: { text: { body: 'x' } } } });
-    assert.deepEqual([own.target, own.flags], [9, SEND_FLAG.targetIsClientSeq]);
+    assert.deepEqual(
+      [own.target, own.flags],
+      [9, SEND_FLAG.targetIsClientSeq | SEND_FLAG.replacesMentions],
+    );
   });
   it('returns the files referenced by a message or an edit for a later lookup', () => {
     const message = { attachments: [{ mediaId: MEDIA }] };

@@ -95,7 +95,16 @@ function getEditFacts(edit: NonNullable<Content['edit']>): ContentFacts {
   // The edit keeps the users of the message's group mentions, which requires reading that message.
   if (mentionsGroups && (edit.target?.clientSeq ?? 0) > 0)
     throw badField('body.edit.target', 'requires a sequence if the edit mentions a user group');
-  return { ...facts, mentionsGroups, ...getForwardFacts(edit.message), ...media };
+  const flags =
+    facts.flags | SEND_FLAG.replacesMentions | (mentions.all ? SEND_FLAG.mentionAll : 0);
+  return {
+    ...facts,
+    flags,
+    mentions: mentions.users,
+    mentionsGroups,
+    ...getForwardFacts(edit.message),
+    ...media,
+  };
 }
 
 function getReactionFacts(reaction: NonNullable<Content['reaction']>): ContentFacts {

@@ -109,6 +109,8 @@ export interface ApplyResult {
     readonly editSequences?: readonly number[];
   };
   readonly thread?: ThreadChange;
+  /** True if an edit changed the mentions of the row in `overlay`. */
+  readonly changesMentions?: boolean;
   /** If true, the content must be preserved before it is erased or trimmed (holds.ts). */
   readonly isHeld?: boolean;
   /** True if the conversation now has its own retention period, false if it no longer has one. */

@@ -16,6 +16,7 @@ import {
 } from './apply-context.ts';
 import type { ApplyResult } from './contract.ts';
 import { recordDeleted } from './deleted-unread.ts';
+import { findMentionChange, recountMentions } from './edited-mentions.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import {
   decodeOverlay,
@@ -31,7 +32,7 @@ import { checkPollEdit, checkVote, findPollShape } from './polls.ts';
 import { changeReactions, REACTION_KINDS_MAX, unpadEmoji } from './reactions.ts';
 import { accept, appendSent, type SendContext } from './sent-row.ts';
 import { findSequence } from './send-window.ts';
-import { removeReply } from './threads.ts';
+import { followEditedMentions, removeReply } from './threads.ts';
 import { checkLock } from './locks.ts';
 import { getActingRole, hasMemberRight } from './channel-rules.ts';
 import { MEMBER_RIGHT } from './header.ts';
@@ -77,9 +78,13 @@ function applyEdit(context: ApplyContext, sending: SendContext): ApplyResult {
   if (forbidden !== undefined) return reject(context, forbidden);
   const { row, sequence } = appendSent(context, sending, target.sequence);
   const edit = { sequence, timeMs: context.nowMs, body: sending.send.body };
-  const value = encodeOverlay(withEdit(target.overlay, edit));
+  const change = findMentionChange(context, sending.send, target);
+  const mentions = change?.after ?? target.overlay.mentions;
+  const value = encodeOverlay({ ...withEdit(target.overlay, edit), mentions });
   commitOverlay(context, sending, target, { sequence, value });
+  if (change !== undefined) recountMentions(context, target.row, change);
   return {
+    ...(change && { changesMentions: true, ...followEditedMentions(context, target.row, change) }),
     conversation: context.conversation,
     answer: commitResult(context, sequence),
     row,
@@ -101,7 +106,7 @@ function applyDelete(context: ApplyContext, sending: SendContext): ApplyResult {
   const { row, sequence } = appendSent(context, sending, target.sequence);
   const value = encodeOverlay(withDelete(target.overlay, sequence, context.nowMs));
   commitOverlay(context, sending, target, { sequence, value });
-  recordDeleted(context, target.row);
+  recordDeleted(context, target.row, target.overlay);
   const { dueMs } = target.row;
   return {
     ...removeReply(context, target.row),

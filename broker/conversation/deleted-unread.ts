@@ -3,6 +3,9 @@
  * count as unread. An unread count is the difference between two ordinals, and a delete does not change ordinals. The
  * header therefore lists the deleted messages, and the count excludes the ones after the member's read marker.
  *
+ * The count of messages that mention everyone works the same way, so the list also holds the messages in which an edit
+ * added or removed such a mention.
+ *
  * A message stays in the list until all members have read past it. Limitation: the list holds only the latest 256 messages.
  * If a member has more unread deleted messages than that, the older ones still count as unread.
  */
@@ -10,21 +13,37 @@ import { ROW_FLAG, type RowView } from '../../core/row.ts';
 import type { ApplyContext } from './apply-context.ts';
 import { DELETED_BYTES, type HeaderCursor } from './header.ts';
 import type { MemberCursor } from './member.ts';
+import { getMentions, type Overlay } from './overlay.ts';
 import { readU48, writeU48 } from './packed.ts';
 
 export const DELETED_UNREAD_MAX = 256;
 
-const MENTIONS_ALL = 1;
+/** These numbers are stored on disk. The last two require feature level `notificationRule`. */
+const ENTRY = { deleted: 0, deletedMentionAll: 1, lostMentionAll: 2, gainedMentionAll: 3 } as const;
 
-/** Records that the row's message was just deleted. Moves the conversation's cursors. */
-export function recordDeleted(context: ApplyContext, row: RowView): void {
-  const { live } = context;
+/** Records that the row's message was just deleted. `overlay` precedes the deletion. Moves the conversation's cursors. */
+export function recordDeleted(context: ApplyContext, row: RowView, overlay: Overlay): void {
+  const { mentions } = context.live;
   if (!row.has(ROW_FLAG.countable)) return;
-  for (let at = 0; at < row.mentions.length; at += 16) {
-    const slot = live.findSlot(row.mentions, at);
-    if (slot >= 0) live.mentions.dropOne(slot, row.sequence);
-  }
-  live.mentions.uncountHidden(row.sequence);
+  mentions.dropRow(getMentions(row, overlay).users, row.sequence);
+  mentions.uncountHidden(row.sequence);
+  if (overlay.mentions !== undefined) removeRowEntry(context, row);
+  addEntry(context, row, row.has(ROW_FLAG.mentionAll) ? ENTRY.deletedMentionAll : ENTRY.deleted);
+}
+
+/** Records that an edit added or removed a countable row's mention of everyone. Moves the conversation's cursors. */
+export function recordEditedMentionAll(
+  context: ApplyContext,
+  row: RowView,
+  mentionsAll: boolean,
+): void {
+  context.live.mentions.setHiddenMentionAll(row.sequence, mentionsAll);
+  if (mentionsAll === row.has(ROW_FLAG.mentionAll)) removeRowEntry(context, row);
+  else addEntry(context, row, mentionsAll ? ENTRY.gainedMentionAll : ENTRY.lostMentionAll);
+}
+
+function addEntry(context: ApplyContext, row: RowView, kind: number): void {
+  const { live } = context;
   const readers = findSlowestReaders(context);
   const sender = live.findSlot(row.sender, 0);
   pruneRead(context, readers);
@@ -39,12 +58,12 @@ export function recordDeleted(context: ApplyContext, row: RowView): void {
   const at = getEntryOffset(header, place);
   writeU48(header.view, at, row.ordinal);
   header.view.setUint32(at + 6, sender, true);
-  header.view.setUint16(at + 10, row.has(ROW_FLAG.mentionAll) ? MENTIONS_ALL : 0, true);
+  header.view.setUint16(at + 10, kind, true);
 }
 
 /**
- * Counts how many messages from other users were deleted past a member's read marker, and how many of them mentioned
- * everyone.
+ * Returns the amounts to subtract from a member's counts of unread messages and of unread mentions of everyone. Edits can
+ * make the second amount negative.
  */
 export function countDeletedUnread(
   header: HeaderCursor,
@@ -56,8 +75,9 @@ export function countDeletedUnread(
     if (readOrdinal(header, i) <= member.ordinalAtRead) break;
     const at = getEntryOffset(header, i);
     if (header.view.getUint32(at + 6, true) === member.slot) continue;
-    messages += 1;
-    if (header.view.getUint16(at + 10, true) === MENTIONS_ALL) mentionAlls += 1;
+    const kind = header.view.getUint16(at + 10, true);
+    if (kind === ENTRY.deleted || kind === ENTRY.deletedMentionAll) messages += 1;
+    if (kind !== ENTRY.deleted) mentionAlls += kind === ENTRY.gainedMentionAll ? -1 : 1;
   }
   return { messages, mentionAlls };
 }
@@ -98,6 +118,12 @@ function pruneRead(context: ApplyContext, readers: SlowestReaders): void {
     const sender = header.view.getUint32(getEntryOffset(header, i) + 6, true);
     if (readOrdinal(header, i) <= getOthersReadOrdinal(readers, sender)) removeEntry(context, i);
   }
+}
+
+function removeRowEntry(context: ApplyContext, row: RowView): void {
+  const { header } = context.live;
+  for (let i = header.deletedCount - 1; i >= 0; i--)
+    if (readOrdinal(header, i) === row.ordinal) removeEntry(context, i);
 }
 
 function removeEntry({ live }: ApplyContext, i: number): void {

@@ -32,7 +32,7 @@
  * - The buckets, 16 bytes each: u16 number, u48 first sequence number, u48 first timestamp, two zero bytes.
  * - The name and the picture ID.
  * - The mentions, 8 bytes each: u16 slot, u48 sequence number.
- * - The deleted messages, 12 bytes each: u48 ordinal, u32 sender slot, u16 that is 1 if everyone was mentioned.
+ * - The deleted messages, 12 bytes each: u48 ordinal, u32 sender slot, u16 kind of entry (deleted-unread.ts).
  *
  * Optional sections follow, each present only if its flag or settings bit is set:
  * - Flag `more`: u48 first retained sequence number (0 if all rows are retained), u16 pin count, then the pins. Each

@@ -13,7 +13,7 @@ import {
 } from './apply-context.ts';
 import type { ApplyResult } from './contract.ts';
 import { checkMembership } from './group.ts';
-import { decodeOverlay } from './overlay.ts';
+import { decodeOverlay, getMentions, NO_OVERLAY } from './overlay.ts';
 
 /**
  * Limitation: to hide more messages than this, a user can clear the history up to a given message, which works for any
@@ -72,8 +72,10 @@ function getRowCounts(
   row: RowView,
 ): { readonly message: boolean; readonly mentionAll: boolean } {
   const target = targets.get(live.resident, row.sequence);
-  const isDeleted = target !== undefined && decodeOverlay(target.overlay).deleted;
+  const overlay = target === undefined ? NO_OVERLAY : decodeOverlay(target.overlay);
   const message =
-    row.has(ROW_FLAG.countable) && !isDeleted && live.findSlot(row.sender, 0) !== live.member.slot;
-  return { message, mentionAll: message && row.has(ROW_FLAG.mentionAll) };
+    row.has(ROW_FLAG.countable) &&
+    !overlay.deleted &&
+    live.findSlot(row.sender, 0) !== live.member.slot;
+  return { message, mentionAll: message && getMentions(row, overlay).all };
 }

@@ -67,6 +67,7 @@ import {
   applySetRole,
 } from './membership.ts';
 import { applyMyState } from './my-state.ts';
+import { decodeOverlay } from './overlay.ts';
 import { omitUnsupported } from './properties.ts';
 import { RecentIds } from './recent-ids.ts';
 import { Residents } from './residents.ts';
@@ -197,8 +198,8 @@ export class PackedConversationMachine implements ConversationMachine {
     const target = this.#targets.get(resident, sequence);
     onTarget?.(sequence);
     if (target === undefined) return { conversation: false, target: sequence };
-    const changedRoot = isDeletion(command) ? new RowView(target.row).threadRoot : 0;
-    if (changedRoot > 0) onTarget?.(changedRoot);
+    const changedRoot = findChangedRoot(command, target);
+    if (changedRoot > 0 && changedRoot !== sequence) onTarget?.(changedRoot);
     return changedRoot === 0 ? NOTHING : this.#getThreadPrerequisites(resident, changedRoot);
   }
 
@@ -530,6 +531,16 @@ function isControl(command: Uint8Array): boolean {
 /** A vetoed send is replayed or rejected before its target is read. */
 function isVetoed(command: Uint8Array): boolean {
   return commandKind(command) === COMMAND_KIND.send && new SendView(command).has(SEND_FLAG.veto);
+}
+
+/** Returns the root of the thread that a deletion or an edit may change, or 0. An edit's mentions can add followers. */
+function findChangedRoot(command: Uint8Array, target: Omit<TargetRow, 'sequence'>): number {
+  if (isDeletion(command)) return new RowView(target.row).threadRoot;
+  if (commandKind(command) !== COMMAND_KIND.send) return 0;
+  const { bodyKind, mentionCount } = new SendView(command);
+  if (bodyKind !== BODY_KIND.edit || mentionCount === 0) return 0;
+  const { threadRoot, sequence } = new RowView(target.row);
+  return decodeOverlay(target.overlay).thread === undefined ? threadRoot : sequence;
 }
 
 function isDeletion(command: Uint8Array): boolean {

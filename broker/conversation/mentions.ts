@@ -1,5 +1,5 @@
 /**
- * Per-member row references. These are (slot, sequence) entries, stored oldest first in the unit that
+ * Per-member row references. These are (slot, sequence) entries, stored in the unit that
  * contains the member's slot. Most entries refer to rows after the read marker that mention the member by name. Each
  * member has at most 256 of these. Beyond that limit, the oldest are dropped and the count stays at 256.
  *
@@ -36,6 +36,7 @@ interface MentionHost {
   readonly member: MemberCursor;
   spliceHeader(offset: number, remove: number, insert: number): void;
   seekMember(slot: number): void;
+  findSlot(user: Uint8Array, at: number): number;
 }
 
 export class MentionList {
@@ -66,10 +67,18 @@ export class MentionList {
     if (this.#count > 0) this.#remove(0, through);
   }
 
-  /** Drops the mention entry for a row that was deleted. */
+  /** Drops the mention entry for a row that was hidden, edited or deleted. */
   dropOne(slot: number, sequence: number): void {
     this.#seek(slot);
     if (this.#count > 0) this.#remove(sequence, sequence);
+  }
+
+  /** Drops the entries of a row that mentions these users, whose IDs are concatenated. */
+  dropRow(users: Uint8Array, sequence: number): void {
+    for (let at = 0; at < users.length; at += 16) {
+      const slot = this.#host.findSlot(users, at);
+      if (slot >= 0) this.dropOne(slot, sequence);
+    }
   }
 
   count(slot: number): number {
@@ -107,13 +116,26 @@ export class MentionList {
    * from then on the list of deleted messages excludes it from the counts.
    */
   uncountHidden(sequence: number): void {
+    this.#retagHidden(sequence, (tag) => tag & OWNER);
+  }
+
+  /** Called when an edit adds or removes a mention of everyone in a message that members may have hidden. */
+  setHiddenMentionAll(sequence: number, mentionsAll: boolean): void {
+    this.#retagHidden(sequence, (tag) =>
+      mentionsAll && (tag & HIDDEN_COUNTS) !== 0
+        ? tag | HIDDEN_MENTIONS_ALL
+        : tag & ~HIDDEN_MENTIONS_ALL,
+    );
+  }
+
+  #retagHidden(sequence: number, retag: (tag: number) => number): void {
     const { header, residents, resident } = this.#host;
     const units = header.isPaged ? residents.getPageCount(resident) : 1;
     for (let unit = 0; unit < units; unit++) {
       this.#seek(unit * PAGE_SLOTS, HIDDEN);
       for (let i = 0; i < this.#count; i++) {
         if ((this.#readTag(i) & HIDDEN) === 0 || this.#readSequence(i) !== sequence) continue;
-        this.#view.setUint16(this.#at + i * MENTION_BYTES, this.#readTag(i) & OWNER, true);
+        this.#view.setUint16(this.#at + i * MENTION_BYTES, retag(this.#readTag(i)), true);
         const ref = header.isPaged
           ? residents.getPageRef(resident, unit)
           : residents.getHeaderRef(resident);
@@ -183,8 +205,10 @@ export class MentionList {
   }
 
   #findOldest(): number {
-    for (let i = 0; i < this.#count; i++) if (this.#isSlotEntry(i)) return this.#readSequence(i);
-    return 0;
+    let oldest = Infinity;
+    for (let i = 0; i < this.#count; i++)
+      if (this.#isSlotEntry(i)) oldest = Math.min(oldest, this.#readSequence(i));
+    return oldest;
   }
 
   #remove(from: number, through: number): void {

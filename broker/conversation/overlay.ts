@@ -4,7 +4,7 @@
  *
  *   Offset  Type      Field
  *   0       u8        version
- *   1       u8        flags (1 means that the row is deleted, and 2 that it has a thread)
+ *   1       u8        flags (1 means that the row is deleted, 2 that it has a thread, and 8 that it has edited mentions)
  *   2       u16       edit count
  *   4       u53       sequence number of the last change
  *   12      u53       timestamp of the last change
@@ -13,15 +13,26 @@
  *   32      u53 each  sequence numbers of the edit rows
  *
  * These fields are followed by the u32 length of the edited body, the body itself, the u32 length and bytes of the
- * thread if there is one (thread-state.ts), and any reactions (reactions.ts).
+ * thread if there is one (thread-state.ts), any edited mentions, and any reactions (reactions.ts). Edited mentions are a
+ * u8 that is 1 if everyone is mentioned, followed by the u32 length and bytes of the user IDs.
  */
 import { ByteReader, ByteWriter, EMPTY } from '../../core/bytes.ts';
 import { invariant } from '../../core/invariant.ts';
+import { ROW_FLAG, type RowView } from '../../core/row.ts';
 
 const OVERLAY_VERSION = 1;
 const DELETED = 1;
 /** Replicas below feature level `hardening` cannot read an overlay with this flag. */
 const HAS_THREAD = 2;
+/** Replicas below feature level `notificationRule` cannot read an overlay with this flag. */
+const HAS_MENTIONS = 8;
+
+export interface Mentions {
+  /** Concatenated user IDs, 16 bytes each. */
+  readonly users: Uint8Array;
+  /** Like `ROW_FLAG.mentionAll`, this is only set for a countable row. */
+  readonly all: boolean;
+}
 
 export interface Overlay {
   readonly deleted: boolean;
@@ -40,6 +51,8 @@ export interface Overlay {
   readonly body: Uint8Array;
   /** The message's thread (thread-state.ts), which outlives the message's deletion. */
   readonly thread?: Uint8Array;
+  /** Set if an edit changed the message's mentions. */
+  readonly mentions?: Mentions | undefined;
   /** The reactions (reactions.ts) and any parts added by later versions. */
   readonly rest: Uint8Array;
 }
@@ -57,17 +70,22 @@ export const NO_OVERLAY: Overlay = {
 };
 
 export function encodeOverlay(overlay: Overlay): Uint8Array {
-  const { thread } = overlay;
+  const { thread, mentions } = overlay;
   const out = new ByteWriter(64 + overlay.body.length + (thread?.length ?? 0));
   out
     .u8(OVERLAY_VERSION)
-    .u8((overlay.deleted ? DELETED : 0) | (thread === undefined ? 0 : HAS_THREAD))
+    .u8(
+      (overlay.deleted ? DELETED : 0) |
+        (thread === undefined ? 0 : HAS_THREAD) |
+        (mentions === undefined ? 0 : HAS_MENTIONS),
+    )
     .u16(overlay.editCount);
   out.u53(overlay.changeSequence).u53(overlay.changeTimeMs).u53(overlay.editTimeMs);
   out.u32(overlay.editSequences.length);
   for (const sequence of overlay.editSequences) out.u53(sequence);
   out.bytes(overlay.body);
   if (thread !== undefined) out.bytes(thread);
+  if (mentions !== undefined) out.u8(Number(mentions.all)).bytes(mentions.users);
   return out.raw(overlay.rest).finish();
 }
 
@@ -92,8 +110,18 @@ export function decodeOverlay(value: Uint8Array): Overlay {
     editSequences,
     body: input.bytes(),
     ...((flags & HAS_THREAD) === 0 ? undefined : { thread: input.bytes() }),
+    ...((flags & HAS_MENTIONS) === 0
+      ? undefined
+      : { mentions: { all: input.u8() === 1, users: input.bytes() } }),
     rest: input.rest(),
   };
+}
+
+/** Returns the mentions in the message's current text. */
+export function getMentions(row: RowView, overlay: Overlay): Mentions {
+  // A replica may still have the row of a deleted message as it was before the erasure.
+  if (overlay.deleted) return { users: EMPTY, all: false };
+  return overlay.mentions ?? { users: row.mentions, all: row.has(ROW_FLAG.mentionAll) };
 }
 
 export function withEdit(
@@ -128,6 +156,7 @@ export function withDelete(overlay: Overlay, sequence: number, timeMs: number): 
     changeSequence: sequence,
     changeTimeMs: timeMs,
     body: EMPTY,
+    mentions: undefined,
     rest: EMPTY,
   };
 }

@@ -218,7 +218,10 @@ export class ResidentView implements ConversationView {
         (member.ordinalAtRead - member.ownAtRead) -
         deleted.messages -
         unread.filter(({ message }) => message).length,
-      mentionCount: Math.min(live.mentions.count(member.slot) + mentionAlls, MENTIONS_MAX),
+      mentionCount: Math.min(
+        live.mentions.count(member.slot) + Math.max(mentionAlls, 0),
+        MENTIONS_MAX,
+      ),
       notify: member.notify,
       muteUntilMs: member.muteUntilMs,
       archived: member.has(MEMBER_FLAG.archived),

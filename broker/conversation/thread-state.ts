@@ -11,7 +11,7 @@ import { ByteReader, ByteWriter } from '../../core/bytes.ts';
 /** Every change rewrites the whole list, so the list must stay small. */
 export const THREAD_REPLIES_MAX = 5000;
 
-/** `unset` differs from `off` only for the root's author, who follows unless they opted out. */
+/** `unset` differs from `off` for the members who follow unless they opted out, such as the root's author. */
 export const FOLLOW = { unset: 0, on: 1, off: 2 } as const;
 
 const REPLY_BYTES = 21;

@@ -1,5 +1,5 @@
 /**
- * Applies replies, deletions of replies, follows and read markers to threads. Each change rewrites the root's overlay
+ * Applies replies, their edits and deletions, follows and read markers to threads. Each change rewrites the root's overlay
  * (thread-state.ts) and the conversation's thread index (thread-index.ts), so both must be in the target cache.
  */
 import type { SendView, UpdateThreadCommand } from '../../core/command.ts';
@@ -13,8 +13,10 @@ import {
   type Rejection,
 } from './apply-context.ts';
 import type { ApplyResult, ThreadChange } from './contract.ts';
+import type { MentionChange } from './edited-mentions.ts';
+import { FEATURE_LEVEL } from './features.ts';
 import { checkMembership } from './group.ts';
-import { decodeOverlay, encodeOverlay, type Overlay } from './overlay.ts';
+import { decodeOverlay, encodeOverlay, getMentions, type Overlay } from './overlay.ts';
 import { THREAD_INDEX_SEQUENCE, updateThreadIndex } from './thread-index.ts';
 import {
   decodeThread,
@@ -53,14 +55,40 @@ export function addReply(context: ApplyContext, reply: RowView): ThreadChange {
   const { state } = thread;
   const author = getMember(context, state, live.findSlot(thread.row.sender, 0));
   if (author.follow === FOLLOW.unset) follow(state, author);
-  for (let at = 0; at < mentions.length; at += 16)
-    if (live.seekUser(mentions, at) && live.member.isPresent && live.firstReadable <= threadRoot)
-      follow(state, getMember(context, state, live.member.slot));
+  for (const slot of listDefaultFollowers(context, thread)) {
+    const member = getMember(context, state, slot);
+    if (member.follow === FOLLOW.unset) follow(state, member);
+  }
+  for (const slot of listMentioned(context, mentions, threadRoot))
+    follow(state, getMember(context, state, slot));
   const slot = live.findSlot(reply.sender, 0);
   follow(state, getMember(context, state, slot));
   state.replies.push({ sequence, timeMs, slot, isSilent: reply.has(ROW_FLAG.silent) });
   state.changeSequence = sequence;
   return { ...storeThread(context, thread, reply), audience: 'followers' };
+}
+
+/**
+ * Makes the members whom an edit mentions for the first time follow the message's thread. An edited reply becomes unread
+ * for a new follower. A root without replies gets its followers with the first reply. Moves the member cursor.
+ */
+export function followEditedMentions(
+  context: ApplyContext,
+  message: RowView,
+  { before, after }: MentionChange,
+): Pick<ApplyResult, 'thread'> {
+  const root = message.threadRoot || message.sequence;
+  const known = new Set(listMentioned(context, before.users, root));
+  known.add(context.live.findSlot(message.sender, 0));
+  const added = listMentioned(context, after.users, root).filter((slot) => !known.has(slot));
+  if (added.length === 0) return {};
+  const thread = openThread(context, root);
+  const { state } = thread;
+  const followers = added.filter((slot) => state.members.get(slot)?.follow !== FOLLOW.on);
+  if (state.replies.length === 0 || followers.length === 0) return {};
+  const readThrough = root === message.sequence ? undefined : message.sequence - 1;
+  for (const slot of followers) follow(state, getMember(context, state, slot), readThrough);
+  return { thread: { ...storeThread(context, thread), audience: 'followers' } };
 }
 
 /** Removes a message that was just deleted from its thread, if it has one. */
@@ -92,14 +120,53 @@ export function applyThreadUpdate(
   member.readThrough = Math.max(member.readThrough, marker);
   const result = { conversation: context.conversation, answer: registerResult(context) };
   if (member.follow === before.follow && member.readThrough === before.readThrough) return result;
-  return { ...result, thread: { ...storeThread(context, thread), audience: member.user } };
+  const change = { ...storeThread(context, thread), audience: member.user };
+  if (member.readThrough === before.readThrough || !supportsNotificationRule(context))
+    return { ...result, thread: change };
+  // The journal reports this change to the push worker, which dismisses the notification for a reply that is now read.
+  const { live } = context;
+  live.member.ownChangeIndex = context.index;
+  live.markMemberDirty(live.member.slot);
+  return { ...result, thread: change, registers: [{ user: member.user, what: 'hiddenMarks' }] };
 }
 
-/** The replies that exist when a member starts to follow do not count as unread. */
-function follow(state: ThreadState, member: ThreadMember): void {
+function supportsNotificationRule({ settings }: ApplyContext): boolean {
+  return settings.featureLevel >= FEATURE_LEVEL.notificationRule;
+}
+
+/** Returns the slots that follow unless they opted out: every member of a DM, or else the members whom the root mentions. */
+function listDefaultFollowers(context: ApplyContext, { row, overlay }: OpenThread): number[] {
+  if (!supportsNotificationRule(context)) return [];
+  const { live } = context;
+  const { isDirect, isGroupDm, slotCount } = live.header;
+  if (!isDirect && !isGroupDm)
+    return listMentioned(context, getMentions(row, overlay).users, row.sequence);
+  const slots: number[] = [];
+  for (let slot = 0; slot < slotCount; slot++) {
+    live.seekMember(slot);
+    if (live.member.isPresent && live.firstReadable <= row.sequence) slots.push(slot);
+  }
+  return slots;
+}
+
+/** Returns the slots of the users who are current members and can read the root. */
+function listMentioned({ live }: ApplyContext, users: Uint8Array, root: number): number[] {
+  const slots: number[] = [];
+  for (let at = 0; at < users.length; at += 16)
+    if (live.seekUser(users, at) && live.member.isPresent && live.firstReadable <= root)
+      slots.push(live.member.slot);
+  return slots;
+}
+
+/** By default, the replies that exist when a member starts to follow do not count as unread. */
+function follow(
+  state: ThreadState,
+  member: ThreadMember,
+  readThrough = getLastReplySequence(state),
+): void {
   if (member.follow === FOLLOW.on) return;
   member.follow = FOLLOW.on;
-  member.readThrough = Math.max(member.readThrough, getLastReplySequence(state));
+  member.readThrough = Math.max(member.readThrough, readThrough);
 }
 
 /** Adds the member to the thread if necessary. */

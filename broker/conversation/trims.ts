@@ -47,7 +47,7 @@ function deleteOne(context: ApplyContext, sequence: number): ApplyResult {
   const value = encodeOverlay(withDelete(overlay, trim.sequence, nowMs));
   targets.setOverlay(live.resident, sequence, value);
   if (overlay.changeSequence === 0) live.header.overlayCount += 1;
-  recordDeleted(context, row);
+  recordDeleted(context, row, overlay);
   live.markHeaderDirty();
   return {
     ...removeReply(context, row),

@@ -27,6 +27,9 @@ export function sendThreadUpdates(
 }
 
 function listAudience(view: ConversationView, { audience, state }: ThreadChange): Uint8Array[] {
+  // A root's author expects to follow from the first reply, so members who opted out before it need a correction.
+  if (audience === 'followers' && state.replies.length === 1)
+    return [...state.members.values()].map(({ user }) => user);
   if (audience === 'followers') return listFollowers(state).map(([, { user }]) => user);
   if (audience !== 'readers') return [audience];
   const users: Uint8Array[] = [];

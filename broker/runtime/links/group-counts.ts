@@ -1,7 +1,7 @@
 /**
  * Sends count updates, at most once per second per conversation because they fan out to many users. In groups, the
- * authors of the latest 100 rows receive delivery and read counts for those rows if they are connected. After a delete,
- * connected members who had not read the message receive their new unread count.
+ * authors of the latest 100 rows receive delivery and read counts for those rows if they are connected. After a delete, or an
+ * edit that changes mentions, connected members who had not read the message receive their new counts.
  */
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { IdMap } from '../../../core/id-map.ts';

@@ -146,7 +146,10 @@ export class ShardEffects {
     due: PendingResponses | undefined,
   ): void {
     const { planner, counts, shard } = this.#options;
-    if (applied.overlay?.erased === true)
+    if (
+      applied.overlay !== undefined &&
+      (applied.overlay.erased || applied.changesMentions === true)
+    )
       counts.onDelete(shard, applied.conversation, applied.overlay.sequence, this.isPlanning);
     if (!this.isPlanning) {
       this.#respond(applied, view, due, 0);

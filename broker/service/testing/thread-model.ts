@@ -42,9 +42,11 @@ export class ThreadModel {
 
   add(message: ModelMessage): void {
     const { root, sender, mention = sender } = message;
-    const author = this.find(root)?.sender;
-    if (author !== undefined) {
-      if (!this.#following.has(`${author}/${root}`)) this.setFollowing(author, root, true);
+    const first = this.find(root);
+    if (first !== undefined) {
+      for (const user of [first.sender, first.isDeleted ? undefined : first.mention])
+        if (user !== undefined && !this.#following.has(`${user}/${root}`))
+          this.setFollowing(user, root, true);
       for (const user of [sender, mention]) this.setFollowing(user, root, true);
     }
     this.messages.push(message);
