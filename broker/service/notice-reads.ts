@@ -3,7 +3,7 @@
  * position. The push notification service uses this data to decide what to send (services/push).
  */
 import { ParleyError } from '../../core/errors.ts';
-import { BODY_KIND, countsAsMessage, ROW_FLAG, RowView } from '../../core/row.ts';
+import { BODY_KIND, countsAsMessage, RowView } from '../../core/row.ts';
 import type { Plain, Sparse } from '../../proto/codec.ts';
 import type {
   Notice,
@@ -13,6 +13,7 @@ import type {
   NoticesQuery,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { ConversationView } from '../conversation/contract.ts';
+import { decodeOverlay, getMentions } from '../conversation/overlay.ts';
 import { ignoreArchiveError } from '../runtime/archive/archive-error.ts';
 import { getRowBytes, type CurrentRow, type StoreReads } from '../runtime/contract.ts';
 import type { ReadContext, ReadResult } from './read-context.ts';
@@ -77,7 +78,7 @@ async function buildNotice(
   const userIds = user.length > 0 ? [user] : listMemberIds(view);
   const members = userIds
     .filter((one) => hasRows || view.getUserChangeIndex(one) > sinceIndex)
-    .flatMap((one) => toNoticeMember(view, one) ?? []);
+    .flatMap((one) => toNoticeMember(view, one, sinceIndex) ?? []);
   const notice = {
     conversation: raw,
     kind: view.kind,
@@ -93,7 +94,8 @@ async function buildNotice(
   };
   const bytes = messages.reduce(
     (sum, row) => sum + getRowBytes(row),
-    threads.reduce((sum, { followers }) => sum + followers.length, members.length) * MEMBER_BYTES,
+    threads.reduce((sum, one) => sum + one.followers.length + one.readers.length, members.length) *
+      MEMBER_BYTES,
   );
   return { notice, bytes };
 }
@@ -131,13 +133,17 @@ function pickNewestMessages(rows: readonly CurrentRow[]): readonly CurrentRow[] 
   for (const row of rows.toReversed()) {
     const view = new RowView(row.row);
     if (!countsAsMessage(view) || isErased(row)) continue;
-    const hasMention = view.mentionCount > 0 || view.has(ROW_FLAG.mentionAll);
-    if (view.threadRoot === 0 && ++timelineCount > MESSAGES_MAX && !hasMention) continue;
+    if (view.threadRoot === 0 && ++timelineCount > MESSAGES_MAX && !hasMention(row)) continue;
     bytes += getRowBytes(row);
     if (found.length > 0 && bytes > MESSAGE_BYTES_MAX) break;
     found.push(row);
   }
   return found.reverse();
+}
+
+function hasMention({ row, overlay }: CurrentRow): boolean {
+  const { users, all } = getMentions(new RowView(row), decodeOverlay(overlay));
+  return all || users.length > 0;
 }
 
 function mayHaveLeft(rows: readonly CurrentRow[], span: number): boolean {
@@ -147,6 +153,7 @@ function mayHaveLeft(rows: readonly CurrentRow[], span: number): boolean {
 function toNoticeMember(
   view: ConversationView,
   user: Uint8Array,
+  sinceIndex: number,
 ): Sparse<NoticeMember> | undefined {
   const me = view.me(user);
   if (me === undefined) return undefined;
@@ -160,5 +167,7 @@ function toNoticeMember(
     muteUntilMs,
   } = renderMe(me);
   const marks = { readThrough, deliveredThrough, unreadCount, mentionCount };
-  return { user, ...marks, notify, notifyOverride, muteUntilMs, historyFrom: me.historyFrom };
+  const { historyFrom } = me;
+  const mayHaveReadThread = view.overlayCount > 0 && view.getUserChangeIndex(user) > sinceIndex;
+  return { user, ...marks, notify, notifyOverride, muteUntilMs, historyFrom, mayHaveReadThread };
 }

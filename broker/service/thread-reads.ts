@@ -6,6 +6,7 @@ import { isMessage, RowView } from '../../core/row.ts';
 import { compareThreads, type ThreadPosition } from '../../core/thread-order.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type {
+  NoticeFollower,
   NoticeThread,
   ThreadsAnswer,
   ThreadsQuery,
@@ -18,8 +19,8 @@ import { decodeOverlay } from '../conversation/overlay.ts';
 import { listFollowedThreads } from '../conversation/thread-index.ts';
 import {
   decodeThread,
+  FOLLOW,
   getFollowerState,
-  listFollowers,
   type ThreadState,
 } from '../conversation/thread-state.ts';
 import { getRowBytes, type CurrentRow, type StoreReads } from '../runtime/contract.ts';
@@ -164,7 +165,7 @@ async function hasVisibleUnread(
   return getFollowerState(state, slot, hidden).unreadCount > 0;
 }
 
-/** Returns the followers of the threads that these rows reply in. */
+/** Returns the followers and other readers of the threads that these rows reply in. */
 export async function readNoticeThreads(
   reads: StoreReads,
   raw: Uint8Array,
@@ -176,11 +177,13 @@ export async function readNoticeThreads(
     // An unreadable root must not delay the shard's other notifications.
     const state = toThreadState(await readRow(reads, raw, threadRoot).catch(ignoreArchiveError));
     const view = await reads.loadConversation(raw);
-    const followers = listFollowers(state).flatMap(([, { user, readThrough }]) => {
+    const [followers, readers]: [Plain<NoticeFollower>[], Plain<NoticeFollower>[]] = [[], []];
+    for (const { user, follow, readThrough } of state.members.values()) {
       const { historyFrom = Infinity, hidden = [] } = view?.me(user) ?? {};
-      return threadRoot < historyFrom || hidden.includes(threadRoot) ? [] : { user, readThrough };
-    });
-    threads.push({ threadRoot, followers });
+      if (threadRoot < historyFrom || hidden.includes(threadRoot)) continue;
+      (follow === FOLLOW.on ? followers : readers).push({ user, readThrough });
+    }
+    threads.push({ threadRoot, followers, readers });
   }
   return threads;
 }

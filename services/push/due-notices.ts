@@ -86,12 +86,12 @@ function isDisplaced(
   nowMs: number,
 ): boolean {
   if (found === undefined) return false;
-  const { kind, members, messages, deleted } = found.notice;
+  const { kind, groupDm, members, messages, deleted } = found.notice;
   if (deleted.includes(sequence) || messages.some((one) => one.sequence === sequence)) return false;
   const member = members.find((one) => encodeUuid(one.user) === user);
   if (member === undefined) return false;
   return (
-    resolveNotifyLevel({ ...member, kind }, person.settings.level, nowMs) === 'mentions' ||
+    resolveNotifyLevel({ ...member, kind, groupDm }, person.settings.level, nowMs) === 'mentions' ||
     !messages.some((one) => one.sequence > sequence && !isThreadOnly(one))
   );
 }

@@ -6,6 +6,10 @@ export interface Member {
   readonly conversation: string;
 }
 
+export interface ShownMessage extends Member {
+  readonly sequence: number;
+}
+
 export interface Notified {
   /** A restore starts a new epoch, in which new messages reuse the sequence numbers of lost ones. */
   readonly epoch: number;

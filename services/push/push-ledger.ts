@@ -20,6 +20,7 @@ import {
   toMemberState,
   updateNotified,
   type Member,
+  type ShownMessage,
 } from './member-state.ts';
 import { MemberStates } from './member-states.ts';
 import {
@@ -191,6 +192,22 @@ export class PushLedger extends PushTables {
           ({ conversation }) => conversation !== one.conversation,
         ),
       }));
+    });
+  }
+
+  /** Returns the newest message that each member's devices display. Omits the members whose devices display none. */
+  findNewestShown(members: readonly Member[]): Promise<readonly ShownMessage[]> {
+    return this.#serialize(async () => {
+      await this.#members.loadIfMissing(members);
+      return members.flatMap(({ user, conversation }) => {
+        const member = { user, conversation };
+        const sequence = Math.max(
+          0,
+          ...Object.values(getNotified(this.#members.get(member)).shown).flat(),
+          ...this.#members.getAccepted(member).map(({ last }) => last),
+        );
+        return sequence === 0 ? [] : { ...member, sequence };
+      });
     });
   }
 

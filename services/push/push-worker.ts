@@ -53,6 +53,7 @@ import { getRelevance, isThreadOnly } from './relevance.ts';
 import { Retractions } from './retractions.ts';
 import type { Sender } from './sender.ts';
 import { Settlements } from './settlements.ts';
+import { ThreadReads } from './thread-reads.ts';
 import { UnreadCounts } from './unread-counts.ts';
 import { findBlockedCandidates } from './blocked-pairs.ts';
 import type { WorkTrigger } from '../database/work-probe.ts';
@@ -124,6 +125,7 @@ export class PushWorker implements Consumer, Metered {
     this.#counts = new UnreadCounts(tables, conversations, this.#notices);
     this.#retractions = new Retractions({
       ...{ tables, clock, log, live: options.live },
+      threadReads: new ThreadReads({ tables, conversations, notices: this.#notices, log }),
       sending: (nowMs) => this.#buildSendingState(nowMs),
       deliver: (delivery, target, message) => void this.#deliver(delivery, target, message, 0),
     });

@@ -4,6 +4,7 @@ import { encodeId } from '../../core/ids.ts';
 import {
   findMention,
   resolveNotifyLevel,
+  shouldNotify,
   type NotifyLevel,
 } from '../../core/notification-rules.ts';
 import type { Plain } from '../../proto/codec.ts';
@@ -31,31 +32,43 @@ export function isThreadOnly({ content }: Plain<Message>): boolean {
 }
 
 export function getRelevance(
-  { kind, threads }: Plain<Notice>,
+  notice: Plain<Notice>,
   message: Plain<Message>,
   { member, settings, isOnline }: Audience,
   nowMs: number,
 ): Relevance {
-  const { content } = message;
-  const root = (content?.message ?? content?.sealed)?.threadRoot;
-  const follower = threads
-    .find(({ threadRoot }) => threadRoot === root)
-    ?.followers.find(({ user }) => sameBytes(user, member.user));
+  const { kind, groupDm } = notice;
+  const thread = getThreadPosition(notice, message, member.user);
   const isInThread = isThreadOnly(message);
   const mention = findMention(
-    content?.message?.text ?? {},
+    message.content?.message?.text ?? {},
     encodeId('usr', member.user),
     settings.keywords,
     isInThread,
   );
-  let level = resolveNotifyLevel({ ...member, kind }, settings.level, nowMs);
-  if (level !== 'none' && follower !== undefined) level = 'all';
-  else if (level !== 'none' && isInThread) level = 'mentions';
+  const level = resolveNotifyLevel({ ...member, kind, groupDm }, settings.level, nowMs);
+  const needsNoMention = shouldNotify(level, {
+    isAddressed: thread.isFollowing,
+    isThreadOnly: isInThread,
+  });
   // A thread reply ignores the conversation's read marker, but must not reveal history that the member cannot read.
   const floor = isInThread ? member.historyFrom - 1 : member.readThrough;
   return {
     isMention: mention === 'here' ? isOnline : mention !== undefined,
-    level,
-    readThrough: Math.max(floor, follower?.readThrough ?? 0),
+    level: needsNoMention ? 'all' : level === 'none' ? 'none' : 'mentions',
+    readThrough: Math.max(floor, thread.readThrough),
   };
+}
+
+/** Returns the user's state in the thread that the message replies in, if any. */
+export function getThreadPosition(
+  { threads }: Plain<Notice>,
+  { content }: Plain<Message>,
+  user: Uint8Array,
+): { readonly isFollowing: boolean; readonly readThrough: number } {
+  const root = (content?.message ?? content?.sealed)?.threadRoot;
+  const thread = threads.find(({ threadRoot }) => threadRoot === root);
+  const follower = thread?.followers.find((one) => sameBytes(one.user, user));
+  const reader = follower ?? thread?.readers.find((one) => sameBytes(one.user, user));
+  return { isFollowing: follower !== undefined, readThrough: reader?.readThrough ?? 0 };
 }

@@ -17,9 +17,11 @@ import {
 } from './push-tables.ts';
 import { RecentReads } from './recent-reads.ts';
 import { buildReadPush } from './push-content.ts';
+import type { ThreadReads } from './thread-reads.ts';
 
 interface RetractionDependencies {
   readonly tables: Ledger;
+  readonly threadReads: ThreadReads;
   readonly live: LiveUsers;
   readonly clock: Clock;
   readonly log: Logger;
@@ -51,13 +53,18 @@ export class Retractions {
         notice.members.map(({ user }) => ({ user: encodeUuid(user), conversation })),
       )
       .filter(({ user }) => users.has(user));
-    await this.#retract(reads, this.#deletions.add(found), affected, users);
+    const deletions = this.#deletions.add(found);
+    const inThreads = await this.#dependencies.threadReads.find(found, users);
+    await this.#retract([...reads, ...inThreads], deletions, affected, users);
   }
 
   /** Handles messages that were read or deleted before the push service accepted them. Never rejects. */
   async taken(deliveries: readonly Delivery[]): Promise<void> {
-    const { tables, log } = this.#dependencies;
-    const reads = this.#reads.findCovering(deliveries);
+    const { tables, threadReads, log } = this.#dependencies;
+    const reads = [
+      ...this.#reads.findCovering(deliveries),
+      ...threadReads.findCovering(deliveries),
+    ];
     const deleted = deliveries.filter((one) => one.kind === 'message' && this.#deletions.has(one));
     if (reads.length + deleted.length === 0) return;
     try {
@@ -70,6 +77,7 @@ export class Retractions {
 
   clear(): void {
     this.#reads.clear();
+    this.#dependencies.threadReads.clear();
     this.#deletions.clear();
   }
 

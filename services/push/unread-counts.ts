@@ -4,6 +4,7 @@
  * are updated from the journal.
  */
 import { decodeUuid, encodeUuid } from '../../core/ids.ts';
+import { isDirectMessage } from '../../core/notification-rules.ts';
 import type { Conversations } from './contract.ts';
 import type { FetchedNotice, NoticeFetcher } from './notice-fetcher.ts';
 import type { Ledger } from './push-ledger.ts';
@@ -118,11 +119,11 @@ export class UnreadCounts {
 
 function toStoredLevel(
   { notify, notifyOverride }: FetchedNotice['notice']['members'][number],
-  kind: string,
+  notice: FetchedNotice['notice'],
 ): string {
   if (notify === 'mentions' || notify === 'none') return notify;
   if (notifyOverride) return 'always';
-  return kind === 'direct' ? 'direct' : 'all';
+  return isDirectMessage(notice) ? 'direct' : 'all';
 }
 
 function extractCounts(found: readonly FetchedNotice[]): readonly UnreadCount[] {
@@ -132,7 +133,7 @@ function extractCounts(found: readonly FetchedNotice[]): readonly UnreadCount[] 
       conversation,
       unread: member.unreadCount,
       mentions: member.mentionCount,
-      notify: toStoredLevel(member, notice.kind),
+      notify: toStoredLevel(member, notice),
       muteUntilMs: member.muteUntilMs,
       epoch,
       position: index,

@@ -92,6 +92,7 @@ export class MemoryLedger implements Ledger {
   // Limitation: this ledger does not count badges or retract notifications from devices.
   readonly badges = (): Promise<ReadonlyMap<string, number>> => Promise.resolve(new Map());
   readonly findAlreadyRead = (): Promise<readonly ReadDelivery[]> => Promise.resolve([]);
+  readonly findNewestShown = (): Promise<readonly never[]> => Promise.resolve([]);
   readonly retractDeleted = (): Promise<readonly Delivery[]> => Promise.resolve([]);
   readonly flush = (): Promise<void> => Promise.resolve();
   readonly storeCounts = (): Promise<void> => Promise.resolve();
