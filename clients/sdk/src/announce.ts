@@ -2,7 +2,14 @@
  * Emits an event when a live message arrives from another user, so that the application can show a notification or play
  * a sound.
  */
-import type { ConversationId, Message, ServerFrame } from './protocol/contract.ts';
+import type {
+  ConversationId,
+  Message,
+  Sequence,
+  ServerFrame,
+  UserId,
+} from './protocol/contract.ts';
+import { mentionsByName } from './protocol/mention-entities.ts';
 import type { LiveConversation } from './views/conversation.ts';
 import type { ConversationLog } from './log/conversation-log.ts';
 import type { Emitter } from './emitter.ts';
@@ -12,6 +19,8 @@ import type { History } from './sync/history.ts';
 
 export interface Announcer {
   readonly history: History;
+  me(): UserId;
+  call<T>(method: string, request: object): Promise<T>;
   getLog(id: ConversationId): ConversationLog | undefined;
   conversation(id: ConversationId): LiveConversation;
 }
@@ -19,8 +28,9 @@ export interface Announcer {
 /** Emits the events that prompt workspace features to refetch their data. */
 export function announceFrame(events: Emitter, { hint, receipts }: ServerFrame): void {
   if (hint !== undefined) events.emit('hint', hint);
-  if (receipts?.thread !== undefined)
-    events.emit('thread', { conversationId: receipts.conversationId, root: receipts.thread.root });
+  if (receipts?.thread === undefined) return;
+  const { root, thread: { readThrough = 0 } = {} } = receipts.thread;
+  events.emit('thread', { conversationId: receipts.conversationId, root, readThrough });
 }
 
 export function emitSyncEvents(
@@ -47,15 +57,35 @@ export function announce(
   const row = client.conversation(conversationId).getRow(message);
   if (row === undefined) return;
   const { threadRoot = 0 } = row;
-  const isFollowing = async (): Promise<boolean> => {
-    const root = await client.history
-      .readMessage(conversationId, threadRoot)
-      .catch(() => undefined);
-    return root?.thread?.following === true;
-  };
+  const isFollowing = (): Promise<boolean> => checkFollowing(client, conversationId, threadRoot);
   events.emit('message', {
     conversationId,
     row,
     ...(threadRoot > 0 && { threadRoot, isFollowing }),
   });
+}
+
+/**
+ * A reply arrives before the follows that it starts. The cached root cannot show whether the user opted out of such a
+ * follow, so the server decides.
+ */
+async function checkFollowing(
+  client: Announcer,
+  conversationId: ConversationId,
+  sequence: Sequence,
+): Promise<boolean> {
+  const root = await client.history.readMessage(conversationId, sequence).catch(() => undefined);
+  if (root === undefined) return false;
+  const { following = false, replyCount = 0 } = root.thread ?? {};
+  const { kind, groupDm } = client.getLog(conversationId)?.resource ?? {};
+  const isUncertain = following
+    ? replyCount <= 1
+    : kind === 'direct' ||
+      groupDm === true ||
+      mentionsByName(root.content?.message?.text, client.me());
+  if (!isUncertain) return following;
+  return client
+    .call<{ root: Message }>('Threads.Get', { conversationId, root: sequence, limit: 1 })
+    .then((page) => page.root.thread?.following === true)
+    .catch(() => following);
 }

@@ -61,7 +61,11 @@ export interface Events {
     readonly isFollowing?: () => Promise<boolean>;
   };
   /** A thread's replies, or this user's state in it, changed. */
-  thread: { readonly conversationId: ConversationId; readonly root: Sequence };
+  thread: {
+    readonly conversationId: ConversationId;
+    readonly root: Sequence;
+    readonly readThrough?: Sequence;
+  };
   /** A conversation's cached messages or state changed. */
   changed: { readonly conversationId: ConversationId };
   /** A message sent from this client was rejected. */

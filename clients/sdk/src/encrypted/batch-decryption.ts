@@ -25,19 +25,17 @@ import {
   countMentions,
   recordGroupInfo,
   recordNewcomer,
-  recordMention,
   recordOrphanedEdits,
   recordPin,
   recordResent,
   recordUndecrypted,
   markSeen,
-  MENTIONS_MAX,
   markWaiting,
   type SealedRecord,
 } from './sealed-records.ts';
 import type { EncryptionContext } from './encryption-interface.ts';
 import { toSpans, StoredChanges } from './stored-changes.ts';
-import { isThreadOnly, mentionsUser } from '../log/thread-summary.ts';
+import { MentionTracker } from './mention-tracker.ts';
 
 export interface BatchDecryptionOptions {
   readonly context: EncryptionContext;
@@ -70,11 +68,12 @@ export class BatchDecryption {
   readonly #changes: StoredChanges;
   /** Rows sent by this device, which already has their content. */
   readonly #sentRows = new Set<Sequence>();
-  readonly #followedRoots = new Set<Sequence>();
+  readonly #mentions: MentionTracker;
   #isTouched = false;
 
   constructor(options: BatchDecryptionOptions) {
     this.#options = options;
+    this.#mentions = new MentionTracker(options);
     this.#changes = new StoredChanges(options.context.store, options.id);
   }
 
@@ -93,7 +92,7 @@ export class BatchDecryption {
     this.#recordMetadata();
     await this.#decrypt();
     const targets = await this.#recordChanges();
-    for (const item of this.items) this.#applyChanges(item);
+    for (const item of this.items) this.#applyChanges(item, targets);
     if (!isVoid) await this.#updateCached(targets);
     await this.#dropDeleted();
     if (this.#isTouched && log !== undefined) {
@@ -290,9 +289,9 @@ export class BatchDecryption {
     return targets;
   }
 
-  /** Records pins, the group name and mentions. In unencrypted conversations, the server provides these. */
+  /** Records pins and the group name. In unencrypted conversations, the server provides these. */
   #recordExtras({ row, at }: Item, body: Body): void {
-    const { context, id, record } = this.#options;
+    const { context, record } = this.#options;
     const { sequence, senderUserId } = row;
     const me = context.client.me();
     const pinned = body.pin?.target.sequence;
@@ -318,59 +317,21 @@ export class BatchDecryption {
       recordResent(record, senderUserId ?? me, body.message.resendOf);
       this.#isTouched = true;
     }
-    if (senderUserId !== me) this.#followIfMentioned(sequence, body);
-    if (isThreadOnly(body)) return;
-    const { text, silent } = body.message ?? {};
-    const isMentioned =
-      senderUserId !== me &&
-      silent !== true &&
-      sequence > (context.client.getLog(id)?.unread.readThrough ?? 0) &&
-      text?.entities?.some(
-        ({ type, userId }) => type === 'mention_all' || (type === 'mention' && userId === me),
-      );
-    if (isMentioned !== true || record.mentions.includes(sequence)) return;
-    recordMention(record, sequence);
-    // Pushed rows are already counted when they arrive.
-    if (at === 'content') this.#isTouched = true;
   }
 
-  /** The server cannot see an encrypted mention, so this device follows the thread when it first decrypts the reply. */
-  #followIfMentioned(sequence: Sequence, { message }: Body): void {
-    const {
-      context: { client },
-      id,
-      record,
-    } = this.#options;
-    if (!message?.threadRoot || !mentionsUser(message, client.me()) || !this.opened.has(sequence))
-      return;
-    if (record.threadMentions?.includes(sequence)) return;
-    record.threadMentions = [...(record.threadMentions ?? []), sequence].slice(-MENTIONS_MAX);
-    const root = message.threadRoot;
-    // Following again from a later mention would mark the earlier mention as read.
-    if (this.#followedRoots.has(root)) return;
-    this.#followedRoots.add(root);
-    const follow = async (): Promise<void> => {
-      const thread = { conversationId: id, root };
-      const page = await client.connection.callWhenReady<{ root: Message }>('Threads.Get', {
-        ...thread,
-        limit: 1,
-      });
-      const { following, readThrough = 0 } = page.root.thread ?? {};
-      if (following || readThrough >= sequence) return;
-      await client.connection.callWhenReady('Threads.Update', {
-        ...thread,
-        following: true,
-        readThrough: sequence - 1,
-      });
-    };
-    // If this fails, the user can still follow the thread manually.
-    follow().catch(() => undefined);
-  }
-
-  #applyChanges(item: Item): void {
+  #applyChanges(item: Item, targets: ReadonlySet<Sequence>): void {
     const message = toMessage(item);
     if (message.content?.message === undefined) return;
-    put(item, this.#withChanges(message, this.#changes.of(message.sequence)));
+    const { sequence } = message;
+    const current = this.#withChanges(message, this.#changes.of(sequence));
+    put(item, current);
+    const event = this.opened.has(sequence)
+      ? 'decrypted'
+      : targets.has(sequence)
+        ? 'changed'
+        : 'known';
+    // Pushed rows are already counted when they arrive.
+    if (this.#mentions.track(current, event) && item.at === 'content') this.#isTouched = true;
   }
 
   #withChanges(message: Message, changes: MessageChanges): Message {
@@ -389,7 +350,11 @@ export class BatchDecryption {
         const { sequence, deleted } = held;
         if (!targets.has(sequence)) continue;
         if (deleted === true) this.gone.push({ from: sequence, through: sequence });
-        else this.#emitMessage(this.#withChanges(held, this.#changes.of(sequence)));
+        else {
+          const current = this.#withChanges(held, this.#changes.of(sequence));
+          if (this.#mentions.track(current, 'changed')) this.#isTouched = true;
+          this.#emitMessage(current);
+        }
       }
     }
   }

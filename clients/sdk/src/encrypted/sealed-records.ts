@@ -30,8 +30,10 @@ export interface SealedRecord {
   resent?: readonly (readonly [sender: UserId, message: Sequence])[];
   /** Other users' messages that mention this user, in ascending order. */
   mentions: readonly Sequence[];
-  /** Thread replies whose mention has already made this user follow the thread. */
+  /** Messages whose mention by name has been handled, so that it starts a follow only once. */
   threadMentions?: readonly Sequence[];
+  /** Messages that mention this user by name, who follows their thread when the first reply arrives. */
+  mentionedRoots?: readonly Sequence[];
   /** The latest row that pinned or unpinned each message. The row number is negative for an unpin. */
   pins: readonly (readonly [message: Sequence, row: number])[];
   /** The group's name and description, each with the latest row that set it. */
@@ -198,6 +200,7 @@ export function recordOrphanedEdits(record: SealedRecord, rows: readonly Sequenc
 export function removeReferences(record: SealedRecord, { from, through }: Span): void {
   const isLeft = (message: Sequence): boolean => message < from || message > through;
   record.mentions = record.mentions.filter(isLeft);
+  if (record.mentionedRoots) record.mentionedRoots = record.mentionedRoots.filter(isLeft);
   record.pins = record.pins.filter(([message]) => isLeft(message));
 }
 

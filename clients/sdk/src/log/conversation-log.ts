@@ -20,6 +20,7 @@ import type {
   SyncConversationAnswer,
   UserId,
 } from '../protocol/contract.ts';
+import { countsAsMention } from '../protocol/mention-entities.ts';
 import { ConversationReceipts, type Watermarks } from './conversation-receipts.ts';
 import { isHidden } from './hidden-messages.ts';
 import type { Messages } from '../sync/message-batch.ts';
@@ -347,9 +348,7 @@ export class ConversationLog {
     // The resource may have arrived before the row, with or without its preview.
     if (isPreviewed(row.body)) this.#offerPreview(message);
     if (row.sequence <= (this.resource.head ?? 0)) return;
-    const mentions = (row.body?.message?.text?.entities ?? []).some(
-      (each) => each.type === 'mention_all' || (each.type === 'mention' && each.userId === me),
-    );
+    const mentions = countsAsMention(row.body?.message?.text, me);
     this.resource = {
       ...this.resource,
       head: row.sequence,

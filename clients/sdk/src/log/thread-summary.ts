@@ -2,7 +2,8 @@
  * Pure functions that keep a root message's thread summary current. The summary has its own version, `threadAsOf`,
  * because the `changeSequence` of an encrypted message is local to the device.
  */
-import type { Body, LogRow, Message, TextMessage, UserId } from '../protocol/contract.ts';
+import type { Body, LogRow, Message, UserId } from '../protocol/contract.ts';
+import { mentionsByName } from '../protocol/mention-entities.ts';
 import type { ThreadFields, ThreadUpdate } from '../protocol/thread-contract.ts';
 
 const PARTICIPANTS_MAX = 5;
@@ -21,13 +22,6 @@ export function getThreadFields(message: Message): ThreadFields {
 export function isThreadOnly(body: Body | undefined): boolean {
   const fields = body?.message ?? body?.sealed;
   return Boolean(fields?.threadRoot) && !fields?.threadBroadcast;
-}
-
-export function mentionsUser(message: TextMessage | undefined, user: UserId): boolean {
-  return (
-    message?.text?.entities?.some((each) => each.type === 'mention' && each.userId === user) ===
-    true
-  );
 }
 
 /** Ignores an update that is older than the root's summary. */
@@ -54,7 +48,7 @@ export function applyReply(root: Message, row: LogRow, me: UserId): Message {
     thread.following === true ||
     isMine ||
     (lastSequence === 0 && root.senderUserId === me) ||
-    mentionsUser(row.body?.message, me);
+    mentionsByName(row.body?.message?.text, me);
   return {
     ...root,
     threadAsOf: sequence,

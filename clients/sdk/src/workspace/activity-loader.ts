@@ -7,6 +7,8 @@ import type { Info } from '../conversation-interface.ts';
 import type { HostPort } from '../host.ts';
 import type { ConversationId, Message, Sequence, UserId } from '../protocol/contract.ts';
 import { findMention, type MentionKind } from '../protocol/notification-rules.ts';
+import { isShallowEqual } from '../store.ts';
+import { getVisibility, type Visibility } from './visibility.ts';
 
 export interface ActivityItem {
   readonly kind: MentionKind | 'reply' | 'reaction';
@@ -43,6 +45,7 @@ interface ConversationActivity {
   /** Later rows arrived while the client was connected. */
   liveAfter: Sequence;
   mentions: number;
+  visibility: Visibility;
   remote: readonly ActivityItem[];
   local: readonly ActivityItem[];
 }
@@ -81,7 +84,8 @@ export class ActivityLoader {
       const items = new Map<string, ActivityItem>();
       for (const item of [...remote, ...local]) {
         const key = getActivityKey(item);
-        items.set(key, { ...items.get(key), ...item });
+        if (!items.has(key) || item.kind === 'mention')
+          items.set(key, { ...items.get(key), ...item });
       }
       return [...items.values()];
     });
@@ -92,7 +96,7 @@ export class ActivityLoader {
   }
 
   onConversationChange(id: ConversationId): void {
-    if (!this.#hasStarted) return;
+    if (!this.#hasStarted || this.#getInfo(id).role === undefined) return;
     const isLive = this.#options.client.connection.get().phase === 'live';
     // A sync can touch thousands of conversations, and one bounded list replaces a query for each.
     if (this.#scheduled.size >= SCHEDULED_MAX) return this.#schedule(ALL, RETRY_MS);
@@ -100,17 +104,28 @@ export class ActivityLoader {
     const { head, mentions, memberCount } = this.#getInfo(id);
     const known = this.#getActivity(id);
     if (!isLive) known.liveAfter = head;
+    const visibility = getVisibility(this.#options.client.conversation(id));
+    if (!isShallowEqual(visibility, known.visibility)) this.#rescan(known);
+    known.visibility = visibility;
     const spreadMs = mentions > known.mentions ? 0 : memberCount * DELAY_MS_PER_MEMBER;
     known.mentions = mentions;
     this.#schedule(id, DELAY_MS + spreadMs);
   }
 
-  /** Reading or unfollowing a thread adds no row, so the conversation's head does not reveal it. */
-  onThreadChange(id: ConversationId, root: Sequence): void {
-    const known = this.#getActivity(id);
-    if (known.remote.some((item) => item.threadRoot === root && item.messageRead !== true))
-      this.#queue = this.#queue.then(() => void (known.head = 0));
+  /** If the user rejoins, the rows that they missed must not count as live. */
+  onRemoved(id: ConversationId): void {
+    this.#conversations.delete(id);
+  }
+
+  /** Reading, following or unfollowing a thread adds no row, so the conversation's head does not reveal it. */
+  onThreadChange(id: ConversationId): void {
+    this.#rescan(this.#getActivity(id));
     this.#schedule(id, DELAY_MS);
+  }
+
+  /** Waits for a load in flight, which would otherwise overwrite the head. */
+  #rescan(known: ConversationActivity): void {
+    this.#queue = this.#queue.then(() => void (known.head = 0));
   }
 
   #schedule(id: string, delayMs: number): void {
@@ -204,6 +219,7 @@ export class ActivityLoader {
       head: 0,
       liveAfter: this.#getInfo(id).head,
       mentions: 0,
+      visibility: getVisibility(this.#options.client.conversation(id)),
       remote: [],
       local: [],
     };

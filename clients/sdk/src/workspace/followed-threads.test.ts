@@ -14,7 +14,7 @@ describe('followed threads', () => {
     let calls = 0;
     const list = followedThreads({
       connection: new Cell({ phase: 'live' }),
-      conversation: () => ({ info, context: { history: [] } }),
+      conversation: () => ({ info, context: { history: [], getLog: () => undefined } }),
       call: () => Promise.resolve(++calls === 1 ? unread : {}),
       on: (name: string, listener: (event: object) => void) => {
         listeners.set(name, listener);

@@ -4,8 +4,9 @@ import type { ConversationId, Message, Sequence } from '../protocol/contract.ts'
 import { getReason } from '../protocol/errors.ts';
 import type { Reason } from '../protocol/reasons.ts';
 import type { ThreadSummary } from '../protocol/thread-contract.ts';
-import { Cell, type Store } from '../store.ts';
+import { Cell, isShallowEqual, type Store } from '../store.ts';
 import type { LiveConversation } from '../views/conversation.ts';
+import { ALL_VISIBLE, getVisibility, type Visibility } from './visibility.ts';
 
 /** Pass `root` or `lastReply` to `conversation.quote` to get its text, also in an encrypted conversation. */
 export interface FollowedThread {
@@ -53,7 +54,9 @@ class FollowedList implements FollowedThreads {
   readonly #state = new Cell<FollowedState>({ unreadThreads: 0, hasMore: false }, Object.is, (by) =>
     this.#watch(by),
   );
-  readonly #firstSequences = new Map<ConversationId, Sequence>();
+  readonly #visibility = new Map<ConversationId, Visibility>();
+  /** A user who rejoins one of these conversations still follows its threads. */
+  readonly #left = new Set<ConversationId>();
   #stops: (() => void)[] = [];
   #pageCount = 1;
   #isLive = false;
@@ -91,19 +94,26 @@ class FollowedList implements FollowedThreads {
     this.#stops = [
       client.connection.subscribe(onConnection),
       client.on('thread', refresh),
-      client.on('removed', refresh),
-      client.on('changed', ({ conversationId }) => this.#refreshIfTrimmed(conversationId)),
+      client.on('removed', ({ conversationId }) => {
+        this.#left.add(conversationId);
+        refresh();
+      }),
+      client.on('changed', ({ conversationId }) => this.#refreshIfVisibilityChanged(conversationId)),
     ];
     onConnection();
   }
 
-  /** Retention removes roots without a thread event. The badge also counts threads that are not loaded. */
-  #refreshIfTrimmed(id: ConversationId): void {
+  /** Retention and hiding remove messages without a thread event. The badge also counts threads that are not loaded. */
+  #refreshIfVisibilityChanged(id: ConversationId): void {
+    if (this.#left.has(id) && this.#client.conversation(id).info.get().role !== undefined) {
+      this.#left.delete(id);
+      return void this.#refresh();
+    }
     const { threads = [], hasMore } = this.get();
     if (!hasMore && !threads.some(({ conversationId }) => conversationId === id)) return;
-    const { first } = this.#client.conversation(id).info.get();
-    if (first <= (this.#firstSequences.get(id) ?? 1)) return;
-    this.#firstSequences.set(id, first);
+    const visibility = getVisibility(this.#client.conversation(id));
+    if (isShallowEqual(visibility, this.#visibility.get(id) ?? ALL_VISIBLE)) return;
+    this.#visibility.set(id, visibility);
     void this.#refresh();
   }
 

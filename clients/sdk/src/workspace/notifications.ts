@@ -8,6 +8,7 @@ import {
   findMention,
   type NotifyLevel,
   resolveNotifyLevel,
+  shouldNotify,
 } from '../protocol/notification-rules.ts';
 import { callSafely, Cell, type Store } from '../store.ts';
 import { type ActivityItem, ActivityLoader, getActivityKey } from './activity-loader.ts';
@@ -129,10 +130,11 @@ class LiveNotifications implements Notifications {
       client.on('changed', ({ conversationId }) =>
         this.#loader.onConversationChange(conversationId),
       ),
-      client.on('thread', ({ conversationId, root }) =>
-        this.#loader.onThreadChange(conversationId, root),
-      ),
-      client.on('removed', () => this.#publish()),
+      client.on('thread', ({ conversationId }) => this.#loader.onThreadChange(conversationId)),
+      client.on('removed', ({ conversationId }) => {
+        this.#loader.onRemoved(conversationId);
+        this.#publish();
+      }),
     ];
     this.#publish();
   }
@@ -159,11 +161,10 @@ class LiveNotifications implements Notifications {
       threadRoot > 0,
     );
     const isAddressed = mention !== undefined || (await isFollowing?.()) === true;
-    if (isAddressed || threadRoot === 0)
-      this.#alert(
-        { conversationId, sequence, userId, row, ...(threadRoot > 0 && { threadRoot }) },
-        isAddressed,
-      );
+    this.#alert(
+      { conversationId, sequence, userId, row, ...(threadRoot > 0 && { threadRoot }) },
+      isAddressed,
+    );
   }
 
   #alert(alert: Omit<MessageAlert, 'isQuiet'>, isAddressed: boolean): void {
@@ -175,7 +176,7 @@ class LiveNotifications implements Notifications {
     const level = this.#getLevel(alert.conversationId);
     const settings = this.#getSettings();
     const nowMs = this.#host.nowMs();
-    if (level === 'none' || (level === 'mentions' && !isAddressed)) return;
+    if (!shouldNotify(level, { isAddressed, isThreadOnly: Boolean(alert.threadRoot) })) return;
     if (nowMs < settings.snoozeUntilMs || this.#isBlocked(alert.userId)) return;
     callSafely(() => this.#options.onAlert?.({ ...alert, isQuiet: isQuietTime(settings, nowMs) }));
   }

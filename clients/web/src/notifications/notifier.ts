@@ -11,7 +11,7 @@ import { getDisplayName } from '../text/names.ts';
 import { getSpokenText } from '../timeline/row-text.ts';
 import { setCurrentNotifications } from './current.ts';
 import { playAlertSound } from './sounds.ts';
-import { watchAlert } from './watch-alert.ts';
+import { type AlertSource, watchAlert } from './watch-alert.ts';
 
 export function Notifier(): null {
   const client = useClient();
@@ -72,8 +72,25 @@ function handleAlert(client: Client, alert: MessageAlert, watchers: Map<string, 
   watchers.get(id)?.();
   watchers.set(
     id,
-    watchAlert(client.conversation(id), alert, () => void shown.then(() => closeNotifications(id))),
+    watchAlert(
+      toAlertSource(client, alert),
+      alert,
+      () => void shown.then(() => closeNotifications(id)),
+    ),
   );
+}
+
+function toAlertSource(client: Client, alert: MessageAlert): AlertSource {
+  const conversation = client.conversation(alert.conversationId);
+  const threadRoot = alert.threadRoot ?? alert.row?.threadRoot;
+  return {
+    info: conversation.info,
+    quote: (sequence) => conversation.quote(sequence),
+    onThreadRead: (fn) =>
+      client.on('thread', ({ conversationId, root, readThrough = 0 }) => {
+        if (conversationId === alert.conversationId && root === threadRoot) fn(readThrough);
+      }),
+  };
 }
 
 function isOnScreen({ conversationId, threadRoot }: MessageAlert): boolean {

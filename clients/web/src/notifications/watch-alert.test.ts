@@ -4,7 +4,7 @@ import { watchAlert } from './watch-alert.ts';
 
 function countCloses(
   threadRoot: number,
-  state: { readThrough: number; deleted?: boolean },
+  state: { readThrough: number; deleted?: boolean; threadMarker?: number },
 ): number {
   const listeners = new Set<() => void>();
   const store = {
@@ -15,7 +15,15 @@ function countCloses(
     },
   };
   let count = 0;
-  watchAlert({ info: store, quote: () => store }, { sequence: 5, threadRoot }, () => count++);
+  watchAlert(
+    {
+      info: store,
+      quote: () => store,
+      onThreadRead: (fn) => store.subscribe(() => fn(state.threadMarker ?? 0)),
+    },
+    { sequence: 5, threadRoot },
+    () => count++,
+  );
   for (let i = 0; i < 2; i++) for (const listener of listeners) listener();
   return count;
 }
@@ -25,6 +33,11 @@ describe('a shown notification', () => {
     assert.equal(countCloses(0, { readThrough: 4 }), 0);
     assert.equal(countCloses(0, { readThrough: 5 }), 1);
     assert.equal(countCloses(2, { readThrough: 4, deleted: true }), 1);
+  });
+
+  it('closes for a thread reply when the thread is read', () => {
+    assert.equal(countCloses(2, { readThrough: 0, threadMarker: 4 }), 0);
+    assert.equal(countCloses(2, { readThrough: 0, threadMarker: 5 }), 1);
   });
 
   it('stays for a thread reply when the channel is read', () => {

@@ -1,12 +1,14 @@
 /** Detects when a notification is out of date. */
 import type { MessageAlert, Store } from '@parley/sdk';
 
-interface AlertSource {
+export interface AlertSource {
   readonly info: Store<{ readonly readThrough: number }>;
   quote(sequence: number): Store<{ readonly deleted?: boolean }>;
+  /** Reports the user's marker in the message's thread. Returns a function that stops reporting. */
+  onThreadRead(fn: (readThrough: number) => void): () => void;
 }
 
-/** Calls `onOutdated` once the message is deleted, or read in the main timeline. Returns a function that stops watching. */
+/** Calls `onOutdated` once the message is deleted, or read in the main timeline or its thread. Returns a function that stops watching. */
 export function watchAlert(
   conversation: AlertSource,
   { sequence, threadRoot }: Pick<MessageAlert, 'sequence' | 'threadRoot'>,
@@ -15,12 +17,21 @@ export function watchAlert(
   const quote = conversation.quote(sequence);
   const stops: (() => void)[] = [];
   const stop = (): void => stops.splice(0).forEach((unsubscribe) => unsubscribe());
+  let threadMarker = 0;
   const check = (): void => {
-    const isRead = !threadRoot && sequence <= conversation.info.get().readThrough;
+    const isRead =
+      sequence <= Math.max(threadMarker, threadRoot ? 0 : conversation.info.get().readThrough);
     if (!isRead && quote.get().deleted !== true) return;
     stop();
     onOutdated();
   };
-  stops.push(quote.subscribe(check), conversation.info.subscribe(check));
+  stops.push(
+    quote.subscribe(check),
+    conversation.info.subscribe(check),
+    conversation.onThreadRead((readThrough) => {
+      threadMarker = readThrough;
+      check();
+    }),
+  );
   return stop;
 }

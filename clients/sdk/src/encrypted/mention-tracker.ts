@@ -1,0 +1,101 @@
+/**
+ * Counts the mentions in an encrypted conversation and follows their threads, because the server cannot see them. A root
+ * that mentions the user is followed only once it has a reply, so that the server learns nothing about other messages.
+ */
+import { isThreadOnly } from '../log/thread-summary.ts';
+import type { ConversationId, Message, Sequence } from '../protocol/contract.ts';
+import { countsAsMention, mentionsByName } from '../protocol/mention-entities.ts';
+import type { EncryptionContext } from './encryption-interface.ts';
+import { MENTIONS_MAX, recordMention, type SealedRecord } from './sealed-records.ts';
+
+interface MentionTrackerOptions {
+  readonly context: EncryptionContext;
+  readonly id: ConversationId;
+  readonly record: SealedRecord;
+}
+
+/** What happened to a message in this batch. `known` means that an earlier batch decrypted it, and that nothing changed. */
+type MessageEvent = 'decrypted' | 'changed' | 'known';
+
+/** Handles one batch of rows. */
+export class MentionTracker {
+  readonly #options: MentionTrackerOptions;
+  readonly #followedRoots = new Set<Sequence>();
+
+  constructor(options: MentionTrackerOptions) {
+    this.#options = options;
+  }
+
+  /** Takes a message with its edits applied. Returns true if the conversation's mentions changed. */
+  track(message: Message, event: MessageEvent): boolean {
+    const me = this.#options.context.client.me();
+    if (message.content?.message === undefined || message.senderUserId === me) return false;
+    if (event !== 'known') this.#followIfMentioned(message, event);
+    return !isThreadOnly(message.content) && this.#count(message);
+  }
+
+  #count({ sequence, content }: Message): boolean {
+    const { context, id, record } = this.#options;
+    const log = context.client.getLog(id);
+    const { text, silent } = content?.message ?? {};
+    const isMention = silent !== true && countsAsMention(text, context.client.me());
+    if (sequence <= (log?.unread.readThrough ?? 0)) return false;
+    if (isMention === record.mentions.includes(sequence)) return false;
+    if (isMention) recordMention(record, sequence);
+    else record.mentions = record.mentions.filter((each) => each !== sequence);
+    if (log === undefined) return true;
+    const since = log.unread.since.map((each) =>
+      each.sequence === sequence && each.n === 1 ? { ...each, mentions: Number(isMention) } : each,
+    );
+    log.unread = { ...log.unread, since };
+    return true;
+  }
+
+  #followIfMentioned({ sequence, content, thread }: Message, event: MessageEvent): void {
+    const { context, record } = this.#options;
+    const { text, threadRoot = 0 } = content?.message ?? {};
+    const { threadMentions = [], mentionedRoots = [] } = record;
+    const isNamed = mentionsByName(text, context.client.me());
+    const isNew = isNamed && !threadMentions.includes(sequence);
+    if (isNew) record.threadMentions = [...threadMentions, sequence].slice(-MENTIONS_MAX);
+    if (!isNamed && threadMentions.includes(sequence)) {
+      record.threadMentions = threadMentions.filter((each) => each !== sequence);
+      record.mentionedRoots = mentionedRoots.filter((each) => each !== sequence);
+    }
+    if (threadRoot > 0) {
+      const isAwaited = event === 'decrypted' && mentionedRoots.includes(threadRoot);
+      if (isAwaited) record.mentionedRoots = mentionedRoots.filter((each) => each !== threadRoot);
+      if (isNew || isAwaited) this.#follow(threadRoot, { sequence, readThrough: sequence - 1 });
+    } else if (isNew && thread?.replyCount)
+      // Without a marker, the replies that precede an edited mention count as read.
+      this.#follow(sequence, { sequence, readThrough: event === 'decrypted' ? sequence : 0 });
+    else if (isNew) record.mentionedRoots = [...mentionedRoots, sequence].slice(-MENTIONS_MAX);
+  }
+
+  /** Does nothing if the user has read the message at `sequence` in the thread, and may have unfollowed since. */
+  #follow(
+    root: Sequence,
+    from: { readonly sequence: Sequence; readonly readThrough: Sequence },
+  ): void {
+    // Following again from a later mention would mark the earlier mention as read.
+    if (this.#followedRoots.has(root)) return;
+    this.#followedRoots.add(root);
+    const { connection } = this.#options.context.client;
+    const thread = { conversationId: this.#options.id, root };
+    const follow = async (): Promise<void> => {
+      const page = await connection.callWhenReady<{ root: Message }>('Threads.Get', {
+        ...thread,
+        limit: 1,
+      });
+      const { following, readThrough = 0 } = page.root.thread ?? {};
+      if (following || readThrough >= from.sequence) return;
+      await connection.callWhenReady('Threads.Update', {
+        ...thread,
+        following: true,
+        readThrough: from.readThrough,
+      });
+    };
+    // If this fails, the user can still follow the thread manually.
+    follow().catch(() => undefined);
+  }
+}
