@@ -71,6 +71,8 @@ export interface OutgoingSend {
   readonly after: number;
   readonly clientMessageId: string;
   readonly text: Buffer;
+  /** An encoded `Content` that replaces `text` in a send with an outbox. */
+  readonly content?: Buffer | undefined;
 }
 
 /** Encodes a unary send request for a caller that has no outbox. */
@@ -111,9 +113,8 @@ export function encodePublish(userId: string, send: OutgoingSend, usesOutbox: bo
 }
 
 function encodeOutboxSend(send: OutgoingSend): Buffer {
-  const size = send.text.length + 64;
-  const content = encodeContent(send.text);
-  return new ProtoWriter(size + 256)
+  const content = send.content ?? encodeContent(send.text);
+  return new ProtoWriter(content.length + 320)
     .text(1, send.to)
     .text(2, send.outboxId)
     .number(3, send.clientSeq)

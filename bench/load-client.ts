@@ -21,6 +21,7 @@ import { openPoll } from './polling-client.ts';
 import { openSocket, type RawSocket, type RawSocketEvents } from './raw-socket.ts';
 
 export const MARKS_PERIOD_MS = 100;
+const NO_TEXT = Buffer.alloc(0);
 
 export interface LoadEvents {
   /** Called when a row with a body arrives. The text is in bytes [start, end). */
@@ -120,7 +121,7 @@ export class LoadClient {
   }
 
   /** Sends are pipelined, and each send references its predecessor. */
-  send(to: string, text: Buffer, answer: SendCallback): void {
+  send(to: string, body: Buffer | { readonly content: Buffer }, answer: SendCallback): void {
     const lane = this.#sendStates.get(to) ?? { last: 0, accepted: 0, pending: 0, isBroken: false };
     this.#sendStates.set(to, lane);
     if (lane.pending === 0) lane.isBroken = false;
@@ -136,7 +137,17 @@ export class LoadClient {
       answer(outcome, reason);
     };
     const clientMessageId = randomUUID();
-    const send = { id, to, outboxId: this.outboxId, clientSeq, after, clientMessageId, text };
+    const [text, content] = Buffer.isBuffer(body) ? [body, undefined] : [NO_TEXT, body.content];
+    const send = {
+      id,
+      to,
+      outboxId: this.outboxId,
+      clientSeq,
+      after,
+      clientMessageId,
+      text,
+      content,
+    };
     if (this.relay !== undefined) return this.relay(send, done);
     this.#pendingSends.set(id, done);
     this.#socket?.send(encodeSend(send));
