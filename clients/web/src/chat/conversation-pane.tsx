@@ -164,7 +164,7 @@ function Header(props: ConversationPaneProps & { readonly title: string }): Reac
   const isGroup = info.kind === 'group';
   const { people: users } = useClient();
   const peer = useStore(info.peer === undefined ? undefined : users.get(info.peer));
-  const presence = useUserPresence(isGroup ? undefined : info.peer);
+  const presence = useUserPresence(isGroup || peer?.disabled ? undefined : info.peer);
   return (
     <header className="head">
       <button
@@ -197,7 +197,9 @@ function Header(props: ConversationPaneProps & { readonly title: string }): Reac
           <Subtitle conversation={props.conversation} presence={presence} />
         </div>
       </div>
-      {peer?.kind !== 'bot' && peer?.kind !== 'service' && <CallButtons info={info} />}
+      {!peer?.disabled && peer?.kind !== 'bot' && peer?.kind !== 'service' && (
+        <CallButtons info={info} />
+      )}
       <button
         type="button"
         className="icon-button"
