@@ -90,7 +90,7 @@ export const TABLES: Readonly<Record<string, Names>> = {
 /** The protobuf messages that the client API's read methods return. A single omission covers a whole message. */
 export const RESOURCES: Readonly<Record<string, Names | Omission>> = {
   User: {
-    exported: 'userId kind username displayName',
+    exported: 'userId kind username displayName disabled',
     profiles: 'pictureMediaId pictureUrl statusText lastSeenTimeMs role',
     preferences: 'privacy quietHours',
     integrations: 'commands',
@@ -104,7 +104,7 @@ export const RESOURCES: Readonly<Record<string, Names | Omission>> = {
     readState: 'messageCount peerDeliveredThrough peerReadThrough',
     encryption: 'encryption mlsEpoch mlsCommit encryptedFrom',
     applications: 'custom key type lockedProperties',
-    recreated: 'memberCount membersMax epoch head lastMessage updateTimeMs etag',
+    recreated: 'memberCount memberUserIds membersMax epoch head lastMessage updateTimeMs etag',
   },
   ConversationSettings: { exported: 'history send add slowModeMs' },
   Me: {

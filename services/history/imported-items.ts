@@ -69,7 +69,9 @@ async function storeItem(deps: ItemDependencies, item: Plain<admin.ImportedItem>
   const { workspace, clock } = deps;
   const { userId, thread, userData, scheduled, emoji } = item;
   const caller = resolveCaller(userId, []);
-  if (thread !== undefined) await followThread(deps, thread, caller).catch(ignore('NOT_A_MEMBER'));
+  // A follower may have left, or may be an imported author who was never a member.
+  if (thread !== undefined)
+    await followThread(deps, thread, caller).catch(ignore('NOT_A_MEMBER', 'CONVERSATION_UNKNOWN'));
   if (emoji !== undefined) await workspace.emoji.importOne(emoji, userId);
   if (userData !== undefined)
     await callWorkspace(workspace, 'UserData.Put', { ...userData, ifRevision: 0 }, caller).catch(
@@ -98,8 +100,8 @@ async function followThread(
   );
 }
 
-function ignore(reason: string): (thrown: unknown) => void {
+function ignore(...reasons: readonly string[]): (thrown: unknown) => void {
   return (thrown) => {
-    if (toParleyError(thrown).reason !== reason) throw thrown;
+    if (!reasons.includes(toParleyError(thrown).reason)) throw thrown;
   };
 }
