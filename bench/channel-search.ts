@@ -61,12 +61,12 @@ export async function runChannelSearch(
 
 /** Returns pronounceable words in order of frequency. As in a natural language, the common words are short. */
 function createVocabulary(): readonly string[] {
-  const { unit } = seededRandom(1);
+  const random = seededRandom(1);
   const pick = (choices: readonly string[]): string =>
-    choices[Math.floor(unit() * choices.length)] ?? '';
+    choices[Math.floor(random.unit() * choices.length)] ?? '';
   const words = new Set<string>();
   while (words.size < VOCABULARY) {
-    const length = 1 + Math.floor(unit() * Math.min(3, Math.log10(words.size + 1)));
+    const length = 1 + Math.floor(random.unit() * Math.min(3, Math.log10(words.size + 1)));
     words.add(Array.from({ length }, () => pick(ONSETS) + pick(VOWELS) + pick(CODAS)).join(''));
   }
   return [...words];

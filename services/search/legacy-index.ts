@@ -6,7 +6,13 @@
 import { foldText } from '../../core/name-search.ts';
 import type { Database } from '../database/database.ts';
 import type { PartMatch, SearchScope } from './contract.ts';
-import { toPartMatch, IN_SCOPE, NEWEST_FIRST, toScopeValues } from './search-scope.ts';
+import {
+  toPartMatch,
+  IN_SCOPE,
+  LAST_TIME_MS,
+  NEWEST_FIRST,
+  toScopeValues,
+} from './search-scope.ts';
 import { SCHEMA } from './search-schema.ts';
 import type { TokenHashes } from './token-hashes.ts';
 
@@ -55,7 +61,7 @@ export class LegacyIndex {
       {
         name: 'search_legacy_find',
         // An edit rebuilds its whole block in the current index, even if the backfill has not reached that block yet.
-        text: `select conversation_id, first_sequence, least(last_sequence, legacy_through) as last_sequence, last_at
+        text: `select conversation_id, first_sequence, least(last_sequence, legacy_through) as last_sequence, ${LAST_TIME_MS}
           from ${SCHEMA}.parts p join ${SCHEMA}.progress using (conversation_id)
           where ${IN_SCOPE} and first_sequence <= legacy_through and block >= backfill_block
             and stems @> $8::integer[] and (long_stems is null or long_stems @> $9::integer[])

@@ -1,11 +1,12 @@
 /** The SQL fragments that scope and order a search, shared by the current and the legacy index. */
 import { decodeUuid, encodeUuid, ID_BYTES, splitRawIds } from '../../core/ids.ts';
 import type { Row, Value } from '../database/database.ts';
-import { readTime } from '../database/rows.ts';
 import type { PartMatch, SearchScope } from './contract.ts';
 
 export const IN_SCOPE = `conversation_id = any($1::uuid[]) and last_at >= $2 and first_at <= $3
   and (first_at, conversation_id, first_sequence) < ($4, $5, $6)`;
+/** Parsing a number is much faster than parsing a timestamp. */
+export const LAST_TIME_MS = "date_part('epoch', last_at) * 1000 as last_ms";
 export const NEWEST_FIRST =
   'order by last_at desc, conversation_id desc, first_sequence desc limit $7';
 
@@ -40,7 +41,7 @@ export function toPartMatch(row: Row): PartMatch {
     conversation: readConversationId(row),
     first: Number(row['first_sequence']),
     last: Number(row['last_sequence']),
-    lastTimeMs: readTime(row, 'last_at'),
+    lastTimeMs: Math.round(Number(row['last_ms'])),
   };
 }
 

@@ -1,5 +1,5 @@
 /** Reads and writes the search index, which is stored in the PostgreSQL accounts database. */
-import { encodeUuid } from '../../core/ids.ts';
+import { encodeUuid, ID_BYTES } from '../../core/ids.ts';
 import type { Database, Statement, Value } from '../database/database.ts';
 import { inTransaction, migrate } from '../database/migrate.ts';
 import { buildFilterCondition } from './bloom-filter.ts';
@@ -21,6 +21,7 @@ import {
   readConversationId,
   IN_SCOPE,
   NEWEST_FIRST,
+  LAST_TIME_MS,
   toScopeValues,
 } from './search-scope.ts';
 import { MIGRATIONS, SCHEMA } from './search-schema.ts';
@@ -32,6 +33,15 @@ const FIND_MS_MAX = 10_000;
 /** Computes a conversation's shard in the same way as `getSlot` in core/ids.ts. $1 is the number of shards. */
 const SHARD = `((get_byte(uuid_send(conversation_id), 14) & 15) * 256
   + get_byte(uuid_send(conversation_id), 15)) % $1::integer`;
+
+/** A search of fewer conversations always lets the planner choose. */
+const WIDE_CONVERSATIONS_MIN = 32;
+/**
+ * True if the conversations have more blocks than the table has pages. A sequential scan that tests the filter first then
+ * costs about half as much as the bitmap scan that the planner prefers.
+ */
+const IS_WIDE = `select sum(through) / ${BLOCK_ROWS} * 8192 >= pg_relation_size('${SCHEMA}.filters') as is_wide
+  from ${SCHEMA}.progress where conversation_id = any($1::uuid[])`;
 
 /**
  * Locks `progress` before `filters`, as `clear` does. A new epoch is indexed from its first row, so it does not need a
@@ -217,10 +227,17 @@ export class SearchTables implements IndexStore {
       // JIT-compiling the long condition would take longer than the scan itself. The `case` keeps the planner from
       // estimating and reordering each bit test.
       await session.run('begin read only; set local jit = off');
+      const values = toScopeValues(scope);
+      const mayBeWide = scope.conversations.length >= WIDE_CONVERSATIONS_MIN * ID_BYTES;
+      const [estimate] = mayBeWide ? await session.run(IS_WIDE, values.slice(0, 1)) : [];
+      const mayMatch = buildFilterCondition(query);
+      const condition =
+        estimate?.['is_wide'] === true
+          ? `case when ${mayMatch} then ${IN_SCOPE} end`
+          : `${IN_SCOPE} and case when ${mayMatch} then true end`;
       const rows = await session.run(
-        `select conversation_id, first_sequence, last_sequence, last_at from ${SCHEMA}.filters
-         where ${IN_SCOPE} and case when ${buildFilterCondition(query)} then true end ${NEWEST_FIRST}`,
-        toScopeValues(scope),
+        `select conversation_id, first_sequence, last_sequence, ${LAST_TIME_MS} from ${SCHEMA}.filters where ${condition} ${NEWEST_FIRST}`,
+        values,
       );
       await session.run('commit');
       return rows.map(toPartMatch);

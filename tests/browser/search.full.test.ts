@@ -165,7 +165,7 @@ describe('search in a browser', () => {
 
   it('finds messages in a channel that the user has not joined, and previews each of them', async () => {
     const owner = await logIn(fixture.server.url, bo.username);
-    const channel = { requestId: crypto.randomUUID(), name: 'sales', channel: true };
+    const channel = { name: 'sales', channel: true };
     const { conversationId } = (await call(
       `POST ${owner.url}/v1/conversations`,
       channel,

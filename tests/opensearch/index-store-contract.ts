@@ -178,6 +178,18 @@ function testQueries(create: () => IndexedConversation): void {
     assert.equal(await chat.findRanges(text, { conversations }), '1-1');
   });
 
+  it('applies the scope also if it covers most of the index', async () => {
+    const [chat, other] = await Promise.all([
+      create()
+        .send('needle', ...filler(6400), 'needle')
+        .index(),
+      create().send('needle').index(),
+    ]);
+    const conversations = Buffer.concat([randomBytes(16 * 40), chat.id]);
+    assert.equal(await other.findRanges('needle', { conversations }), '6401-6402 1-63');
+    assert.equal(await other.findRanges('needle', { conversations, untilTimeMs: 5000 }), '1-63');
+  });
+
   it('orders parts with equal times, and returns those that begin before a position', async () => {
     const chats = await Promise.all(
       [1, 2, 3].map(() =>

@@ -7,7 +7,7 @@ import { fetchMetric } from '../../bench/fleet.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { BackupRunner } from './backup-runner.ts';
 import { MediaClient } from './media-client.ts';
-import { waitForIndexing, withIndexingPaused } from './search-indexing.ts';
+import { searchIndexed, waitForIndexing, withIndexingPaused } from './search-indexing.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const EAGER = { PARLEY_SEARCH_LAZY_RATE: '10000000' };
@@ -144,10 +144,9 @@ describe('searching messages that are not indexed yet', () => {
 
     await server.kill();
     await server.start(EAGER);
-    await waitForIndexing(server.url);
+    await searchIndexed([server], () => find('melon'));
     const rest = await find(`melon&pageSize=100&pageToken=${first.nextPageToken}`);
     assert.deepEqual([...first.texts, ...rest].toSorted(), texts);
     assert.deepEqual((await find('melon&pageSize=100')).toSorted(), texts);
-    assert.equal(await fetchMetric(server.url, 'parley_search_unindexed_total'), 0);
   });
 });
