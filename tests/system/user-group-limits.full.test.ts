@@ -2,6 +2,8 @@
 /** Tests the limits of user groups against PostgreSQL, also under concurrent requests. */
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'mocha';
+import { waitFor } from '../../core/testing/wait-for.ts';
+import { hashUsername } from '../../services/identity/adapters/name-columns.ts';
 import { buildAccountRow } from '../../services/identity/accounts.ts';
 import { UserGroupTable } from '../../services/workspace/user-groups/user-group-table.ts';
 import { IdentityFixture, type Node } from './identity-fixture.ts';
@@ -45,16 +47,22 @@ describe('the limits of user groups', () => {
     await table.create({ ...EMPTY, handle: 'dev' });
   });
 
-  it('give a contested name to exactly one user or group', async () => {
-    for (let i = 0; i < 40; i++) {
-      const handle = `name${i}`;
-      const signUpLater = async (): Promise<string> => {
-        for (let step = 0; step < i / 2; step++) await table.list([]);
-        return createUser(handle);
-      };
-      const create = (): Promise<string> => table.create({ ...EMPTY, handle });
-      assert.equal(await countSuccesses(create(), create(), signUpLater()), 1);
-    }
+  it('reject a handle that a rename in flight takes', async () => {
+    const { database, cipher } = node.stores;
+    await createUser('ana');
+    await database.session(async (session) => {
+      await session.run('begin');
+      await session.run('update users set username_key = $1', [hashUsername(cipher, 'ops')]);
+      let isSettled = false;
+      const successes = countSuccesses(table.create({ ...EMPTY, handle: 'ops' })).finally(() => {
+        isSettled = true;
+      });
+      const isWaiting = async (): Promise<boolean> =>
+        (await session.run('select from pg_locks where not granted')).length > 0;
+      await waitFor(async () => isSettled || isWaiting(), 'the handle check');
+      await session.run('commit');
+      assert.equal(await successes, 0);
+    });
   });
 
   it('allow 500 members, also through SSO', async () => {
