@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { Command } from 'commander';
 import { ParleyError } from '../core/errors.ts';
 import type { AdminCalls } from '../services/admin/admin-calls.ts';
-import { OMISSIONS } from '../services/history/export-coverage.ts';
+import { OMISSIONS } from '../services/history/export-omissions.ts';
 import { callServer } from './command-support.ts';
 import { checkWritable } from './output-file.ts';
 import { printMessage, formatSize } from './output.ts';

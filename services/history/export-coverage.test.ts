@@ -4,7 +4,7 @@ import { MethodOptions_IdempotencyLevel as Idempotency } from '@bufbuild/protobu
 import { describe, it } from 'mocha';
 import { SERVICES } from '../../proto/methods.ts';
 import { SCHEMAS } from '../inventory/tables.ts';
-import { RESOURCES, TABLES } from './export-coverage.ts';
+import { RESOURCES, TABLES } from './testing/export-coverage.ts';
 import { findCoverage, listNames } from './testing/coverage-lookup.ts';
 
 /** Returns the resources in the responses of read methods, and those in their exported fields. */
@@ -32,7 +32,7 @@ function assertSameNames(existing: readonly string[], declared: readonly string[
   ];
   assert.ok(
     problems.length === 0,
-    `Update services/history/export-coverage.ts:\n${problems.join('\n')}`,
+    `Update services/history/testing/export-coverage.ts:\n${problems.join('\n')}`,
   );
 }
 

@@ -11,7 +11,7 @@ import { after, before, describe, it } from 'mocha';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { openArchive } from '../../services/history/archive.ts';
-import { OMISSIONS } from '../../services/history/export-coverage.ts';
+import { OMISSIONS } from '../../services/history/export-omissions.ts';
 import type { ReportEntry } from '../../services/history/import-report.ts';
 import type { Json } from '../system/rest-user.ts';
 import { CURRENT_VERSION } from '../upgrade/versions.ts';

@@ -1,6 +1,6 @@
 /** Reads the declarations in export-coverage.ts. */
 import type { DescField } from '@bufbuild/protobuf';
-import { RESOURCES, type Coverage, type TABLES } from '../export-coverage.ts';
+import { RESOURCES, type Coverage, type TABLES } from './export-coverage.ts';
 
 export function listNames(names: (typeof TABLES)[string]): (readonly [string, Coverage])[] {
   return Object.entries(names).flatMap(([coverage, list]) =>

@@ -98,7 +98,9 @@ class FollowedList implements FollowedThreads {
         this.#left.add(conversationId);
         refresh();
       }),
-      client.on('changed', ({ conversationId }) => this.#refreshIfVisibilityChanged(conversationId)),
+      client.on('changed', ({ conversationId }) =>
+        this.#refreshIfVisibilityChanged(conversationId),
+      ),
     ];
     onConnection();
   }
