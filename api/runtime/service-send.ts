@@ -111,7 +111,9 @@ function readMessage(
     stores.query({ number, key, user, device: NO_ID }, input.encode(request), (outcome) =>
       outcome instanceof ParleyError
         ? reject(outcome)
-        : resolve((output.decode(outcome.bytes) as Plain<ListMessagesResponse>).messages[0]),
+        : resolve(
+            (output.decodeResponse(outcome.bytes) as Plain<ListMessagesResponse>).messages[0],
+          ),
     ),
   );
 }
