@@ -7,7 +7,7 @@ import type { GatewayContext } from '../common/contract.ts';
 import { perform, type Routine } from '../common/routine.ts';
 import { readConversation } from '../encryption/encryption-rules.ts';
 import { isOutsideBoundary } from './built-in-boundary.ts';
-import { isConfined, isForeign } from './confinement.ts';
+import { isConfined, isForeign, type PolicyContext } from './confinement.ts';
 import { filterOwnApplication } from './grants.ts';
 
 /** A backend can delete a DM, and a user with `start_dms` can then create it again after this time. */
@@ -28,7 +28,7 @@ export function isRestrictedPeer(
 export function* canReachPeer(
   peer: Uint8Array,
   caller: Caller,
-  context: GatewayContext,
+  context: PolicyContext,
 ): Routine<boolean> {
   if (isForeign(peer, caller)) return false;
   if (isConfined(caller, context)) return (yield* filterOwnApplication([peer], caller)).length > 0;
@@ -52,12 +52,18 @@ export function* isExistingDirect(
   caller: Caller,
   context: GatewayContext,
 ): Routine<boolean> {
+  if (!(yield* hasDirect(conversation, caller))) return false;
+  context.policyCache.directs.set(conversationId, context.wallMs());
+  return true;
+}
+
+/** Like `isExistingDirect`, for callers without a policy cache. */
+export function* hasDirect(conversation: Uint8Array, caller: Caller): Routine<boolean> {
   try {
     yield* readConversation(conversation, caller);
+    return true;
   } catch (error) {
     if (error instanceof ParleyError && error.reason === 'CONVERSATION_UNKNOWN') return false;
     throw error;
   }
-  context.policyCache.directs.set(conversationId, context.wallMs());
-  return true;
 }

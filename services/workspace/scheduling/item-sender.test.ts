@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'mocha';
+import { BUILT_IN, newApplicationUser } from '../../../core/application.ts';
 import { text } from '../../../core/bytes.ts';
 import { SendView } from '../../../core/command.ts';
 import { isReason, ParleyError } from '../../../core/errors.ts';
-import { encodeId } from '../../../core/ids.ts';
+import { encodeId, newRawId } from '../../../core/ids.ts';
 import { deriveKeyedGroup, SYSTEM_USER_ID } from '../../../core/system-user.ts';
 import { getCodec } from '../../../proto/codec.ts';
 import { ContentSchema, TextMessageSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
@@ -41,5 +42,49 @@ describe('a scheduled message that violates a newer content rule', () => {
       deps as unknown as SenderDependencies,
     );
     assert.match(rejection?.message ?? '', /the option with that number/);
+  });
+});
+
+describe('a scheduled message from the workspace to an application’s user', () => {
+  const userId = encodeId('usr', newRawId(1));
+  const peerId = encodeId('usr', newApplicationUser(BUILT_IN, 1));
+
+  /** Returns the reason for the rejection, if any. */
+  async function send(now: { staff: string[]; hasDirect: boolean }): Promise<string | undefined> {
+    const message = getCodec(TextMessageSchema).fromJson({ text: { body: 'hello' } });
+    const claim = { userId, peerId, message, clientSeq: 1, isFirstAttempt: true };
+    const deps = {
+      clock: { nowMs: () => 0, monotonicMs: () => 0 },
+      context: {
+        encodeContent: (content: object) => getCodec(ContentSchema).encode(content),
+        hashPayload: () => randomBytes(16),
+        features: ['scheduling'],
+      },
+      getPolicy: () => ({ isConfined: true, grants: [], staff: now.staff }),
+      identity: {
+        findAppRoles: async () => [],
+        findAppUsers: async () => [peerId],
+        findUnknownUsers: async () => [],
+      },
+      sendHook: { moderate: async () => ({ is: 'allow' }) },
+      stores: {
+        query(_query: object, _bytes: Uint8Array, done: (outcome: object) => void): void {
+          const unknown = new ParleyError('CONVERSATION_UNKNOWN', 'conversation not found');
+          done(now.hasDirect ? { bytes: new Uint8Array(0) } : unknown);
+        },
+        command(bytes: Uint8Array, done: (outcome: object) => void): void {
+          const veto = text(new SendView(bytes).body);
+          done(isReason(veto) ? new ParleyError(veto, 'vetoed') : {});
+        },
+      },
+    };
+    return (await sendItem(claim as unknown as Claim, deps as unknown as SenderDependencies))
+      ?.reason;
+  }
+
+  it('creates their DM only if the author is still admitted as staff', async () => {
+    assert.equal(await send({ staff: [userId], hasDirect: false }), undefined);
+    assert.equal(await send({ staff: [], hasDirect: true }), undefined);
+    assert.equal(await send({ staff: [], hasDirect: false }), 'USER_UNKNOWN');
   });
 });

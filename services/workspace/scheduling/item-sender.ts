@@ -12,6 +12,7 @@ import { SCHEDULE_OUTBOX_ID } from '../../../core/schedule-outbox.ts';
 import { getSystemUser } from '../../../core/system-user.ts';
 import type { Caller } from '../../../api/common/caller.ts';
 import { perform, type Routine, runCommand } from '../../../api/common/routine.ts';
+import { unknownUserError } from '../../../api/conversations/conversation-calls.ts';
 import {
   checkSend,
   type SendDecision,
@@ -27,6 +28,7 @@ import { buildReminder, ensureReminderGroup } from './reminder-group.ts';
 import { type Claim, type Item, LEASE_MS, REVOKED_TEXT } from './schedule-table.ts';
 import { type RoutineDependencies, runRoutine } from './send-routines.ts';
 import { type PolicyContext, requireApplication } from '../../../api/policy/confinement.ts';
+import { canReachPeer, hasDirect } from '../../../api/policy/direct-access.ts';
 import { requirePermission } from '../../../api/policy/grants.ts';
 import { authorizeFiles } from '../../../api/policy/send-policy.ts';
 import { getApplication, getApplicationOfId } from '../../../core/application.ts';
@@ -148,13 +150,18 @@ async function checkItem(
   return runRoutine(checkSend(send, caller, { hasSendHook }), deps);
 }
 
-/** The user's role and grants may have changed since the message was scheduled. */
+/** The user's role, grants and admission as staff may have changed since the message was scheduled. */
 function* checkPolicy(send: PreparedSend, sender: Caller, context: PolicyContext): Routine<void> {
   if (context.getPolicy(getApplication(sender.user))?.isConfined === false) return;
   requireApplication(sender, context);
   const caller = { ...sender, appRole: yield* perform({ ask: 'app-role', user: sender.user }) };
-  const isNewDirect = send.peer !== undefined;
-  if (isNewDirect) yield* requirePermission('start_dms', 'direct', caller, context);
+  const { peer } = send;
+  const isNewDirect = peer !== undefined && !(yield* hasDirect(send.conversation, caller));
+  if (isNewDirect) {
+    yield* requirePermission('start_dms', 'direct', caller, context);
+    if (!(yield* canReachPeer(peer, caller, context)))
+      throw unknownUserError(encodeId('usr', peer));
+  }
   yield* requirePermission('schedule', isNewDirect ? 'direct' : send, caller, context);
   yield* authorizeFiles(send, caller, context, isNewDirect);
 }

@@ -18,7 +18,7 @@ import { listUserGroups, type UserGroupSource } from '../user-groups/service-men
 
 export interface RoutineDependencies extends PolicyContext {
   readonly accounts: UserGroupSource;
-  readonly identity: Pick<IdentityService, 'findAppRoles' | 'findUnknownUsers'>;
+  readonly identity: Pick<IdentityService, 'findAppRoles' | 'findAppUsers' | 'findUnknownUsers'>;
   readonly stores: Pick<Stores, 'command' | 'query'>;
   readonly files: MediaService;
   readonly sendHook: { moderate(message: ModeratedMessage): Promise<Verdict> };
@@ -44,9 +44,11 @@ async function executeRequest(
     const userId = parseUserId(encodeId('usr', request.user), 'userId');
     return (await identity.findAppRoles([userId]))[0]?.role;
   }
-  if (request.ask === 'unknown-users') {
+  if (request.ask === 'unknown-users' || request.ask === 'app-users') {
     const ids = request.users.map((user) => parseUserId(encodeId('usr', user), 'userId'));
-    return (await identity.findUnknownUsers(ids)).map((id) => parseId('usr', id, 'userId'));
+    const found =
+      request.ask === 'app-users' ? identity.findAppUsers(ids) : identity.findUnknownUsers(ids);
+    return (await found).map((id) => parseId('usr', id, 'userId'));
   }
   if (request.ask === 'command')
     return new Promise((resolve, reject) =>
