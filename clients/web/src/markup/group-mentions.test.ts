@@ -26,6 +26,20 @@ const ADDRESSING = [
   '%—read this',
   '请%看一下',
   '好。%，谢谢',
+  '好；%；谢谢',
+  '¿% puedes?',
+  'هل %؟',
+  '%، شكرا',
+  '%।',
+  '\u200f%\u200e',
+  '👍🏽%🇩🇪',
+  '→%',
+  '[%]',
+  '(FYI)%',
+  '%/@ana',
+  '@ana/%',
+  '%:rotating_light:',
+  '»nein« also % bitte »jetzt«',
 ];
 const NOT_ADDRESSING = [
   '~~%~~',
@@ -56,7 +70,10 @@ const NOT_ADDRESSING = [
   'he wrote "stop, % now" again',
   '„hallo % bitte“',
   '«привет % всем»',
+  '»hallo % bitte«',
   '「%」',
+  '%\u2011hands',
+  '//a[%]',
   'https://a.example/%',
 ];
 

@@ -41,14 +41,22 @@ export const MENTION_START: RegExp = /(?<![\p{sc=Latn}\d_@])[@＠]/uy;
 const NAME_UNITS_MAX = 50;
 /** Matches at positions in the middle of a word, where a name cannot end. */
 const NAME_CONTINUES = /[._-]*[\p{L}\p{N}]|\p{M}/uy;
-/** A group mention stands alone if only spaces, sentence punctuation, emoji or formatting delimiters touch it. */
-const APART = `\\s,;!?—–…、。，！？：\\p{ExtPict}\\uFE0F`;
+/**
+ * A group mention stands alone if only spaces, sentence punctuation, emoji or formatting delimiters touch it. Paths and
+ * expressions use ASCII, so any other punctuation or symbol separates, except for quotation marks and hyphens.
+ */
+const APART = String.raw`[\s,;!?\p{Bidi_C}\p{ExtPict}\uFE0F]|(?![\p{ASCII}\p{QMark}\u2010\u2011])[\p{P}\p{S}]|${UNSPACED_SCRIPTS.source}`;
+/** A slash separates two mentions, as in `@oncall/@sre`. */
 const APART_BEFORE = new RegExp(
-  `(?<=(?:^|[${APART}:(（]|${UNSPACED_SCRIPTS.source})[*_]{0,3})`,
+  String.raw`(?<=(?:^|${APART}|[:()]|(?:^|\s)\[|[@＠][\w.-]{1,50}/)[*_]{0,3})`,
   'uy',
 );
-const APART_AFTER = new RegExp(`[.:)）*_]{0,9}(?:$|[${APART}]|${UNSPACED_SCRIPTS.source})`, 'uy');
-const QUOTATION = /(?<![\p{sc=Latn}\d])"[^"]*"|[“„][^“”„]*[“”]|«[^«»]*»|「[^「」]*」/gu;
+const APART_AFTER = new RegExp(
+  String.raw`[.:)\]*_]{0,9}(?:$|${APART}|/[@＠]|:[a-z][\w+-]{0,50}:)`,
+  'uy',
+);
+const QUOTATION =
+  /(?<![\p{sc=Latn}\d])"[^"]*"|[“„][^“”„]*[“”]|«[^«»]*»|»[^«»\s][^«»]*«|「[^「」]*」/gu;
 
 export function parseMarkup(
   source: string,
