@@ -15,6 +15,8 @@ describe('channel names', () => {
       ['كرة', 'كره'],
       ['ज़रा', 'जरा'],
       ['نامه\u200cای', 'نامهای'],
+      ['അവന്\u200d', 'അവന്'],
+      ['🐻\u200d❄️', '🐻❄️'],
       ['c#', 'c'],
       ['🏴\u{e0067}\u{e0062}\u{e0073}\u{e0063}\u{e0074}\u{e007f}', '🏴'],
     ])
@@ -31,6 +33,11 @@ describe('channel names', () => {
       ['İzmir', 'izmir'],
       ['STRAẞE', 'straße'],
       ['gen\u200beral', 'gen\u200deral'],
+      ['general', 'general\u2800'],
+      ['general', 'general\ufe0f\u200d'],
+      ['café', 'cafe\u0301\u200d'],
+      ['عام', 'عام\u200c'],
+      ['🔥', '🔥\u200d'],
       ['a  b', 'a\u00a0b'],
       ['Ann’s', "ann's"],
     ])

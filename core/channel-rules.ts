@@ -10,9 +10,12 @@ export const CHANNEL_DEFAULTS = {
 
 export const CHANNEL_MEMBERS_DEFAULT = 10_000;
 
-/** The first group matches the invisible characters that change a flag, an emoji or the spelling of a word. */
+/** The first group matches flags and joiners, whose invisible characters can be significant. */
 const INVISIBLE =
-  /(\u{1f3f4}[\u{e0020}-\u{e007f}]+|(?<=[\p{Script=Arabic}\p{M}\p{So}\p{Sk}])(?:\u200c|\u200d))|\p{Default_Ignorable_Code_Point}/gu;
+  /(\u{1f3f4}[\u{e0020}-\u{e007f}]+|\u200c|\u200d)|[\u{16fe4}\u{1d159}\p{Default_Ignorable_Code_Point}\ufff9-\ufffb]/gu;
+/** The first group matches a joiner that changes an emoji or the spelling of a word. */
+const JOINER =
+  /((?<=\p{M})(?:\u200c|\u200d)|(?<=[\p{Script=Arabic}\p{So}\p{Sk}])(?:\u200c|\u200d)(?=[\p{L}\p{So}]))|\u200c|\u200d/gu;
 
 /**
  * Names with the same key are the same name. Unlike search, the key keeps accents and every letter, because they
@@ -20,7 +23,8 @@ const INVISIBLE =
  * `apply` must not use it.
  */
 export function toChannelNameKey(name: string): string {
-  const lower = normalizeUnicode(name.replace(INVISIBLE, '$1'), 'NFKC').toLowerCase();
+  const visible = name.replace(INVISIBLE, '$1').replaceAll('\u2800', ' ');
+  const lower = normalizeUnicode(visible, 'NFKC').replace(JOINER, '$1').toLowerCase();
   return normalizeUnicode(lower.replaceAll('i\u0307', 'i'), 'NFC')
     .replaceAll('ς', 'σ')
     .replaceAll(/[\u2018\u2019\u02bc]/g, "'")
