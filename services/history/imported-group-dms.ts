@@ -2,7 +2,7 @@
 import { EMPTY, sameBytes } from '../../core/bytes.ts';
 import { COMMAND_KIND, NO_ID, type OpenGroupDmCommand } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
-import { deriveGroupDm, isGroupDmSize } from '../../core/group-dm.ts';
+import { deriveGroupDm, GROUP_DM_MEMBERS_MAX, isGroupDmSize } from '../../core/group-dm.ts';
 import { groupConversationRaw } from '../../core/ids.ts';
 import { deriveGroupRequestId } from './row-names.ts';
 
@@ -41,6 +41,17 @@ export function encodeGroupDmAlias(
 /** Slack generates this description for every group DM. */
 export function hasSlackGroupDmPurpose(description: string): boolean {
   return description.startsWith(SLACK_PURPOSE);
+}
+
+/** Checks a group in a Parley export. The description is not enough, because Slack can turn a group DM into a channel. */
+export function wasSlackGroupDm(
+  group: Pick<ImportedGroupFacts, 'name' | 'description'> & { readonly memberCount: number },
+): boolean {
+  return (
+    hasSlackGroupDmPurpose(group.description) &&
+    group.name.includes(NAME_SEPARATOR) &&
+    group.memberCount <= GROUP_DM_MEMBERS_MAX
+  );
 }
 
 /** Releases up to 0.3.0 recorded only a name, which lists the display names of the members. */

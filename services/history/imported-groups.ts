@@ -66,7 +66,9 @@ export class ImportedGroups {
     const before = await broker.standing.standing(key, WITH_MEMBERS);
     const isNew = !hasImportedRows && (before?.conversation?.messageCount ?? 0) === 0;
     if (before?.conversation?.groupDm === true && !isNew) return false;
-    if (request.groupDm && (await this.#supportsGroupDms(key))) {
+    // An existing group first gains its missing members. `finish` then converts it.
+    const isGroup = before?.conversation?.groupDm === false;
+    if (request.groupDm && !isGroup && (await this.#supportsGroupDms(key))) {
       const caller = parseId('usr', request.creatorUserId, 'creatorUserId');
       await propose(encodeImportedGroupDm(key, { caller, users: members, name }), timeMs);
       const description = hasSlackGroupDmPurpose(request.description) ? '' : request.description;

@@ -172,8 +172,11 @@ export class Importer {
     return (await this.#users.get(IMPORT_BOT))?.userId ?? '';
   }
 
-  async #importConversation(conversation: SourceConversation): Promise<void> {
-    const { history, port } = this.#options;
+  async #importConversation(listed: SourceConversation): Promise<void> {
+    const { history, port, addAuthors } = this.#options;
+    // Nobody can join a group DM, so it stays a group until an import provides its members.
+    const lacksMembers = listed.members?.length === 0 && addAuthors !== true;
+    const conversation = lacksMembers ? { ...listed, isGroupDm: false } : listed;
     const {
       key,
       kind,

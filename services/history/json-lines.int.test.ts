@@ -29,6 +29,24 @@ async function parseNative(text: string): Promise<RecordingSink> {
   return kept;
 }
 
+describe("a group with the description of Slack's group DMs", () => {
+  it('is a group DM only if its name and size also match', async () => {
+    const lines = [
+      { name: 'Ann, Bob, Cid', members: [...'abc'] },
+      { name: 'launch', members: [...'abc'] },
+      { name: 'Ann, Bob, Cid', members: [...'abcdefghij'] },
+    ].map((fields, i) => {
+      const description = 'Group messaging with: @ann @bob @cid';
+      return JSON.stringify({ type: 'conversation', id: `c${i}`, description, ...fields });
+    });
+    const { conversations } = await parseNative(lines.join('\n'));
+    assert.deepEqual(
+      conversations.map(({ isGroupDm }) => isGroupDm === true),
+      [true, false, false],
+    );
+  });
+});
+
 describe('a Mattermost export', () => {
   const channels = [{ name: 'town', roles: 'channel_user channel_admin' }];
   const USER = { username: 'ann', nickname: 'Ann', teams: [{ name: 'a', channels }] };

@@ -1,5 +1,5 @@
 /** Parley's own format: JSON Lines, as written by an export or by other programs (docs/administer/import-and-export.md). */
-import { hasSlackGroupDmPurpose } from './imported-group-dms.ts';
+import { wasSlackGroupDm } from './imported-group-dms.ts';
 import { BUILT_IN_NAME } from '../../core/application.ts';
 import { EmojiNames } from '../../core/markup/emoji-names.ts';
 import type {
@@ -158,7 +158,11 @@ function readConversation(line: Json, where: string, sink: HistorySink): void {
   const isGroupDm =
     (isCalledDirect && (members?.length ?? 0) > 2) ||
     readBoolean(line, 'groupDm') ||
-    hasSlackGroupDmPurpose(readString(line, 'description'));
+    wasSlackGroupDm({
+      name: readString(line, 'name'),
+      description: readString(line, 'description'),
+      memberCount: members?.length ?? 0,
+    });
   const restrictions = isDirect ? [] : readRecords(line, 'restrictions').map(parseRestriction);
   const remindersOf = isDirect ? '' : readString(line, 'remindersOf');
   const conversation: SourceConversation = {

@@ -61,6 +61,15 @@ describe('a Slack export', () => {
     assert.deepEqual([direct?.kind, direct?.members?.length], ['direct', 2]);
   });
 
+  it('yields a group DM from any list that marks it as one', async () => {
+    const mpim = { id: 'G1', name: 'mpdm-1', is_mpim: true, members: ['U1', 'U2', 'U3'] };
+    for (const list of ['groups.json', 'channels.json']) {
+      const { conversations } = await read({ [list]: [mpim] });
+      const { name, isGroupDm, isChannel } = conversations.find(({ key }) => key === 'G1') ?? {};
+      assert.deepEqual([name, isGroupDm, isChannel], ['Ana, Bob, Builds', true, false]);
+    }
+  });
+
   it('keeps a deleted message or a huddle only if it has replies', async () => {
     const deleted = { subtype: 'tombstone', text: 'This message was deleted.' };
     const { messages } = await read({

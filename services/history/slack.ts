@@ -200,9 +200,11 @@ class SlackReader {
     const users = getStrings(entry, 'members');
     const isDirect = list === 'dms';
     const isOfTwo = isDirect && users.length > 0 && users.length <= 2;
+    // Slack's API lists group DMs among the private channels, and an export tool may leave them there.
+    const isMpim = list === 'mpims' || entry['is_mpim'] === true;
     // Slack does not list the members of an archived channel. If the channel was public, every full member could read
     // it.
-    const isPublic = list === 'channels' && entry['is_private'] !== true;
+    const isPublic = list === 'channels' && entry['is_private'] !== true && !isMpim;
     const members = users.map((user): SourceMember => ({ person: user, role: 'member' }));
     for (const spelling of [...getNameVariants(folder), key])
       if (spelling === folder || !this.#folders.has(root + spelling))
@@ -215,10 +217,10 @@ class SlackReader {
     this.#sink.conversation({
       key,
       kind: isOfTwo ? 'direct' : 'group',
-      name: list === 'mpims' ? this.#joinNames(users) : folder,
+      name: isMpim ? this.#joinNames(users) : folder,
       description: readField('purpose'),
-      ...((list === 'mpims' || (isDirect && !isOfTwo)) && { isGroupDm: true }),
-      topic: list === 'mpims' ? '' : readField('topic'),
+      ...((isMpim || (isDirect && !isOfTwo)) && { isGroupDm: true }),
+      topic: isMpim ? '' : readField('topic'),
       isChannel: isPublic && !this.#hasSeveralWorkspaces,
       members: users.length === 0 && isPublic ? undefined : members,
       creator: getString(entry, 'creator'),
