@@ -88,6 +88,8 @@ export class NotificationModel {
     const root = message.root || message.sequence;
     for (const user of this.users.keys()) {
       const isNew = this.#isNamed(user, text) && !this.#isNamed(user, message.text);
+      if (this.isEncrypted && (this.getUser(user).markers.get(root) ?? 0) >= message.sequence)
+        continue;
       if (
         isNew &&
         user !== message.sender &&

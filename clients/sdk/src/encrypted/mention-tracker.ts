@@ -69,7 +69,14 @@ export class MentionTracker {
     } else if (isNew && thread?.replyCount)
       // Without a marker, the replies that precede an edited mention count as read.
       this.#follow(sequence, { sequence, readThrough: event === 'decrypted' ? sequence : 0 });
-    else if (isNew) record.mentionedRoots = [...mentionedRoots, sequence].slice(-MENTIONS_MAX);
+    else if (isNew && !this.#isDirectMessage())
+      record.mentionedRoots = [...mentionedRoots, sequence].slice(-MENTIONS_MAX);
+  }
+
+  /** The server starts the follows in a DM, and knows whether the user has opted out. */
+  #isDirectMessage(): boolean {
+    const { kind, groupDm } = this.#options.context.client.getLog(this.#options.id)?.resource ?? {};
+    return kind === 'direct' || groupDm === true;
   }
 
   /** Does nothing if the user has read the message at `sequence` in the thread, and may have unfollowed since. */

@@ -178,7 +178,7 @@ export class ActivityLoader {
     const from = Math.max(encrypted ? 0 : after, head - LOCAL_ROWS_MAX) + 1;
     const cached = await client.conversation(conversationId).readCached(from, head);
     const found = cached.flatMap((message) => this.#match(conversationId, message) ?? []);
-    if (encrypted) known.local = found;
+    if (encrypted) known.local = markReadInThreads(found, cached);
     const ordinary = cached.filter(
       ({ sequence, content }) =>
         sequence > after && content?.message !== undefined && !content.message.threadRoot,
@@ -230,6 +230,19 @@ export class ActivityLoader {
   #getInfo(id: ConversationId): Info {
     return this.#options.client.conversation(id).info.get();
   }
+}
+
+/** The server lists no encrypted reply once the user has unfollowed its thread, so it cannot report that it was read. */
+function markReadInThreads(
+  items: readonly ActivityItem[],
+  cached: readonly Message[],
+): ActivityItem[] {
+  const messages = new Map(cached.map((message) => [message.sequence, message]));
+  return items.map((item) => {
+    const root = messages.get(item.sequence)?.content?.message?.threadRoot ?? 0;
+    const readThrough = messages.get(root)?.thread?.readThrough ?? 0;
+    return item.sequence <= readThrough ? { ...item, messageRead: true } : item;
+  });
 }
 
 export function getActivityKey({
