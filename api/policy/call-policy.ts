@@ -63,6 +63,8 @@ const GUARDS: { readonly [M in MethodName]?: Guard<RequestOf<M>> } = {
     return request;
   },
   *'Conversations.OpenGroupDm'(request, caller, context) {
+    // The request names no conversation, so the method's own rule accepts a grant for any type.
+    yield* requirePermission('start_dms', 'direct', caller, context);
     yield* requireWorkspaceUsers(request.userIds, 'userIds', caller, context);
     if (isConfined(caller, context))
       yield* requireOwnUsers(parseUsers(request.userIds, 'userIds'), caller);

@@ -128,7 +128,14 @@ describe('group DMs', () => {
     const userIds = others.map(({ userId }) => userId);
     const denied = await buyer.request('POST /v1/group-dms', { userIds });
     assert.match(String(denied.json.message), /start_dms/);
-    await shop.grant('start_dms');
+    const grantFor = (conversationType: string): Promise<void> =>
+      shop.update({
+        policy: { grants: [{ role: '*', conversationType, permissions: ['start_dms'] }] },
+      });
+    await grantFor('group');
+    const mistyped = await buyer.request('POST /v1/group-dms', { userIds });
+    assert.match(String(mistyped.json.message), /start_dms permission in .* type direct/);
+    await grantFor('direct');
     const foreign = await buyer.request('POST /v1/group-dms', {
       userIds: [...userIds, eve.userId],
     });
