@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import { EMPTY } from '../../core/bytes.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
 import { COMMAND_KIND, NO_ID } from '../../core/command.ts';
 import { groupConversationRaw } from '../../core/ids.ts';
@@ -124,8 +125,12 @@ describe('a nearly full disk', () => {
       createGroup(GROUP_REQUEST, [BO]),
       encodeAddMember(BO),
       encodeRename(),
+      encodeCommand({
+        ...{ kind: COMMAND_KIND.openGroupDm, timeMs: 0, key: GROUP, caller: ANA, name: '' },
+        ...{ users: [ANA, BO, CEM], isBlocked: false, hasKeys: false, alias: EMPTY },
+      }),
     ];
-    assert.deepEqual(waits.map(isAllowedOnLowDisk), [false, false, false, false, false]);
+    assert.deepEqual(waits.map(isAllowedOnLowDisk), [false, false, false, false, false, false]);
     const goes = [
       buildMessage(1, deleted),
       buildMarkCommand(DIRECT, BO, { read: 1 }),

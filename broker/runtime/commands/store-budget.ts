@@ -99,6 +99,7 @@ export function isAllowedOnLowDisk(command: Uint8Array): boolean {
     case COMMAND_KIND.upsertGroup:
     case COMMAND_KIND.createDirect:
     case COMMAND_KIND.createGroup:
+    case COMMAND_KIND.openGroupDm:
     case COMMAND_KIND.addMembers:
     case COMMAND_KIND.updateConversation:
       return false;
