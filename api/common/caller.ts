@@ -1,4 +1,5 @@
-/** Types that describe the caller of a request and the outcome of a write. */
+/** Describes the caller of a request and the outcome of a write. */
+import { NO_ID } from '../../core/command.ts';
 
 /** The user, device and session that a verified token represents. */
 export interface Caller {
@@ -18,6 +19,18 @@ export interface Caller {
   /** True if the token was shortened to end with its session. Such a token gets no grace period. */
   readonly isLastToken?: boolean;
 }
+
+/** A placeholder caller for queries that do not depend on a signed-in user. */
+export const ANONYMOUS: Caller = {
+  userId: '',
+  user: NO_ID,
+  deviceId: '',
+  device: NO_ID,
+  sessionId: '',
+  session: NO_ID,
+  scopes: [],
+  expiresAtMs: 0,
+};
 
 /** The acknowledgment that a sender receives once its write is durable. */
 export interface Commit {

@@ -13,11 +13,11 @@ import { commandHeader, getConversation } from './conversation-calls.ts';
 import { LEVEL, requireFeatureLevel } from '../common/feature-level.ts';
 import { badField, checkCount } from '../common/field-errors.ts';
 import { NAME_CODE_POINTS_MAX } from '../common/limits.ts';
-import { callChannels, queryAll, rawQuery, runCommand, type Routine } from '../common/routine.ts';
+import { queryAll, rawQuery, runCommand, type Routine } from '../common/routine.ts';
 import { fromBase64Url, toBase64Url } from '../sync/sync-token.ts';
 import { checkText } from '../common/text-rules.ts';
 import { toReply, type Handlers, type Reply } from '../common/handler.ts';
-import { recordOverride } from './server-admins.ts';
+import { hasServerAdminRights, recordOverride } from './server-admins.ts';
 
 const PAGE_DEFAULT = 50;
 const PAGE_MAX = 100;
@@ -64,7 +64,7 @@ function* commitJoin(key: Uint8Array, caller: Caller): Routine<Commit> {
   } catch (error) {
     const { reason } = error instanceof ParleyError ? error : {};
     if (reason !== 'CONVERSATION_CLOSED' && reason !== 'NOT_A_MEMBER') throw error;
-    if (!(yield* callChannels('isServerAdmin', caller.userId))) throw error;
+    if (!(yield* hasServerAdminRights(key, caller.userId))) throw error;
   }
   yield* recordOverride(encodeId('cnv', key), caller, 'join');
   return yield* runCommand(markServerAdmin(encode(), true));

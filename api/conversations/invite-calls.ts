@@ -9,7 +9,7 @@ import type { InviteAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type * as requests from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import type { CreateGuestRequest } from '../../proto/gen/parley/client/v1/users_pb.ts';
 import { parseAddress } from '../common/address.ts';
-import type { Caller } from '../common/caller.ts';
+import { ANONYMOUS, type Caller } from '../common/caller.ts';
 import type { GatewayContext } from '../common/contract.ts';
 import { authorizeChannelInvite } from './channel-admission.ts';
 import { getConversation, commandHeader, requireUsersExist } from './conversation-calls.ts';
@@ -21,7 +21,6 @@ import { requireFeatureLevel } from '../common/feature-level.ts';
 import { badField } from '../common/field-errors.ts';
 import { REQUEST_RULES } from '../methods/request-rules.ts';
 import {
-  callChannels,
   callIdentity,
   isAppUser,
   callMedia,
@@ -32,22 +31,10 @@ import {
 import { normalizeName } from '../common/text-rules.ts';
 import type { Handlers, Reply } from '../common/handler.ts';
 import { BUILT_IN, getApplication } from '../../core/application.ts';
-import { findOwnView, overrideRole } from './server-admins.ts';
+import { findOwnView, hasServerAdminRights, overrideRole } from './server-admins.ts';
 
 /** A secret that does not match any invitation, so the log accepts it only from an existing member who is retrying the request. */
 const NO_SECRET = new Uint8Array(8);
-
-/** A placeholder caller for requests that are not authenticated yet. */
-const ANONYMOUS: Caller = {
-  userId: '',
-  user: NO_ID,
-  deviceId: '',
-  device: NO_ID,
-  sessionId: '',
-  session: NO_ID,
-  scopes: [],
-  expiresAtMs: 0,
-};
 
 export const INVITE_HANDLERS: Handlers<
   'Conversations.CreateInvite' | 'Conversations.RevokeInvite' | 'Conversations.AcceptInvite'
@@ -274,7 +261,7 @@ function* queryInvite(conversation: Uint8Array, by: InviteSelector): Routine<Fou
   const isByServerAdmin =
     found.channel &&
     'secret' in by &&
-    (yield* callChannels('isServerAdmin', encodeId('usr', found.creator)));
+    (yield* hasServerAdminRights(conversation, encodeId('usr', found.creator)));
   return { ...(isByServerAdmin && found.usedUp ? yield* read(true) : found), isByServerAdmin };
 }
 

@@ -5,9 +5,10 @@
 import { ParleyError } from '../../core/errors.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
-import type { Caller } from '../common/caller.ts';
+import { ANONYMOUS, type Caller } from '../common/caller.ts';
+import { LEVEL, requireFeatureLevel } from '../common/feature-level.ts';
 import { callChannels, query, type Routine } from '../common/routine.ts';
-import { encodeId } from '../../core/ids.ts';
+import { encodeId, parseId } from '../../core/ids.ts';
 
 type View = Plain<Conversation>;
 
@@ -18,7 +19,19 @@ export function isManager({ me }: View): boolean {
 /** Whether the user manages the conversation only as a server admin. `view` is that user's view of it. */
 export function* managesAsServerAdmin(view: View | undefined, userId: string): Routine<boolean> {
   if (view?.channel !== true || !view.me?.role || isManager(view)) return false;
-  return yield* callChannels('isServerAdmin', userId);
+  return yield* hasServerAdminRights(parseId('cnv', view.conversationId, 'conversationId'), userId);
+}
+
+/** Returns false until an upgrade has finished, because the log and older gateways ignore the role. */
+export function* hasServerAdminRights(channel: Uint8Array, userId: string): Routine<boolean> {
+  if (!(yield* callChannels('isServerAdmin', userId))) return false;
+  try {
+    yield* requireFeatureLevel(channel, ANONYMOUS, LEVEL.channelRules);
+    return true;
+  } catch (error) {
+    if (error instanceof ParleyError && error.reason === 'FEATURE_DISABLED') return false;
+    throw error;
+  }
 }
 
 /** Like `managesAsServerAdmin`, but also records the action in the audit log. Mark the command with the result. */
