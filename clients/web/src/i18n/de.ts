@@ -259,7 +259,7 @@ export const de: Strings = {
 
   made: (by, name) =>
     name === ''
-      ? `${by} ${conjugateHaben(by)} diese Gruppe erstellt`
+      ? `${by} ${conjugateHaben(by)} diesen Chat erstellt`
       : `${by} ${conjugateHaben(by)} die Gruppe „${name}“ erstellt`,
   groupCreated: 'Dieser Chat wurde erstellt',
   renamed: (name) => `Die Gruppe heißt jetzt „${name}“`,

@@ -214,7 +214,7 @@ export const enChat = {
 
   // Group events
   made: (by: string, name: string) =>
-    name === '' ? `${by} created this group` : `${by} created the group “${name}”`,
+    name === '' ? `${by} created this chat` : `${by} created the group “${name}”`,
   changedVisibility: (by: string, isPublic: boolean) =>
     `${by} made this a ${isPublic ? 'public channel' : 'private group'}`,
   changedArchive: (by: string, isArchived: boolean) =>
