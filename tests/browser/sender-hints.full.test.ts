@@ -144,6 +144,11 @@ describe('hints for the sender', () => {
     await waitForRows(laptop, (rows) => rows.at(-1)?.text === 'secret');
     await page.getByText('You sent it again.').waitFor();
     await waitForStates(page, 'READ,DELIVERED,READ');
+
+    // An encrypted chat cannot look up a name on the server.
+    await send(page, '@here ask @stranger');
+    await page.getByText('@stranger was not recognized as a member').waitFor();
+    assert.equal(await page.getByText('@here was not').count(), 0);
   });
 
   it('label a disabled account', async () => {

@@ -77,6 +77,23 @@ describe('user groups in the web client', () => {
     await page.keyboard.press('Escape');
   });
 
+  it('warn the sender about members who are not in the conversation', async () => {
+    const { page } = ana;
+    await parley('user-group', 'create', 'vacant');
+    await parley('user-group', 'create', 'security', bo.username, cy.username);
+    await page.reload();
+    await createGroup(page, 'Pair', [bo.username]);
+    await getComposer(page).pressSequentially('@vacant @secu');
+    await page.getByRole('option', { name: /@security/ }).click();
+    await page.keyboard.press('Enter');
+    await page.getByText('No one in @vacant is in this conversation').waitFor();
+    await page.getByText('Cy Marsh is not in this conversation').waitFor();
+    assert.equal(await page.getByText('Bo Lind is not').count(), 0);
+    await press('Add Cy Marsh');
+    await page.getByText('Cy Marsh was added').waitFor();
+    await openFromList(page, 'Crew');
+  });
+
   it('keep their mention in an edit after the group was deleted', async () => {
     await send(ana.page, '@oncall once more');
     await findMention(bo, 'once more').waitFor();

@@ -15,6 +15,12 @@ export const deMessages = {
       `${name} ist nicht in diesem Kanal und wurde nicht benachrichtigt.`,
     notInConversation: (name: string) =>
       `${name} ist nicht in diesem Chat und wurde nicht benachrichtigt.`,
+    groupAbsent: (handle: string) =>
+      `Niemand aus @${handle} ist in diesem Chat. Die Erwähnung hat niemanden benachrichtigt.`,
+    groupPartlyAbsent: (handle: string, count: number) =>
+      `${count} Personen aus @${handle} sind nicht in diesem Chat und wurden nicht benachrichtigt.`,
+    unrecognized: (name: string) =>
+      `@${name} wurde nicht als Mitglied erkannt und nicht benachrichtigt.`,
     disabled: (name: string) =>
       `${name} wurde nicht benachrichtigt, weil das Konto deaktiviert ist.`,
     added: (name: string) =>

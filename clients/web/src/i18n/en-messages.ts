@@ -10,6 +10,11 @@ export const enMessages = {
     notInChannel: (name: string) => `${name} is not in this channel and was not notified.`,
     notInConversation: (name: string) =>
       `${name} is not in this conversation and was not notified.`,
+    groupAbsent: (handle: string) =>
+      `No one in @${handle} is in this conversation, so the mention notified no one.`,
+    groupPartlyAbsent: (handle: string, count: number) =>
+      `${count} people in @${handle} are not in this conversation and were not notified.`,
+    unrecognized: (name: string) => `@${name} was not recognized as a member and was not notified.`,
     disabled: (name: string) => `${name}’s account is disabled, so they were not notified.`,
     added: (name: string) => `${name} was added. Mention them again to notify them.`,
     addedWithoutHistory: (name: string) =>

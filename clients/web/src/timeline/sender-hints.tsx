@@ -1,5 +1,5 @@
 /** Hints below a message that only its sender sees: who was not notified, and who could not decrypt it. */
-import type { Conversation, MessageRow } from '@parley/sdk';
+import type { Conversation, MessageRow, User } from '@parley/sdk';
 import { useClient, usePerson, useStore } from '@parley/sdk/react';
 import { type MouseEvent, type ReactNode, useEffect, useState } from 'react';
 import { useIsReadOnly } from '../chat/use-title.ts';
@@ -8,7 +8,7 @@ import { useConversationScope } from '../media/files.tsx';
 import { useToast } from '../status/toasts.tsx';
 import { getDisplayName } from '../text/names.ts';
 import { describeReason, getReason } from '../text/reason-text.ts';
-import { findUnreachedUsers, type UnreachedUser } from './unreached-users.ts';
+import { findUnreached, type Unreached } from './unreached-users.ts';
 import { writtenMentions } from './written-mentions.ts';
 import './sender-hints.css';
 
@@ -47,15 +47,15 @@ function MentionHint({ conversation, row, isActive }: HintProps): ReactNode {
   const notify = useToast();
   const info = useStore(conversation.info);
   const isLive = useStore(client.connection).phase === 'live';
-  const [unreached, setUnreached] = useState<readonly UnreachedUser[]>([]);
+  const [unreached, setUnreached] = useState<Unreached>();
   const [added, setAdded] = useState<readonly string[]>([]);
   const isSent = row.sequence !== undefined;
   const text = row.content?.text;
   useEffect(() => {
     if (!isSent || !isLive || text === undefined || !writtenMentions.has(row.key)) return;
     let isStale = false;
-    findUnreachedUsers(client, conversation, text).then(
-      (users) => !isStale && setUnreached(users),
+    findUnreached(client, conversation, text).then(
+      (found) => !isStale && setUnreached(found),
       // The check runs again on the next connection.
       () => undefined,
     );
@@ -64,9 +64,10 @@ function MentionHint({ conversation, row, isActive }: HintProps): ReactNode {
     };
     // oxlint-disable-next-line react-hooks/exhaustive-deps -- a new `text` object with the same body needs no new check
   }, [client, conversation, row.key, isSent, isLive, text?.body]);
-  if (unreached.length === 0) return null;
+  const { users = [], groups = [], names = [] } = unreached ?? {};
+  if (users.length + groups.length + names.length === 0) return null;
   const { hints } = strings;
-  const describe = ({ user }: UnreachedUser): string => {
+  const describe = (user: User): string => {
     const name = getDisplayName(user);
     if (user.disabled) return hints.disabled(name);
     if (!added.includes(user.userId))
@@ -80,17 +81,25 @@ function MentionHint({ conversation, row, isActive }: HintProps): ReactNode {
       (error: unknown) => notify(describeReason(getReason(error))),
     );
   };
-  const addable = unreached.filter(
-    ({ user }) => info.canAdd && !info.groupDm && !user.disabled && !added.includes(user.userId),
+  const addable = users.filter(
+    (user) => info.canAdd && !info.groupDm && !user.disabled && !added.includes(user.userId),
   );
   const tabIndex = isActive ? 0 : -1;
   return (
     <Hint>
-      {unreached.map((each) => (
-        <p key={each.user.userId}>{describe(each)}</p>
+      {groups.map(({ handle, absent, total }) => (
+        <p key={handle}>
+          {absent === total ? hints.groupAbsent(handle) : hints.groupPartlyAbsent(handle, absent)}
+        </p>
+      ))}
+      {users.map((user) => (
+        <p key={user.userId}>{describe(user)}</p>
+      ))}
+      {names.map((name) => (
+        <p key={name}>{hints.unrecognized(name)}</p>
       ))}
       <div className="sender-hint-actions">
-        {addable.map(({ user }) => (
+        {addable.map((user) => (
           <button
             key={user.userId}
             type="button"
@@ -111,7 +120,7 @@ function MentionHint({ conversation, row, isActive }: HintProps): ReactNode {
           onClick={(e) => {
             focusRow(e);
             writtenMentions.delete(row.key);
-            setUnreached([]);
+            setUnreached(undefined);
           }}
         >
           {hints.dismiss}

@@ -1,51 +1,89 @@
 /** Finds the users whom a message mentions but did not notify. */
-import type { Client, Conversation, Text, User } from '@parley/sdk';
+import { type Client, type Conversation, listUserGroups, type Text, type User } from '@parley/sdk';
 import { foldName, parseMarkup, toMarkup } from '../markup/markup.ts';
 
-export interface UnreachedUser {
-  readonly user: User;
-  readonly isMember: boolean;
+export interface Unreached {
+  /** Non-members and disabled accounts. */
+  readonly users: readonly User[];
+  /** User groups that are empty, or have too many members outside the conversation to list them. */
+  readonly groups: readonly { handle: string; absent: number; total: number }[];
+  /** Names in an encrypted message that the composer did not recognize. */
+  readonly names: readonly string[];
 }
 
 /** The maximum number of usernames to search for per message. */
 const LOOKUPS_MAX = 5;
+/** The maximum number of a user group's absent members to list by name. */
+const LISTED_MAX = 3;
+/** The maximum number of user IDs in one request. */
+const IDS_MAX = 200;
+/** These are plain text in a DM, but never name a user. */
+const BROADCAST = /^(all|channel|everyone|here)$/;
 const USERNAME = /^[a-z\d._-]+$/;
 
-export async function findUnreachedUsers(
+export async function findUnreached(
   client: Client,
   conversation: Conversation,
   text: Text,
-): Promise<UnreachedUser[]> {
-  const { peer, encrypted, id } = conversation.info.get();
-  const mentioned = (text.entities ?? []).flatMap(({ type, userId }) =>
-    type === 'mention' && userId ? [userId] : [],
+): Promise<Unreached> {
+  const { encrypted } = conversation.info.get();
+  const { entities = [] } = text;
+  const ids = new Set(
+    entities.flatMap(({ type, userId }) => (type === 'mention' && userId ? [userId] : [])),
   );
-  const ids = new Set(mentioned);
+  const names = findUnresolvedNames(text)
+    .filter((name) => !BROADCAST.test(name))
+    .slice(0, LOOKUPS_MAX);
   // The server must not see any text of an encrypted message.
-  for (const name of encrypted ? [] : findUnresolvedNames(text).slice(0, LOOKUPS_MAX))
+  for (const name of encrypted ? [] : names)
     for (const user of await client.people.search(name))
       if (user.username === name) ids.add(user.userId);
+
+  const groupIds = [...new Set(entities.flatMap(({ userGroupId }) => userGroupId ?? []))];
+  const mentionedGroups = groupIds.length === 0 ? [] : await listUserGroups(client, groupIds);
+  const groups: Unreached['groups'][number][] = [];
+  for (const { handle, userIds = [] } of mentionedGroups) {
+    const absent = await findNonMembers(client, conversation, userIds);
+    if (userIds.length === 0 || absent.length > LISTED_MAX)
+      groups.push({ handle, absent: absent.length, total: userIds.length });
+    else for (const userId of absent) ids.add(userId);
+  }
+
   ids.delete(client.me.get().userId);
-  if (ids.size === 0) return [];
-  const userIds = [...ids];
-  const { users = [] } = await client.call<{ users?: User[] }>('Users.Search', { ids: userIds });
-  const { members = [] } =
-    peer === undefined
-      ? await client.call<{ members?: { userId: string }[] }>('Conversations.ListMembers', {
-          conversationId: id,
-          pageSize: userIds.length,
-          userIds,
-        })
-      : { members: [{ userId: peer }] };
-  // A node that has not been upgraded ignores `userIds`.
-  if (peer === undefined && members.some(({ userId }) => !ids.has(userId))) return [];
-  return users
-    .map((user) => ({ user, isMember: members.some(({ userId }) => userId === user.userId) }))
-    .filter(({ user, isMember }) => !isMember || user.disabled);
+  const { users = [] } =
+    ids.size === 0 ? {} : await client.call<{ users?: User[] }>('Users.Search', { ids: [...ids] });
+  const nonMembers = await findNonMembers(client, conversation, [...ids]);
+  return {
+    users: users.filter(({ userId, disabled }) => disabled || nonMembers.includes(userId)),
+    groups,
+    names: encrypted ? names : [],
+  };
+}
+
+async function findNonMembers(
+  client: Client,
+  conversation: Conversation,
+  candidates: readonly string[],
+): Promise<string[]> {
+  const { peer, id } = conversation.info.get();
+  if (peer !== undefined)
+    return candidates.filter((userId) => userId !== peer && userId !== client.me.get().userId);
+  const nonMembers = new Set(candidates);
+  for (let at = 0; at < candidates.length; at += IDS_MAX) {
+    const userIds = candidates.slice(at, at + IDS_MAX);
+    const { members = [] } = await client.call<{ members?: { userId: string }[] }>(
+      'Conversations.ListMembers',
+      { conversationId: id, pageSize: userIds.length, userIds },
+    );
+    // A node that has not been upgraded ignores `userIds`.
+    if (members.some(({ userId }) => !userIds.includes(userId))) return [];
+    for (const { userId } of members) nonMembers.delete(userId);
+  }
+  return [...nonMembers];
 }
 
 /** Returns the words that would be mentions if the composer had known a user with that name. */
-export function findUnresolvedNames(text: Text): string[] {
+function findUnresolvedNames(text: Text): string[] {
   const { body, entities } = parseMarkup(toMarkup(text), (name) =>
     USERNAME.test(name) && !/[._-]$/.test(name) ? { type: 'mention' } : undefined,
   );
