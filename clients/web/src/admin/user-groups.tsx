@@ -30,7 +30,7 @@ export function UserGroups(): ReactNode {
 
 function UserGroupList(): ReactNode {
   const operator = useAdmin();
-  const { userGroups: text } = adminStrings;
+  const text = adminStrings.userGroups;
   const [handle, setHandle] = useState('');
   const [name, setName] = useState('');
   const { answer, error, refetch } = useQuery<{ userGroups?: UserGroup[] }>('ListUserGroups');
@@ -69,7 +69,7 @@ function UserGroupList(): ReactNode {
 
 function UserGroupDetails({ userGroupId }: { userGroupId: string }): ReactNode {
   const operator = useAdmin();
-  const { userGroups: text } = adminStrings;
+  const text = adminStrings.userGroups;
   const { answer, error, refetch } = useQuery<{ userGroup: UserGroup; members?: Member[] }>(
     'GetUserGroup',
     { userGroupId },
@@ -120,7 +120,7 @@ function UserGroupDetails({ userGroupId }: { userGroupId: string }): ReactNode {
 }
 
 function AddMember({ members, update }: { members: readonly Member[]; update: Update }): ReactNode {
-  const { userGroups: text } = adminStrings;
+  const text = adminStrings.userGroups;
   const { search = '' } = useAdminRoute().query;
   return (
     <>
@@ -135,7 +135,7 @@ function Candidates(props: {
   members: readonly Member[];
   update: Update;
 }): ReactNode {
-  const { userGroups: text } = adminStrings;
+  const text = adminStrings.userGroups;
   const { id } = useAdminRoute();
   const { answer, error, refetch } = useQuery<{ users?: Member[] }>('ListUsers', {
     search: props.search.replace(/^@/, ''),
@@ -182,7 +182,7 @@ function MemberRow({ user, children }: { user: Member; children: ReactNode }): R
 }
 
 function Settings({ group, update }: { group: UserGroup; update: Update }): ReactNode {
-  const { userGroups: text } = adminStrings;
+  const text = adminStrings.userGroups;
   const [draft, setDraft] = useState<Partial<UserGroup>>({});
   const [isSaved, setSaved] = useState(false);
   const field = (key: 'handle' | 'name' | 'ssoGroup'): ReactNode => (
@@ -218,7 +218,7 @@ function Settings({ group, update }: { group: UserGroup; update: Update }): Reac
 }
 
 function describeGroup({ name, memberCount = 0, ssoGroup }: UserGroup): string {
-  const { userGroups: text } = adminStrings;
+  const text = adminStrings.userGroups;
   return [name, text.memberCount(memberCount), ssoGroup && text.fromSso]
     .filter(Boolean)
     .join(' · ');
