@@ -32,3 +32,6 @@ export function toChannelNameKey(name: string): string {
     .replace(/^[# ]+/, '')
     .trimEnd();
 }
+
+/** The feature level from which shards apply these rules. */
+export const CHANNEL_RULES_LEVEL = 9;

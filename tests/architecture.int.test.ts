@@ -131,6 +131,7 @@ const SERVICE_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'identity',
     'media',
     'system',
+    'workspace',
   ],
   events: ['applications', 'consumers', 'database', 'identity', 'push', 'system'],
   queries: ['consumers', 'database', 'identity', 'system'],

@@ -18,6 +18,10 @@ const EMPTY_TEXT = getCodec(TextSchema).fromJson({});
 
 type Values = Readonly<Record<string, unknown>>;
 
+export function decodeContent(bytes: Uint8Array): Content {
+  return contentCodec.decodeResponse(bytes);
+}
+
 /** Encodes content. Most messages are plain text, which hot-frames.ts encodes faster. */
 export function encodeContent(content: Content): Uint8Array {
   const { message } = content;

@@ -38,6 +38,8 @@ export interface GatewayContext {
   /** Call this before reading a directory. Returns undefined unless the user's route is scoped or can become scoped. */
   observeDirectory?(user: Uint8Array): DirectoryObserver | undefined;
   encodeContent(content: Content): Uint8Array;
+  /** Decodes stored content, and skips the fields that a newer version wrote. */
+  readonly decodeContent: (bytes: Uint8Array) => Content;
   hashPayload(clientMessageId: Uint8Array, body: Uint8Array): Uint8Array;
   /** Returns 16 unpredictable bytes formatted as a UUID. */
   newUuid(): Uint8Array;

@@ -3,12 +3,7 @@ import type { NameClaim } from '../../core/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Commit } from '../common/caller.ts';
 import { callChannels, runCommand, type Routine } from '../common/routine.ts';
-import {
-  EMPTY_CLAIM,
-  isFinalRejection,
-  type ChannelOperations,
-  type WantedName,
-} from './channel-operations.ts';
+import { EMPTY_CLAIM, isFinalRejection, type ChannelOperations } from './channel-operations.ts';
 
 export type NameReservations = Pick<ChannelOperations, 'reserveName' | 'releaseName'>;
 
@@ -28,23 +23,5 @@ export function* commitWithName(
     throw error;
   } finally {
     if (isSettled) yield* callChannels('releaseName', reservation);
-  }
-}
-
-/** Like `commitWithName`, for services. */
-export async function proposeWithName<T>(
-  names: NameReservations,
-  wanted: WantedName,
-  propose: (claim: NameClaim) => Promise<T>,
-): Promise<T> {
-  const reservation = await names.reserveName(wanted);
-  let isSettled = true;
-  try {
-    return await propose(reservation);
-  } catch (error) {
-    isSettled = error instanceof ParleyError && isFinalRejection(error);
-    throw error;
-  } finally {
-    if (isSettled) await names.releaseName(reservation);
   }
 }

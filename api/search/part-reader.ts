@@ -4,9 +4,8 @@ import { ParleyError } from '../../core/errors.ts';
 import { decodeId, encodeId, ID_BYTES, SEQUENCE_MAX } from '../../core/ids.ts';
 import { isQuarantinedError } from '../../core/quarantine-error.ts';
 import { KIB } from '../../core/units.ts';
-import { getCodec, type Plain } from '../../proto/codec.ts';
+import type { Plain } from '../../proto/codec.ts';
 import type { ScanAnswer } from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
-import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { Caller } from '../common/caller.ts';
 import type { Content } from '../common/contract.ts';
 import { query, queryAll, type Routine } from '../common/routine.ts';
@@ -26,7 +25,8 @@ export interface Candidate extends SearchPosition {
   readonly isTail: boolean;
   /** The size of the encoded content. */
   readonly bytes: number;
-  decode(): Content;
+  /** The encoded content, or the decoded content if the leader is an older version. */
+  readonly content: Uint8Array | Content;
 }
 
 export interface PartContents {
@@ -49,7 +49,6 @@ export interface ReadOptions {
 const FIRST_PART_BYTES_MAX = 512 * KIB;
 const PART_BYTES_MAX = 32 * KIB;
 const UNREADABLE: ReadonlySet<string> = new Set(['NOT_A_MEMBER', 'CONVERSATION_UNKNOWN']);
-const contentCodec = getCodec(ContentSchema);
 
 export function* readParts(
   parts: readonly UnreadPart[],
@@ -85,7 +84,7 @@ function toContents(part: UnreadPart, answer: Plain<ScanAnswer>): PartContents {
       channelName,
       isTail,
       bytes: content.length,
-      decode: () => contentCodec.decodeResponse(content),
+      content,
     })),
     rest: restLast === 0 ? undefined : { ...part, sequence: restLast, timeMs: restTimeMs },
   };
@@ -103,7 +102,7 @@ export function* listPart(part: UnreadPart, caller: Caller): Routine<PartContent
       const sender = decodeId('usr', senderUserId) ?? new Uint8Array(ID_BYTES);
       const bytes = content.message.text?.body.length ?? 0;
       const position = { timeMs, conversation, sequence };
-      return { ...position, sender, channelName: '', isTail, bytes, decode: () => content };
+      return { ...position, sender, channelName: '', isTail, bytes, content };
     });
     const oldest = page.messages[0];
     const isCut = page.cut && oldest !== undefined && oldest.sequence > first;

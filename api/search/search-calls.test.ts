@@ -11,7 +11,6 @@ import { TokenHashes } from '../../services/search/token-hashes.ts';
 import { getCodec, type Plain } from '../../proto/codec.ts';
 import type { ScanQuery } from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
-import type { ScopeContext } from './channel-scope.ts';
 import { comparePositions, type IndexQuery, type Tail, type TailRange } from './search-parts.ts';
 import type { Caller } from '../common/caller.ts';
 import type { RoutineRequest, Routine } from '../common/routine.ts';
@@ -46,7 +45,8 @@ const EMPTY: SearchRequest = {
   pageToken: '',
   includeChannels: false,
 };
-const CONTEXT: ScopeContext = {
+const CONTEXT: Parameters<typeof searchMessages>[2] = {
+  decodeContent: (bytes) => contentCodec.decodeResponse(bytes),
   features: ['search', 'channels'],
   getPolicy: () => undefined,
   shardCount: 1,

@@ -36,6 +36,7 @@ import type { Candidate } from './part-reader.ts';
 import { decodeSearchToken, encodeSearchToken } from './search-cursor.ts';
 import { parseAddress } from '../common/address.ts';
 import type { Caller } from '../common/caller.ts';
+import type { GatewayContext } from '../common/contract.ts';
 import { splitIds } from '../sync/changes.ts';
 import { listUnavailableShards } from '../sync/availability.ts';
 import { readDirectory } from '../sync/directory.ts';
@@ -57,6 +58,8 @@ interface SearchResult {
   };
   readonly replayed: false;
 }
+
+type ContentDecoder = Pick<GatewayContext, 'decodeContent'>;
 
 interface SearchCriteria {
   readonly text: string;
@@ -85,7 +88,7 @@ const READ_COST = 1 / 4;
 export function* searchMessages(
   request: SearchRequest,
   caller: Caller,
-  context: ScopeContext,
+  context: ScopeContext & ContentDecoder,
 ): Routine<SearchResult> {
   const wanted = parseCriteria(request);
   yield [{ ask: 'search-turn', userId: caller.userId, entitiesRead: 0 }];
@@ -97,14 +100,19 @@ export function* searchMessages(
   const scope = request.includeChannels
     ? yield* addChannels(own, parseNamed(request, caller), caller, context)
     : own;
-  return yield* searchWithin(request, caller, scope, wanted);
+  return yield* searchWithin(
+    request,
+    caller,
+    { ...scope, decodeContent: context.decodeContent },
+    wanted,
+  );
 }
 
 /** Searches the given conversations with the caller's permissions. */
 export function* searchWithin(
   request: SearchRequest,
   caller: Caller,
-  scope: SearchScope,
+  scope: SearchScope & ContentDecoder,
   wanted: SearchCriteria = parseCriteria(request),
 ): Routine<SearchResult> {
   const order = oneOf(request.order, SEARCH_ORDERS, 'order');
@@ -123,7 +131,8 @@ export function* searchWithin(
     caller,
     cursor,
   );
-  const scan = new PageScan(merge, wanted, caller, order === 'best' ? undefined : pageSize);
+  const criteria = { ...wanted, decodeContent: scope.decodeContent };
+  const scan = new PageScan(merge, criteria, caller, order === 'best' ? undefined : pageSize);
   const hasMore = yield* scan.run();
   // Encrypted content is never a candidate, so this check is only needed if there was none. A channel is not encrypted.
   if (merge.isEmpty && named !== undefined && !mayPreview) yield* assertSearchable(named, caller);
@@ -137,7 +146,7 @@ export function* searchWithin(
 class PageScan {
   readonly hits: Hit[] = [];
   readonly #merge: MessageMerge;
-  readonly #wanted: SearchCriteria;
+  readonly #wanted: SearchCriteria & ContentDecoder;
   readonly #caller: Caller;
   readonly #pageSize: number | undefined;
   /** A search that has only one page keeps this much of its budget for the index. */
@@ -150,7 +159,7 @@ class PageScan {
   /** `pageSize` is undefined if the search has only one page. */
   constructor(
     merge: MessageMerge,
-    wanted: SearchCriteria,
+    wanted: SearchCriteria & ContentDecoder,
     caller: Caller,
     pageSize: number | undefined,
   ) {
@@ -186,9 +195,13 @@ class PageScan {
   }
 
   *#match(candidate: Candidate): Routine<Hit | undefined> {
-    const { senderUserId, kind } = this.#wanted;
+    const { senderUserId, kind, decodeContent } = this.#wanted;
     if (senderUserId !== '' && encodeId('usr', candidate.sender) !== senderUserId) return undefined;
-    const message = { senderUserId, content: candidate.decode() };
+    const { content } = candidate;
+    const message = {
+      senderUserId,
+      content: content instanceof Uint8Array ? decodeContent(content) : content,
+    };
     const isWanted =
       message.content.message !== undefined && (kind === undefined || isOfKind(message, kind));
     const texts = isWanted ? toSearchableTexts(message) : [];

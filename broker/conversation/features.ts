@@ -4,6 +4,8 @@
  * the new level, and it is never lowered. Until it is raised, commands that require the new level are rejected, so that
  * replicas on different versions behave identically.
  */
+import { CHANNEL_RULES_LEVEL } from '../../core/channel-rules.ts';
+
 export const FEATURE_LEVEL = {
   first: 1,
   /** Reactions, pins, forwarded and expiring messages, trimmed history. */
@@ -39,7 +41,7 @@ export const FEATURE_LEVEL = {
   /** Group DMs. */
   groupDms: 9,
   /** Unique channel names, and pins and topics by a channel's members and by server admins. */
-  channelRules: 9,
+  channelRules: CHANNEL_RULES_LEVEL as typeof CHANNEL_RULES_LEVEL,
   /** Votes are independent of reaction limits, and a poll's message cannot change. */
   polls: 9,
   /** Other outboxes cannot evict the outbox of scheduled messages. */

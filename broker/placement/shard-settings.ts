@@ -8,8 +8,7 @@ import { COMMAND_KIND, NO_ID, type ShardSettingsCommand } from '../../core/comma
 import { encodeCommand } from '../../core/command-codec.ts';
 import { ID_BYTES } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
-import { CHANNEL_MEMBERS_DEFAULT } from '../../core/channel-rules.ts';
-import { FEATURE_LEVEL } from '../conversation/features.ts';
+import { CHANNEL_MEMBERS_DEFAULT, CHANNEL_RULES_LEVEL } from '../../core/channel-rules.ts';
 
 export type ShardSettings = Omit<ShardSettingsCommand, 'kind' | 'timeMs' | 'key' | 'caller'>;
 /** The settings that come from a node's configuration. */
@@ -61,6 +60,6 @@ export function getSettingsUpdate(
   const featureLevel = Math.max(wanted.featureLevel, applied.featureLevel);
   const next = { ...wanted, featureLevel, epoch: applied.epoch, hashKey: applied.hashKey };
   // The shard would ignore the limit, so it would be proposed forever.
-  if (featureLevel < FEATURE_LEVEL.channelRules) delete next.channelMembersMax;
+  if (featureLevel < CHANNEL_RULES_LEVEL) delete next.channelMembersMax;
   return isConfigured(next, applied) && featureLevel === applied.featureLevel ? undefined : next;
 }

@@ -51,7 +51,7 @@ import type {
   TokenVerifier,
 } from '../../api/runtime/ports.ts';
 import { RateLimits } from '../../api/admission/rate-limits.ts';
-import { encodeContent, readRequest } from '../../api/codecs/request-codecs.ts';
+import { decodeContent, encodeContent, readRequest } from '../../api/codecs/request-codecs.ts';
 import { LoopThrottle, type EventLoop } from './loop-throttle.ts';
 import { QualityMetrics } from './quality/quality.ts';
 import { RoutineRunner } from '../../api/runtime/routine-runner.ts';
@@ -529,6 +529,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
         return route && this.#scopes.observeDirectory(route);
       },
       encodeContent: (content) => encodeContent(content),
+      decodeContent,
       hashPayload: (clientMessageId, body) => hashPayload(hashKey, clientMessageId, body),
       newUuid: () => newRawId(clock.nowMs(), (count) => random.bytes(count)),
       readRequest: (method, request) => readRequest(method, request),

@@ -106,6 +106,7 @@ export class ScriptedProtocol {
       feedPositions: () => this.positions,
       isShardUnavailable: (shard) => this.unavailableShards.has(shard),
       encodeContent: (content) => contents.encode(content),
+      decodeContent: (bytes) => contents.decodeResponse(bytes),
       hashPayload: () => new Uint8Array(16).fill(9),
       newUuid: () => newRawId(4),
       readRequest: (method, request) => {

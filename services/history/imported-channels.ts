@@ -1,5 +1,6 @@
 /** Creates an imported channel under a name that no active channel has. */
-import { proposeWithName, type NameReservations } from '../../api/conversations/channel-names.ts';
+import type { NameReservations } from '../../api/conversations/channel-names.ts';
+import { proposeWithName } from '../../api/runtime/propose-with-name.ts';
 import { NAME_CODE_POINTS_MAX } from '../../api/common/limits.ts';
 import type { CreateGroupCommand } from '../../core/command.ts';
 import { ParleyError } from '../../core/errors.ts';

@@ -27,7 +27,8 @@ import {
   isDm,
 } from './conversation-access.ts';
 import { toServerConversation } from './conversation-resource.ts';
-import { proposeWithName, type NameReservations } from '../../api/conversations/channel-names.ts';
+import type { NameReservations } from '../../api/conversations/channel-names.ts';
+import { proposeWithName } from '../../api/runtime/propose-with-name.ts';
 import {
   EMPTY_CLAIM,
   findNewName,

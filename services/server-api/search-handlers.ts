@@ -1,5 +1,6 @@
 /** Implements SearchMessages by running the clients' search over the conversations that a backend can reach. */
 import { setImmediate } from 'node:timers/promises';
+import { decodeContent } from '../../api/codecs/request-codecs.ts';
 import type { Caller } from '../../api/common/caller.ts';
 import { checkFields } from '../../api/common/field-rule.ts';
 import type { Routine, RoutineRequest } from '../../api/common/routine.ts';
@@ -75,7 +76,10 @@ async function searchMessages(
   // An older leader does not let the built-in application's system user read.
   const reader = member ?? (id === BUILT_IN ? NO_ID : getSystemUser(id));
   const directory = { open: joinIds(scope.conversations), epoch: scope.epoch };
-  const { response } = await runSearch(searchWithin(request, toCaller(reader), directory), deps);
+  const { response } = await runSearch(
+    searchWithin(request, toCaller(reader), { ...directory, decodeContent }),
+    deps,
+  );
   return {
     hits: await describeHits(deps, response.hits, call),
     nextPageToken: response.nextPageToken,

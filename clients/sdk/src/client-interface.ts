@@ -187,7 +187,7 @@ export interface Client {
    */
   openConversation(key: string): Promise<Conversation>;
   direct(user: UserId): Conversation;
-  /** Opens or creates the group DM with 2 to 8 other users. Works offline if the conversation is cached. */
+  /** Opens or creates the group DM with 2 to 8 other users. Needs a connection. */
   openGroupDm(users: readonly UserId[]): Promise<Conversation>;
   /** Works offline. The group's ID is derived locally, and messages are queued until the server has created the group. */
   createGroup(group: { readonly name: string; readonly members: readonly UserId[] }): Conversation;

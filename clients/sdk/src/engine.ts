@@ -315,12 +315,7 @@ export class Engine implements ViewContext {
 
   async openGroupDm(userIds: readonly UserId[]): Promise<LiveConversation> {
     this.#assertStarted();
-    const users = new Set([this.me(), ...userIds]);
-    const cached = this.#listGroupDms(this.me()).find(
-      ({ resource: { memberUserIds: members = [], me } }) =>
-        me?.role && members.length === users.size && members.every((id) => users.has(id)),
-    );
-    if (cached !== undefined && !this.isReady()) return this.conversation(cached.id);
+    // A cached conversation with these members can be a larger one that somebody left and can rejoin.
     const resource = await this.callWhenReady<ConversationResource>('Conversations.OpenGroupDm', {
       userIds,
     });

@@ -10,6 +10,7 @@ import type { ContentPort } from '../protocol/content-port.ts';
 import type {
   ConversationId,
   DeviceId,
+  ListMessagesAnswer,
   Message,
   Sequence,
   User,
@@ -19,7 +20,6 @@ import type { Outbox } from '../outbox/outbox.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
 import type { CacheTable, StorePut } from '../storage/store-port.ts';
 import type { Store } from '../store.ts';
-import type { History } from '../sync/history.ts';
 import type { SyncEvent, SyncMachine } from '../sync/sync-machine.ts';
 
 /** Encrypts drafts for the account's own devices. Both methods return undefined if this device has no usable key. */
@@ -96,7 +96,16 @@ export interface EncryptionContext {
       callWhenReady<T>(method: string, request: unknown): Promise<T>;
       untilReady(): Promise<void>;
     };
-    readonly history: Pick<History, 'readPage' | 'readMessages'>;
+    readonly history: {
+      readPage(
+        id: ConversationId,
+        request: { readonly limit: number; readonly before?: Sequence; readonly after?: Sequence },
+      ): Promise<ListMessagesAnswer>;
+      readMessages(
+        id: ConversationId,
+        range: { from: Sequence; through: Sequence; limit: number; isNewest: boolean },
+      ): Promise<readonly Message[]>;
+    };
     readonly outbox: Pick<Outbox, 'getBody' | 'add' | 'machine'>;
     readonly people: { known(id: UserId): User | undefined };
     me(): UserId;
