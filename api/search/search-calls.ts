@@ -46,7 +46,6 @@ import { badField, oneOf } from '../common/field-errors.ts';
 import type { Routine } from '../common/routine.ts';
 
 export type SearchRequest = Plain<SearchMessagesRequest>;
-type Content = ReturnType<Candidate['decode']>;
 type Hit = Plain<SearchHit>;
 
 interface SearchResult {
