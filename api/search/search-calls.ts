@@ -36,7 +36,7 @@ import type { Candidate } from './part-reader.ts';
 import { decodeSearchToken, encodeSearchToken } from './search-cursor.ts';
 import { parseAddress } from '../common/address.ts';
 import type { Caller } from '../common/caller.ts';
-import type { GatewayContext } from '../common/contract.ts';
+import type { Content, GatewayContext } from '../common/contract.ts';
 import { splitIds } from '../sync/changes.ts';
 import { listUnavailableShards } from '../sync/availability.ts';
 import { readDirectory } from '../sync/directory.ts';
