@@ -380,6 +380,9 @@ export class BatchDecryption {
       const about = isNameSecret ? { name, description } : {};
       if (resource !== undefined) Object.assign(resource, about, getLocalFields(record));
       const { head, me } = resource ?? {};
+      // Another device may have hidden these messages.
+      const hidden = new Set(me?.hidden);
+      record.mentions = record.mentions.filter((sequence) => !hidden.has(sequence));
       if (me !== undefined && resource !== undefined)
         resource.me = {
           ...me,

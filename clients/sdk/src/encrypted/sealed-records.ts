@@ -207,19 +207,9 @@ export function removeReferences(record: SealedRecord, { from, through }: Span):
 /** Counts the mentions after the user's read marker, up to the row at which the server computed its counts. */
 export function countMentions(
   { mentions }: SealedRecord,
-  {
-    readThrough = 0,
-    head = 0,
-    hidden = [],
-  }: {
-    readonly readThrough?: Sequence;
-    readonly head?: Sequence;
-    readonly hidden?: readonly Sequence[];
-  },
+  { readThrough = 0, head = 0 }: { readonly readThrough?: Sequence; readonly head?: Sequence },
 ): number {
-  return mentions.filter(
-    (sequence) => readThrough < sequence && sequence <= head && !hidden.includes(sequence),
-  ).length;
+  return mentions.filter((sequence) => readThrough < sequence && sequence <= head).length;
 }
 
 /** Returns the conversation resource fields that the server cannot provide. */
