@@ -51,5 +51,3 @@ export const OMISSIONS = {
     why: 'The importing server assigns or computes its own.',
   },
 } as const;
-
-export type Omission = keyof typeof OMISSIONS;

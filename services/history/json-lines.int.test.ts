@@ -32,9 +32,9 @@ async function parseNative(text: string): Promise<RecordingSink> {
 describe("a group with the description of Slack's group DMs", () => {
   it('is a group DM only if its name and size also match', async () => {
     const lines = [
-      { name: 'Ann, Bob, Cid', members: [...'abc'] },
-      { name: 'launch', members: [...'abc'] },
-      { name: 'Ann, Bob, Cid', members: [...'abcdefghij'] },
+      { name: 'Ann, Bob, Cid', members: 'abc'.split('') },
+      { name: 'launch', members: 'abc'.split('') },
+      { name: 'Ann, Bob, Cid', members: 'abcdefghij'.split('') },
     ].map((fields, i) => {
       const description = 'Group messaging with: @ann @bob @cid';
       return JSON.stringify({ type: 'conversation', id: `c${i}`, description, ...fields });

@@ -2,8 +2,9 @@
  * Declares whether each table and each field of the API's resources survives an export and an import. When you add a
  * table or a field, either add it to the export format or name the omission that covers it.
  */
-import type { Omission } from '../export-omissions.ts';
+import type { OMISSIONS } from '../export-omissions.ts';
 
+export type Omission = keyof typeof OMISSIONS;
 export type Coverage = 'exported' | Omission;
 
 /** Lists names, separated by spaces, under their coverage. */
