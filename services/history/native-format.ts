@@ -1,4 +1,4 @@
-/** Parley's own format: JSON Lines, as written by an export or by other programs (docs/administer/import-and-export.md). */
+/** Parley's own format: JSON Lines, as written by an export or by other programs (docs/reference/export-format.md). */
 import { wasSlackGroupDm } from './imported-group-dms.ts';
 import { BUILT_IN_NAME } from '../../core/application.ts';
 import { EmojiNames } from '../../core/markup/emoji-names.ts';
