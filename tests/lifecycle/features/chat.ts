@@ -87,6 +87,7 @@ export const messageActions: Feature<{ group: string; paths: string[] }> = {
 };
 
 export const groupDms: Feature<{ id: string; userIds: string[] }> = {
+  fillsAfterUpgrade: true,
   async fill(world) {
     const userIds = [world.shared.bob.userId, (await world.signUp('third')).userId];
     const opened = await world.call(world.shared.ana, 'POST /v1/group-dms', { userIds });
