@@ -241,7 +241,7 @@ export function toUser(row: AccountRow, viewer: UserId, relation?: Relation): Us
     ...(row.pictureMediaId === '' ? {} : { pictureMediaId: row.pictureMediaId }),
     ...(row.pictureUrl === '' ? {} : { pictureUrl: row.pictureUrl }),
     ...(row.statusText === '' ? {} : { statusText: row.statusText }),
-    ...(row.isSuspended && row.kind !== 'deleted' ? { disabled: true } : {}),
+    ...(isDisabled(row) ? { disabled: true } : {}),
     ...(showsSeen ? { lastSeenTimeMs } : {}),
     ...(isSelf ? { privacy, ...getQuietHoursField(row) } : {}),
     ...(isSelf && row.role !== '' ? { role: row.role } : {}),
@@ -364,5 +364,9 @@ function parseEnum<T extends string>(
 
 /** Disabling an account does not change its version, but must invalidate a cached profile. */
 function formatEtag(row: AccountRow): string {
-  return `v${row.version}${row.isSuspended ? 'd' : ''}`;
+  return `v${row.version}${isDisabled(row) ? 'd' : ''}`;
+}
+
+function isDisabled(row: AccountRow): boolean {
+  return row.isSuspended && row.kind !== 'deleted';
 }
