@@ -261,6 +261,7 @@ const ACCESS: Readonly<Record<string, Access>> = {
   'Emoji.Create': { serves: 'signed-in' },
   'Emoji.Delete': { serves: 'signed-in' },
   'UserGroups.List': { serves: 'signed-in' },
+  'Conversations.OpenGroupDm': { serves: 'signed-in' },
   'Bots.Press': {
     serves: MEMBERS,
     request: ({ conversationId }) => ({ conversationId, sequence: 1, buttonId: 'x' }),
