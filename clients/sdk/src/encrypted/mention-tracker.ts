@@ -14,7 +14,7 @@ interface MentionTrackerOptions {
   readonly record: SealedRecord;
 }
 
-/** What happened to a message in this batch. `known` means that an earlier batch decrypted it, and that nothing changed. */
+/** The outcome for a message in this batch. `known` means that an earlier batch decrypted it, and nothing changed. */
 type MessageEvent = 'decrypted' | 'changed' | 'known';
 
 /** Handles one batch of rows. */
