@@ -10,6 +10,7 @@ import { useOpenConversation } from '../channels/use-open-conversation.tsx';
 import { EncryptionSheets } from '../encryption/encryption-sheets.tsx';
 import { ListPane } from '../list/list-pane.tsx';
 import { Welcome } from '../list/welcome.tsx';
+import { useLayoutChoice } from '../settings/layout-choice.ts';
 import { ErrorBoundary, RenderError } from '../status/error-boundary.tsx';
 import { LiveRegion } from '../status/live-region.tsx';
 import { ToastProvider } from '../status/toasts.tsx';
@@ -20,6 +21,7 @@ import { strings } from '../i18n/strings.ts';
 import { ConversationPane } from './conversation-pane.tsx';
 import { SETUP_KEY, useWorkspace } from '../account/workspace.ts';
 import { GuestStart } from './guest-start.tsx';
+import { LayoutContext, useLayout } from './layout.ts';
 import {
   FinishSetup,
   Help,
@@ -51,23 +53,30 @@ export function Chat(props: ChatProps): ReactNode {
   const [isSettingUp] = useState(() => localStorage.getItem(SETUP_KEY) !== null);
   return (
     <ClientProvider value={props.client}>
-      <TimesProvider>
-        <ToastProvider>
-          <EncryptionSheets>
-            <CallProvider>
-              <Shell {...props} />
-            </CallProvider>
-          </EncryptionSheets>
-          <GuestStart />
-          {isSettingUp && <FinishSetup />}
-        </ToastProvider>
-      </TimesProvider>
+      <LayoutProvider>
+        <TimesProvider>
+          <ToastProvider>
+            <EncryptionSheets>
+              <CallProvider>
+                <Shell {...props} />
+              </CallProvider>
+            </EncryptionSheets>
+            <GuestStart />
+            {isSettingUp && <FinishSetup />}
+          </ToastProvider>
+        </TimesProvider>
+      </LayoutProvider>
     </ClientProvider>
   );
 }
 
+function LayoutProvider({ children }: { readonly children: ReactNode }): ReactNode {
+  return <LayoutContext value={useLayoutChoice()}>{children}</LayoutContext>;
+}
+
 function Shell({ client, auth, signOut, takeOver }: ChatProps): ReactNode {
   const selected = useRoute();
+  const layout = useLayout();
   const { conversation, preview } = useOpenConversation(client, selected);
   const [open, setOpen] = useState<OpenSheet>(getInitialSheet);
   const panel = useSidePanel(selected);
@@ -87,6 +96,7 @@ function Shell({ client, auth, signOut, takeOver }: ChatProps): ReactNode {
     <>
       <div
         className={hasInfo && isWide ? 'shell with-info' : 'shell'}
+        data-layout={layout}
         data-pane={selected === undefined ? 'list' : 'talk'}
       >
         <ListRegion>
