@@ -2,7 +2,7 @@
 /** Repeats the conformance, revocation and rate-limit tests on servers with three gateway threads. */
 import { before } from 'mocha';
 import '../revocation/one-node.full.test.ts';
-import '../assistant/assistant.sys.test.ts';
+import '../assistant/assistant.full.test.ts';
 import './conformance-run.full.test.ts';
 import './conformance/bad-frames.full.test.ts';
 import './conformance/connection.full.test.ts';

@@ -1,3 +1,4 @@
+// @covers gateways/edge gateways/live/sessions server/edge
 // @no-rerun
 /** A real edge in front of a real node, connected with mutual TLS. The last tests stop both processes. */
 import 'reflect-metadata';

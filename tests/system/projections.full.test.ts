@@ -1,3 +1,4 @@
+// @covers services/projections
 /** Tests that a real server populates the PostgreSQL tables and that they match the plain API. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

@@ -1,3 +1,4 @@
+// @covers services/assistant clients/sdk/src/workspace/assistant
 /** Tests the assistant against the stand-in. The SDK connects through a load balancer and an edge. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
