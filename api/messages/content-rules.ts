@@ -1,5 +1,6 @@
 /** The field rules of message content. content.ts applies them, and checks the rules that involve several fields. */
 import { FILE_NAME_CODE_POINTS_MAX } from '../../core/file-name.ts';
+import { CARD_TYPES } from '../../core/markup/card-types.ts';
 import type { FieldRule, MessageRules } from '../common/field-rule.ts';
 import * as limits from '../common/limits.ts';
 
@@ -69,6 +70,7 @@ export const CONTENT_RULES: Readonly<Record<ContentType, MessageRules>> = {
         'quote',
         'bullet',
         'number',
+        ...CARD_TYPES,
       ],
     },
   },

@@ -3,6 +3,7 @@
  * and other interactive elements are omitted, because only the app that posted them can handle them.
  */
 import { normalizeLineEnds } from '../text-cleanup.ts';
+import { toCardType } from './card-types.ts';
 import { formatDate, DialectWriter, type NameResolver } from './dialects.ts';
 import { TextWriter, type FormattedText } from './text-writer.ts';
 
@@ -69,14 +70,23 @@ class BlockWriter {
     this.#text = new DialectWriter(out, names);
   }
 
+  /** An attachment with a color becomes a card. As in Slack, the pretext appears above the card. */
   writeAttachment(attachment: Json, syntax: TextSyntax, fieldSeparator: string): void {
+    this.#text[syntax](asString(attachment['pretext']));
+    this.#out.separate();
+    const type = toCardType(asString(attachment['color']));
+    const write = (): void => this.#writeAttachmentContent(attachment, syntax, fieldSeparator);
+    if (type === undefined) write();
+    else this.#out.within({ type }, write);
+  }
+
+  #writeAttachmentContent(attachment: Json, syntax: TextSyntax, fieldSeparator: string): void {
     const out = this.#out;
     const field = (name: string): string => asString(attachment[name]);
     const writeLine = (text: string): void => {
       out.separate();
       this.#text[syntax](text);
     };
-    writeLine(field('pretext'));
     this.#writeLinkLine(field('author_name'), field('author_link'));
     const contentStart = out.length;
     this.#writeHeading(field('title'), field('title_link'));
@@ -162,7 +172,16 @@ class BlockWriter {
       this.#writePart(block[name], depth);
     }
     const rows: unknown = block['rows'];
-    if (Array.isArray(rows)) for (const row of rows) this.#writeRow(asObjects(row), depth);
+    if (!Array.isArray(rows)) return;
+    for (const [i, row] of rows.entries()) {
+      const cells = asObjects(row);
+      this.#writeRow(cells, depth);
+      // Clients recognize a table by the line below its first row.
+      if (i === 0 && cells.length > 1) {
+        this.#out.separate();
+        this.#out.write(cells.map(() => '---').join(' | '));
+      }
+    }
   }
 
   #writePart(part: unknown, depth: number): void {
@@ -201,7 +220,7 @@ class BlockWriter {
         this.#writeRichText(asObjects(item['elements']));
       };
       out.separate();
-      // List entities do not support nesting, so a nested item is written as indented plain text.
+      // A nested item has no entity. Clients recognize it by its indentation.
       if (level > 0) write();
       else out.within({ type: isOrdered ? 'number' : 'bullet' }, write);
     }

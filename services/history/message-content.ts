@@ -2,7 +2,7 @@
 import { text, utf8 } from '../../core/bytes.ts';
 import { joinLines, splitText } from '../../core/markup/text-writer.ts';
 import * as limits from '../../api/common/limits.ts';
-import { CODE_LANGUAGE } from '../../api/messages/content-rules.ts';
+import { CODE_LANGUAGE, CONTENT_RULES } from '../../api/messages/content-rules.ts';
 import { getCodec, type Fields } from '../../proto/codec.ts';
 import {
   TextMessageSchema,
@@ -39,8 +39,7 @@ interface Attachment {
 const FILES_MAX = limits.ATTACHMENTS_MAX;
 /** Room for the fields that a row adds to the content, such as its origin. */
 const ADDED_BYTES_MAX = 600;
-const FORMATS =
-  /^(bold|italic|strike|code|pre|channel|mention|mention_group|mention_all|mention_here|quote|bullet|number)$/;
+const FORMATS: ReadonlySet<string> = new Set(CONTENT_RULES.Entity['type']?.enum);
 const SCRIPT_URL = /^\s*(javascript|vbscript|data|blob):/i;
 
 /** Resolves the keys in the entities, and those of `others`. */
@@ -133,7 +132,7 @@ function hasAllowedLength(body: string): boolean {
 
 /** The server rejects the whole message if a single entity is invalid. */
 function isValidEntity({ type, url = '' }: SourceEntity): boolean {
-  if (type !== 'link') return FORMATS.test(type) && url === '';
+  if (type !== 'link') return FORMATS.has(type) && url === '';
   return url.trim() !== '' && url.length <= limits.URL_CODE_POINTS_MAX && !SCRIPT_URL.test(url);
 }
 

@@ -83,7 +83,35 @@ describe('a Slack payload', () => {
       fields: [{ title: 'Task', value: 'set' }],
     };
     for (const payload of [attachment, { attachments: attachment }])
-      assert.deepEqual(convert(payload), ['Task\nset', 'bold(Task)']);
+      assert.deepEqual(convert(payload), ['Task\nset', 'card_green(Task\nset)', 'bold(Task)']);
+  });
+
+  it('has a card for each attachment with a color, below the pretext', () => {
+    const attachments = [
+      { pretext: 'Deploy', color: 'danger', text: 'failed' },
+      { color: 'good' },
+      { color: 'url(x)', text: 'plain' },
+      { color: '#36a64f', text: 'ok' },
+    ];
+    assert.deepEqual(convert({ attachments }), [
+      'Deploy\nfailed\nplain\nok',
+      'card_red(failed)',
+      'card_green(ok)',
+    ]);
+  });
+
+  it('has the closest card color', () => {
+    const colors = {
+      card_red: ['#f00', 'A30200', '#E01E5A', ' Danger', 'red'],
+      card_yellow: ['warning', 'daa038', '#ECB22E', '#ffa500'],
+      card_green: ['2eb886', '#00FF00', '#2EB67D'],
+      card_blue: ['#439FE0', '#00f'],
+      card_purple: ['#764FA5'],
+      card: ['D0D0D0', '#000'],
+    };
+    for (const [type, list] of Object.entries(colors))
+      for (const color of list)
+        assert.deepEqual(convert({ attachments: [{ color, text: 'x' }] }), ['x', `${type}(x)`]);
   });
 
   it('keeps the lines, lists, links and styles of rich text', () => {
@@ -117,7 +145,7 @@ describe('a Slack payload', () => {
       [richText(section(text('db-1'))), cell(''), cell('9')],
     ];
     assert.deepEqual(convert({ blocks: [{ type: 'table', rows }] }), [
-      'Host | Zone | Load\ndb-1 |  | 9',
+      'Host | Zone | Load\n--- | --- | ---\ndb-1 |  | 9',
     ]);
   });
 

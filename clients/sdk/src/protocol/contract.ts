@@ -33,6 +33,8 @@ export interface Entity {
     | 'quote'
     | 'bullet'
     | 'number'
+    | 'card'
+    | `card_${'red' | 'yellow' | 'green' | 'blue' | 'purple'}`
     | (string & {});
   /** In UTF-16 code units. Defaults to 0. */
   readonly offset?: number;
