@@ -18,9 +18,11 @@ import { useNotifications } from '../notifications/current.ts';
 import { NotifierSlot } from '../notifications/slots.tsx';
 import { StatusTab, useIsLate } from '../status/status-tab.tsx';
 import { strings } from '../i18n/strings.ts';
+import { LinkContext } from '../timeline/text-link.tsx';
 import { ConversationPane } from './conversation-pane.tsx';
 import { SETUP_KEY, useWorkspace } from '../account/workspace.ts';
 import { GuestStart } from './guest-start.tsx';
+import { resolveInternalLink } from './internal-links.ts';
 import { LayoutContext, useLayout } from './layout.ts';
 import {
   FinishSetup,
@@ -91,9 +93,13 @@ function Shell({ client, auth, signOut, takeOver }: ChatProps): ReactNode {
     (userId: string) => openConversation(client.direct(userId).id),
     [client],
   );
+  const resolveLink = useCallback(
+    (href: string) => resolveInternalLink(href, () => setOpen('join')),
+    [],
+  );
 
   return (
-    <>
+    <LinkContext value={resolveLink}>
       <div
         className={hasInfo && isWide ? 'shell with-info' : 'shell'}
         data-layout={layout}
@@ -130,7 +136,7 @@ function Shell({ client, auth, signOut, takeOver }: ChatProps): ReactNode {
       <Sheets open={open} show={setOpen} auth={auth} signOut={signOut} />
       <NotifierSlot />
       <LiveRegion conversationId={selected} />
-    </>
+    </LinkContext>
   );
 }
 

@@ -12,6 +12,7 @@ import { type Block, toBlocks, type Segment } from '../markup/blocks.ts';
 import { useCopy } from '../status/toasts.tsx';
 import { strings } from '../i18n/strings.ts';
 import { MentionName } from './inline-text.tsx';
+import { TextLink } from './text-link.tsx';
 
 interface FormattedTextProps {
   readonly text: Text;
@@ -99,9 +100,9 @@ function Pieces({
       ) : piece.href === undefined ? (
         <StyledPiece piece={piece} isActive={isActive} />
       ) : (
-        <a href={piece.href} target="_blank" rel="noopener noreferrer" tabIndex={isActive ? 0 : -1}>
+        <TextLink href={piece.href} tabIndex={isActive ? 0 : -1}>
           <StyledPiece piece={piece} isActive={isActive} />
-        </a>
+        </TextLink>
       )}
     </Fragment>
   ));
