@@ -1,17 +1,19 @@
 /** Shows the incoming call and the current call above the chat. */
 import { type Call, type Calls, openCalls } from '@parley/sdk/calls';
 import { useClient, useStore } from '@parley/sdk/react';
-import { type ReactNode, useEffect, useState } from 'react';
-import type { CallRequest } from './call-context.ts';
+import { type ReactNode, useEffect, useEffectEvent, useState } from 'react';
+import type { CallRequest, RunningCalls } from './call-context.ts';
 import { CallScreen } from './call-screen.tsx';
 import { IncomingCall } from './incoming-call.tsx';
 import { useWakeLock } from './use-wake-lock.ts';
 import './calls.css';
 
+export { JoinBanner } from './join-banner.tsx';
+
 interface CallLayerProps {
   readonly request: CallRequest | undefined;
   readonly setRequest: (request: undefined) => void;
-  readonly setRunning: (conversationIds: readonly string[]) => void;
+  readonly setRunning: (calls: RunningCalls) => void;
 }
 
 const DISMISSED_MAX = 20;
@@ -26,10 +28,12 @@ export function CallLayer({ request, setRequest, setRunning }: CallLayerProps): 
   const [dismissed, setDismissed] = useState<readonly string[]>([]);
   const activeId = state?.end ? undefined : call?.conversationId;
   useWakeLock(activeId !== undefined);
-  useEffect(
-    () => setRunning(running?.map((each) => each.conversationId) ?? []),
-    [running, setRunning],
+  // Each poll returns a new list. Every sidebar row renders again when the context changes, so only changes are reported.
+  const reportRunning = useEffectEvent(() =>
+    setRunning({ running: running ?? [], joinedId: activeId }),
   );
+  const summary = JSON.stringify(running?.map((each) => [each.conversationId, each.participants]));
+  useEffect(() => reportRunning(), [summary, activeId]);
   useEffect(() => {
     if (request === undefined || calls === undefined) return;
     setRequest(undefined);

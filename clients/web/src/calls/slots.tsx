@@ -1,5 +1,5 @@
-/** The call buttons. The rest of the call code loads when the user presses one or the server lists a call. */
-import { type Info, watchHints } from '@parley/sdk';
+/** The call buttons and the banner. The rest of the call code loads when the user presses one or the server lists a call. */
+import { type Conversation, type Info, watchHints } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, use, useEffect, useMemo, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
@@ -7,7 +7,7 @@ import { useHasFeature } from '../chat/use-feature.ts';
 import { useIsReadOnly } from '../chat/use-title.ts';
 import { loadRareStrings, strings } from '../i18n/strings.ts';
 import { useToast } from '../status/toasts.tsx';
-import { CallContext, type CallRequest } from './call-context.ts';
+import { CallContext, type CallRequest, type RunningCalls } from './call-context.ts';
 import type * as layer from './call-layer.tsx';
 
 const loadLayer = async (): Promise<typeof layer> =>
@@ -19,7 +19,7 @@ export function CallProvider({ children }: { children: ReactNode }): ReactNode {
   const isEnabled = useHasFeature()('calls');
   const [module, setModule] = useState<typeof layer>();
   const [request, setRequest] = useState<CallRequest>();
-  const [running, setRunning] = useState<readonly string[]>([]);
+  const [running, setRunning] = useState<RunningCalls>({ running: [] });
   useEffect(() => {
     if (!isEnabled || module) return undefined;
     let retry: ReturnType<typeof setTimeout> | undefined;
@@ -40,7 +40,8 @@ export function CallProvider({ children }: { children: ReactNode }): ReactNode {
   }, [client, isEnabled, module]);
   const entry = useMemo(
     () => ({
-      running,
+      ...running,
+      Banner: module?.JoinBanner,
       request: (next: CallRequest) =>
         void loadLayer().then(
           (loaded) => {
@@ -50,7 +51,7 @@ export function CallProvider({ children }: { children: ReactNode }): ReactNode {
           () => toast(strings.callUnavailable),
         ),
     }),
-    [running, toast],
+    [running, module, toast],
   );
   return (
     <CallContext value={isEnabled ? entry : undefined}>
@@ -62,11 +63,26 @@ export function CallProvider({ children }: { children: ReactNode }): ReactNode {
   );
 }
 
+/** Whether a call is running in the conversation. */
+export function useHasCall(conversationId: string): boolean {
+  return use(CallContext)?.running.some((call) => call.conversationId === conversationId) === true;
+}
+
+/** Shows who is in the conversation's call, unless this page has joined it. */
+export function CallBanner({ conversation: { id } }: { conversation: Conversation }): ReactNode {
+  const entry = use(CallContext);
+  const call = entry?.running.find(({ conversationId }) => conversationId === id);
+  if (!entry?.Banner || !call || entry.joinedId === id) return null;
+  return (
+    <entry.Banner call={call} onJoin={() => entry.request({ conversationId: id, video: false })} />
+  );
+}
+
 export function CallButtons({ info }: { info: Info }): ReactNode {
   const entry = use(CallContext);
   const { userId } = useClient().me.get();
   if (useIsReadOnly() || !entry || info.role === 'guest' || info.peer === userId) return null;
-  const isRunning = entry.running.includes(info.id);
+  const isRunning = entry.running.some(({ conversationId }) => conversationId === info.id);
   if (!info.canSend && !isRunning) return null;
   return (isRunning ? [false] : [true, false]).map((video) => (
     <button

@@ -6,7 +6,7 @@ import { BotBadge } from '../art/bot-badge.tsx';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon } from '../art/icons.tsx';
 import { LockBadge } from '../art/lock-badge.tsx';
-import { CallButtons } from '../calls/slots.tsx';
+import { CallBanner, CallButtons } from '../calls/slots.tsx';
 import { Composer } from '../composer/composer.tsx';
 import { LockedBanner } from '../encryption/locked-banner.tsx';
 import { requestSearch } from '../list/search-request.ts';
@@ -41,6 +41,7 @@ export function ConversationPane(props: ConversationPaneProps): ReactNode {
   return (
     <>
       <Header {...props} title={title} />
+      <CallBanner conversation={props.conversation} />
       <ConversationBody {...props} title={title} />
     </>
   );

@@ -8,6 +8,12 @@ export const deCalls = {
     unanswered: (video: boolean) => `Nicht angenommener ${video ? 'Video' : 'Sprach'}anruf`,
     declinedByPeer: 'Dein Anruf wurde abgelehnt',
     declinedByYou: 'Du hast den Anruf abgelehnt',
+    inCall: (first: string, second: string, count: number) =>
+      count === 1
+        ? `${first} ist in einem Anruf`
+        : `${first} und ${count === 2 ? second : `${count - 1} weitere`} sind in einem Anruf`,
+    joinedElsewhere: 'Du nimmst in einem anderen Tab oder auf einem anderen Gerät teil',
+    join: 'Beitreten',
     title: 'Anruf',
     incoming: 'Eingehender Anruf',
     answer: 'Annehmen',

@@ -8,6 +8,12 @@ export const enCalls = {
     unanswered: (video: boolean) => `Unanswered ${video ? 'video' : 'voice'} call`,
     declinedByPeer: 'Your call was declined',
     declinedByYou: 'You declined the call',
+    inCall: (first: string, second: string, count: number) =>
+      count === 1
+        ? `${first} is in a call`
+        : `${first} and ${count === 2 ? second : `${count - 1} others`} are in a call`,
+    joinedElsewhere: 'You’re in this call in another tab or on another device',
+    join: 'Join',
     title: 'Call',
     incoming: 'Incoming call',
     answer: 'Answer',
