@@ -10,7 +10,7 @@ import {
   useMemo,
   useState,
 } from 'react';
-import { useIsConsole } from './admin/route.ts';
+import { useChatLink, useIsConsole } from './admin/route.ts';
 import { getDeviceName } from './account/device-name.ts';
 import { AuthGate } from './account/auth-gate.tsx';
 import { saveUsername, createSessionStore, readSession } from './account/session-store.ts';
@@ -42,6 +42,7 @@ type AuthState =
 export function App(): ReactNode {
   const auth = useMemo(openAuth, []);
   const isConsole = useIsConsole();
+  const chatLink = useChatLink();
   const [authState, setAuthState] = useState<AuthState>(getInitialAuthState);
   const ended = useCallback((reason: string | undefined) => {
     clearSnapshot();
@@ -63,13 +64,17 @@ export function App(): ReactNode {
         onSignedIn={({ userId }) => setAuthState({ is: 'in', userId })}
       />
     );
-  if (isConsole)
-    return (
-      <Suspense fallback={<Splash />}>
-        <AdminConsole auth={auth} />
-      </Suspense>
-    );
-  return <SignedIn auth={auth} userId={authState.userId} onEnd={ended} />;
+  // The console does not wait for the session, so it also opens while chat is unavailable.
+  return (
+    <>
+      {isConsole && (
+        <Suspense fallback={<Splash />}>
+          <AdminConsole auth={auth} chatLink={chatLink} />
+        </Suspense>
+      )}
+      <SignedIn auth={auth} userId={authState.userId} isHidden={isConsole} onEnd={ended} />
+    </>
+  );
 }
 
 function useProviderRedirect(

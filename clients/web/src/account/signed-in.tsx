@@ -8,18 +8,20 @@ import type { SessionProps } from './session.tsx';
 interface SignedInProps {
   readonly auth: Auth;
   readonly userId: string;
+  /** True while the admin console is open. */
+  readonly isHidden: boolean;
   readonly onEnd: (reason: string | undefined) => void;
 }
 
 type LoadState = ComponentType<SessionProps> | 'failed' | undefined;
 
-export function SignedIn(props: SignedInProps): ReactNode {
+export function SignedIn({ isHidden, ...props }: SignedInProps): ReactNode {
   const Session = useSession();
   const [isOpen, setOpen] = useState(false);
   const opened = useCallback(() => setOpen(true), []);
   // Either the network is down or the server is now serving a different build.
   if (Session === 'failed')
-    return (
+    return isHidden ? null : (
       <main className="splash">
         <button type="button" className="button" onClick={() => location.reload()}>
           {strings.otherwise}
@@ -28,7 +30,7 @@ export function SignedIn(props: SignedInProps): ReactNode {
     );
   return (
     <>
-      {!isOpen && <StartupPlaceholder userId={props.userId} />}
+      {!isOpen && !isHidden && <StartupPlaceholder userId={props.userId} />}
       {Session !== undefined && <Session {...props} onOpen={opened} />}
     </>
   );

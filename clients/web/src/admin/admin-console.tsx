@@ -46,7 +46,7 @@ interface PendingReauth {
   readonly reject: (why: Error) => void;
 }
 
-export function AdminConsole({ auth }: { auth: Auth }): ReactNode {
+export function AdminConsole({ auth, chatLink }: { auth: Auth; chatLink: string }): ReactNode {
   const [waiting, setWaiting] = useState<PendingReauth | undefined>(undefined);
   const pendingPrompt = useRef<Promise<void> | undefined>(undefined);
   const operator = useMemo(() => {
@@ -62,7 +62,7 @@ export function AdminConsole({ auth }: { auth: Auth }): ReactNode {
     <TimesProvider>
       <ToastProvider>
         <AdminProvider value={operator}>
-          <Layout />
+          <Layout chatLink={chatLink} />
         </AdminProvider>
         {waiting !== undefined && (
           <Reauthenticate
@@ -76,7 +76,7 @@ export function AdminConsole({ auth }: { auth: Auth }): ReactNode {
   );
 }
 
-function Layout(): ReactNode {
+function Layout({ chatLink }: { chatLink: string }): ReactNode {
   const { page, id } = useAdminRoute();
   const shown = page ?? 'overview';
   const [, Page] = SHOWN[shown];
@@ -84,7 +84,7 @@ function Layout(): ReactNode {
     <div className="shell" data-pane={page === undefined ? 'list' : 'talk'}>
       <nav className="region region-list" aria-label={adminStrings.administration}>
         <header className="head">
-          <a className="icon-button" href="#/" aria-label={adminStrings.toChats}>
+          <a className="icon-button" href={chatLink} aria-label={adminStrings.toChats}>
             <Icon name="back" />
           </a>
           <span className="head-title">{adminStrings.administration}</span>

@@ -2,7 +2,7 @@
  * The console's route. Like the chat's route, it is stored in the URL fragment so that every state is linkable, for
  * example `#/admin/people/usr_…?search=ana`.
  */
-import { useMemo, useSyncExternalStore } from 'react';
+import { useEffect, useMemo, useState, useSyncExternalStore } from 'react';
 
 export const PAGES = [
   'overview',
@@ -64,6 +64,21 @@ export function useAdminRoute(): AdminRoute {
 /** Whether the current URL is a console URL. */
 export function useIsConsole(): boolean {
   return useSyncExternalStore(subscribe, () => isConsoleHash(location.hash));
+}
+
+/** Returns the link to the screen from which the user opened the console. */
+export function useChatLink(): string {
+  const [link, setLink] = useState('#/');
+  useEffect(() => {
+    const remember = ({ oldURL }: HashChangeEvent): void => {
+      if (oldURL === '' || !isConsoleHash(location.hash)) return;
+      const { hash } = new URL(oldURL);
+      if (!isConsoleHash(hash)) setLink(hash || '#/');
+    };
+    addEventListener('hashchange', remember);
+    return () => removeEventListener('hashchange', remember);
+  }, []);
+  return link;
 }
 
 /** Updates the URL without adding a history entry, for use while the user is typing. */

@@ -4,6 +4,7 @@ import { ClientProvider, useStore } from '@parley/sdk/react';
 import type { Auth } from '@parley/sdk/auth';
 import { type ReactNode, useCallback, useEffect, useState, useSyncExternalStore } from 'react';
 import { parseJoinCode, leaveJoinPage } from '../account/join-link.ts';
+import { useIsConsole } from '../admin/route.ts';
 import { Icon } from '../art/icons.tsx';
 import { CallProvider } from '../calls/slots.tsx';
 import { useOpenConversation } from '../channels/use-open-conversation.tsx';
@@ -51,25 +52,35 @@ interface ChatProps {
 
 type OpenSheet = 'new' | 'join' | 'settings' | 'share' | 'help' | undefined;
 
+/** While the admin console is open, the screens are unmounted, and calls and notifications continue. */
 export function Chat(props: ChatProps): ReactNode {
+  const isConsole = useIsConsole();
   const [isSettingUp] = useState(() => localStorage.getItem(SETUP_KEY) !== null);
   return (
     <ClientProvider value={props.client}>
       <LayoutProvider>
         <TimesProvider>
           <ToastProvider>
-            <EncryptionSheets>
-              <CallProvider>
-                <Shell {...props} />
-              </CallProvider>
-            </EncryptionSheets>
-            <GuestStart />
-            {isSettingUp && <FinishSetup />}
+            <CallProvider>
+              {!isConsole && (
+                <EncryptionSheets>
+                  <Shell {...props} />
+                  <GuestStart />
+                  {isSettingUp && <FinishSetup />}
+                </EncryptionSheets>
+              )}
+            </CallProvider>
+            <Alerts client={props.client} />
           </ToastProvider>
         </TimesProvider>
       </LayoutProvider>
     </ClientProvider>
   );
+}
+
+function Alerts({ client }: { readonly client: Client }): ReactNode {
+  useUnreadTitle(client);
+  return <NotifierSlot />;
 }
 
 function LayoutProvider({ children }: { readonly children: ReactNode }): ReactNode {
@@ -86,7 +97,6 @@ function Shell({ client, auth, signOut, takeOver }: ChatProps): ReactNode {
   const isLate = useIsLate(client);
   const leave = useLeave(selected);
   useShellKeys({ client, selected, help: () => setOpen('help') });
-  useUnreadTitle(client);
   useFirstFocus();
   usePreloadScreens();
   const message = useCallback(
@@ -134,7 +144,6 @@ function Shell({ client, auth, signOut, takeOver }: ChatProps): ReactNode {
         {conversation && <SideRegion {...panel} conversation={conversation} onMessage={message} />}
       </div>
       <Sheets open={open} show={setOpen} auth={auth} signOut={signOut} />
-      <NotifierSlot />
       <LiveRegion conversationId={selected} />
     </LinkContext>
   );
