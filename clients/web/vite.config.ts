@@ -1,5 +1,7 @@
 /** The production build uses hashed files and nothing inline, so it works under the strictest CSP. */
-import { join } from 'node:path';
+import { readdirSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
 import react from '@vitejs/plugin-react';
 import { build, defineConfig, type Plugin } from 'vite';
 
@@ -9,7 +11,7 @@ const chatModules = new Set<string>();
 
 export default defineConfig({
   root: import.meta.dirname,
-  plugins: [react(), preloadFont(), listFiles(), findChatModules(), bundleSdk()],
+  plugins: [react(), preloadFont(), listFiles(), findChatModules(), bundleSdk(), copyPdfJs()],
   build: {
     outDir: 'dist',
     emptyOutDir: true,
@@ -81,6 +83,35 @@ function bundleSdk(): Plugin {
           },
         },
       });
+    },
+  };
+}
+
+/**
+ * Copies PDF.js, which is already bundled and minified, and the data that it fetches for some documents. The legacy
+ * build also supports browsers that are not the newest. The service worker does not cache these files.
+ */
+function copyPdfJs(): Plugin {
+  return {
+    name: 'parley:copy-pdfjs',
+    generateBundle() {
+      const root = dirname(createRequire(import.meta.url).resolve('pdfjs-dist/package.json'));
+      const copy = (from: string, to = from): void => {
+        const source = readFileSync(join(root, from));
+        this.emitFile({ type: 'asset', fileName: `pdfjs/${to}`, source });
+      };
+      copy('legacy/build/pdf.min.mjs', 'pdf.js');
+      copy('legacy/build/pdf.worker.min.mjs', 'worker.js');
+      copy('LICENSE');
+      // System fonts replace the other standard fonts, and the CSP does not allow WebAssembly.
+      const wanted = {
+        cmaps: /./,
+        standard_fonts: /Symbol|Dingbats|FOXIT/,
+        wasm: /nowasm|JBIG2|OPENJPEG/,
+      };
+      for (const [folder, names] of Object.entries(wanted))
+        for (const name of readdirSync(join(root, folder)))
+          if (names.test(name)) copy(`${folder}/${name}`);
     },
   };
 }

@@ -73,7 +73,7 @@ describe('text from other chat apps', () => {
         'go to https://a.example/x.',
         'link|https://a.example/x|https://a.example/x',
       ],
-      ['## Title', 'Title', 'bold|Title|'],
+      ['## Title', '## Title', 'bold|Title|'],
       ['2 \\* 3', '2 * 3'],
     ];
     for (const [source, ...wanted] of cases)

@@ -70,13 +70,10 @@ export class DialectWriter {
       tokenAt: (line, at) => this.#markdownTokenAt(line, at),
       writeUrl: (text) => this.#writeBareUrl(text),
       writeLine: (line, previous) => {
-        const heading = /^#{1,6} +(\S.*)$/.exec(line)?.[1];
         const mayBeCode = previous.trim() === '' || codeEnd === out.length - 1;
-        if (heading !== undefined) out.within({ type: 'bold' }, () => writeInline(heading, syntax));
-        else if (mayBeCode && /^(?: {4}|\t)\s*(?![-*+] |\d+\. )\S/.test(line)) {
-          out.within({ type: 'code' }, () => out.write(line));
-          codeEnd = out.length;
-        } else return false;
+        if (!mayBeCode || !/^(?: {4}|\t)\s*(?![-*+] |\d+\. )\S/.test(line)) return false;
+        out.within({ type: 'code' }, () => out.write(line));
+        codeEnd = out.length;
         return true;
       },
     };

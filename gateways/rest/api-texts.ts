@@ -211,7 +211,7 @@ BotEvent.kind: \`press\` or \`command\`.
 BotEvent.userId: The user and the conversation.
 BotEvent.sequence: For a button press, the message and the button.
 Text.body: Verbatim UTF-8, at most 8,000 code points.
-Entity.type: Inline types: bold, italic, strike, code, pre, link, mention, mention_group, mention_all, mention_here, channel. Types that span whole lines: quote, bullet, number. Their prefixes (\`> \`, \`- \`, \`1. \`) stay in the body for clients that do not support them.
+Entity.type: Inline types: bold, italic, strike, code, pre, link, mention, mention_group, mention_all, mention_here, channel. Types that span whole lines: quote, bullet, number. Their prefixes (\`> \`, \`- \`, \`1. \`) stay in the body for clients that do not support them. The types card, card_red, card_yellow, card_green, card_blue and card_purple show whole lines beside a colored bar.
 Entity.offset: The offset in UTF-16 code units from the start of the body. It never splits a surrogate pair.
 Entity.conversationId: For \`channel\`, the channel that the text links to.
 Entity.language: For \`pre\`, the programming language: up to 32 characters from \`a-z 0-9 # + . _ -\`.

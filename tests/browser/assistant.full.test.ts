@@ -23,6 +23,10 @@ describe('the assistant in the web client (R244)', () => {
   let id: string;
   const click = (name: string): Promise<void> =>
     page.getByRole('button', { name, exact: true }).first().click();
+  const ask = async (name: string): Promise<void> => {
+    await page.getByRole('button', { name: 'Attach and more' }).last().click();
+    await page.getByRole('menuitem', { name }).click();
+  };
   const waitForFocus = (sequence: number): Promise<void> =>
     page.locator(`[data-sequence="${sequence}"]:focus`).waitFor();
 
@@ -62,7 +66,7 @@ describe('the assistant in the web client (R244)', () => {
         ),
       'the read marker',
     );
-    await click('Summarize unread');
+    await ask('Summarize unread');
     await page.getByText('sent to the AI model test-model on this server').waitFor();
     await checkAccessibility(page, 'assistant destination');
     model.respond =
@@ -98,7 +102,7 @@ describe('the assistant in the web client (R244)', () => {
     model.respond =
       '1. Sure, I will bring some.\n2. How many do we need for the whole day?\n3. Sorry, no time.';
     await getComposer(page).fill('Hi');
-    await click('Suggest replies');
+    await ask('Suggest replies');
     await page.getByText('Sorry, no time.').waitFor();
     await checkAccessibility(page, 'assistant replies');
     const notice = await page.getByText('It may contain mistakes').boundingBox();
@@ -106,11 +110,11 @@ describe('the assistant in the web client (R244)', () => {
     assert.ok(notice && panel && notice.y + notice.height <= panel.y + panel.height);
     await click('Send');
     await page.locator('.bubble', { hasText: 'Sure, I will bring some.' }).waitFor();
-    await click('Suggest replies');
+    await ask('Suggest replies');
     await page.locator('.assistant-reply', { hasText: 'Sorry' }).getByText('Edit').click();
     assert.equal(await getComposer(page).inputValue(), 'Hi\nSorry, no time.');
     await getComposer(page).fill('');
-    await click('Suggest replies');
+    await ask('Suggest replies');
     await page.getByText('How many do we need').click();
     assert.match(await getComposer(page).inputValue(), /^How many/);
   });
@@ -120,7 +124,8 @@ describe('the assistant in the web client (R244)', () => {
     const reply = await ana.post(id, 'I do', { threadRoot });
     model.respond = 'Ana drives. [2]';
     await page.getByRole('button', { name: /1 reply/ }).click();
-    await page.locator('.region-thread').getByText('Summarize unread').click();
+    await page.locator('.region-thread').getByText('I do').waitFor();
+    await ask('Summarize unread');
     await click('Go to message 2');
     await waitForFocus(reply);
     assert.deepEqual(pageErrors, []);
@@ -131,7 +136,9 @@ describe('the assistant in the web client (R244)', () => {
     const own = await bob.createGroup({ name: 'Private' });
     await bob.post(own, 'Not encrypted yet');
     await openFromList(page, 'Private');
-    await page.locator('.assistant').waitFor();
+    await click('Attach and more');
+    const item = page.getByRole('menuitem', { name: 'Summarize' });
+    await item.waitFor();
     await waitFor(
       async () =>
         (
@@ -141,7 +148,7 @@ describe('the assistant in the web client (R244)', () => {
         )['status'] === 200,
       'encryption',
     );
-    await page.locator('.assistant').waitFor({ state: 'detached' });
+    await item.waitFor({ state: 'detached' });
     assert.equal((await bob.summarize(own))['reason'], 'ENCRYPTED_NO_SEARCH');
   });
 });

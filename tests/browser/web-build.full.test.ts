@@ -100,8 +100,13 @@ describe('the web client build', () => {
   });
 
   it('scripts do not evaluate strings as code', () => {
-    for (const file of listAssets('.js'))
+    const pdfJs = ['pdf.js', 'worker.js'].map((name) => join(DIST, 'pdfjs', name));
+    for (const file of [...listAssets('.js'), ...pdfJs])
       assert.doesNotMatch(readFileSync(file, 'utf8'), /\beval\(|new Function\(/);
+  });
+
+  it('the service worker does not download PDF.js', () => {
+    assert.doesNotMatch(readFileSync(join(DIST, 'service-worker.js'), 'utf8'), /pdfjs\//);
   });
 
   it('the scripted development workspace is not included', () => {

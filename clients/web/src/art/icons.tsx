@@ -35,6 +35,7 @@ const PATHS = {
   video: 'M5 6h9q2 0 2 2v8q0 2-2 2H5q-2 0-2-2V8q0-2 2-2zM16 11l5-3v8l-5-3',
   screen: 'M3 5h18v12H3zM8 20h8M12 14V8M9 11l3-3 3 3',
   file: 'M6 3.5h8l4 4v13H6zM13.5 4v4h4',
+  format: 'M3 18L8 6l5 12M4.7 14h6.6M21 11.5V18M21 15a3 3 0 1 1-6 0 3 3 0 0 1 6 0z',
   poll: 'M5 6h9M5 12h14M5 18h6',
   smile:
     'M20.5 12a8.5 8.5 0 1 1-17 0 8.5 8.5 0 0 1 17 0zM8.5 14c1 1.6 2.2 2.3 3.5 2.3s2.5-.7 3.5-2.3M9 9.5v.01M15 9.5v.01',
@@ -62,7 +63,13 @@ const PATHS = {
 
 export type IconName = keyof typeof PATHS;
 
-export function Icon({ name, size = 20 }: { name: IconName; size?: number }): ReactNode {
+/** Screens that load on demand can pass their own `path`, which keeps it out of the first load. */
+type IconProps = { size?: number } & (
+  | { name: IconName; path?: never }
+  | { name?: never; path: string }
+);
+
+export function Icon({ name, path, size = 20 }: IconProps): ReactNode {
   return (
     <svg
       width={size}
@@ -76,7 +83,7 @@ export function Icon({ name, size = 20 }: { name: IconName; size?: number }): Re
       aria-hidden="true"
       focusable="false"
     >
-      <path d={PATHS[name]} />
+      <path d={name === undefined ? path : PATHS[name]} />
     </svg>
   );
 }

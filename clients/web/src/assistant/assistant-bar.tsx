@@ -1,13 +1,21 @@
-/** The assistant's buttons above the composer. */
+/** Shows the assistant's panel above the composer. */
 import type { Conversation, Timeline } from '@parley/sdk';
-import { useClient, useStore } from '@parley/sdk/react';
-import { type ReactNode, type RefObject, useRef, useState } from 'react';
-import { strings } from '../i18n/strings.ts';
+import { useStore } from '@parley/sdk/react';
+import type { ReactNode, RefObject } from 'react';
 import { AssistantPanel } from './assistant-panel.tsx';
+import { useAssistantTasks } from './use-assistant-tasks.ts';
 import type { Task } from './use-generation.ts';
 import './assistant.css';
 
+export interface OpenTask {
+  readonly task: Task;
+  /** Receives the focus when the panel closes. */
+  readonly opener: HTMLElement;
+}
+
 interface AssistantBarProps {
+  readonly open: OpenTask | undefined;
+  readonly onAssist: (open: OpenTask | undefined) => void;
   readonly conversation: Conversation;
   readonly timeline: Timeline;
   readonly field: RefObject<HTMLTextAreaElement | null>;
@@ -19,20 +27,19 @@ export function AssistantBar({
   timeline,
   field,
   onSent,
+  open,
+  onAssist,
 }: AssistantBarProps): ReactNode {
-  const text = strings.assistant;
-  const client = useClient();
-  const { encrypted, canSend, role } = useStore(conversation.info);
-  // Opening a conversation moves the read marker, but `newFrom` stays where the marker was.
-  const { newFrom, head } = useStore(timeline);
-  const { readOnly } = useStore(client.connection);
-  const { kind } = useStore(client.me);
-  const [task, setTask] = useState<Task>();
-  const opener = useRef<HTMLElement>(undefined);
-  if (encrypted || kind === 'guest' || role === undefined || head === 0) return null;
+  const tasks = useAssistantTasks(conversation, timeline);
+  const { canSend } = useStore(conversation.info);
+  const { newFrom } = useStore(timeline);
+  const task = tasks.find((each) => each.task === open?.task)?.task;
+  // A user who cannot write has no "+" menu, but can still ask for a summary.
+  const link = canSend ? undefined : tasks[0];
+  if (task === undefined && link === undefined) return null;
   const close = (): void => {
-    setTask(undefined);
-    opener.current?.focus();
+    onAssist(undefined);
+    open?.opener.focus();
   };
   const edit = (reply: string): void => {
     const draft = conversation.draft.get();
@@ -48,24 +55,10 @@ export function AssistantBar({
     onSent();
     close();
   };
-  const renderButton = (own: Task, label: string): ReactNode => (
-    <button
-      type="button"
-      className="link-button"
-      aria-expanded={task === own}
-      onClick={(e) => {
-        opener.current = e.currentTarget;
-        setTask(task === own ? undefined : own);
-      }}
-    >
-      {label}
-    </button>
-  );
-  const canReply = canSend && !readOnly;
   return (
     <div className="assistant">
       <div className="composer-inner">
-        {task !== undefined && (task === 'summary' || canReply) && (
+        {task !== undefined && (
           <AssistantPanel
             key={task}
             task={task}
@@ -76,10 +69,17 @@ export function AssistantBar({
             onClose={close}
           />
         )}
-        <div className="assistant-buttons">
-          {renderButton('summary', newFrom === undefined ? text.summarize : text.summarizeUnread)}
-          {canReply && renderButton('replies', text.suggestReplies)}
-        </div>
+        {link !== undefined && (
+          <div className="assistant-buttons">
+            <button
+              type="button"
+              className="link-button"
+              onClick={(e) => onAssist({ task: link.task, opener: e.currentTarget })}
+            >
+              {link.label}
+            </button>
+          </div>
+        )}
       </div>
     </div>
   );

@@ -15,7 +15,7 @@ import { ConversationScopeProvider } from '../media/files.tsx';
 import { getFirstName } from '../text/names.ts';
 import { isEditable } from '../timeline/failure.ts';
 import { TimelineView } from '../timeline/timeline-view.tsx';
-import { loadRareStrings, strings } from '../i18n/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { formatTimer } from '../text/message-timer.ts';
 import { ConversationMenu, type ConversationMenuHandle } from './conversation-menu.tsx';
 import {
@@ -24,7 +24,6 @@ import {
   PRESENCE_MEMBERS_MAX,
   useUserPresence,
 } from './use-presence.ts';
-import { lazyModule } from './lazy-module.ts';
 import { useName, useTitle } from './use-title.ts';
 import { useTimes } from './use-times.tsx';
 
@@ -54,10 +53,6 @@ interface ConversationBodyProps {
   readonly onLeave: () => void;
 }
 
-const useAssistant = lazyModule(
-  async () => (await Promise.all([import('../assistant/assistant-bar.tsx'), loadRareStrings()]))[0],
-);
-
 /** The timeline and composer of a conversation or a thread. */
 export function ConversationBody(props: ConversationBodyProps): ReactNode {
   const { conversation, title, isCovered = false } = props;
@@ -65,8 +60,6 @@ export function ConversationBody(props: ConversationBodyProps): ReactNode {
   const field = useRef<HTMLTextAreaElement>(null);
   const [sends, setSends] = useState(0);
   const onSent = (): void => setSends((count) => count + 1);
-  const hasAssistant = useStore(useClient().features)?.has('assistant') === true;
-  const assistant = useAssistant(hasAssistant);
   const edits = useEdits(conversation, timeline);
   useEffect(() => {
     // Do not autofocus on touch devices, because the on-screen keyboard would cover the messages.
@@ -88,14 +81,6 @@ export function ConversationBody(props: ConversationBodyProps): ReactNode {
         isCovered={isCovered}
         onLeave={() => field.current?.focus()}
       />
-      {hasAssistant && assistant && (
-        <assistant.AssistantBar
-          conversation={conversation}
-          timeline={timeline}
-          field={field}
-          onSent={onSent}
-        />
-      )}
       <Composer
         conversation={conversation}
         timeline={timeline}

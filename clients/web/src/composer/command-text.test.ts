@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import {
+  getCommandName,
   getCommandPrefix,
   filterCommands,
   findHiddenRecipient,
@@ -40,5 +41,26 @@ describe('bot commands', () => {
     assert.equal(findHiddenRecipient('/remind @coin', ALL), undefined);
     for (const text of ['/flip', '/reminder', 'remind'])
       assert.equal(findHiddenRecipient(text, ALL), undefined);
+  });
+});
+
+describe('the name of a command', () => {
+  it('is never a path, a comment or a fraction', () => {
+    assert.deepEqual(['/giphy cats', '/away', '/Remind\nme'].map(getCommandName), [
+      'giphy',
+      'away',
+      'Remind',
+    ]);
+    for (const text of [
+      '/usr/bin/x',
+      '/etc/ is full',
+      '/a.out',
+      '// note',
+      '/',
+      '/2',
+      ' /away',
+      'a /b',
+    ])
+      assert.equal(getCommandName(text), undefined, text);
   });
 });

@@ -10,6 +10,11 @@ const BEGUN = /^\/([a-z0-9_-]*)$/;
 const GIVEN = /^\/([a-z0-9_-]+)(?:\s+@([a-z0-9._-]+))?(?:\s|$)/;
 const SHOWN_MAX = 8;
 
+/** Returns the name of the command that the text starts with. A path such as `/usr/bin` is not a command. */
+export function getCommandName(text: string): string | undefined {
+  return /^\/(\p{L}[\p{L}\d_-]*)(?:\s|$)/u.exec(text)?.[1];
+}
+
 /** Returns the partial command name before the caret, or undefined if no command is being typed. */
 export function getCommandPrefix(beforeCaret: string): string | undefined {
   return BEGUN.exec(beforeCaret)?.[1];

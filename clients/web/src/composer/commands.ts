@@ -7,6 +7,7 @@ import { useClient, usePerson, useStore } from '@parley/sdk/react';
 import { type RefObject, useMemo, useState } from 'react';
 import { getReason } from '../text/reason-text.ts';
 import {
+  getCommandName,
   getCommandPrefix,
   filterCommands,
   findHiddenRecipient,
@@ -85,6 +86,16 @@ export function trySendHidden(
     (error: unknown) => refuse(getReason(error)),
   );
   return true;
+}
+
+/** Whether the text is `/remind` or a command that no bot in the conversation accepts. */
+export function isLocalCommand(client: Client, conversation: Conversation, text: string): boolean {
+  const name = getCommandName(text);
+  if (name === undefined) return false;
+  if (listCommands(client, conversation).some(({ command }) => command.name === name)) return false;
+  // In its own chat, a bot can also accept commands that it has not declared.
+  const { peer } = conversation.info.get();
+  return /^remind$/i.test(name) || !peer || client.people.get(peer).get()?.kind !== 'bot';
 }
 
 function listCommands(client: Client, conversation: Conversation): CommandSuggestion[] {

@@ -1,8 +1,10 @@
 /** The composer's "+" menu, and the dialogs that it opens. */
-import type { Conversation, LinkCard } from '@parley/sdk';
+import type { Conversation, LinkCard, Timeline } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useLayoutEffect, useRef, useState } from 'react';
 import { Icon, type IconName } from '../art/icons.tsx';
+import type { OpenTask } from '../assistant/assistant-bar.tsx';
+import { useAssistantTasks } from '../assistant/use-assistant-tasks.ts';
 import { handleMenuKey, openMenuAt } from '../chat/menu.ts';
 import { useBack } from '../chat/use-back.ts';
 import { useHasFeature } from '../chat/use-feature.ts';
@@ -14,6 +16,8 @@ import { ScheduleSheet } from '../schedule/schedule-sheets.tsx';
 
 export interface MenuContext {
   readonly conversation: Conversation;
+  readonly timeline: Timeline;
+  readonly onAssist: (open: OpenTask) => void;
   readonly card: LinkCard | undefined;
   readonly onSent: () => void;
 }
@@ -36,6 +40,7 @@ export function ComposerMenu(props: ComposerMenuProps): ReactNode {
   const [sheet, setSheet] = useState<'camera' | 'poll' | 'schedule'>();
   const hasFeature = useHasFeature();
   const isGuest = useClient().me.get().kind === 'guest';
+  const tasks = useAssistantTasks(props.conversation, props.timeline);
   if (sheet === 'poll') return <PollSheet {...props} />;
   if (sheet === 'schedule') return <ScheduleSheet {...props} />;
   if (sheet === 'camera')
@@ -54,6 +59,13 @@ export function ComposerMenu(props: ComposerMenuProps): ReactNode {
     items.push({ label: strings.poll.create, icon: 'poll', run: () => setSheet('poll') });
   if (hasFeature('scheduling') && !isGuest)
     items.push({ label: strings.schedule.title, icon: 'clock', run: () => setSheet('schedule') });
+  for (const { task, label } of tasks) {
+    const run = (): void => {
+      props.onAssist({ task, opener: props.anchor });
+      onClose();
+    };
+    items.push({ label, icon: task === 'summary' ? 'bot' : 'reply', run });
+  }
   return <Menu {...props} items={items} />;
 }
 

@@ -1,11 +1,13 @@
-/** The composer's controls: the "+" menu, the text field, and the microphone or Send. */
-import type { OutgoingFile } from '@parley/sdk';
-import { type ReactNode, useRef, useState } from 'react';
+/** The composer's controls: the "+" menu, the text field, the toolbar, and the microphone or Send. */
+import type { Conversation, OutgoingFile } from '@parley/sdk';
+import { type ReactNode, type RefObject, useRef, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
+import { useLayout } from '../chat/layout.ts';
 import { lazyScreen } from '../chat/lazy-screens.tsx';
 import { strings } from '../i18n/strings.ts';
 import type { Staging } from '../media/add-files.tsx';
 import type { MenuContext } from './composer-menu.tsx';
+import { EmojiButton } from './emoji-button.tsx';
 
 const ComposerMenu = lazyScreen(async () => (await import('./composer-menu.tsx')).ComposerMenu);
 const VoiceBar = lazyScreen(async () => (await import('../media/voice.tsx')).VoiceBar);
@@ -18,6 +20,7 @@ interface ComposerRowProps {
   readonly onRecorded: (file: OutgoingFile) => void;
   /** The text field. */
   readonly children: ReactNode;
+  readonly toolbar: ReactNode;
   /** The send button. */
   readonly send: ReactNode;
 }
@@ -25,15 +28,21 @@ interface ComposerRowProps {
 export function ComposerRow(props: ComposerRowProps): ReactNode {
   const { staging } = props;
   const [isRecording, setRecording] = useState(false);
+  const isWorkspace = useLayout() === 'workspace';
   if (isRecording) return <VoiceBar send={props.onRecorded} onClose={() => setRecording(false)} />;
   // Browsers expose the microphone only to pages served over TLS or from localhost.
   const canRecord =
     staging.canAdd && props.maySpeak && !staging.hasFiles && 'mediaDevices' in navigator;
+  const menu = props.menu && <MenuButton {...props.menu} staging={staging} />;
   return (
-    <div className="composer-row">
-      {props.menu && <MenuButton {...props.menu} staging={staging} />}
+    <div className="composer-row" data-boxed={isWorkspace}>
+      {isWorkspace || props.toolbar}
+      {isWorkspace || menu}
       {props.children}
-      {canRecord ? (
+      {isWorkspace && menu}
+      {isWorkspace && props.toolbar}
+      {isWorkspace && <span className="composer-gap" />}
+      {canRecord && (
         <button
           type="button"
           className="icon-button attach"
@@ -43,10 +52,35 @@ export function ComposerRow(props: ComposerRowProps): ReactNode {
         >
           <Icon name="mic" />
         </button>
-      ) : (
-        props.send
       )}
+      {(isWorkspace || !canRecord) && props.send}
     </div>
+  );
+}
+
+interface FieldButtonsProps {
+  readonly conversation: Conversation;
+  readonly field: RefObject<HTMLTextAreaElement | null>;
+  readonly isOpen: boolean;
+  readonly setOpen: (isOpen: boolean) => void;
+}
+
+/** The buttons inside the field in the messenger layout, where the toolbar is hidden at first. */
+export function FieldButtons(props: FieldButtonsProps): ReactNode {
+  return (
+    <>
+      <button
+        type="button"
+        className="icon-button"
+        aria-label={strings.formatting}
+        aria-expanded={props.isOpen}
+        onPointerDown={(e) => e.preventDefault()}
+        onClick={() => props.setOpen(!props.isOpen)}
+      >
+        <Icon name="format" />
+      </button>
+      <EmojiButton {...props} />
+    </>
   );
 }
 

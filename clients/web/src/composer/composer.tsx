@@ -25,7 +25,8 @@ import {
   useState,
   useSyncExternalStore,
 } from 'react';
-import { ChannelSuggestions } from '../chat/lazy-screens.tsx';
+import { useLayout } from '../chat/layout.ts';
+import { ChannelSuggestions, lazyScreen } from '../chat/lazy-screens.tsx';
 import { EmojiCompletion } from '../emoji/lazy-emoji.tsx';
 import { countCodePoints } from '../text/form-text.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
@@ -37,15 +38,15 @@ import { useToast } from '../status/toasts.tsx';
 import { rememberWritten } from '../timeline/written-mentions.ts';
 import { lazyModule } from '../chat/lazy-module.ts';
 import { loadRareStrings, strings } from '../i18n/strings.ts';
+import type { OpenTask } from '../assistant/assistant-bar.tsx';
 import { CommandList } from './command-list.tsx';
-import { type Commands, trySendHidden, useCommands } from './commands.ts';
+import { type Commands, isLocalCommand, trySendHidden, useCommands } from './commands.ts';
 import { ComposerNote } from './composer-note.tsx';
-import { ComposerRow, SendButton } from './composer-row.tsx';
-import { EmojiButton } from './emoji-button.tsx';
+import { ComposerRow, FieldButtons, SendButton } from './composer-row.tsx';
 import { isSendKey } from './enter-key.ts';
 import { applyFormatKey } from './format-keys.ts';
 import { MentionList } from './mention-list.tsx';
-import { type Mentions, insertText, useMentions } from './mentions.ts';
+import { type Mentions, useMentions } from './mentions.ts';
 import { StagedPreviewNote, useStagedPreview } from './staged-preview.tsx';
 import { parseDraft } from './parse-draft.ts';
 import { useQueuedSubmit } from './use-queued-submit.ts';
@@ -68,17 +69,36 @@ const NEARLY_FULL = 7_500;
 /** The maximum number of files that the server allows in a message. */
 const FILES_MAX = 10;
 
+const CommandPrompt = lazyScreen(async () => (await import('./command-prompt.tsx')).CommandPrompt);
+const FormatToolbar = lazyScreen(async () => (await import('./format-toolbar.tsx')).FormatToolbar);
+const useAssistant = lazyModule(
+  async () => (await Promise.all([import('../assistant/assistant-bar.tsx'), loadRareStrings()]))[0],
+);
 const useNotices = lazyModule(
   async () => (await Promise.all([import('./composer-notices.tsx'), loadRareStrings()]))[0],
 );
 
 export function Composer(props: ComposerProps): ReactNode {
+  const assistant = useAssistant(useStore(useClient().features)?.has('assistant') === true);
+  const [open, setOpen] = useState<OpenTask>();
+  return (
+    <>
+      {assistant && <assistant.AssistantBar {...props} open={open} onAssist={setOpen} />}
+      <MessageBox {...props} onAssist={setOpen} />
+    </>
+  );
+}
+
+function MessageBox(props: ComposerProps & { onAssist: (open: OpenTask) => void }): ReactNode {
   const { conversation, field } = props;
   const client = useClient();
   const info = useStore(conversation.info);
   const draft = useStore(conversation.draft);
   const { readOnly } = useStore(client.connection);
   const [rejection, setRejection] = useState<DraftRejection | undefined>(undefined);
+  const [command, setCommand] = useState<string>();
+  const [isToolbarOpen, setToolbarOpen] = useState(false);
+  const isWorkspace = useLayout() === 'workspace';
   useAutoResize(field, draft.text);
   const isEditing = draft.editOf !== undefined;
   const staging = useStaging(conversation.id, info.canSend && !readOnly && !isEditing);
@@ -95,13 +115,19 @@ export function Composer(props: ComposerProps): ReactNode {
   const hasContent =
     isSendableText(draft.text) || (staging.hasFiles && !hasVisibleText(draft.text));
   const isSendable = closed === undefined && !readOnly && hasContent && staging.isReady;
-  const submit = (): void => {
+  const isReadOnly = closed !== undefined || readOnly;
+  const send = (): void => {
     if (!isSendable) return;
     const refuse = (reason: string | undefined): void => setRejection({ draft, reason });
     const { staged } = staging;
     if (!trySendHidden(client, conversation, refuse))
       setRejection(submitDraft(props, client, { draft, staged, edited, card: link.card }));
     field.current?.focus();
+  };
+  const submit = (): void => {
+    if (isSendable && !isEditing && isLocalCommand(client, conversation, draft.text))
+      setCommand(draft.text);
+    else send();
   };
   return (
     <div className="composer">
@@ -112,7 +138,8 @@ export function Composer(props: ComposerProps): ReactNode {
         <StagedPreviewNote staged={link} />
         <ComposerRow
           staging={staging}
-          menu={closed === undefined && !readOnly && !isEditing && { ...props, card: link.card }}
+          menu={!isReadOnly && !isEditing && { ...props, card: link.card }}
+          toolbar={!isReadOnly && (isWorkspace || isToolbarOpen) && <FormatToolbar {...props} />}
           maySpeak={draft.text === ''}
           send={
             closed === undefined && (
@@ -121,14 +148,18 @@ export function Composer(props: ComposerProps): ReactNode {
           }
           onRecorded={(file) => sendVoiceMessage(props, file)}
         >
-          <Field
-            {...props}
-            draft={draft}
-            isReadOnly={closed !== undefined || readOnly}
-            onSubmit={submit}
-            onPaste={staging.onPaste}
-          />
+          <Field {...props} {...{ draft, isReadOnly }} onSubmit={submit} onPaste={staging.onPaste}>
+            {!isReadOnly && !isWorkspace && (
+              <FieldButtons {...props} isOpen={isToolbarOpen} setOpen={setToolbarOpen} />
+            )}
+          </Field>
         </ComposerRow>
+        {command !== undefined && (
+          <CommandPrompt
+            {...{ conversation, command, send }}
+            onClose={() => setCommand(undefined)}
+          />
+        )}
         {rejection?.draft === draft && (
           <p className="error" role="alert">
             {describeReason(rejection.reason)}
@@ -176,6 +207,7 @@ interface FieldProps extends ComposerProps {
   readonly isReadOnly: boolean;
   readonly onSubmit: () => void;
   readonly onPaste: (e: ClipboardEvent) => void;
+  readonly children: ReactNode;
 }
 
 /** The text field, with its mention and emoji suggestions. */
@@ -183,7 +215,7 @@ function Field(props: FieldProps): ReactNode {
   const { conversation, field, draft, isReadOnly } = props;
   const id = useId();
   const isTouch = useIsTouch();
-  const isVanishing = useStore(conversation.info).messageTimerMs > 0;
+  const placeholder = usePlaceholder(props);
   const write = (text: string): void => conversation.draft.set({ ...draft, text });
   const mentions = useMentions(conversation, field, write);
   const commands = useCommands(conversation, field, write);
@@ -194,9 +226,6 @@ function Field(props: FieldProps): ReactNode {
   const updateSuggestions = (): void => {
     mentions.update();
     commands.update();
-  };
-  const insert = (emoji: string): void => {
-    if (field.current !== null) write(insertText(field.current, emoji));
   };
   return (
     <div className="composer-field">
@@ -216,7 +245,7 @@ function Field(props: FieldProps): ReactNode {
         aria-autocomplete="list"
         aria-controls={isOffering ? id : undefined}
         aria-activedescendant={isOffering ? `${id}-${active}` : undefined}
-        placeholder={isVanishing ? strings.vanishingMessage : strings.message}
+        placeholder={placeholder}
         value={draft.text}
         readOnly={isReadOnly}
         enterKeyHint={isTouch ? 'enter' : 'send'}
@@ -231,9 +260,18 @@ function Field(props: FieldProps): ReactNode {
         onKeyDown={(e) => handleKeyDown(e, { ...props, onSubmit, isTouch, mentions, commands })}
       />
       <EmojiCompletion field={field} text={draft.text} write={write} />
-      {!isReadOnly && <EmojiButton onSelect={insert} />}
+      {props.children}
     </div>
   );
+}
+
+function usePlaceholder({ conversation, title }: ComposerProps): string {
+  const { messageTimerMs, channel } = useStore(conversation.info);
+  const layout = useLayout();
+  if (messageTimerMs > 0) return strings.vanishingMessage;
+  if (layout === 'messenger') return strings.message;
+  if (conversation.threadRoot !== undefined) return strings.reply;
+  return strings.writeTo(channel ? `#${title}` : title);
 }
 
 /** An error that is shown until the draft changes. */
@@ -296,10 +334,11 @@ interface KeyContext extends FieldProps {
 
 function handleKeyDown(e: KeyboardEvent<HTMLTextAreaElement>, context: KeyContext): void {
   const { draft, conversation } = context;
+  const { value, selectionStart } = e.currentTarget;
   const isPlain = !e.nativeEvent.isComposing && !e.shiftKey;
   if (isPlain && (context.commands.onKey(e.key) || context.mentions.onKey(e.key))) {
     e.preventDefault();
-  } else if (isSendKey(e.nativeEvent, context.isTouch)) {
+  } else if (isSendKey(e.nativeEvent, context.isTouch, value.slice(0, selectionStart))) {
     e.preventDefault();
     context.onSubmit();
   } else if (e.nativeEvent.isComposing) {

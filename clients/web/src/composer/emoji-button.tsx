@@ -1,18 +1,35 @@
 /** Opens the emoji picker for the composer. */
-import { type ReactNode, useRef, useState } from 'react';
+import type { Conversation } from '@parley/sdk';
+import { type ReactNode, type RefObject, useRef, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import { EmojiPopover, type EmojiPopoverHandle } from './emoji-popover.tsx';
+import { insertText } from './mentions.ts';
 
-export function EmojiButton({ onSelect }: { onSelect: (emoji: string) => void }): ReactNode {
+interface EmojiButtonProps {
+  readonly conversation: Conversation;
+  readonly field: RefObject<HTMLTextAreaElement | null>;
+  readonly tabIndex?: number;
+}
+
+export function EmojiButton({
+  conversation: { draft },
+  field,
+  tabIndex,
+}: EmojiButtonProps): ReactNode {
   const picker = useRef<EmojiPopoverHandle>(null);
   const [isOpen, setOpen] = useState(false);
+  const onSelect = (emoji: string): void => {
+    if (field.current !== null)
+      draft.set({ ...draft.get(), text: insertText(field.current, emoji) });
+  };
   return (
     <>
       <button
         type="button"
         className="icon-button"
         aria-label={strings.emoji}
+        tabIndex={tabIndex}
         aria-haspopup="dialog"
         aria-expanded={isOpen}
         onClick={(e) => picker.current?.open(e.currentTarget)}

@@ -19,6 +19,14 @@ describe('Enter in the composer', () => {
     assert.equal(isSendKey({ ...ENTER, altKey: true }, false), false);
   });
 
+  it('inserts a new line inside an open code fence, unless Ctrl is held', () => {
+    for (const open of ['```', 'see:\n```js\nx', '````\n```', '~~~\nx', '```a``` ```'])
+      assert.equal(isSendKey(ENTER, false, open), false, open);
+    for (const closed of ['```\nx\n```', '```x``` ok', '`a ``` b`', '~~~\nx\n~~~', 'a ~~~', '`'])
+      assert.equal(isSendKey(ENTER, false, closed), true, closed);
+    assert.equal(isSendKey({ ...ENTER, ctrlKey: true }, false, '```'), true);
+  });
+
   it('never sends when it confirms an IME candidate, even if only keyCode 229 indicates that (case 36)', () => {
     assert.equal(isSendKey({ ...ENTER, isComposing: true }, false), false);
     assert.equal(isSendKey({ ...ENTER, keyCode: 229 }, false), false);

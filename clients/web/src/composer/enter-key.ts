@@ -14,11 +14,21 @@ export interface EnterKeyEvent {
 const IME_KEY_CODE = 229;
 
 /**
- * Whether this key press should send the message. On touch devices, Enter inserts a newline and the user taps the
- * button to send.
+ * Whether this key press should send the message. On touch devices and inside a code block, Enter alone inserts a
+ * newline.
  */
-export function isSendKey(e: EnterKeyEvent, isTouch: boolean): boolean {
+export function isSendKey(e: EnterKeyEvent, isTouch: boolean, beforeCaret = ''): boolean {
   if (e.key !== 'Enter' || e.isComposing || e.keyCode === IME_KEY_CODE) return false;
   if (e.ctrlKey || e.metaKey) return true;
-  return !e.shiftKey && !e.altKey && !isTouch;
+  return !e.shiftKey && !e.altKey && !isTouch && !endsInOpenFence(beforeCaret);
+}
+
+/** Also matches code spans, so that the backticks inside them do not count. */
+const FENCE_OR_SPAN = /`{3,}|^~{3,}(?=\w*$)|(``?)(?!`).*?[^`\n]\1(?!`)/gm;
+
+function endsInOpenFence(text: string): boolean {
+  let open = '';
+  for (const [fence, span] of text.matchAll(FENCE_OR_SPAN))
+    if (span === undefined && fence.startsWith(open)) open = open === '' ? fence : '';
+  return open !== '';
 }

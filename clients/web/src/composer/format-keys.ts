@@ -10,7 +10,11 @@ export function applyFormatKey(e: KeyboardEvent<HTMLTextAreaElement>): boolean {
   const hasModifier = navigator.userAgent.includes('Mac') ? e.metaKey : e.ctrlKey;
   if (!hasModifier || e.altKey || field.readOnly) return false;
   const marker = MARKERS[(e.shiftKey ? 'shift+' : '') + e.key.toLowerCase()];
-  if (marker === undefined) return false;
+  if (marker !== undefined) toggleMarker(field, marker);
+  return marker !== undefined;
+}
+
+export function toggleMarker(field: HTMLTextAreaElement, marker: string): void {
   const { value, selectionStart, selectionEnd } = field;
   const selected = value.slice(selectionStart, selectionEnd);
   // A marker must touch its text, so surrounding spaces stay outside.
@@ -23,9 +27,18 @@ export function applyFormatKey(e: KeyboardEvent<HTMLTextAreaElement>): boolean {
   const isApplied = isInside(marker) && !(marker === '*' && isOnlyBold);
   const removed = isApplied ? marker.length : 0;
   const added = isApplied ? '' : marker;
-  field.setSelectionRange(start - removed, end + removed);
+  replaceRange(field, [start - removed, end + removed], [added, text, added]);
+}
+
+/** Replaces a range as typing would, so that the user can undo it, and then selects the middle part. */
+export function replaceRange(
+  field: HTMLTextAreaElement,
+  [start, end]: readonly [number, number],
+  [before, selected, after]: readonly [string, string, string],
+): void {
+  field.focus();
+  field.setSelectionRange(start, end);
   // oxlint-disable-next-line typescript/no-deprecated -- no other API preserves the undo history
-  document.execCommand('insertText', false, added + text + added);
-  field.setSelectionRange(start - removed + added.length, end - removed + added.length);
-  return true;
+  document.execCommand('insertText', false, before + selected + after);
+  field.setSelectionRange(start + before.length, start + before.length + selected.length);
 }

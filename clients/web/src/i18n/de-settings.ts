@@ -100,5 +100,7 @@ export const deSettings: typeof enSettings = {
     ['Strg /', 'Tastenkürzel anzeigen'],
     ['**fett**  *kursiv*  ~~durch~~', 'Markdown-Formatierung'],
     ['`Code`  ```  >  -  1.', 'Code, Zitate und Listen'],
+    ['#  ##  | a | b |', 'Überschriften und Tabellen'],
+    ['/remind me to … at 3pm', 'Erinnerung setzen'],
   ],
 };

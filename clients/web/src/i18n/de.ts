@@ -1,6 +1,7 @@
 /** All German UI strings. */
 import { deAccount } from './de-account.ts';
 import { deComposer } from './de-composer.ts';
+import { deWriting } from './de-writing.ts';
 import { deCalls } from './de-calls.ts';
 import { deChannels } from './de-channels.ts';
 import { deEncryption } from './de-encryption.ts';
@@ -32,6 +33,7 @@ const conjugateHaben = (by: string): string => (by === 'du' ? 'hast' : 'hat');
 export const de: Strings = {
   ...deAccount,
   ...deComposer,
+  ...deWriting,
   ...deCalls,
   ...deChannels,
   ...deEncryption,

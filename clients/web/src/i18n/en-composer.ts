@@ -41,7 +41,7 @@ export const enComposer = {
       'You can’t schedule messages in an end-to-end encrypted chat. Its keys can change before the message is due, and only your devices can encrypt. Keep your draft and choose “Remind me” on a message instead.',
     notStarted: 'Send a first message to start this chat. You can schedule messages after that.',
     noMessages: 'No scheduled messages. Choose “Schedule message” in the + menu of a chat.',
-    noReminders: 'No upcoming reminders. Choose “Remind me” in a message’s menu.',
+    noReminders: 'No upcoming reminders. Choose “Remind me” in a message’s menu, or type /remind.',
     loadFailed: 'Couldn’t load this list.',
     reschedule: 'Reschedule',
     sendNow: 'Send now',

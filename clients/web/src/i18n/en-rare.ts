@@ -3,6 +3,7 @@ import { enAccount } from './en-account.ts';
 import { enCalls } from './en-calls.ts';
 import { enChannels } from './en-channels.ts';
 import { enComposer } from './en-composer.ts';
+import { enWriting } from './en-writing.ts';
 import { enEncryption } from './en-encryption.ts';
 import { enMessages } from './en-messages.ts';
 import { enThreads } from './en-threads.ts';
@@ -20,6 +21,7 @@ export const enRare = {
   ...enCalls,
   ...enChannels,
   ...enComposer,
+  ...enWriting,
   ...enEncryption,
   ...enMessages,
   ...enThreads,

@@ -93,5 +93,7 @@ export const enSettings = {
     ['Ctrl /', 'Show keyboard shortcuts'],
     ['**bold**  *italics*  ~~strike~~', 'Markdown formatting'],
     ['`code`  ```  >  -  1.', 'Code, quotes and lists'],
+    ['#  ##  | a | b |', 'Headings and tables'],
+    ['/remind me to … at 3pm', 'Set a reminder'],
   ] as [string, string][],
 };

@@ -4,7 +4,8 @@
  */
 import type { Entity } from '@parley/sdk';
 import { findLinks } from './links.ts';
-import { LINE_MARKERS } from './parser.ts';
+import { HEADING_MARKER, LINE_MARKERS } from './parser.ts';
+import { type Alignment, findTable, type Span } from './table.ts';
 
 export interface Segment {
   readonly text: string;
@@ -20,16 +21,18 @@ export interface Segment {
 }
 
 export interface Block {
-  readonly is: 'text' | 'pre' | 'quote' | 'bullet' | 'number';
+  readonly is: 'text' | 'pre' | 'quote' | 'bullet' | 'number' | 'heading' | 'table';
   readonly pieces: readonly Segment[];
   /** For a numbered list item, the number that the author typed. */
   readonly mark?: string;
   readonly language?: string;
-}
-
-interface Span {
-  readonly from: number;
-  readonly to: number;
+  /** The level of a heading, or the indentation of a nested list item in spaces. */
+  readonly level?: number;
+  /** The cells of a table, starting with its header row. */
+  readonly rows?: readonly (readonly (readonly Segment[])[])[];
+  readonly align?: readonly Alignment[];
+  /** The card that contains the block. */
+  readonly card?: Entity;
 }
 
 export interface FormattedText {
@@ -38,32 +41,118 @@ export interface FormattedText {
 }
 
 const BLOCKS: ReadonlySet<string> = new Set(['pre', 'quote', 'bullet', 'number']);
+const CARD = /^card(?:_|$)/;
+const NESTED_ITEM = /^([ \t]+)([-*+•]|\d{1,9}[.)]) /;
 
 export function toBlocks(text: FormattedText): Block[] {
-  const { body } = text;
+  return splitAround(
+    { from: 0, to: text.body.length },
+    (text.entities ?? []).filter(({ type }) => CARD.test(type)),
+    (span) => splitBlocks(text, span),
+    (span, card) => splitBlocks(text, span).map((block) => ({ ...block, card })),
+  );
+}
+
+/** Returns the bold entity that makes a heading of the line that starts at `from`. */
+export function findHeading(
+  { body, entities = [] }: FormattedText,
+  from: number,
+): Entity | undefined {
+  const [line = ''] = body.slice(from).split('\n', 1);
+  const mark = HEADING_MARKER.exec(line)?.[0].length;
+  if (mark === undefined) return undefined;
+  return entities.find(
+    ({ type, offset, length }) =>
+      type === 'bold' && offset === from + mark && length === line.length - mark,
+  );
+}
+
+/** Converts each entity in the span with `inside`, and the text between the entities with `outside`. */
+function splitAround(
+  span: Span,
+  entities: readonly Entity[],
+  outside: (span: Span, previous?: Block) => Block[],
+  inside: (span: Span, entity: Entity) => Block[],
+): Block[] {
   const blocks: Block[] = [];
-  const plain = (from: number, to: number): void => {
-    // Line breaks directly before or after a block are treated as part of that block.
-    const start = from > 0 && body.charAt(from) === '\n' ? from + 1 : from;
-    const end = to < body.length && body.charAt(to - 1) === '\n' ? to - 1 : to;
-    if (start < end)
-      blocks.push({ is: 'text', pieces: splitSegments(text, { from: start, to: end }) });
-  };
-  let at = 0;
-  for (const entity of (text.entities ?? []).filter(({ type }) => BLOCKS.has(type))) {
+  let at = span.from;
+  for (const entity of entities) {
     const { from, to } = toSpan(entity);
     // Other clients may send overlapping blocks. The first one wins.
-    if (from < at) continue;
-    plain(at, from);
-    blocks.push(...entityToBlocks(text, entity));
-    at = to;
+    if (from < at || from >= span.to) continue;
+    blocks.push(...outside({ from: at, to: from }, blocks.at(-1)));
+    at = Math.min(to, span.to);
+    blocks.push(...inside({ from, to: at }, entity));
   }
-  plain(at, body.length);
+  return [...blocks, ...outside({ from: at, to: span.to }, blocks.at(-1))];
+}
+
+function splitBlocks(text: FormattedText, span: Span): Block[] {
+  return splitAround(
+    span,
+    (text.entities ?? []).filter(({ type }) => BLOCKS.has(type)),
+    (between, previous) => splitPlain(text, between, previous),
+    (inside, entity) => entityToBlocks(text, inside, entity),
+  );
+}
+
+/** Finds the blocks that have no entity type: headings, nested list items and tables. */
+function splitPlain(text: FormattedText, span: Span, previous: Block | undefined): Block[] {
+  const { body } = text;
+  const blocks: Block[] = [];
+  const split = (part: Span): Segment[] => splitSegments(text, part);
+  let at = span.from;
+  const endText = (to: number): void => {
+    // Line breaks directly before or after a block are treated as part of that block.
+    const start = at > 0 && body.charAt(at) === '\n' ? at + 1 : at;
+    const end = to < body.length && body.charAt(to - 1) === '\n' ? to - 1 : to;
+    if (start < end) blocks.push({ is: 'text', pieces: split({ from: start, to: end }) });
+  };
+  const add = ({ from, to }: Span, block: Block): void => {
+    endText(from);
+    blocks.push(block);
+    at = to;
+  };
+  const lines = splitLines(body, span);
+  for (const [i, line] of lines.entries()) {
+    const { from, to } = line;
+    if (from < at || from === to || /[^\n]/.test(body.charAt(from - 1))) continue;
+    const [prefix = '', indent = '', mark = ''] = NESTED_ITEM.exec(body.slice(from, to)) ?? [];
+    const heading = findHeading(text, from)?.offset;
+    if (heading !== undefined && heading < to) {
+      const level = body.indexOf(' ', from) - from;
+      add(line, { is: 'heading', level, pieces: split({ from: heading, to }) });
+    } else if (prefix !== '' && from === at + 1 && isListItem(blocks.at(-1) ?? previous)) {
+      add(line, {
+        is: mark.length > 1 ? 'number' : 'bullet',
+        mark,
+        level: indent.replaceAll('\t', '    ').length,
+        pieces: split({ from: from + prefix.length, to }),
+      });
+    } else {
+      const table = findTable(text, lines, i);
+      if (table === undefined) continue;
+      const rows = table.rows.map((cells) => cells.map((cell) => split(cell).map(unescapePipes)));
+      const pieces = rows.flat().flatMap((cell) => [{ text: ' ', styles: [] }, ...cell]);
+      add(
+        { from, to: table.to },
+        { is: 'table', rows, align: table.align, pieces: pieces.slice(1) },
+      );
+    }
+  }
+  endText(span.to);
   return blocks;
 }
 
-function entityToBlocks(text: FormattedText, entity: Entity): Block[] {
-  const span = toSpan(entity);
+export function isListItem(block: Block | undefined): boolean {
+  return block?.is === 'bullet' || block?.is === 'number';
+}
+
+function unescapePipes(piece: Segment): Segment {
+  return { ...piece, text: piece.text.replaceAll('\\|', '|') };
+}
+
+function entityToBlocks(text: FormattedText, span: Span, entity: Entity): Block[] {
   const is = entity.type as 'pre' | 'quote' | 'bullet' | 'number';
   const { language } = entity;
   if (is === 'pre')

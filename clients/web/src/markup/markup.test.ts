@@ -387,6 +387,7 @@ describe('formatted text', () => {
       'number',
       'mention',
       'link',
+      'card_red',
     );
     const entity = fc.record({ type, offset: fc.nat(9), length: fc.nat(9) });
     fc.assert(

@@ -2,10 +2,11 @@
  * Converts between Markdown-style markup and the wire format, which is text with entities. It uses a custom parser
  * because standard Markdown drops some of the characters that users type (docs/decisions/0029).
  *
- * Line prefixes (`> `, `- `, `1. `) are kept in the text, so that clients that do not support these entities still
+ * Line prefixes (`# `, `> `, `- `, `1. `) are kept in the text, so that clients that do not support these entities still
  * display them.
  */
 import type { Entity } from '@parley/sdk';
+import { findHeading } from './blocks.ts';
 import { EMOJI_NAME, EMOJI_RUN, type EmojiResolver } from './emoji-syntax.ts';
 import {
   matchAt,
@@ -223,8 +224,11 @@ function serializeMarkup(
     signs.set(place, held);
     return held;
   };
+  const hashLines = [...body.matchAll(/(?<![^\n])#{1,6} +\S/g)].map(({ index }) => index);
+  const headings = hashLines.map((place) => findHeading({ body, entities }, place));
   // Outer entities come first, so that their closing delimiters come last.
   for (const entity of entities) {
+    if (headings.includes(entity)) continue;
     const { offset = 0, length = 0 } = entity;
     const [before, after] = getDelimiters(entity, body, delimiters);
     at(offset).starts += before;
@@ -235,6 +239,8 @@ function serializeMarkup(
       ({ type, offset = 0, length = 0 }) =>
         (type === 'code' || type === 'pre') && offset <= place && place < offset + length,
     );
+  for (const [i, place] of hashLines.entries())
+    if (headings[i] === undefined && !isCode(place)) at(place).starts ||= '\\';
   let source = '';
   let from = 0;
   for (const [place, { ends, starts }] of [...signs].toSorted(([a], [b]) => a - b)) {

@@ -1,10 +1,10 @@
 // Copied from core/markup/parser.ts by `npm run generate`; do not edit.
 /**
- * Parses chat markup: code blocks, quotes, lists and inline delimiters. The composer, incoming webhooks and imports
- * share these rules and supply their own links, mentions and emoji.
+ * Parses chat markup: code blocks, headings, quotes, lists and inline delimiters. The composer, incoming webhooks and
+ * imports share these rules and supply their own links, mentions and emoji.
  *
  * The parser removes a character only if it is unambiguously formatting. Anything that could be arithmetic, a path, a
- * glob or an identifier is left unchanged. Line prefixes (`> `, `- `, `1. `) are kept in the text.
+ * glob or an identifier is left unchanged. Line prefixes (`# `, `> `, `- `, `1. `) are kept in the text.
  */
 
 export interface Output {
@@ -46,6 +46,8 @@ export const LINE_MARKERS: Readonly<Record<'quote' | 'bullet' | 'number', RegExp
   bullet: /^[-*+•] /,
   number: /^\d{1,9}[.)] /,
 };
+/** A heading has no entity type of its own. It is this prefix followed by bold text, which every client can show. */
+export const HEADING_MARKER: RegExp = /^#{1,6} +(?=\S)/;
 /** Writing systems that do not put a space between a word and the following word or particle. */
 export const UNSPACED_SCRIPTS: RegExp =
   /[\p{scx=Han}\p{scx=Hira}\p{scx=Kana}\p{sc=Hang}\p{sc=Thai}\p{sc=Laoo}\p{sc=Khmr}\p{sc=Mymr}]/u;
@@ -76,6 +78,7 @@ const DELIMITERS = /(\\?[*_~])\1*/y;
 /** A delimiter that has one of these characters on its outer side is treated as part of a word, path, expression or shrug. */
 const JOINS_BEFORE = /(?:[\p{L}\p{N}]|[)\]}/\\.=^$@#%+<¯])\p{M}*$/u;
 const JOINS_AFTER = /^(?:[\p{L}\p{N}([{/=^$@#+]|\\(?![*_~`])|\.[a-z\d*])/iu;
+const MARKER_ESCAPE = /^\\(?=(?:[-*+>]|#{1,6}) )|(?<=^\d{1,9})\\(?=\. )/;
 const NOT_PUNCTUATION = /[^\s!-/:-@[-`{-~]/;
 const QUOTING = /^(?:quote|link|strike|code|pre)$/;
 /** Limits the nesting depth and the work done for each closing delimiter. */
@@ -219,8 +222,12 @@ function writeLines(text: string, syntax: Syntax, startsLine: boolean): void {
     const type = (['quote', 'bullet', 'number'] as const).find((each) =>
       LINE_MARKERS[each].test(line),
     );
+    const heading = syntax.isMarkdown ? HEADING_MARKER.exec(line)?.[0] : undefined;
     if (i === 0 && !startsLine) writeInline(line, syntax);
-    else if (type !== undefined)
+    else if (heading !== undefined) {
+      out.write(heading);
+      out.within({ type: 'bold' }, () => writeInline(line.slice(heading.length), syntax));
+    } else if (type !== undefined)
       out.within({ type }, () => {
         writeItem(line, LINE_MARKERS[type]);
         while (type === 'quote' && LINE_MARKERS.quote.test(lines[i + 1] ?? '')) {
@@ -229,10 +236,7 @@ function writeLines(text: string, syntax: Syntax, startsLine: boolean): void {
         }
       });
     else if (syntax.writeLine?.(line, lines[i - 1] ?? '') !== true)
-      writeInline(
-        syntax.isMarkdown ? line.replace(/^\\(?=[-*+>] )|(?<=^\d{1,9})\\(?=\. )/, '') : line,
-        syntax,
-      );
+      writeInline(syntax.isMarkdown ? line.replace(MARKER_ESCAPE, '') : line, syntax);
   }
 }
 

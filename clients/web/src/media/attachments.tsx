@@ -11,10 +11,11 @@ import {
   useState,
 } from 'react';
 import { Icon } from '../art/icons.tsx';
+import { lazyScreen } from '../chat/lazy-screens.tsx';
 import { useToast } from '../status/toasts.tsx';
 import { getReason, describeReason } from '../text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
-import { getFileKind, formatDuration, formatSize } from './file-kind.ts';
+import { getFileKind, getPreviewKind, formatDuration, formatSize } from './file-kind.ts';
 import { type FileRef, useFiles, useOpenedFile, useConversationScope } from './files.tsx';
 import { saveBlob } from './save.ts';
 import { usePoster } from './use-poster.ts';
@@ -42,6 +43,7 @@ const AudioPlayer = lazy(async () => ({
   default: (await import('./audio-player.tsx')).AudioPlayer,
 }));
 const Viewer = lazy(async () => ({ default: (await import('./viewer.tsx')).Viewer }));
+const FilePreview = lazyScreen(async () => (await import('./file-preview.tsx')).FilePreview);
 
 export function Attachments({ row, state, isActive }: AttachmentsProps): ReactNode {
   const files = row.content?.attachments ?? [];
@@ -172,10 +174,12 @@ function FileAttachment({ row, file, tabIndex }: ItemProps): ReactNode {
   const { conversationId } = useConversationScope();
   const notify = useToast();
   const [isBusy, setBusy] = useState(false);
+  const [isOpen, setOpen] = useState(false);
+  const load = (): Promise<Blob> =>
+    files.open(file, { conversationId, sequence: row.sequence ?? 0 });
   const save = (): void => {
     setBusy(true);
-    files
-      .open(file, { conversationId, sequence: row.sequence ?? 0 })
+    load()
       .then(
         (blob) => saveBlob(blob, file.name || strings.file),
         (error: unknown) => notify(describeReason(getReason(error))),
@@ -183,24 +187,38 @@ function FileAttachment({ row, file, tabIndex }: ItemProps): ReactNode {
       .finally(() => setBusy(false));
   };
   return (
-    <button
-      type="button"
-      className="document"
-      tabIndex={tabIndex}
-      aria-busy={isBusy}
-      onClick={save}
-    >
-      <span
-        className="document-icon"
-        aria-hidden="true"
-        data-type={/\.(\w{1,4})$/.exec(file.name ?? '')?.[1]?.toUpperCase()}
-      />
-      <span className="stack">
-        <bdi className="clip">{file.name || strings.file}</bdi>
-        {!!file.sizeBytes && <span className="muted">{formatSize(file.sizeBytes)}</span>}
-      </span>
-      <Icon name="down" />
-    </button>
+    <div className="document-row">
+      <button
+        type="button"
+        className="document"
+        tabIndex={tabIndex}
+        aria-busy={isBusy}
+        onClick={save}
+      >
+        <span
+          className="document-icon"
+          aria-hidden="true"
+          data-type={/\.(\w{1,4})$/.exec(file.name ?? '')?.[1]?.toUpperCase()}
+        />
+        <span className="stack">
+          <bdi className="clip">{file.name || strings.file}</bdi>
+          {!!file.sizeBytes && <span className="muted">{formatSize(file.sizeBytes)}</span>}
+        </span>
+        <Icon name="down" />
+      </button>
+      {row.sequence !== undefined && getPreviewKind(file) !== undefined && (
+        <button
+          type="button"
+          className="link-button"
+          tabIndex={tabIndex}
+          aria-label={`${strings.showPreview} ${file.name ?? ''}`}
+          onClick={() => setOpen(true)}
+        >
+          {strings.showPreview}
+        </button>
+      )}
+      {isOpen && <FilePreview {...{ file, load, save }} onClose={() => setOpen(false)} />}
+    </div>
   );
 }
 

@@ -29,7 +29,7 @@ export interface SheetProps {
 const FILES_MAX = 10;
 
 /** Creates one item. After a lost response, a retry returns the first item, so it also applies the user's changes. */
-function useSaveScheduled(): (request: ScheduleRequest) => Promise<void> {
+export function useSaveScheduled(): (request: ScheduleRequest) => Promise<void> {
   const client = useClient();
   const [requestId] = useState(() => createRequestId(client));
   const attempts = useRef(new Set<string>());

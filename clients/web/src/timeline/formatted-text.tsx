@@ -3,12 +3,13 @@ import type { Text } from '@parley/sdk';
 import { useClient, useMe } from '@parley/sdk/react';
 import { Fragment, type ReactNode, useMemo, useState } from 'react';
 import { createPortal } from 'react-dom';
+import { Icon } from '../art/icons.tsx';
 import { lazyModule } from '../chat/lazy-module.ts';
 import { UserGroupSheet } from '../chat/lazy-screens.tsx';
 import { openConversation } from '../chat/route.ts';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { EmojiText } from '../emoji/lazy-emoji.tsx';
-import { type Block, toBlocks, type Segment } from '../markup/blocks.ts';
+import { type Block, isListItem, toBlocks, type Segment } from '../markup/blocks.ts';
 import { useCopy } from '../status/toasts.tsx';
 import { strings } from '../i18n/strings.ts';
 import { MentionName } from './inline-text.tsx';
@@ -21,25 +22,64 @@ interface FormattedTextProps {
 }
 
 export function FormattedText({ text, isActive }: FormattedTextProps): ReactNode {
-  const groups = useMemo(() => groupBlocks(toBlocks(text)), [text]);
-  return groups.map((group, i) => (
-    // The blocks are never reordered, so it is safe to use the index as the key.
-    <BlockGroup key={i} group={group} isActive={isActive} />
+  const cards = useMemo(
+    () => groupBlocks(toBlocks(text), (first, next) => first.card === next.card),
+    [text],
+  );
+  // The blocks are never reordered, so it is safe to use the index as the key.
+  return cards.map((blocks, i) => (
+    <Card key={i} color={blocks[0].card?.type.slice('card_'.length)}>
+      <BlockList blocks={blocks} isActive={isActive} />
+    </Card>
   ));
+}
+
+const CARD_ICONS = { red: 'close', yellow: 'info', green: 'check' } as const;
+
+/** The colors that carry a meaning also have an icon. Without a color, the content is not in a card. */
+function Card({ color, children }: { color: string | undefined; children: ReactNode }): ReactNode {
+  if (color === undefined) return children;
+  const status = Object.hasOwn(CARD_ICONS, color) && (color as keyof typeof CARD_ICONS);
+  return (
+    <div className="bot-card" data-color={color}>
+      {status && (
+        <span role="img" aria-label={strings.cardStatus[status]}>
+          <Icon name={CARD_ICONS[status]} size={16} />
+        </span>
+      )}
+      <div>{children}</div>
+    </div>
+  );
 }
 
 type Blocks = readonly [Block, ...Block[]];
 
-/** Groups the items of each list together. */
-function groupBlocks(blocks: readonly Block[]): Blocks[] {
+/** Adds each block to the previous group if it belongs with that group's first block. */
+function groupBlocks(
+  blocks: readonly Block[],
+  belongs: (first: Block, next: Block) => boolean,
+): Blocks[] {
   const groups: [Block, ...Block[]][] = [];
   for (const block of blocks) {
     const last = groups.at(-1);
-    const isItem = block.is === 'bullet' || block.is === 'number';
-    if (isItem && last?.[0].is === block.is) last.push(block);
+    if (last !== undefined && belongs(last[0], block)) last.push(block);
     else groups.push([block]);
   }
   return groups;
+}
+
+function isNestedIn({ level: outer = 0 }: Block, { level = 0 }: Block): boolean {
+  return level > outer;
+}
+
+function isSameList(first: Block, next: Block): boolean {
+  return isListItem(first) && isListItem(next) && (first.is === next.is || isNestedIn(first, next));
+}
+
+function BlockList(props: { blocks: readonly Block[]; isActive: boolean }): ReactNode {
+  return groupBlocks(props.blocks, isSameList).map((group, i) => (
+    <BlockGroup key={i} group={group} isActive={props.isActive} />
+  ));
 }
 
 function BlockGroup({ group, isActive }: { group: Blocks; isActive: boolean }): ReactNode {
@@ -48,6 +88,11 @@ function BlockGroup({ group, isActive }: { group: Blocks; isActive: boolean }): 
   switch (first.is) {
     case 'text':
       return inside(first);
+    case 'heading':
+      // Every level is directly below the conversation's own heading in the page's outline.
+      return <h2 data-level={first.level}>{inside(first)}</h2>;
+    case 'table':
+      return <Table table={first} isActive={isActive} />;
     case 'quote':
       return <blockquote>{inside(first)}</blockquote>;
     case 'pre':
@@ -59,24 +104,44 @@ function BlockGroup({ group, isActive }: { group: Blocks; isActive: boolean }): 
         />
       );
     case 'bullet':
+    case 'number': {
+      const List = first.is === 'bullet' ? 'ul' : 'ol';
       return (
-        <ul>
-          {group.map((item, i) => (
-            <li key={i}>{inside(item)}</li>
-          ))}
-        </ul>
-      );
-    case 'number':
-      return (
-        <ol>
-          {group.map((item, i) => (
-            <li key={i} value={Number.parseInt(item.mark ?? '', 10) || i + 1}>
+        <List>
+          {groupBlocks(group, isNestedIn).map(([item, ...nested], i) => (
+            <li key={i} value={Number.parseInt(item.mark ?? '', 10) || undefined}>
               {inside(item)}
+              <BlockList blocks={nested} isActive={isActive} />
             </li>
           ))}
-        </ol>
+        </List>
       );
+    }
   }
+}
+
+function Table({ table, isActive }: { table: Block; isActive: boolean }): ReactNode {
+  const [head, ...body] = (table.rows ?? []).map((cells, row) => (
+    <tr key={row}>
+      {cells.map((pieces, column) => {
+        const Cell = row === 0 && pieces.length > 0 ? 'th' : 'td';
+        return (
+          <Cell key={column} style={{ textAlign: table.align?.[column] }}>
+            <Pieces pieces={pieces} isActive={isActive} />
+          </Cell>
+        );
+      })}
+    </tr>
+  ));
+  return (
+    // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- the arrow keys scroll a wide table
+    <div className="text-table" tabIndex={0}>
+      <table>
+        <thead>{head}</thead>
+        <tbody>{body}</tbody>
+      </table>
+    </div>
+  );
 }
 
 function Pieces({

@@ -417,7 +417,8 @@ export type Entity = Message<"parley.v1.Entity"> & {
   /**
    * Inline types: bold, italic, strike, code, pre, link, mention, mention_group, mention_all, mention_here, channel.
    * Types that span whole lines: quote, bullet, number. Their prefixes (`> `, `- `, `1. `) stay in the body for clients
-   * that do not support them.
+   * that do not support them. The types card, card_red, card_yellow, card_green, card_blue and card_purple show whole
+   * lines beside a colored bar.
    *
    * @generated from field: string type = 1;
    */

@@ -1,0 +1,41 @@
+/** Handles a draft that starts with a command that no bot accepts. The draft stays until the command is done. */
+import type { Conversation } from '@parley/sdk';
+import type { ReactNode } from 'react';
+import { Sheet } from '../chat/sheet.tsx';
+import { strings } from '../i18n/strings.ts';
+import { RemindCommand } from '../schedule/remind-command.tsx';
+import { getCommandName } from './command-text.ts';
+
+interface CommandPromptProps {
+  readonly conversation: Conversation;
+  readonly command: string;
+  /** Sends the draft as an ordinary message. */
+  readonly send: () => void;
+  readonly onClose: () => void;
+}
+
+export function CommandPrompt(props: CommandPromptProps): ReactNode {
+  const { onClose } = props;
+  const text = strings.writing;
+  const name = getCommandName(props.command) ?? '';
+  if (name.toLowerCase() === 'remind') return <RemindCommand key={props.command} {...props} />;
+  const send = (): void => {
+    onClose();
+    props.send();
+  };
+  const foot = (
+    <>
+      <button type="button" className="button" onClick={send}>
+        {text.sendAsMessage}
+      </button>
+      <button type="button" className="button primary" data-focus onClick={onClose}>
+        {text.keepEditing}
+      </button>
+    </>
+  );
+  return (
+    <Sheet title={text.unknownCommand} close={onClose} foot={foot}>
+      <p className="sheet-body">{text.notACommand(`/${name.slice(0, 32)}`)}</p>
+    </Sheet>
+  );
+}

@@ -1,0 +1,61 @@
+/** Splits a `/remind` command into its text and its time. As in Slack, the time comes before or after the text. */
+import { isTimeWord, parseTimePhrase } from './time-phrase.ts';
+
+export interface RemindRequest {
+  readonly text: string;
+  /** If there is a problem, this is only a suggestion. */
+  readonly dueTimeMs?: number;
+  /** Why the user has to complete or confirm the reminder. */
+  readonly problem?: 'time' | 'text' | 'recipient' | 'recurring';
+}
+
+const PHRASE_WORDS_MAX = 8;
+const CONNECTOR = /^(?:to|that|about)\s+/i;
+const RECURRING = /\b(?:every|each) \w+|\b(?:daily|weekly|monthly) at\b/i;
+
+export function parseRemind(command: string, nowMs: number): RemindRequest {
+  const rest = command.replace(/^\/remind\s*(?:@?(?:me|myself)(?:\s+|$))?/i, '').trim();
+  // Each word keeps the space that follows it.
+  const words = rest.match(/\S+\s*/g) ?? [];
+  const parse = (phrase: readonly string[]): number | undefined =>
+    parseTimePhrase(phrase.join(' '), nowMs);
+  const leading = findLongest(words.length, (count) => parse(words.slice(0, count)));
+  const others = words.slice(leading);
+  const trailing = findLongest(others.length, (count) => parse(others.slice(-count)));
+  const [before, after] = [words.slice(0, leading), others.slice(others.length - trailing)];
+  const whole = cleanText(rest);
+  // "Tomorrow to prepare the demo at 3pm" can name the time of the reminder or of the demo.
+  const combined = leading > 0 && trailing > 0 ? parse([...before, ...after]) : undefined;
+  const dueTimeMs = combined ?? parse(leading > 0 ? before : after);
+  if (dueTimeMs === undefined) return { text: whole, problem: findProblem(command) ?? 'time' };
+  const remaining = leading > 0 ? others : others.slice(0, -trailing);
+  const source = remaining.join('');
+  // A word next to the phrase, such as a time zone or "after", can change its meaning.
+  const isComplete =
+    leading > 0
+      ? combined === undefined && (CONNECTOR.test(source) || /^["“]|^$/.test(source))
+      : !isTimeWord(remaining.at(-1) ?? '');
+  const text = cleanText(source);
+  const problem = findProblem(command) ?? (isComplete ? undefined : 'time');
+  if (problem !== undefined) return { text: whole, dueTimeMs, problem };
+  return text === '' ? { text, dueTimeMs, problem: 'text' } : { text, dueTimeMs };
+}
+
+function findProblem(command: string): RemindRequest['problem'] {
+  if (/^\/remind\s+(?:#|@(?!me\b))/i.test(command)) return 'recipient';
+  return RECURRING.test(command) ? 'recurring' : undefined;
+}
+
+/** Returns the largest number of words that form a time, or 0. */
+function findLongest(max: number, parse: (count: number) => number | undefined): number {
+  let count = Math.min(max, PHRASE_WORDS_MAX);
+  while (count > 0 && parse(count) === undefined) count--;
+  return count;
+}
+
+function cleanText(source: string): string {
+  return source
+    .trim()
+    .replace(CONNECTOR, '')
+    .replace(/^["“]([^"“”]*)["”]$/, '$1');
+}
