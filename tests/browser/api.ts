@@ -1,9 +1,11 @@
 /** REST calls that tests make directly rather than through a browser. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { type Credential, createClient } from '@parley/sdk';
+import { type Client, type Credential, createClient } from '@parley/sdk';
+import { createAuth } from '@parley/sdk/auth';
 import { nodeWebSocket } from '@parley/sdk/node';
-import { PASSWORD } from './user-actions.ts';
+import { waitFor } from '../../core/testing/wait-for.ts';
+import { PASSWORD, uniqueUsername } from './user-actions.ts';
 
 export interface Caller {
   readonly url: string;
@@ -22,6 +24,31 @@ export async function logIn(url: string, username: string): Promise<Caller> {
     device: { name: 'a script' },
   })) as AuthResponse;
   return { url, token: answer.tokens.accessToken, userId: answer.tokens.userId };
+}
+
+export interface SignedUpClient {
+  readonly client: Client;
+  readonly userId: string;
+  readonly username: string;
+}
+
+/** Creates an account with a running SDK client, which costs much less than a browser. The caller stops the client. */
+export async function signUpClient(
+  url: string,
+  stem: string,
+  displayName: string,
+): Promise<SignedUpClient> {
+  const username = uniqueUsername(stem);
+  const auth = createAuth({ url });
+  const { userId } = await auth.signUp({ username, password: PASSWORD, displayName });
+  const client = createClient({
+    url,
+    credential: (why) => auth.credential(why),
+    transports: [await nodeWebSocket()],
+  });
+  await client.start();
+  await waitFor(() => client.connection.get().phase === 'live', 'the connection');
+  return { client, userId, username };
 }
 
 /** `to` is a conversation ID or `direct:usr_…`. `message` has the same format that a client would send. */

@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { before, describe, it } from 'mocha';
@@ -13,10 +13,12 @@ import { before, describe, it } from 'mocha';
 const DIST = fileURLToPath(new URL('../../clients/web/dist', import.meta.url));
 const KB = 1_000;
 /**
- * Limits on the compressed script that users wait for: `signIn` is what the page loads initially, and `chat` is what it
- * needs to show a chat. They leave about 15% of headroom, to catch a large dependency rather than ordinary growth.
+ * Limits on the compressed bytes that users wait for: `signIn` is the script that the page loads initially, and `chat`
+ * is the script and styles that it needs to show a chat in the larger layout.
  */
-const BUDGET = { signIn: 102 * KB, chat: 252 * KB };
+const BUDGET = { signIn: 102 * KB, chat: 250 * KB };
+/** A page loads the list of only one layout. */
+const LISTS = { workspace: 'workspace-pane', messenger: 'list-pane' };
 /** Chat users do not load the API page. */
 const OF_API = /^docs-/;
 const OF_ENCRYPTION = /\/e2ee-[^/]+\.js$/;
@@ -42,6 +44,18 @@ function withImports(file: string, seen: Set<string> = new Set()): Set<string> {
   return seen;
 }
 
+/** Returns the scripts and styles that show a chat with the given list. A chunk's styles have the chunk's name. */
+function listFirstLoad(list: string): string[] {
+  const getName = (file: string): string => basename(file).replace(/-[\w-]{8}\.\w+$/, '');
+  const names = ['index', 'session', 'en-chat', list];
+  const entries = listAssets('.js').filter((file) => names.includes(getName(file)));
+  assert.equal(entries.length, names.length);
+  const scripts = [...new Set(entries.flatMap((file) => [...withImports(file)]))];
+  const styles = listAssets('.css').filter((file) => scripts.map(getName).includes(getName(file)));
+  assert.ok(styles.length > 0);
+  return [...scripts, ...styles];
+}
+
 function reportSizes(sizes: Readonly<Record<string, number>>): void {
   const parts = Object.entries(sizes).map(([part, bytes]) => `${part} ${(bytes / KB).toFixed(1)}`);
   process.stdout.write(`NOTE Web client, kB gzipped: ${parts.join(', ')}\n`);
@@ -63,27 +77,26 @@ describe('the web client build', () => {
     assert.ok(getGzipSize(scripts) <= BUDGET.signIn, `${getGzipSize(scripts)} bytes`);
   });
 
-  it('the chat script stays within its budget, and the other parts load separately', () => {
-    const isFirst = (file: string): boolean =>
-      /\/(?:index|session|en-chat)-[\w-]{8}\.js$/.test(file);
-    const entries = listAssets('.js').filter(isFirst);
-    assert.equal(entries.length, 3);
-    const needed = new Set(entries.flatMap((file) => [...withImports(file)]));
-    const script = getGzipSize([...needed]);
+  it('the chat’s script and styles stay within their budget, and the other parts load separately', () => {
+    const workspace = listFirstLoad(LISTS.workspace);
+    const messenger = listFirstLoad(LISTS.messenger);
+    const needed = new Set([...workspace, ...messenger]);
     const later = listAssets('.js').filter((file) => !needed.has(file));
     const isRare = (file: string): boolean => !OF_ENCRYPTION.test(file) && !OF_CONSOLE.test(file);
-    const styles = listAssets('.css');
+    const styles = listAssets('.css').filter((file) => !needed.has(file));
     const sizes = {
-      chat: script,
+      'chat as a workspace': getGzipSize(workspace),
+      'chat as a messenger': getGzipSize(messenger),
       'other screens': getGzipSize(later.filter(isRare)),
       encryption: getGzipSize(later.filter((file) => OF_ENCRYPTION.test(file))),
       console: getGzipSize([...later, ...styles].filter((file) => OF_CONSOLE.test(file))),
       'API page': getGzipSize([...listAssets('.js', true), ...listAssets('.css', true)]),
-      styles: getGzipSize(styles.filter((file) => !OF_CONSOLE.test(file))),
+      'other styles': getGzipSize(styles.filter((file) => !OF_CONSOLE.test(file))),
       fonts: getGzipSize(listAssets('.woff2')),
     };
     reportSizes(sizes);
-    assert.ok(script <= BUDGET.chat, `${script} bytes of script`);
+    const larger = Math.max(getGzipSize(workspace), getGzipSize(messenger));
+    assert.ok(larger <= BUDGET.chat, `${larger} bytes of script and styles`);
     for (const [part, bytes] of Object.entries(sizes))
       assert.ok(bytes > 0, `no separate files for ${part}`);
   });

@@ -203,14 +203,21 @@ function checkDevice({ model, id }: Scenario, { client, notifications, liveHere 
     items.map(({ sequence, reason }) => `${sequence} ${reason}`).sort(),
     'the client’s unread Activity',
   );
-  const count = {
+  const totals = {
     all: counts.unread + items.filter((item) => !isInTimeline(item)).length,
     mentions:
       counts.mentions +
       items.filter((item) => !isInTimeline(item) || item.reason !== 'mention').length,
     none: 0,
-  }[model.getLevel(OBSERVER)];
-  assert.equal(notifications.count.get(), count, 'the client’s total');
+  };
+  const level = model.getLevel(OBSERVER);
+  assert.equal(notifications.count.get(), totals[level], 'the client’s total');
+  const isGroup = model.type === 'group' || model.type === 'channel';
+  assert.equal(
+    notifications.addressedCount.get(),
+    totals[isGroup && level === 'all' ? 'mentions' : level],
+    'the client’s total of DMs and mentions',
+  );
   const unreadThreads = model.listThreads(OBSERVER).filter(([, unread]) => unread > 0).length;
   assert.equal(
     followedThreads(client).get().unreadThreads,

@@ -158,6 +158,7 @@ export interface ConversationRow {
 
 export interface ListQuery {
   readonly filter: Filter;
+  /** Matches names. Exact matches are listed first, and group DMs last. */
   readonly text?: string;
   /** Limits the list to these conversations, such as those of a folder. */
   readonly ids?: readonly ConversationId[] | undefined;

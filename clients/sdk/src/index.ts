@@ -26,6 +26,11 @@ export {
 } from './workspace/followed-threads.ts';
 export type * from './local/presence.ts';
 export { isDraftKept } from './local/draft.ts';
+export {
+  conversationSummaries,
+  type ConversationSummary,
+} from './workspace/conversation-summaries.ts';
+export { readUnreadMessages } from './workspace/unread-messages.ts';
 export { watchHints } from './workspace/hints.ts';
 export { findVotedOption, type Poll } from './protocol/poll.ts';
 export * from './workspace/polls.ts';
@@ -33,6 +38,7 @@ export * from './workspace/schedule.ts';
 export { syncUserData, type UserData, type UserDataOptions } from './workspace/user-data.ts';
 export { type Folder, FOLDER_NAME_MAX, FOLDERS_MAX } from './workspace/folders.ts';
 export type { SavedMessage } from './workspace/saved-messages.ts';
+export { matchesName } from './protocol/name-search.ts';
 export { notifyLevel } from './views/notify-level.ts';
 export {
   type Activity,

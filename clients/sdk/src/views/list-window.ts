@@ -8,7 +8,7 @@ import { getQueuedServerMs } from '../outbox/outbox-entry.ts';
 import type { Outbox } from '../outbox/outbox.ts';
 import type { LocalState } from '../local/local-state.ts';
 import type { UserStore } from './users.ts';
-import { matchesName } from '../protocol/name-search.ts';
+import { matchesName, splitQuery } from '../protocol/name-search.ts';
 import { Cell, isShallowEqual } from '../store.ts';
 import { unreadCount } from '../log/unread.ts';
 
@@ -34,12 +34,13 @@ const SHOWN_MAX = 200;
 const SHOWN_FIRST = 50;
 
 export class LiveListWindow implements ListWindow {
+  /** The whole list, in order. Notifies after every change to any conversation. */
+  readonly logs: Cell<readonly ConversationLog[]> = new Cell<readonly ConversationLog[]>([]);
   readonly #source: ListSource;
   readonly #filter: Filter;
   readonly #text: string;
   readonly #ids: ReadonlySet<ConversationId> | undefined;
   readonly #state: Cell<State>;
-  #order: readonly ConversationId[] = [];
   #start = 0;
   #count = SHOWN_FIRST;
   #isClosed = false;
@@ -50,7 +51,7 @@ export class LiveListWindow implements ListWindow {
     this.#filter = query.filter;
     this.#text = query.text ?? '';
     this.#ids = query.ids && new Set(query.ids);
-    this.#order = this.#computeOrder();
+    this.logs.set(this.#computeOrder());
     this.#state = new Cell<State>(this.#compute(undefined), isShallowEqual);
   }
 
@@ -80,26 +81,26 @@ export class LiveListWindow implements ListWindow {
 
   #refresh(): void {
     if (this.#isClosed) return;
-    this.#order = this.#computeOrder();
+    this.logs.set(this.#computeOrder());
     this.#state.set(this.#compute(this.#state.get()));
   }
 
   #compute(held: State | undefined): State {
-    const shown = this.#order.slice(this.#start, this.#start + this.#count);
-    const rows = shown.map((id) => this.#source.row(id));
+    const shown = this.logs.get().slice(this.#start, this.#start + this.#count);
+    const rows = shown.map(({ id }) => this.#source.row(id));
     const isSame =
       held?.rows.length === rows.length && rows.every((row, i) => row === held.rows[i]);
     return {
-      total: this.#order.length,
+      total: this.logs.get().length,
       start: this.#start,
       rows: isSame ? held.rows : rows,
       freshness: this.#source.freshness(),
     };
   }
 
-  /** Sorts pinned conversations first, then by newest message, including this user's pending messages. */
-  #computeOrder(): readonly ConversationId[] {
-    const found: { id: ConversationId; isPinned: boolean; timeMs: number }[] = [];
+  /** Sorts by match, then pinned conversations first, then by newest message, including this user's pending messages. */
+  #computeOrder(): readonly ConversationLog[] {
+    const found: { log: ConversationLog; rank: number; timeMs: number }[] = [];
     for (const log of this.#source.logs()) {
       if (this.#ids?.has(log.id) === false) continue;
       const pendingMs = this.#source.pendingTimeMs(log.id);
@@ -107,13 +108,18 @@ export class LiveListWindow implements ListWindow {
       const { me, lastMessage, createTimeMs } = log.resource;
       const lastMs = lastMessage?.timeMs ?? createTimeMs ?? 0;
       const timeMs = Math.max(lastMs, pendingMs ?? 0);
-      found.push({ id: log.id, isPinned: me?.pinned === true, timeMs });
+      found.push({ log, rank: 2 * this.#rankMatch(log) + Number(me?.pinned !== true), timeMs });
     }
-    found.sort((a, b) => {
-      if (a.isPinned !== b.isPinned) return a.isPinned ? -1 : 1;
-      return b.timeMs - a.timeMs || (a.id < b.id ? -1 : 1);
-    });
-    return found.map((each) => each.id);
+    found.sort((a, b) => a.rank - b.rank || b.timeMs - a.timeMs || (a.log.id < b.log.id ? -1 : 1));
+    return found.map((each) => each.log);
+  }
+
+  /** Exact names come first. Group DMs come last, so that a message meant for one of their members does not reach all. */
+  #rankMatch(log: ConversationLog): number {
+    if (this.#text === '') return 0;
+    if (log.resource.groupDm === true) return 2;
+    const words = splitQuery(this.#text).join();
+    return this.#source.getNames(log).some((name) => splitQuery(name).join() === words) ? 0 : 1;
   }
 
   #isShown(log: ConversationLog, hasPending: boolean): boolean {

@@ -6,6 +6,7 @@ import type { MessageRow } from '../message-interface.ts';
 import type { ConversationId, Sequence, UserId } from '../protocol/contract.ts';
 import {
   findMention,
+  isDirectMessage,
   type NotifyLevel,
   resolveNotifyLevel,
   shouldNotify,
@@ -50,6 +51,8 @@ export interface Notifications {
   readonly activity: Store<Activity>;
   /** The number of unread messages that match the settings, for a page title or an app icon. */
   readonly count: Store<number>;
+  /** Like `count`, but in groups and channels only the messages that address the user count, even at the level `all`. */
+  readonly addressedCount: Store<number>;
   /** Marks the current items as read on all of the user's devices. */
   markActivityRead(): Promise<void>;
   close(): void;
@@ -80,6 +83,7 @@ class LiveNotifications implements Notifications {
     (a, b) => JSON.stringify(a) === JSON.stringify(b),
   );
   readonly count = new Cell(0);
+  readonly addressedCount = new Cell(0);
   readonly #client: Client;
   readonly #host: HostPort;
   readonly #options: NotificationsOptions;
@@ -202,10 +206,25 @@ class LiveNotifications implements Notifications {
         };
       });
     this.activity.set({ state: this.#loader.state, items });
-    let count = items.filter((item) => item.isUnread && this.#addsToCount(item)).length;
+    this.count.set(this.#countUnread(items, (id) => this.#getLevel(id)));
+    this.addressedCount.set(
+      this.#countUnread(items, (id) => {
+        const level = this.#getLevel(id);
+        return level === 'all' && !isDirectMessage(this.#getInfo(id)) ? 'mentions' : level;
+      }),
+    );
+  }
+
+  #countUnread(
+    items: readonly ActivityEntry[],
+    getLevel: (id: ConversationId) => NotifyLevel,
+  ): number {
+    let count = items.filter(
+      (item) => item.isUnread && this.#addsToCount(item, getLevel(item.conversationId)),
+    ).length;
     for (const { id, unread, mentions } of this.#unread?.get().rows ?? [])
-      count += { all: unread, mentions, none: 0 }[this.#getLevel(id)];
-    this.count.set(count);
+      count += { all: unread, mentions, none: 0 }[getLevel(id)];
+    return count;
   }
 
   #reloadIfOutdated(): void {
@@ -222,8 +241,10 @@ class LiveNotifications implements Notifications {
   }
 
   /** Whether the item notifies the user but is missing from its conversation's own counts. */
-  #addsToCount({ conversationId, kind, threadRoot = 0 }: ActivityItem): boolean {
-    const level = this.#getLevel(conversationId);
+  #addsToCount(
+    { conversationId, kind, threadRoot = 0 }: ActivityItem,
+    level: NotifyLevel,
+  ): boolean {
     if (kind === 'reaction' || level === 'none' || this.#getInfo(conversationId).archived)
       return false;
     return threadRoot > 0 || (level === 'mentions' && kind !== 'mention');

@@ -15,14 +15,18 @@ export function InvitePeople({ isAdmin }: { readonly isAdmin: boolean }): ReactN
           <Icon name="next" size={18} />
         </button>
       </div>
-      {isOpen && (
-        <Sheet title={strings.invitePeople} close={() => setOpen(false)}>
-          <div className="sheet-body">
-            <ServerInvite isAdmin={isAdmin} renderLink={renderLink} />
-          </div>
-        </Sheet>
-      )}
+      {isOpen && <InviteSheet isAdmin={isAdmin} close={() => setOpen(false)} />}
     </>
+  );
+}
+
+export function InviteSheet(props: { isAdmin: boolean; close: () => void }): ReactNode {
+  return (
+    <Sheet title={strings.invitePeople} close={props.close}>
+      <div className="sheet-body">
+        <ServerInvite isAdmin={props.isAdmin} renderLink={renderLink} />
+      </div>
+    </Sheet>
   );
 }
 

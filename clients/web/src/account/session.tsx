@@ -5,6 +5,7 @@ import { indexedDbStore } from '@parley/sdk/indexeddb';
 import { indexedDbFiles, type MediaFiles, mediaFiles } from '@parley/sdk/media';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { Chat } from '../chat/chat.tsx';
+import { loadListModule } from '../chat/list-modules.ts';
 import { loadEncryption, onceSupported } from '../encryption/load-encryption.ts';
 import { clearDismissals } from '../encryption/dismissed-prompts.ts';
 import { EncryptionContext } from '../encryption/use-encryption.ts';
@@ -12,6 +13,7 @@ import { showSidebarView } from '../list/sidebar-view.ts';
 import { SHARE_CACHE } from '../media/cache-names.ts';
 import { FilesProvider } from '../media/files.tsx';
 import { clearStagedFiles } from '../media/staged-files.ts';
+import { readLayout } from '../settings/layout-choice.ts';
 import { ErrorBoundary, RenderError } from '../status/error-boundary.tsx';
 import { cleanUpEndedSession, signOutAndWipe } from './end-session.ts';
 
@@ -48,6 +50,8 @@ export function Session({ auth, userId, onOpen, onEnd }: SessionProps): ReactNod
   useEffect(() => {
     const over = new AbortController();
     const begin = async (): Promise<void> => {
+      // If this fails, the shell tries again and reports the error.
+      const list = loadListModule(readLayout()).catch(() => undefined);
       const endToEnd = await loadEncryption();
       if (over.signal.aborted) return;
       const files = mediaFiles({ shelf: indexedDbFiles(`parley-files-${userId}`) });
@@ -67,7 +71,7 @@ export function Session({ auth, userId, onOpen, onEnd }: SessionProps): ReactNod
         noLonger?.();
         void client.stop();
       });
-      await client.start();
+      await Promise.all([client.start(), list]);
       if (over.signal.aborted) return;
       setOpen({ client, files, endToEnd, turn });
       onOpen();

@@ -8,6 +8,7 @@ import { openConversation, useRoute } from '../chat/route.ts';
 import { strings } from '../i18n/strings.ts';
 import { NewChannel } from './new-channel.tsx';
 import { RequestStatus, useRequest } from './use-request.tsx';
+import '../pages/pages.css';
 
 const TYPING_PAUSE_MS = 150;
 

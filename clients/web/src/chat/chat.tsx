@@ -2,24 +2,27 @@
 import type { Client, Conversation } from '@parley/sdk';
 import { ClientProvider, useStore } from '@parley/sdk/react';
 import type { Auth } from '@parley/sdk/auth';
-import { type ReactNode, useCallback, useEffect, useState, useSyncExternalStore } from 'react';
+import { type ReactNode, useCallback, useEffect, useRef, useState } from 'react';
 import { parseJoinCode, leaveJoinPage } from '../account/join-link.ts';
 import { useIsConsole } from '../admin/route.ts';
 import { Icon } from '../art/icons.tsx';
 import { CallProvider } from '../calls/slots.tsx';
 import { useOpenConversation } from '../channels/use-open-conversation.tsx';
 import { EncryptionSheets } from '../encryption/encryption-sheets.tsx';
-import { ListPane } from '../list/list-pane.tsx';
+import { LinkPrompt } from '../encryption/link-prompt.tsx';
+import { RecoveryPrompt } from '../encryption/recovery-prompt.tsx';
 import { Welcome } from '../list/welcome.tsx';
 import { useLayoutChoice } from '../settings/layout-choice.ts';
 import { ErrorBoundary, RenderError } from '../status/error-boundary.tsx';
 import { LiveRegion } from '../status/live-region.tsx';
+import { NotificationPrompt } from '../status/notification-prompt.tsx';
 import { ToastProvider } from '../status/toasts.tsx';
 import { useNotifications } from '../notifications/current.ts';
 import { NotifierSlot } from '../notifications/slots.tsx';
 import { StatusTab, useIsLate } from '../status/status-tab.tsx';
 import { strings } from '../i18n/strings.ts';
 import { LinkContext } from '../timeline/text-link.tsx';
+import { UserDataLoader } from '../user-data/slots.tsx';
 import { ConversationPane } from './conversation-pane.tsx';
 import { SETUP_KEY, useWorkspace } from '../account/workspace.ts';
 import { GuestStart } from './guest-start.tsx';
@@ -36,9 +39,19 @@ import {
   ThreadPanel,
   usePreloadScreens,
 } from './lazy-screens.tsx';
-import { closeConversation, openConversation, useRoute, useThreadRoute } from './route.ts';
+import { type ListedConversation, useListModule } from './list-modules.ts';
+import {
+  closeConversation,
+  openConversation,
+  type Page,
+  replaceWithPage,
+  usePageRoute,
+  useRoute,
+  useThreadRoute,
+} from './route.ts';
 import { Sheet } from './sheet.tsx';
 import { useBack } from './use-back.ts';
+import { hasMinWidth, TWO_REGIONS_PX, useMinWidth } from './use-min-width.ts';
 import { useShellKeys } from './use-shell-keys.ts';
 import { TimesProvider } from './use-times.tsx';
 
@@ -87,16 +100,31 @@ function LayoutProvider({ children }: { readonly children: ReactNode }): ReactNo
   return <LayoutContext value={useLayoutChoice()}>{children}</LayoutContext>;
 }
 
+const PROMPTS = (
+  <LinkPrompt>
+    <RecoveryPrompt>
+      <NotificationPrompt />
+    </RecoveryPrompt>
+  </LinkPrompt>
+);
+
 function Shell({ client, auth, signOut, takeOver }: ChatProps): ReactNode {
   const selected = useRoute();
   const layout = useLayout();
+  const list = useListModule(layout);
+  const { ListPane, Pages } = typeof list === 'object' ? list : {};
+  const listed = useRef<readonly ListedConversation[]>(undefined);
+  const routedPage = usePageRoute();
+  const page = layout === 'workspace' ? routedPage : undefined;
+  const isAtList = selected === undefined && page === undefined;
   const { conversation, preview } = useOpenConversation(client, selected);
   const [open, setOpen] = useState<OpenSheet>(getInitialSheet);
   const panel = useSidePanel(selected);
   const { hasInfo, toggleInfo, isCovered, isWide } = panel;
+  const hasTwoRegions = useMinWidth(layout === 'workspace' ? TWO_REGIONS_PX : 1280);
   const isLate = useIsLate(client);
-  const leave = useLeave(selected);
-  useShellKeys({ client, selected, help: () => setOpen('help') });
+  const leave = useLeave(selected, page);
+  useShellKeys({ client, selected, listed, help: () => setOpen('help') });
   useFirstFocus();
   usePreloadScreens();
   const message = useCallback(
@@ -113,21 +141,30 @@ function Shell({ client, auth, signOut, takeOver }: ChatProps): ReactNode {
       <div
         className={hasInfo && isWide ? 'shell with-info' : 'shell'}
         data-layout={layout}
-        data-pane={selected === undefined ? 'list' : 'talk'}
+        data-pane={isAtList ? 'list' : 'talk'}
       >
         <ListRegion>
-          <ListPane
-            selected={selected}
-            onOpen={openConversation}
-            onMessage={message}
-            onNewChat={() => setOpen('new')}
-            settings={() => setOpen('settings')}
-          />
-          {selected === undefined && !isWide && <StatusTab isLate={isLate} takeOver={takeOver} />}
+          {list === 'failed' && <RenderError />}
+          {ListPane && (
+            <ListPane
+              auth={auth}
+              selected={selected}
+              listed={listed}
+              prompts={PROMPTS}
+              onOpen={openConversation}
+              onMessage={message}
+              onNewChat={() => setOpen('new')}
+              settings={() => setOpen('settings')}
+              help={() => setOpen('help')}
+            />
+          )}
+          <UserDataLoader />
+          {isAtList && !hasTwoRegions && <StatusTab isLate={isLate} takeOver={takeOver} />}
         </ListRegion>
         <main className="region region-main" data-region="talk">
           {conversation === undefined ? (
-            (preview ?? <Welcome onNewChat={() => setOpen('new')} onMessage={message} />)
+            (preview ??
+            (isAtList && <Welcome onNewChat={() => setOpen('new')} onMessage={message} />))
           ) : (
             <ErrorBoundary key={conversation.id} fallback={<RenderError />}>
               <ConversationPane
@@ -139,7 +176,8 @@ function Shell({ client, auth, signOut, takeOver }: ChatProps): ReactNode {
               />
             </ErrorBoundary>
           )}
-          {(selected !== undefined || isWide) && <StatusTab isLate={isLate} takeOver={takeOver} />}
+          {Pages && <Pages />}
+          {(!isAtList || hasTwoRegions) && <StatusTab isLate={isLate} takeOver={takeOver} />}
         </main>
         {conversation && <SideRegion {...panel} conversation={conversation} onMessage={message} />}
       </div>
@@ -236,9 +274,14 @@ function Sheets({ open, show, auth, signOut }: SheetsProps): ReactNode {
   }
 }
 
-/** Returns to the list and focuses the conversation that was open. */
-function useLeave(selected: string | undefined): () => void {
+/** Returns to the list and focuses the conversation that was open. A phone returns to the page that opened it. */
+function useLeave(selected: string | undefined, page: Page | undefined): () => void {
+  const origin = useRef<Page>(undefined);
+  useEffect(() => {
+    if (selected === undefined) origin.current = page === 'search' ? undefined : page;
+  }, [selected, page]);
   return useCallback(() => {
+    if (origin.current && !hasMinWidth(TWO_REGIONS_PX)) return replaceWithPage(origin.current);
     const row = document.querySelector<HTMLElement>(
       `[data-conversation="${selected ?? ''}"], [data-found][aria-current="true"], .pin-result, [data-thread]`,
     );
@@ -277,14 +320,9 @@ function useSidePanel(selected: string | undefined): SidePanel {
   };
 }
 
-function subscribeResize(fn: () => void): () => void {
-  addEventListener('resize', fn);
-  return () => removeEventListener('resize', fn);
-}
-
 /** On a phone, the list fills the screen, so it is the main landmark. */
 function ListRegion({ children }: { readonly children: ReactNode }): ReactNode {
-  const role = useMinWidth(720) ? 'navigation' : 'main';
+  const role = useMinWidth(TWO_REGIONS_PX) ? 'navigation' : 'main';
   return (
     <div
       className="region region-list"
@@ -297,17 +335,14 @@ function ListRegion({ children }: { readonly children: ReactNode }): ReactNode {
   );
 }
 
-function useMinWidth(pixels: number): boolean {
-  return useSyncExternalStore(
-    subscribeResize,
-    () => matchMedia(`(min-width: ${pixels}px)`).matches,
-  );
-}
-
 function useUnreadTitle(client: Client): void {
   const name = useWorkspace().name || 'Parley';
   const unread = useStore(client.unread);
-  const messages = useStore(useNotifications()?.count) ?? unread.messages;
+  const notifications = useNotifications();
+  const isWorkspace = useLayout() === 'workspace';
+  const messages =
+    useStore(isWorkspace ? notifications?.addressedCount : notifications?.count) ??
+    (isWorkspace ? unread.mentions : unread.messages);
   useEffect(() => {
     document.title = messages === 0 ? name : `(${messages}) ${name}`;
   }, [messages, name]);

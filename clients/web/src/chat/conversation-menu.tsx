@@ -6,6 +6,7 @@ import { flushSync } from 'react-dom';
 import { Icon, type IconName } from '../art/icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import { FolderMenuSlot } from '../user-data/slots.tsx';
+import { useLayout } from './layout.ts';
 import { handleMenuKey, type MenuAnchor, openMenuAt } from './menu.ts';
 import { useIsReadOnly } from './use-title.ts';
 
@@ -64,9 +65,11 @@ function MenuItems({
   const isReadOnly = useIsReadOnly();
   const { notify, muteUntilMs } = info;
   const isMuted = muteUntilMs === 0 ? notify !== 'all' : muteUntilMs > Date.now();
+  const { star, unstar } = strings.sidebar;
+  const [pin, unpin] = useLayout() === 'workspace' ? [star, unstar] : [strings.pin, strings.unpin];
   const items: MenuItem[] = [
     {
-      label: info.pinned ? strings.unpin : strings.pin,
+      label: info.pinned ? unpin : pin,
       icon: 'pin',
       run: () => conversation.arrange({ pinned: !info.pinned }),
     },

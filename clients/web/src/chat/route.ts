@@ -1,12 +1,24 @@
 /**
  * The open conversation is stored in the URL fragment, so it never leaves the device and the Back button works. A
  * trailing number identifies the message to jump to. The full form is `#/c/ID/t/ROOT/SEQUENCE`, where `/t/ROOT` opens a
- * thread.
+ * thread. The pages of the workspace layout have routes such as `#/threads`, `#/search` and `#/search/ID`.
  */
 import type { Conversation } from '@parley/sdk';
 import { useEffect, useSyncExternalStore } from 'react';
+import { pushRoute } from './use-back.ts';
+import { hasMinWidth, TWO_REGIONS_PX } from './use-min-width.ts';
 
 const CONVERSATION = /^#\/c\/(cnv_[0-9a-z]{26})(?:\/t\/([1-9]\d{0,14}))?(?:\/(\d{1,15}))?$/;
+const PAGE =
+  /^#\/(?:(unread|threads|activity|later|channels|archive|search)|(search)\/(cnv_[0-9a-z]{26}))$/;
+const LIST = '#/';
+
+export type Page = 'unread' | 'threads' | 'activity' | 'later' | 'channels' | 'archive' | 'search';
+
+function parsePage(hash: string): Page | undefined {
+  const match = PAGE.exec(hash);
+  return (match?.[1] ?? match?.[2]) as Page | undefined;
+}
 
 function parseConversationId(hash: string): string | undefined {
   return CONVERSATION.exec(hash)?.[1];
@@ -19,6 +31,15 @@ function subscribe(fn: () => void): () => void {
 
 export function useRoute(): string | undefined {
   return useSyncExternalStore(subscribe, () => parseConversationId(location.hash));
+}
+
+export function usePageRoute(): Page | undefined {
+  return useSyncExternalStore(subscribe, () => parsePage(location.hash));
+}
+
+/** Returns the conversation that the search page is limited to. */
+export function useSearchRoute(): string | undefined {
+  return useSyncExternalStore(subscribe, () => PAGE.exec(location.hash)?.[3]);
 }
 
 /** Returns the root of the open thread. */
@@ -47,11 +68,38 @@ export function openThreadPanel(id: string, root: number, sequence?: number): vo
   navigate(toHash(id, root, sequence));
 }
 
+/** `chats` is the list itself. */
+export function openPage(page: Page | 'chats'): void {
+  navigate(page === 'chats' ? LIST : `#/${page}`);
+}
+
+export function openSearch(conversationId: string | undefined): void {
+  navigate(conversationId === undefined ? '#/search' : `#/search/${conversationId}`);
+}
+
+/** Opens the conversation in place of the current history entry. */
+export function replaceWithConversation(id: string): void {
+  replace(toHash(id));
+}
+
+/** Opens the page in place of the current history entry. */
+export function replaceWithPage(page: Page): void {
+  replace(`#/${page}`);
+}
+
 function navigate(hash: string): void {
   if (location.hash === hash) return;
-  // Switching conversations replaces the history entry, so that Back always returns to the list.
-  if (parseConversationId(location.hash) === undefined) location.hash = hash;
-  else replace(hash);
+  if (isSameEntry(location.hash, hash)) return replace(hash);
+  pushRoute(hash);
+  dispatchEvent(new HashChangeEvent('hashchange'));
+}
+
+/** On a wide screen, each conversation and page has a history entry. On a phone, Back leads up to the list instead. */
+function isSameEntry(from: string, to: string): boolean {
+  const [fromId, toId] = [parseConversationId(from), parseConversationId(to)];
+  const [fromPage, toPage] = [parsePage(from), parsePage(to)];
+  if (hasMinWidth(TWO_REGIONS_PX)) return fromId === toId && fromPage === toPage;
+  return to === LIST || Boolean((fromId && toId) || (fromPage && toPage));
 }
 
 /** Calls `go` once each time the URL points to a message, including on the initial page load. */
@@ -71,7 +119,7 @@ export function useLinkedMessage(
 }
 
 export function closeConversation(): void {
-  replace('#/');
+  navigate(LIST);
 }
 
 function replace(hash: string): void {

@@ -28,6 +28,11 @@ export function useBack(close: (() => void) | undefined): void {
   }, [isOpen]);
 }
 
+/** Adds a history entry for another route. */
+export function pushRoute(hash: string): void {
+  stack.pushRoute(hash);
+}
+
 class BackStack {
   readonly #screens = new Set<OpenScreen>();
   #position: Position = { routeId: 0, depth: 0 };
@@ -40,6 +45,12 @@ class BackStack {
     this.#url = location.href;
     addEventListener('hashchange', () => (this.#url = location.href));
     addEventListener('popstate', () => this.#handlePop());
+  }
+
+  pushRoute(hash: string): void {
+    history.replaceState(this.#position, '');
+    this.#position = { routeId: Math.random(), depth: 0 };
+    history.pushState(this.#position, '', hash);
   }
 
   /** Returns a function that removes the screen. */

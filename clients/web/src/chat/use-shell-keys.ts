@@ -1,13 +1,16 @@
 /** Keyboard shortcuts that work anywhere in the shell. */
 import type { Client } from '@parley/sdk';
-import { useLayoutEffect } from 'react';
+import { type RefObject, useLayoutEffect } from 'react';
 import { getKeyName } from '../keys/keys.ts';
 import { requestSearch } from '../list/search-request.ts';
+import type { ListedConversation } from './list-modules.ts';
 import { openConversation } from './route.ts';
 
 interface ShellKeysOptions {
   readonly client: Client;
   readonly selected: string | undefined;
+  /** The conversations in the order of the sidebar, if it has its own. */
+  readonly listed: RefObject<readonly ListedConversation[] | undefined>;
   readonly help: () => void;
 }
 
@@ -50,7 +53,8 @@ function runShortcut(name: string, shell: ShellKeysOptions): boolean {
 
 /** Selectors for the element that receives focus in each region, in navigation order. */
 const STOPS = [
-  '.list-row[tabindex="0"]',
+  '.region-list :is(.list-row, .side-section)[tabindex="0"]',
+  '.page-body, .region-main .find input',
   '.column [data-key][tabindex="0"]',
   '.composer textarea',
   '.region-info button',
@@ -73,18 +77,22 @@ function findRegion(node: Element | null): Element | null {
   return node?.closest('.composer, .timeline, [data-region]') ?? null;
 }
 
-/** The Alt+arrow shortcuts can only reach this many conversations from the top of the list. */
+/** In the messenger layout, the Alt+arrow shortcuts can only reach this many conversations from the top of the list. */
 const WALK_MAX = 200;
+
+function listRecent(client: Client): readonly ListedConversation[] {
+  const list = client.conversations({ filter: 'all' });
+  list.show(0, WALK_MAX);
+  list.close();
+  return list.get().rows.map(({ id, unread }) => ({ id, isUnread: unread > 0 }));
+}
 
 function switchConversation(
   shell: ShellKeysOptions,
   by: number,
   filter: 'all' | 'unread',
 ): boolean {
-  const list = shell.client.conversations({ filter: 'all' });
-  list.show(0, WALK_MAX);
-  const { rows } = list.get();
-  list.close();
+  const rows = shell.listed.current ?? listRecent(shell.client);
   const from = rows.findIndex((row) => row.id === shell.selected);
   for (
     let i = from === -1 && by < 0 ? rows.length - 1 : from + by;
@@ -92,7 +100,7 @@ function switchConversation(
     i += by
   ) {
     const row = rows[i];
-    if (row === undefined || (filter === 'unread' && row.unread === 0)) continue;
+    if (row === undefined || (filter === 'unread' && !row.isUnread)) continue;
     openConversation(row.id);
     return true;
   }

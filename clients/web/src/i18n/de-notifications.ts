@@ -1,5 +1,15 @@
 /** German strings for notification settings and the Activity tab. */
 export const deNotifications = {
+  unreadPage: {
+    conversations: (count: number): string =>
+      count === 1 ? '1 ungelesener Chat' : `${count} ungelesene Chats`,
+    markAll: 'Alle als gelesen markieren',
+    more: 'Weitere Chats anzeigen',
+    rest: (count: number) => `${count} weitere im Chat lesen`,
+    offline: 'Bisher nichts Ungelesenes. Diese Seite wird aktualisiert, sobald du verbunden bist.',
+  },
+  reactors: (names: readonly string[], others: number): string =>
+    names.join(', ') + (others > 0 ? ` und ${others} weitere` : ''),
   activityFilters: {
     all: 'Alle',
     mention: 'Erwähnungen',

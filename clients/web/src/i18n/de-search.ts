@@ -1,6 +1,7 @@
 /** German strings for search results and filters. */
 export const deSearch = {
   searchIn: 'Suche in',
+  groupDmsTitle: 'Gruppennachrichten',
   searchTabs: { all: 'Alle', media: 'Medien', file: 'Dateien', link: 'Links', pins: 'Angeheftet' },
   searchHelp:
     'Grenze die Suche mit from:Name, has:media, has:file, has:link, before:2026-01-31 oder after:2026-01-31 ein.',

@@ -1,5 +1,15 @@
 /** English strings for notification settings and the Activity tab. */
 export const enNotifications = {
+  unreadPage: {
+    conversations: (count: number): string =>
+      count === 1 ? '1 unread conversation' : `${count} unread conversations`,
+    markAll: 'Mark all as read',
+    more: 'Show more conversations',
+    rest: (count: number) => `Read ${count} more in the conversation`,
+    offline: 'No unread messages so far. This page will update when you reconnect.',
+  },
+  reactors: (names: readonly string[], others: number): string =>
+    names.join(', ') + (others > 0 ? ` and ${others} more` : ''),
   activityFilters: { all: 'All', mention: 'Mentions', reply: 'Replies', reaction: 'Reactions' },
   activityKinds: {
     mention: 'Mentioned you',

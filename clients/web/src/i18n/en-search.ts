@@ -1,6 +1,7 @@
 /** English strings for search results and filters. */
 export const enSearch = {
   searchIn: 'Search in',
+  groupDmsTitle: 'Group DMs',
   searchTabs: { all: 'All', media: 'Media', file: 'Files', link: 'Links', pins: 'Pinned' },
   searchHelp:
     'Narrow your search with from:name, has:media, has:file, has:link, before:2026-01-31 or after:2026-01-31.',

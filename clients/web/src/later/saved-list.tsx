@@ -4,10 +4,12 @@ import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useMemo, useRef, useState } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon } from '../art/icons.tsx';
+import { useLayout } from '../chat/layout.ts';
 import { openConversation } from '../chat/route.ts';
 import { useTimes } from '../chat/use-times.tsx';
 import { useIsReadOnly, useName, useTitle } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
+import { PlaceName, StoredMessage } from '../pages/message-item.tsx';
 import { getFirstName } from '../text/names.ts';
 import { QuoteText } from '../timeline/inline-text.tsx';
 import { useUserData } from '../user-data/slots.tsx';
@@ -73,6 +75,20 @@ function SavedRow({ conversationId, sequence, saveTimeMs }: SavedMessage): React
   const sender = useName(quote?.sender);
   const senderName =
     quote?.sender === client.me.get().userId ? strings.youName : isGroup && getFirstName(sender);
+  const { formatShort } = useTimes();
+  if (useLayout() === 'workspace' && isReadable)
+    return (
+      <StoredMessage
+        conversation={conversation}
+        sequence={sequence}
+        context={
+          <>
+            · <PlaceName conversation={conversation} />
+          </>
+        }
+        onOpen={() => openConversation(conversationId, sequence)}
+      />
+    );
   return (
     <button
       type="button"
@@ -92,7 +108,7 @@ function SavedRow({ conversationId, sequence, saveTimeMs }: SavedMessage): React
           {title}
         </span>
       </span>
-      <span className="when">{useTimes().formatShort(saveTimeMs)}</span>
+      <span className="when">{formatShort(saveTimeMs)}</span>
       <span className="preview clip" dir="auto">
         {senderName && `${senderName}: `}
         {quote?.key === undefined ? (

@@ -9,7 +9,6 @@ import {
   type KeyboardEvent,
   type ReactNode,
   type RefObject,
-  useCallback,
   useEffect,
   useLayoutEffect,
   useMemo,
@@ -17,12 +16,11 @@ import {
   useState,
 } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { ConversationMenu, type ConversationMenuHandle } from '../chat/conversation-menu.tsx';
-import { useLongPress } from '../chat/use-long-press.ts';
 import { getKeyName } from '../keys/keys.ts';
 import { strings } from '../i18n/strings.ts';
 import { ListRow, findDuplicateTitles } from './list-row.tsx';
-import { useSnapshot } from './use-snapshot.ts';
+import { useRowMenu } from './use-row-menu.tsx';
+import { useFirstRowMark, useSnapshot } from './use-snapshot.ts';
 import { Welcome } from './welcome.tsx';
 
 const ROW_PX = 64;
@@ -53,12 +51,7 @@ export function ConversationList(props: ConversationListProps): ReactNode {
   const isWholeList = props.filter === 'all' && props.ids === undefined;
   useSnapshot(box, isWholeList);
   const doubtful = useMemo(() => findDuplicateTitles(rows), [rows]);
-  const menu = useRef<ConversationMenuHandle>(null);
-  const press = useCallback(
-    (row: HTMLElement) => menu.current?.open(row.dataset['conversation'] ?? '', row),
-    [],
-  );
-  useLongPress(box, '.list-row', press);
+  const { menu, onContextMenu } = useRowMenu(box);
 
   if (total === 0) {
     return (
@@ -75,14 +68,7 @@ export function ConversationList(props: ConversationListProps): ReactNode {
         style={{ blockSize: total * ROW_PX }}
         aria-label={strings.conversations}
         onKeyDown={onKeyDown}
-        onContextMenu={(e) => {
-          const row = (e.target as Element).closest<HTMLElement>('.list-row');
-          if (row === null) return;
-          e.preventDefault();
-          const isKey = e.clientX === 0 && e.clientY === 0;
-          const near = isKey ? row : { x: e.clientX, y: e.clientY };
-          menu.current?.open(row.dataset['conversation'] ?? '', row, near);
-        }}
+        onContextMenu={onContextMenu}
       >
         {rows.map((row, i) => (
           <li
@@ -104,7 +90,7 @@ export function ConversationList(props: ConversationListProps): ReactNode {
         ))}
       </ul>
       {isWholeList && <ArchiveLink onFilter={props.onFilter} />}
-      <ConversationMenu ref={menu} />
+      {menu}
     </div>
   );
 }
@@ -201,12 +187,6 @@ function scrollToRow(box: HTMLElement, index: number): void {
   if (top < box.scrollTop) box.scrollTop = top;
   else if (top + ROW_PX > box.scrollTop + box.clientHeight)
     box.scrollTop = top + ROW_PX - box.clientHeight;
-}
-
-function useFirstRowMark(hasRows: boolean): void {
-  useEffect(() => {
-    if (hasRows) requestAnimationFrame(() => performance.mark('first-row'));
-  }, [hasRows]);
 }
 
 function EmptyState({ filter, ids, onNewChat, onMessage }: ConversationListProps): ReactNode {

@@ -13,6 +13,7 @@ import { useMessageSearch } from './use-message-search.ts';
 interface ConversationResultsProps {
   readonly conversationId: string;
   readonly text: string;
+  readonly isPage?: boolean | undefined;
   readonly onOpen: (id: string, sequence: number) => void;
 }
 
@@ -21,6 +22,7 @@ const TABS = ['all', 'media', 'file', 'link', 'pins'] as const;
 export function ConversationResults({
   conversationId,
   text,
+  isPage,
   onOpen,
 }: ConversationResultsProps): ReactNode {
   const client = useClient();
@@ -69,7 +71,7 @@ export function ConversationResults({
           ))}
         </ul>
       )}
-      <MessageResults {...messages} onOpen={onOpen} />
+      <MessageResults {...messages} isPage={isPage} onOpen={onOpen} />
       <p className="list-note" role="status">
         {tab === 'pins' ? pins.length === 0 && strings.noPins : searchStatus}
       </p>

@@ -1,36 +1,31 @@
-/** The list pane: the current user, the search box, the filters and the list. */
+/** The messenger layout's list pane: the current user, the search box, the filters and the list. */
 import type { Filter } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
-import { type KeyboardEvent, type ReactNode, useEffect, useRef, useState } from 'react';
+import { type ReactNode, useRef, useState } from 'react';
 import { flushSync } from 'react-dom';
 import { WorkspaceLabel } from '../art/brand.tsx';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon } from '../art/icons.tsx';
 import { FindResults } from '../chat/lazy-screens.tsx';
+import type { ListPaneProps } from '../chat/list-modules.ts';
+import { closeConversation } from '../chat/route.ts';
 import { useBack } from '../chat/use-back.ts';
-import { LinkPrompt } from '../encryption/link-prompt.tsx';
-import { RecoveryPrompt } from '../encryption/recovery-prompt.tsx';
-import { NotificationPrompt } from '../status/notification-prompt.tsx';
+import { hasMinWidth, TWO_REGIONS_PX } from '../chat/use-min-width.ts';
 import { getDisplayName } from '../text/names.ts';
 import { strings } from '../i18n/strings.ts';
-import { UserDataLoader, useUserData } from '../user-data/slots.tsx';
+import { useUserData } from '../user-data/slots.tsx';
 import { ConversationList } from './conversation-list.tsx';
+import { SearchField } from './search-field.tsx';
 import { requestSearch, type SearchScope, useSearchRequests } from './search-request.ts';
 import { SidebarBody, SidebarTabs } from './sidebar-tabs.tsx';
 import { showSidebarView, useSidebarView } from './sidebar-view.ts';
-
-interface ListPaneProps {
-  readonly selected: string | undefined;
-  readonly onOpen: (id: string, sequence?: number) => void;
-  readonly onMessage: (userId: string) => void;
-  readonly onNewChat: () => void;
-  readonly settings: () => void;
-}
 
 export function ListPane(props: ListPaneProps): ReactNode {
   const [text, setText] = useState('');
   const [scope, setScope] = useState<SearchScope>();
   useSearchRequests((next) => {
+    // On a phone, the open conversation hides the list pane.
+    if (!hasMinWidth(TWO_REGIONS_PX)) closeConversation();
     // Terms typed in an encrypted conversation must not carry over to a search on the server.
     if (scope?.conversationId !== undefined && next.conversationId !== scope.conversationId)
       setText('');
@@ -76,9 +71,8 @@ export function ListPane(props: ListPaneProps): ReactNode {
       ) : (
         <SidebarBody key={view} view={view} />
       )}
-      <UserDataLoader />
       <div className="sidebar-foot" hidden={scope !== undefined}>
-        <SidebarTabs />
+        <SidebarTabs current={view} onSelect={showSidebarView} />
       </div>
     </>
   );
@@ -124,11 +118,7 @@ function Chats(props: ListPaneProps): ReactNode {
         onMessage={props.onMessage}
         onFilter={choose}
       />
-      <LinkPrompt>
-        <RecoveryPrompt>
-          <NotificationPrompt />
-        </RecoveryPrompt>
-      </LinkPrompt>
+      {props.prompts}
     </>
   );
 }
@@ -183,55 +173,6 @@ function ListHeader(props: ListHeaderProps): ReactNode {
   );
 }
 
-interface SearchFieldProps {
-  readonly scope: SearchScope;
-  readonly text: string;
-  readonly onChange: (text: string) => void;
-  readonly onClose: () => void;
-}
-
-function SearchField({ scope, text, onChange, onClose }: SearchFieldProps): ReactNode {
-  const field = useRef<HTMLInputElement>(null);
-  useEffect(() => {
-    field.current?.focus();
-    field.current?.select();
-  }, [scope]);
-  const onKeyDown = (e: KeyboardEvent<HTMLInputElement>): void => {
-    const pane = e.currentTarget.closest('.region');
-    if (e.nativeEvent.isComposing) return;
-    if (e.key === 'Escape') onClose();
-    else if (e.key === 'ArrowDown') findFirstRow(pane)?.focus();
-    else if (e.key === 'Enter' && text !== '') findFirstRow(pane)?.click();
-    else return;
-    e.preventDefault();
-  };
-  return (
-    <div className="find" role="search">
-      <h1 className="sr-only">{strings.find}</h1>
-      <Icon name="find" />
-      <input
-        ref={field}
-        className="input"
-        type="search"
-        placeholder={strings.findHint}
-        aria-label={scope.conversationId === undefined ? strings.findPeople : strings.searchChat}
-        dir="auto"
-        value={text}
-        onChange={(e) => onChange(e.target.value)}
-        onKeyDown={onKeyDown}
-      />
-      <button
-        type="button"
-        className="icon-button"
-        aria-label={strings.endFinding}
-        onClick={onClose}
-      >
-        <Icon name="close" />
-      </button>
-    </div>
-  );
-}
-
 interface FiltersProps {
   /** Undefined while a folder is selected. */
   readonly filter: Filter | undefined;
@@ -266,12 +207,5 @@ function Filters({ filter, onFilter }: FiltersProps): ReactNode {
         </button>
       ))}
     </div>
-  );
-}
-
-function findFirstRow(pane: Element | null): HTMLElement | null | undefined {
-  return (
-    pane?.querySelector<HTMLElement>('.list-row[tabindex="0"]') ??
-    pane?.querySelector<HTMLElement>('.list-row')
   );
 }

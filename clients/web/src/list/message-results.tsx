@@ -4,27 +4,31 @@
  */
 import type { FoundMessage } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
-import { type ReactNode, useMemo, useState } from 'react';
+import { type ReactNode, useEffect, useMemo, useRef, useState } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { useName, useTitle } from '../chat/use-title.ts';
 import { useTimes } from '../chat/use-times.tsx';
 import { getFirstName } from '../text/names.ts';
 import { strings } from '../i18n/strings.ts';
+import { MessageItem, PlaceName } from '../pages/message-item.tsx';
 import { MediaTiles } from './media-tiles.tsx';
 import type { MessageSearch } from './use-message-search.ts';
 
 interface MessageResultsProps extends MessageSearch {
+  /** True in the main pane, which has room for whole messages. */
+  readonly isPage?: boolean | undefined;
   readonly onOpen: (id: string, sequence: number) => void;
 }
 
 const SHOWN_AT_ONCE = 50;
 
-export function MessageResults({ search, found, onOpen }: MessageResultsProps): ReactNode {
+export function MessageResults({ search, found, isPage, onOpen }: MessageResultsProps): ReactNode {
   // Limit how many results are shown, because local results all arrive at once, no matter how many there are.
   const [count, setCount] = useState(SHOWN_AT_ONCE);
   const [opened, setOpened] = useState<FoundMessage>();
   if (search === undefined || found === undefined || found.hits.length === 0) return null;
   const { hits } = found;
+  const Result = isPage ? WholeResult : ResultRow;
   const more = (): void => {
     if (count >= hits.length) void search.more();
     setCount(count + SHOWN_AT_ONCE);
@@ -38,7 +42,7 @@ export function MessageResults({ search, found, onOpen }: MessageResultsProps): 
             <MediaTiles key={`${hit.conversationId}/${hit.sequence}`} hit={hit} onOpen={onOpen} />
           ) : (
             <li key={`${hit.conversationId}/${hit.sequence}`}>
-              <ResultRow
+              <Result
                 hit={hit}
                 isCurrent={hit === opened}
                 onOpen={(id, sequence) => {
@@ -59,11 +63,53 @@ export function MessageResults({ search, found, onOpen }: MessageResultsProps): 
   );
 }
 
-function ResultRow({
-  hit,
-  isCurrent,
-  onOpen,
-}: { hit: FoundMessage; isCurrent: boolean } & Pick<MessageResultsProps, 'onOpen'>): ReactNode {
+interface ResultProps extends Pick<MessageResultsProps, 'onOpen'> {
+  readonly hit: FoundMessage;
+  readonly isCurrent: boolean;
+}
+
+/** Shows the snippet, and loads the rest of the text when the result is near the viewport. */
+function WholeResult({ hit, onOpen }: ResultProps): ReactNode {
+  const { conversationId, sequence, channelName, snippet } = hit;
+  const client = useClient();
+  const conversation = useMemo(() => client.conversation(conversationId), [client, conversationId]);
+  const box = useRef<HTMLDivElement>(null);
+  const [isNear, setNear] = useState(false);
+  useEffect(() => {
+    const observer = new IntersectionObserver(
+      (entries) => entries.some((entry) => entry.isIntersecting) && setNear(true),
+      { root: box.current?.closest('.list-box') ?? null, rootMargin: '300px' },
+    );
+    if (box.current !== null) observer.observe(box.current);
+    return () => observer.disconnect();
+  }, []);
+  // Only members can load a message.
+  const quote = useStore(isNear && !channelName ? conversation.quote(sequence) : undefined);
+  const text = quote?.text ?? '';
+  const start = text.indexOf(snippet);
+  return (
+    <div ref={box} data-found={`${conversationId}/${sequence}`}>
+      <MessageItem
+        sender={hit.senderUserId}
+        timeMs={hit.timeMs}
+        context={
+          <>
+            · {channelName ? <bdi>#{channelName}</bdi> : <PlaceName conversation={conversation} />}
+          </>
+        }
+        onOpen={() => onOpen(conversationId, sequence)}
+      >
+        <div className="text" dir="auto">
+          {start !== -1 && text.slice(0, start)}
+          {quote?.deleted ? strings.messageDeleted : <HighlightedSnippet hit={hit} />}
+          {start !== -1 && text.slice(start + snippet.length)}
+        </div>
+      </MessageItem>
+    </div>
+  );
+}
+
+function ResultRow({ hit, isCurrent, onOpen }: ResultProps): ReactNode {
   const client = useClient();
   const conversation = useMemo(
     () => client.conversation(hit.conversationId),

@@ -10,10 +10,14 @@ import {
   parseSnapshot,
 } from './snapshot.ts';
 
-export function saveSnapshot(userId: string, parts: readonly SerializedNode[]): void {
+export function saveSnapshot(
+  userId: string,
+  layout: Snapshot['layout'],
+  parts: readonly SerializedNode[],
+): void {
   // Another tab may have just signed out.
   if (readSession()?.userId === userId)
-    writeSnapshot({ userId, form: getBuildKey(), day: getDayKey(), parts });
+    writeSnapshot({ userId, layout, form: getBuildKey(), day: getDayKey(), parts });
   else clearSnapshot();
 }
 

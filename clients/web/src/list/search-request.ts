@@ -1,7 +1,6 @@
-/** Lets the conversation header and the keyboard shortcut open the search box in the list pane. */
+/** Lets the conversation header and the keyboard shortcut open the search box. */
 import { useLayoutEffect } from 'react';
 import { flushSync } from 'react-dom';
-import { closeConversation } from '../chat/route.ts';
 
 export interface SearchScope {
   /** If undefined, all conversations are searched. */
@@ -11,8 +10,6 @@ export interface SearchScope {
 const EVENT = 'parley:search';
 
 export function requestSearch(conversationId?: string): void {
-  // On a phone, the open conversation hides the list pane.
-  if (document.querySelector('.region-list')?.clientWidth === 0) closeConversation();
   // Render now, or the first characters that the user types would miss the field.
   flushSync(() =>
     dispatchEvent(new CustomEvent<SearchScope>(EVENT, { detail: { conversationId } })),

@@ -1,5 +1,6 @@
 /** The search box results: conversations from this device, and users and messages from the server. */
-import { useMe } from '@parley/sdk/react';
+import { type ConversationRow, matchesName, type User } from '@parley/sdk';
+import { useClient, useMe } from '@parley/sdk/react';
 import type { KeyboardEvent, ReactNode } from 'react';
 import { strings } from '../i18n/strings.ts';
 import { FlagAvatar } from '../art/flag.tsx';
@@ -19,6 +20,8 @@ import { UserLabel } from './user-label.tsx';
 export interface SearchResultsProps {
   readonly text: string;
   readonly conversationId?: string | undefined;
+  /** True in the main pane, which has room for whole messages. */
+  readonly isPage?: boolean;
   readonly onOpen: (id: string, sequence?: number) => void;
   readonly onMessage: (userId: string) => void;
 }
@@ -36,40 +39,60 @@ export function SearchResults(props: SearchResultsProps): ReactNode {
   );
 }
 
+/** Enter opens the first result, so an exact name leads, and a person comes before the group DMs that include them. */
 function AllResults(props: SearchResultsProps): ReactNode {
   const me = useMe();
+  const query = props.text.trim().replace(/^[@#]/, '');
   const { hasFilters } = parseSearch(props.text);
-  const rows = useConversationSearch(props.text);
+  const found = useConversationSearch(props.text);
+  const groupDms = found.filter((row) => row.groupDm && query !== '');
+  const rows = found.filter((row) => !groupDms.includes(row));
   const users = useUserSearch(hasFilters ? '' : props.text);
+  const members = useMatchingMembers(groupDms, query);
   const messages = useMessageSearch(props.text);
   const messageCount = messages.found?.hits.length ?? 0;
   const hasEncryptedChats = useHasEncryptedChats();
-  const doubtful = findDuplicateTitles(rows);
+  const doubtful = findDuplicateTitles(found);
   const known = new Set(rows.map((row) => row.peer));
-  const strangers = users.users.filter((user) => !known.has(user.userId));
+  const isExact = (name = ''): boolean =>
+    query !== '' && name.localeCompare(query, undefined, { sensitivity: 'base' }) === 0;
+  const isExactUser = (user: User): boolean => isExact(user.displayName) || isExact(user.username);
+  const strangers = [
+    ...new Map([...members, ...users.users].map((user) => [user.userId, user])).values(),
+  ]
+    .filter((user) => !known.has(user.userId))
+    .toSorted((a, b) => Number(isExactUser(b)) - Number(isExactUser(a)));
   const hasNotes = me.kind !== 'guest' && !known.has(me.userId) && matchesNotes(props.text);
-  const channels = useChannelSearch(hasFilters ? '' : props.text).filter(
+  const channels = useChannelSearch(hasFilters ? '' : query).filter(
     ({ conversationId }) => !rows.some(({ id }) => id === conversationId),
   );
+  const hasExactRow = isExact(rows[0]?.name);
+  const exactChannels = channels.filter(({ name }) => !hasExactRow && isExact(name));
+  const isPeopleFirst = !hasExactRow && strangers.some(isExactUser);
   const chatCount = rows.length + channels.length + Number(hasNotes);
+  const renderRow = (row: ConversationRow): ReactNode => (
+    <li key={row.id}>
+      <ListRow
+        row={row}
+        isSelected={false}
+        isActive
+        isDoubtful={doubtful.has(row.id)}
+        onOpen={props.onOpen}
+      />
+    </li>
+  );
+  const renderChannel = (channel: (typeof channels)[number]): ReactNode => (
+    <DirectoryRow key={channel.conversationId} listed={channel} onOpen={props.onOpen} />
+  );
+  const people = <People users={strangers} onMessage={props.onMessage} />;
   return (
     <>
+      {isPeopleFirst && people}
       {chatCount > 0 && <h2 className="list-title">{strings.conversations}</h2>}
       <ul>
-        {rows.map((row) => (
-          <li key={row.id}>
-            <ListRow
-              row={row}
-              isSelected={false}
-              isActive
-              isDoubtful={doubtful.has(row.id)}
-              onOpen={props.onOpen}
-            />
-          </li>
-        ))}
-        {channels.map((channel) => (
-          <DirectoryRow key={channel.conversationId} listed={channel} onOpen={props.onOpen} />
-        ))}
+        {exactChannels.map(renderChannel)}
+        {rows.map(renderRow)}
+        {channels.filter((channel) => !exactChannels.includes(channel)).map(renderChannel)}
         {hasNotes && (
           <li>
             <button type="button" className="list-row" onClick={() => props.onMessage(me.userId)}>
@@ -81,9 +104,40 @@ function AllResults(props: SearchResultsProps): ReactNode {
           </li>
         )}
       </ul>
-      {strangers.length > 0 && <h2 className="list-title">{strings.peopleTitle}</h2>}
+      {!isPeopleFirst && people}
+      {groupDms.length > 0 && <h2 className="list-title">{strings.groupDmsTitle}</h2>}
+      <ul>{groupDms.map(renderRow)}</ul>
+      <MessageResults {...messages} isPage={props.isPage} onOpen={props.onOpen} />
+      <p className="list-note" role="status">
+        {getStatusText(
+          chatCount + groupDms.length + strangers.length + messageCount,
+          users.state,
+          messages.status,
+        )}
+      </p>
+      {hasEncryptedChats && <p className="list-note">{strings.searchReachesServer}</p>}
+    </>
+  );
+}
+
+/** This device already knows the members of its group DMs, so they are listed before the server responds. */
+function useMatchingMembers(groupDms: readonly ConversationRow[], query: string): readonly User[] {
+  const client = useClient();
+  return groupDms
+    .flatMap(({ id }) => client.conversation(id).info.get().memberUserIds ?? [])
+    .filter((id) => id !== client.me.get().userId)
+    .flatMap((id) => client.people.get(id).get() ?? [])
+    .filter((user) => matchesName(query, user.displayName ?? '', user.username ?? ''));
+}
+
+function People(
+  props: { users: readonly User[] } & Pick<SearchResultsProps, 'onMessage'>,
+): ReactNode {
+  return (
+    <>
+      {props.users.length > 0 && <h2 className="list-title">{strings.peopleTitle}</h2>}
       <ul>
-        {strangers.map((user) => (
+        {props.users.map((user) => (
           <li key={user.userId}>
             <button
               type="button"
@@ -97,11 +151,6 @@ function AllResults(props: SearchResultsProps): ReactNode {
           </li>
         ))}
       </ul>
-      <MessageResults {...messages} onOpen={props.onOpen} />
-      <p className="list-note" role="status">
-        {getStatusText(chatCount + strangers.length + messageCount, users.state, messages.status)}
-      </p>
-      {hasEncryptedChats && <p className="list-note">{strings.searchReachesServer}</p>}
     </>
   );
 }
@@ -130,7 +179,7 @@ function matchesNotes(text: string): boolean {
 function moveFocus(e: KeyboardEvent<HTMLElement>): void {
   const step = { ArrowDown: 1, ArrowUp: -1 }[getKeyName(e)];
   if (step === undefined) return;
-  const rows = [...e.currentTarget.querySelectorAll<HTMLElement>('.list-row')];
+  const rows = [...e.currentTarget.querySelectorAll<HTMLElement>('.list-row, .item-head')];
   const at = rows.findIndex((row) => row === document.activeElement);
   e.preventDefault();
   rows[Math.min(Math.max(0, at + step), rows.length - 1)]?.focus();

@@ -5,7 +5,7 @@ import { Icon, type IconName } from '../art/icons.tsx';
 import { lazyScreen } from '../chat/lazy-screens.tsx';
 import { strings } from '../i18n/strings.ts';
 import { ActivityBadge } from '../notifications/slots.tsx';
-import { showSidebarView, type SidebarView, useSidebarView } from './sidebar-view.ts';
+import type { SidebarView } from './sidebar-view.ts';
 
 interface Tab {
   readonly view: SidebarView;
@@ -49,16 +49,26 @@ const TABS: readonly Tab[] = [
   },
 ];
 
-export function SidebarTabs(): ReactNode {
+/** Returns the tabs that this server offers to this user. */
+export function useTabs(): readonly Tab[] {
   const client = useClient();
   const features = useStore(client.features);
   const isGuest = useStore(client.me).kind === 'guest';
-  const current = useSidebarView();
-  const tabs = TABS.filter(
+  return TABS.filter(
     ({ view, feature }) =>
       (feature === undefined || features?.has(feature) !== false) &&
       !(isGuest && view === 'channels'),
   );
+}
+
+interface SidebarTabsProps {
+  readonly current: string;
+  readonly onSelect: (view: SidebarView) => void;
+}
+
+export function SidebarTabs({ current, onSelect }: SidebarTabsProps): ReactNode {
+  const features = useStore(useClient().features);
+  const tabs = useTabs();
   return (
     <div className="sidebar-tabs">
       {tabs.map(({ view, icon, Badge }) => (
@@ -67,7 +77,7 @@ export function SidebarTabs(): ReactNode {
           key={view}
           data-view={view}
           aria-current={view === current ? 'page' : undefined}
-          onClick={() => showSidebarView(view)}
+          onClick={() => onSelect(view)}
         >
           <Icon name={icon} />
           {strings.views[view]}

@@ -4,6 +4,8 @@
  * localStorage so that the page can read it synchronously.
  */
 
+import type { Layout } from '../chat/layout.ts';
+
 /** A text node, or an element with its attributes and children. */
 export type SerializedNode =
   | string
@@ -17,23 +19,27 @@ export interface Snapshot {
   readonly userId: string;
   /** Identifies the build and language, because both affect how the list is rendered. */
   readonly form: string;
+  readonly layout: Layout;
   /** The day that the displayed times are relative to. */
   readonly day: string;
   readonly parts: readonly SerializedNode[];
 }
 
 export const KEY = 'parley.list';
+/** The sidebar's sections, which include the names of the user's folders. */
+export const SECTIONS_KEY = 'parley.sections';
 const HTML = 'http://www.w3.org/1999/xhtml';
 const SVG = 'http://www.w3.org/2000/svg';
 
 export function clearSnapshot(): void {
   localStorage.removeItem(KEY);
+  localStorage.removeItem(SECTIONS_KEY);
 }
 
-/** Returns the list pane to insert into the page, or undefined if there is no snapshot for this user. */
-export function renderSnapshot(userId: string): DocumentFragment | undefined {
+/** Returns the list pane to insert into the page, or undefined if there is no snapshot for this user and layout. */
+export function renderSnapshot(userId: string, layout: Layout): DocumentFragment | undefined {
   const kept = parseMatchingSnapshot(localStorage.getItem(KEY), { userId, form: getBuildKey() });
-  if (kept === undefined) return undefined;
+  if (kept?.layout !== layout) return undefined;
   const list = document.createDocumentFragment();
   list.append(...kept.parts.map((part) => createNode(part, HTML)));
   if (kept.day !== getDayKey()) for (const time of list.querySelectorAll('.when')) time.remove();

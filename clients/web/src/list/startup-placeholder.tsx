@@ -4,16 +4,20 @@
  */
 import { type ReactNode, useLayoutEffect, useRef, useState } from 'react';
 import { Splash } from '../art/splash.tsx';
-import { openConversation, useRoute } from '../chat/route.ts';
+import type { Layout } from '../chat/layout.ts';
+import { openConversation, usePageRoute, useRoute } from '../chat/route.ts';
+import { readLayout } from '../settings/layout-choice.ts';
 import { renderSnapshot } from './snapshot.ts';
 
 export function StartupPlaceholder({ userId }: { userId: string }): ReactNode {
-  const [list] = useState(() => renderSnapshot(userId));
-  return list === undefined ? <Splash /> : <SnapshotList list={list} />;
+  const [layout] = useState(readLayout);
+  const [list] = useState(() => renderSnapshot(userId, layout));
+  return list === undefined ? <Splash /> : <SnapshotList list={list} layout={layout} />;
 }
 
-function SnapshotList({ list }: { list: DocumentFragment }): ReactNode {
+function SnapshotList({ list, layout }: { list: DocumentFragment; layout: Layout }): ReactNode {
   const selected = useRoute();
+  const isPage = usePageRoute() !== undefined && layout === 'workspace';
   const region = useRef<HTMLElement>(null);
   useLayoutEffect(() => {
     const node = region.current;
@@ -29,7 +33,11 @@ function SnapshotList({ list }: { list: DocumentFragment }): ReactNode {
       row.ariaCurrent = row.dataset['conversation'] === selected ? 'true' : null;
   }, [selected]);
   return (
-    <div className="shell" data-pane={selected === undefined ? 'list' : 'talk'}>
+    <div
+      className="shell"
+      data-layout={layout}
+      data-pane={selected === undefined && !isPage ? 'list' : 'talk'}
+    >
       <nav
         className="region region-list"
         ref={region}

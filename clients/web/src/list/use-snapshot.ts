@@ -2,6 +2,7 @@
 import type { Client } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type RefObject, useEffect } from 'react';
+import { useLayout } from '../chat/layout.ts';
 import { useIsReadOnly } from '../chat/use-title.ts';
 import { serializeElement, type CaptureMode } from './serialize-element.ts';
 import { clearSnapshotText, saveSnapshot } from './save-snapshot.ts';
@@ -10,8 +11,8 @@ import type { SerializedNode } from './snapshot.ts';
 /** This interval also limits how long deleted or expired text can remain in the snapshot. */
 const KEEP_EVERY_MS = 10_000;
 
-/** Transient elements: presence, typing indicators, connection status and open menus. */
-const FLEETING = '.there, .sr-only, .live, .status, .menu';
+/** Transient elements: presence, typing indicators, calls, connection status, and open menus and dialogs. */
+const FLEETING = '.there, .sr-only, .live, .status, .menu, [data-mark], dialog';
 
 /** Matches the text in a row. For encrypted conversations, this text is never saved outside the client's own storage. */
 const TEXT_SELECTOR = '.name, .preview, .flag b';
@@ -19,6 +20,7 @@ const TEXT_SELECTOR = '.name, .preview, .flag b';
 /** `isWanted` is true if the list shows all conversations, as it does at startup. */
 export function useSnapshot(box: RefObject<HTMLElement | null>, isWanted: boolean): void {
   const client = useClient();
+  const layout = useLayout();
   // Leave the snapshot to the tab that owns the data, because its state is more complete.
   const isReadOnly = useIsReadOnly();
   useEffect(() => {
@@ -26,7 +28,7 @@ export function useSnapshot(box: RefObject<HTMLElement | null>, isWanted: boolea
     const keep = (): void => {
       const parts = box.current === null ? undefined : captureTopRows(box.current, client);
       if (parts === undefined) clearSnapshotText();
-      else saveSnapshot(client.me.get().userId, parts);
+      else saveSnapshot(client.me.get().userId, layout, parts);
     };
     const timer = setInterval(keep, KEEP_EVERY_MS);
     // Save now, because a hidden page can be closed without firing any more events.
@@ -36,7 +38,14 @@ export function useSnapshot(box: RefObject<HTMLElement | null>, isWanted: boolea
       document.removeEventListener('visibilitychange', keep);
       clearSnapshotText();
     };
-  }, [box, client, isReadOnly, isWanted]);
+  }, [box, client, layout, isReadOnly, isWanted]);
+}
+
+/** Records when the live list replaces the snapshot. */
+export function useFirstRowMark(hasRows: boolean): void {
+  useEffect(() => {
+    if (hasRows) requestAnimationFrame(() => performance.mark('first-row'));
+  }, [hasRows]);
 }
 
 /** Returns the list pane with one screenful of rows, or undefined if the top of the list is not currently shown. */

@@ -9,6 +9,8 @@ import { ServerInvite } from '../account/server-invite.tsx';
 import { FlagAvatar } from '../art/flag.tsx';
 import { getDisplayName } from '../text/names.ts';
 import { strings } from '../i18n/strings.ts';
+import { useLayout } from '../chat/layout.ts';
+import { openPage } from '../chat/route.ts';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { showSidebarView } from './sidebar-view.ts';
 import { UserLabel } from './user-label.tsx';
@@ -29,6 +31,7 @@ export function Welcome({ onNewChat, onMessage }: WelcomeProps): ReactNode {
   const me = useStore(useClient().me);
   const rows = useConversationSearch('');
   const canBrowse = useHasFeature()('channels') && me.kind !== 'guest';
+  const showView = useLayout() === 'workspace' ? openPage : showSidebarView;
   const isNew = rows.length === 0;
   // Exclude users who already have a conversation, because they already appear in the list.
   const known = new Set([me.userId, ...rows.map((row) => row.peer)]);
@@ -55,11 +58,7 @@ export function Welcome({ onNewChat, onMessage }: WelcomeProps): ReactNode {
       )}
       {canBrowse && (
         <div className="welcome-acts">
-          <button
-            type="button"
-            className="button outline"
-            onClick={() => showSidebarView('channels')}
-          >
+          <button type="button" className="button outline" onClick={() => showView('channels')}>
             {strings.browseChannels}
           </button>
         </div>

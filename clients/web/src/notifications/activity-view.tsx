@@ -3,13 +3,16 @@ import type { ActivityEntry } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useMemo, useState } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
+import { useLayout } from '../chat/layout.ts';
 import { openConversation } from '../chat/route.ts';
 import { useTimes } from '../chat/use-times.tsx';
-import { useName, useTitle } from '../chat/use-title.ts';
+import { useName } from '../chat/use-title.ts';
 import { EmojiText } from '../emoji/lazy-emoji.tsx';
 import { strings } from '../i18n/strings.ts';
+import { MessageItem, PlaceName, StoredContent } from '../pages/message-item.tsx';
 import { QuoteText } from '../timeline/inline-text.tsx';
 import { useNotifications } from './current.ts';
+import { type ActivityGroup, groupActivity } from './group-activity.ts';
 
 const FILTERS = ['all', 'mention', 'reply', 'reaction'] as const;
 const SHOWN_AT_ONCE = 30;
@@ -26,6 +29,7 @@ export function ActivityView(): ReactNode {
     ({ kind }) =>
       filter === 'all' || filter === (kind === 'here' || kind === 'keyword' ? 'mention' : kind),
   );
+  const groups = groupActivity(items);
   const notes = {
     loading: strings.loading,
     failed: strings.activityFailed,
@@ -46,18 +50,18 @@ export function ActivityView(): ReactNode {
         ))}
       </div>
       <ul>
-        {items.slice(0, count).map((item) => (
-          <li key={item.key}>
+        {groups.slice(0, count).map((group) => (
+          <li key={group.at(-1)?.key}>
             <ActivityRow
-              item={item}
-              isNew={item.isUnread || fresh.has(item.key)}
-              isCurrent={item.key === opened}
+              group={group}
+              isNew={group.some((item) => item.isUnread || fresh.has(item.key))}
+              isCurrent={group.some((item) => item.key === opened)}
               onOpen={setOpened}
             />
           </li>
         ))}
       </ul>
-      {count < items.length && (
+      {count < groups.length && (
         <button
           type="button"
           className="link-button"
@@ -100,49 +104,66 @@ function useMarkRead(
 }
 
 interface ActivityRowProps {
-  readonly item: ActivityEntry;
+  readonly group: ActivityGroup;
   readonly isNew: boolean;
   readonly isCurrent: boolean;
   readonly onOpen: (key: string) => void;
 }
 
-function ActivityRow({ item, isNew, isCurrent, onOpen }: ActivityRowProps): ReactNode {
+function ActivityRow({ group, isNew, isCurrent, onOpen }: ActivityRowProps): ReactNode {
+  const [item] = group;
   const { conversationId, sequence, userId } = item;
   const client = useClient();
   const conversation = useMemo(() => client.conversation(conversationId), [client, conversationId]);
   const quote = useStore(useMemo(() => conversation.quote(sequence), [conversation, sequence]));
   const isGroup = useStore(conversation.info).kind === 'group';
-  const title = useTitle(conversation);
   const name = useName(userId) || strings.someone;
+  const userIds = [...new Set(group.map((each) => each.userId))];
+  const second = useName(userIds[1]) || strings.someone;
+  const names = userIds.length > 1 ? strings.reactors([name, second], userIds.length - 2) : name;
+  const { formatShort } = useTimes();
+  const open = (): void => {
+    onOpen(item.key);
+    openConversation(conversationId, sequence);
+  };
+  const context = (
+    <>
+      {strings.activityKinds[item.kind]}{' '}
+      <EmojiText text={[...new Set(group.map(({ emoji }) => emoji))].join(' ')} />
+      {isGroup && (
+        <>
+          {' '}
+          · <PlaceName conversation={conversation} />
+        </>
+      )}
+    </>
+  );
+  if (useLayout() === 'workspace')
+    return (
+      <MessageItem
+        sender={userId}
+        name={names}
+        timeMs={item.timeMs}
+        context={context}
+        isNew={isNew}
+        onOpen={open}
+      >
+        <StoredContent conversation={conversation} sequence={sequence} />
+      </MessageItem>
+    );
   return (
-    <button
-      type="button"
-      className="list-row"
-      aria-current={isCurrent}
-      onClick={() => {
-        onOpen(item.key);
-        openConversation(conversationId, sequence);
-      }}
-    >
+    <button type="button" className="list-row" aria-current={isCurrent} onClick={open}>
       <FlagAvatar id={userId} name={name} />
       <span className="name">
         <span className="clip" dir="auto">
-          {name}
+          {names}
         </span>
       </span>
       <span className="when" data-new={isNew}>
-        {useTimes().formatShort(item.timeMs)}
+        {formatShort(item.timeMs)}
         {isNew && <span className="sr-only"> {strings.unread}</span>}
       </span>
-      <span className="activity-context clip">
-        {strings.activityKinds[item.kind]} <EmojiText text={item.emoji ?? ''} />
-        {isGroup && (
-          <>
-            {' '}
-            · <bdi>{title}</bdi>
-          </>
-        )}
-      </span>
+      <span className="activity-context clip">{context}</span>
       <span className="preview clip" dir="auto">
         <QuoteText quote={quote} />
       </span>

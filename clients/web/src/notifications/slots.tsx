@@ -4,6 +4,7 @@ import { useClient, useStore } from '@parley/sdk/react';
 import { lazyModule } from '../chat/lazy-module.ts';
 import { loadRareStrings } from '../i18n/strings.ts';
 import { useNotifications } from './current.ts';
+import { groupActivity } from './group-activity.ts';
 
 const useNotifierModule = lazyModule(
   async () => (await Promise.all([import('./notifier.ts'), loadRareStrings()]))[0],
@@ -16,7 +17,7 @@ export function NotifierSlot(): ReactNode {
 }
 
 export function ActivityBadge(): ReactNode {
-  const count =
-    useStore(useNotifications()?.activity)?.items.filter(({ isUnread }) => isUnread).length ?? 0;
+  const items = useStore(useNotifications()?.activity)?.items ?? [];
+  const count = groupActivity(items.filter(({ isUnread }) => isUnread)).length;
   return count > 0 && <span className="badge tab-badge">{count}</span>;
 }

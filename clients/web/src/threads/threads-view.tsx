@@ -4,10 +4,12 @@ import { useClient, useConnection, useStore } from '@parley/sdk/react';
 import { type ReactNode, useMemo } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon } from '../art/icons.tsx';
+import { useLayout } from '../chat/layout.ts';
 import { openThreadPanel, useRoute, useThreadRoute } from '../chat/route.ts';
 import { useTimes } from '../chat/use-times.tsx';
 import { useName, useTitle } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
+import { PlaceName, StoredMessage } from '../pages/message-item.tsx';
 import { getFirstName } from '../text/names.ts';
 import { describeReason } from '../text/reason-text.ts';
 import { QuoteText } from '../timeline/inline-text.tsx';
@@ -16,12 +18,13 @@ export function ThreadsView(): ReactNode {
   const list = followedThreads(useClient());
   const { threads, hasMore, failed } = useStore(list);
   const isLive = useConnection().phase === 'live';
+  const Item = useLayout() === 'workspace' ? ThreadCard : ThreadRow;
   return (
     <div className="list-box thread-list">
       <ul>
         {threads?.map((thread) => (
           <li key={`${thread.conversationId}/${thread.root}`}>
-            <ThreadRow {...thread} />
+            <Item {...thread} />
           </li>
         ))}
       </ul>
@@ -43,6 +46,37 @@ export function ThreadsView(): ReactNode {
             {failed ? strings.retry : strings.moreThreads}
           </button>
         </div>
+      )}
+    </div>
+  );
+}
+
+/** The first message and the latest reply. */
+function ThreadCard({ conversationId, root, lastReply, summary }: FollowedThread): ReactNode {
+  const client = useClient();
+  const conversation = useMemo(() => client.conversation(conversationId), [client, conversationId]);
+  const { replyCount = 0, unreadCount = 0 } = summary;
+  const open = (): void => openThreadPanel(conversationId, root);
+  return (
+    <div className="page-group" data-thread={`${conversationId}/${root}`}>
+      <div className="page-bar">
+        <h2 className="grow clip">
+          <PlaceName conversation={conversation} />
+          <small> {strings.replies(replyCount)}</small>
+        </h2>
+        {unreadCount > 0 && <span className="badge">{strings.newReplies(unreadCount)}</span>}
+        <button type="button" className="link-button" onClick={open}>
+          {strings.viewThread}
+        </button>
+      </div>
+      <StoredMessage conversation={conversation} sequence={root} onOpen={open} />
+      {lastReply !== undefined && (
+        <StoredMessage
+          conversation={conversation}
+          sequence={lastReply}
+          isNew={unreadCount > 0}
+          onOpen={open}
+        />
       )}
     </div>
   );

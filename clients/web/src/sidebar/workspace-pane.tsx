@@ -1,0 +1,166 @@
+/** The workspace layout's sidebar. It connects the list to the route, the device's storage and the app's dialogs. */
+import { conversationSummaries } from '@parley/sdk';
+import { useClient, useMe, usePresence, useStore } from '@parley/sdk/react';
+import { type ReactNode, useLayoutEffect, useMemo, useRef, useState } from 'react';
+import { useWorkspace } from '../account/workspace.ts';
+import { FlagAvatar } from '../art/flag.tsx';
+import { Icon } from '../art/icons.tsx';
+import { lazyScreen } from '../chat/lazy-screens.tsx';
+import type { ListPaneProps } from '../chat/list-modules.ts';
+import { openPage, usePageRoute } from '../chat/route.ts';
+import { useHasFeature } from '../chat/use-feature.ts';
+import { TWO_REGIONS_PX, useMinWidth } from '../chat/use-min-width.ts';
+import { getAvailability } from '../chat/use-presence.ts';
+import { strings } from '../i18n/strings.ts';
+import { requestSearch } from '../list/search-request.ts';
+import { useTabs } from '../list/sidebar-tabs.tsx';
+import { useFirstRowMark, useSnapshot } from '../list/use-snapshot.ts';
+import { PageTabs } from '../pages/pages.tsx';
+import { findDuplicateNames, getDisplayName } from '../text/names.ts';
+import { buildSidebarItems } from './sections.ts';
+import { SidebarList } from './sidebar-list.tsx';
+import { useSavedSections } from './use-saved-sections.ts';
+
+export { Pages } from '../pages/pages.tsx';
+
+const WorkspaceMenu = lazyScreen(async () => (await import('./workspace-menu.tsx')).WorkspaceMenu);
+
+export function ListPane(props: ListPaneProps): ReactNode {
+  const { selected, listed } = props;
+  const client = useClient();
+  const summaries = useStore(useMemo(() => conversationSummaries(client), [client]));
+  const { collapsed, folders, toggle } = useSavedSections();
+  const items = useMemo(
+    () => buildSidebarItems(summaries, { folders, collapsed, selected, nowMs: Date.now() }),
+    [summaries, folders, collapsed, selected],
+  );
+  const doubtful = useMemo(
+    () => findDuplicateNames(summaries.filter(({ isDirect }) => isDirect)),
+    [summaries],
+  );
+  useLayoutEffect(() => {
+    listed.current = items.filter((item) => item.is === 'conversation');
+    return () => {
+      listed.current = undefined;
+    };
+  }, [listed, items]);
+  const box = useRef<HTMLDivElement>(null);
+  useSnapshot(box, true);
+  useFirstRowMark(summaries.length > 0);
+  const isGuest = useMe().kind === 'guest';
+  const browse = { label: strings.browseChannels, run: () => openPage('channels') };
+  const adders = {
+    channels: useHasFeature()('channels') ? browse : undefined,
+    direct: { label: strings.sidebar.newDirect, run: props.onNewChat },
+  };
+  return (
+    <>
+      <Header {...props} isGuest={isGuest} />
+      <PageLinks />
+      <SidebarList
+        box={box}
+        items={items}
+        doubtful={doubtful}
+        selected={selected}
+        adders={isGuest ? {} : adders}
+        onOpen={props.onOpen}
+        onToggle={toggle}
+      />
+      {props.prompts}
+      <OwnRow onClick={props.settings} />
+      <PageTabs />
+    </>
+  );
+}
+
+function Header(props: ListPaneProps & { readonly isGuest: boolean }): ReactNode {
+  const { name, logoUrl } = useWorkspace();
+  const [anchor, setAnchor] = useState<HTMLElement>();
+  return (
+    <>
+      <div className="side-head">
+        <h1>
+          <button
+            type="button"
+            className="side-row"
+            aria-haspopup="menu"
+            onClick={(e) => setAnchor(e.currentTarget)}
+          >
+            {logoUrl && <img src={logoUrl} alt="" />}
+            <bdi className="clip">{name || 'Parley'}</bdi>
+            <Icon name="next" size={11} />
+          </button>
+        </h1>
+        {!props.isGuest && (
+          <button
+            type="button"
+            className="side-row side-button"
+            title={strings.newConversation}
+            aria-label={strings.newConversation}
+            onClick={props.onNewChat}
+          >
+            <Icon name="write" size={18} />
+          </button>
+        )}
+      </div>
+      {anchor && <WorkspaceMenu {...props} anchor={anchor} onClose={() => setAnchor(undefined)} />}
+    </>
+  );
+}
+
+function PageLinks(): ReactNode {
+  const current = usePageRoute();
+  const features = useStore(useClient().features);
+  // On a phone, these are in the tab bar.
+  const isWide = useMinWidth(TWO_REGIONS_PX);
+  const tabs = useTabs().filter(({ view }) => isWide && view !== 'chats' && view !== 'channels');
+  return (
+    <div className="side-links">
+      <button
+        type="button"
+        className="side-row side-search"
+        aria-keyshortcuts="Control+K"
+        onClick={() => requestSearch()}
+      >
+        <Icon name="find" size={17} />
+        {strings.find}
+        <kbd aria-hidden="true">
+          {/Mac/.test(navigator.userAgent) ? '⌘' : strings.sidebar.ctrl} K
+        </kbd>
+      </button>
+      {[{ view: 'unread', icon: 'lines', Badge: undefined } as const, ...tabs].map(
+        ({ view, icon, Badge }) => (
+          <button
+            type="button"
+            key={view}
+            className="side-row"
+            data-view={view}
+            aria-current={view === current ? 'page' : undefined}
+            onClick={() => openPage(view)}
+          >
+            <Icon name={icon} size={17} />
+            {strings.views[view]}
+            {features && Badge && <Badge />}
+          </button>
+        ),
+      )}
+    </div>
+  );
+}
+
+function OwnRow({ onClick }: { readonly onClick: () => void }): ReactNode {
+  const me = useMe();
+  const there = getAvailability(usePresence([me.userId]).get(me.userId));
+  const name = getDisplayName(me);
+  return (
+    <button type="button" className="side-me" title={strings.settings} onClick={onClick}>
+      <FlagAvatar id={me.userId} name={name} size="small" status={there} />
+      <span className="stack">
+        <b className="clip">
+          <bdi>{name}</bdi>
+        </b>
+        <small className="clip">{me.statusText || strings.sidebar.setStatus}</small>
+      </span>
+    </button>
+  );
+}

@@ -1,0 +1,141 @@
+/** Measures the workspace layout with 300 conversations: switching between cached channels, and the first load. */
+import assert from 'node:assert/strict';
+import { gzipSync } from 'node:zlib';
+import { createChannel } from '@parley/sdk';
+import { after, before, describe, it } from 'mocha';
+import type { Browser, Page } from 'playwright-core';
+import { waitFor } from '../../core/testing/wait-for.ts';
+import { signUpClient, type SignedUpClient } from './api.ts';
+import { openBenchmarkBrowser } from './browser.ts';
+import { chooseWorkspaceLayout } from './layout.ts';
+import { RunningServer } from './running-server.ts';
+import { type Device, openDevice, signIn } from './user-actions.ts';
+
+const CONVERSATIONS = 300;
+/** The channels that are visited. Each has more messages than a timeline first loads. */
+const VISITED = 10;
+const MESSAGES = 60;
+const SWITCHES = 100;
+const PAUSE_MS = 150;
+
+describe('the workspace layout in a browser', function () {
+  this.timeout(400_000);
+  const server = new RunningServer({
+    PARLEY_REQUEST_RATE: '10000000',
+    PARLEY_FRAME_RATE: '1000000',
+    PARLEY_FRAME_BURST: '1000000',
+  });
+  const ids: string[] = [];
+  let browser: Browser;
+  let device: Device;
+  let page: Page;
+
+  before(async () => {
+    await server.start();
+    const ana = await signUpClient(server.url, 'ana', 'Ana Ruiz');
+    const bo = await signUpClient(server.url, 'bo', 'Bo Lind');
+    for (let i = 0; i < CONVERSATIONS; i++) {
+      const name = `team-${String(i).padStart(3, '0')}`;
+      const { id } = await createChannel(bo.client, { name, members: [ana.userId] });
+      if (i < VISITED) ids.push(id);
+    }
+    for (const id of ids) await fillChannel(id, [ana, bo]);
+    browser = await openBenchmarkBrowser();
+    device = await openDevice(browser, () => server.url);
+    page = await signIn(device, ana.username);
+    await chooseWorkspaceLayout(page);
+    await Promise.all([ana.client.stop(), bo.client.stop()]);
+    // Two of the lines are section headers.
+    await page
+      .locator(`li[aria-setsize="${CONVERSATIONS + 2}"]`)
+      .first()
+      .waitFor();
+  });
+
+  after(async () => {
+    await browser?.close();
+    await device?.proxy.stop();
+    await server.stop();
+  });
+
+  it('switches between cached channels (goal: 100 ms at P95)', async () => {
+    for (const id of ids) await measureSwitch(page, id);
+    const took: number[] = [];
+    for (let i = 0; i < SWITCHES; i++) {
+      await page.waitForTimeout(PAUSE_MS);
+      took.push(await measureSwitch(page, ids[i % VISITED] ?? ''));
+    }
+    took.sort((a, b) => a - b);
+    const [p50, p95, max] = [0.5, 0.95, 1].map((share) =>
+      Math.round(took[Math.ceil(share * SWITCHES) - 1] ?? Number.NaN),
+    );
+    process.stdout.write(
+      `      from click to painted messages: P50 ${p50} ms, P95 ${p95} ms, longest ${max} ms\n`,
+    );
+  });
+
+  it('loads the scripts and styles that the sidebar waits for (goal: 250 kB gzipped)', async () => {
+    const fresh = await device.context.newPage();
+    await page.close();
+    await (await device.context.newCDPSession(fresh)).send('Network.clearBrowserCache');
+    await fresh.addInitScript(() => localStorage.removeItem('parley.list'));
+    await fresh.goto('/');
+    await fresh.waitForFunction(() => performance.getEntriesByName('first-row').length > 0);
+    const files = await fresh.evaluate(() => {
+      const shownMs = performance.getEntriesByName('first-row')[0]?.startTime ?? 0;
+      return (performance.getEntriesByType('resource') as PerformanceResourceTiming[])
+        .filter(({ name, responseEnd }) => /\.(?:js|css)$/.test(name) && responseEnd <= shownMs)
+        .map(({ name, encodedBodySize }) => ({ name, encodedBodySize }));
+    });
+    assert.ok(files.length > 0);
+    let [gzipped, sent] = [0, 0];
+    for (const { name, encodedBodySize } of files) {
+      const { length } = gzipSync(await (await fetch(name)).bytes());
+      process.stdout.write(`      ${new URL(name).pathname} ${formatKb(length)}\n`);
+      gzipped += length;
+      sent += encodedBodySize;
+    }
+    process.stdout.write(
+      `      in total ${formatKb(gzipped)} gzipped, ${formatKb(sent)} as sent\n`,
+    );
+  });
+});
+
+function formatKb(bytes: number): string {
+  return `${(bytes / 1_000).toFixed(1)} kB`;
+}
+
+/** The last message contains the channel's ID, and both users have read it. */
+async function fillChannel(id: string, users: readonly SignedUpClient[]): Promise<void> {
+  let last = 0;
+  for (let i = 1; i <= MESSAGES; i++) {
+    const body = i === MESSAGES ? id : `Message ${i}${', and so on'.repeat(i % 12)}`;
+    const conversation = users[i % users.length]?.client.conversation(id);
+    last = (await conversation?.send({ text: { body } }).accepted)?.sequence ?? 0;
+  }
+  for (const { client } of users) {
+    const conversation = client.conversation(id);
+    await waitFor(() => conversation.info.get().head >= last, 'the last message');
+    conversation.markRead(last);
+  }
+}
+
+/** Returns the time from the click until the frame with the channel's last message has been painted. */
+function measureSwitch(page: Page, conversationId: string): Promise<number> {
+  return page.evaluate(
+    (id) =>
+      new Promise<number>((done) => {
+        const startMs = performance.now();
+        const checkFrame = (): void => {
+          const texts = document.querySelectorAll('.row[data-key] .text');
+          // A task that is posted from an animation frame runs after the paint.
+          if (texts[texts.length - 1]?.textContent === id)
+            setTimeout(() => done(performance.now() - startMs));
+          else requestAnimationFrame(checkFrame);
+        };
+        document.querySelector<HTMLElement>(`[data-conversation="${id}"]`)?.click();
+        requestAnimationFrame(checkFrame);
+      }),
+    conversationId,
+  );
+}
