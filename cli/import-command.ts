@@ -9,6 +9,7 @@ import { openArchive } from '../services/history/archive.ts';
 import type { ImportPort } from '../services/history/import-port.ts';
 import { ImportReport } from '../services/history/import-report.ts';
 import { Importer, type ImportedUser, type ImporterOptions } from '../services/history/importer.ts';
+import { LinkFetcher } from '../services/history/link-fetcher.ts';
 import {
   HISTORY_KINDS,
   readHistory,
@@ -36,12 +37,16 @@ interface ImportOptions extends JsonOption {
   readonly dryRun?: boolean;
   readonly enableGuests?: boolean;
   readonly addAuthors?: boolean;
+  readonly fetchFiles?: boolean;
 }
 
 type Input = Pick<
   ImporterOptions,
   'archive' | 'history' | 'source' | 'enableGuests' | 'addAuthors'
->;
+> & {
+  /** Returns undefined unless linked files are fetched. */
+  readonly createFetcher: (limits: ImportLimits) => LinkFetcher | undefined;
+};
 
 const EXIT_INCOMPLETE = 1;
 const CLAIMS_AT_ONCE = 200;
@@ -75,6 +80,10 @@ export function importCommand(): Command {
       '--add-authors',
       'make message authors members of any group that has no member list in the export',
     )
+    .option(
+      '--fetch-files',
+      'download the files, photos and custom emoji that a Slack export links to, using the token in SLACK_TOKEN if it is set',
+    )
     .option('--dry-run', 'report what would be imported and skipped, without making changes');
   return withJson(command).action(async (path: string, options: ImportOptions) => {
     if (options.links !== undefined) await checkWritable('--links', options.links);
@@ -88,7 +97,12 @@ export function importCommand(): Command {
       const { kind } = read;
       const source = options.source === undefined ? kind : `${kind} ${options.source}`;
       const { enableGuests = false, addAuthors = false } = options;
-      const input = { archive, history, source, enableGuests, addAuthors };
+      const createFetcher: Input['createFetcher'] = ({ mediaFileBytesMax: fileBytesMax }) => {
+        if (options.fetchFiles !== true) return undefined;
+        const { slackUrl } = loadSettings(command);
+        return new LinkFetcher({ token: process.env['SLACK_TOKEN'], fileBytesMax, slackUrl });
+      };
+      const input = { archive, history, source, enableGuests, addAuthors, createFetcher };
       const users = await callServer(command, (admin) =>
         options.dryRun === true
           ? dryRun(admin, input, { ...options, configured: loadSettings(command) })
@@ -116,8 +130,9 @@ async function runImport(
       'no server is running on this data directory: start it first',
     );
   await checkServer(admin, input, existing);
-  warnAboutRetention(input.history, await fetchLimits(admin));
-  const users = await importWithPort(admin, input, existing);
+  const limits = await fetchLimits(admin);
+  warnAboutRetention(input.history, limits);
+  const users = await importWithPort(admin, input, limits, existing);
   if (links !== undefined) await writeLinks(admin, links, users);
   return users;
 }
@@ -140,7 +155,7 @@ async function dryRun(
     );
   const limits = running ? await fetchLimits(admin) : configured;
   warnAboutRetention(input.history, limits);
-  return importWithPort(new DryRunPort(limits), input, existing);
+  return importWithPort(new DryRunPort(limits), input, limits, existing);
 }
 
 /** Throws if the import is not allowed to start. Has no side effects. */
@@ -165,15 +180,20 @@ async function checkServer(
 function importWithPort(
   port: ImportPort,
   input: Input,
+  limits: ImportLimits,
   existing: ImportOptions['existing'] = 'new',
 ): Promise<readonly ImportedUser[]> {
+  const fetchLinks = input.createFetcher(limits);
   const progress = new Progress('messages', input.history.spool.count);
   const importer = new Importer({
-    ...{ ...input, port, existing },
+    ...{ ...input, port, existing, fetchLinks },
     pause: (ms) => sleep(ms),
     onProgress: (messages) => progress.add(messages),
   });
-  return importer.run().finally(() => progress.end());
+  return importer.run().finally(() => {
+    progress.end();
+    fetchLinks?.stop();
+  });
 }
 
 async function fetchLimits(admin: AdminCalls): Promise<ImportLimits> {
@@ -219,11 +239,11 @@ async function writeLinks(
   users: readonly ImportedUser[],
 ): Promise<void> {
   const { url } = await admin.getStatus({});
-  const lines = ['username,name,link'];
+  const lines = ['username,name,link,email'];
   for (let i = 0; i < users.length; i += CLAIMS_AT_ONCE) {
     const some = users.slice(i, i + CLAIMS_AT_ONCE);
     const { codes } = await admin.createClaims({ userIds: some.map(({ userId }) => userId) });
-    for (const [at, { username, displayName }] of some.entries()) {
+    for (const [at, { username, displayName, email = '' }] of some.entries()) {
       const code = codes[at] ?? '';
       const query = new URLSearchParams({ invite: code, username }).toString();
       if (code !== '')
@@ -232,6 +252,7 @@ async function writeLinks(
             /^\w/.test(username) ? username : escapeCell(username),
             escapeCell(displayName),
             `${url}/?${query}`,
+            escapeCell(email),
           ].join(','),
         );
     }

@@ -12,9 +12,16 @@ interface ImportSummary {
   readonly conversations: number;
   readonly messages: number;
   readonly counts: ImportReport['counts'];
+  readonly linked: ImportReport['linked'];
   readonly leftOut: readonly ReportEntry[];
   /** False if anything unexpected was skipped. */
   readonly complete: boolean;
+}
+
+interface SummaryOptions {
+  readonly dryRun?: boolean;
+  readonly fetchFiles?: boolean;
+  readonly links?: string;
 }
 
 export function buildSummary(
@@ -22,9 +29,9 @@ export function buildSummary(
   report: ImportReport,
   newAccounts: number,
 ): ImportSummary {
-  const { counts, entries: leftOut, isComplete: complete } = report;
+  const { counts, linked, entries: leftOut, isComplete: complete } = report;
   return {
-    ...{ kind, newAccounts, counts, leftOut, complete },
+    ...{ kind, newAccounts, counts, linked, leftOut, complete },
     people: counts.people.imported,
     conversations: counts.conversations.imported,
     messages: counts.messages.imported,
@@ -32,9 +39,10 @@ export function buildSummary(
 }
 
 export function printSummary(
-  { people: users, newAccounts, conversations, messages, counts, leftOut, complete }: ImportSummary,
-  { dryRun = false, links }: { readonly dryRun?: boolean; readonly links?: string },
+  { people: users, newAccounts, conversations, messages, counts, ...summary }: ImportSummary,
+  { dryRun = false, fetchFiles = false, links }: SummaryOptions,
 ): void {
+  const { linked, leftOut, complete } = summary;
   const rows = ITEM_KINDS.map((kind) => {
     const { read, imported, skipped } = counts[kind];
     return [kind, ...[read, imported, skipped].map(String)];
@@ -55,9 +63,19 @@ export function printSummary(
   );
   const all = `${pluralize(messages, 'message')} in ${pluralize(conversations, 'conversation')} from ${users} users`;
   printOutput(dryRun ? `Would import ${all}. Nothing was changed.` : `Imported ${all}.`);
+  const found = Object.entries(linked).filter(([, each]) => each.found > 0);
+  const listed = found
+    .map(([kind, each]) => `${kind}: ${fetchFiles ? `${each.fetched} of ` : ''}${each.found}`)
+    .join(', ');
+  if (found.length > 0 && fetchFiles)
+    printMessage(`${dryRun ? 'Would fetch' : 'Fetched'} linked ${listed}.`);
+  else if (found.length > 0)
+    printMessage(
+      `The export only links to some content (${listed}). To download it, use --fetch-files on the first import.`,
+    );
   if (newAccounts > 0 && links === undefined)
     printMessage(
-      `${pluralize(newAccounts, 'account')} created. To let users set their passwords, run this command again with --links people.csv, or use "user reset-password".`,
+      `${pluralize(newAccounts, 'account')} created. To let users set their passwords, send their invitations from the admin console, or run this command again with --links people.csv.`,
     );
   if (!complete)
     printMessage(

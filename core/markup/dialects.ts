@@ -8,8 +8,8 @@ import { TextWriter, type FormattedText } from './text-writer.ts';
 export interface NameResolver {
   /** Returns a user's display name, undefined if no user has this key, or '' if the user exists but the name is unknown. */
   readonly getUserName: (key: string) => string | undefined;
-  /** Slack refers to channels by id. */
-  readonly getChannelName?: (key: string) => string | undefined;
+  /** Slack refers to channels by ID, and Mattermost by name. A result with a `conversation` key becomes a link. */
+  readonly findChannel?: (key: string) => { name: string; conversation?: string } | undefined;
   readonly emoji: EmojiNames;
   /** True if `<!here>`, `<!channel>`, `<!everyone>` and `<!subteam^ugr_…>` are mentions. Otherwise they are plain text. */
   readonly mentionsAll?: boolean;
@@ -27,6 +27,7 @@ const MARKDOWN_LINK =
 const AUTOLINK = /<(https?:\/\/[^\s<>]+)>/iy;
 /** Excludes `git@host`, `@scope/package` and `@user@server`. */
 const AT_NAME = /(?<![\p{sc=Latn}\d_@])@([a-z\d._-]{1,100})(?![\p{sc=Latn}\d._@-]|\/\w)/iuy;
+const CHANNEL_NAME = /(?<![\w~/])~([a-z\d](?:[a-z\d_-]{0,62}[a-z\d])?)(?![a-z\d])/y;
 /** The text that Mattermost's /shrug command produces. */
 const SHRUG = '¯\\\\\\_(ツ)\\_/¯';
 
@@ -121,7 +122,11 @@ export class DialectWriter {
   }
 
   channel(key: string, label = ''): void {
-    this.#out.write(`#${label.replace(/^#/, '') || (this.#names.getChannelName?.(key) ?? key)}`);
+    const { name = label.replace(/^#/, '') || key, conversation } =
+      this.#names.findChannel?.(key) ?? {};
+    const write = (): void => this.#out.write(`#${name}`);
+    if (conversation === undefined) write();
+    else this.#out.within({ type: 'channel', conversation }, write);
   }
 
   broadcast(range: string): void {
@@ -220,6 +225,12 @@ export class DialectWriter {
         return this.#markdownLinkAt(line, at);
       case '@':
         return this.#mentionAt(line, at);
+      case '~': {
+        const name = matchAt(CHANNEL_NAME, line, at)?.[1] ?? '';
+        return name === '' || this.#names.findChannel?.(name) === undefined
+          ? undefined
+          : { length: name.length + 1, write: () => this.channel(name) };
+      }
       default:
         return this.#emojiAt(line, at);
     }

@@ -8,6 +8,7 @@ export interface TextEntity {
   readonly offset: number;
   readonly length: number;
   readonly person?: string;
+  readonly conversation?: string;
   readonly userGroupId?: string;
   readonly url?: string;
   readonly language?: string;
@@ -49,7 +50,7 @@ export class TextWriter {
 
   /** Applies the entity to any text that `write` adds. */
   within(
-    entity: Pick<TextEntity, 'type' | 'userGroupId' | 'person' | 'url'>,
+    entity: Pick<TextEntity, 'type' | 'userGroupId' | 'person' | 'conversation' | 'url'>,
     write: () => void,
   ): void {
     const offset = this.#body.length + this.#separator.length;
@@ -122,9 +123,9 @@ function sliceEntities({ entities }: FormattedText, from: number, to: number): T
 /** A large number of links can exceed the message size limit even if their labels are short. */
 function computeFittingLength(entities: readonly TextEntity[], max: number): number {
   let bytes = 0;
-  for (const { offset, url = '', userGroupId, person: user } of entities) {
+  for (const { offset, url = '', userGroupId, person: user, conversation } of entities) {
     bytes += ENTITY_OVERHEAD_BYTES + Buffer.byteLength(url);
-    if ((user ?? userGroupId) !== undefined) bytes += USER_ID_BYTES;
+    if ((user ?? userGroupId ?? conversation) !== undefined) bytes += USER_ID_BYTES;
     if (bytes > ENTITY_BYTES_MAX && offset > 1) return offset;
   }
   return max;

@@ -165,6 +165,7 @@ export interface Config {
   readonly signupDomains: readonly string[];
   readonly signupsPerHour: number;
   readonly webhookPrivate: 'off' | 'on';
+  readonly slackUrl: string;
   readonly kafkaUrl: Secret;
   readonly pushContact: string;
   readonly pushPrivate: 'off' | 'on';
@@ -985,6 +986,12 @@ export const CONFIG_TABLE: ConfigTable = {
   webhookPrivate: choice(
     ['off', 'on'],
     'Whether webhooks (`parley webhook`) may use loopback addresses, private network addresses and unencrypted HTTP.',
+  ),
+  slackUrl: text(
+    '',
+    /^$|^https?:\/\/[^\s/?#]+$/,
+    'URL',
+    'For tests only: a mock of Slack, which receives the token of an import instead of Slack. If set, imports may also fetch files from private addresses and over HTTP.',
   ),
   kafkaUrl: {
     type: 'secret',

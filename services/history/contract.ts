@@ -10,6 +10,12 @@ export interface SourceUser {
   readonly isGone: boolean;
   /** True if the source system restricts this account to certain conversations. */
   readonly isGuest?: boolean;
+  /** Unverified. It is used only for the user's invitation. */
+  readonly email?: string;
+  readonly title?: string;
+  /** An IANA name, such as `Europe/Berlin`. */
+  readonly timeZone?: string;
+  readonly photo?: SourceFile;
 }
 
 export interface SourceMember {
@@ -91,9 +97,29 @@ export interface SourceText {
   readonly entities: readonly SourceEntity[];
 }
 
+export interface SourceLink {
+  /** The download URL. It can contain a token, so it must not appear in messages or reports. */
+  readonly url: string;
+  /** The URL that a message shows if the file is not fetched. */
+  readonly pageUrl?: string;
+  readonly sizeBytes?: number;
+}
+
+/** The size limit of an imported emoji image, before the server resizes it. */
+export const EMOJI_BYTES_MAX: number = 1024 * 1024;
+
+/** A custom emoji with either a path in the archive or a URL. */
+export interface SourceEmoji {
+  readonly name: string;
+  readonly path?: string;
+  readonly url?: string;
+}
+
 export interface SourceFile {
-  /** The path in the archive. */
+  /** The path in the archive. For a linked file, an identifier that is the same in every export. */
   readonly path: string;
+  /** Set if the export only links to the file. */
+  readonly link?: SourceLink;
   readonly name: string;
   readonly mimeType: string;
   readonly width?: number;
@@ -234,6 +260,7 @@ export interface HistorySink {
   person(user: SourceUser): void;
   conversation(conversation: SourceConversation): void;
   message(conversation: string, message: SourceMessage): void;
+  emoji(emoji: SourceEmoji): void;
   /** Reports an item that cannot be imported, and its location. */
   reportSkipped(what: string, where: string, loss?: SkipInfo): void;
 }

@@ -4,9 +4,10 @@
  */
 import { compareBytes } from '../../core/bytes.ts';
 import { splitIntoChunks } from '../../core/chunks.ts';
+import { ATTACHMENTS_MAX } from '../../api/common/limits.ts';
 import { SYSTEM_USER_ID } from '../../core/system-user.ts';
 import { ITEM_KINDS, countItems, type ItemKind, type SkipInfo } from './contract.ts';
-import { uploadFile, type UploadResult, type UploadOptions } from './file-upload.ts';
+import { NOT_FETCHED, uploadFile, type UploadResult, type UploadOptions } from './file-upload.ts';
 import type { ParsedHistory } from './read-history.ts';
 import { deriveConversationTag, deriveUnorderedName, buildRowName } from './row-names.ts';
 import { sendItems, type PendingItem } from './item-import.ts';
@@ -55,6 +56,7 @@ const CHARS_MAX = 1_000_000;
  * character.
  */
 const MESSAGE_CHARS_MAX = 4_000_000;
+const LINKS_KEPT = ' (the links are kept)';
 const QUOTAS: Readonly<Record<string, string>> = {
   pins: 'over the limit of 50 per conversation',
   reactions: 'over the limit of 20 different reactions per message',
@@ -96,12 +98,9 @@ export class ConversationImport {
       if (isWanted && message.duplicate === undefined)
         wanted.push({ id, place, where, followers, unfollowers });
       if (message.duplicate !== undefined) this.#skipDuplicate(message);
-      else if (resumeAt.length > 0 && compareBytes(name.subarray(8), resumeAt.subarray(8)) < 0) {
-        const what =
-          'messages that an earlier run processed (counted as imported, not checked again)';
-        history.report.note(what, message.where, { isExpected: true });
-        this.#recordImported(countItems(message));
-      } else {
+      else if (resumeAt.length > 0 && compareBytes(name.subarray(8), resumeAt.subarray(8)) < 0)
+        this.#recordProcessed(message);
+      else {
         await this.#addMembers(to, waiting, lastMs);
         await this.#add(
           to,
@@ -115,6 +114,30 @@ export class ConversationImport {
     history.references.setConversationId(key, to.conversationId);
     for (const some of splitIntoChunks(wanted, ROWS_MAX)) await this.#linkMessages(to, some, tag);
     return lastMs;
+  }
+
+  #recordProcessed(message: PlacedMessage): void {
+    const { history, fetchLinks } = this.#options;
+    const { where, files } = message;
+    const what = 'messages that an earlier run processed (counted as imported, not checked again)';
+    history.report.note(what, where, { isExpected: true });
+    const count = fetchLinks === undefined ? files.filter(({ link }) => link).length : 0;
+    this.#skip(`files ${NOT_FETCHED}${LINKS_KEPT}`, where, { kind: 'files', count, isExpected: true });
+    this.#recordImported({ ...countItems(message), files: files.length - count });
+  }
+
+  /**
+   * Returns true if the message is stored and its files need not be downloaded again. The files also determine an edit
+   * and the number of parts, either of which may still be missing.
+   */
+  async #hasStoredFiles(to: Destination, message: PlacedMessage, tag: Uint8Array): Promise<boolean> {
+    const { port, fetchLinks } = this.#options;
+    const { files, editTimeMs, place } = message;
+    if (fetchLinks === undefined || port.isDryRun === true || editTimeMs > 0) return false;
+    if (files.length > ATTACHMENTS_MAX || !files.some(({ link }) => link)) return false;
+    const timeMs = Math.floor(place.timeUs / 1000);
+    const find = [{ clientMessageId: buildRowName(tag, place), timeMs }];
+    return ((await port.importRows({ ...to, find })).sequences[0] ?? 0) > 0;
   }
 
   async #restrictUsers(to: Destination): Promise<void> {
@@ -197,11 +220,19 @@ export class ConversationImport {
     const { where, forwardedFrom = [] } = message;
     const sender = await this.#resolveSender(message.sender);
     const uploads: UploadResult[] = [];
+    const isStored = await this.#hasStoredFiles(to, message, tag);
     for (const file of message.files) {
-      const upload = await uploadFile(this.#options, sender, file);
+      const isLinked = file.link !== undefined;
+      const upload =
+        isStored && isLinked
+          ? { file, problem: 'of messages that an earlier run imported', isExpected: true }
+          : await uploadFile(this.#options, sender, file);
       uploads.push(upload);
-      if ('problem' in upload)
-        this.#skip(`files ${upload.problem}`, `${where}: ${file.path}`, { kind: 'files' });
+      if ('problem' in upload) {
+        const what = `files ${upload.problem}${isLinked && !isStored ? LINKS_KEPT : ''}`;
+        const loss = { kind: 'files', isExpected: upload.isExpected === true } as const;
+        this.#skip(what, `${where}: ${isLinked ? file.name : file.path}`, loss);
+      } else if (isLinked) this.#options.history.report.linked.files.fetched++;
     }
     const reactors = message.reactions.flatMap(({ people }) => people);
     const ids = await resolveKeys(this.#options, message.text, reactors.concat(forwardedFrom));

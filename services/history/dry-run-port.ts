@@ -48,6 +48,7 @@ const SEND_CONTEXT: Parameters<typeof prepareRow>[3] = {
 };
 
 export class DryRunPort implements ImportPort {
+  readonly isDryRun = true;
   readonly #limits: ImportLimits;
   /** File storage usage in bytes, by user ID. */
   readonly #usedBytes = new Map<string, number>();
@@ -69,6 +70,7 @@ export class DryRunPort implements ImportPort {
       userId: encodeId('usr', newRawId(1)),
       username: deriveUsername(user instanceof Uint8Array ? '' : (user.username ?? '')),
       made: false,
+      needsPhoto: true,
     })),
     taken: [],
   });

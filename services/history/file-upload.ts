@@ -5,22 +5,31 @@ import { encodeUuid } from '../../core/ids.ts';
 import { findFile, type Archive } from './archive.ts';
 import type { SourceFile } from './contract.ts';
 import { isTemporary, type ImportPort } from './import-port.ts';
+import type { LinkFetcher } from './link-fetcher.ts';
 import { deriveFileRequestId } from './row-names.ts';
 
 export interface UploadOptions {
   readonly port: ImportPort;
   readonly archive: Archive;
   readonly source: string;
+  readonly fetchLinks?: Pick<LinkFetcher, 'download' | 'listEmoji'> | undefined;
+}
+
+interface FileContent {
+  readonly sizeBytes: number;
+  readonly open: () => Promise<AsyncIterable<Uint8Array>>;
 }
 
 /** `file` contains the name and type that the file is stored under. `problem` is worded to complete the phrase "files …". */
 export type UploadResult =
   | { readonly file: SourceFile; readonly mediaId: string; readonly sizeBytes: number }
-  | { readonly file: SourceFile; readonly problem: string };
+  | { readonly file: SourceFile; readonly problem: string; readonly isExpected?: boolean };
 
 const MIME_TYPE = /^[a-z]+\/[a-z0-9][a-z0-9.+_-]{0,79}$/;
+export const NOT_FETCHED = 'that the export only links to';
+const TOO_LARGE = 'that are larger than PARLEY_MEDIA_FILE_BYTES_MAX';
 const LIMITS: Readonly<Record<string, string>> = {
-  PAYLOAD_TOO_LARGE: 'that are larger than PARLEY_MEDIA_FILE_BYTES_MAX',
+  PAYLOAD_TOO_LARGE: TOO_LARGE,
   QUOTA_EXCEEDED: 'that exceed their sender’s quota, PARLEY_MEDIA_USER_BYTES_MAX',
   MEDIA_TYPE: 'of a type that PARLEY_MEDIA_TYPES does not allow',
 };
@@ -33,25 +42,49 @@ const TYPES: Readonly<Record<string, string>> = {
   ...{ pdf: 'application/pdf', txt: 'text/plain', zip: 'application/zip' },
 };
 
-/** Only rejects if the server remains unavailable. */
+/** Only rejects if the server remains unavailable, or if fetching has stopped. */
 export async function uploadFile(
-  { port, archive, source }: UploadOptions,
+  options: UploadOptions,
   ownerUserId: string,
   given: SourceFile,
 ): Promise<UploadResult> {
+  const { port, archive, fetchLinks } = options;
   const name = normalizeFileName(given.name) || 'file';
-  const mimeType = getMimeType(given);
-  const file = { ...given, name, mimeType };
-  const path = findFile(archive, file.path);
-  if (path === undefined) return { file, problem: 'that are not in the export' };
-  const sizeBytes = archive.files.get(path) ?? 0;
+  const file = { ...given, name, mimeType: getMimeType(given) };
+  const store = (sizeBytes: number, open: FileContent['open']): Promise<UploadResult> =>
+    storeFile(options, ownerUserId, file, { sizeBytes, open });
+  const { link } = given;
+  if (link === undefined) {
+    const path = findFile(archive, file.path);
+    if (path === undefined) return { file, problem: 'that are not in the export' };
+    return store(archive.files.get(path) ?? 0, () => archive.open(path));
+  }
+  if (fetchLinks === undefined) return { file, problem: NOT_FETCHED, isExpected: true };
+  if (port.isDryRun === true) return store(link.sizeBytes || 1, () => archive.open(file.path));
+  const download = await fetchLinks.download(link);
+  if ('cause' in download) {
+    const problem =
+      download.kind === 'size' ? TOO_LARGE : `that were not fetched: ${download.cause}`;
+    return { file, problem, isExpected: download.kind === 'deleted' };
+  }
+  file.mimeType ||= getMimeType({ ...given, mimeType: download.mimeType });
+  return store(download.sizeBytes, async () => download.open()).finally(() => download.discard());
+}
+
+async function storeFile(
+  { port, source }: UploadOptions,
+  ownerUserId: string,
+  file: SourceFile,
+  { sizeBytes, open }: FileContent,
+): Promise<UploadResult> {
   if (sizeBytes === 0) return { file, problem: 'that are empty' };
+  const { name, mimeType } = file;
   const requestId = encodeUuid(deriveFileRequestId(source, `${ownerUserId} ${file.path}`));
   const request = { ownerUserId, requestId, name, mimeType, sizeBytes };
   try {
     const { mediaId, partBytes, missing } = await port.importFile(request);
     if (missing.length > 0)
-      for await (const { part, data } of splitParts(await archive.open(path), partBytes))
+      for await (const { part, data } of splitParts(await open(), partBytes))
         if (missing.includes(part)) await port.importFile({ ...request, part, data });
     return { file, mediaId, sizeBytes };
   } catch (thrown) {

@@ -7,6 +7,8 @@ type Call<Req, Res> = (request: Fields<Req>) => Promise<Plain<Res>>;
 
 /** Every call is idempotent. */
 export interface ImportPort {
+  /** True if the port stores nothing, so linked files need not be downloaded. */
+  readonly isDryRun?: boolean;
   readonly importPeople: Call<admin.ImportPeopleRequest, admin.ImportPeopleResponse>;
   readonly importConversation: Call<
     admin.ImportConversationRequest,
@@ -41,6 +43,7 @@ export function withRetries(port: ImportPort, pause: (ms: number) => Promise<voi
     }
   };
   return {
+    isDryRun: port.isDryRun === true,
     importPeople: (request) => retry(() => port.importPeople(request)),
     importConversation: (request) => retry(() => port.importConversation(request)),
     importRows: (request) => retry(() => port.importRows(request)),

@@ -10,6 +10,12 @@ export interface ItemCounts {
   skipped: number;
 }
 
+/** Counts content that the export only links to. In a dry run, `fetched` is the number that an import would request. */
+export interface LinkCounts {
+  found: number;
+  fetched: number;
+}
+
 export interface ReportEntry {
   /** A description of the affected items and the reason. */
   readonly what: string;
@@ -27,6 +33,13 @@ export class ImportReport {
     ...{ people: zeroCounts(), conversations: zeroCounts(), messages: zeroCounts() },
     ...{ files: zeroCounts(), reactions: zeroCounts(), pins: zeroCounts() },
   };
+  readonly linked: Readonly<Record<'files' | 'photos' | 'emoji', LinkCounts>> = {
+    files: { found: 0, fetched: 0 },
+    photos: { found: 0, fetched: 0 },
+    emoji: { found: 0, fetched: 0 },
+  };
+  /** The total size of the linked files, according to the export. */
+  linkedBytes = 0;
   readonly #entries = new Map<string, { count: number; places: string[]; expected: boolean }>();
 
   /** Records a problem, and counts the items as skipped if `loss` specifies their kind. */

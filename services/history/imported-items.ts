@@ -16,6 +16,7 @@ import type { UpdateThreadRequest } from '../../proto/gen/parley/client/v1/threa
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
 import { IMPORT_SESSION } from '../workspace/scheduling/schedule-table.ts';
 import type { NewUserGroup, UserGroupStore } from '../workspace/user-groups/contract.ts';
+import { EMOJI_BYTES_MAX } from './contract.ts';
 import { isTemporary } from './import-port.ts';
 import { callWorkspace, type WorkspacePort } from './workspace-port.ts';
 
@@ -72,6 +73,8 @@ async function storeItem(deps: ItemDependencies, item: Plain<admin.ImportedItem>
   // A follower may have left, or may be an imported author who was never a member.
   if (thread !== undefined)
     await followThread(deps, thread, caller).catch(ignore('NOT_A_MEMBER', 'CONVERSATION_UNKNOWN'));
+  if ((emoji?.image.length ?? 0) > EMOJI_BYTES_MAX)
+    throw badField('image', `must have at most ${EMOJI_BYTES_MAX} bytes`);
   if (emoji !== undefined) await workspace.emoji.importOne(emoji, userId);
   if (userData !== undefined)
     await callWorkspace(workspace, 'UserData.Put', { ...userData, ifRevision: 0 }, caller).catch(

@@ -11,8 +11,11 @@ import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { Archive } from './archive.ts';
 import type { SourceConversation, SourceMember, SourceUser } from './contract.ts';
 import { ConversationImport, type JoiningMember } from './conversation-import.ts';
+import { importEmoji } from './emoji-import.ts';
+import { uploadFile, type UploadOptions } from './file-upload.ts';
 import { isTemporary, withRetries, type ImportPort } from './import-port.ts';
 import { importItems, importUserGroups } from './item-import.ts';
+import { checkLinks } from './link-check.ts';
 import type { KeyResolver } from './message-content.ts';
 import type { ParsedHistory } from './read-history.ts';
 import { deriveGroupRequestId, TIME_US_MAX } from './row-names.ts';
@@ -31,6 +34,8 @@ export interface ImporterOptions {
   readonly enableGuests?: boolean;
   /** If the export does not list any members for a group, adds the authors of its messages as members. */
   readonly addAuthors?: boolean;
+  /** A `LinkFetcher`, which downloads the files, photos and emoji that the export only links to. */
+  readonly fetchLinks?: UploadOptions['fetchLinks'];
   readonly pause: (ms: number) => Promise<void>;
   /** Called with the number of messages processed. */
   readonly onProgress: (messages: number) => void;
@@ -41,10 +46,13 @@ export interface ImportedUser {
   readonly username: string;
   readonly displayName: string;
   readonly made: boolean;
+  readonly email?: string;
+  readonly needsPhoto?: boolean;
 }
 
 const USERS_AT_ONCE = 200;
 const CONVERSATIONS_AT_ONCE = 4;
+const PHOTOS_AT_ONCE = 4;
 const NAME_MAX = 100;
 const TOPIC_MAX = 250;
 const DESCRIPTION_MAX = 500;
@@ -84,6 +92,7 @@ export class Importer {
   /** Returns all active users with their accounts. */
   async run(): Promise<readonly ImportedUser[]> {
     const { history } = this.#options;
+    await checkLinks(this.#options);
     const people = [...history.people.values()];
     const active = people.filter((user) => isActive(toImportedPerson(user, this.#options)));
     for (const some of paginate(active, USERS_AT_ONCE)) this.#importUsers(some);
@@ -94,6 +103,10 @@ export class Importer {
     // Reminders refer to the messages of other conversations.
     await this.#importConversations(all.filter(({ remindersOf }) => remindersOf !== undefined));
     await importItems({ ...this.#options, ...this.#resolver });
+    const getImportBotId = (): Promise<string> => this.#getImportBotId();
+    await importEmoji({ ...this.#options, ...this.#resolver, getImportBotId });
+    for (const some of paginate(people, PHOTOS_AT_ONCE))
+      await Promise.all(some.map((user) => this.#importPhoto(user)));
     for (const user of people) await this.#reportUser(user);
     return users.filter((user) => user !== undefined);
   }
@@ -104,6 +117,18 @@ export class Importer {
         await this.#importConversation(next);
     };
     await Promise.all(Array.from({ length: CONVERSATIONS_AT_ONCE }, worker));
+  }
+
+  async #importPhoto(user: SourceUser): Promise<void> {
+    const { port, source, existing, history } = this.#options;
+    const account = await this.#users.get(user.key);
+    if (user.photo === undefined || account?.needsPhoto !== true) return;
+    const upload = await uploadFile(this.#options, account.userId, user.photo);
+    if ('problem' in upload)
+      return history.report.note(`profile photos ${upload.problem}`, user.username, WARNING);
+    const person = { ...toImportedPerson(user, this.#options), pictureMediaId: upload.mediaId };
+    await port.importPeople({ source, people: [person], existing });
+    if (user.photo.link !== undefined) history.report.linked.photos.fetched++;
   }
 
   async #reportUser({ key, username, isBot, isGuest, isGone }: SourceUser): Promise<void> {
@@ -133,12 +158,12 @@ export class Importer {
     const { port, source, existing } = this.#options;
     const shapes = users.map((user) => toImportedPerson(user, this.#options));
     const answer = port.importPeople({ source, people: shapes, existing });
-    for (const [i, { key, displayName }] of users.entries())
+    for (const [i, { key, displayName, email = '' }] of users.entries())
       this.#users.set(
         key,
         answer.then(({ accounts }) => {
           const account = accounts[i];
-          return account && { ...account, displayName };
+          return account && { ...account, displayName, email };
         }),
       );
   }
@@ -362,11 +387,12 @@ function isActive({ bot, gone }: Fields<admin.ImportedPerson>): boolean {
 
 /** Parley does not have guest accounts with passwords, and a full account can find and message anyone. */
 function toImportedPerson(
-  { key, username, displayName, isBot, isGone, isGuest }: SourceUser,
+  { key, username, displayName, isBot, isGone, isGuest, ...profile }: SourceUser,
   { enableGuests }: Pick<ImporterOptions, 'enableGuests'>,
 ): Fields<admin.ImportedPerson> {
   const gone = isGone || (isGuest === true && enableGuests !== true);
-  return { key, username, displayName, bot: isBot, gone };
+  const { email = '', title = '', timeZone = '' } = profile;
+  return { key, username, displayName, bot: isBot, gone, email, title, timeZone };
 }
 
 function paginate<T>(items: readonly T[], size: number): readonly (readonly T[])[] {

@@ -15,9 +15,11 @@ export interface PendingItem {
   readonly what: string;
   readonly where: string;
   readonly shape: Fields<admin.ImportedItem>;
+  /** True if a rejection is only a warning. */
+  readonly isOptional?: boolean;
 }
 
-interface ItemOptions extends UploadOptions, KeyResolver {
+export interface ItemOptions extends UploadOptions, KeyResolver {
   readonly history: ParsedHistory;
 }
 
@@ -88,8 +90,8 @@ export async function sendItems(
     const { refused, userGroupIds } = await port.importItems({ source, items });
     ids.push(...userGroupIds);
     for (const { row, reason, message } of refused) {
-      const { what = 'items', where = '' } = some[row] ?? {};
-      const isExpected = EXPECTED_REASONS.has(reason);
+      const { what = 'items', where = '', isOptional = false } = some[row] ?? {};
+      const isExpected = isOptional || EXPECTED_REASONS.has(reason);
       history.report.note(`${what} that were rejected: ${message} (${reason})`, where, {
         isExpected,
       });

@@ -52,8 +52,12 @@ class MattermostReader {
   readonly #directs = new Set<string>();
   readonly #names: NameResolver = {
     getUserName: (key) => this.#users.get(key),
+    findChannel: (name) => this.#findChannel(name),
     emoji: new EmojiNames(),
   };
+  readonly #teams = new Set<string>();
+  /** The team of the post that is being converted, or '' for a DM. */
+  #team = '';
 
   constructor(archive: Archive, sink: HistorySink) {
     this.#archive = archive;
@@ -63,14 +67,17 @@ class MattermostReader {
   readLine(line: Json, where: string): void {
     const type = getString(line, 'type');
     const record = getObject(line, type);
+    this.#team = getString(record, 'team');
+    if (type === 'channel') this.#teams.add(this.#team);
     if (type === 'user' || type === 'bot') this.#addUser(record, type === 'bot', where);
     else if (type === 'channel') this.#channels.set(getChannelKey(record, 'name'), record);
     else if (type === 'direct_channel') this.#ensureDirect(readMembers(record, 'members'));
     else if (type === 'post') this.#addPost(this.#ensureChannel(record, where), record, where);
     else if (type === 'direct_post') this.#addDirectPost(record, where);
     else if (type === 'emoji')
-      this.#sink.reportSkipped('custom emoji (messages and reactions show their names)', where, {
-        isExpected: true,
+      this.#sink.emoji({
+        name: getString(record, 'name').toLowerCase(),
+        path: this.#parseFile(record, 'image').path,
       });
     else if (!CONFIGURATION.test(type)) this.#sink.reportSkipped('lines of an unknown type', where);
   }
@@ -98,6 +105,15 @@ class MattermostReader {
     }
   }
 
+  /** Only channels that everyone can read become links. Other names stay as the author typed them. */
+  #findChannel(name: string): { name: string; conversation: string } | undefined {
+    const [onlyTeam = ''] = this.#teams;
+    const conversation = `${this.#team || onlyTeam}/${name}`;
+    const channel = this.#channels.get(conversation) ?? {};
+    if (this.#teams.size > 1 || getString(channel, 'type') !== 'O') return undefined;
+    return { name: getString(channel, 'display_name') || name, conversation };
+  }
+
   #addUser(user: Json, isBot: boolean, where: string): void {
     const username = getString(user, 'username').toLowerCase();
     if (username === '')
@@ -105,13 +121,18 @@ class MattermostReader {
     if (this.#users.has(username)) return;
     const full = `${getString(user, 'first_name')} ${getString(user, 'last_name')}`.trim();
     const displayName =
-      getString(user, 'nickname') || full || getString(user, 'display_name') || username;
+      full || getString(user, 'nickname') || getString(user, 'display_name') || username;
     this.#users.set(username, displayName);
     const isGone = getNumber(user, 'delete_at') > 0;
     const isGuest = [user, ...getObjects(user, 'teams')].some((each) =>
       GUEST.test(getString(each, 'roles')),
     );
-    this.#sink.person({ key: username, username, displayName, isBot, isGone, isGuest });
+    const photo = this.#parseFile(user, 'profile_image');
+    this.#sink.person({
+      ...{ key: username, username, displayName, isBot, isGone, isGuest },
+      ...(!isGone && { email: getString(user, 'email'), title: getString(user, 'position') }),
+      ...(!isGone && photo.path !== '' && { photo }),
+    });
     for (const team of getObjects(user, 'teams'))
       for (const channel of getObjects(team, 'channels')) {
         const key = `${getString(team, 'name')}/${getString(channel, 'name')}`;
@@ -237,8 +258,8 @@ class MattermostReader {
   }
 
   /** If the file is missing from the archive, the importer will report it. */
-  #parseFile(attachment: Json): SourceFile {
-    const given = getString(attachment, 'path').replace(/^\.?\//, '');
+  #parseFile(record: Json, field = 'path'): SourceFile {
+    const given = getString(record, field).replace(/^\.?\//, '');
     const path =
       findFile(this.#archive, given) ?? findFile(this.#archive, `data/${given}`) ?? given;
     return { path, name: given.split(/[/\\]/).at(-1) ?? '', mimeType: '' };

@@ -1,6 +1,6 @@
 /** Converts the content of a sent or scheduled message to the protocol's form. */
 import { text, utf8 } from '../../core/bytes.ts';
-import { joinLines, splitText } from '../../core/markup/text-writer.ts';
+import { joinLines, splitText, TextWriter } from '../../core/markup/text-writer.ts';
 import * as limits from '../../api/common/limits.ts';
 import { CODE_LANGUAGE, CONTENT_RULES } from '../../api/messages/content-rules.ts';
 import { getCodec, type Fields } from '../../proto/codec.ts';
@@ -84,17 +84,17 @@ export function buildContents(
 ): readonly Fields<TextMessage>[] {
   const { uploads, reportSkipped } = context;
   const attachments = uploads.filter((upload) => 'mediaId' in upload);
-  const entities = given.entities.filter(isValidEntity).map(normalizeLanguage);
-  if (entities.length < given.entities.length)
+  // A skipped file is replaced by its name, so that the message is still imported along with its replies and reactions.
+  const names = uploads.flatMap(({ file, ...upload }) =>
+    'problem' in upload ? [formatLink('📎', file.name, file.link?.pageUrl ?? '')] : [],
+  );
+  const joined: SourceText = names.length === 0 ? given : joinLines([given, ...names]);
+  const entities = joined.entities.filter(isValidEntity).map(normalizeLanguage);
+  if (entities.length < joined.entities.length)
     reportSkipped('messages with invalid links or formatting (the text is imported)', {
       isExpected: true,
     });
-  // A skipped file is replaced by its name, so that the message is still imported along with its replies and reactions.
-  const names = uploads.flatMap((upload) =>
-    'problem' in upload ? [{ body: `📎 ${upload.file.name}`, entities: [] }] : [],
-  );
-  const valid = { body: given.body, entities };
-  const written = names.length === 0 ? valid : joinLines([valid, ...names]);
+  const written = { body: joined.body, entities };
   const extras: Fields<TextMessage> = {
     ...(custom && { custom: { schema: custom.schema, data: Buffer.from(custom.data, 'base64') } }),
     ...(fallback !== undefined && { fallback }),
@@ -123,6 +123,15 @@ export function buildContents(
     if (bytes <= limits.CONTENT_BYTES_MAX && mentioned.size <= limits.MENTIONS_MAX) return whole;
   }
   return build(texts);
+}
+
+/** Returns `sign` and `name`, where the name is a link if `url` is a web address. */
+export function formatLink(sign: string, name: string, url: string): SourceText {
+  const writer = new TextWriter();
+  writer.write(`${sign} `);
+  if (/^https?:\/\//.test(url)) writer.within({ type: 'link', url }, () => writer.write(name));
+  else writer.write(name);
+  return writer.build();
 }
 
 function hasAllowedLength(body: string): boolean {

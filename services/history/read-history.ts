@@ -6,6 +6,7 @@ import {
   countItems,
   type SkipInfo,
   type SourceConversation,
+  type SourceEmoji,
   type SourceItem,
   type SourceMessage,
   type SourceUser,
@@ -30,6 +31,10 @@ const PARLEY_TYPES =
   /^(history|emoji|user_data|user_group|scheduled|(application_)?(person|conversation|message))$/;
 const MATTERMOST_TYPES = /^(version|team|channel|user|post|direct_channel|direct_post)$/;
 
+const SAMPLE_LINKS_MAX = 5;
+/** Limits the memory that made-up reactions can use. */
+const REACTION_EMOJI_MAX = 10_000;
+
 export class ParsedHistory implements HistorySink {
   readonly people: Map<string, SourceUser> = new Map();
   readonly conversations: Map<string, SourceConversation> = new Map();
@@ -37,6 +42,12 @@ export class ParsedHistory implements HistorySink {
   readonly userGroups: SourceUserGroup[] = [];
   readonly items: SourceItem[] = [];
   readonly references: References = new References();
+  readonly customEmoji: Map<string, SourceEmoji> = new Map();
+  /** The custom emoji that reactions use, as `:name:`. */
+  readonly reactionEmoji: Set<string> = new Set();
+  /** The download URLs of the first linked files. */
+  readonly sampleLinks: string[] = [];
+  isSlack = false;
   /** The server that wrote the export, if it was a Parley server. */
   fromServer = '';
   readonly report: ImportReport;
@@ -56,6 +67,7 @@ export class ParsedHistory implements HistorySink {
     }
     this.people.set(user.key, user);
     this.report.add('read', { people: 1 });
+    if (user.photo?.link !== undefined) this.report.linked.photos.found++;
   }
 
   conversation(conversation: SourceConversation): void {
@@ -77,8 +89,23 @@ export class ParsedHistory implements HistorySink {
     this.spool.add(conversation, message);
     this.references.add(parseReminder(message));
     this.report.add('read', countItems(message));
-    for (const { people: users } of message.reactions)
+    for (const { emoji, people: users } of message.reactions) {
       for (const user of users) if (user !== '') this.#reactors.add(user);
+      if (emoji.startsWith(':') && this.reactionEmoji.size < REACTION_EMOJI_MAX)
+        this.reactionEmoji.add(emoji);
+    }
+    for (const link of message.files.flatMap((file) => file.link ?? [])) {
+      this.report.linked.files.found++;
+      this.report.linkedBytes += link.sizeBytes ?? 0;
+      if (this.sampleLinks.length < SAMPLE_LINKS_MAX) this.sampleLinks.push(link.url);
+    }
+  }
+
+  /** The first emoji with a name is kept. */
+  emoji(emoji: SourceEmoji): void {
+    if (this.customEmoji.has(emoji.name)) return;
+    this.customEmoji.set(emoji.name, emoji);
+    if (emoji.url !== undefined) this.report.linked.emoji.found++;
   }
 
   userGroup(group: SourceUserGroup): void {
@@ -170,6 +197,7 @@ export async function readHistory(
   const kind = given ?? (await detectKind(archive, found));
   const lines = kind === 'mattermost' ? withoutDataFolder(found) : found;
   const history = new ParsedHistory(report);
+  history.isSlack = kind === 'slack';
   try {
     if (kind === 'slack') await readSlack(archive, history);
     else if (lines.length === 0)

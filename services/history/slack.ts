@@ -5,12 +5,13 @@
 import { convertAttachment, convertBlocks } from '../../core/markup/attachments.ts';
 import { convertMrkdwn, type NameResolver } from '../../core/markup/dialects.ts';
 import { EmojiNames } from '../../core/markup/emoji-names.ts';
-import { joinLines, toPlainText, TextWriter } from '../../core/markup/text-writer.ts';
+import { joinLines, toPlainText } from '../../core/markup/text-writer.ts';
 import { getNameVariants, type Archive } from './archive.ts';
 import {
   PRIVATE_CHANNEL_WARNING,
   type SourceConversation,
   type SourceFile,
+  type SourceLink,
   type SourceMember,
   type SourceMessage,
   type SourceUser,
@@ -29,8 +30,11 @@ import {
   getStrings,
   type Json,
 } from './json-fields.ts';
+import { formatLink } from './message-content.ts';
+import { parseEmojiList } from './slack-emoji.ts';
 
 const USERS_FILES = ['users.json', 'org_users.json'];
+const EMOJI_FILES = ['emoji.json', 'emojis.json'];
 /** Folders for `dms` are named after the conversation's ID. All other folders use its name. */
 const LISTS = ['channels', 'groups', 'mpims', 'dms'] as const;
 const DAY = /^(.+)\/(\d{4}-\d{2}-\d{2}[^/]*)\.json$/i;
@@ -73,13 +77,15 @@ class SlackReader {
   readonly #bots = new Map<string, string>();
   readonly #folders = new Map<string, string>();
   readonly #uploads = new Map<string, string>();
-  readonly #channels = new Map<string, string>();
+  readonly #channels = new Map<string, { readonly name: string; readonly isPublic: boolean }>();
   readonly #names: NameResolver = {
     getUserName: (key) => this.#users.get(key)?.displayName,
-    getChannelName: (key) => this.#channels.get(key),
+    findChannel: (key) => this.#findChannel(key),
     emoji: new EmojiNames(),
   };
   #hasSeveralWorkspaces = false;
+  /** The key of the conversation whose text is being converted. */
+  #current = '';
 
   constructor(archive: Archive, sink: HistorySink) {
     this.#archive = archive;
@@ -97,6 +103,7 @@ class SlackReader {
       for (const list of LISTS)
         for (const [i, entry] of (await this.#readList(`${root}${list}.json`)).entries())
           this.#addConversation({ root, list }, entry, `${root}${list}.json: entry ${i + 1}`);
+    for (const name of EMOJI_FILES) await this.#readEmoji(name);
     const days: string[] = [];
     for (const path of paths) {
       const id = (UPLOADED.exec(path) ?? ATTACHED.exec(path))?.[1];
@@ -110,6 +117,24 @@ class SlackReader {
         );
     }
     for (const path of days.sort()) await this.#readDay(path);
+  }
+
+  /** As in Slack, a message does not reveal the name of another private conversation. */
+  #findChannel(key: string): { name: string; conversation?: string } | undefined {
+    const channel = this.#channels.get(key);
+    if (channel === undefined) return undefined;
+    const { name, isPublic } = channel;
+    if (!isPublic && key !== this.#current) return { name: 'private-channel' };
+    return isPublic && !this.#hasSeveralWorkspaces ? { name, conversation: key } : { name };
+  }
+
+  /** Accepts the response of `emoji.list`, or only its `emoji` field. */
+  async #readEmoji(path: string): Promise<void> {
+    const value = this.#archive.files.has(path) ? await this.#readJson(path) : undefined;
+    if (value === undefined) return;
+    if (!isObject(value)) return this.#sink.reportSkipped('files that are not JSON objects', path);
+    const list = isObject(value['emoji']) ? value['emoji'] : value;
+    for (const emoji of parseEmojiList(list, this.#archive, this.#sink)) this.#sink.emoji(emoji);
   }
 
   /** A missing list is treated as empty, because exports of public channels contain fewer lists. */
@@ -163,9 +188,10 @@ class SlackReader {
     const profile = getObject(user, 'profile');
     const username = getString(user, 'name');
     const names = [
-      getString(profile, 'display_name'),
       getString(profile, 'real_name'),
       getString(user, 'real_name'),
+      `${getString(profile, 'first_name')} ${getString(profile, 'last_name')}`.trim(),
+      getString(profile, 'display_name'),
       username,
       key,
     ];
@@ -175,7 +201,10 @@ class SlackReader {
     const isGuest = ['is_restricted', 'is_ultra_restricted', 'is_stranger'].some(
       (flag) => user[flag] === true,
     );
-    this.#addUser({ key, username: username || key, displayName, isBot, isGone, isGuest });
+    this.#addUser({
+      ...{ key, username: username || key, displayName, isBot, isGone, isGuest },
+      ...(!isGone && readProfile(user)),
+    });
     const botId = getString(profile, 'bot_id');
     if (botId !== '') this.#bots.set(botId, key);
   }
@@ -209,7 +238,8 @@ class SlackReader {
     for (const spelling of [...getNameVariants(folder), key])
       if (spelling === folder || !this.#folders.has(root + spelling))
         this.#folders.set(root + spelling, key);
-    if (!isDirect) this.#channels.set(key, folder);
+    this.#channels.set(key, { name: folder, isPublic });
+    this.#current = key;
     const readField = (name: string): string =>
       toPlainText(convertMrkdwn(getString(getObject(entry, name), 'value').trim(), this.#names));
     if (isPublic && this.#hasSeveralWorkspaces)
@@ -243,6 +273,7 @@ class SlackReader {
       return this.#sink.reportSkipped('comments on canvases', path, { ...SKIPPED_MESSAGE, count });
     }
     const key = this.#folders.get(folder) ?? this.#addUnlisted(folder);
+    this.#current = key;
     for (const [i, entry] of (await this.#readList(path)).entries()) {
       const where = `${path}: message ${i + 1}`;
       const message = this.#parseMessage(entry, where);
@@ -320,7 +351,7 @@ class SlackReader {
     if (known === undefined) {
       const profile = getObject(entry, 'user_profile');
       const bot = getString(getObject(entry, 'bot_profile'), 'name') || username;
-      const shown = getString(profile, 'display_name') || getString(profile, 'real_name') || bot;
+      const shown = getString(profile, 'real_name') || getString(profile, 'display_name') || bot;
       this.#addUser({
         key: sender,
         username: getString(profile, 'name') || bot || sender,
@@ -358,13 +389,16 @@ class SlackReader {
     ).values()) {
       const path = this.#uploads.get(getString(file, 'id'));
       const name = getString(file, 'name') || getString(file, 'title') || 'file';
+      const link = readFileLink(file);
       if (path !== undefined) files.push(toSourceFile(path, name, file));
+      else if (link !== undefined)
+        files.push({ ...toSourceFile(`link ${getString(file, 'id')}`, name, file), link });
       else {
         const what = /^(tombstone|hidden_by_limit)$/.test(getString(file, 'mode'))
           ? 'files that were deleted in Slack or are hidden by its free plan'
           : 'files that are not in the export (the links are kept)';
         this.#sink.reportSkipped(what, `${where}: ${name}`, { kind: 'files', isExpected: true });
-        texts.push(formatFileLink('📎', name, getString(file, 'permalink')));
+        texts.push(formatLink('📎', name, getString(file, 'permalink')));
       }
     }
     return { text: joinLines(texts), files };
@@ -396,7 +430,7 @@ class SlackReader {
       text: hasText ? card['text'] : '',
       blocks: hasText ? [] : [...getObjects(card, 'blocks'), ...blocks],
     };
-    const heading = formatFileLink(
+    const heading = formatLink(
       '↪',
       author,
       getString(card, 'from_url') || getString(card, 'original_url'),
@@ -444,13 +478,26 @@ function toSourceFile(path: string, name: string, file: Json): SourceFile {
   return { path, name, mimeType: getString(file, 'mimetype'), ...size };
 }
 
-/** Direct file URLs contain the export's secret token, so the user-facing URL is used instead. */
-function formatFileLink(sign: string, name: string, url: string): SourceText {
-  const writer = new TextWriter();
-  writer.write(`${sign} `);
-  if (/^https?:\/\//.test(url)) writer.within({ type: 'link', url }, () => writer.write(name));
-  else writer.write(name);
-  return writer.build();
+/** Returns undefined for a file that Slack does not store, such as a Google document. */
+function readFileLink(file: Json): SourceLink | undefined {
+  const url = getString(file, 'url_private_download') || getString(file, 'url_private');
+  const isStored = file['is_external'] !== true && /^(hosted|snippet|)$/.test(getString(file, 'mode'));
+  if (url === '' || getString(file, 'id') === '' || !isStored) return undefined;
+  return { url, pageUrl: getString(file, 'permalink'), sizeBytes: getNumber(file, 'size') };
+}
+
+function readProfile(user: Json): Pick<SourceUser, 'email' | 'title' | 'timeZone' | 'photo'> {
+  const profile = getObject(user, 'profile');
+  // Users who have not uploaded a photo get a generated one.
+  const hasPhoto = profile['is_custom_image'] === true || 'image_original' in profile;
+  const sizes = hasPhoto ? ['image_512', 'image_192', 'image_original'] : [];
+  const url = sizes.map((name) => getString(profile, name)).find((each) => each !== '');
+  return {
+    email: getString(profile, 'email'),
+    title: getString(profile, 'title'),
+    timeZone: getString(user, 'tz'),
+    ...(url && { photo: { path: `photo ${url}`, name: 'photo', mimeType: '', link: { url } } }),
+  };
 }
 
 function italicize(text: SourceText = { body: '', entities: [] }): SourceText {

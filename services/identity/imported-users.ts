@@ -12,10 +12,11 @@ import { truncateLine } from '../../core/truncate-line.ts';
 import { normalizeUnicode } from '../../core/normalize-unicode.ts';
 import { buildAccountRow } from './accounts.ts';
 import type { AdministrationStore } from './administration-store.ts';
+import { fillProfile, needsPhoto, type ImportedProfile } from './imported-profile.ts';
 import { parseUserId } from './new-ids.ts';
 import type { AccountRow, AccountStore } from './ports.ts';
 
-export interface ImportedUser {
+export interface ImportedUser extends ImportedProfile {
   /** A stable identifier for the user in the source system. */
   readonly key: string;
   readonly username: string;
@@ -45,6 +46,7 @@ interface ImportedAccount {
   readonly username: string;
   /** False if the account already existed. */
   readonly made: boolean;
+  readonly needsPhoto?: boolean;
 }
 
 interface ImportDependencies {
@@ -81,9 +83,20 @@ export async function importUsers(
     const isSurelyKnown = known.has(userId);
     if (existing === '') {
       if (before !== undefined && !isSurelyKnown) taken.push(before.username);
-    } else if (before !== undefined && (isSurelyKnown || existing === 'same'))
-      accounts.push({ userId: before.userId, username: before.username, made: false });
-    else accounts.push(await createAccount(deps, userId, user));
+      continue;
+    }
+    const account =
+      before !== undefined && (isSurelyKnown || existing === 'same')
+        ? { userId: before.userId, username: before.username, made: false }
+        : await createAccount(deps, userId, user);
+    const [row] = await deps.accounts.findAccounts([account.userId]);
+    // After claiming the account, the user may have removed a title or photo that an earlier import set.
+    const isFillable =
+      row !== undefined &&
+      row.kind !== 'deleted' &&
+      (row.userId !== userId || (row.passwordHash === '' && row.lastSeenTimeMs === undefined));
+    if (isFillable) await fillProfile(deps, row, user);
+    accounts.push({ ...account, needsPhoto: isFillable && needsPhoto(row) });
   }
   return { accounts, taken };
 }

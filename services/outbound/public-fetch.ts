@@ -22,6 +22,8 @@ export interface PublicRequest {
    * validated in the same way as the original URL.
    */
   readonly redirectsMax?: number;
+  /** Receives the body of a response with status 200, which is then not kept in memory. It must not throw. */
+  readonly onData?: (chunk: Buffer, position: number) => void;
 }
 
 export interface PublicResponse {
@@ -30,6 +32,8 @@ export interface PublicResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly body: Buffer;
+  /** The number of body bytes received. */
+  readonly bytes?: number;
   /** True if the body was truncated. */
   readonly isCut: boolean;
 }
@@ -86,28 +90,31 @@ export class PublicFetch {
   }
 
   #send(request: PublicRequest, signal: AbortSignal): Promise<PublicResponse> {
-    const { url, method, headers, body, bytesMax } = request;
+    const { url, method, headers, body, bytesMax, onData } = request;
     const isTls = new URL(url).protocol === 'https:';
     return new Promise((done, fail) => {
       // Listen for the abort ourselves. Node only reports it once the request has a socket, not during a DNS lookup or
       // while the request is queued in the agent.
       signal.addEventListener('abort', () => fail(new Error('the request timed out')));
       signal.throwIfAborted();
+      let hasResponse = false;
       const outgoing = (isTls ? httpsRequest : httpRequest)(
         url,
         { method, headers: { ...headers }, agent: this.#agents[isTls ? 'https' : 'http'], signal },
         (response) => {
+          hasResponse = true;
           const chunks: Buffer[] = [];
           let bytes = 0;
           const end = (isCut: boolean): void =>
             done({
               ...{ url, status: response.statusCode ?? 0, headers: response.headers },
-              ...{ body: Buffer.concat(chunks).subarray(0, bytesMax), isCut },
+              ...{ body: Buffer.concat(chunks).subarray(0, bytesMax), bytes, isCut },
             });
           response.on('error', fail);
           response.on('end', () => end(false));
           response.on('data', (chunk: Buffer) => {
-            chunks.push(chunk);
+            if (onData !== undefined && response.statusCode === 200) onData(chunk, bytes);
+            else chunks.push(chunk);
             bytes += chunk.length;
             if (bytes <= bytesMax) return;
             end(true);
@@ -119,7 +126,7 @@ export class PublicFetch {
         // Retry if the host closed a keep-alive connection just as we reused it, since that does not mean that the host
         // is down.
         const wasClosed = outgoing.reusedSocket && 'code' in error && error.code === 'ECONNRESET';
-        if (wasClosed && !signal.aborted && !this.#isStopped)
+        if (wasClosed && !hasResponse && !signal.aborted && !this.#isStopped)
           this.#send(request, signal).then(done, fail);
         else fail(error);
       });
@@ -137,7 +144,7 @@ export function parseRetryAfter(header: string): number {
   return Number.isFinite(seconds) ? Math.min(Math.max(0, seconds), 24 * 3600) * 1000 : 0;
 }
 
-function getRedirectUrl({ status, headers, url }: PublicResponse): string | undefined {
+export function getRedirectUrl({ status, headers, url }: PublicResponse): string | undefined {
   const { location } = headers;
   if (!REDIRECTIONS.has(status) || location === undefined) return undefined;
   return URL.canParse(location, url) ? new URL(location, url).href : undefined;

@@ -42,7 +42,7 @@ export async function importSlackExport(
     [PARLEY, 'import', folder, '--existing', 'same', '--links', csv, ...options],
     { env: { ...CLEAN_ENV, PARLEY_DATA_DIR: dataDir } },
   );
-  const rows = readFileSync(csv, 'utf8').matchAll(/^(\w+),.*(\?\S+)/gm);
+  const rows = readFileSync(csv, 'utf8').matchAll(/^(\w+),.*(\?[^\s,]+)/gm);
   const links = new Map([...rows].map(([, username = '', query = '']) => [username, query]));
   return { output: stdout + stderr, links };
 }

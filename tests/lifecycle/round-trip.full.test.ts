@@ -92,7 +92,7 @@ describe('an export that is imported on a second server', function () {
     assert.equal(exported.code, 0, exported.stderr);
     exportOutput = exported.stderr;
     leftOut = await runImport('--links', links);
-    for (const [link] of readFileSync(links, 'utf8').matchAll(/http\S+/g)) {
+    for (const [link] of readFileSync(links, 'utf8').matchAll(/http[^\s,]+/g)) {
       const { username = '', invite: inviteCode } = Object.fromEntries(new URL(link).searchParams);
       if (READERS.includes(username))
         users.set(

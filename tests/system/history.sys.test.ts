@@ -152,7 +152,7 @@ describe('imported history', function () {
     assert.equal(ran.status, 0, ran.output);
     assert.equal(ran.out, 'Imported 4 messages in 2 conversations from 3 users.\n');
     const [header, ana = '', bob] = readFileSync(links, 'utf8').split('\r\n');
-    assert.equal(header, '\ufeffusername,name,link');
+    assert.equal(header, '\ufeffusername,name,link,email');
     assert.match(bob ?? '', /^bob,"' =Bob",/);
     const link = new URL(ana.split(',')[2] ?? '');
     const [inviteCode, username] = ['invite', 'username'].map((name) =>

@@ -2,6 +2,7 @@
 import type { Archive } from '../archive.ts';
 import type {
   SourceConversation,
+  SourceEmoji,
   SourceItem,
   SourceMessage,
   SourceUser,
@@ -36,6 +37,7 @@ export class RecordingSink implements HistorySink {
   readonly messages: (SourceMessage & { readonly conversation: string })[] = [];
   readonly items: SourceItem[] = [];
   readonly userGroups: SourceUserGroup[] = [];
+  readonly customEmoji: SourceEmoji[] = [];
   readonly left: string[] = [];
   fromServer = '';
 
@@ -47,6 +49,9 @@ export class RecordingSink implements HistorySink {
   }
   message(conversation: string, message: SourceMessage): void {
     this.messages.push({ ...message, conversation });
+  }
+  emoji(emoji: SourceEmoji): void {
+    this.customEmoji.push(emoji);
   }
   item(item: SourceItem): void {
     this.items.push(item);

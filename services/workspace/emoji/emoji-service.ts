@@ -72,9 +72,10 @@ export class EmojiService implements WorkspaceService {
     }
   }
 
-  /** The creator may have been an admin on the other server, so only the server's limit applies. */
+  /** The creator may have been an admin on the other server, so only the server's limit applies. The caller limits the image's size. */
   async importOne(request: Plain<pb.CreateEmojiRequest>, userId: string): Promise<void> {
-    checkFields(request, REQUEST_RULES.CreateEmojiRequest);
+    const image = request.image.subarray(0, 1);
+    checkFields({ ...request, image }, REQUEST_RULES.CreateEmojiRequest);
     await this.#add(request, { uuid: toUuid('usr', userId), isAdmin: true });
   }
 
