@@ -140,6 +140,8 @@ class ActivityScan {
 
   /** Only the newest row for each user, message and emoji counts, so a removal hides the earlier reaction. */
   async #matchReaction(row: RowView): Promise<Fields<ActivityItem> | undefined> {
+    // Imported reactions are silent.
+    if (row.has(ROW_FLAG.silent)) return undefined;
     const target = await this.#loadTarget(row.target);
     if (target?.senderUserId !== this.#userId || target.deleted) return undefined;
     const { emoji = '', op } = contentCodec.decodeResponse(row.body).reaction ?? {};

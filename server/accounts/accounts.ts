@@ -170,6 +170,7 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
       erasedMs: config.erasedMs,
       mailer,
       publicUrl: config.publicUrl,
+      passwordsOff: config.passwords === 'off',
     });
     const { audit, settings, database, setup, keyedRequests } = opened;
     return {
@@ -380,6 +381,7 @@ async function connectAdministration(
     erasedMs: config.erasedMs,
     mailer: await loadMailer(config, NOOP_LOGGER),
     publicUrl: config.publicUrl,
+    passwordsOff: config.passwords === 'off',
   });
   const { audit, settings } = stores;
   return { administration, audit, settings, close };

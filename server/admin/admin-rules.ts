@@ -163,6 +163,11 @@ const RULES: Rules = {
   importItems: { ...bulkRule('source'), isGrave: true },
   endImport: sensitiveRule('conversationId', ['closed']),
   createClaims: sensitiveRule('', ['userIds']),
+  listClaims: readRule(),
+  mailClaims: sensitiveRule('', ['userIds', 'resend']),
+  revokeClaim: writeRule('userId'),
+  // Do not record the address, because the audit log is retained after an account is erased.
+  setClaimEmail: sensitiveRule('userId'),
   startExport: sensitiveRule('user', ['conversationId', 'held']),
   readExport: bulkRule('exportId'),
 

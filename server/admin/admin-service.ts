@@ -11,6 +11,7 @@ import type { GroupHandlers } from './groups.ts';
 import type { ApplicationRegistry } from '../../services/applications/registry.ts';
 import { addApplicationNames, applicationHandlers } from './application-service.ts';
 import { auditHandlers } from './audit-service.ts';
+import { claimHandlers } from './claim-service.ts';
 import { createUserHandlers } from './user-service.ts';
 import { createUserGroupHandlers, type UserGroupAccounts } from './user-group-service.ts';
 import { privacyHandlers } from './privacy-service.ts';
@@ -118,9 +119,7 @@ export function createAdminHandlers(options: AdminServiceOptions): AdminHandlers
     getProjections: async (request) => requireProjections(options).getProjections(request),
     rebuildProjections: async (request) => requireProjections(options).rebuildProjections(request),
     importPeople: async (request) => (await options.administration()).importUsers(request),
-    createClaims: async ({ userIds }) => ({
-      codes: await (await options.administration()).createClaimCodes(userIds),
-    }),
+    ...claimHandlers(options.administration),
     importConversation: async (request) => requireHistory(options).importConversation(request),
     importRows: async (request) => requireHistory(options).importRows(request),
     importFile: async (request) => requireHistory(options).importFile(request),

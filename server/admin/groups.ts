@@ -14,11 +14,12 @@ import { foldName } from '../../services/identity/text-rules.ts';
 import type { BrokerReader } from '../broker-client/broker-reader.ts';
 import { ANONYMOUS_CALLER } from '../../services/identity/nobody.ts';
 import type { AdminHandlers } from '../../services/admin/admin-calls.ts';
+import { countMessages } from './message-count.ts';
 
 export type GroupHandlers = Pick<AdminHandlers, 'listGroups' | 'getGroup'>;
 
 interface GroupServiceOptions {
-  readonly broker: Pick<BrokerReader, 'standing' | 'readDetails'>;
+  readonly broker: Pick<BrokerReader, 'standing' | 'readDetails' | 'pages'>;
   readonly applications: Pick<ApplicationDirectory, 'get'>;
   readonly shards: ShardCount;
   readonly identity: Pick<IdentityService, 'getUsers'>;
@@ -72,8 +73,9 @@ export class GroupService implements GroupHandlers {
   };
 
   readonly getGroup = async ({
-    conversationId,
-  }: Plain<pb.GetGroupRequest>): Promise<GroupDetails> => {
+    conversationId = '',
+    countMessages: isCounted,
+  }: Partial<Plain<pb.GetGroupRequest>>): Promise<GroupDetails> => {
     const raw = parseId('cnv', conversationId, 'conversationId');
     const found = await this.#options.broker.standing.standing(raw, {
       through: 0,
@@ -89,7 +91,10 @@ export class GroupService implements GroupHandlers {
         ids.slice(i, i + USERS_AT_ONCE),
       ))
         names.set(user.userId, user);
+    const { broker, clock } = this.#options;
+    const range = { ...found.conversation, first: found.first };
     return {
+      ...(isCounted === true && (await countMessages({ pages: broker.pages, clock }, raw, range))),
       group: (await this.#describeGroup(raw, found.conversation)).group,
       members: found.members.map(({ role, joinTimeMs }, i) => {
         const userId = ids[i] ?? '';

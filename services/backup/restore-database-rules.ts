@@ -110,6 +110,7 @@ export const MERGE_RULES: Readonly<Record<DurableTable, MergeRule>> = {
   key_packages: keepNewest(),
   recovery_codes: keepNewest(),
   signup_codes: keepNewest(),
+  account_claims: keepNewest(),
   setup_codes: keepNewest(),
   app_revocations: keepNewest(),
   applications: merge(mergeApplications),

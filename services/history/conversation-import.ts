@@ -122,7 +122,11 @@ export class ConversationImport {
     const what = 'messages that an earlier run processed (counted as imported, not checked again)';
     history.report.note(what, where, { isExpected: true });
     const count = fetchLinks === undefined ? files.filter(({ link }) => link).length : 0;
-    this.#skip(`files ${NOT_FETCHED}${LINKS_KEPT}`, where, { kind: 'files', count, isExpected: true });
+    this.#skip(`files ${NOT_FETCHED}${LINKS_KEPT}`, where, {
+      kind: 'files',
+      count,
+      isExpected: true,
+    });
     this.#recordImported({ ...countItems(message), files: files.length - count });
   }
 
@@ -130,7 +134,11 @@ export class ConversationImport {
    * Returns true if the message is stored and its files need not be downloaded again. The files also determine an edit
    * and the number of parts, either of which may still be missing.
    */
-  async #hasStoredFiles(to: Destination, message: PlacedMessage, tag: Uint8Array): Promise<boolean> {
+  async #hasStoredFiles(
+    to: Destination,
+    message: PlacedMessage,
+    tag: Uint8Array,
+  ): Promise<boolean> {
     const { port, fetchLinks } = this.#options;
     const { files, editTimeMs, place } = message;
     if (fetchLinks === undefined || port.isDryRun === true || editTimeMs > 0) return false;

@@ -27,6 +27,7 @@ class Recorder {
   readonly #usernames = new Map<string, string>();
   readonly #server = new DryRunPort(LIMITS);
   readonly port: ImportPort = {
+    isDryRun: true,
     importFile: (request) => this.#server.importFile(request),
     importItems: (request) => this.#server.importItems(request),
     endImport: (request) => this.#server.endImport(request),
@@ -201,8 +202,44 @@ describe('the summary of an import', () => {
     assert.match(reasons, /1 messages whose sender is missing/);
   });
 
-  it('counts Mattermost’s custom emoji as a warning', async () => {
-    const emoji = ['a', 'b'].map((name) => ({ type: 'emoji', emoji: { name } }));
+  const file = {
+    id: 'F1',
+    name: 'a.txt',
+    size: 5,
+    url_private: 'https://x/?t=xoxe-1',
+    permalink: 'https://x/F1',
+  };
+  const LINKING = {
+    'users.json': [{ id: 'U1', name: 'ana', profile: { image_original: 'https://x/ana.png' } }],
+    'channels.json': [{ id: 'C1', name: 'general', members: ['U1'] }],
+    'emoji.json': { shipit: 'https://x/shipit.png' },
+    'general/2020-01-01.json': [{ user: 'U1', text: 'see', ts: '1577836800', files: [file] }],
+  };
+
+  it('counts linked content, and keeps the links unless fetching is on', async () => {
+    const { report, texts } = await run(LINKING);
+    const counts = { found: 1, fetched: 0 };
+    assert.deepEqual(report.linked, { files: counts, photos: counts, emoji: counts });
+    assert.deepEqual([texts, report.linkedBytes, report.isComplete], [['see\n📎 a.txt'], 5, true]);
+    assert.doesNotMatch(JSON.stringify(report.entries), /xoxe/);
+  });
+
+  it('predicts what is fetched, and downloads only a sample to check the access', async () => {
+    const urls: string[] = [];
+    const { report, reasons } = await run(LINKING, {
+      fetchLinks: {
+        listEmoji: async () => undefined,
+        download: async ({ url }) => (urls.push(url), { kind: 'blocked', cause: 'denied' }),
+      },
+    });
+    const counts = { found: 1, fetched: 1 };
+    assert.deepEqual(report.linked, { files: counts, photos: counts, emoji: counts });
+    assert.deepEqual(urls, [file.url_private]);
+    assert.equal(reasons, '1 problems that stop the whole import');
+  });
+
+  it('counts Mattermost’s custom emoji without images as a warning', async () => {
+    const emoji = ['aa', 'bb'].map((name) => ({ type: 'emoji', emoji: { name } }));
     const { report, reasons } = await run({ 'a.jsonl': toJsonLines(...MATTERMOST, ...emoji) });
     assert.match(reasons, /2 custom emoji/);
     assert.equal(report.isComplete, true);

@@ -54,7 +54,8 @@ async function listEmoji({ history, archive, fetchLinks }: EmojiOptions): Promis
     for (const emoji of parseEmojiList(listed.emoji, archive, history)) history.emoji(emoji);
   else if (history.isSlack && history.customEmoji.size === 0)
     for (const name of history.reactionEmoji) {
-      const what = 'custom emoji in reactions, which appear as names (fetch them with a Slack token)';
+      const what =
+        'custom emoji in reactions, which appear as names (fetch them with a Slack token)';
       history.report.note(what, name, WARNING);
     }
   return [...history.customEmoji.values()];

@@ -24,7 +24,12 @@ class FakeServer implements ImportPort {
 
   readonly importPeople: ImportPort['importPeople'] = async ({ people: users = [], existing }) => {
     const keys = [...users].map((user) => (user instanceof Uint8Array ? '' : (user.key ?? '')));
-    const accounts = keys.map((key) => ({ userId: `usr_${key}`, username: key, made: true }));
+    const accounts = keys.map((key) => ({
+      userId: `usr_${key}`,
+      username: key,
+      made: true,
+      needsPhoto: false,
+    }));
     return existing === '' ? { accounts: [], taken: keys } : { accounts, taken: [] };
   };
 

@@ -8,7 +8,7 @@
  */
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { compareBytes, hex, sameBytes } from '../../core/bytes.ts';
-import { COMMAND_KIND } from '../../core/command.ts';
+import { COMMAND_KIND, COMMAND_OFFSET, SEND_FLAG } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
 import { ParleyError, getReasonRule, toParleyError } from '../../core/errors.ts';
 import {
@@ -387,7 +387,11 @@ export class Imports implements ImportHandlers {
   ): Promise<Uint8Array> {
     const { surroundings: context, media } = this.#options;
     const { send, caller } = prepareRow(request, row, target, context);
-    return send.command(await referenceFiles(send, caller, media));
+    const command = send.command(await referenceFiles(send, caller, media));
+    // Silent rows do not appear in Activity. Imported messages are already silent.
+    if (row.body?.reaction !== undefined)
+      command[COMMAND_OFFSET.flags] = (command[COMMAND_OFFSET.flags] ?? 0) | SEND_FLAG.silent;
+    return command;
   }
 
   #propose(

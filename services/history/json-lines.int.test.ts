@@ -75,6 +75,42 @@ describe('a Mattermost export', () => {
     );
   });
 
+  it('yields full names, profiles and custom emoji', async () => {
+    const names = { username: 'cy', nickname: 'C', first_name: 'Cy', last_name: 'Lind' };
+    const user = {
+      ...names,
+      email: 'cy@example.org',
+      position: 'CFO',
+      profile_image: 'users/1/p.png',
+    };
+    const emoji = { name: 'Ship', image: 'emoji/1/image' };
+    const kept = await parseMattermost([
+      { type: 'user', user },
+      { type: 'emoji', emoji },
+    ]);
+    const { displayName, email, title, photo } = kept.people[0] ?? {};
+    assert.deepEqual(
+      [displayName, email, title, photo?.path],
+      ['Cy Lind', 'cy@example.org', 'CFO', 'users/1/p.png'],
+    );
+    assert.deepEqual(kept.customEmoji, [{ name: 'ship', path: 'emoji/1/image' }]);
+  });
+
+  it('links only public channels', async () => {
+    const channel = { team: 'a', name: 'x1', display_name: 'Layoffs', type: 'P' };
+    const message = 'see ~town, ~x1, ~none and /~town';
+    const post = { team: 'a', channel: 'town', user: 'ann', message, create_at: 1000 };
+    const kept = await parseMattermost([
+      ...START,
+      { type: 'channel', channel },
+      { type: 'post', post },
+    ]);
+    assert.deepEqual(kept.messages[0]?.text, {
+      body: 'see #Town, ~x1, ~none and /~town',
+      entities: [{ type: 'channel', conversation: 'a/town', offset: 4, length: 5 }],
+    });
+  });
+
   it('keeps both the purpose and the header of a channel', async () => {
     const channel = { team: 'a', name: 'town', purpose: 'Plans', header: 'Q3' };
     const { conversations } = await parseMattermost([{ type: 'channel', channel }]);

@@ -149,10 +149,23 @@ describe('a Slack export', () => {
     );
   });
 
-  it('imports the included files, and links to all other files without secrets', async () => {
+  it('yields included and linked files, and links to external files without secrets', async () => {
     const files = [
       { id: 'F1', name: 'plan.png', mimetype: 'image/png' },
-      { id: 'F2', name: 'big.zip', url_private: 'https://x/?t=xoxe-1', permalink: 'https://x/F2' },
+      {
+        id: 'F2',
+        name: 'big.zip',
+        is_external: true,
+        url_private: 'https://x/?t=xoxe-1',
+        permalink: 'https://x/F2',
+      },
+      {
+        id: 'F3',
+        name: 'a.txt',
+        size: 5,
+        url_private: 'https://x/3?t=xoxe-1',
+        permalink: 'https://x/F3',
+      },
     ];
     const { messages, left } = await read({
       '__uploads/F1/plan.png': 'png',
@@ -160,12 +173,74 @@ describe('a Slack export', () => {
     });
     assert.deepEqual(messages[0]?.files, [
       { path: '__uploads/F1/plan.png', name: 'plan.png', mimeType: 'image/png' },
+      {
+        ...{ path: 'link F3', name: 'a.txt', mimeType: '' },
+        link: { url: 'https://x/3?t=xoxe-1', pageUrl: 'https://x/F3', sizeBytes: 5 },
+      },
     ]);
     assert.deepEqual(messages[0]?.text, {
       body: 'see\n📎 big.zip',
       entities: [{ type: 'link', url: 'https://x/F2', offset: 7, length: 7 }],
     });
     assert.equal(left.length, 1);
+  });
+
+  it('keeps the full name of a user with a nickname, and the profile of active users', async () => {
+    const profile = {
+      ...{ display_name: 'annie', real_name: 'Ana Ruiz', title: 'CTO', email: 'ana@example.org' },
+      ...{ is_custom_image: true, image_512: 'https://x/512.png' },
+    };
+    const { people } = await read({
+      'users.json': [
+        { id: 'U1', name: 'ana', tz: 'Europe/Madrid', profile },
+        { id: 'U2', name: 'bob', deleted: true, profile },
+        { id: 'U3', name: 'cy', profile: { display_name: 'Cy', image_512: 'https://x/generated' } },
+      ],
+    });
+    assert.deepEqual(
+      people.map((user) => [
+        user.displayName,
+        user.title,
+        user.timeZone,
+        user.email,
+        user.photo?.link?.url,
+      ]),
+      [
+        ['Ana Ruiz', 'CTO', 'Europe/Madrid', 'ana@example.org', 'https://x/512.png'],
+        ['Ana Ruiz', undefined, undefined, undefined, undefined],
+        ['Cy', '', '', '', undefined],
+      ],
+    );
+  });
+
+  it('links public channels, and names a private one only in its own messages', async () => {
+    const text = '<#C1|old-name> <#G1> <#G1|layoffs>';
+    const { messages } = await read({
+      'groups.json': [{ id: 'G1', name: 'layoffs', members: ['U1'] }],
+      'general/2014-05-13.json': [{ user: 'U1', text, ts: '1' }],
+      'layoffs/2014-05-13.json': [{ user: 'U1', text, ts: '2' }],
+    });
+    const entities = [{ type: 'channel', conversation: 'C1', offset: 0, length: 8 }];
+    assert.deepEqual(
+      messages.map((message) => message.text),
+      [
+        { body: '#general #private-channel #private-channel', entities },
+        { body: '#general #layoffs #layoffs', entities },
+      ],
+    );
+  });
+
+  it('yields the custom emoji of emoji.json, with or without the envelope of emoji.list', async () => {
+    const emoji = { ship: 'https://x/1', boat: 'alias:ship', cat2: 'https://x/2', yes: 'alias:+1' };
+    for (const list of [emoji, { ok: true, emoji }]) {
+      const { customEmoji, left } = await read({ 'emoji.json': list, 'emojis/cat2.gif': 'GIF' });
+      assert.deepEqual(customEmoji, [
+        { name: 'ship', url: 'https://x/1' },
+        { name: 'boat', url: 'https://x/1' },
+        { name: 'cat2', path: 'emojis/cat2.gif' },
+      ]);
+      assert.match(left.join(), /^yes: custom emoji without an image/);
+    }
   });
 
   it('is read as far as possible despite corrupt files, deleted channels and unexpected entries', async () => {

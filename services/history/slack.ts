@@ -481,7 +481,8 @@ function toSourceFile(path: string, name: string, file: Json): SourceFile {
 /** Returns undefined for a file that Slack does not store, such as a Google document. */
 function readFileLink(file: Json): SourceLink | undefined {
   const url = getString(file, 'url_private_download') || getString(file, 'url_private');
-  const isStored = file['is_external'] !== true && /^(hosted|snippet|)$/.test(getString(file, 'mode'));
+  const isStored =
+    file['is_external'] !== true && /^(hosted|snippet|)$/.test(getString(file, 'mode'));
   if (url === '' || getString(file, 'id') === '' || !isStored) return undefined;
   return { url, pageUrl: getString(file, 'permalink'), sizeBytes: getNumber(file, 'size') };
 }

@@ -43,6 +43,8 @@ interface AccountsOptions {
   readonly newcomers: SignupPolicy;
   readonly factors: Pick<TwoFactorService, 'enforce'>;
   readonly acts: Pick<AccountAudit, 'recordSignUp'>;
+  /** Called after the code with this hash has set an imported account's first password. */
+  readonly onClaimed?: (userId: UserId, codeHash: Uint8Array) => Promise<void>;
   /**
    * A dummy password hash with the current cost parameters. We verify against it when the username is unknown, so that
    * the response time does not reveal whether the account exists.
@@ -142,9 +144,11 @@ export class Accounts {
     if (row === undefined || row.passwordHash !== '' || !inviteCode) return undefined;
     const { store, passwords } = this.#options;
     rejectCommonPassword(password, { username: row.username });
-    if (!(await store.consumeSignupCode(hashClaimCode(row.userId, inviteCode)))) return undefined;
+    const codeHash = hashClaimCode(row.userId, inviteCode);
+    if (!(await store.consumeSignupCode(codeHash))) return undefined;
     const passwordHash = await passwords.hash(password);
     const isFirst = await store.setPasswordHash(row.userId, { replaced: '', passwordHash });
+    if (isFirst) await this.#options.onClaimed?.(row.userId, codeHash);
     return isFirst ? { ...row, passwordHash } : undefined;
   }
 

@@ -20,6 +20,9 @@ export interface UserPage {
   /** Part of a name, folded with `foldName`. An empty string matches all users. */
   readonly search: string;
   readonly disabledOnly: boolean;
+  readonly unclaimedOnly?: boolean;
+  /** Ignored if there are too many names to decrypt. */
+  readonly sortByName?: boolean;
 }
 
 export type UserSelector = { userId: UserId } | { username: string } | AppReference;
@@ -35,6 +38,8 @@ export interface UserRecord {
   readonly role: UserRole;
   /** Present only if an application manages the account. */
   readonly externalId?: string;
+  /** Present only for an active imported account that has not been claimed. */
+  readonly unclaimed?: boolean;
 }
 
 /** How much file storage a user is using. */
@@ -61,7 +66,7 @@ export interface AdministrationStore {
   /** Counts the users who have a device that has refreshed its session since `sinceMs`. All active devices refresh their sessions. */
   countActive(sinceMs: number): Promise<number>;
   findUser(by: UserSelector): Promise<UserRecord | undefined>;
-  /** Lists users in sign-up order. */
+  /** Lists users in sign-up order by default. */
   listUsers(page: UserPage): Promise<readonly UserRecord[]>;
   /** Disables the account as of `timeMs`, or enables it if undefined. Returns false if nothing changed. */
   setDisabled(userId: UserId, timeMs: number | undefined): Promise<boolean>;
@@ -77,7 +82,7 @@ export interface AdministrationStore {
     timeMs: number,
   ): Promise<readonly ListedSession[]>;
   /** Newest first. */
-  listInvites(page: Page): Promise<readonly InviteRecord[]>;
+  listInvites(page: Page & { readonly withoutClaims?: boolean }): Promise<readonly InviteRecord[]>;
   findInvite(inviteId: string): Promise<InviteRecord | undefined>;
   /** Returns false if the invite was already revoked or does not exist. */
   revokeInvite(inviteId: string, timeMs: number): Promise<boolean>;

@@ -3,7 +3,6 @@
  * revoking invites and service tokens. These work with or without a running service. Repeating an action has no effect,
  * and the result reports that nothing changed.
  */
-import { randomBytes } from 'node:crypto';
 import { BUILT_IN_NAME } from '../../core/application.ts';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
@@ -11,11 +10,18 @@ import { decodeId, decodeUuid, type UserId } from '../../core/ids.ts';
 import type { ApplicationRecord, ApplicationTable } from '../applications/application-table.ts';
 import { checkApplicationName, unknownApplicationError } from '../applications/settings.ts';
 import { AccountAdmin } from './account-admin.ts';
-import { hashClaimCode, hashInviteCode, createSignupCode } from './accounts.ts';
-import type { AdministrationStore, InviteRecord, UserRecord } from './administration-store.ts';
+import { hashInviteCode, createSignupCode } from './accounts.ts';
+import type {
+  AdministrationStore,
+  InviteRecord,
+  UserPage,
+  UserRecord,
+} from './administration-store.ts';
 import { parseAppReference, rejectAppUser } from './app-users/app-user-rules.ts';
 import { parseCommands } from './bot-commands.ts';
 import { Bots } from './bots.ts';
+import type { ClaimRecord } from './claim-store.ts';
+import { Claims } from './claims.ts';
 import type { Revocation, ServiceToken } from './contract.ts';
 import { importUsers, type ImportUsersResult, type ImportRequest } from './imported-users.ts';
 import type { HoldStore } from './hold-store.ts';
@@ -42,6 +48,7 @@ interface AdministrationOptions {
   readonly stores: Pick<
     IdentityStores,
     | 'accounts'
+    | 'claims'
     | 'signIn'
     | 'factors'
     | 'sessions'
@@ -68,6 +75,7 @@ interface AdministrationOptions {
   /** Undefined if the server does not send email. */
   readonly mailer: Mailer | undefined;
   readonly publicUrl: string;
+  readonly passwordsOff?: boolean;
 }
 
 export interface PageRequest {
@@ -112,11 +120,14 @@ export class Administration {
   readonly office: AccountAdmin;
   /** Sign-in methods. */
   readonly signIn: SignInAdminService;
+  /** The invitations of imported accounts. */
+  readonly claims: Claims;
 
   constructor(options: AdministrationOptions) {
     const { accounts, signIn: store, factors } = options.stores;
     this.#options = options;
     this.signIn = new SignInAdminService({ ...options, accounts, store, factors });
+    this.claims = new Claims({ ...options, store: options.stores.claims });
     this.office = new AccountAdmin({ ...options, accounts, store: options.stores.administration });
     this.#bots = new Bots({ ...options, revoke: (match) => this.#revoke(match) });
     this.#tokens = new ServiceTokens(options.stores.serviceTokens, options.clock);
@@ -136,20 +147,21 @@ export class Administration {
     return this.#store.countActive(this.#options.clock.nowMs() - withinMs);
   }
 
-  async listUsers(
-    request: PageRequest & { readonly search: string; readonly disabledOnly: boolean },
-  ): Promise<ListPage<UserRecord>> {
+  async listUsers(request: PageRequest & Omit<UserPage, 'after'>): Promise<ListPage<UserRecord>> {
     const { disabledOnly } = request;
     const reference = parseAppReference(request.search);
     if (reference !== undefined) {
       const user = await this.#store.findUser(reference);
-      const isMatch = user !== undefined && (!disabledOnly || user.disableTimeMs !== undefined);
+      const isMatch =
+        user !== undefined &&
+        request.unclaimedOnly !== true &&
+        (!disabledOnly || user.disableTimeMs !== undefined);
       return { items: isMatch ? [user] : [], hasMore: false };
     }
     const search = foldName(checkName(request.search, 'search'));
     const after = request.after === '' ? undefined : (await this.user(request.after)).userId;
     return readPage(request, (limit) =>
-      this.#store.listUsers({ after, limit, search, disabledOnly }),
+      this.#store.listUsers({ ...request, after, limit, search }),
     );
   }
 
@@ -283,9 +295,11 @@ export class Administration {
     return { code, url, invite: await this.#requireInvite(toInviteId(code)) };
   }
 
-  listInvites(request: PageRequest): Promise<ListPage<InviteRecord>> {
+  listInvites(
+    request: PageRequest & { readonly withoutClaims?: boolean },
+  ): Promise<ListPage<InviteRecord>> {
     const after = checkName(request.after, 'after');
-    return readPage(request, (limit) => this.#store.listInvites({ after, limit }));
+    return readPage(request, (limit) => this.#store.listInvites({ ...request, after, limit }));
   }
 
   /** Accepts the invite's ID or the code itself. */
@@ -300,29 +314,14 @@ export class Administration {
   /** Creates accounts for imported users. See ImportUsersResult. */
   importUsers(request: ImportRequest): Promise<ImportUsersResult> {
     const { stores, clock } = this.#options;
-    return importUsers({ accounts: stores.accounts, administration: this.#store, clock }, request);
+    return importUsers(
+      { accounts: stores.accounts, claims: stores.claims, administration: this.#store, clock },
+      request,
+    );
   }
 
-  /**
-   * Creates the codes that users need to set their first password. The code is '' if the account already has a password
-   * or is not allowed to have one.
-   */
-  async createClaimCodes(userIds: readonly string[]): Promise<readonly string[]> {
-    const { stores, clock } = this.#options;
-    const ids = userIds.map((id) => parseUserId(id, 'userIds'));
-    const accounts = new Map(
-      (await stores.accounts.findAccounts(ids)).map((row) => [row.userId, row]),
-    );
-    return Promise.all(
-      ids.map(async (userId) => {
-        const row = accounts.get(userId);
-        const isOpen = row?.kind === 'person' && row.passwordHash === '' && !row.isSuspended;
-        if (!isOpen || row.external !== undefined) return '';
-        const code = randomBytes(12).toString('base64url').replace(/^-/, '_');
-        await stores.accounts.insertSignupCode(hashClaimCode(userId, code), 1, clock.nowMs());
-        return code;
-      }),
-    );
+  listClaims(request: PageRequest): Promise<ListPage<ClaimRecord>> {
+    return readPage(request, (limit) => this.claims.list(request.after, limit));
   }
 
   async createToken(request: {

@@ -190,6 +190,11 @@ export class Identity implements IdentityService {
       newcomers: this.#tools.newcomers,
       factors: this.#tools.factors,
       acts: this.#actions,
+      onClaimed: async (userId, codeHash) => {
+        // Using an emailed link proves that the user can read that mailbox.
+        const email = await stores.claims.finish(userId, codeHash);
+        if (email !== undefined) await stores.signIn.setEmail(userId, email);
+      },
       nobodysHash,
     });
     this.signIn = new SignIn({

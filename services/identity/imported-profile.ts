@@ -4,7 +4,6 @@ import { decodeId } from '../../core/ids.ts';
 import type { AccountRow, AccountStore } from './ports.ts';
 
 export interface ImportedProfile {
-  readonly email?: string;
   readonly title?: string;
   readonly timeZone?: string;
   readonly pictureMediaId?: string;
@@ -26,5 +25,11 @@ export async function fillProfile(
   if (Object.keys(added).length === 0) return;
   const { userId, version } = row;
   const fields = { ...row, ...added };
-  await accounts.updateProfile({ userId, version, fields, isRenamed: false, timeMs: clock.nowMs() });
+  await accounts.updateProfile({
+    userId,
+    version,
+    fields,
+    isRenamed: false,
+    timeMs: clock.nowMs(),
+  });
 }

@@ -12,15 +12,19 @@ import { truncateLine } from '../../core/truncate-line.ts';
 import { normalizeUnicode } from '../../core/normalize-unicode.ts';
 import { buildAccountRow } from './accounts.ts';
 import type { AdministrationStore } from './administration-store.ts';
+import type { ClaimStore } from './claim-store.ts';
 import { fillProfile, needsPhoto, type ImportedProfile } from './imported-profile.ts';
 import { parseUserId } from './new-ids.ts';
 import type { AccountRow, AccountStore } from './ports.ts';
+import { isEmail } from './sign-in/email.ts';
 
 export interface ImportedUser extends ImportedProfile {
   /** A stable identifier for the user in the source system. */
   readonly key: string;
   readonly username: string;
   readonly displayName: string;
+  /** Unverified. */
+  readonly email?: string;
   readonly bot: boolean;
   /** True if nobody is ever going to sign in to this account. */
   readonly gone: boolean;
@@ -52,6 +56,7 @@ interface ImportedAccount {
 interface ImportDependencies {
   readonly accounts: AccountStore;
   readonly administration: AdministrationStore;
+  readonly claims: Pick<ClaimStore, 'register'>;
   readonly clock: Clock;
 }
 
@@ -96,6 +101,9 @@ export async function importUsers(
       row.kind !== 'deleted' &&
       (row.userId !== userId || (row.passwordHash === '' && row.lastSeenTimeMs === undefined));
     if (isFillable) await fillProfile(deps, row, user);
+    // An export must not choose who can claim an account that it did not create.
+    const email = account.userId === userId ? (user.email?.trim() ?? '') : '';
+    await deps.claims.register(account.userId, isEmail(email) ? email : '');
     accounts.push({ ...account, needsPhoto: isFillable && needsPhoto(row) });
   }
   return { accounts, taken };

@@ -4,6 +4,7 @@
  */
 import type { DeviceId, SessionId, UserId } from '../../core/ids.ts';
 import type { BotStore } from './bot-store.ts';
+import type { ClaimStore } from './claim-store.ts';
 import type { ErasureStore } from './erasure-store.ts';
 import type { PublicKeyStore, VaultStore } from './key-stores.ts';
 import type { ReportStore } from './report-store.ts';
@@ -326,6 +327,7 @@ export interface RoleStore {
 
 export interface IdentityStores {
   readonly accounts: AccountStore;
+  readonly claims: ClaimStore;
   readonly contacts: ContactStore;
   readonly reports: ReportStore;
   readonly devices: DeviceStore;

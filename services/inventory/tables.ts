@@ -19,6 +19,7 @@ interface SchemaDeclaration extends ComponentSchema {
 }
 
 const ACCOUNT_TABLES = {
+  account_claims: 'durable',
   account_keys: 'durable',
   app_revocations: 'durable',
   applications: 'durable',

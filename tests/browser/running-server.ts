@@ -18,12 +18,13 @@ export type ServerEnv = Readonly<Record<string, string>>;
 
 export class RunningServer {
   readonly #folder: string = mkdtempSync(join(tmpdir(), 'parley-browser-'));
-  readonly #env: ServerEnv;
+  readonly #env: ServerEnv | ((url: string) => ServerEnv);
   #child: ChildProcess | undefined;
   #url = '';
   #log = '';
 
-  constructor(env: ServerEnv = {}) {
+  /** A function is called at each start, with the URL that the server will have. */
+  constructor(env: ServerEnv | ((url: string) => ServerEnv) = {}) {
     this.#env = env;
   }
 
@@ -57,7 +58,7 @@ export class RunningServer {
         PARLEY_PASSWORD_MEMORY_KIB: '1024',
         // Stops the server from fetching previews for links that a test sends.
         PARLEY_FEATURES_OFF: 'cards',
-        ...this.#env,
+        ...(typeof this.#env === 'function' ? this.#env(`http://127.0.0.1:${port}`) : this.#env),
       },
       stdio: ['ignore', 'pipe', 'pipe'],
     });

@@ -4,19 +4,22 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import sharp from 'sharp';
 import { CLEAN_ENV } from '../clean-env.ts';
 import type { RunningServer } from './running-server.ts';
+import { drawChart, ROLLOUT_CSV } from './slack-mock.ts';
 import {
   CONVERSATIONS,
+  DEPLOYS,
   NAMES,
   type Post,
   type SlackConversation,
+  TIME_ZONES,
+  TITLES,
   USERNAMES,
 } from './slack-workspace.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
-const START_S = Math.floor(Date.now() / 1000) - 24 * 3600;
+const START_S = Math.floor(Date.now() / 1000) - 24 * 3600 - 10;
 const POST_INTERVAL_S = 600;
 const FILES = {
   'bookings.png': { id: 'F1', mimetype: 'image/png', original_w: 640, original_h: 320 },
@@ -36,7 +39,7 @@ export async function importSlackExport(
 ): Promise<ImportResult> {
   const folder = join(dataDir, '../slack');
   const csv = join(dataDir, '../people.csv');
-  await writeExport(folder);
+  await writeSlackExport(folder);
   const { stdout, stderr } = await promisify(execFile)(
     process.execPath,
     [PARLEY, 'import', folder, '--existing', 'same', '--links', csv, ...options],
@@ -47,22 +50,29 @@ export async function importSlackExport(
   return { output: stdout + stderr, links };
 }
 
-async function writeExport(folder: string): Promise<void> {
+/**
+ * Every user has the address `USERNAME@example.org`. With the URL of a `SlackMock`, the export links to its files and
+ * photos as a real export does, and also has #deploys with bot posts and custom emoji.
+ */
+export async function writeSlackExport(folder: string, slackUrl = ''): Promise<void> {
   const lists = new Map<string, object[]>();
   const append = (path: string, entry: object): void =>
     void lists.set(path, [...(lists.get(path) ?? []), entry]);
-  for (const [i, name] of USERNAMES.entries())
-    append('users.json', { id: toUserId(name), name, profile: { real_name: NAMES[i] } });
+  for (const i of USERNAMES.keys()) append('users.json', toUser(i, slackUrl));
   let seconds = START_S;
-  for (const conversation of CONVERSATIONS) {
+  for (const conversation of slackUrl === '' ? CONVERSATIONS : [...CONVERSATIONS, DEPLOYS]) {
     append(`${conversation.list}.json`, toListEntry(conversation));
     for (const root of conversation.posts) {
       const thread = root.replies && { thread_ts: seconds.toFixed(6) };
       for (const post of [root, ...(root.replies ?? [])]) {
         const day = new Date(seconds * 1000).toISOString().slice(0, 10);
-        const message = { ...toMessage(post, conversation), ...thread, ts: seconds.toFixed(6) };
+        const message = {
+          ...toMessage(post, conversation, slackUrl),
+          ...thread,
+          ts: seconds.toFixed(6),
+        };
         append(`${conversation.name}/${day}.json`, message);
-        seconds += POST_INTERVAL_S;
+        seconds += conversation === DEPLOYS ? 1 : POST_INTERVAL_S;
       }
     }
   }
@@ -71,8 +81,23 @@ async function writeExport(folder: string): Promise<void> {
     writeFileSync(join(folder, path), content);
   };
   for (const [path, entries] of lists) write(path, JSON.stringify(entries));
+  if (slackUrl !== '') return;
   write('__uploads/F1/bookings.png', await drawChart());
-  write('__uploads/F2/rollout.csv', 'day,share\nThursday,10%\nFriday,50%\nMonday,100%\n');
+  write('__uploads/F2/rollout.csv', ROLLOUT_CSV);
+}
+
+/** Every third user has a nickname, and every fifth has no photo. */
+function toUser(i: number, slackUrl: string): object {
+  const name = USERNAMES[i] ?? '';
+  const hasPhoto = slackUrl !== '' && i % 5 !== 4;
+  const profile = {
+    real_name: NAMES[i],
+    display_name: i % 3 === 1 ? name : '',
+    title: TITLES[i],
+    email: `${name}@example.org`,
+    ...(hasPhoto && { is_custom_image: true, image_512: `${slackUrl}/avatars/${i}_512.png` }),
+  };
+  return { id: toUserId(name), name, tz: TIME_ZONES[i % TIME_ZONES.length], profile };
 }
 
 function toUserId(username: string): string {
@@ -80,7 +105,7 @@ function toUserId(username: string): string {
 }
 
 function toChannelId(channel: string): string {
-  return `C${CONVERSATIONS.findIndex(({ name }) => name === channel)}`;
+  return `C${[...CONVERSATIONS, DEPLOYS].findIndex(({ name }) => name === channel)}`;
 }
 
 function toListEntry({ list, name, topic, members, isArchived }: SlackConversation): object {
@@ -97,7 +122,20 @@ function toListEntry({ list, name, topic, members, isArchived }: SlackConversati
   };
 }
 
-function toMessage(post: Post, { members }: SlackConversation): object {
+function toMessage(post: Post, { members }: SlackConversation, slackUrl: string): object {
+  const { from: username, color, title, text } = post;
+  if (color !== undefined)
+    return {
+      subtype: 'bot_message',
+      bot_id: 'B1',
+      username,
+      attachments: [{ color, title, text }],
+    };
+  const link = slackUrl !== '' && {
+    mode: 'hosted',
+    url_private: `${slackUrl}/files-pri/T1/${post.file}?t=xoxe-export`,
+    permalink: `${slackUrl}/files/${post.file}`,
+  };
   return {
     type: 'message',
     subtype: post.isBroadcast === true ? 'thread_broadcast' : undefined,
@@ -105,20 +143,11 @@ function toMessage(post: Post, { members }: SlackConversation): object {
     text: post.text
       .replace(/@(\w+)/g, (_, name: string) => `<@${toUserId(name)}>`)
       .replace(/#(\w+)/g, (_, name: string) => `<#${toChannelId(name)}|${name}>`),
-    files: post.file && [{ name: post.file, ...FILES[post.file] }],
+    files: post.file && [{ name: post.file, ...FILES[post.file], ...link }],
     reactions: Object.entries(post.reactions ?? {}).map(([name, count]) => ({
       name,
       count,
       users: members.slice(-count).map(toUserId),
     })),
   };
-}
-
-function drawChart(): Promise<Buffer> {
-  const bars = [80, 95, 90, 140, 185, 210, 250].map(
-    (height, i) =>
-      `<rect x="${50 + i * 80}" y="${290 - height}" width="56" height="${height}" fill="#37a"/>`,
-  );
-  const svg = `<svg width="640" height="320">${bars.join('')}</svg>`;
-  return sharp(Buffer.from(svg)).flatten({ background: '#e6eef5' }).png().toBuffer();
 }

@@ -8,6 +8,9 @@ export interface Post {
   readonly reactions?: Readonly<Record<string, number>>;
   readonly file?: 'bookings.png' | 'rollout.csv';
   readonly isBroadcast?: boolean;
+  /** Makes the post a bot's attachment with this color. `from` is the bot's name. */
+  readonly color?: string;
+  readonly title?: string;
   readonly replies?: readonly Post[];
 }
 
@@ -30,6 +33,16 @@ export const NAMES: readonly string[] = `Ana Ruiz, Ben Okafor, Chloe Martin, Dev
 export const USERNAMES: readonly string[] = NAMES.map((name) =>
   name.replace(/ .*/, '').toLowerCase(),
 );
+
+export const TITLES: readonly string[] = `Head of Engineering, Software Engineer, Release Manager,
+  Backend Engineer, Site Reliability Engineer, Mobile Engineer, QA Lead, Frontend Engineer, Product Designer,
+  Backend Engineer, Data Engineer, UX Researcher, CEO, Security Engineer, Accountant, Recruiter, Support Lead,
+  Office Manager, Support Agent, Operations Lead, CFO, Marketing Lead, Product Manager, Sales Manager,
+  Support Agent, Content Designer, Partner Manager, Legal Counsel, Sales Manager, Data Analyst`.split(
+  /,\s+/,
+);
+
+export const TIME_ZONES: readonly string[] = ['Europe/Madrid', 'Europe/London', 'America/New_York'];
 
 function post(from: string, text: string, details: Partial<Post> = {}): Post {
   return { from, text, ...details };
@@ -148,3 +161,24 @@ export const CONVERSATIONS: readonly SlackConversation[] = [
     posts: ENGINEERING,
   },
 ];
+
+/** Only an export that links to a mock of Slack has this channel, because it uses custom emoji. */
+export const DEPLOYS: SlackConversation = {
+  list: 'channels',
+  name: 'deploys',
+  topic: 'What is live right now',
+  members: USERNAMES.slice(0, 14),
+  posts: [
+    post('Deploybot', 'The migration timed out on `bookings`.', {
+      color: 'danger',
+      title: 'Deployment 2.3.1 failed',
+    }),
+    post('elif', 'Rolled back. The details are in #engineering, and #leadership knows.'),
+    post('Deploybot', 'All 12 instances are healthy.', {
+      color: '2eb886',
+      title: 'Deployment 2.3.2 succeeded',
+    }),
+    post('ben', 'My first release :shipit:', { reactions: { shipit: 4, tada: 2 } }),
+    post('ana', 'Congratulations, @ben!', { reactions: { shipit: 1 } }),
+  ],
+};

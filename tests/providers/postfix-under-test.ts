@@ -11,6 +11,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,17 +19,19 @@ import { join } from 'node:path';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 
-/** Postfix exits on its own after this time, in case the test process is killed. */
-const LIFETIME_S = 300;
-
 export class PostfixUnderTest<Listener extends string> {
   readonly #directory = mkdtempSync(join(tmpdir(), 'parley-postfix-'));
   readonly #listeners: Readonly<Record<Listener, readonly string[]>>;
   readonly #ports = new Map<string, number>();
+  readonly #lifetimeS: number;
   #child: ChildProcess | undefined;
 
-  /** Each listener has its own port and its own `name=value` settings. */
-  constructor(listeners: Readonly<Record<Listener, readonly string[]>>) {
+  /**
+   * Each listener has its own port and its own `name=value` settings. Postfix exits on its own after `lifetimeS`, in
+   * case the test process is killed.
+   */
+  constructor(listeners: Readonly<Record<Listener, readonly string[]>>, lifetimeS = 300) {
+    this.#lifetimeS = lifetimeS;
     this.#listeners = listeners;
   }
 
@@ -42,6 +45,25 @@ export class PostfixUnderTest<Listener extends string> {
     return readdirSync(queue)
       .map((name) => readFileSync(join(queue, name), 'latin1'))
       .join('\n');
+  }
+
+  /** Returns each accepted message with its envelope recipient, oldest first. */
+  readMessages(): readonly { readonly to: string; readonly content: string }[] {
+    const queue = join(this.#directory, 'queue/incoming');
+    const print = (option: string, path: string): string =>
+      execFileSync('postcat', ['-c', this.#directory, option, path], { encoding: 'utf8' });
+    return (
+      readdirSync(queue)
+        .map((name) => join(queue, name))
+        .map((path) => ({ path, stats: statSync(path, { throwIfNoEntry: false }) }))
+        // Postfix makes a queue file executable once it is complete.
+        .filter(({ stats }) => ((stats?.mode ?? 0) & 0o100) !== 0)
+        .sort((a, b) => (a.stats?.ctimeMs ?? 0) - (b.stats?.ctimeMs ?? 0))
+        .map(({ path }) => ({
+          to: /^recipient: (.*)$/m.exec(print('-e', path))?.[1] ?? '',
+          content: print('-bh', path),
+        }))
+    );
   }
 
   async start(): Promise<void> {
@@ -60,10 +82,14 @@ export class PostfixUnderTest<Listener extends string> {
     execFileSync('touch', ['-d', '1 minute ago', 'main.cf', 'master.cf'], { cwd });
     const daemons = execFileSync('postconf', ['-dh', 'daemon_directory'], { encoding: 'utf8' });
     // The master stops its children by signaling its process group, so it needs a separate process group.
-    const child = spawn(join(daemons.trim(), 'master'), ['-c', cwd, '-d', '-e', `${LIFETIME_S}`], {
-      stdio: 'ignore',
-      detached: true,
-    });
+    const child = spawn(
+      join(daemons.trim(), 'master'),
+      ['-c', cwd, '-d', '-e', `${this.#lifetimeS}`],
+      {
+        stdio: 'ignore',
+        detached: true,
+      },
+    );
     this.#child = child;
     const log = (): string => readFileSync(join(cwd, 'log'), 'utf8');
     await waitFor(

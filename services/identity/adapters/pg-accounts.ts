@@ -190,10 +190,13 @@ const SEEN_DEVICES: Statement = {
     from (select id, max(at) as at from unnest($1::uuid[], $2::timestamptz[]) as t (id, at) group by id) s
     where d.device_id = s.id and (d.last_seen_at is null or d.last_seen_at < s.at)`,
 };
+/** An account that its user has reached through single sign-on can no longer be claimed. */
 const TAKE_CODE: Statement = {
   name: 'signup_codes_take',
   text: `update signup_codes set uses_left = uses_left - 1
-    where code_hash = $1 and uses_left > 0 and revoked_at is null returning code_hash`,
+    where code_hash = $1 and uses_left > 0 and revoked_at is null
+      and not exists (select from provider_accounts p where p.user_id = signup_codes.user_id)
+    returning code_hash`,
 };
 const INSERT_CODE: Statement = {
   name: 'signup_codes_insert',

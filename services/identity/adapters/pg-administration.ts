@@ -22,6 +22,7 @@ import {
   hashQuery,
   hashUsername,
 } from './name-columns.ts';
+import { IS_UNCLAIMED } from './pg-claims.ts';
 import { toServiceToken, TOKEN_COLUMNS } from './pg-secrets.ts';
 import { toListedSession } from './pg-sessions.ts';
 import { matchesName } from './pg-user-words.ts';
@@ -49,7 +50,7 @@ const COUNT_ACTIVE: Statement = {
 };
 
 const USER_COLUMNS = `user_id, username, display_name, profile_pic_url, status_text, sealed, created_at,
-  last_seen_at, suspended_at, role, external_sealed`;
+  last_seen_at, suspended_at, role, external_sealed, ${IS_UNCLAIMED} as is_unclaimed`;
 const BY_ID: Statement = {
   name: 'admin_user_by_id',
   text: `select ${USER_COLUMNS} from users where user_id = $1 and kind <> 'deleted'`,
@@ -152,8 +153,8 @@ const FIND_INVITE: Statement = {
 const LIST_INVITES: Statement = {
   name: 'admin_invites_list',
   text: `select ${INVITE_COLUMNS} from signup_codes
-    where $1 = '' or (created_at, code_hash) <
-      (select created_at, code_hash from signup_codes where ${INVITE_ID} = $1)
+    where not ($3::boolean and user_id is not null) and ($1 = '' or (created_at, code_hash) <
+      (select created_at, code_hash from signup_codes where ${INVITE_ID} = $1))
     order by created_at desc, code_hash desc limit $2`,
   isRead: true,
 };
@@ -217,7 +218,18 @@ export class PgAdministration implements AdministrationStore {
   }
 
   async listUsers(page: UserPage): Promise<readonly UserRecord[]> {
-    const { after, search, disabledOnly, limit } = page;
+    if (page.sortByName !== true || (await this.#database.query(ARE_MANY, [])).length > 0)
+      return this.#scanUsers(page);
+    // Names are encrypted at rest, so the database cannot sort them.
+    const last = page.after && (await this.findUser({ userId: page.after }));
+    return (await this.#scanUsers({ ...page, after: undefined, limit: Infinity }))
+      .filter((user) => last === undefined || compareUsers(user, last) > 0)
+      .sort(compareUsers)
+      .slice(0, page.limit);
+  }
+
+  async #scanUsers(page: UserPage): Promise<readonly UserRecord[]> {
+    const { after, search, disabledOnly, unclaimedOnly, limit } = page;
     const found: UserRecord[] = [];
     let behind = after === undefined ? FIRST_ID : toUuid('usr', after);
     const isByIndex = search !== '' && (await this.#database.query(ARE_MANY, [])).length > 0;
@@ -227,7 +239,8 @@ export class PgAdministration implements AdministrationStore {
       const rows = await this.#database.query(list, [behind, disabledOnly, USERS_READ, ...hashes]);
       for (const row of rows) {
         const user = toUserRecord(row, this.#sealer);
-        if (matchesName(user, search)) found.push(user);
+        if (matchesName(user, search) && (unclaimedOnly !== true || user.unclaimed === true))
+          found.push(user);
         if (found.length === limit) return found;
       }
       if (rows.length < USERS_READ) return found;
@@ -276,8 +289,11 @@ export class PgAdministration implements AdministrationStore {
     );
   }
 
-  async listInvites({ after, limit }: Page): Promise<readonly InviteRecord[]> {
-    return (await this.#database.query(LIST_INVITES, [after, limit])).map(toInviteRecord);
+  async listInvites(
+    page: Page & { readonly withoutClaims?: boolean },
+  ): Promise<readonly InviteRecord[]> {
+    const values = [page.after, page.limit, page.withoutClaims === true];
+    return (await this.#database.query(LIST_INVITES, values)).map(toInviteRecord);
   }
 
   async findInvite(inviteId: string): Promise<InviteRecord | undefined> {
@@ -308,7 +324,16 @@ function toUserRecord(row: Row, sealer: FieldCipher): UserRecord {
     disableTimeMs: readOptionalTime(row, 'suspended_at'),
     role: readEnum(row, 'role', ['', 'admin']),
     ...(external && { externalId: external.id }),
+    ...(row['is_unclaimed'] === true && { unclaimed: true }),
   };
+}
+
+let collator: Intl.Collator | undefined;
+
+function compareUsers(a: UserRecord, b: UserRecord): number {
+  collator ??= new Intl.Collator('en');
+  const order = collator.compare(a.displayName || a.username, b.displayName || b.username);
+  return order || collator.compare(a.userId, b.userId);
 }
 
 function toInviteRecord(row: Row): InviteRecord {

@@ -41,10 +41,12 @@ import { SCHEDULED_ITEMS } from '../../database/migrations/0026-scheduled-items.
 import { APPLICATIONS } from '../../database/migrations/0030-applications.ts';
 import { ApplicationTable } from '../../applications/application-table.ts';
 import { CHANNEL_RULES } from '../../database/migrations/0035-channel-rules.ts';
+import { ACCOUNT_CLAIMS } from '../../database/migrations/0039-account-claims.ts';
 import { PgAccounts } from './pg-accounts.ts';
 import { PgAdministration } from './pg-administration.ts';
 import { PgAppUsers } from './pg-app-users.ts';
 import { PgBots } from './pg-bots.ts';
+import { PgClaims } from './pg-claims.ts';
 import { PgContacts } from './pg-contacts.ts';
 import { PgDevices } from './pg-devices.ts';
 import { PgErasures } from './pg-erasures.ts';
@@ -98,6 +100,7 @@ export const MIGRATIONS: readonly Migration[] = [
   USER_GROUPS,
   SCHEDULED_PEERS,
   CHANNEL_RULES,
+  ACCOUNT_CLAIMS,
 ];
 
 interface PgStoresOptions extends DatabaseOptions {
@@ -110,6 +113,7 @@ export class PgStores implements IdentityStores {
   readonly administration: PgAdministration;
   readonly appUsers: PgAppUsers;
   readonly applications: ApplicationTable;
+  readonly claims: PgClaims;
   readonly contacts: PgContacts;
   readonly reports: PgReports;
   readonly devices: PgDevices;
@@ -145,6 +149,7 @@ export class PgStores implements IdentityStores {
     this.administration = new PgAdministration(database, sealer);
     this.appUsers = new PgAppUsers(database, sealing);
     this.applications = new ApplicationTable(database, sealer);
+    this.claims = new PgClaims(database, sealer);
     this.contacts = new PgContacts(database, sealer);
     this.reports = new PgReports(database, sealer);
     this.devices = new PgDevices(database, sealing);

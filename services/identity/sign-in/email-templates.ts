@@ -3,7 +3,7 @@ import type { Email } from './email.ts';
 
 type EmailContent = Omit<Email, 'to'>;
 
-/** A password reset link. */
+/** A link that sets an account's password. */
 export interface ResetLink {
   readonly username: string;
   readonly url: string;
@@ -14,6 +14,7 @@ interface EmailTemplates {
   reset(links: readonly ResetLink[], host: string): EmailContent;
   addressChanged(username: string, host: string): EmailContent;
   invitation(url: string, host: string): EmailContent;
+  claim(link: ResetLink, host: string): EmailContent;
 }
 
 const en: EmailTemplates = {
@@ -33,6 +34,10 @@ const en: EmailTemplates = {
     subject: `You are invited to ${host}`,
     text: `You have been invited to chat at ${host}. Create your account here:\n\n    ${url}\n\nThe link can be used to create one account.\n`,
   }),
+  claim: ({ username, url }, host) => ({
+    subject: `Your account at ${host} is ready`,
+    text: `Your team has moved its chat to ${host}, along with your conversations.\nYour username is ${username}. Choose a password to sign in:\n\n    ${url}\n\nThe link works once. Do not forward this email, because anyone with the link can take over your account.\n`,
+  }),
 };
 
 const de: EmailTemplates = {
@@ -51,6 +56,10 @@ const de: EmailTemplates = {
   invitation: (url, host) => ({
     subject: `Einladung zu ${host}`,
     text: `Du wurdest zum Chat bei ${host} eingeladen. Erstelle hier dein Konto:\n\n    ${url}\n\nDer Link gilt für ein Konto.\n`,
+  }),
+  claim: ({ username, url }, host) => ({
+    subject: `Dein Konto bei ${host} ist bereit`,
+    text: `Dein Team ist mit seinem Chat zu ${host} umgezogen, samt deinen Unterhaltungen.\nDein Benutzername ist ${username}. Wähle ein Passwort, um dich anzumelden:\n\n    ${url}\n\nDer Link funktioniert einmal. Leite diese E-Mail nicht weiter, denn mit dem Link kann jeder dein Konto übernehmen.\n`,
   }),
 };
 

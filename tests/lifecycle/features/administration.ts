@@ -163,7 +163,11 @@ export const importedHistory: Feature<string> = {
       },
       {
         type: 'user',
-        user: { username: 'ivan', teams: [{ name: 'port', channels: [{ name: 'logbook' }] }] },
+        user: {
+          username: 'ivan',
+          email: 'ivan@example.org',
+          teams: [{ name: 'port', channels: [{ name: 'logbook' }] }],
+        },
       },
       {
         type: 'post',
@@ -185,6 +189,10 @@ export const importedHistory: Feature<string> = {
     return String(channels[0]?.['conversationId']);
   },
   observe: (world, id) => world.read(world.shared.bob, `/v1/channels/${id}`),
+  async probe(world) {
+    const { claims } = await world.callAdmin<{ claims: Json[] }>('ListClaims');
+    assert.equal(claims.find(({ username }) => username === 'ivan')?.['email'], 'ivan@example.org');
+  },
 };
 
 /** Entries form a hash chain, so a valid log that contains an earlier hash also contains every entry before it. */

@@ -8,6 +8,7 @@ export interface ManagedUser {
   readonly lastSeenTimeMs?: number;
   readonly disableTimeMs?: number;
   readonly role?: string;
+  readonly unclaimed?: boolean;
 }
 
 export interface CreatedUser {
@@ -89,6 +90,8 @@ export interface SignupCode {
 }
 
 export interface GroupResponse {
+  readonly messageCount?: number;
+  readonly messageCountPartial?: boolean;
   readonly group?: Group;
   readonly members?: readonly GroupMember[];
 }
@@ -289,7 +292,6 @@ export interface Group {
   readonly name?: string;
   readonly description?: string;
   readonly members?: number;
-  readonly messages?: number;
   readonly createTimeMs?: number;
   readonly updateTimeMs?: number;
   readonly closed?: boolean;

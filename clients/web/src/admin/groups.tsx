@@ -108,10 +108,9 @@ function GroupList(): ReactNode {
   );
 }
 
-function formatSummary({ members = 0, messages = 0, closed, encrypted }: Group): string {
+function formatSummary({ members = 0, closed, encrypted }: Group): string {
   return [
     adminStrings.members(members),
-    adminStrings.messagesIn(messages),
     closed === true ? adminStrings.closed : '',
     encrypted === true ? adminStrings.encrypted : '',
   ]
@@ -122,8 +121,11 @@ function formatSummary({ members = 0, messages = 0, closed, encrypted }: Group):
 function GroupDetails({ conversationId }: { conversationId: string }): ReactNode {
   const times = useTimes();
   const operator = useAdmin();
-  const { answer, error, refetch } = useQuery<GroupResponse>('GetGroup', { conversationId });
-  const { group, members = [] } = answer ?? {};
+  const { answer, error, refetch } = useQuery<GroupResponse>('GetGroup', {
+    conversationId,
+    countMessages: true,
+  });
+  const { group, members = [], messageCount = 0, messageCountPartial } = answer ?? {};
   if (group === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
   return (
     <>
@@ -139,6 +141,10 @@ function GroupDetails({ conversationId }: { conversationId: string }): ReactNode
       {group.description !== undefined && <p dir="auto">{group.description}</p>}
       <DetailList
         of={[
+          [
+            adminStrings.messageCount,
+            `${messageCount.toLocaleString()}${messageCountPartial === true ? '+' : ''}`,
+          ],
           [adminStrings.made, times.formatDay(group.createTimeMs ?? 0)],
           [adminStrings.lastChange, times.formatDateTime(group.updateTimeMs ?? 0)],
           [adminStrings.groupId, <code key="id">{conversationId}</code>],

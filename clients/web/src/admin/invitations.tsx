@@ -1,13 +1,23 @@
-/** Invitation links for creating accounts. */
+/** The invitations of imported users, and links for creating new accounts. */
 import { type ReactNode, useState } from 'react';
 import { parseJoinCode } from '../account/join-link.ts';
 import { useTimes } from '../chat/use-times.tsx';
 import type { SignupCode } from './contract.ts';
 import { AdminError, useList, useAdmin } from './admin-client.ts';
-import { ActionButton, TextField, OneTimeSecret, Rows } from './components.tsx';
+import { ClaimList } from './claim-list.tsx';
+import { ActionButton, TextField, OneTimeSecret, Rows, Section } from './components.tsx';
 import { adminStrings } from './admin-strings.ts';
 
 export function Invitations(): ReactNode {
+  return (
+    <>
+      <ClaimList />
+      <SignupLinks />
+    </>
+  );
+}
+
+function SignupLinks(): ReactNode {
   const operator = useAdmin();
   const times = useTimes();
   const [uses, setUses] = useState('1');
@@ -16,6 +26,7 @@ export function Invitations(): ReactNode {
   const list = useList<SignupCode>('ListInvites', {
     field: 'invites',
     getKey: ({ inviteId }) => inviteId,
+    request: { withoutClaims: true },
   });
   const make = async (): Promise<void> => {
     const path = getLandingPath(groupLink.trim());
@@ -25,8 +36,7 @@ export function Invitations(): ReactNode {
     list.refetch();
   };
   return (
-    <>
-      <p className="note">{adminStrings.inviteWhy}</p>
+    <Section title={adminStrings.signupLinks} note={adminStrings.inviteWhy}>
       <div className="admin-form">
         <TextField label={adminStrings.uses} value={uses} onChange={setUses} type="number" />
         <TextField
@@ -59,7 +69,7 @@ export function Invitations(): ReactNode {
           </li>
         )}
       </Rows>
-    </>
+    </Section>
   );
 }
 

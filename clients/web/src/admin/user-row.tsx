@@ -14,6 +14,7 @@ export function UserRow({ user }: { user: ManagedUser }): ReactNode {
   const marks = [
     user.role === 'admin' ? adminStrings.isAdmin : '',
     user.disableTimeMs === undefined ? '' : adminStrings.disabled,
+    user.unclaimed === true ? adminStrings.unclaimed : '',
   ].filter((mark) => mark !== '');
   return (
     <li>

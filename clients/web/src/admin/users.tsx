@@ -28,11 +28,16 @@ export function Users(): ReactNode {
 
 function UserList(): ReactNode {
   const { query } = useAdminRoute();
-  const { search = '', disabled = '' } = query;
+  const { search = '', disabled = '', unclaimed = '' } = query;
   const list = useList<ManagedUser>('ListUsers', {
     field: 'users',
     getKey: ({ userId }) => userId,
-    request: { search, disabledOnly: disabled !== '' },
+    request: {
+      search,
+      disabledOnly: disabled !== '',
+      unclaimedOnly: unclaimed !== '',
+      sortByName: true,
+    },
   });
   return (
     <>
@@ -43,6 +48,13 @@ function UserList(): ReactNode {
         isOn={disabled !== ''}
         onToggle={(isOn) =>
           replaceRoute(buildLink('people', '', { search, disabled: isOn ? 'only' : '' }))
+        }
+      />
+      <Switch
+        label={adminStrings.onlyUnclaimed}
+        isOn={unclaimed !== ''}
+        onToggle={(isOn) =>
+          replaceRoute(buildLink('people', '', { search, unclaimed: isOn ? 'only' : '' }))
         }
       />
       <Rows list={list} empty={adminStrings.nobody}>
@@ -87,6 +99,14 @@ function UserDetails({ named }: { named: string }): ReactNode {
           ],
         ]}
       />
+      {user.unclaimed === true && (
+        <p className="note">
+          {adminStrings.notClaimedYet}{' '}
+          <a href={buildLink('invitations', '', { search: user.username ?? '' })}>
+            {adminStrings.showInvitation}
+          </a>
+        </p>
+      )}
       <UserActions user={user} onChange={refetch} />
       <Sessions user={user} />
       <UserQuota user={user} />

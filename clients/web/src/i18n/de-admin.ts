@@ -1,4 +1,5 @@
 /** German strings for the admin console. */
+import { deClaims } from './de-claims.ts';
 import { deUserGroups } from './de-user-groups.ts';
 import { deApplications } from './de-applications.ts';
 import type { enAdmin } from './en-admin.ts';
@@ -143,7 +144,7 @@ export const deAdmin: typeof enAdmin = {
   findGroup: 'Gruppenname',
   noGroups: 'Keine Gruppen.',
   members: (count) => pluralize(count, 'Mitglied', 'Mitglieder'),
-  messagesIn: (count) => pluralize(count, 'Nachricht', 'Nachrichten'),
+  messageCount: 'Nachrichten',
   closed: 'geschlossen',
   encrypted: 'verschlüsselt',
   unnamed: 'Unbenannt',
@@ -212,6 +213,8 @@ export const deAdmin: typeof enAdmin = {
   isClosed: 'Erledigt',
   noReports: 'Keine offenen Meldungen.',
 
+  ...deClaims,
+  signupLinks: 'Links für neue Konten',
   inviteWhy:
     'Alle mit dem Link können ein Konto erstellen, auch wenn die Registrierung eine Einladung erfordert.',
   uses: 'Maximale Nutzungen',

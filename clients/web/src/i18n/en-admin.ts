@@ -1,4 +1,5 @@
 /** English strings for the admin console. */
+import { enClaims } from './en-claims.ts';
 import { enUserGroups } from './en-user-groups.ts';
 import { enApplications } from './en-applications.ts';
 
@@ -145,7 +146,7 @@ export const enAdmin = {
   findGroup: 'Group name',
   noGroups: 'No groups.',
   members: (count: number) => pluralize(count, 'member', 'members'),
-  messagesIn: (count: number) => pluralize(count, 'message', 'messages'),
+  messageCount: 'Messages',
   closed: 'closed',
   encrypted: 'encrypted',
   unnamed: 'Unnamed',
@@ -210,6 +211,8 @@ export const enAdmin = {
   noReports: 'No open reports.',
 
   // Invitations
+  ...enClaims,
+  signupLinks: 'Links for new accounts',
   inviteWhy: 'Anyone with the link can create an account, even if sign-up is invite-only.',
   uses: 'Maximum uses',
   groupLink: 'Group link to join (optional)',

@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/admin/v1/groups.proto.
  */
 export const file_parley_admin_v1_groups: GenFile = /*@__PURE__*/
-  fileDesc("ChxwYXJsZXkvYWRtaW4vdjEvZ3JvdXBzLnByb3RvEg9wYXJsZXkuYWRtaW4udjEiQQoRTGlzdEdyb3Vwc1JlcXVlc3QSDgoGc2VhcmNoGAEgASgJEg0KBWFmdGVyGAIgASgJEg0KBWxpbWl0GAMgASgFIkoKEkxpc3RHcm91cHNSZXNwb25zZRImCgZncm91cHMYASADKAsyFi5wYXJsZXkuYWRtaW4udjEuR3JvdXASDAoEbmV4dBgCIAEoCSLbAQoFR3JvdXASFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEgwKBG5hbWUYAiABKAkSEwoLZGVzY3JpcHRpb24YAyABKAkSDwoHbWVtYmVycxgEIAEoBRIQCghtZXNzYWdlcxgFIAEoAxIWCg5jcmVhdGVfdGltZV9tcxgGIAEoAxIWCg51cGRhdGVfdGltZV9tcxgHIAEoAxIOCgZjbG9zZWQYCCABKAgSEQoJZW5jcnlwdGVkGAkgASgIEhMKC2FwcGxpY2F0aW9uGAogASgJEgsKA2tleRgLIAEoCSIqCg9HZXRHcm91cFJlcXVlc3QSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJImgKEEdldEdyb3VwUmVzcG9uc2USJQoFZ3JvdXAYASABKAsyFi5wYXJsZXkuYWRtaW4udjEuR3JvdXASLQoHbWVtYmVycxgCIAMoCzIcLnBhcmxleS5hZG1pbi52MS5Hcm91cE1lbWJlciJqCgtHcm91cE1lbWJlchIPCgd1c2VyX2lkGAEgASgJEhAKCHVzZXJuYW1lGAIgASgJEhQKDGRpc3BsYXlfbmFtZRgDIAEoCRIMCgRyb2xlGAQgASgJEhQKDGpvaW5fdGltZV9tcxgFIAEoAyJEChhSZW1vdmVHcm91cE1lbWJlclJlcXVlc3QSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEg8KB3VzZXJfaWQYAiABKAkiGwoZUmVtb3ZlR3JvdXBNZW1iZXJSZXNwb25zZSJNChNTZXRHcm91cFJvbGVSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIPCgd1c2VyX2lkGAIgASgJEgwKBHJvbGUYAyABKAkiFgoUU2V0R3JvdXBSb2xlUmVzcG9uc2UiLAoRQ2xvc2VHcm91cFJlcXVlc3QSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJIhQKEkNsb3NlR3JvdXBSZXNwb25zZSJBChRSZW1vdmVNZXNzYWdlUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSEAoIc2VxdWVuY2UYAiABKAMiFwoVUmVtb3ZlTWVzc2FnZVJlc3BvbnNlYgZwcm90bzM");
+  fileDesc("ChxwYXJsZXkvYWRtaW4vdjEvZ3JvdXBzLnByb3RvEg9wYXJsZXkuYWRtaW4udjEiQQoRTGlzdEdyb3Vwc1JlcXVlc3QSDgoGc2VhcmNoGAEgASgJEg0KBWFmdGVyGAIgASgJEg0KBWxpbWl0GAMgASgFIkoKEkxpc3RHcm91cHNSZXNwb25zZRImCgZncm91cHMYASADKAsyFi5wYXJsZXkuYWRtaW4udjEuR3JvdXASDAoEbmV4dBgCIAEoCSLbAQoFR3JvdXASFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEgwKBG5hbWUYAiABKAkSEwoLZGVzY3JpcHRpb24YAyABKAkSDwoHbWVtYmVycxgEIAEoBRIQCghtZXNzYWdlcxgFIAEoAxIWCg5jcmVhdGVfdGltZV9tcxgGIAEoAxIWCg51cGRhdGVfdGltZV9tcxgHIAEoAxIOCgZjbG9zZWQYCCABKAgSEQoJZW5jcnlwdGVkGAkgASgIEhMKC2FwcGxpY2F0aW9uGAogASgJEgsKA2tleRgLIAEoCSJCCg9HZXRHcm91cFJlcXVlc3QSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEhYKDmNvdW50X21lc3NhZ2VzGAIgASgIIp4BChBHZXRHcm91cFJlc3BvbnNlEiUKBWdyb3VwGAEgASgLMhYucGFybGV5LmFkbWluLnYxLkdyb3VwEi0KB21lbWJlcnMYAiADKAsyHC5wYXJsZXkuYWRtaW4udjEuR3JvdXBNZW1iZXISFQoNbWVzc2FnZV9jb3VudBgDIAEoAxIdChVtZXNzYWdlX2NvdW50X3BhcnRpYWwYBCABKAgiagoLR3JvdXBNZW1iZXISDwoHdXNlcl9pZBgBIAEoCRIQCgh1c2VybmFtZRgCIAEoCRIUCgxkaXNwbGF5X25hbWUYAyABKAkSDAoEcm9sZRgEIAEoCRIUCgxqb2luX3RpbWVfbXMYBSABKAMiRAoYUmVtb3ZlR3JvdXBNZW1iZXJSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIPCgd1c2VyX2lkGAIgASgJIhsKGVJlbW92ZUdyb3VwTWVtYmVyUmVzcG9uc2UiTQoTU2V0R3JvdXBSb2xlUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSDwoHdXNlcl9pZBgCIAEoCRIMCgRyb2xlGAMgASgJIhYKFFNldEdyb3VwUm9sZVJlc3BvbnNlIiwKEUNsb3NlR3JvdXBSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCSIUChJDbG9zZUdyb3VwUmVzcG9uc2UiQQoUUmVtb3ZlTWVzc2FnZVJlcXVlc3QSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEhAKCHNlcXVlbmNlGAIgASgDIhcKFVJlbW92ZU1lc3NhZ2VSZXNwb25zZWIGcHJvdG8z");
 
 /**
  * @generated from message parley.admin.v1.ListGroupsRequest
@@ -97,6 +97,8 @@ export type Group = Message<"parley.admin.v1.Group"> & {
   members: number;
 
   /**
+   * Excludes imported messages, silent messages and thread replies. GetGroup can count all messages.
+   *
    * @generated from field: int64 messages = 5;
    */
   messages: bigint;
@@ -151,6 +153,13 @@ export type GetGroupRequest = Message<"parley.admin.v1.GetGroupRequest"> & {
    * @generated from field: string conversation_id = 1;
    */
   conversationId: string;
+
+  /**
+   * Sets `message_count`, which takes up to two seconds.
+   *
+   * @generated from field: bool count_messages = 2;
+   */
+  countMessages: boolean;
 };
 
 /**
@@ -173,6 +182,20 @@ export type GetGroupResponse = Message<"parley.admin.v1.GetGroupResponse"> & {
    * @generated from field: repeated parley.admin.v1.GroupMember members = 2;
    */
   members: GroupMember[];
+
+  /**
+   * The number of stored messages, including imported messages and thread replies.
+   *
+   * @generated from field: int64 message_count = 3;
+   */
+  messageCount: bigint;
+
+  /**
+   * True if the group is too long to count, so that `message_count` is a lower bound.
+   *
+   * @generated from field: bool message_count_partial = 4;
+   */
+  messageCountPartial: boolean;
 };
 
 /**

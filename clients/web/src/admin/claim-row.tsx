@@ -1,0 +1,133 @@
+/** An imported user with the state of their invitation. */
+import { type ReactNode, useEffect, useRef, useState } from 'react';
+import { Flag } from '../art/flag.tsx';
+import { useTimes } from '../chat/use-times.tsx';
+import { getErrorText, useAdmin } from './admin-client.ts';
+import { adminStrings } from './admin-strings.ts';
+import { type Claim, mailClaims } from './claim-calls.ts';
+import { ActionButton, ErrorMessage, TextField } from './components.tsx';
+import { getDisplayName } from './user-row.tsx';
+
+interface ClaimRowProps {
+  readonly claim: Claim;
+  readonly canMail: boolean;
+  readonly isSelected: boolean;
+  readonly onSelect: (isSelected: boolean) => void;
+  readonly reload: () => Promise<void>;
+}
+
+export function ClaimRow(props: ClaimRowProps): ReactNode {
+  const { claim, isSelected, onSelect } = props;
+  const times = useTimes();
+  const { userId, username, email, state, mailTimeMs = 0, mailError } = claim;
+  const name = getDisplayName(claim);
+  const hasArrived = state === 'arrived';
+  const time = state === 'mailed' ? ` · ${times.formatShort(mailTimeMs)}` : '';
+  return (
+    <li className="admin-row claim-row">
+      <label className="claim-who">
+        <input
+          type="checkbox"
+          aria-label={adminStrings.selectClaim(name)}
+          checked={isSelected && !hasArrived}
+          disabled={hasArrived}
+          onChange={(e) => onSelect(e.target.checked)}
+        />
+        <Flag id={userId} name={name} />
+        <span className="stack grow">
+          <span className="name clip" dir="auto">
+            {name}
+          </span>
+          <span className="under clip">
+            {hasArrived ? `@${username}` : (email ?? adminStrings.noClaimEmail)}
+          </span>
+          <span className={state === 'failed' ? 'under bad' : 'under'} data-state={state}>
+            {mailError === 'rejected'
+              ? adminStrings.claimRejected
+              : adminStrings.claimStates[state] + time}
+          </span>
+        </span>
+      </label>
+      {!hasArrived && <ClaimActions {...props} />}
+    </li>
+  );
+}
+
+function ClaimActions({ claim, canMail, reload }: ClaimRowProps): ReactNode {
+  const admin = useAdmin();
+  const [isEditing, setEditing] = useState(false);
+  const [status, setStatus] = useState('');
+  const editButton = useRef<HTMLButtonElement>(null);
+  const { userId, email, state, mailTimeMs } = claim;
+  const name = getDisplayName(claim);
+  const send = mailTimeMs === undefined ? adminStrings.sendClaim : adminStrings.resendClaim;
+  const closeForm = (): void => {
+    setEditing(false);
+    setStatus('');
+    editButton.current?.focus();
+  };
+  return (
+    <>
+      <div className="admin-acts">
+        {canMail && email !== undefined && (
+          <ActionButton
+            label={send}
+            name={adminStrings.actionFor(send, name)}
+            act={() => mailClaims(admin, [claim], { resend: true }).then(setStatus).then(reload)}
+          />
+        )}
+        <button
+          ref={editButton}
+          type="button"
+          className="button small"
+          aria-label={adminStrings.actionFor(adminStrings.editClaimEmail, name)}
+          aria-expanded={isEditing}
+          onClick={() => setEditing(!isEditing)}
+        >
+          {adminStrings.editClaimEmail}
+        </button>
+        {state !== 'new' && state !== 'revoked' && (
+          <ActionButton
+            label={adminStrings.revoke}
+            name={adminStrings.actionFor(adminStrings.revoke, name)}
+            isDestructive
+            act={() => admin.call('RevokeClaim', { userId }).then(reload).then(closeForm)}
+          />
+        )}
+      </div>
+      <p className="note" role="status">
+        {state === 'failed' ? '' : status}
+      </p>
+      {isEditing && <AddressForm claim={claim} onSaved={() => reload().then(closeForm)} />}
+    </>
+  );
+}
+
+function AddressForm({ claim, onSaved }: { claim: Claim; onSaved: () => unknown }): ReactNode {
+  const admin = useAdmin();
+  const [email, setEmail] = useState(claim.email ?? '');
+  const [error, setError] = useState<string | undefined>(undefined);
+  const form = useRef<HTMLFormElement>(null);
+  useEffect(() => form.current?.querySelector('input')?.focus(), []);
+  return (
+    <form
+      ref={form}
+      className="admin-fields"
+      onSubmit={(e) => {
+        e.preventDefault();
+        admin
+          .call('SetClaimEmail', { userId: claim.userId, email })
+          .then(onSaved, (thrown: unknown) => setError(getErrorText(thrown)));
+      }}
+    >
+      <div className="admin-form">
+        <TextField label={adminStrings.claimEmail} value={email} onChange={setEmail} />
+        <button type="submit" className="button primary">
+          {adminStrings.saveClaimEmail}
+        </button>
+      </div>
+      <p className="note">{adminStrings.claimEmailNote}</p>
+      <ErrorMessage text={error} />
+    </form>
+  );
+}

@@ -1,0 +1,32 @@
+/** The admin.v1 handlers for the invitations of imported accounts. */
+import type { AdminHandlers } from '../../services/admin/admin-calls.ts';
+import type { Administration } from '../../services/identity/administration.ts';
+
+export function claimHandlers(
+  administration: () => Promise<Administration>,
+): Pick<
+  AdminHandlers,
+  'createClaims' | 'listClaims' | 'mailClaims' | 'revokeClaim' | 'setClaimEmail'
+> {
+  return {
+    createClaims: async ({ userIds }) => ({
+      codes: await (await administration()).claims.createCodes(userIds),
+    }),
+    listClaims: async (request) => {
+      const accounts = await administration();
+      const { items, hasMore } = await accounts.listClaims(request);
+      return { claims: items, hasMore, ...(await accounts.claims.summarize()) };
+    },
+    mailClaims: async (request) => ({
+      results: await (await administration()).claims.mail(request),
+    }),
+    revokeClaim: async ({ userId }) => {
+      await (await administration()).claims.revoke(userId);
+      return {};
+    },
+    setClaimEmail: async ({ userId, email }) => {
+      await (await administration()).claims.setEmail(userId, email);
+      return {};
+    },
+  };
+}
