@@ -366,7 +366,7 @@ describe('a Slack export', () => {
         ],
       },
     ];
-    const card = { title: 'Build 7', title_link: 'https://ci/7' };
+    const card = { title: 'Build 7', title_link: 'https://ci/7', color: 'a30200' };
     const { messages } = await read({
       'general/2014-05-13.json': [
         { user: 'U3', text: '', ts: '1', attachments: [card] },
@@ -374,6 +374,7 @@ describe('a Slack export', () => {
         { user: 'U3', text: '', ts: '3', attachments: [{ fallback: '[no preview]', blocks }] },
       ],
     });
+    assert.deepEqual(messages[0]?.text.entities[0], { type: 'card_red', offset: 0, length: 7 });
     const expectedText = 'Build 8\npassed\nLog\nby @Ana';
     assert.deepEqual(
       messages.map(({ text }) => text.body),

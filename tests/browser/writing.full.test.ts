@@ -17,7 +17,7 @@ const PLAN = [
   '- Build',
   '  - **Linux**',
   '    1. arm64',
-  '- Ship',
+  '- Ship to www.example.org',
   '| Service | Owner | P95 |',
   '|:--|:-:|--:|',
   '| `api` | <img src=x> | 35 ms |',
@@ -88,6 +88,7 @@ describe('writing and reading', () => {
     assert.equal(await row.locator('ul ul ol li').textContent(), 'arm64');
     assert.deepEqual(await row.locator('th').allTextContents(), ['Service', 'Owner', 'P95']);
     await row.getByRole('cell', { name: '<img src=x>' }).waitFor();
+    await row.getByRole('link', { name: 'www.example.org' }).waitFor();
     const align = await row
       .getByRole('cell', { name: '35 ms' })
       .evaluate((cell) => getComputedStyle(cell).textAlign);

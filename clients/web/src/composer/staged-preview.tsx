@@ -6,7 +6,8 @@ import { Icon } from '../art/icons.tsx';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { isKnownPlaintext } from '../encryption/plaintext-status.ts';
 import { useEncryption } from '../encryption/use-encryption.ts';
-import { findLinks } from '../markup/links.ts';
+import { findLinks, type LinkFinder } from '../markup/links.ts';
+import { useShortLinks } from '../timeline/use-short-links.ts';
 import { areLinkPreviewsOn } from '../media/link-preview-setting.ts';
 import { useFiles } from '../media/files.tsx';
 import { LinkPreviewText } from '../media/link-preview.tsx';
@@ -32,13 +33,14 @@ export function useStagedPreview({ text, info, edited }: PreviewInput): StagedPr
   const { encrypted } = useClient();
   const { id } = info;
   const isOffered = useHasFeature()('cards');
-  const url = useMemo(() => findFirstWebLink(text), [text]);
+  const findShort = useShortLinks(text);
+  const url = useMemo(() => findFirstWebLink(text, findShort), [text, findShort]);
   const [found, setFound] = useState<LinkCard | undefined>(undefined);
   const [leftOut, setLeftOut] = useState<string | undefined>(undefined);
   // If the link was already in the message being edited, keep the existing preview. If it did not have one, do not add
   // one.
   const { text: before, card: held } = edited?.content ?? {};
-  const isOld = url !== undefined && findFirstWebLink(before?.body ?? '') === url;
+  const isOld = url !== undefined && findFirstWebLink(before?.body ?? '', findShort) === url;
   const { phase } = useEncryption();
   // In an encrypted conversation, a preview request would reveal the link to the server.
   const canFetch = isOffered && isKnownPlaintext(info, phase);
@@ -121,6 +123,6 @@ function StagedImage({ card, preview }: StagedImageProps): ReactNode {
 }
 
 /** Skips email addresses, because they do not link to a web page. */
-function findFirstWebLink(text: string): string | undefined {
-  return findLinks(text).find(({ href }) => /^https?:/.test(href))?.href;
+function findFirstWebLink(text: string, findShort: LinkFinder | undefined): string | undefined {
+  return findLinks(text, findShort).find(({ href }) => /^https?:/.test(href))?.href;
 }

@@ -3,7 +3,7 @@
  * have a single style.
  */
 import type { Entity } from '@parley/sdk';
-import { findLinks } from './links.ts';
+import { findLinks, type LinkFinder } from './links.ts';
 import { HEADING_MARKER, LINE_MARKERS } from './parser.ts';
 import { type Alignment, findTable, type Span } from './table.ts';
 
@@ -38,6 +38,8 @@ export interface Block {
 export interface FormattedText {
   readonly body: string;
   readonly entities?: readonly Entity[];
+  /** Without this, only addresses with a scheme become links. */
+  readonly findShortLinks?: LinkFinder | undefined;
 }
 
 const BLOCKS: ReadonlySet<string> = new Set(['pre', 'quote', 'bullet', 'number']);
@@ -187,7 +189,8 @@ function splitLines(body: string, { from, to }: Span): Span[] {
 }
 
 /** Splits the text at the start and end of every entity, so that entities can overlap in any way. */
-function splitSegments({ body, entities = [] }: FormattedText, { from, to }: Span): Segment[] {
+function splitSegments(text: FormattedText, { from, to }: Span): Segment[] {
+  const { body, entities = [] } = text;
   const inside = entities.filter((entity) => {
     const span = toSpan(entity);
     return !BLOCKS.has(entity.type) && span.from < to && span.to > from;
@@ -197,7 +200,7 @@ function splitSegments({ body, entities = [] }: FormattedText, { from, to }: Spa
       const span = toSpan(entity);
       return ['code', 'link'].includes(entity.type) && span.from < link.to && span.to > link.from;
     });
-  const links = findLinks(body.slice(from, to))
+  const links = findLinks(body.slice(from, to), text.findShortLinks)
     .map((link) => ({ ...link, from: link.from + from, to: link.to + from }))
     .filter((link) => !isTaken(link));
   const cuts = new Set([from, to]);

@@ -1,10 +1,9 @@
 /**
  * Finds web and mail addresses in a text. What begins with http:// or https:// ends where its sentence goes on:
  * at a bracket that was opened before it, at the punctuation of scripts that write without spaces, and before
- * the marks that end a sentence. What people write without (www.example.org, mira@example.org) is linkify-it's
- * to know. Any other scheme stays text.
+ * the marks that end a sentence. The caller can add the addresses without a scheme, which
+ * short-links.ts finds. Any other scheme stays text.
  */
-import { LinkifyIt } from 'linkify-it';
 
 export interface LinkMatch {
   readonly from: number;
@@ -12,7 +11,7 @@ export interface LinkMatch {
   readonly href: string;
 }
 
-const SHORT = new LinkifyIt({ fuzzyLink: true, fuzzyEmail: true, maxLength: 2_048 });
+export type LinkFinder = (text: string) => LinkMatch[];
 
 /** Matches the host, then everything up to a space or a punctuation mark that cannot appear unescaped in a URL. */
 const LINK =
@@ -23,7 +22,7 @@ const CLOSING: Readonly<Record<string, string>> = { ')': '(', ']': '[', '}': '{'
 /** Top-level domains never mix writing systems, so anything after the Latin letters is part of the surrounding sentence. */
 const HOST_AND_WORDS = /^(https?:\/\/[^/?#]*\.[a-z]{2,})[^\p{ASCII}][^./?#]*(?:[/?#]|$)/iu;
 
-export function findLinks(text: string): LinkMatch[] {
+export function findLinks(text: string, findShort?: LinkFinder): LinkMatch[] {
   const links: LinkMatch[] = [];
   for (const match of text.matchAll(LINK)) {
     const address = trimAddress(match[0]);
@@ -33,12 +32,8 @@ export function findLinks(text: string): LinkMatch[] {
   }
   const isApart = (from: number, to: number): boolean =>
     links.every((link) => to <= link.from || link.to <= from);
-  for (const { schema, index, lastIndex, url } of SHORT.match(text) ?? []) {
-    const isShort = schema === '' || (schema === 'mailto:' && !text.startsWith(schema, index));
-    if (isShort && isApart(index, lastIndex))
-      links.push({ from: index, to: lastIndex, href: url.replace(/^http:/, 'https:') });
-  }
-  return links.toSorted((a, b) => a.from - b.from);
+  const short = findShort?.(text).filter(({ from, to }) => isApart(from, to)) ?? [];
+  return [...links, ...short].toSorted((a, b) => a.from - b.from);
 }
 
 function trimAddress(found: string): string {

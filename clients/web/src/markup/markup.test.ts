@@ -6,6 +6,7 @@ import { createMemberResolver } from '../composer/mentions.ts';
 import { toBlocks } from './blocks.ts';
 import { findLinks } from './links.ts';
 import { type MentionResolver, parseMarkup, toMarkup } from './markup.ts';
+import { findShortLinks } from './short-links.ts';
 
 const mentionResolver: MentionResolver = (name) =>
   name === 'bo.l' ? { type: 'mention', userId: 'usr_bo', name: 'Bo.L Lind' } : undefined;
@@ -401,7 +402,7 @@ describe('formatted text', () => {
 });
 
 function findUrls(text: string): string[] {
-  return findLinks(text).map(({ from, to }) => text.slice(from, to));
+  return findLinks(text, findShortLinks).map(({ from, to }) => text.slice(from, to));
 }
 
 describe('links in text', () => {
@@ -449,7 +450,7 @@ describe('links in text', () => {
   it('need no https:// when the text is clearly an address', () => {
     const text = 'www.example.org/x, harbour.example.org or mira@example.org';
     assert.deepEqual(
-      findLinks(text).map(({ href }) => href),
+      findLinks(text, findShortLinks).map(({ href }) => href),
       ['https://www.example.org/x', 'https://harbour.example.org', 'mailto:mira@example.org'],
     );
     assert.deepEqual(findUrls('node.js 1.2.3 e.g. this'), []);
@@ -457,6 +458,6 @@ describe('links in text', () => {
 
   it('point only to web pages and email addresses', () => {
     for (const text of ['javascript:alert(1)', 'data:text/html,x', 'file:///etc', 'https://'])
-      assert.deepEqual(findLinks(text), []);
+      assert.deepEqual(findLinks(text, findShortLinks), []);
   });
 });

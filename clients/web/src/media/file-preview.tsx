@@ -48,12 +48,8 @@ export function FilePreview({ file, load, save, onClose }: FilePreviewProps): Re
     </>
   );
   return (
-    // The message row that contains the dialog has its own keys and menu.
-    <div
-      role="presentation"
-      onKeyDown={(e) => e.stopPropagation()}
-      onContextMenu={(e) => e.stopPropagation()}
-    >
+    // The message row that contains the dialog has its own context menu.
+    <div role="presentation" onContextMenu={(e) => e.stopPropagation()}>
       <Sheet title={file.name || strings.file} fullScreen close={onClose} foot={foot}>
         <div className="sheet-body file-preview">
           {content.is === 'error' && <p role="alert">{content.message}</p>}

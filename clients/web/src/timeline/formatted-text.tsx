@@ -14,6 +14,7 @@ import { useCopy } from '../status/toasts.tsx';
 import { strings } from '../i18n/strings.ts';
 import { MentionName } from './inline-text.tsx';
 import { TextLink } from './text-link.tsx';
+import { useShortLinks } from './use-short-links.ts';
 
 interface FormattedTextProps {
   readonly text: Text;
@@ -22,9 +23,11 @@ interface FormattedTextProps {
 }
 
 export function FormattedText({ text, isActive }: FormattedTextProps): ReactNode {
+  const findShortLinks = useShortLinks(text.body);
   const cards = useMemo(
-    () => groupBlocks(toBlocks(text), (first, next) => first.card === next.card),
-    [text],
+    () =>
+      groupBlocks(toBlocks({ ...text, findShortLinks }), (first, next) => first.card === next.card),
+    [text, findShortLinks],
   );
   // The blocks are never reordered, so it is safe to use the index as the key.
   return cards.map((blocks, i) => (

@@ -1,0 +1,11 @@
+/** Loads the detection of addresses without a scheme when a text may contain one. Until then, they are plain text. */
+import { lazyModule } from '../chat/lazy-module.ts';
+import type { LinkFinder } from '../markup/links.ts';
+
+const useModule = lazyModule(() => import('../markup/short-links.ts'));
+
+export function useShortLinks(text: string): LinkFinder | undefined {
+  const isNeeded = /\.\S|@/.test(text);
+  const module = useModule(isNeeded);
+  return isNeeded ? module?.findShortLinks : undefined;
+}
