@@ -7,11 +7,13 @@ import { build, defineConfig, type Plugin } from 'vite';
 
 const WORKER = 'service-worker';
 const SESSION = '/src/account/session.tsx';
-const chatModules = new Set<string>();
+const LISTS = ['/src/list/list-pane.tsx', '/src/sidebar/workspace-pane.tsx'];
+/** The name of the chunk that each module of the first load belongs to. */
+const chunks = new Map<string, string>();
 
 export default defineConfig({
   root: import.meta.dirname,
-  plugins: [react(), preloadFont(), listFiles(), findChatModules(), bundleSdk(), copyPdfJs()],
+  plugins: [react(), preloadFont(), listFiles(), groupFirstLoad(), bundleSdk(), copyPdfJs()],
   build: {
     outDir: 'dist',
     emptyOutDir: true,
@@ -28,7 +30,7 @@ export default defineConfig({
       },
       output: {
         codeSplitting: {
-          groups: [{ name: 'chat', test: (id) => chatModules.has(id) }],
+          groups: [{ name: (id) => chunks.get(id) ?? null }],
           includeDependenciesRecursively: false,
         },
         // The service worker needs a stable URL at the root, so that its scope covers all pages.
@@ -39,27 +41,47 @@ export default defineConfig({
 });
 
 /**
- * Finds the modules that the chat always loads and that no other page uses. Without a common chunk, each lazy screen
- * splits the modules that it shares with the chat into small files, which compress poorly.
+ * Puts the modules of the first load into a few chunks. Otherwise, each lazy screen splits the modules that it shares
+ * with the first load into small files, which compress poorly. A chunk imports only those listed before it.
  */
-function findChatModules(): Plugin {
+function groupFirstLoad(): Plugin {
   return {
-    name: 'parley:find-chat-modules',
+    name: 'parley:group-first-load',
     buildEnd() {
       const ids = [...this.getModuleIds()];
-      const outside = new Set(ids.filter((id) => this.getModuleInfo(id)?.isEntry));
-      for (const id of outside) {
-        const info = this.getModuleInfo(id);
-        if (info === null || id.endsWith(SESSION)) continue;
-        for (const next of [...info.importedIds, ...info.dynamicallyImportedIds]) outside.add(next);
-      }
-      // The SDK's index also exports code that only lazy screens use, so the SDK is left to the bundler.
-      const inside = new Set(ids.filter((id) => id.endsWith(SESSION)));
-      for (const id of inside) {
-        if (id.includes('/sdk/')) continue;
-        if (!outside.has(id)) chatModules.add(id);
-        for (const next of this.getModuleInfo(id)?.importedIds ?? []) inside.add(next);
-      }
+      const find = (...endings: string[]): string[] =>
+        ids.filter((id) => endings.some((ending) => id.endsWith(ending)));
+      const getImports = (id: string): readonly string[] =>
+        this.getModuleInfo(id)?.importedIds ?? [];
+      const collect = (from: readonly string[], getNext = getImports): Set<string> => {
+        const found = new Set(from);
+        for (const id of found) for (const next of getNext(id)) found.add(next);
+        return found;
+      };
+      // The SDK's index also exports code that only lazy screens use, so the search stops at the SDK.
+      const collectOwn = (from: readonly string[]): string[] =>
+        [...collect(from, (id) => (id.includes('/sdk/') ? [] : getImports(id)))].filter(
+          (id) => !id.includes('/sdk/'),
+        );
+      const entries = ids.filter((id) => this.getModuleInfo(id)?.isEntry);
+      const otherPages = collect(entries.filter((id) => !id.endsWith('/index.html')));
+      const outside = collect(entries, (id) =>
+        id.endsWith(SESSION)
+          ? []
+          : [...getImports(id), ...(this.getModuleInfo(id)?.dynamicallyImportedIds ?? [])],
+      );
+      const chat = collectOwn(find(SESSION));
+      const [messenger = [], workspace = []] = LISTS.map((list) => collectOwn(find(list)));
+      const inBoth = messenger.filter((id) => workspace.includes(id));
+      const groups = {
+        start: collect(getImports(find('/src/main.tsx')[0] ?? '')),
+        client: collect(find('/sdk/dist/client.js')),
+        common: [...chat, ...inBoth].filter((id) => outside.has(id) && !id.endsWith(SESSION)),
+        chat: [...chat, ...inBoth].filter((id) => !outside.has(id)),
+      };
+      for (const [name, members] of Object.entries(groups))
+        for (const id of members)
+          if (!chunks.has(id) && !otherPages.has(id) && !id.endsWith('.css')) chunks.set(id, name);
     },
   };
 }
