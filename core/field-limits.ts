@@ -18,6 +18,10 @@ export const CONTACT_STATES = ['none', 'friend', 'blocked'] as const;
 export const ERASURE_MODES = ['keep', 'delete'] as const;
 export const FACTOR_KINDS = ['totp', 'passkey'] as const;
 export const TIME_OF_DAY_PATTERN: RegExp = /^([01][0-9]|2[0-3]):[0-5][0-9]$/;
+export const END_OF_DAY_PATTERN: RegExp = /^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$/;
+/** A custom emoji's name with its colons has at most this many characters. */
+export const STATUS_EMOJI_MAX = 32;
+export const STATUS_EXPIRE_TIME_MAX: number = Date.UTC(9999, 0);
 export const TIME_ZONE_PATTERN: RegExp = /^[A-Za-z0-9_+/-]{1,64}$/;
 
 /** The fields that an update can change. */
@@ -26,7 +30,12 @@ export const USER_FIELDS = [
   'displayName',
   'pictureMediaId',
   'pictureUrl',
+  'title',
+  'timeZone',
+  'timeZoneHidden',
   'statusText',
+  'statusEmoji',
+  'statusExpireTimeMs',
   'privacy',
   'quietHours',
 ] as const;

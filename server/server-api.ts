@@ -110,7 +110,7 @@ export function createServerApi(options: ServerApiOptions): ServerApiPort {
     ...createApplicationHandlers(() => accounts.requireOpen().registry),
     ...createQueryHandlers({ ...options, store, access, users }),
     ...createSearchHandlers({ ...options, store, access, users }),
-    ...createUserHandlers(accounts.appUsers, users),
+    ...createUserHandlers(accounts.appUsers, users, REAL_CLOCK),
     ...createConversationHandlers(conversations),
     ...createLifecycleHandlers(conversations),
     ...createMemberHandlers(conversations),

@@ -128,6 +128,7 @@ async function main(): Promise<void> {
     ['clients/web/src/media/location-metadata.ts', generateCopy('core/location-metadata.ts')],
     ['clients/sdk/src/protocol/mention-entities.ts', generateCopy('core/mention-entities.ts')],
     ['clients/sdk/src/protocol/notification-rules.ts', generateCopy('core/notification-rules.ts')],
+    ['clients/sdk/src/protocol/quiet-time.ts', generateCopy('core/quiet-time.ts')],
     ['clients/sdk/src/protocol/emoji-forms.ts', generateCopy('core/emoji-forms.ts')],
     ['clients/web/src/text/emoji-forms.ts', generateCopy('core/emoji-forms.ts')],
     ['clients/web/src/markup/parser.ts', generateCopy('core/markup/parser.ts')],

@@ -43,7 +43,9 @@ const CALLS: {
     text: {
       username: user?.username,
       displayName: user?.displayName,
+      title: user?.title,
       statusText: user?.statusText,
+      statusEmoji: user?.statusEmoji,
     },
     other: { pictureMediaId: user?.pictureMediaId, pictureUrl: user?.pictureUrl },
   }),

@@ -49,7 +49,7 @@ export const FEATURES: readonly string[] = NAMES;
 type EnabledFeatures = Pick<GatewayContext, 'features'>;
 
 /** Private settings that are not part of a user's public profile. */
-const NO_PROFILE = /^(privacy(\..*)?|quietHours)$/;
+const NO_PROFILE = /^(privacy(\..*)?|quietHours|timeZoneHidden)$/;
 
 /** Throws FEATURE_DISABLED if the operator has disabled the feature. */
 export function requireFeature(feature: Feature, { features }: EnabledFeatures): void {

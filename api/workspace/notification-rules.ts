@@ -5,6 +5,7 @@ import { NOTIFY_LEVELS } from '../common/limits.ts';
 type NotificationRequest =
   | 'UpdateNotificationSettingsRequest'
   | 'KeywordList'
+  | 'QuietDayList'
   | 'ListActivityRequest';
 
 const NUMBER = { minimum: 0, maximum: 2 ** 48 - 1 };
@@ -16,5 +17,6 @@ export const NOTIFICATION_RULES: Readonly<Record<NotificationRequest, MessageRul
     activityReadTimeMs: NUMBER,
   },
   KeywordList: { words: { maxItems: 50, maxLength: 50 } },
+  QuietDayList: { days: { maxItems: 7 } },
   ListActivityRequest: { conversationId: { id: 'cnv' }, ifChangedAfter: NUMBER },
 };

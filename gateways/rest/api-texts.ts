@@ -131,7 +131,7 @@ Auth.ListSessions: Lists your active sessions.
 Auth.RevokeSession: Revokes one of your sessions. Pass a session ID or \`current\`.
 Users.Get: Returns a user by ID, or your own account for \`me\`. \`privacy\` is returned only for your own account, and \`lastSeenTimeMs\` only if the user allows it.
 Users.Search: Returns up to 50 matching users. A user matches if each word in \`query\` is a prefix of a word in their name, ignoring case and accents, or if the whole query is a prefix of their username. An empty query lists all users if there are 50 or fewer. To fetch up to 200 users by ID, pass \`ids\` instead: \`GET /v1/users?ids=usr_ana&ids=usr_bob\`.
-Users.UpdateMe: Updates your \`username\`, \`displayName\`, \`statusText\`, \`pictureUrl\` or \`privacy\`. In \`privacy\`, \`reads\` is \`all\` or \`none\`, and \`lastSeen\` is \`all\`, \`contacts\` or \`none\`.
+Users.UpdateMe: Updates your \`username\`, \`displayName\`, \`title\`, \`pictureUrl\`, \`timeZone\`, \`timeZoneHidden\`, status or \`privacy\`. In \`privacy\`, \`reads\` is \`all\` or \`none\`, and \`lastSeen\` is \`all\`, \`contacts\` or \`none\`. A status has a \`statusText\`, a \`statusEmoji\` and a future \`statusExpireTimeMs\`. If you change the text without naming either of the other two fields, it replaces the whole status.
 Users.DeleteMe: Permanently erases your account. Other users then see \`Deleted user\`, with \`kind\` set to \`deleted\`. Set \`messages\` to \`keep\` to keep your messages, or to \`delete\` to delete them for everyone. If the account has no password, you must have signed in within the last 15 minutes.
 Users.SetContact: Sets a user's contact state to \`friend\`, \`blocked\` or \`none\`. No other user is notified. Friends can see your last-seen time if \`privacy.lastSeen\` is \`contacts\`. If one user blocks another, neither can message the other.
 Users.ListContacts: Returns a paginated list of your friends and blocked users. The last page has a \`syncToken\`. Pass it as \`since\` to get only later changes. Removed contacts are then listed with the state \`none\`. If \`whole\` is true, the result is the full list and replaces your local copy.
@@ -266,6 +266,11 @@ User.role: Returned only for the caller's own account. The \`admin\` role allows
 User.custom: Data that an application set through the server-side API.
 User.externalId: The application's own ID for the user. Set only for the users of a named application.
 User.disabled: True while the account is disabled. The user cannot sign in, and so does not read new messages.
+User.title: A job title, on one line.
+User.timeZone: An IANA time zone name, such as Europe/Berlin. Returned to the users who may see \`lastSeenTimeMs\`, unless \`timeZoneHidden\` is true.
+User.timeZoneHidden: If true, other users do not see \`timeZone\`. Returned only for the caller's own account.
+User.statusEmoji: One emoji, or the name of a custom emoji between colons.
+User.statusExpireTimeMs: The time when \`statusText\` and \`statusEmoji\` are cleared. Absent if the status does not expire.
 BotCommand: A bot command, which users invoke by typing \`/name\` followed by any arguments.
 BotCommand.name: 1 to 32 characters from a-z 0-9 _ -
 BotCommand.description: A one-line description of the command.
@@ -273,6 +278,9 @@ BotCommand.hidden: If true, the command is sent only to the bot and is not poste
 QuietHours: The hours during which notifications are silent.
 QuietHours.from: The start and end times, such as 22:00 and 07:00.
 QuietHours.timeZone: For example, Europe/Berlin.
+QuietDay: The quiet hours of one weekday.
+QuietDay.weekday: 1 for Monday to 7 for Sunday.
+QuietDay.from: The start and end times. If \`to\` is earlier than \`from\`, the hours end on the next day. 00:00 to 24:00 is the whole day, which continues into the next morning if the next day has overnight hours.
 Privacy.reads: \`all\` or \`none\`.
 Privacy.lastSeen: \`all\`, \`contacts\` or \`none\`.
 Contact: A user's private contact entry for another user. Only its owner can see it.
@@ -673,11 +681,15 @@ NotificationSettings.keywords: Whole words or phrases that notify you like a men
 NotificationSettings.snoozeUntilMs: No message notifies you before this time.
 NotificationSettings.quietHours: The same value as \`User.quietHours\`.
 NotificationSettings.activityReadTimeMs: Activity up to and including this time is read.
+NotificationSettings.quietDays: If present, these hours apply instead of \`quietHours.from\` and \`quietHours.to\`, in \`quietHours.timeZone\`. A weekday that is not listed has no quiet hours.
 UpdateNotificationSettingsRequest.level: \`all\`, \`mentions\` or \`none\`.
 UpdateNotificationSettingsRequest.keywords: Replaces all keywords.
 UpdateNotificationSettingsRequest.snoozeUntilMs: 0 resumes notifications.
+UpdateNotificationSettingsRequest.quietHours: Different times also remove the hours by weekday, unless the request has \`quietDays\`.
 UpdateNotificationSettingsRequest.clearQuietHours: If true, turns quiet hours off.
 UpdateNotificationSettingsRequest.activityReadTimeMs: The marker never moves back, or more than a few seconds past the current time.
+UpdateNotificationSettingsRequest.quietDays: Replaces the hours by weekday. Quiet hours must be on. With an empty list, \`quietHours\` applies every day.
+QuietDayList.days: At most one for each weekday.
 KeywordList.words: At most 50 keywords of up to 50 characters each.
 ListActivityRequest.conversationId: Limits the list to one conversation. The list is empty if you are not a member.
 ListActivityRequest.ifChangedAfter: With \`conversationId\`, the conversation's head at the time of your last call. If no later row affects the list, the response only has \`unchanged\` set.

@@ -47,7 +47,7 @@ export class RecentUsers {
     const getKey = await this.#createKeyFn(caller, ids);
     for (const id of new Set(ids)) {
       const known = this.#cache.get(getKey(id));
-      if (known !== undefined && nowMs - known.sinceMs < FRESH_MS) cached.push(known.user);
+      if (known !== undefined && this.#isFresh(known, nowMs)) cached.push(known.user);
       else missing.push(id);
     }
     const users = await this.#filterVisible(caller, cached);
@@ -58,6 +58,12 @@ export class RecentUsers {
   invalidate({ userId }: Pick<Caller, 'userId'>): void {
     this.#generation++;
     for (const key of [userId, `=${userId}`, `+${userId}`, `-${userId}`]) this.#cache.delete(key);
+  }
+
+  #isFresh({ user, sinceMs }: CacheEntry, monotonicMs: number): boolean {
+    const { statusExpireTimeMs: expiryMs } = user;
+    if (expiryMs !== undefined && expiryMs <= this.#clock.nowMs()) return false;
+    return monotonicMs - sinceMs < FRESH_MS;
   }
 
   /**

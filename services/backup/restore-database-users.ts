@@ -33,7 +33,7 @@ const CREDENTIAL_ACTIONS = [
   'admin.unlink-user',
   'admin.disable-user',
 ];
-const PROFILE = ['picture_media_id', 'status', 'quiet_hours', 'commands'];
+const PROFILE = ['picture_media_id', 'status', 'quiet_hours', 'commands', 'details_sealed'];
 const TOUCH = 'version = t.version + 1, updated_at = now()';
 const ROWS_AT_ONCE = 500;
 
@@ -158,7 +158,14 @@ async function returnAccount(
   const isRenamed = found['is_renamed'] === true;
   const isDetached = found['is_detached'] === true;
   const isLocked = found['is_locked'] === true;
-  const columns = [...PROFILE, 'kind', 'reads_privacy', 'last_seen_privacy', 'last_seen_at'];
+  const columns = [
+    ...PROFILE,
+    'kind',
+    'reads_privacy',
+    'last_seen_privacy',
+    'hides_time_zone',
+    'last_seen_at',
+  ];
   // A suspension that precedes the erasure is a separate decision, and stays.
   await session.run(
     `with r as (update returned set is_locked = $2 where user_id = $1 returning *)

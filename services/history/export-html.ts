@@ -114,7 +114,12 @@ function renderAccount({ account, getName }: ExportPageOptions): string {
   const profile = [
     [localize('Username', 'Benutzername'), escapeHtml(user.username)],
     [localize('Name', 'Name'), escapeHtml(user.displayName)],
-    [localize('About you', 'Über dich'), escapeHtml(user.statusText ?? '')],
+    [localize('Title', 'Position'), escapeHtml(user.title ?? '')],
+    [localize('Time zone', 'Zeitzone'), escapeHtml(user.timeZone ?? '')],
+    [
+      localize('Status', 'Status'),
+      escapeHtml(`${user.statusEmoji ?? ''} ${user.statusText ?? ''}`.trim()),
+    ],
     [localize('Signed up', 'Registriert am'), renderTime(user.createTimeMs)],
   ];
   const states = new Map([

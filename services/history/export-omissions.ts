@@ -7,7 +7,7 @@ export const OMISSIONS = {
     why: 'The file is not encrypted, and credentials are valid on one server only.',
   },
   profiles: {
-    what: 'photos of users and groups, status texts, presence and the server admin role',
+    what: 'photos of users and groups, statuses, hidden time zones, presence and the server admin role',
     why: 'The format has no place for them.',
   },
   preferences: {

@@ -31,6 +31,8 @@ export interface ExportedUser {
   readonly userId: string;
   readonly username: string;
   readonly displayName: string;
+  readonly title?: string;
+  readonly timeZone?: string;
   readonly kind?: string;
   readonly isGone?: boolean;
 }
@@ -289,6 +291,8 @@ async function* exportUsers(
         externalId,
         username,
         name,
+        title: user.title,
+        timeZone: user.timeZone,
         bot,
         gone,
       });

@@ -136,11 +136,14 @@ function skipApplicationLine(kind: ItemKind, line: Json, where: string, sink: Hi
 function readUser(line: Json, _where: string, sink: HistorySink): void {
   const key = readRequired(line, 'id');
   const username = readString(line, 'username') || key;
+  const [title, timeZone] = [readString(line, 'title'), readString(line, 'timeZone')];
   sink.person({
     ...{ key, username },
     displayName: readString(line, 'name') || username,
     isBot: readBoolean(line, 'bot'),
     isGone: readBoolean(line, 'gone'),
+    ...(title !== '' && { title }),
+    ...(timeZone !== '' && { timeZone }),
   });
 }
 

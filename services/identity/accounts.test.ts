@@ -32,6 +32,8 @@ class Fixture {
     pictureUrl: '',
     status: 'online',
     statusText: '',
+    details: {},
+    hidesTimeZone: false,
     readsPrivacy: 'all',
     lastSeenPrivacy: 'all',
     quietHours: '',

@@ -216,7 +216,7 @@ export class Accounts {
     await sessions.revoke({ userId: caller.userId, exceptSessionId: caller.sessionId });
     await removeKeyHolders(this.#options.keyStores, caller.userId, caller.deviceId);
     const tokens = await sessions.renew(caller);
-    return { tokens, user: toUser(row, caller.userId) };
+    return { tokens, user: toUser(row, caller.userId, this.#options.clock.nowMs()) };
   }
 
   /** Completes a sign-up that was waiting for a code. Rejects with USERNAME_TAKEN if someone else took the name first. */
@@ -310,7 +310,7 @@ export class Accounts {
     const row =
       rows.find(({ userId }) => userId === tokens.userId) ?? (await this.#requireAccount(tokens));
     assertNotSuspended(row);
-    const user = toUser(row, row.userId);
+    const user = toUser(row, row.userId, this.#options.clock.nowMs());
     if (isAppUser(row))
       return { tokens: this.#options.sessions.toAppUserTokens(tokens, getAppRole(row)), user };
     // Guest tokens have fewer permissions, so the access token is reissued.
@@ -386,7 +386,7 @@ export class Accounts {
     rejectAppUser(row, 'sign in directly');
     const deviceId = await this.#options.devices.signIn(row.userId, device);
     const tokens = await this.#options.sessions.open(row.userId, deviceId);
-    return { tokens, user: toUser(row, row.userId) };
+    return { tokens, user: toUser(row, row.userId, this.#options.clock.nowMs()) };
   }
 
   /** Throws FEATURE_DISABLED if users sign in through an external provider. */
@@ -465,6 +465,8 @@ export function buildAccountRow(
     pictureUrl: '',
     status: 'online',
     statusText: '',
+    details: {},
+    hidesTimeZone: false,
     readsPrivacy: 'all',
     lastSeenPrivacy: 'all',
     quietHours: '',

@@ -100,7 +100,7 @@ export class Bots {
     const text = serializeCommands(commands);
     await stores.bots.setCommands(caller.userId, text, clock.nowMs());
     const [account] = await stores.accounts.findAccounts([caller.userId]);
-    if (account?.kind === 'bot') return toUser(account, caller.userId);
+    if (account?.kind === 'bot') return toUser(account, caller.userId, clock.nowMs());
     throw new ParleyError('SCOPE_REQUIRED', 'only bots can have commands');
   }
 

@@ -4,6 +4,7 @@
  * ParleyErrors with reasons from the shared table. Changes are durable by the time a method returns. If a method fails
  * with BACKEND_UNAVAILABLE, the change may or may not have been applied, so retry it.
  */
+import type { QuietDay } from '../../core/quiet-time.ts';
 import type { ApplicationId } from '../../core/application.ts';
 import type { CONTACT_STATES } from '../../core/field-limits.ts';
 import type { DeviceId, SessionId, UserId } from '../../core/ids.ts';
@@ -61,8 +62,19 @@ export interface QuietHours {
   readonly timeZone: string;
 }
 
+/** The optional parts of a profile. */
+export interface ProfileDetails {
+  readonly title?: string;
+  /** An IANA name. */
+  readonly timeZone?: string;
+  /** One emoji, or `:name:` for a custom emoji. */
+  readonly statusEmoji?: string;
+  /** The status text and emoji are cleared at this time. */
+  readonly statusExpireTimeMs?: number;
+}
+
 /** A user. An absent field has its default value. `privacy` is present only in the caller's own profile. */
-export interface User {
+export interface User extends ProfileDetails {
   readonly userId: UserId;
   readonly kind: UserKind;
   readonly username: string;
@@ -77,6 +89,8 @@ export interface User {
   readonly privacy?: Privacy;
   /** Present only in the caller's own profile. */
   readonly quietHours?: QuietHours;
+  /** Present only in the caller's own profile. */
+  readonly timeZoneHidden?: true;
   /** Present only in the caller's own profile. Absent if the user has no role. */
   readonly role?: UserRole;
   /** A bot's commands. Absent if there are none. */
@@ -326,11 +340,19 @@ export interface UserPatch {
   readonly displayName?: string | null;
   readonly pictureMediaId?: string | null;
   readonly pictureUrl?: string | null;
+  readonly title?: string | null;
+  readonly timeZone?: string | null;
+  readonly timeZoneHidden?: boolean | null;
+  /** A different text without `statusEmoji` and `statusExpireTimeMs` replaces the whole status. */
   readonly statusText?: string | null;
+  readonly statusEmoji?: string | null;
+  readonly statusExpireTimeMs?: number | null;
   readonly status?: UserStatus | null;
   readonly privacy?: { readonly reads?: string | null; readonly lastSeen?: string | null } | null;
   /** All three fields must be set together. */
   readonly quietHours?: Partial<QuietHours> | null;
+  /** Replaces the quiet hours by weekday. */
+  readonly quietDays?: readonly QuietDay[];
 }
 
 export interface DevicePatch {

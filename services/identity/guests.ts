@@ -51,7 +51,7 @@ export class Guests {
     const tokens = sessions.toGuestTokens(await sessions.open(userId, deviceId));
     try {
       // Disabling an account revokes only the sessions that exist at that moment, so check the account again.
-      return { tokens, user: toUser(await this.#requireActiveGuest(userId), userId) };
+      return { tokens, user: toUser(await this.#requireActiveGuest(userId), userId, nowMs) };
     } catch (error) {
       await sessions.revoke({ userId, sessionId: tokens.sessionId });
       throw error;

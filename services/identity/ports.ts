@@ -15,6 +15,7 @@ import type {
   DevicePush,
   DisabledFilter,
   LastSeenPrivacy,
+  ProfileDetails,
   ReadsPrivacy,
   Revocation,
   Seen,
@@ -48,7 +49,10 @@ export interface AccountRow {
   readonly pictureMediaId: string;
   readonly pictureUrl: string;
   readonly status: UserStatus;
+  /** May have expired: see `dropExpiredStatus`. */
   readonly statusText: string;
+  readonly details: ProfileDetails;
+  readonly hidesTimeZone: boolean;
   readonly readsPrivacy: ReadsPrivacy;
   readonly lastSeenPrivacy: LastSeenPrivacy;
   /** In the format defined in quiet-hours.ts, or '' if not set. */
@@ -92,6 +96,8 @@ export type ProfileFields = Pick<
   | 'pictureUrl'
   | 'status'
   | 'statusText'
+  | 'details'
+  | 'hidesTimeZone'
   | 'readsPrivacy'
   | 'lastSeenPrivacy'
   | 'quietHours'

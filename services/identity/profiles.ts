@@ -27,8 +27,9 @@ import type {
 } from './contract.ts';
 import { checkId, parseUserId } from './new-ids.ts';
 import type { AccountRow, AccountStore, ProfileFields } from './ports.ts';
-import { parseQuietHours, formatQuietHours } from './quiet-hours.ts';
-import { checkName, checkStatusText, checkUrl, checkUsername } from './text-rules.ts';
+import { dropExpiredStatus, patchDetails } from './profile-details.ts';
+import { parseQuietHours, patchQuietHours } from './quiet-hours.ts';
+import { checkName, checkUrl, checkUsername } from './text-rules.ts';
 import { SYSTEM_USER_ID } from '../../core/system-user.ts';
 
 const HIDING_MAX = 500;
@@ -135,13 +136,14 @@ export class Profiles {
   }
 
   async updateMe(caller: Caller, patch: UserPatch, ifMatch: string | undefined): Promise<User> {
-    return toUser(await this.#applyPatch(caller, patch, ifMatch), caller.userId);
+    const row = await this.#applyPatch(caller, patch, ifMatch);
+    return toUser(row, caller.userId, this.#clock.nowMs());
   }
 
   async getStatus(caller: Caller, userId: string): Promise<Status> {
     const row = await this.#requireRow(caller, userId);
     const [relation] = await this.#getRelations(caller.userId, [row.userId]);
-    return getVisibleStatus(row, caller.userId, relation);
+    return getVisibleStatus(dropExpiredStatus(row, this.#clock.nowMs()), caller.userId, relation);
   }
 
   async setStatus(
@@ -178,7 +180,8 @@ export class Profiles {
     const ids = rows.map((row) => row.userId).filter((id) => id !== userId);
     const relations = ids.length === 0 ? [] : await this.#getRelations(userId, ids);
     const known = new Map(relations.map((relation) => [relation.userId, relation]));
-    return rows.map((row) => toUser(row, userId, known.get(row.userId)));
+    const nowMs = this.#clock.nowMs();
+    return rows.map((row) => toUser(row, userId, nowMs, known.get(row.userId)));
   }
 
   async #listAll(limit: number): Promise<readonly AccountRow[]> {
@@ -193,12 +196,14 @@ export class Profiles {
   ): Promise<AccountRow> {
     for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
       const row = await this.#requireRow(caller, 'me');
-      if (ifMatch !== undefined && ifMatch !== formatEtag(row)) break;
+      const nowMs = this.#clock.nowMs();
+      if (ifMatch !== undefined && ifMatch !== formatEtag(row, nowMs)) break;
       const { userId, version } = row;
-      const fields = patchProfile(row, patch);
+      const fields = patchProfile(row, patch, nowMs);
       if (APP_MANAGED.some((name) => fields[name] !== row[name]))
         rejectAppUser(row, 'change its name or photo');
-      const nowMs = this.#clock.nowMs();
+      // An application could not remove a misleading title.
+      if (fields.details.title !== row.details.title) rejectAppUser(row, 'set a title');
       const hides = fields.status === 'invisible' && row.status !== 'invisible';
       // To other users, going invisible looks like going offline. They cannot see when the user changed their status.
       if (hides) await this.#store.recordSeen([{ ...caller, timeMs: nowMs }]);
@@ -228,10 +233,14 @@ export class Profiles {
 }
 
 /** Returns the profile as `viewer` is allowed to see it. */
-export function toUser(row: AccountRow, viewer: UserId, relation?: Relation): User {
+export function toUser(row: AccountRow, viewer: UserId, nowMs: number, relation?: Relation): User {
   const isSelf = row.userId === viewer;
   const { lastSeenTimeMs } = row;
   const showsSeen = lastSeenTimeMs !== undefined && (isSelf || canSeeLastSeen(row, relation));
+  const { statusText, details } = dropExpiredStatus(row, nowMs);
+  const { timeZone, ...publicDetails } = details;
+  // A time zone reveals where the user is, so it has the same audience as the user's presence.
+  const showsZone = isSelf || (!row.hidesTimeZone && canSeeLastSeen(row, relation));
   const privacy = { reads: row.readsPrivacy, lastSeen: row.lastSeenPrivacy };
   return {
     userId: row.userId,
@@ -240,7 +249,10 @@ export function toUser(row: AccountRow, viewer: UserId, relation?: Relation): Us
     displayName: getDisplayName(row),
     ...(row.pictureMediaId === '' ? {} : { pictureMediaId: row.pictureMediaId }),
     ...(row.pictureUrl === '' ? {} : { pictureUrl: row.pictureUrl }),
-    ...(row.statusText === '' ? {} : { statusText: row.statusText }),
+    ...(statusText === '' ? {} : { statusText }),
+    ...publicDetails,
+    ...(showsZone && timeZone !== undefined && { timeZone }),
+    ...(isSelf && row.hidesTimeZone && { timeZoneHidden: true }),
     ...(isDisabled(row) ? { disabled: true } : {}),
     ...(showsSeen ? { lastSeenTimeMs } : {}),
     ...(isSelf ? { privacy, ...getQuietHoursField(row) } : {}),
@@ -250,7 +262,7 @@ export function toUser(row: AccountRow, viewer: UserId, relation?: Relation): Us
     ...getExternalIdField(row),
     createTimeMs: row.createTimeMs,
     updateTimeMs: row.updateTimeMs,
-    etag: formatEtag(row),
+    etag: formatEtag(row, nowMs),
   };
 }
 
@@ -296,7 +308,7 @@ function getVisibleStatus(row: AccountRow, viewer: UserId, relation: Relation | 
 }
 
 /** Updates only the fields that are present in the patch. A null value clears the field. */
-function patchProfile(row: AccountRow, patch: UserPatch): ProfileFields {
+function patchProfile(row: AccountRow, patch: UserPatch, nowMs: number): ProfileFields {
   if (patch.username !== undefined && row.kind === 'guest')
     throw new ParleyError(
       'SCOPE_REQUIRED',
@@ -314,9 +326,9 @@ function patchProfile(row: AccountRow, patch: UserPatch): ProfileFields {
     pictureUrl: patchField(row.pictureUrl, patch.pictureUrl, (text) =>
       checkUrl(text, 'pictureUrl'),
     ),
-    statusText: patchField(row.statusText, patch.statusText, (text) =>
-      checkStatusText(text, 'statusText'),
-    ),
+    ...patchDetails(row, patch, nowMs),
+    hidesTimeZone:
+      patch.timeZoneHidden === undefined ? row.hidesTimeZone : patch.timeZoneHidden === true,
     status: patch.status === undefined ? row.status : parseStatus(patch.status ?? 'online'),
     readsPrivacy: parseEnum(READS_PRIVACY, privacy.reads, row.readsPrivacy, 'privacy.reads'),
     lastSeenPrivacy: parseEnum(
@@ -325,8 +337,7 @@ function patchProfile(row: AccountRow, patch: UserPatch): ProfileFields {
       row.lastSeenPrivacy,
       'privacy.lastSeen',
     ),
-    quietHours:
-      patch.quietHours === undefined ? row.quietHours : formatQuietHours(patch.quietHours),
+    quietHours: patchQuietHours(row.quietHours, patch),
   };
 }
 
@@ -362,9 +373,10 @@ function parseEnum<T extends string>(
   });
 }
 
-/** Disabling an account does not change its version, but must invalidate a cached profile. */
-function formatEtag(row: AccountRow): string {
-  return `v${row.version}${isDisabled(row) ? 'd' : ''}`;
+/** Disabling an account and the expiry of its status do not change its version, but must invalidate a cached profile. */
+function formatEtag(row: AccountRow, nowMs: number): string {
+  const hasExpired = dropExpiredStatus(row, nowMs) !== row;
+  return `v${row.version}${isDisabled(row) ? 'd' : ''}${hasExpired ? 'e' : ''}`;
 }
 
 function isDisabled(row: AccountRow): boolean {

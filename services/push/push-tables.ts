@@ -12,8 +12,9 @@ import {
   readPushToken,
 } from '../identity/adapters/push-columns.ts';
 import { readNumber, readOptionalTime, readText, readTime } from '../database/rows.ts';
+import type { QuietDay } from '../../core/quiet-time.ts';
 import type { PushPreview, PushProvider, QuietHours } from '../identity/contract.ts';
-import { parseQuietHours } from '../identity/quiet-hours.ts';
+import { parseQuietDays, parseQuietHours } from '../identity/quiet-hours.ts';
 import type { FieldCipher } from '../database/field-cipher.ts';
 import { readAccountSettings, type AccountSettings } from './account-settings.ts';
 import type { PushKind, PushTarget } from './contract.ts';
@@ -69,6 +70,7 @@ export interface Recipient {
   readonly user: string;
   readonly targets: readonly PushTarget[];
   readonly quietHours: QuietHours | undefined;
+  readonly quietDays?: readonly QuietDay[];
   readonly settings: AccountSettings;
   /** True if the unread counts of all conversations are known. */
   readonly isCounted: boolean;
@@ -169,6 +171,7 @@ export class PushTables {
         user,
         targets: [],
         quietHours: parseQuietHours(readText(row, 'quiet_hours')),
+        quietDays: parseQuietDays(readText(row, 'quiet_hours')),
         settings: readAccountSettings(this.#sealer, row),
         isCounted: row['is_counted'] === true,
       };

@@ -11,6 +11,7 @@
 import type { Clock, Random, Timer, Timers } from '../../core/clock.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { encodeUuid } from '../../core/ids.ts';
+import { isQuietTime } from '../../core/quiet-time.ts';
 import type { Logger, Metered, MetricSample } from '../../core/observe.ts';
 import type { Consumer, Journal, PositionStore, ShardChanges } from '../consumers/contract.ts';
 import { JournalFollower } from '../consumers/journal-follower.ts';
@@ -48,7 +49,6 @@ import {
   type DeliveryWrite,
   type Recipient,
 } from './push-tables.ts';
-import { QuietHoursChecker } from './quiet-hours.ts';
 import { getRelevance, isThreadOnly } from './relevance.ts';
 import { Retractions } from './retractions.ts';
 import type { Sender } from './sender.ts';
@@ -106,7 +106,6 @@ export class PushWorker implements Consumer, Metered {
   readonly #notices: NoticeFetcher;
   readonly #counts: UnreadCounts;
   readonly #settlements: Settlements;
-  readonly #quietHours = new QuietHoursChecker();
   readonly #delays = new PushDelays();
   readonly #retractions: Retractions;
   #inFlight: Promise<void> = Promise.resolve();
@@ -322,13 +321,13 @@ export class PushWorker implements Consumer, Metered {
 
   #buildOtherMessage(
     { kind, conversation, sequence, sealed }: ClaimedDelivery,
-    { quietHours }: Recipient,
+    recipient: Recipient,
   ): PushMessage | undefined {
     if (kind === 'test') return TEST_MESSAGE;
     if (kind === 'read') return buildReadPush(conversation, sequence, undefined);
     if (sealed === undefined) return undefined;
     const { keyWrap, clock } = this.#options;
-    const isQuiet = this.#quietHours.isQuiet(quietHours, clock.nowMs());
+    const isQuiet = isQuietTime(recipient, clock.nowMs());
     return { ...toNoticeMessage(conversation, sealed, keyWrap), isQuiet };
   }
 
@@ -410,7 +409,7 @@ export class PushWorker implements Consumer, Metered {
         sender: names.get(getSenderUuid(message)) ?? '',
         message,
         isMention,
-        isQuiet: this.#quietHours.isQuiet(user.quietHours, nowMs),
+        isQuiet: isQuietTime(user, nowMs),
         badge: badges.get(delivery.user),
         nowMs,
       };

@@ -12,6 +12,7 @@ import {
   readMessageId,
   type UserId,
 } from '../../core/ids.ts';
+import { isQuietTime } from '../../core/quiet-time.ts';
 import type { Logger, MetricSample } from '../../core/observe.ts';
 import { NO_ID } from '../../core/command.ts';
 import type { ShardCount } from '../../core/shard-count.ts';
@@ -54,7 +55,6 @@ import { resolveRecipient, type RecipientLookup } from './notice-recipient.ts';
 import { buildCallPush } from './call-push.ts';
 import { supportsSilentPush } from './candidates.ts';
 import { buildReadPush } from './push-content.ts';
-import { QuietHoursChecker } from './quiet-hours.ts';
 
 /** The server settings that push notifications use. */
 interface PushSettings {
@@ -183,13 +183,12 @@ export class Push implements PushCalls, PushHandlers {
     if (recipients.size === 0) return;
     const [callerName = ''] = (await this.#fetchNames([toUuid('usr', call.callerUserId)])).values();
     const nowMs = REAL_CLOCK.nowMs();
-    const checker = new QuietHoursChecker();
     const about = { conversationId: call.conversationId, senderUserId: call.callerUserId };
     const subjects = call.ringing.map((recipientUserId) => ({ ...about, recipientUserId }));
     const addIds = await loadApplicationIds(this.#options.ids, subjects);
-    for (const [user, { targets, settings, quietHours }] of recipients) {
+    for (const [user, { targets, settings, ...quiet }] of recipients) {
       if (settings.level === 'none' || nowMs < settings.snoozeUntilMs) continue;
-      const isQuiet = checker.isQuiet(quietHours, nowMs);
+      const isQuiet = isQuietTime(quiet, nowMs);
       const subject = { ...about, recipientUserId: toUserId(user) };
       for (const target of targets) {
         const message = buildCallPush(call, target, { callerName, isQuiet });

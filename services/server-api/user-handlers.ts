@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto';
 import { matchesEtag } from '../../api/common/etags.ts';
 import { badField } from '../../api/common/field-errors.ts';
+import type { Clock } from '../../core/clock.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { UserId } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
@@ -19,6 +20,7 @@ import type { AppUser } from '../identity/app-users/app-user-store.ts';
 import type { AppUserPatch, AppUsers } from '../identity/app-users/app-users.ts';
 import type { Tokens } from '../identity/contract.ts';
 import type { AccountRow } from '../identity/ports.ts';
+import { dropExpiredStatus } from '../identity/profile-details.ts';
 import { getCustomField } from '../identity/profiles.ts';
 import { checkName, checkStatusText, checkUrl } from '../identity/text-rules.ts';
 import type { ServerCallContext, UserHandlers } from './contract.ts';
@@ -32,7 +34,12 @@ type Outcomes<T> = readonly (T | ParleyError)[];
 /** Half of the default connection pool, so that a batch does not delay other users' sign-ins. */
 const CONCURRENCY = 2;
 
-export function createUserHandlers(appUsers: AppUsers, directory: UserDirectory): UserHandlers {
+export function createUserHandlers(
+  appUsers: AppUsers,
+  directory: UserDirectory,
+  clock: Clock,
+): UserHandlers {
+  const toApiUser = (account: AccountRow): Fields<pb.User> => renderUser(account, clock.nowMs());
   const batches = new UserBatches(appUsers, directory);
   const deleteUsers = (
     users: readonly string[],
@@ -246,13 +253,13 @@ function toPatch(request: Plain<pb.UpsertUserRequest>): AppUserPatch {
   };
 }
 
-function toApiUser(account: AccountRow): Fields<pb.User> {
+function renderUser(account: AccountRow, nowMs: number): Fields<pb.User> {
   return {
     id: account.external?.id ?? PARLEY_PREFIX + account.userId,
     userId: account.userId,
     name: account.displayName || (account.external === undefined ? account.username : ''),
     avatarUrl: account.pictureUrl,
-    statusText: isAppUser(account) ? account.statusText : '',
+    statusText: isAppUser(account) ? dropExpiredStatus(account, nowMs).statusText : '',
     ...getCustomField(account),
     role: isAppUser(account) ? getAppRole(account) : '',
     disabled: account.isSuspended,

@@ -36,14 +36,14 @@ describe('profiles, blocking and reporting', () => {
 
   after(() => fixture.stop());
 
-  it('shows a user’s bio in their details', async () => {
+  it('shows a user’s title in their details', async () => {
     await bo.page.getByRole('button', { name: 'Settings' }).click();
-    await bo.page.getByLabel('About you').fill('On vacation until Monday');
+    await bo.page.getByLabel('Title').fill('Navigator');
     await bo.page.keyboard.press('Enter');
     await bo.page.getByText('Saved.').waitFor();
     await bo.page.keyboard.press('Escape');
     await ana.page.getByRole('button', { name: 'Details', exact: true }).click();
-    await ana.page.getByText('On vacation until Monday').waitFor();
+    await ana.page.getByText('Navigator').waitFor();
   });
 
   it('saves everything that the user can read as a zip file', async () => {

@@ -1,6 +1,7 @@
 /** Every feature that stores data. The README explains how to add one. */
 import {
   profiles,
+  profileDetails,
   sessions,
   emailAndTwoFactor,
   singleSignOn,
@@ -35,6 +36,7 @@ import type { Feature } from './world.ts';
 
 export const FEATURES: Readonly<Record<string, Feature>> = {
   profiles,
+  profileDetails,
   sessions,
   emailAndTwoFactor,
   singleSignOn,

@@ -201,6 +201,23 @@ export class NotificationModel {
   }
 }
 
+/** The start and end of a weekday's quiet hours, in minutes. */
+export type ModelQuietDay = readonly [from: number, to: number] | undefined;
+
+/** Returns the quiet minutes of a week of wall-clock time, counted from the start of Monday. */
+export function listQuietMinutes(week: readonly ModelQuietDay[]): Set<number> {
+  const minutes = new Set<number>();
+  for (const [day, range] of week.entries()) {
+    if (range === undefined) continue;
+    const [from, to] = range;
+    const [nextFrom, nextTo] = week[(day + 1) % 7] ?? [0, 0];
+    const morning = to - from === 1440 && nextTo < nextFrom ? nextTo : 0;
+    const end = to < from ? to + 1440 : to + morning;
+    for (let minute = from; minute < end; minute++) minutes.add((day * 1440 + minute) % (7 * 1440));
+  }
+  return minutes;
+}
+
 export function isInTimeline({ root, isBroadcast }: ModelMessage): boolean {
   return root === 0 || isBroadcast;
 }

@@ -138,6 +138,34 @@ describe('notification settings and Activity', () => {
     assert.deepEqual(alerts, ['late (quiet)']);
   });
 
+  it('quiet hours by weekday silence push and alerts until a client saves another single range', async () => {
+    const [ana, ben] = [await createUser(), await createUser()];
+    await ben.registerPush(service.subscribe());
+    const { notifications, alerts } = await connect(ben);
+    const hour = (hours: number): string =>
+      new Date(Date.now() + hours * 3_600_000).toISOString().slice(11, 16);
+    const send = async (body: string): Promise<unknown> => {
+      await ana.sendText(`direct:${ben.userId}`, body);
+      const find = () => service.taken.find(({ payload }) => payload['body'] === body);
+      await waitFor(() => find() !== undefined && alerts.length > 0, body);
+      return [alerts.pop(), find()?.payload['quiet']];
+    };
+    const quietHours = { from: hour(3), to: hour(4), timeZone: 'UTC' };
+    const quietDays = [0, 1].map((days) => ({
+      weekday: new Date(Date.now() + days * 86_400_000).getUTCDay() || 7,
+      from: '00:00',
+      to: '24:00',
+    }));
+    await notifications.settings.update({ quietHours, quietDays });
+    await ben.request('PATCH', '/v1/users/me', { displayName: 'Ben', quietHours });
+    assert.deepEqual(await send('weekend'), ['weekend (quiet)', true]);
+
+    await ben.request('POST', SETTINGS, { quietHours: { ...quietHours, to: hour(5) } });
+    await waitFor(() => !notifications.settings.get()?.quietDays?.length, 'the single range');
+    assert.deepEqual(await send('workday'), ['workday', undefined]);
+    service.taken.length = 0;
+  });
+
   it('Activity is live, shares its read state, and drops what the user should no longer see', async () => {
     const [ana, ben] = [await createUser(), await createUser()];
     const id = await createGroup(ana, ben);

@@ -27,7 +27,16 @@ export interface Me extends Store<User> {
   update(change: {
     readonly username?: string;
     readonly displayName?: string;
+    readonly title?: string;
+    /** An IANA name, such as Europe/Berlin. */
+    readonly timeZone?: string;
+    readonly timeZoneHidden?: boolean;
+    /** A different text without `statusEmoji` and `statusExpireTimeMs` replaces the whole status. */
     readonly statusText?: string;
+    /** One emoji, or `:name:` for a custom emoji. */
+    readonly statusEmoji?: string;
+    /** A future time, or 0 for a status that does not expire. */
+    readonly statusExpireTimeMs?: number;
     /** The ID of a file that was uploaded as is with `media.upload`. */
     readonly pictureMediaId?: string;
     readonly privacy?: Privacy;

@@ -52,7 +52,7 @@ export type {
   NotificationSettings,
   NotificationSettingsStore,
 } from './workspace/notification-settings.ts';
-export { isQuietTime } from './workspace/notification-settings.ts';
+export { isQuietTime, type QuietDay } from './protocol/quiet-time.ts';
 export * from './workspace/assistant.ts';
 export * from './workspace/emoji.ts';
 export * from './workspace/user-groups.ts';

@@ -39,9 +39,10 @@ export const TABLES: Readonly<Record<string, Names>> = {
 /** The protobuf messages that the client API's read methods return. A single omission covers a whole message. */
 export const RESOURCES: Readonly<Record<string, Names | Omission>> = {
   User: {
-    exported: 'userId kind username displayName disabled',
-    profiles: 'pictureMediaId pictureUrl statusText lastSeenTimeMs role',
-    preferences: 'privacy quietHours',
+    exported: 'userId kind username displayName disabled title timeZone',
+    profiles:
+      'pictureMediaId pictureUrl statusText statusEmoji statusExpireTimeMs lastSeenTimeMs role',
+    preferences: 'privacy quietHours timeZoneHidden',
     integrations: 'commands',
     applications: 'custom externalId',
     recreated: 'createTimeMs updateTimeMs etag',

@@ -8,7 +8,9 @@ import { invariant } from '../../../core/invariant.ts';
 import { matchesName, splitQuery } from '../../../core/name-search.ts';
 import type { FieldCipher } from '../../database/field-cipher.ts';
 import type { Row, Value } from '../../database/database.ts';
-import type { ExternalProfile } from '../ports.ts';
+import type { ProfileDetails } from '../contract.ts';
+import type { AccountRow, ExternalProfile } from '../ports.ts';
+import { omitStatus } from '../profile-details.ts';
 import { buildSearchText, getSearchWords } from './pg-user-words.ts';
 import { readText } from '../../database/rows.ts';
 
@@ -54,6 +56,26 @@ export function toEncryptedColumns(
 export function encryptNames(sealer: FieldCipher, userId: string, names: ProfileNames): Buffer {
   const { username, displayName, pictureUrl, statusText } = names;
   return sealer.seal(getNamesContext(userId), { username, displayName, pictureUrl, statusText });
+}
+
+/** Stores the status text too, so that `readDetails` notices when an older node has replaced the status. */
+export function encryptDetails(
+  sealer: FieldCipher,
+  userId: string,
+  { details, statusText }: Pick<AccountRow, 'details' | 'statusText'>,
+): Buffer | null {
+  if (Object.keys(details).length === 0) return null;
+  return sealer.seal(`details ${userId}`, { ...details, statusText });
+}
+
+export function readDetails(sealer: FieldCipher, row: Row, currentText: string): ProfileDetails {
+  const sealed = row['details_sealed'];
+  if (!(sealed instanceof Uint8Array)) return {};
+  const opened = sealer.open(`details ${readText(row, 'user_id')}`, sealed);
+  // Encrypted values are created only by `encryptDetails`.
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+  const { statusText, ...details } = opened as ProfileDetails & { statusText: string };
+  return statusText === currentText ? details : omitStatus(details);
 }
 
 export function encryptExternal(

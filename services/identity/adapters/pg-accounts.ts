@@ -12,6 +12,8 @@ import {
 import { buildHorizonFilter } from '../../database/change-horizon.ts';
 import type { FieldCipher } from '../../database/field-cipher.ts';
 import {
+  encryptDetails,
+  readDetails,
   toPlaintextColumns,
   NAME_COLUMNS,
   readExternal,
@@ -39,7 +41,7 @@ import {
 export const ACCOUNT_COLUMNS = `user_id, username, sealed, password_hash, kind, display_name, picture_media_id,
   profile_pic_url, status, status_text, reads_privacy, last_seen_privacy, created_at, updated_at,
   last_seen_at, suspended_at, quiet_hours, commands, role, version, is_username_chosen,
-  external_sealed, was_app_user`;
+  external_sealed, was_app_user, details_sealed, hides_time_zone`;
 /** User search omits an application's users, so that nobody can list its customers. */
 const IS_SEARCHABLE = "suspended_at is null and kind in ('person', 'bot') and external_key is null";
 
@@ -48,9 +50,9 @@ const IS_FREE = `$21::boolean = ${IS_ENCRYPTED} and not exists (select 1 from us
   and not exists (select 1 from user_groups where handle_key = $7)`;
 const INTO_USERS = `insert into users (user_id, ${NAME_COLUMNS}, password_hash, kind,
   picture_media_id, status, reads_privacy, last_seen_privacy, created_at, updated_at, version,
-  is_username_chosen)`;
+  is_username_chosen, details_sealed)`;
 const USER_VALUES =
-  '$1, $2, $3, $4, $5, $6, $7, $8, $9::bigint[], $10, $11, $12, $13, $14, $15, $16, $17, $18, $23';
+  '$1, $2, $3, $4, $5, $6, $7, $8, $9::bigint[], $10, $11, $12, $13, $14, $15, $16, $17, $18, $23, $24::bytea';
 const INTO_WORDS = `insert into user_words (user_id, word)
   select user_id, unnest($19::text[]) from made`;
 /**
@@ -70,7 +72,7 @@ const INSERT: Statement = {
 const INSERT_BY_CODE: Statement = {
   name: 'users_insert_by_code',
   text: `with code as (update signup_codes set uses_left = uses_left - 1
-      where code_hash = $24 and uses_left > 0 and revoked_at is null and ${IS_FREE}
+      where code_hash = $25 and uses_left > 0 and revoked_at is null and ${IS_FREE}
       returning code_hash),
     made as (${INTO_USERS} select ${USER_VALUES} from code returning user_id),
     words as (${INTO_WORDS}), ${LINKED}
@@ -127,7 +129,7 @@ const UPDATE: Statement = {
         ($3, $4, $5, $6, $7, $8, $9, $10::bigint[]),
       picture_media_id = $11, status = $12, reads_privacy = $13, last_seen_privacy = $14,
       updated_at = $15, quiet_hours = $19, is_username_chosen = is_username_chosen or $20,
-      version = version + 1
+      details_sealed = $21, hides_time_zone = $22, version = version + 1
       where user_id = $1 and version = $2 and $18::boolean = ${IS_ENCRYPTED}
         and not exists (select 1 from users where username = $17 and user_id <> $1)
         and not exists (select 1 from user_groups where handle_key = $8 and handle_key is distinct from username_key)
@@ -244,6 +246,7 @@ export class PgAccounts implements AccountStore {
           isSealed,
           linked,
           row.isUsernameChosen === true,
+          encryptDetails(this.#encryption.sealer, toUuid('usr', row.userId), row),
           ...(codeHash === undefined ? [] : [codeHash]),
         ]),
       );
@@ -311,6 +314,8 @@ export class PgAccounts implements AccountStore {
           isSealed,
           fields.quietHours,
           write.isRenamed,
+          encryptDetails(this.#encryption.sealer, toUuid('usr', write.userId), fields),
+          fields.hidesTimeZone,
         ]),
       );
       if (row !== undefined) return this.#toAccount(row);
@@ -437,6 +442,8 @@ export function toAccount(row: Row, sealer: FieldCipher): AccountRow {
     pictureUrl,
     status: readEnum(row, 'status', ['online', 'away', 'busy', 'invisible']),
     statusText,
+    details: isGone ? {} : readDetails(sealer, row, statusText),
+    hidesTimeZone: row['hides_time_zone'] === true,
     readsPrivacy: readEnum(row, 'reads_privacy', ['all', 'none']),
     lastSeenPrivacy: isGone
       ? 'none'

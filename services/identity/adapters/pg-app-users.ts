@@ -13,6 +13,7 @@ import type {
 } from '../app-users/app-user-store.ts';
 import type { SessionRow } from '../ports.ts';
 import {
+  encryptDetails,
   encryptExternal,
   encryptNames,
   hashExternalId,
@@ -61,9 +62,10 @@ const INSERT: Statement = {
 const UPDATE: Statement = {
   name: UNNAMED,
   text: `update users set sealed = names, external_sealed = profile, updated_at = at,
+      details_sealed = details,
       terms = hashes::integer[], terms_nonce = ${selectNonce('profile')},
       suspended_at = case when is_disabled then coalesce(suspended_at, at) end, version = version + 1
-    from unnest(${PROFILE_ARRAYS}) as given (${PROFILE_FIELDS}) where user_id = id`,
+    from unnest(${PROFILE_ARRAYS}, $7::bytea[]) as given (${PROFILE_FIELDS}, details) where user_id = id`,
 };
 /** The lock orders a sign-in relative to other sign-ins, and to disabling or deleting the user. */
 const LOCK_ENABLED: Statement = {
@@ -183,7 +185,12 @@ export class PgAppUsers implements AppUserStore {
         const after = before.map(change);
         const changed = after.filter((user, i) => user !== before[i]);
         if (changed.length > 0)
-          await session.run(UPDATE, this.#toProfileArrays(application, changed));
+          await session.run(UPDATE, [
+            ...this.#toProfileArrays(application, changed),
+            changed.map((user) =>
+              encryptDetails(this.#encryption.sealer, toUuid('usr', user.userId), user),
+            ),
+          ]);
         return after;
       }),
     );

@@ -286,7 +286,7 @@ export class PgErasures implements ErasureStore {
         status_text = '', username_key = $2, sealed = $3, beginnings = '{}', password_hash = '',
         picture_media_id = null, status = 'online', reads_privacy = 'all', last_seen_privacy = 'none',
         last_seen_at = null, quiet_hours = '', commands = '', external_sealed = null, terms = null,
-        terms_nonce = null, version = version + 1
+        terms_nonce = null, details_sealed = null, hides_time_zone = null, version = version + 1
       where user_id = $1`,
       [user, taken, sealed],
     );

@@ -41,6 +41,7 @@ import { SCHEDULED_ITEMS } from '../../database/migrations/0026-scheduled-items.
 import { APPLICATIONS } from '../../database/migrations/0030-applications.ts';
 import { ApplicationTable } from '../../applications/application-table.ts';
 import { CHANNEL_RULES } from '../../database/migrations/0035-channel-rules.ts';
+import { PROFILE_DETAILS } from '../../database/migrations/0036-profile-details.ts';
 import { ACCOUNT_CLAIMS } from '../../database/migrations/0039-account-claims.ts';
 import { PgAccounts } from './pg-accounts.ts';
 import { PgAdministration } from './pg-administration.ts';
@@ -100,6 +101,7 @@ export const MIGRATIONS: readonly Migration[] = [
   USER_GROUPS,
   SCHEDULED_PEERS,
   CHANNEL_RULES,
+  PROFILE_DETAILS,
   ACCOUNT_CLAIMS,
 ];
 

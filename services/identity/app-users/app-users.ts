@@ -12,6 +12,7 @@ import { buildAccountRow } from '../accounts.ts';
 import type { Tokens } from '../contract.ts';
 import { newDeviceId, newUserId } from '../new-ids.ts';
 import type { AccountRow, IdentityStores } from '../ports.ts';
+import { dropExpiredStatus, omitStatus } from '../profile-details.ts';
 import type { SessionLimits, Sessions } from '../sessions.ts';
 import {
   checkExternalName,
@@ -302,13 +303,18 @@ function setFields(user: AppUser, patch: AppUserPatch): AppUser {
     custom: changeCustom?.(custom) ?? custom,
     ...(role !== DEFAULT_ROLE && { role }),
   };
-  return { ...user, ...fields, external };
+  // An empty text also removes a status that has only an emoji.
+  const { statusText } = patch;
+  const isNewStatus = statusText === '' || (statusText ?? user.statusText) !== user.statusText;
+  const details = isNewStatus ? omitStatus(user.details) : user.details;
+  return { ...user, ...fields, details, external };
 }
 
 /** Returns the same object if nothing changes. Protobuf libraries serialize the keys of custom data in any order. */
 function applyPatch(user: AppUser, patch: AppUserPatch, nowMs: number): AppUser {
-  const next = setFields(user, patch);
-  if (isDeepStrictEqual(listPatchedValues(user), listPatchedValues(next))) return user;
+  const current = dropExpiredStatus(user, nowMs);
+  const next = setFields(current, patch);
+  if (isDeepStrictEqual(listPatchedValues(current), listPatchedValues(next))) return user;
   return {
     ...next,
     updateTimeMs: Math.max(nowMs, user.updateTimeMs + 1),
@@ -320,6 +326,7 @@ function listPatchedValues({
   displayName,
   pictureUrl,
   statusText,
+  details,
   isSuspended,
   external,
 }: AppUser): unknown[] {
@@ -327,6 +334,7 @@ function listPatchedValues({
     displayName,
     pictureUrl,
     statusText,
+    details,
     isSuspended,
     external.role,
     JSON.parse(external.custom),

@@ -1,6 +1,7 @@
 /** Serves the Notifications methods: account-wide settings and the Activity list. */
 import { ParleyError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
+import type { QuietDay } from '../../../core/quiet-time.ts';
 import type { Caller } from '../../../api/common/caller.ts';
 import { checkFields } from '../../../api/common/field-rule.ts';
 import { NOTIFICATION_RULES } from '../../../api/workspace/notification-rules.ts';
@@ -16,7 +17,7 @@ import type {
   QuietHours,
 } from '../../identity/contract.ts';
 import type { KeyWrap } from '../../identity/ports.ts';
-import { parseQuietHours } from '../../identity/quiet-hours.ts';
+import { parseQuietDays, parseQuietHours } from '../../identity/quiet-hours.ts';
 import {
   encryptKeywords,
   readAccountSettings,
@@ -36,6 +37,7 @@ interface NotificationsDependencies {
 
 interface Settings extends AccountSettings {
   readonly quietHours: QuietHours | undefined;
+  readonly quietDays?: readonly QuietDay[];
   readonly activityReadTimeMs: number;
 }
 
@@ -83,9 +85,11 @@ export class Notifications implements WorkspaceService {
   async #readSettings(userId: string): Promise<Settings> {
     const [row] = await this.#deps.database.query(READ, [toUuid('usr', userId)]);
     if (row === undefined) throw new ParleyError('SESSION_REVOKED', 'this account was deleted');
+    const quietDays = parseQuietDays(readText(row, 'quiet_hours'));
     return {
       ...readAccountSettings(await this.#openCipher(), row),
       quietHours: parseQuietHours(readText(row, 'quiet_hours')),
+      ...(quietDays.length > 0 && { quietDays }),
       activityReadTimeMs: Number(row['activity_read_ms'] ?? 0),
     };
   }
@@ -99,9 +103,13 @@ export class Notifications implements WorkspaceService {
     const { database, identity, sendHint } = this.#deps;
     const { userId, deviceId, sessionId } = caller;
     const quietHours = request.clearQuietHours ? null : request.quietHours;
-    if (quietHours !== undefined)
+    const patch = {
+      ...(quietHours !== undefined && { quietHours }),
+      ...(request.quietDays !== undefined && { quietDays: request.quietDays.days }),
+    };
+    if (Object.keys(patch).length > 0)
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the IDs come from a verified token
-      await identity.updateMe({ userId, deviceId, sessionId } as IdentityCaller, { quietHours });
+      await identity.updateMe({ userId, deviceId, sessionId } as IdentityCaller, patch);
     const user = toUuid('usr', userId);
     const words = request.keywords?.words.map((word) => word.trim()).filter(Boolean);
     await database.query(WRITE, [

@@ -45,6 +45,27 @@ export const profiles: Feature<string[]> = {
   },
 };
 
+export const profileDetails: Feature<User> = {
+  fillsAfterUpgrade: true,
+  async fill(world) {
+    const user = await world.signUp('nadia');
+    await world.call(user, 'PATCH /v1/users/me', {
+      title: 'Navigator',
+      timeZone: 'Asia/Tokyo',
+      timeZoneHidden: true,
+      statusText: 'At sea',
+      statusEmoji: '⛵',
+      statusExpireTimeMs: Date.UTC(2100, 0),
+    });
+    await world.call(user, 'POST /v1/notification-settings', {
+      quietHours: { from: '22:00', to: '07:00', timeZone: 'Asia/Tokyo' },
+      quietDays: { days: [{ weekday: 7, from: '00:00', to: '24:00' }] },
+    });
+    return user;
+  },
+  observe: (world, user) => world.read(user, '/v1/users/me', '/v1/notification-settings'),
+};
+
 export const sessions: Feature<{ active: User; revoked: User[] }> = {
   fill: async (world) => ({ active: await world.signUp('sam'), revoked: [] }),
   async write(world, { revoked }) {

@@ -142,6 +142,14 @@ describe('common mistakes with applications', () => {
     );
   });
 
+  it("lets the backend clear a status emoji, and gives an application's user no title", async () => {
+    await buyer.call('PATCH /v1/users/me', { statusEmoji: '💩', timeZone: 'Asia/Tokyo' });
+    await shop.backend.call('PUT users/buyer', { statusText: '' });
+    const { statusEmoji, timeZone } = await buyer.call('GET /v1/users/me');
+    assert.deepEqual([statusEmoji, timeZone], [undefined, 'Asia/Tokyo']);
+    await assert.rejects(buyer.call('PATCH /v1/users/me', { title: 'Staff' }), /set a title/);
+  });
+
   it("accepts both reject and refuse for an application's hook", async () => {
     const id = await createGroup(shop, 'order', buyer);
     for (const onFailure of ['refuse', 'allow'])

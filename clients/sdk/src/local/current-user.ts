@@ -15,7 +15,8 @@ export class CurrentUser {
     this.#server = server;
   }
 
-  setUser(user: User): void {
+  setUser(received: User): void {
+    const user = this.#users.dropExpiredStatus(received);
     this.#user.set(user);
     this.#users.upsert([user]);
   }
@@ -31,6 +32,7 @@ export class CurrentUser {
   /** Called when this user's public profile changes. If another device made the change, private fields may have changed too. */
   changed(): void {
     const user = this.#user.get();
+    this.#user.set(this.#users.dropExpiredStatus(user));
     if (this.#users.known(user.userId) !== user && this.#server.isReady()) this.read();
   }
 }

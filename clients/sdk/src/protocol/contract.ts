@@ -234,7 +234,17 @@ export interface User {
   readonly custom?: CustomData;
   /** The application's own ID for the user. */
   readonly externalId?: string;
+  /** A job title. */
+  readonly title?: string;
+  /** An IANA name, such as Europe/Berlin. Absent if the user hides it. */
+  readonly timeZone?: string;
+  /** Only set for the current user. */
+  readonly timeZoneHidden?: boolean;
   readonly statusText?: string;
+  /** One emoji, or `:name:` for a custom emoji. */
+  readonly statusEmoji?: string;
+  /** The SDK removes the status from its stores at this time. */
+  readonly statusExpireTimeMs?: number;
   /** True while the account is disabled. The user cannot sign in, and so does not read new messages. */
   readonly disabled?: boolean;
   /** The commands that a bot accepts. */

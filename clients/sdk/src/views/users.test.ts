@@ -80,6 +80,34 @@ describe('people', () => {
     }
   });
 
+  it('removes a status when it expires, also offline and from stored users', async () => {
+    const host = new FakeHost();
+    const users = new UserStore({
+      store: { writeCache: () => Promise.resolve() } as unknown as ResilientStore,
+      host,
+      server: { isReady: () => false } as unknown as ServerCalls,
+      onScreen: () => [],
+      changed: () => undefined,
+    });
+    const withStatus = (userId: string, lifeMs: number) => ({
+      userId,
+      title: 'Cook',
+      statusText: 'Lunch',
+      statusEmoji: '🍜',
+      statusExpireTimeMs: host.nowMs() + lifeMs,
+    });
+    users.restore([withStatus('old', -1), withStatus(ANA, 60_000)]);
+    users.upsert([withStatus(BO, 25_000)]);
+    const listEmoji = () => ['old', BO, ANA].map((id) => users.known(id)?.statusEmoji);
+    await host.advance(24_999);
+    assert.deepEqual(listEmoji(), [undefined, '🍜', '🍜']);
+    await host.advance(1);
+    assert.deepEqual(listEmoji(), [undefined, undefined, '🍜']);
+    await host.advance(35_000);
+    assert.deepEqual(users.known(ANA), { userId: ANA, title: 'Cook' });
+    assert.equal(host.timerCount, 0);
+  });
+
   it('refreshes all users in turn when they do not fit in one request', async () => {
     const host = new FakeHost();
     const shown = Array.from({ length: 450 }, (_, i) => `usr_${i}`);

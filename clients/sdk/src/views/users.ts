@@ -45,7 +45,12 @@ const SHOWN = [
   'displayName',
   'pictureMediaId',
   'pictureUrl',
+  'title',
+  'timeZone',
+  'timeZoneHidden',
   'statusText',
+  'statusEmoji',
+  'statusExpireTimeMs',
   'disabled',
   'externalId',
 ] as const satisfies readonly (keyof User)[];
@@ -65,6 +70,7 @@ export class UserStore implements People {
   readonly #contacts: Contacts;
   #cancel: (() => void) | undefined;
   #cancelRefresh: (() => void) | undefined;
+  #cancelExpiry: (() => void) | undefined;
   /** The number of on-screen users refetched in this round. */
   #refreshedCount = 0;
 
@@ -112,7 +118,31 @@ export class UserStore implements People {
 
   /** Restores users from storage. */
   restore(users: readonly User[]): void {
-    for (const user of users) this.#getCell(user.userId).set(user);
+    for (const user of users) this.#getCell(user.userId).set(this.dropExpiredStatus(user));
+    this.#scheduleExpiry();
+  }
+
+  /** Returns the same object unless its status has expired. */
+  dropExpiredStatus(user: User): User {
+    if ((user.statusExpireTimeMs || Infinity) > this.#host.nowMs()) return user;
+    const { statusText: _text, statusEmoji: _emoji, statusExpireTimeMs: _time, ...rest } = user;
+    return rest;
+  }
+
+  /** The server sends nothing when a status expires, and the device may be offline. */
+  #scheduleExpiry(): void {
+    this.#cancelExpiry?.();
+    const users = [...this.#cells.values()].flatMap((cell) => {
+      const user = cell.get();
+      return user?.statusExpireTimeMs ? [user] : [];
+    });
+    if (users.length === 0) return;
+    const nextMs = Math.min(...users.map((user) => user.statusExpireTimeMs ?? 0));
+    // Timers pause while the device sleeps, so the wait is short.
+    this.#cancelExpiry = this.#host.after(Math.min(nextMs - this.#host.nowMs(), REFRESH_MS), () => {
+      this.upsert(users.filter((user) => this.dropExpiredStatus(user) !== user));
+      this.#scheduleExpiry();
+    });
   }
 
   get(id: UserId): Store<User | undefined> {
@@ -146,7 +176,7 @@ export class UserStore implements People {
 
   upsert(users: readonly User[]): void {
     const updated: User[] = [];
-    for (const user of users) {
+    for (const user of users.map((each) => this.dropExpiredStatus(each))) {
       this.#fresh.add(user.userId);
       const cell = this.#getCell(user.userId);
       const held = cell.get();
@@ -163,6 +193,7 @@ export class UserStore implements People {
       .writeCache(updated.map((user) => ({ table: 'users', key: [user.userId], value: user })))
       .catch(() => undefined);
     if (this.#cells.size > CACHED_MAX) this.#evict();
+    if (updated.length > 0) this.#scheduleExpiry();
   }
 
   /** Called when the client connects, with the features that the server supports. */
@@ -173,6 +204,7 @@ export class UserStore implements People {
     for (const [id, cell] of this.#cells)
       if (cell.isWatched || cell.get() === undefined) this.#enqueue(id);
     this.#scheduleRefresh();
+    this.#scheduleExpiry();
   }
 
   #scheduleRefresh(): void {
@@ -203,6 +235,7 @@ export class UserStore implements People {
   }
 
   stop(): void {
+    this.#cancelExpiry?.();
     this.#cancelRefresh?.();
     this.#cancelRefresh = undefined;
     this.#cancel?.();

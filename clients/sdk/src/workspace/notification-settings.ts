@@ -2,6 +2,7 @@
 import type { Client } from '../client-interface.ts';
 import { isPermanentError } from '../protocol/errors.ts';
 import type { NotifyLevel } from '../protocol/notification-rules.ts';
+import type { QuietDay } from '../protocol/quiet-time.ts';
 import { Cell, type Store } from '../store.ts';
 import type { HostPort } from '../host.ts';
 import { watchHints } from './hints.ts';
@@ -18,6 +19,8 @@ export interface NotificationSettings {
     readonly to: string;
     readonly timeZone: string;
   } | null;
+  /** Unless empty, these hours apply instead of the times in `quietHours`. A weekday that is not listed has no quiet hours. */
+  readonly quietDays?: readonly QuietDay[];
   readonly activityReadTimeMs: number;
 }
 
@@ -73,7 +76,7 @@ export class SyncedSettings
   }
 
   async update(change: Partial<NotificationSettings>): Promise<void> {
-    const { keywords, quietHours, ...rest } = change;
+    const { keywords, quietHours, quietDays, ...rest } = change;
     this.#pending.add(change);
     this.#publish();
     try {
@@ -81,6 +84,7 @@ export class SyncedSettings
         ...rest,
         ...(keywords && { keywords: { words: keywords } }),
         ...(quietHours === null ? { clearQuietHours: true } : quietHours && { quietHours }),
+        ...(quietDays && { quietDays: { days: quietDays } }),
       });
     } finally {
       this.#pending.delete(change);
@@ -112,11 +116,4 @@ export class SyncedSettings
     for (const change of this.#pending) Object.assign(settings, change);
     this.set(settings);
   }
-}
-
-export function isQuietTime({ quietHours }: NotificationSettings, nowMs: number): boolean {
-  if (quietHours === null) return false;
-  const { from, to, timeZone } = quietHours;
-  const now = new Intl.DateTimeFormat('en-GB', { timeZone, timeStyle: 'short' }).format(nowMs);
-  return from < to ? now >= from && now < to : now >= from || now < to;
 }

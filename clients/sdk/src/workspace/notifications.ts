@@ -11,11 +11,11 @@ import {
   resolveNotifyLevel,
   shouldNotify,
 } from '../protocol/notification-rules.ts';
+import { isQuietTime } from '../protocol/quiet-time.ts';
 import { callSafely, Cell, type Store } from '../store.ts';
 import { type ActivityItem, ActivityLoader, getActivityKey } from './activity-loader.ts';
 import {
   DEFAULT_SETTINGS,
-  isQuietTime,
   type NotificationSettings,
   type NotificationSettingsStore,
   SyncedSettings,

@@ -12,6 +12,7 @@ import { EncryptionSheets } from '../encryption/encryption-sheets.tsx';
 import { LinkPrompt } from '../encryption/link-prompt.tsx';
 import { RecoveryPrompt } from '../encryption/recovery-prompt.tsx';
 import { Welcome } from '../list/welcome.tsx';
+import { ProfileProvider } from '../people/profile-provider.tsx';
 import { useLayoutChoice } from '../settings/layout-choice.ts';
 import { ErrorBoundary, RenderError } from '../status/error-boundary.tsx';
 import { LiveRegion } from '../status/live-region.tsx';
@@ -77,7 +78,9 @@ export function Chat(props: ChatProps): ReactNode {
             <CallProvider>
               {!isConsole && (
                 <EncryptionSheets>
-                  <Shell {...props} />
+                  <ProfileProvider>
+                    <Shell {...props} />
+                  </ProfileProvider>
                   <GuestStart />
                   {isSettingUp && <FinishSetup />}
                 </EncryptionSheets>
@@ -179,7 +182,7 @@ function Shell({ client, auth, signOut, takeOver }: ChatProps): ReactNode {
           {Pages && <Pages />}
           {(!isAtList || hasTwoRegions) && <StatusTab isLate={isLate} takeOver={takeOver} />}
         </main>
-        {conversation && <SideRegion {...panel} conversation={conversation} onMessage={message} />}
+        {conversation && <SideRegion {...panel} conversation={conversation} />}
       </div>
       <Sheets open={open} show={setOpen} auth={auth} signOut={signOut} />
       <LiveRegion conversationId={selected} />
@@ -194,12 +197,11 @@ function getInitialSheet(): OpenSheet {
 
 interface InfoRegionProps {
   readonly conversation: Conversation;
-  readonly onMessage: (userId: string) => void;
   readonly close: () => void;
 }
 
 function SideRegion(props: SidePanel & Omit<InfoRegionProps, 'close'>): ReactNode {
-  const { conversation, onMessage, root, closeInfo } = props;
+  const { conversation, root, closeInfo } = props;
   if (root !== undefined)
     return (
       <ThreadPanel
@@ -214,12 +216,12 @@ function SideRegion(props: SidePanel & Omit<InfoRegionProps, 'close'>): ReactNod
   if (props.isWide) return <InfoRegion {...props} close={closeInfo} />;
   return (
     <Sheet title={strings.details} side close={closeInfo}>
-      <InfoBody conversation={conversation} onMessage={onMessage} key={conversation.id} />
+      <InfoBody conversation={conversation} key={conversation.id} />
     </Sheet>
   );
 }
 
-function InfoRegion({ conversation, onMessage, close }: InfoRegionProps): ReactNode {
+function InfoRegion({ conversation, close }: InfoRegionProps): ReactNode {
   useBack(close);
   return (
     <aside className="region region-info" data-region="info" aria-label={strings.details}>
@@ -234,7 +236,7 @@ function InfoRegion({ conversation, onMessage, close }: InfoRegionProps): ReactN
           <Icon name="close" />
         </button>
       </header>
-      <InfoBody conversation={conversation} onMessage={onMessage} key={conversation.id} />
+      <InfoBody conversation={conversation} key={conversation.id} />
     </aside>
   );
 }

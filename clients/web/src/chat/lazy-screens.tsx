@@ -38,6 +38,9 @@ export const JoinSheet = lazyScreen(async () => (await import('../info/join-shee
 export const NewConversation = lazyScreen(
   async () => (await import('../info/new-conversation.tsx')).NewConversation,
 );
+export const ProfileDialog = lazyScreen(
+  async () => (await import('../people/profile-dialog.tsx')).ProfileDialog,
+);
 export const ReactionSheet = lazyScreen(
   async () => (await import('../timeline/reaction-sheet.tsx')).ReactionSheet,
 );

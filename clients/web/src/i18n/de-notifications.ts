@@ -56,6 +56,13 @@ export const deNotifications = {
   quietHours: 'Ruhezeiten',
   quietHoursNote: (zone: string) => `In dieser Zeit sind Benachrichtigungen lautlos (${zone}).`,
   quietHoursEnds: { from: 'Beginn', to: 'Ende' },
+  quietDays: {
+    label: 'Eigene Zeiten für jeden Tag',
+    note: 'Ruhezeiten über Nacht enden am nächsten Morgen.',
+    weekdays: ['Montag', 'Dienstag', 'Mittwoch', 'Donnerstag', 'Freitag', 'Samstag', 'Sonntag'],
+    modes: { hours: 'Zeitraum', allDay: 'Ganztägig', off: 'Keine Ruhezeit' },
+    noDay: 'Lege für mindestens einen Tag eine Ruhezeit fest, oder schalte die Ruhezeiten aus.',
+  },
   quietHoursInvalid: 'Gib zwei verschiedene Uhrzeiten ein.',
   mentionEveryone: 'Alle Mitglieder benachrichtigen',
   mentionGroup: (count: number): string => `${count} ${count === 1 ? 'Mitglied' : 'Mitglieder'}`,

@@ -16,8 +16,6 @@ export const deSettings: typeof enSettings = {
   },
   done: 'Fertig',
   nameOthersSee: 'Anzeigename',
-  aboutYou: 'Über dich',
-  aboutYouHint: 'Bis Montag im Urlaub',
   newUsernameNote: 'Damit meldest du dich an, und andere können dich darüber finden.',
   profileNotSaved: 'Dein Profil wurde nicht gespeichert.',
   saved: 'Gespeichert.',
@@ -35,7 +33,7 @@ export const deSettings: typeof enSettings = {
     'Lade deine Kontodaten, Chats und Dateien als ZIP-Datei herunter. Öffne darin index.html.',
   exportData: 'Meine Daten exportieren',
   appearance: 'Darstellung',
-  ownStatus: 'Status',
+  ownStatus: 'Verfügbarkeit',
   ownStatuses: {
     online: 'Online',
     away: 'Abwesend',

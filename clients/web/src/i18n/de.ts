@@ -12,6 +12,7 @@ import { deUserData } from './de-user-data.ts';
 import { deThreads } from './de-threads.ts';
 import { deAssistant } from './de-assistant.ts';
 import { deSearch } from './de-search.ts';
+import { deProfiles } from './de-profiles.ts';
 import { dePrivacy } from './de-privacy.ts';
 import { deSettings } from './de-settings.ts';
 import { deSetup } from './de-setup.ts';
@@ -44,6 +45,7 @@ export const de: Strings = {
   ...deThreads,
   assistant: deAssistant,
   ...deSearch,
+  profile: deProfiles,
   ...dePrivacy,
   ...deSettings,
   ...deSetup,

@@ -50,5 +50,12 @@ export const enNotifications = {
   quietHours: 'Quiet hours',
   quietHoursNote: (zone: string) => `Notifications are silent during these hours (${zone}).`,
   quietHoursEnds: { from: 'Start', to: 'End' },
+  quietDays: {
+    label: 'Different hours for each day',
+    note: 'Overnight hours end the next morning.',
+    weekdays: ['Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday', 'Sunday'],
+    modes: { hours: 'Hours', allDay: 'Quiet all day', off: 'Not quiet' },
+    noDay: 'Make at least one day quiet, or turn off quiet hours.',
+  },
   quietHoursInvalid: 'Enter two different times.',
 };

@@ -12,6 +12,7 @@ import { enUsers } from './en-users.ts';
 import { enUserData } from './en-user-data.ts';
 import { enAssistant } from './en-assistant.ts';
 import { enSearch } from './en-search.ts';
+import { enProfiles } from './en-profiles.ts';
 import { enPrivacy } from './en-privacy.ts';
 import { enSettings } from './en-settings.ts';
 import { enSetup } from './en-setup.ts';
@@ -30,6 +31,7 @@ export const enRare = {
   ...enUserData,
   assistant: enAssistant,
   ...enSearch,
+  profile: enProfiles,
   ...enPrivacy,
   ...enSettings,
   ...enSetup,

@@ -18,6 +18,9 @@ import { ReaderNames } from '../encryption/reader-names.tsx';
 import { useEncryption } from '../encryption/use-encryption.ts';
 import { useEncryptionSheet } from '../encryption/use-encryption-sheet.ts';
 import { PhotoButton } from '../media/photo-button.tsx';
+import { ProfileButton } from '../people/profile-button.tsx';
+import { StatusEmoji } from '../people/status-emoji.tsx';
+import { StatusSummary } from '../people/status-summary.tsx';
 import { getHandle, getDisplayName } from '../text/names.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
@@ -33,11 +36,9 @@ import { canAddMembers, canManage, getActingRole } from './roles.ts';
 
 export interface InfoProps {
   readonly conversation: Conversation;
-  /** Opens the direct conversation with a user. */
-  readonly onMessage: (userId: string) => void;
 }
 
-export function InfoBody({ conversation, onMessage }: InfoProps): ReactNode {
+export function InfoBody({ conversation }: InfoProps): ReactNode {
   const info = useStore(conversation.info);
   const title = useTitle(conversation);
   const client = useClient();
@@ -66,9 +67,8 @@ export function InfoBody({ conversation, onMessage }: InfoProps): ReactNode {
           {info.encrypted && <LockBadge />}
         </h3>
         {!isGroup && peer?.username !== undefined && <p className="muted">@{peer.username}</p>}
-        {!isGroup && peer?.statusText !== undefined && peer.statusText !== '' && (
-          <p dir="auto">{peer.statusText}</p>
-        )}
+        {!isGroup && peer?.title && <p dir="auto">{peer.title}</p>}
+        {!isGroup && (peer?.statusText || peer?.statusEmoji) && <StatusSummary user={peer} />}
         {isGroup && <p className="muted">{strings.people(info.memberCount)}</p>}
         {info.topic !== '' && <p dir="auto">{info.topic}</p>}
         {info.description !== '' && <p dir="auto">{info.description}</p>}
@@ -85,7 +85,7 @@ export function InfoBody({ conversation, onMessage }: InfoProps): ReactNode {
           )}
         <QuickActions conversation={conversation} />
       </div>
-      {isGroup && <MemberList conversation={conversation} onMessage={onMessage} />}
+      {isGroup && <MemberList conversation={conversation} />}
       <NotifyLevelField conversation={conversation} />
       {isGroup && <GroupActions conversation={conversation} />}
       {isGroup && <ChannelActions conversation={conversation} />}
@@ -143,7 +143,7 @@ function QuickActions({ conversation }: { conversation: Conversation }): ReactNo
 /** A longer list would bury the settings below it. */
 const MEMBERS_SHOWN = 6;
 
-function MemberList({ conversation, onMessage }: InfoProps): ReactNode {
+function MemberList({ conversation }: InfoProps): ReactNode {
   const info = useStore(conversation.info);
   const members = useMembers(conversation);
   const { phase } = useEncryption();
@@ -187,7 +187,6 @@ function MemberList({ conversation, onMessage }: InfoProps): ReactNode {
               hasPresence={members.items.length - 1 <= PRESENCE_MEMBERS_MAX}
               myRole={getActingRole(info, me)}
               isEncrypted={info.encrypted && phase !== 'off'}
-              onMessage={onMessage}
               runAction={act}
             />
           ))}
@@ -221,7 +220,6 @@ interface MemberItemProps {
   readonly hasPresence: boolean;
   readonly myRole: Role | undefined;
   readonly isEncrypted: boolean;
-  readonly onMessage: (userId: string) => void;
   readonly runAction: ActionRunner;
 }
 
@@ -239,6 +237,7 @@ function MemberItem({ conversation, member, ...props }: MemberItemProps): ReactN
       <span className="stack">
         <span className="name clip">
           <bdi>{name || strings.someone}</bdi>
+          <StatusEmoji userId={member.userId} />
           <BotBadge user={user} />
           {isMe && <span className="muted"> {strings.you}</span>}
         </span>
@@ -250,18 +249,9 @@ function MemberItem({ conversation, member, ...props }: MemberItemProps): ReactN
   );
   return (
     <li className="person" data-member={member.userId}>
-      {isMe ? (
-        who
-      ) : (
-        <button
-          type="button"
-          className="who"
-          title={strings.writeTo(name)}
-          onClick={() => props.onMessage(member.userId)}
-        >
-          {who}
-        </button>
-      )}
+      <ProfileButton className="who" userId={member.userId}>
+        {who}
+      </ProfileButton>
       {role !== 'member' && <span className="role">{strings.roles[role]}</span>}
       {props.isEncrypted && !isMe && <SafetyButton userId={member.userId} name={name} />}
       {isMe ? null : (

@@ -2,6 +2,7 @@
 import type { User } from '@parley/sdk';
 import type { ReactNode } from 'react';
 import { BotBadge } from '../art/bot-badge.tsx';
+import { StatusEmoji } from '../people/status-emoji.tsx';
 import { getHandle, getDisplayName } from '../text/names.ts';
 
 export function UserLabel({ user }: { user: User }): ReactNode {
@@ -10,6 +11,7 @@ export function UserLabel({ user }: { user: User }): ReactNode {
     <span className="stack">
       <span className="name clip" dir="auto">
         {getDisplayName(user)}
+        <StatusEmoji userId={user.userId} />
         <BotBadge user={user} />
       </span>
       {handle !== '' && <span className="preview under clip">{handle}</span>}

@@ -8,6 +8,7 @@ import { strings } from '../i18n/strings.ts';
 import { setNotificationsEnabled, useNotificationState } from '../status/notifications.ts';
 import { describeReason, getReason } from '../text/reason-text.ts';
 import { useNotifications } from './current.ts';
+import { QuietHours } from './quiet-hours.tsx';
 import { chooseSound, playSound, readSound, SOUNDS } from './sounds.ts';
 
 interface SectionProps {
@@ -196,48 +197,6 @@ function Keywords({ settings: { keywords }, save }: SectionProps): ReactNode {
         ))}
       </div>
     </form>
-  );
-}
-
-function QuietHours({ settings: { quietHours }, save }: SectionProps): ReactNode {
-  const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
-  const [invalid, setInvalid] = useState<NotificationSettings['quietHours']>(null);
-  const shown = invalid ?? quietHours;
-  const change = (next: NotificationSettings['quietHours']): void => {
-    const isValid = next === null || (next.from !== '' && next.to !== '' && next.from !== next.to);
-    setInvalid(isValid ? null : next);
-    if (isValid) save({ quietHours: next });
-  };
-  return (
-    <>
-      <Switch
-        label={strings.quietHours}
-        note={strings.quietHoursNote(shown?.timeZone ?? timeZone)}
-        isOn={shown !== null}
-        onChange={(isOn) => change(isOn ? { from: '22:00', to: '07:00', timeZone } : null)}
-      />
-      {shown && (
-        <div className="notify-row">
-          {(['from', 'to'] as const).map((end) => (
-            <div className="field" key={end}>
-              <label htmlFor={`quiet-${end}`}>{strings.quietHoursEnds[end]}</label>
-              <input
-                id={`quiet-${end}`}
-                type="time"
-                className="input"
-                value={shown[end]}
-                onChange={(e) => change({ ...shown, timeZone, [end]: e.target.value })}
-              />
-            </div>
-          ))}
-        </div>
-      )}
-      {invalid && (
-        <p className="error" role="alert">
-          {strings.quietHoursInvalid}
-        </p>
-      )}
-    </>
   );
 }
 

@@ -3,6 +3,7 @@ import type { Privacy as PrivacyChoices } from '@parley/sdk';
 import { useClient, useMe, useStore } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
+import { SettingSwitch } from '../chat/setting-switch.tsx';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { useName } from '../chat/use-title.ts';
 import { setLinkPreviews, areLinkPreviewsOn } from '../media/link-preview-setting.ts';
@@ -61,9 +62,30 @@ export function Privacy(): ReactNode {
       <p className="error" role="alert">
         {errorText}
       </p>
+      <LocalTimeSetting onError={setErrorText} />
       <LinkPreviewSetting />
       <BlockedUsers />
     </>
+  );
+}
+
+function LocalTimeSetting({ onError }: { onError: (text: string) => void }): ReactNode {
+  const client = useClient();
+  const { kind, timeZoneHidden } = useMe();
+  // Guests have no time zone.
+  if (kind === 'guest') return null;
+  return (
+    <SettingSwitch
+      label={strings.profile.showLocalTime}
+      note={strings.profile.showLocalTimeNote}
+      isOn={!timeZoneHidden}
+      onChange={(isOn) => {
+        onError('');
+        client.me
+          .update({ timeZoneHidden: !isOn })
+          .catch((error: unknown) => onError(describeReason(getReason(error))));
+      }}
+    />
   );
 }
 

@@ -1,4 +1,4 @@
-/** The user's public profile: display name and status text. The username is changed separately. */
+/** The user's public profile: photo, display name, title and status. The username is changed separately. */
 import { useClient, useMe } from '@parley/sdk/react';
 import {
   type ComponentProps,
@@ -11,6 +11,8 @@ import {
 } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { PhotoButton } from '../media/photo-button.tsx';
+import { StatusSheet } from '../people/status-sheet.tsx';
+import { StatusSummary } from '../people/status-summary.tsx';
 import { useToast } from '../status/toasts.tsx';
 import { readField } from '../text/form-text.ts';
 import { getDisplayName } from '../text/names.ts';
@@ -18,7 +20,6 @@ import { getReason, describeReason } from '../text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 
 const NAME_MAX = 100;
-const ABOUT_MAX = 140;
 
 export function Profile(): ReactNode {
   const client = useClient();
@@ -44,17 +45,37 @@ export function Profile(): ReactNode {
         autoComplete="name"
       />
       <ProfileField
-        name="statusText"
-        label={strings.aboutYou}
-        maxLength={ABOUT_MAX}
-        placeholder={strings.aboutYouHint}
+        name="title"
+        label={strings.profile.title}
+        maxLength={NAME_MAX}
+        autoComplete="organization-title"
+        placeholder={strings.profile.titleHint}
       />
+      <StatusRow />
+    </div>
+  );
+}
+
+function StatusRow(): ReactNode {
+  const me = useMe();
+  const [isEditing, setEditing] = useState(false);
+  return (
+    <div className="person-line">
+      {(me.statusText || me.statusEmoji) && (
+        <span className="grow">
+          <StatusSummary user={me} />
+        </span>
+      )}
+      <button type="button" className="button small" onClick={() => setEditing(true)}>
+        {strings.profile.setStatus}
+      </button>
+      {isEditing && <StatusSheet onClose={() => setEditing(false)} />}
     </div>
   );
 }
 
 interface ProfileFieldProps extends ComponentProps<'input'> {
-  readonly name: 'displayName' | 'statusText';
+  readonly name: 'displayName' | 'title';
   readonly label: string;
 }
 

@@ -15,7 +15,7 @@ import type { JsonObject, Message as Message$1 } from "@bufbuild/protobuf";
  * Describes the file parley/v1/types.proto.
  */
 export const file_parley_v1_types: GenFile = /*@__PURE__*/
-  fileDesc("ChVwYXJsZXkvdjEvdHlwZXMucHJvdG8SCXBhcmxleS52MSLdAwoEVXNlchIPCgd1c2VyX2lkGAEgASgJEgwKBGtpbmQYAiABKAkSEAoIdXNlcm5hbWUYAyABKAkSFAoMZGlzcGxheV9uYW1lGAQgASgJEhgKEHBpY3R1cmVfbWVkaWFfaWQYBSABKAkSEwoLcGljdHVyZV91cmwYBiABKAkSEwoLc3RhdHVzX3RleHQYByABKAkSHgoRbGFzdF9zZWVuX3RpbWVfbXMYCCABKANIAIgBARIjCgdwcml2YWN5GAkgASgLMhIucGFybGV5LnYxLlByaXZhY3kSFgoOY3JlYXRlX3RpbWVfbXMYCiABKAMSFgoOdXBkYXRlX3RpbWVfbXMYCyABKAMSDAoEZXRhZxgMIAEoCRIqCgtxdWlldF9ob3VycxgNIAEoCzIVLnBhcmxleS52MS5RdWlldEhvdXJzEicKCGNvbW1hbmRzGBAgAygLMhUucGFybGV5LnYxLkJvdENvbW1hbmQSDAoEcm9sZRgRIAEoCRInCgZjdXN0b20YEiABKAsyFy5nb29nbGUucHJvdG9idWYuU3RydWN0EhMKC2V4dGVybmFsX2lkGBMgASgJEhAKCGRpc2FibGVkGBQgASgIQhQKEl9sYXN0X3NlZW5fdGltZV9tcyI/CgpCb3RDb21tYW5kEgwKBG5hbWUYASABKAkSEwoLZGVzY3JpcHRpb24YAiABKAkSDgoGaGlkZGVuGAMgASgIIjkKClF1aWV0SG91cnMSDAoEZnJvbRgBIAEoCRIKCgJ0bxgCIAEoCRIRCgl0aW1lX3pvbmUYAyABKAkiKwoHUHJpdmFjeRINCgVyZWFkcxgBIAEoCRIRCglsYXN0X3NlZW4YAiABKAkiQQoHQ29udGFjdBIPCgd1c2VyX2lkGAEgASgJEg0KBXN0YXRlGAIgASgJEhYKDnVwZGF0ZV90aW1lX21zGAMgASgDItQBCgZEZXZpY2USEQoJZGV2aWNlX2lkGAEgASgJEgwKBG5hbWUYAiABKAkSEAoIcGxhdGZvcm0YAyABKAkSHgoRbGFzdF9zZWVuX3RpbWVfbXMYBCABKANIAIgBARIWCg5jcmVhdGVfdGltZV9tcxgFIAEoAxIWCg51cGRhdGVfdGltZV9tcxgGIAEoAxIMCgRldGFnGAcgASgJEiMKBHB1c2gYCCABKAsyFS5wYXJsZXkudjEuRGV2aWNlUHVzaEIUChJfbGFzdF9zZWVuX3RpbWVfbXMiPgoKRGV2aWNlUHVzaBIQCghwcm92aWRlchgBIAEoCRINCgV0b2tlbhgCIAEoCRIPCgdwcmV2aWV3GAMgASgJIpsBCgdTZXNzaW9uEhIKCnNlc3Npb25faWQYASABKAkSEQoJZGV2aWNlX2lkGAIgASgJEhMKC2RldmljZV9uYW1lGAMgASgJEhAKCHBsYXRmb3JtGAQgASgJEg8KB2N1cnJlbnQYBSABKAgSFgoOY3JlYXRlX3RpbWVfbXMYBiABKAMSGQoRbGFzdF9zZWVuX3RpbWVfbXMYByABKAMihAEKBlRva2VucxIUCgxhY2Nlc3NfdG9rZW4YASABKAkSFQoNcmVmcmVzaF90b2tlbhgCIAEoCRIVCg1leHBpcmVzX2luX21zGAMgASgDEg8KB3VzZXJfaWQYBCABKAkSEQoJZGV2aWNlX2lkGAUgASgJEhIKCnNlc3Npb25faWQYBiABKAkiWAoUQ29udmVyc2F0aW9uU2V0dGluZ3MSDwoHaGlzdG9yeRgBIAEoCRIMCgRzZW5kGAIgASgJEgsKA2FkZBgDIAEoCRIUCgxzbG93X21vZGVfbXMYBCABKAMimwcKDENvbnZlcnNhdGlvbhIXCg9jb252ZXJzYXRpb25faWQYASABKAkSDAoEa2luZBgCIAEoCRIMCgRuYW1lGAMgASgJEhgKEHBpY3R1cmVfbWVkaWFfaWQYBCABKAkSFwoPY3JlYXRvcl91c2VyX2lkGAUgASgJEhIKCmVuY3J5cHRpb24YBiABKAkSFAoMbWVtYmVyX2NvdW50GAcgASgFEhMKC21lbWJlcnNfbWF4GAggASgFEjEKCHNldHRpbmdzGAkgASgLMh8ucGFybGV5LnYxLkNvbnZlcnNhdGlvblNldHRpbmdzEg4KBmNsb3NlZBgKIAEoCBIMCgRwaW5zGAsgAygDEg0KBWVwb2NoGAwgASgDEgwKBGhlYWQYDSABKAMSFQoNbWVzc2FnZV9jb3VudBgOIAEoAxIoCgxsYXN0X21lc3NhZ2UYDyABKAsyEi5wYXJsZXkudjEuTWVzc2FnZRIZCgJtZRgQIAEoCzINLnBhcmxleS52MS5NZRIUCgxwZWVyX3VzZXJfaWQYESABKAkSFgoOY3JlYXRlX3RpbWVfbXMYEiABKAMSFgoOdXBkYXRlX3RpbWVfbXMYEyABKAMSDAoEZXRhZxgUIAEoCRIeChZwZWVyX2RlbGl2ZXJlZF90aHJvdWdoGBUgASgDEhkKEXBlZXJfcmVhZF90aHJvdWdoGBYgASgDEhMKC2Rlc2NyaXB0aW9uGBcgASgJEhEKCW1sc19lcG9jaBgYIAEoAxISCgptbHNfY29tbWl0GBkgASgDEg8KB2tlZXBfbXMYGiABKAMSGAoQa2VwdF9ieV9vcGVyYXRvchgbIAEoCBIWCg5lbmNyeXB0ZWRfZnJvbRgcIAEoAxInCgZjdXN0b20YHSABKAsyFy5nb29nbGUucHJvdG9idWYuU3RydWN0Eg8KB2NoYW5uZWwYHiABKAgSDQoFdG9waWMYHyABKAkSEAoIYXJjaGl2ZWQYICABKAgSGAoQbWVzc2FnZV90aW1lcl9tcxghIAEoAxILCgNrZXkYIiABKAkSDAoEdHlwZRgjIAEoCRIZChFsb2NrZWRfcHJvcGVydGllcxgkIAMoCRIQCghncm91cF9kbRglIAEoCBIXCg9tZW1iZXJzX2Nhbl9waW4YJiABKAgSHQoVbWVtYmVyc19jYW5fc2V0X3RvcGljGCcgASgIEhcKD21lbWJlcl91c2VyX2lkcxgoIAMoCSKoAgoCTWUSDAoEcm9sZRgBIAEoCRIUCgxoaXN0b3J5X2Zyb20YAiABKAMSFAoMcmVhZF90aHJvdWdoGAMgASgDEhkKEWRlbGl2ZXJlZF90aHJvdWdoGAQgASgDEhQKDHVucmVhZF9jb3VudBgFIAEoAxIVCg1tZW50aW9uX2NvdW50GAYgASgDEg4KBm5vdGlmeRgHIAEoCRIVCg1tdXRlX3VudGlsX21zGAggASgDEhAKCGFyY2hpdmVkGAkgASgIEg4KBnBpbm5lZBgKIAEoCBIVCg1tYXJrZWRfdW5yZWFkGAsgASgIEhcKD2NsZWFyZWRfdGhyb3VnaBgMIAEoAxIOCgZoaWRkZW4YDSADKAMSFwoPbm90aWZ5X292ZXJyaWRlGA4gASgIImgKBk1lbWJlchIPCgd1c2VyX2lkGAEgASgJEgwKBHJvbGUYAiABKAkSFAoMam9pbl90aW1lX21zGAMgASgDEhUKDWpvaW5fc2VxdWVuY2UYBCABKAMSEgoKaW52aXRlZF9ieRgFIAEoCSLYAQoGSW52aXRlEhEKCWludml0ZV9pZBgBIAEoCRIMCgRjb2RlGAIgASgJEhcKD2NvbnZlcnNhdGlvbl9pZBgDIAEoCRIWCg50YXJnZXRfdXNlcl9pZBgEIAEoCRIQCgh1c2VzX21heBgFIAEoBRIMCgR1c2VzGAYgASgFEhYKDmV4cGlyZV90aW1lX21zGAcgASgDEhcKD2NyZWF0b3JfdXNlcl9pZBgIIAEoCRIWCg5jcmVhdGVfdGltZV9tcxgJIAEoAxITCgtndWVzdF9jb3VudBgKIAEoBSK+AQoDUm93EhAKCHNlcXVlbmNlGAEgASgDEg8KB3RpbWVfbXMYAiABKAMSFgoOc2VuZGVyX3VzZXJfaWQYAyABKAkSGAoQc2VuZGVyX2RldmljZV9pZBgEIAEoCRIRCglvdXRib3hfaWQYBSABKAkSEgoKY2xpZW50X3NlcRgGIAEoAxIZChFjbGllbnRfbWVzc2FnZV9pZBgHIAEoCRIgCgRib2R5GAggASgLMhIucGFybGV5LnYxLkNvbnRlbnQikgMKB01lc3NhZ2USEAoIc2VxdWVuY2UYASABKAMSDwoHdGltZV9tcxgCIAEoAxIWCg5zZW5kZXJfdXNlcl9pZBgDIAEoCRIYChBzZW5kZXJfZGV2aWNlX2lkGAQgASgJEhEKCW91dGJveF9pZBgFIAEoCRISCgpjbGllbnRfc2VxGAYgASgDEhkKEWNsaWVudF9tZXNzYWdlX2lkGAcgASgJEiMKB2NvbnRlbnQYCCABKAsyEi5wYXJsZXkudjEuQ29udGVudBIUCgxlZGl0X3RpbWVfbXMYCSABKAMSEgoKZWRpdF9jb3VudBgKIAEoBRIPCgdkZWxldGVkGAsgASgIEisKCXJlYWN0aW9ucxgMIAMoCzIYLnBhcmxleS52MS5SZWFjdGlvbkNvdW50EhcKD2NoYW5nZV9zZXF1ZW5jZRgNIAEoAxISCgptZXNzYWdlX2lkGA4gASgJEiEKBnRocmVhZBgPIAEoCzIRLnBhcmxleS52MS5UaHJlYWQSEwoLdGhyZWFkX3Jvb3QYECABKAMipwEKBlRocmVhZBITCgtyZXBseV9jb3VudBgBIAEoBRIVCg1sYXN0X3NlcXVlbmNlGAIgASgDEhQKDGxhc3RfdGltZV9tcxgDIAEoAxIcChRwYXJ0aWNpcGFudF91c2VyX2lkcxgEIAMoCRIRCglmb2xsb3dpbmcYBSABKAgSFAoMcmVhZF90aHJvdWdoGAYgASgDEhQKDHVucmVhZF9jb3VudBgHIAEoBSI5Cg1SZWFjdGlvbkNvdW50Eg0KBWVtb2ppGAEgASgJEg0KBWNvdW50GAIgASgFEgoKAm1lGAMgASgIIr0BCgdSZWNlaXB0Eg8KB3VzZXJfaWQYASABKAkSGQoRZGVsaXZlcmVkX3Rocm91Z2gYAiABKAMSFAoMcmVhZF90aHJvdWdoGAMgASgDEhkKEWRlbGl2ZXJlZF90aW1lX21zGAQgASgDEhQKDHJlYWRfdGltZV9tcxgFIAEoAxIhChltZXNzYWdlX2RlbGl2ZXJlZF90aW1lX21zGAYgASgDEhwKFG1lc3NhZ2VfcmVhZF90aW1lX21zGAcgASgDIl4KDVJlY2VpcHRDb3VudHMSEAoIc2VxdWVuY2UYASABKAMSCgoCb2YYAiABKAUSDgoGcXVldWVkGAMgASgFEhEKCWRlbGl2ZXJlZBgEIAEoBRIMCgRyZWFkGAUgASgFIikKBkN1cnNvchINCgVlcG9jaBgBIAEoAxIQCghzZXF1ZW5jZRgCIAEoAyKRAgoFTWVkaWESEAoIbWVkaWFfaWQYASABKAkSDAoEa2luZBgCIAEoCRIRCgltaW1lX3R5cGUYAyABKAkSEgoKc2l6ZV9ieXRlcxgEIAEoAxIOCgZzaGEyNTYYBSABKAwSEQoJZW5jcnlwdGVkGAYgASgIEg0KBXN0YXRlGAcgASgJEhYKDnJlY2VpdmVkX3BhcnRzGAggAygFEgsKA3VybBgJIAEoCRIaChJ1cmxfZXhwaXJlX3RpbWVfbXMYCiABKAMSKAoKcmVuZGl0aW9ucxgLIAMoCzIULnBhcmxleS52MS5SZW5kaXRpb24SDAoEbmFtZRgMIAEoCRIWCg5jcmVhdGVfdGltZV9tcxgNIAEoAyJsCglSZW5kaXRpb24SDAoEbmFtZRgBIAEoCRIRCgltaW1lX3R5cGUYAiABKAkSEgoKc2l6ZV9ieXRlcxgDIAEoAxINCgV3aWR0aBgEIAEoBRIOCgZoZWlnaHQYBSABKAUSCwoDdXJsGAYgASgJYgZwcm90bzM", [file_google_protobuf_struct, file_parley_v1_content]);
+  fileDesc("ChVwYXJsZXkvdjEvdHlwZXMucHJvdG8SCXBhcmxleS52MSKHBQoEVXNlchIPCgd1c2VyX2lkGAEgASgJEgwKBGtpbmQYAiABKAkSEAoIdXNlcm5hbWUYAyABKAkSFAoMZGlzcGxheV9uYW1lGAQgASgJEhgKEHBpY3R1cmVfbWVkaWFfaWQYBSABKAkSEwoLcGljdHVyZV91cmwYBiABKAkSEwoLc3RhdHVzX3RleHQYByABKAkSHgoRbGFzdF9zZWVuX3RpbWVfbXMYCCABKANIAIgBARIjCgdwcml2YWN5GAkgASgLMhIucGFybGV5LnYxLlByaXZhY3kSFgoOY3JlYXRlX3RpbWVfbXMYCiABKAMSFgoOdXBkYXRlX3RpbWVfbXMYCyABKAMSDAoEZXRhZxgMIAEoCRIqCgtxdWlldF9ob3VycxgNIAEoCzIVLnBhcmxleS52MS5RdWlldEhvdXJzEicKCGNvbW1hbmRzGBAgAygLMhUucGFybGV5LnYxLkJvdENvbW1hbmQSDAoEcm9sZRgRIAEoCRInCgZjdXN0b20YEiABKAsyFy5nb29nbGUucHJvdG9idWYuU3RydWN0EhMKC2V4dGVybmFsX2lkGBMgASgJEhAKCGRpc2FibGVkGBQgASgIEg0KBXRpdGxlGBUgASgJEhEKCXRpbWVfem9uZRgWIAEoCRIdChB0aW1lX3pvbmVfaGlkZGVuGBcgASgISAGIAQESFAoMc3RhdHVzX2Vtb2ppGBggASgJEiIKFXN0YXR1c19leHBpcmVfdGltZV9tcxgZIAEoA0gCiAEBQhQKEl9sYXN0X3NlZW5fdGltZV9tc0ITChFfdGltZV96b25lX2hpZGRlbkIYChZfc3RhdHVzX2V4cGlyZV90aW1lX21zIj8KCkJvdENvbW1hbmQSDAoEbmFtZRgBIAEoCRITCgtkZXNjcmlwdGlvbhgCIAEoCRIOCgZoaWRkZW4YAyABKAgiOQoKUXVpZXRIb3VycxIMCgRmcm9tGAEgASgJEgoKAnRvGAIgASgJEhEKCXRpbWVfem9uZRgDIAEoCSI1CghRdWlldERheRIPCgd3ZWVrZGF5GAEgASgFEgwKBGZyb20YAiABKAkSCgoCdG8YAyABKAkiKwoHUHJpdmFjeRINCgVyZWFkcxgBIAEoCRIRCglsYXN0X3NlZW4YAiABKAkiQQoHQ29udGFjdBIPCgd1c2VyX2lkGAEgASgJEg0KBXN0YXRlGAIgASgJEhYKDnVwZGF0ZV90aW1lX21zGAMgASgDItQBCgZEZXZpY2USEQoJZGV2aWNlX2lkGAEgASgJEgwKBG5hbWUYAiABKAkSEAoIcGxhdGZvcm0YAyABKAkSHgoRbGFzdF9zZWVuX3RpbWVfbXMYBCABKANIAIgBARIWCg5jcmVhdGVfdGltZV9tcxgFIAEoAxIWCg51cGRhdGVfdGltZV9tcxgGIAEoAxIMCgRldGFnGAcgASgJEiMKBHB1c2gYCCABKAsyFS5wYXJsZXkudjEuRGV2aWNlUHVzaEIUChJfbGFzdF9zZWVuX3RpbWVfbXMiPgoKRGV2aWNlUHVzaBIQCghwcm92aWRlchgBIAEoCRINCgV0b2tlbhgCIAEoCRIPCgdwcmV2aWV3GAMgASgJIpsBCgdTZXNzaW9uEhIKCnNlc3Npb25faWQYASABKAkSEQoJZGV2aWNlX2lkGAIgASgJEhMKC2RldmljZV9uYW1lGAMgASgJEhAKCHBsYXRmb3JtGAQgASgJEg8KB2N1cnJlbnQYBSABKAgSFgoOY3JlYXRlX3RpbWVfbXMYBiABKAMSGQoRbGFzdF9zZWVuX3RpbWVfbXMYByABKAMihAEKBlRva2VucxIUCgxhY2Nlc3NfdG9rZW4YASABKAkSFQoNcmVmcmVzaF90b2tlbhgCIAEoCRIVCg1leHBpcmVzX2luX21zGAMgASgDEg8KB3VzZXJfaWQYBCABKAkSEQoJZGV2aWNlX2lkGAUgASgJEhIKCnNlc3Npb25faWQYBiABKAkiWAoUQ29udmVyc2F0aW9uU2V0dGluZ3MSDwoHaGlzdG9yeRgBIAEoCRIMCgRzZW5kGAIgASgJEgsKA2FkZBgDIAEoCRIUCgxzbG93X21vZGVfbXMYBCABKAMimwcKDENvbnZlcnNhdGlvbhIXCg9jb252ZXJzYXRpb25faWQYASABKAkSDAoEa2luZBgCIAEoCRIMCgRuYW1lGAMgASgJEhgKEHBpY3R1cmVfbWVkaWFfaWQYBCABKAkSFwoPY3JlYXRvcl91c2VyX2lkGAUgASgJEhIKCmVuY3J5cHRpb24YBiABKAkSFAoMbWVtYmVyX2NvdW50GAcgASgFEhMKC21lbWJlcnNfbWF4GAggASgFEjEKCHNldHRpbmdzGAkgASgLMh8ucGFybGV5LnYxLkNvbnZlcnNhdGlvblNldHRpbmdzEg4KBmNsb3NlZBgKIAEoCBIMCgRwaW5zGAsgAygDEg0KBWVwb2NoGAwgASgDEgwKBGhlYWQYDSABKAMSFQoNbWVzc2FnZV9jb3VudBgOIAEoAxIoCgxsYXN0X21lc3NhZ2UYDyABKAsyEi5wYXJsZXkudjEuTWVzc2FnZRIZCgJtZRgQIAEoCzINLnBhcmxleS52MS5NZRIUCgxwZWVyX3VzZXJfaWQYESABKAkSFgoOY3JlYXRlX3RpbWVfbXMYEiABKAMSFgoOdXBkYXRlX3RpbWVfbXMYEyABKAMSDAoEZXRhZxgUIAEoCRIeChZwZWVyX2RlbGl2ZXJlZF90aHJvdWdoGBUgASgDEhkKEXBlZXJfcmVhZF90aHJvdWdoGBYgASgDEhMKC2Rlc2NyaXB0aW9uGBcgASgJEhEKCW1sc19lcG9jaBgYIAEoAxISCgptbHNfY29tbWl0GBkgASgDEg8KB2tlZXBfbXMYGiABKAMSGAoQa2VwdF9ieV9vcGVyYXRvchgbIAEoCBIWCg5lbmNyeXB0ZWRfZnJvbRgcIAEoAxInCgZjdXN0b20YHSABKAsyFy5nb29nbGUucHJvdG9idWYuU3RydWN0Eg8KB2NoYW5uZWwYHiABKAgSDQoFdG9waWMYHyABKAkSEAoIYXJjaGl2ZWQYICABKAgSGAoQbWVzc2FnZV90aW1lcl9tcxghIAEoAxILCgNrZXkYIiABKAkSDAoEdHlwZRgjIAEoCRIZChFsb2NrZWRfcHJvcGVydGllcxgkIAMoCRIQCghncm91cF9kbRglIAEoCBIXCg9tZW1iZXJzX2Nhbl9waW4YJiABKAgSHQoVbWVtYmVyc19jYW5fc2V0X3RvcGljGCcgASgIEhcKD21lbWJlcl91c2VyX2lkcxgoIAMoCSKoAgoCTWUSDAoEcm9sZRgBIAEoCRIUCgxoaXN0b3J5X2Zyb20YAiABKAMSFAoMcmVhZF90aHJvdWdoGAMgASgDEhkKEWRlbGl2ZXJlZF90aHJvdWdoGAQgASgDEhQKDHVucmVhZF9jb3VudBgFIAEoAxIVCg1tZW50aW9uX2NvdW50GAYgASgDEg4KBm5vdGlmeRgHIAEoCRIVCg1tdXRlX3VudGlsX21zGAggASgDEhAKCGFyY2hpdmVkGAkgASgIEg4KBnBpbm5lZBgKIAEoCBIVCg1tYXJrZWRfdW5yZWFkGAsgASgIEhcKD2NsZWFyZWRfdGhyb3VnaBgMIAEoAxIOCgZoaWRkZW4YDSADKAMSFwoPbm90aWZ5X292ZXJyaWRlGA4gASgIImgKBk1lbWJlchIPCgd1c2VyX2lkGAEgASgJEgwKBHJvbGUYAiABKAkSFAoMam9pbl90aW1lX21zGAMgASgDEhUKDWpvaW5fc2VxdWVuY2UYBCABKAMSEgoKaW52aXRlZF9ieRgFIAEoCSLYAQoGSW52aXRlEhEKCWludml0ZV9pZBgBIAEoCRIMCgRjb2RlGAIgASgJEhcKD2NvbnZlcnNhdGlvbl9pZBgDIAEoCRIWCg50YXJnZXRfdXNlcl9pZBgEIAEoCRIQCgh1c2VzX21heBgFIAEoBRIMCgR1c2VzGAYgASgFEhYKDmV4cGlyZV90aW1lX21zGAcgASgDEhcKD2NyZWF0b3JfdXNlcl9pZBgIIAEoCRIWCg5jcmVhdGVfdGltZV9tcxgJIAEoAxITCgtndWVzdF9jb3VudBgKIAEoBSK+AQoDUm93EhAKCHNlcXVlbmNlGAEgASgDEg8KB3RpbWVfbXMYAiABKAMSFgoOc2VuZGVyX3VzZXJfaWQYAyABKAkSGAoQc2VuZGVyX2RldmljZV9pZBgEIAEoCRIRCglvdXRib3hfaWQYBSABKAkSEgoKY2xpZW50X3NlcRgGIAEoAxIZChFjbGllbnRfbWVzc2FnZV9pZBgHIAEoCRIgCgRib2R5GAggASgLMhIucGFybGV5LnYxLkNvbnRlbnQikgMKB01lc3NhZ2USEAoIc2VxdWVuY2UYASABKAMSDwoHdGltZV9tcxgCIAEoAxIWCg5zZW5kZXJfdXNlcl9pZBgDIAEoCRIYChBzZW5kZXJfZGV2aWNlX2lkGAQgASgJEhEKCW91dGJveF9pZBgFIAEoCRISCgpjbGllbnRfc2VxGAYgASgDEhkKEWNsaWVudF9tZXNzYWdlX2lkGAcgASgJEiMKB2NvbnRlbnQYCCABKAsyEi5wYXJsZXkudjEuQ29udGVudBIUCgxlZGl0X3RpbWVfbXMYCSABKAMSEgoKZWRpdF9jb3VudBgKIAEoBRIPCgdkZWxldGVkGAsgASgIEisKCXJlYWN0aW9ucxgMIAMoCzIYLnBhcmxleS52MS5SZWFjdGlvbkNvdW50EhcKD2NoYW5nZV9zZXF1ZW5jZRgNIAEoAxISCgptZXNzYWdlX2lkGA4gASgJEiEKBnRocmVhZBgPIAEoCzIRLnBhcmxleS52MS5UaHJlYWQSEwoLdGhyZWFkX3Jvb3QYECABKAMipwEKBlRocmVhZBITCgtyZXBseV9jb3VudBgBIAEoBRIVCg1sYXN0X3NlcXVlbmNlGAIgASgDEhQKDGxhc3RfdGltZV9tcxgDIAEoAxIcChRwYXJ0aWNpcGFudF91c2VyX2lkcxgEIAMoCRIRCglmb2xsb3dpbmcYBSABKAgSFAoMcmVhZF90aHJvdWdoGAYgASgDEhQKDHVucmVhZF9jb3VudBgHIAEoBSI5Cg1SZWFjdGlvbkNvdW50Eg0KBWVtb2ppGAEgASgJEg0KBWNvdW50GAIgASgFEgoKAm1lGAMgASgIIr0BCgdSZWNlaXB0Eg8KB3VzZXJfaWQYASABKAkSGQoRZGVsaXZlcmVkX3Rocm91Z2gYAiABKAMSFAoMcmVhZF90aHJvdWdoGAMgASgDEhkKEWRlbGl2ZXJlZF90aW1lX21zGAQgASgDEhQKDHJlYWRfdGltZV9tcxgFIAEoAxIhChltZXNzYWdlX2RlbGl2ZXJlZF90aW1lX21zGAYgASgDEhwKFG1lc3NhZ2VfcmVhZF90aW1lX21zGAcgASgDIl4KDVJlY2VpcHRDb3VudHMSEAoIc2VxdWVuY2UYASABKAMSCgoCb2YYAiABKAUSDgoGcXVldWVkGAMgASgFEhEKCWRlbGl2ZXJlZBgEIAEoBRIMCgRyZWFkGAUgASgFIikKBkN1cnNvchINCgVlcG9jaBgBIAEoAxIQCghzZXF1ZW5jZRgCIAEoAyKRAgoFTWVkaWESEAoIbWVkaWFfaWQYASABKAkSDAoEa2luZBgCIAEoCRIRCgltaW1lX3R5cGUYAyABKAkSEgoKc2l6ZV9ieXRlcxgEIAEoAxIOCgZzaGEyNTYYBSABKAwSEQoJZW5jcnlwdGVkGAYgASgIEg0KBXN0YXRlGAcgASgJEhYKDnJlY2VpdmVkX3BhcnRzGAggAygFEgsKA3VybBgJIAEoCRIaChJ1cmxfZXhwaXJlX3RpbWVfbXMYCiABKAMSKAoKcmVuZGl0aW9ucxgLIAMoCzIULnBhcmxleS52MS5SZW5kaXRpb24SDAoEbmFtZRgMIAEoCRIWCg5jcmVhdGVfdGltZV9tcxgNIAEoAyJsCglSZW5kaXRpb24SDAoEbmFtZRgBIAEoCRIRCgltaW1lX3R5cGUYAiABKAkSEgoKc2l6ZV9ieXRlcxgDIAEoAxINCgV3aWR0aBgEIAEoBRIOCgZoZWlnaHQYBSABKAUSCwoDdXJsGAYgASgJYgZwcm90bzM", [file_google_protobuf_struct, file_parley_v1_content]);
 
 /**
  * @generated from message parley.v1.User
@@ -126,6 +126,42 @@ export type User = Message$1<"parley.v1.User"> & {
    * @generated from field: bool disabled = 20;
    */
   disabled: boolean;
+
+  /**
+   * A job title, on one line.
+   *
+   * @generated from field: string title = 21;
+   */
+  title: string;
+
+  /**
+   * An IANA time zone name, such as Europe/Berlin. Returned to the users who may see `lastSeenTimeMs`, unless
+   * `timeZoneHidden` is true.
+   *
+   * @generated from field: string time_zone = 22;
+   */
+  timeZone: string;
+
+  /**
+   * If true, other users do not see `timeZone`. Returned only for the caller's own account.
+   *
+   * @generated from field: optional bool time_zone_hidden = 23;
+   */
+  timeZoneHidden?: boolean | undefined;
+
+  /**
+   * One emoji, or the name of a custom emoji between colons.
+   *
+   * @generated from field: string status_emoji = 24;
+   */
+  statusEmoji: string;
+
+  /**
+   * The time when `statusText` and `statusEmoji` are cleared. Absent if the status does not expire.
+   *
+   * @generated from field: optional int64 status_expire_time_ms = 25;
+   */
+  statusExpireTimeMs?: bigint | undefined;
 };
 
 /**
@@ -204,6 +240,40 @@ export const QuietHoursSchema: GenMessage<QuietHours> = /*@__PURE__*/
   messageDesc(file_parley_v1_types, 2);
 
 /**
+ * The quiet hours of one weekday.
+ *
+ * @generated from message parley.v1.QuietDay
+ */
+export type QuietDay = Message$1<"parley.v1.QuietDay"> & {
+  /**
+   * 1 for Monday to 7 for Sunday.
+   *
+   * @generated from field: int32 weekday = 1;
+   */
+  weekday: number;
+
+  /**
+   * The start and end times. If `to` is earlier than `from`, the hours end on the next day. 00:00 to 24:00 is the whole
+   * day, which continues into the next morning if the next day has overnight hours.
+   *
+   * @generated from field: string from = 2;
+   */
+  from: string;
+
+  /**
+   * @generated from field: string to = 3;
+   */
+  to: string;
+};
+
+/**
+ * Describes the message parley.v1.QuietDay.
+ * Use `create(QuietDaySchema)` to create a new message.
+ */
+export const QuietDaySchema: GenMessage<QuietDay> = /*@__PURE__*/
+  messageDesc(file_parley_v1_types, 3);
+
+/**
  * @generated from message parley.v1.Privacy
  */
 export type Privacy = Message$1<"parley.v1.Privacy"> & {
@@ -227,7 +297,7 @@ export type Privacy = Message$1<"parley.v1.Privacy"> & {
  * Use `create(PrivacySchema)` to create a new message.
  */
 export const PrivacySchema: GenMessage<Privacy> = /*@__PURE__*/
-  messageDesc(file_parley_v1_types, 3);
+  messageDesc(file_parley_v1_types, 4);
 
 /**
  * A user's private contact entry for another user. Only its owner can see it.
@@ -258,7 +328,7 @@ export type Contact = Message$1<"parley.v1.Contact"> & {
  * Use `create(ContactSchema)` to create a new message.
  */
 export const ContactSchema: GenMessage<Contact> = /*@__PURE__*/
-  messageDesc(file_parley_v1_types, 4);
+  messageDesc(file_parley_v1_types, 5);
 
 /**
  * @generated from message parley.v1.Device
@@ -312,7 +382,7 @@ export type Device = Message$1<"parley.v1.Device"> & {
  * Use `create(DeviceSchema)` to create a new message.
  */
 export const DeviceSchema: GenMessage<Device> = /*@__PURE__*/
-  messageDesc(file_parley_v1_types, 5);
+  messageDesc(file_parley_v1_types, 6);
 
 /**
  * The destination of a device's push notifications.
@@ -348,7 +418,7 @@ export type DevicePush = Message$1<"parley.v1.DevicePush"> & {
  * Use `create(DevicePushSchema)` to create a new message.
  */
 export const DevicePushSchema: GenMessage<DevicePush> = /*@__PURE__*/
-  messageDesc(file_parley_v1_types, 6);
+  messageDesc(file_parley_v1_types, 7);
 
 /**
  * A sign-in session on one device.
@@ -399,7 +469,7 @@ export type Session = Message$1<"parley.v1.Session"> & {
  * Use `create(SessionSchema)` to create a new message.
  */
 export const SessionSchema: GenMessage<Session> = /*@__PURE__*/
-  messageDesc(file_parley_v1_types, 7);
+  messageDesc(file_parley_v1_types, 8);
 
 /**
  * @generated from message parley.v1.Tokens
@@ -441,7 +511,7 @@ export type Tokens = Message$1<"parley.v1.Tokens"> & {
  * Use `create(TokensSchema)` to create a new message.
  */
 export const TokensSchema: GenMessage<Tokens> = /*@__PURE__*/
-  messageDesc(file_parley_v1_types, 8);
+  messageDesc(file_parley_v1_types, 9);
 
 /**
  * @generated from message parley.v1.ConversationSettings
@@ -479,7 +549,7 @@ export type ConversationSettings = Message$1<"parley.v1.ConversationSettings"> &
  * Use `create(ConversationSettingsSchema)` to create a new message.
  */
 export const ConversationSettingsSchema: GenMessage<ConversationSettings> = /*@__PURE__*/
-  messageDesc(file_parley_v1_types, 9);
+  messageDesc(file_parley_v1_types, 10);
 
 /**
  * @generated from message parley.v1.Conversation
@@ -743,7 +813,7 @@ export type Conversation = Message$1<"parley.v1.Conversation"> & {
  * Use `create(ConversationSchema)` to create a new message.
  */
 export const ConversationSchema: GenMessage<Conversation> = /*@__PURE__*/
-  messageDesc(file_parley_v1_types, 10);
+  messageDesc(file_parley_v1_types, 11);
 
 /**
  * @generated from message parley.v1.Me
@@ -838,7 +908,7 @@ export type Me = Message$1<"parley.v1.Me"> & {
  * Use `create(MeSchema)` to create a new message.
  */
 export const MeSchema: GenMessage<Me> = /*@__PURE__*/
-  messageDesc(file_parley_v1_types, 11);
+  messageDesc(file_parley_v1_types, 12);
 
 /**
  * @generated from message parley.v1.Member
@@ -875,7 +945,7 @@ export type Member = Message$1<"parley.v1.Member"> & {
  * Use `create(MemberSchema)` to create a new message.
  */
 export const MemberSchema: GenMessage<Member> = /*@__PURE__*/
-  messageDesc(file_parley_v1_types, 12);
+  messageDesc(file_parley_v1_types, 13);
 
 /**
  * An invite link to a group. It opens at `/join/<code>` in the server's web client.
@@ -947,7 +1017,7 @@ export type Invite = Message$1<"parley.v1.Invite"> & {
  * Use `create(InviteSchema)` to create a new message.
  */
 export const InviteSchema: GenMessage<Invite> = /*@__PURE__*/
-  messageDesc(file_parley_v1_types, 13);
+  messageDesc(file_parley_v1_types, 14);
 
 /**
  * A sequenced record, as originally appended.
@@ -1003,7 +1073,7 @@ export type Row = Message$1<"parley.v1.Row"> & {
  * Use `create(RowSchema)` to create a new message.
  */
 export const RowSchema: GenMessage<Row> = /*@__PURE__*/
-  messageDesc(file_parley_v1_types, 14);
+  messageDesc(file_parley_v1_types, 15);
 
 /**
  * The current state of a row after edits and deletes.
@@ -1105,7 +1175,7 @@ export type Message = Message$1<"parley.v1.Message"> & {
  * Use `create(MessageSchema)` to create a new message.
  */
 export const MessageSchema: GenMessage<Message> = /*@__PURE__*/
-  messageDesc(file_parley_v1_types, 15);
+  messageDesc(file_parley_v1_types, 16);
 
 /**
  * A summary of the replies to a message, and the caller's own state in the thread.
@@ -1164,7 +1234,7 @@ export type Thread = Message$1<"parley.v1.Thread"> & {
  * Use `create(ThreadSchema)` to create a new message.
  */
 export const ThreadSchema: GenMessage<Thread> = /*@__PURE__*/
-  messageDesc(file_parley_v1_types, 16);
+  messageDesc(file_parley_v1_types, 17);
 
 /**
  * @generated from message parley.v1.ReactionCount
@@ -1191,7 +1261,7 @@ export type ReactionCount = Message$1<"parley.v1.ReactionCount"> & {
  * Use `create(ReactionCountSchema)` to create a new message.
  */
 export const ReactionCountSchema: GenMessage<ReactionCount> = /*@__PURE__*/
-  messageDesc(file_parley_v1_types, 17);
+  messageDesc(file_parley_v1_types, 18);
 
 /**
  * @generated from message parley.v1.Receipt
@@ -1246,7 +1316,7 @@ export type Receipt = Message$1<"parley.v1.Receipt"> & {
  * Use `create(ReceiptSchema)` to create a new message.
  */
 export const ReceiptSchema: GenMessage<Receipt> = /*@__PURE__*/
-  messageDesc(file_parley_v1_types, 18);
+  messageDesc(file_parley_v1_types, 19);
 
 /**
  * @generated from message parley.v1.ReceiptCounts
@@ -1285,7 +1355,7 @@ export type ReceiptCounts = Message$1<"parley.v1.ReceiptCounts"> & {
  * Use `create(ReceiptCountsSchema)` to create a new message.
  */
 export const ReceiptCountsSchema: GenMessage<ReceiptCounts> = /*@__PURE__*/
-  messageDesc(file_parley_v1_types, 19);
+  messageDesc(file_parley_v1_types, 20);
 
 /**
  * @generated from message parley.v1.Cursor
@@ -1307,7 +1377,7 @@ export type Cursor = Message$1<"parley.v1.Cursor"> & {
  * Use `create(CursorSchema)` to create a new message.
  */
 export const CursorSchema: GenMessage<Cursor> = /*@__PURE__*/
-  messageDesc(file_parley_v1_types, 20);
+  messageDesc(file_parley_v1_types, 21);
 
 /**
  * An uploaded file.
@@ -1399,7 +1469,7 @@ export type Media = Message$1<"parley.v1.Media"> & {
  * Use `create(MediaSchema)` to create a new message.
  */
 export const MediaSchema: GenMessage<Media> = /*@__PURE__*/
-  messageDesc(file_parley_v1_types, 21);
+  messageDesc(file_parley_v1_types, 22);
 
 /**
  * A smaller version of the file, generated by the server.
@@ -1445,5 +1515,5 @@ export type Rendition = Message$1<"parley.v1.Rendition"> & {
  * Use `create(RenditionSchema)` to create a new message.
  */
 export const RenditionSchema: GenMessage<Rendition> = /*@__PURE__*/
-  messageDesc(file_parley_v1_types, 22);
+  messageDesc(file_parley_v1_types, 23);
 

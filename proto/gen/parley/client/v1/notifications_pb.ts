@@ -7,7 +7,7 @@
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
 import { file_parley_v1_options } from "../../v1/options_pb.ts";
-import type { QuietHours } from "../../v1/types_pb.ts";
+import type { QuietDay, QuietHours } from "../../v1/types_pb.ts";
 import { file_parley_v1_types } from "../../v1/types_pb.ts";
 import type { Message } from "@bufbuild/protobuf";
 
@@ -15,7 +15,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/client/v1/notifications.proto.
  */
 export const file_parley_client_v1_notifications: GenFile = /*@__PURE__*/
-  fileDesc("CiRwYXJsZXkvY2xpZW50L3YxL25vdGlmaWNhdGlvbnMucHJvdG8SEHBhcmxleS5jbGllbnQudjEimwEKFE5vdGlmaWNhdGlvblNldHRpbmdzEg0KBWxldmVsGAEgASgJEhAKCGtleXdvcmRzGAIgAygJEhcKD3Nub296ZV91bnRpbF9tcxgDIAEoAxIqCgtxdWlldF9ob3VycxgEIAEoCzIVLnBhcmxleS52MS5RdWlldEhvdXJzEh0KFWFjdGl2aXR5X3JlYWRfdGltZV9tcxgFIAEoAyIgCh5HZXROb3RpZmljYXRpb25TZXR0aW5nc1JlcXVlc3Qi+wEKIVVwZGF0ZU5vdGlmaWNhdGlvblNldHRpbmdzUmVxdWVzdBINCgVsZXZlbBgBIAEoCRIvCghrZXl3b3JkcxgCIAEoCzIdLnBhcmxleS5jbGllbnQudjEuS2V5d29yZExpc3QSHAoPc25vb3plX3VudGlsX21zGAMgASgDSACIAQESKgoLcXVpZXRfaG91cnMYBCABKAsyFS5wYXJsZXkudjEuUXVpZXRIb3VycxIZChFjbGVhcl9xdWlldF9ob3VycxgFIAEoCBIdChVhY3Rpdml0eV9yZWFkX3RpbWVfbXMYBiABKANCEgoQX3Nub296ZV91bnRpbF9tcyIcCgtLZXl3b3JkTGlzdBINCgV3b3JkcxgBIAMoCSJIChNMaXN0QWN0aXZpdHlSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIYChBpZl9jaGFuZ2VkX2FmdGVyGAIgASgDImsKFExpc3RBY3Rpdml0eVJlc3BvbnNlEi0KBWl0ZW1zGAEgAygLMh4ucGFybGV5LmNsaWVudC52MS5BY3Rpdml0eUl0ZW0SEQoJdW5jaGFuZ2VkGAIgASgIEhEKCXRydW5jYXRlZBgDIAEoCCKjAQoMQWN0aXZpdHlJdGVtEgwKBGtpbmQYASABKAkSFwoPY29udmVyc2F0aW9uX2lkGAIgASgJEhAKCHNlcXVlbmNlGAMgASgDEg8KB3VzZXJfaWQYBCABKAkSDwoHdGltZV9tcxgFIAEoAxINCgVlbW9qaRgGIAEoCRITCgt0aHJlYWRfcm9vdBgHIAEoAxIUCgxtZXNzYWdlX3JlYWQYCCABKAgyuwMKFE5vdGlmaWNhdGlvbnNTZXJ2aWNlEpABCgtHZXRTZXR0aW5ncxIwLnBhcmxleS5jbGllbnQudjEuR2V0Tm90aWZpY2F0aW9uU2V0dGluZ3NSZXF1ZXN0GiYucGFybGV5LmNsaWVudC52MS5Ob3RpZmljYXRpb25TZXR0aW5ncyInkAIBkrUYIAoDR0VUEhkvdjEvbm90aWZpY2F0aW9uLXNldHRpbmdzEpQBCg5VcGRhdGVTZXR0aW5ncxIzLnBhcmxleS5jbGllbnQudjEuVXBkYXRlTm90aWZpY2F0aW9uU2V0dGluZ3NSZXF1ZXN0GiYucGFybGV5LmNsaWVudC52MS5Ob3RpZmljYXRpb25TZXR0aW5ncyIlkrUYIQoEUE9TVBIZL3YxL25vdGlmaWNhdGlvbi1zZXR0aW5ncxJ5CgxMaXN0QWN0aXZpdHkSJS5wYXJsZXkuY2xpZW50LnYxLkxpc3RBY3Rpdml0eVJlcXVlc3QaJi5wYXJsZXkuY2xpZW50LnYxLkxpc3RBY3Rpdml0eVJlc3BvbnNlIhqQAgGStRgTCgNHRVQSDC92MS9hY3Rpdml0eWIGcHJvdG8z", [file_parley_v1_options, file_parley_v1_types]);
+  fileDesc("CiRwYXJsZXkvY2xpZW50L3YxL25vdGlmaWNhdGlvbnMucHJvdG8SEHBhcmxleS5jbGllbnQudjEixAEKFE5vdGlmaWNhdGlvblNldHRpbmdzEg0KBWxldmVsGAEgASgJEhAKCGtleXdvcmRzGAIgAygJEhcKD3Nub296ZV91bnRpbF9tcxgDIAEoAxIqCgtxdWlldF9ob3VycxgEIAEoCzIVLnBhcmxleS52MS5RdWlldEhvdXJzEh0KFWFjdGl2aXR5X3JlYWRfdGltZV9tcxgFIAEoAxInCgpxdWlldF9kYXlzGAYgAygLMhMucGFybGV5LnYxLlF1aWV0RGF5IiAKHkdldE5vdGlmaWNhdGlvblNldHRpbmdzUmVxdWVzdCKvAgohVXBkYXRlTm90aWZpY2F0aW9uU2V0dGluZ3NSZXF1ZXN0Eg0KBWxldmVsGAEgASgJEi8KCGtleXdvcmRzGAIgASgLMh0ucGFybGV5LmNsaWVudC52MS5LZXl3b3JkTGlzdBIcCg9zbm9vemVfdW50aWxfbXMYAyABKANIAIgBARIqCgtxdWlldF9ob3VycxgEIAEoCzIVLnBhcmxleS52MS5RdWlldEhvdXJzEhkKEWNsZWFyX3F1aWV0X2hvdXJzGAUgASgIEh0KFWFjdGl2aXR5X3JlYWRfdGltZV9tcxgGIAEoAxIyCgpxdWlldF9kYXlzGAcgASgLMh4ucGFybGV5LmNsaWVudC52MS5RdWlldERheUxpc3RCEgoQX3Nub296ZV91bnRpbF9tcyIxCgxRdWlldERheUxpc3QSIQoEZGF5cxgBIAMoCzITLnBhcmxleS52MS5RdWlldERheSIcCgtLZXl3b3JkTGlzdBINCgV3b3JkcxgBIAMoCSJIChNMaXN0QWN0aXZpdHlSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIYChBpZl9jaGFuZ2VkX2FmdGVyGAIgASgDImsKFExpc3RBY3Rpdml0eVJlc3BvbnNlEi0KBWl0ZW1zGAEgAygLMh4ucGFybGV5LmNsaWVudC52MS5BY3Rpdml0eUl0ZW0SEQoJdW5jaGFuZ2VkGAIgASgIEhEKCXRydW5jYXRlZBgDIAEoCCKjAQoMQWN0aXZpdHlJdGVtEgwKBGtpbmQYASABKAkSFwoPY29udmVyc2F0aW9uX2lkGAIgASgJEhAKCHNlcXVlbmNlGAMgASgDEg8KB3VzZXJfaWQYBCABKAkSDwoHdGltZV9tcxgFIAEoAxINCgVlbW9qaRgGIAEoCRITCgt0aHJlYWRfcm9vdBgHIAEoAxIUCgxtZXNzYWdlX3JlYWQYCCABKAgyuwMKFE5vdGlmaWNhdGlvbnNTZXJ2aWNlEpABCgtHZXRTZXR0aW5ncxIwLnBhcmxleS5jbGllbnQudjEuR2V0Tm90aWZpY2F0aW9uU2V0dGluZ3NSZXF1ZXN0GiYucGFybGV5LmNsaWVudC52MS5Ob3RpZmljYXRpb25TZXR0aW5ncyInkAIBkrUYIAoDR0VUEhkvdjEvbm90aWZpY2F0aW9uLXNldHRpbmdzEpQBCg5VcGRhdGVTZXR0aW5ncxIzLnBhcmxleS5jbGllbnQudjEuVXBkYXRlTm90aWZpY2F0aW9uU2V0dGluZ3NSZXF1ZXN0GiYucGFybGV5LmNsaWVudC52MS5Ob3RpZmljYXRpb25TZXR0aW5ncyIlkrUYIQoEUE9TVBIZL3YxL25vdGlmaWNhdGlvbi1zZXR0aW5ncxJ5CgxMaXN0QWN0aXZpdHkSJS5wYXJsZXkuY2xpZW50LnYxLkxpc3RBY3Rpdml0eVJlcXVlc3QaJi5wYXJsZXkuY2xpZW50LnYxLkxpc3RBY3Rpdml0eVJlc3BvbnNlIhqQAgGStRgTCgNHRVQSDC92MS9hY3Rpdml0eWIGcHJvdG8z", [file_parley_v1_options, file_parley_v1_types]);
 
 /**
  * @generated from message parley.client.v1.NotificationSettings
@@ -55,6 +55,14 @@ export type NotificationSettings = Message<"parley.client.v1.NotificationSetting
    * @generated from field: int64 activity_read_time_ms = 5;
    */
   activityReadTimeMs: bigint;
+
+  /**
+   * If present, these hours apply instead of `quietHours.from` and `quietHours.to`, in `quietHours.timeZone`. A weekday
+   * that is not listed has no quiet hours.
+   *
+   * @generated from field: repeated parley.v1.QuietDay quiet_days = 6;
+   */
+  quietDays: QuietDay[];
 };
 
 /**
@@ -103,6 +111,8 @@ export type UpdateNotificationSettingsRequest = Message<"parley.client.v1.Update
   snoozeUntilMs?: bigint | undefined;
 
   /**
+   * Different times also remove the hours by weekday, unless the request has `quietDays`.
+   *
    * @generated from field: parley.v1.QuietHours quiet_hours = 4;
    */
   quietHours?: QuietHours | undefined;
@@ -120,6 +130,13 @@ export type UpdateNotificationSettingsRequest = Message<"parley.client.v1.Update
    * @generated from field: int64 activity_read_time_ms = 6;
    */
   activityReadTimeMs: bigint;
+
+  /**
+   * Replaces the hours by weekday. Quiet hours must be on. With an empty list, `quietHours` applies every day.
+   *
+   * @generated from field: parley.client.v1.QuietDayList quiet_days = 7;
+   */
+  quietDays?: QuietDayList | undefined;
 };
 
 /**
@@ -128,6 +145,25 @@ export type UpdateNotificationSettingsRequest = Message<"parley.client.v1.Update
  */
 export const UpdateNotificationSettingsRequestSchema: GenMessage<UpdateNotificationSettingsRequest> = /*@__PURE__*/
   messageDesc(file_parley_client_v1_notifications, 2);
+
+/**
+ * @generated from message parley.client.v1.QuietDayList
+ */
+export type QuietDayList = Message<"parley.client.v1.QuietDayList"> & {
+  /**
+   * At most one for each weekday.
+   *
+   * @generated from field: repeated parley.v1.QuietDay days = 1;
+   */
+  days: QuietDay[];
+};
+
+/**
+ * Describes the message parley.client.v1.QuietDayList.
+ * Use `create(QuietDayListSchema)` to create a new message.
+ */
+export const QuietDayListSchema: GenMessage<QuietDayList> = /*@__PURE__*/
+  messageDesc(file_parley_client_v1_notifications, 3);
 
 /**
  * @generated from message parley.client.v1.KeywordList
@@ -146,7 +182,7 @@ export type KeywordList = Message<"parley.client.v1.KeywordList"> & {
  * Use `create(KeywordListSchema)` to create a new message.
  */
 export const KeywordListSchema: GenMessage<KeywordList> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_notifications, 3);
+  messageDesc(file_parley_client_v1_notifications, 4);
 
 /**
  * @generated from message parley.client.v1.ListActivityRequest
@@ -173,7 +209,7 @@ export type ListActivityRequest = Message<"parley.client.v1.ListActivityRequest"
  * Use `create(ListActivityRequestSchema)` to create a new message.
  */
 export const ListActivityRequestSchema: GenMessage<ListActivityRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_notifications, 4);
+  messageDesc(file_parley_client_v1_notifications, 5);
 
 /**
  * @generated from message parley.client.v1.ListActivityResponse
@@ -203,7 +239,7 @@ export type ListActivityResponse = Message<"parley.client.v1.ListActivityRespons
  * Use `create(ListActivityResponseSchema)` to create a new message.
  */
 export const ListActivityResponseSchema: GenMessage<ListActivityResponse> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_notifications, 5);
+  messageDesc(file_parley_client_v1_notifications, 6);
 
 /**
  * @generated from message parley.client.v1.ActivityItem
@@ -265,7 +301,7 @@ export type ActivityItem = Message<"parley.client.v1.ActivityItem"> & {
  * Use `create(ActivityItemSchema)` to create a new message.
  */
 export const ActivityItemSchema: GenMessage<ActivityItem> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_notifications, 6);
+  messageDesc(file_parley_client_v1_notifications, 7);
 
 /**
  * Controls which messages notify you, and lists recent activity that concerns you.

@@ -1088,8 +1088,10 @@ export const UsersService: GenService<{
     output: typeof SearchUsersResponseSchema;
   },
   /**
-   * Updates your `username`, `displayName`, `statusText`, `pictureUrl` or `privacy`. In `privacy`, `reads` is `all` or
-   * `none`, and `lastSeen` is `all`, `contacts` or `none`.
+   * Updates your `username`, `displayName`, `title`, `pictureUrl`, `timeZone`, `timeZoneHidden`, status or `privacy`. In
+   * `privacy`, `reads` is `all` or `none`, and `lastSeen` is `all`, `contacts` or `none`. A status has a `statusText`, a
+   * `statusEmoji` and a future `statusExpireTimeMs`. If you change the text without naming either of the other two
+   * fields, it replaces the whole status.
    *
    * ```http
    * PATCH /v1/users/me
@@ -1101,7 +1103,7 @@ export const UsersService: GenService<{
    * ```
    *
    * Errors: `USERNAME_TAKEN`, `VERSION_CONFLICT`, `FEATURE_DISABLED` (profile editing is disabled in
-   * `PARLEY_FEATURES_OFF`; you can still change `privacy`).
+   * `PARLEY_FEATURES_OFF`; you can still change `privacy` and `timeZoneHidden`).
    *
    * @generated from rpc parley.client.v1.UsersService.UpdateMe
    */

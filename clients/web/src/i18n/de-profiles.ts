@@ -1,0 +1,40 @@
+/** German strings for profile cards and statuses. */
+import type { enProfiles } from './en-profiles.ts';
+
+export const deProfiles: typeof enProfiles = {
+  message: 'Nachricht',
+  call: 'Anrufen',
+  edit: 'Profil bearbeiten',
+  title: 'Position',
+  titleHint: 'Deine Aufgabe',
+  localTime: (time) => `${time} Ortszeit`,
+  showLocalTime: 'Meine Ortszeit anzeigen',
+  showLocalTimeNote: 'Wer deinen Online-Status sehen darf, sieht auch deine Zeitzone.',
+  setStatus: 'Status festlegen',
+  clearStatus: 'Status löschen',
+  statusText: 'Statustext',
+  statusHint: 'Wie ist dein Status?',
+  statusEmoji: 'Status-Emoji',
+  statusNotSaved: 'Dein Status wurde nicht gespeichert.',
+  offline: 'Du bist offline. Stelle eine Verbindung her, um deinen Status zu ändern.',
+  until: (when) => `Bis ${when}`,
+  suggestions: 'Vorschläge',
+  presets: {
+    meeting: 'In einer Besprechung',
+    focusing: 'Konzentriert',
+    lunch: 'Mittagspause',
+    sick: 'Krank',
+    vacation: 'Im Urlaub',
+  },
+  clearAfter: 'Löschen nach',
+  durations: {
+    never: 'Nie',
+    halfHour: '30 Minuten',
+    hour: '1 Stunde',
+    fourHours: '4 Stunden',
+    today: 'Heute',
+    week: 'Diese Woche',
+    custom: 'Datum und Uhrzeit wählen',
+  },
+  expiryTime: 'Datum und Uhrzeit',
+};

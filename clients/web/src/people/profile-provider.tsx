@@ -1,0 +1,35 @@
+/** Shows the profile dialogs outside the list and the timeline, whose rows can unmount while a dialog is open. */
+import { useClient, useConnection, useMe } from '@parley/sdk/react';
+import { type ReactNode, useEffect, useRef, useState } from 'react';
+import { ProfileDialog } from '../chat/lazy-screens.tsx';
+import { useTimes } from '../chat/use-times.tsx';
+import { ProfileContext, type ProfileView } from './profile-button.tsx';
+
+export function ProfileProvider({ children }: { readonly children: ReactNode }): ReactNode {
+  const [view, setView] = useState<ProfileView>();
+  useReportTimeZone();
+  return (
+    <ProfileContext value={setView}>
+      {children}
+      {view && <ProfileDialog view={view} onClose={() => setView(undefined)} />}
+    </ProfileContext>
+  );
+}
+
+/** Reports each zone once per page load, so that two devices in different zones do not overwrite each other in a loop. */
+function useReportTimeZone(): void {
+  const client = useClient();
+  const { kind, timeZone: saved, timeZoneHidden } = useMe();
+  const isLive = useConnection().phase === 'live';
+  // This value changes with the device's time zone.
+  const times = useTimes();
+  const reported = useRef('');
+  useEffect(() => {
+    const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
+    if (!isLive || kind !== 'person' || timeZoneHidden || timeZone === reported.current) return;
+    reported.current = timeZone;
+    // After a failure, the next page load tries again.
+    if (timeZone !== saved && client.features.get()?.has('profiles'))
+      client.me.update({ timeZone }).catch(() => undefined);
+  }, [client, isLive, kind, saved, timeZoneHidden, times]);
+}
