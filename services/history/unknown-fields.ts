@@ -5,7 +5,7 @@ import { FieldError, readList } from './native-fields.ts';
 const toSet = (names: string): ReadonlySet<string> => new Set(names.split(' '));
 
 const LINE_FIELDS: Readonly<Record<string, ReadonlySet<string>>> = {
-  person: toSet('type id username name bot gone'),
+  person: toSet('type id username name title timeZone bot gone'),
   conversation: toSet(
     'type id kind name description members creator time timeMs closed encrypted settings keepMs keptByOperator membersCanPin membersCanSetTopic topic groupDm channel archived messageTimerMs default restrictions remindersOf',
   ),
