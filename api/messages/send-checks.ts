@@ -5,6 +5,7 @@
  */
 import { ParleyError, type Reason } from '../../core/errors.ts';
 import type { Caller, Commit } from '../common/caller.ts';
+import { isMissedCall, silenceMissedCall } from './call-ringing.ts';
 import { checkContent } from './content.ts';
 import type { Content, GatewayContext } from '../common/contract.ts';
 import { requireKeyUpdate } from '../encryption/encryption-rules.ts';
@@ -32,7 +33,7 @@ export interface SendDecision {
   readonly error?: ParleyError;
   /** The content that replaces the original. */
   readonly changed?: Content | undefined;
-  /** True if `changed` differs from the original only in its group mentions. */
+  /** True if `changed` differs from the original only in its group mentions or in being silent. */
   readonly isTextKept?: boolean;
   /** The shape of the poll that the send edits or votes on. */
   readonly targetShape?: number;
@@ -63,6 +64,11 @@ export function* checkSend(
   let decision = yield* applyRules(send, caller, context);
   if (send.mentionsGroups && decision.veto === undefined)
     decision = yield* checkGroupMentions(send, caller, decision);
+  if (isMissedCall(send.content) && decision.veto === undefined) {
+    const changed = yield* silenceMissedCall(send, caller, decision.changed ?? send.content);
+    const isTextKept = decision.isTextKept ?? decision.changed === undefined;
+    if (changed !== undefined) decision = { changed, isTextKept };
+  }
   if (send.pollTarget === 0) return decision;
   return { ...decision, targetShape: yield* readPollShape(send, caller) };
 }

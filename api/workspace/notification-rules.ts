@@ -13,6 +13,7 @@ const NUMBER = { minimum: 0, maximum: 2 ** 48 - 1 };
 export const NOTIFICATION_RULES: Readonly<Record<NotificationRequest, MessageRules>> = {
   UpdateNotificationSettingsRequest: {
     level: { enum: NOTIFY_LEVELS },
+    layout: { enum: ['workspace', 'messenger'] },
     snoozeUntilMs: NUMBER,
     activityReadTimeMs: NUMBER,
   },

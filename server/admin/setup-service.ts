@@ -55,18 +55,27 @@ export class SetupService implements SetupCalls {
     const { config, origins } = this.#options.settings.live;
     if (config.passwords === 'off' || !(await this.#options.accounts().setup.isValidCode(code)))
       throw invalidLinkError();
-    return origins.signup === 'default' ? {} : { fixedSignup: config.signup };
+    return {
+      ...(origins.signup !== 'default' && { fixedSignup: config.signup }),
+      ...(origins.workspaceType !== 'default' && { fixedWorkspaceType: config.workspaceType }),
+    };
   }
 
   async completeSetup(request: SetupRequest, from: string): Promise<{ readonly userId: string }> {
-    const { fixedSignup } = await this.checkSetup(request.code);
+    const { fixedSignup, fixedWorkspaceType } = await this.checkSetup(request.code);
     const { setup, administration } = this.#options.accounts();
     const signup =
       fixedSignup ?? requireOneOf(request.signup, ['open', 'invite', 'closed'], 'signup');
     const settings = new Map(fixedSignup === undefined ? [['PARLEY_SIGNUP', signup]] : []);
+    if (fixedWorkspaceType === undefined && request.workspaceType !== '')
+      settings.set(
+        'PARLEY_WORKSPACE_TYPE',
+        requireOneOf(request.workspaceType, ['team', 'friends'], 'workspaceType'),
+      );
+    const isTeam = (fixedWorkspaceType ?? request.workspaceType) === 'team';
     const profile = checkProfile(request);
     const admin = await administration.office.prepare(request);
-    const outcome = await setup.complete(request.code, { admin, profile, settings });
+    const outcome = await setup.complete(request.code, { admin, profile, settings, isTeam });
     if (outcome !== 'made') throw outcome === 'taken' ? usernameTaken() : invalidLinkError();
     const { userId } = admin;
     this.#options.audit.enqueue({

@@ -25,6 +25,7 @@ type SignInSlice = Pick<
 
 export interface IdentitySlice extends SignInSlice {
   readonly signup: SignupMode;
+  readonly workspaceType: Config['workspaceType'];
   readonly tokenIssuer: string;
   readonly accessTokenTtlMs: number;
   readonly refreshTtlMs: number;
@@ -92,6 +93,7 @@ export function httpSlice(config: Config): HttpSlice {
 export function identitySlice(config: Config): IdentitySlice {
   return pick(config, [
     'signup',
+    'workspaceType',
     'tokenIssuer',
     'accessTokenTtlMs',
     'refreshTtlMs',

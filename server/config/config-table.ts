@@ -110,6 +110,7 @@ export interface Config {
   readonly undeliveredMs: number;
   readonly erasedMs: number;
   readonly signup: SignupMode;
+  readonly workspaceType: 'friends' | 'team';
   readonly tokenIssuer: string;
   readonly accessTokenTtlMs: number;
   readonly refreshTtlMs: number;
@@ -784,6 +785,12 @@ export const CONFIG_TABLE: ConfigTable = {
     choice(
       ['open', 'invite', 'closed'],
       'Who can sign up: anyone, users with an invite code, or no one.',
+    ),
+  ),
+  workspaceType: reloadable(
+    choice(
+      ['friends', 'team'],
+      'The defaults that users get when they first sign in. With `friends`, they have the messenger layout and are notified of all messages. With `team`, they have the workspace layout and are notified of DMs and mentions. Users who have already signed in keep their settings.',
     ),
   ),
   passwords: choice(

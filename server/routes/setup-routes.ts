@@ -68,6 +68,7 @@ export class SetupRoutes implements HttpService {
       name: read('name'),
       logo: new Uint8Array(Buffer.from(read('logo'), 'base64')),
       signup: read('signup'),
+      workspaceType: read('workspaceType'),
     };
     return this.#calls.completeSetup(request, exchange.address);
   }

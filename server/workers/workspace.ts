@@ -80,6 +80,7 @@ export class Workspace implements WorkspaceCalls {
       cipher,
       sendHint,
       clock: REAL_CLOCK,
+      timers: REAL_TIMERS,
     });
     calls.start();
     const schedule = new ScheduleService({

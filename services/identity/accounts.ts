@@ -37,7 +37,7 @@ interface AccountsOptions {
   readonly devices: Devices;
   readonly keyStores: KeyRotationStores;
   readonly clock: Clock;
-  readonly settings: { readonly signup: SignupMode; readonly oidcLink?: string };
+  readonly settings: { readonly signup: SignupMode; readonly oidcLink?: string; readonly workspaceType?: string };
   /** `off` means that users sign in through an identity provider. */
   readonly passwordsAre: 'on' | 'off';
   readonly newcomers: SignupPolicy;
@@ -385,6 +385,8 @@ export class Accounts {
     assertNotSuspended(row);
     rejectAppUser(row, 'sign in directly');
     const deviceId = await this.#options.devices.signIn(row.userId, device);
+    if (this.#options.settings.workspaceType === 'team')
+      await this.#options.store.applyTeamDefaults(row.userId);
     const tokens = await this.#options.sessions.open(row.userId, deviceId);
     return { tokens, user: toUser(row, row.userId, this.#options.clock.nowMs()) };
   }

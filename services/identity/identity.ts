@@ -89,6 +89,7 @@ import type { TimePosition } from '../../core/time-pages.ts';
 /** Some of these settings can change at runtime. */
 interface IdentitySettings extends SessionLimits, ThrottleLimits, SignInRules {
   readonly signup: SignupMode;
+  readonly workspaceType?: string;
   readonly tokenIssuer: string;
   readonly vaultBytesMax: number;
   readonly erasedMs: number;

@@ -117,6 +117,8 @@ export interface ProfileWrite {
 export type InsertOutcome = 'made' | 'taken' | 'no_code';
 
 export interface AccountStore {
+  /** Stores a team's layout and notification level for a user who has never signed in. Call this before opening a session. */
+  applyTeamDefaults(userId: UserId): Promise<void>;
   /**
    * Atomically creates the account and consumes one use of the sign-up code. If both the name and the code are
    * rejected, `no_code` takes precedence. If `subject` is given, the new account is linked to that provider account,

@@ -78,6 +78,16 @@ const INSERT_BY_CODE: Statement = {
     words as (${INTO_WORDS}), ${LINKED}
     select user_id from made`,
 };
+/** Ended sessions are pruned, but a user who has ever connected has been seen or has chosen to be invisible. */
+const APPLY_TEAM_DEFAULTS: Statement = {
+  name: 'users_apply_team_defaults',
+  text: `insert into notification_settings as s (user_id, notify_level, layout)
+    select user_id, 'mentions', 'workspace' from users
+    where user_id = $1 and kind = 'person' and last_seen_at is null and status <> 'invisible'
+      and not exists (select 1 from sessions where user_id = $1) for share
+    on conflict (user_id) do update set notify_level = coalesce(s.notify_level, excluded.notify_level),
+      layout = coalesce(s.layout, excluded.layout)`,
+};
 const GOOD_CODE: Statement = {
   name: 'signup_codes_good',
   text: `select 1 from signup_codes where code_hash = $1 and uses_left > 0 and revoked_at is null`,
@@ -256,6 +266,10 @@ export class PgAccounts implements AccountStore {
       if (thrown instanceof UniqueViolation) return 'taken';
       throw thrown;
     }
+  }
+
+  async applyTeamDefaults(userId: UserId): Promise<void> {
+    await this.#database.query(APPLY_TEAM_DEFAULTS, [toUuid('usr', userId)]);
   }
 
   async findByUsername(username: string): Promise<AccountRow | undefined> {

@@ -18,6 +18,7 @@ interface InitialState {
   readonly admin: AccountRow;
   readonly profile: StoredProfile;
   readonly settings: ReadonlyMap<string, string>;
+  readonly isTeam: boolean;
 }
 
 type Queries = Pick<Database, 'query'>;
@@ -70,18 +71,18 @@ export class PgSetup {
   }
 
   /** Stores everything and invalidates all codes, or changes nothing. */
-  complete(code: string, { admin, profile, settings }: InitialState): Promise<InsertOutcome> {
+  complete(code: string, { admin, profile, settings, isTeam }: InitialState): Promise<InsertOutcome> {
     return this.#database.shortSession((session) =>
       inTransaction(session, async () => {
         const queries: Queries = { query: (statement, values) => session.run(statement, values) };
         // A row lock is not enough, because concurrent requests can use the codes of different nodes.
         await session.run('lock table setup_codes in exclusive mode');
         if (!(await this.isValidCode(code, queries))) return 'no_code';
-        const outcome = await new PgAccounts(queries, this.#encryption).insertAccount(
-          admin,
-          undefined,
-        );
+        const accounts = new PgAccounts(queries, this.#encryption);
+        const outcome = await accounts.insertAccount(admin, undefined);
         if (outcome !== 'made') return outcome;
+        // The admin may sign in on a node that has not loaded the new settings yet.
+        if (isTeam) await accounts.applyTeamDefaults(admin.userId);
         await session.run("update users set role = 'admin' where user_id = $1", [
           toUuid('usr', admin.userId),
         ]);

@@ -42,6 +42,7 @@ import { APPLICATIONS } from '../../database/migrations/0030-applications.ts';
 import { ApplicationTable } from '../../applications/application-table.ts';
 import { CHANNEL_RULES } from '../../database/migrations/0035-channel-rules.ts';
 import { PROFILE_DETAILS } from '../../database/migrations/0036-profile-details.ts';
+import { SILENT_CALLS_AND_LAYOUTS } from '../../database/migrations/0037-silent-calls-and-layouts.ts';
 import { ACCOUNT_CLAIMS } from '../../database/migrations/0039-account-claims.ts';
 import { PgAccounts } from './pg-accounts.ts';
 import { PgAdministration } from './pg-administration.ts';
@@ -102,6 +103,7 @@ export const MIGRATIONS: readonly Migration[] = [
   SCHEDULED_PEERS,
   CHANNEL_RULES,
   PROFILE_DETAILS,
+  SILENT_CALLS_AND_LAYOUTS,
   ACCOUNT_CLAIMS,
 ];
 

@@ -2,10 +2,12 @@
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { parseId, type UserId } from '../../../core/ids.ts';
+import { resolveNotifyLevel } from '../../../core/notification-rules.ts';
 import { isBot } from '../../../api/bots/bots.ts';
 import type { Caller } from '../../../api/common/caller.ts';
 import { badField } from '../../../api/common/field-errors.ts';
 import { listMutedMembers, requireUnmuted } from '../../../api/conversations/muted-members.ts';
+import { RINGING_MEMBERS_MAX, shouldRing } from '../../../api/messages/call-ringing.ts';
 import { readMessageAt } from '../../../api/messages/read-message.ts';
 import { query, type Query, type QueryResponse } from '../../../api/common/routine.ts';
 import type { Plain } from '../../../proto/codec.ts';
@@ -21,8 +23,7 @@ export interface PermissionDependencies extends RoutineDependencies {
   readonly clock: Clock;
 }
 
-/** A call in a larger group rings nobody. */
-const INVITED_MAX = 32;
+const MEMBERS_PER_PAGE = 200;
 const START_MESSAGE_AGE_MS_MAX = 120_000;
 
 export class CallPermissions {
@@ -91,22 +92,36 @@ export class CallPermissions {
   }
 
   /** The result includes the caller. */
-  async listInvitees({ peerUserId, memberCount }: Plain<Conversation>): Promise<string[]> {
+  async listInvitees(conversation: Plain<Conversation>): Promise<string[]> {
+    const { peerUserId } = conversation;
     if (peerUserId !== '') return [this.#caller.userId, peerUserId];
-    if (memberCount > INVITED_MAX) return [this.#caller.userId];
+    if (!shouldRing(conversation)) return [this.#caller.userId];
     const { members } = await this.#query('Conversations.ListMembers', {
-      pageSize: INVITED_MAX,
+      pageSize: RINGING_MEMBERS_MAX,
     });
     const userIds = members.filter(({ role }) => role !== 'guest').map(({ userId }) => userId);
     const blocked = await this.#listBlocked(userIds);
     return userIds.filter((id) => !blocked.includes(id));
   }
 
+  /** Returns at most `limit` members, rounded up to a page. */
+  async listMemberIds(limit: number): Promise<string[]> {
+    const userIds: string[] = [];
+    let pageToken = '';
+    do {
+      const request = { pageSize: MEMBERS_PER_PAGE, pageToken };
+      const page = await this.#query('Conversations.ListMembers', request);
+      userIds.push(...page.members.map(({ userId }) => userId));
+      pageToken = page.nextPageToken;
+    } while (pageToken !== '' && userIds.length < limit);
+    return userIds;
+  }
+
   async hasMuted(userId: string): Promise<boolean> {
     const member = { ...this.#caller, userId, user: parseId('usr', userId, 'userId') };
-    const { me } = await this.#query('Conversations.Get', {}, member);
-    if (me?.notify !== 'none' && me?.notify !== 'mentions') return false;
-    return me.muteUntilMs === 0 || me.muteUntilMs > this.#deps.clock.nowMs();
+    const { me, kind } = await this.#query('Conversations.Get', {}, member);
+    const nowMs = this.#deps.clock.nowMs();
+    return me !== undefined && resolveNotifyLevel({ ...me, kind }, 'all', nowMs) !== 'all';
   }
 
   /** Returns the users who must leave a call. After a block, that is the one who joined later. */

@@ -1,10 +1,13 @@
 /** Serves the Calls methods. Any node can serve any request, because the state is in PostgreSQL. */
-import type { Timer } from '../../../core/clock.ts';
+import type { Timer, Timers } from '../../../core/clock.ts';
 import { getReasonRule, ParleyError, toParleyError } from '../../../core/errors.ts';
+import { encodeId, splitRawIds } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/observe.ts';
 import { CALL_RULES } from '../../../api/workspace/call-rules.ts';
 import type { Caller } from '../../../api/common/caller.ts';
 import { checkFields } from '../../../api/common/field-rule.ts';
+import { shouldRing } from '../../../api/messages/call-ringing.ts';
+import { readDirectory } from '../../../api/sync/directory.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/client/v1/calls_pb.ts';
 import type { Conversation } from '../../../proto/gen/parley/v1/types_pb.ts';
@@ -12,6 +15,7 @@ import type { WorkProbe } from '../../database/work-probe.ts';
 import { WindowLimiter } from '../../identity/sign-in/window-limiter.ts';
 import type { CallPusher } from '../../push/contract.ts';
 import type { SendHint, WorkspaceHandlers, WorkspaceService } from '../contract.ts';
+import { runRoutine } from '../scheduling/send-routines.ts';
 import { CallPermissions, type PermissionDependencies } from './call-permissions.ts';
 import {
   addParticipant,
@@ -29,6 +33,7 @@ import {
   toCallState,
 } from './call-state.ts';
 import { CallTable, EXPIRED_CALLS, LISTED_MAX, type TableDependencies } from './call-table.ts';
+import { HINTED_MEMBERS_MAX, MemberHints } from './member-hints.ts';
 import { createTurnCredential, type TurnSettings } from './turn-credential.ts';
 
 interface CallDependencies extends PermissionDependencies, TableDependencies {
@@ -36,6 +41,7 @@ interface CallDependencies extends PermissionDependencies, TableDependencies {
   readonly sendHint: SendHint;
   readonly getPush: () => CallPusher | undefined;
   readonly probe: WorkProbe;
+  readonly timers: Timers;
   readonly log: Logger;
 }
 
@@ -47,6 +53,7 @@ export class CallService implements WorkspaceService {
   readonly #deps: CallDependencies;
   readonly #table: CallTable;
   readonly #starts: WindowLimiter;
+  readonly #hints: MemberHints;
   #trigger: Timer | undefined;
   #pruning: Promise<void> | undefined;
 
@@ -54,6 +61,7 @@ export class CallService implements WorkspaceService {
     this.#deps = deps;
     this.#table = new CallTable(deps);
     this.#starts = new WindowLimiter(deps.clock, START_LIMIT);
+    this.#hints = new MemberHints(deps);
   }
 
   readonly handlers: WorkspaceHandlers<'Calls'> = {
@@ -76,6 +84,7 @@ export class CallService implements WorkspaceService {
 
   async stop(): Promise<void> {
     this.#trigger?.cancel();
+    this.#hints.stop();
     await this.#pruning;
   }
 
@@ -103,7 +112,7 @@ export class CallService implements WorkspaceService {
       await permissions.requireUnblocked(running.participants.map((each) => each.userId));
       return addParticipant(running, joiner);
     });
-    if (call !== before) this.#announce(call);
+    if (call !== before) this.#announce(call, caller);
     if (call.callId !== before?.callId) this.#push(call, conversation);
     else this.#retractPush(before, call, userId);
     return this.#grantAccess(call, request, caller);
@@ -134,6 +143,7 @@ export class CallService implements WorkspaceService {
       conversationId,
       callerUserId: starter.userId,
       isDirect: conversation.kind === 'direct',
+      ...(!shouldRing(conversation) && { isSilent: true, memberCount: conversation.memberCount }),
       video,
       startMs: starter.heartbeatMs,
       startSequence,
@@ -155,7 +165,7 @@ export class CallService implements WorkspaceService {
   async #renewLease(request: ParticipantRequest, caller: Caller): Promise<object> {
     checkFields(request, CALL_RULES.CallParticipantRequest);
     const permissions = new CallPermissions(this.#deps, request.conversationId, caller);
-    await permissions.requireAccess();
+    const { memberCount } = await permissions.requireAccess();
     const isOwn = matchParticipant(request, caller);
     const { before, call } = await this.#table.update(request.conversationId, async (current) => {
       const running = requireCall(current, request.callId);
@@ -166,11 +176,13 @@ export class CallService implements WorkspaceService {
         isOwn(each) ? { ...each, heartbeatMs } : each,
       );
       return removeParticipants(
-        { ...resumeCall(running, heartbeatMs), participants },
+        { ...resumeCall(running, heartbeatMs), participants, ...(running.isSilent && { memberCount }) },
         ({ userId }) => excluded.includes(userId),
       );
     });
-    if (before && before.participants.length !== call.participants.length) this.#announce(before);
+    const hasChanged =
+      before?.participants.length !== call.participants.length || before.memberCount !== call.memberCount;
+    if (before && hasChanged) this.#announce(before, caller);
     return this.#grantAccess(call, request, caller);
   }
 
@@ -187,7 +199,7 @@ export class CallService implements WorkspaceService {
         ? declineCall(running, caller.userId)
         : removeParticipants(running, isOwn);
     });
-    if (before && call !== before) this.#announce(before);
+    if (before && call !== before) this.#announce(before, caller);
     this.#retractPush(before, call, caller.userId);
     return toCallState(call, caller.userId, this.#deps.clock.nowMs());
   }
@@ -208,7 +220,8 @@ export class CallService implements WorkspaceService {
 
   async #list(caller: Caller): Promise<object> {
     const nowMs = this.#deps.clock.nowMs();
-    const listed = (await this.#table.list(caller.userId)).filter((call) => isLive(call, nowMs));
+    const found = await this.#table.list(caller.userId, await this.#findSilentCalls(caller));
+    const listed = found.filter((call) => isLive(call, nowMs));
     const allowed = await Promise.all(
       listed.map((call) =>
         new CallPermissions(this.#deps, call.conversationId, caller)
@@ -221,6 +234,16 @@ export class CallService implements WorkspaceService {
       calls: calls.map((call) => toCallState(call, caller.userId, nowMs)),
       truncated: listed.length === LISTED_MAX,
     };
+  }
+
+  /** Returns the IDs of the caller's conversations that have a silent call. */
+  async #findSilentCalls(caller: Caller): Promise<readonly string[]> {
+    const running = await this.#table.listSilent();
+    if (running.length === 0) return [];
+    const read = readDirectory(caller, 0, { skipDeliveryWait: true });
+    const { open } = await runRoutine(read, this.#deps);
+    const joined = new Set<string>(splitRawIds(open).map((id) => encodeId('cnv', id)));
+    return running.filter((id) => joined.has(id));
   }
 
   #grantAccess(call: Call, request: ParticipantRequest, caller: Caller): object {
@@ -241,8 +264,12 @@ export class CallService implements WorkspaceService {
     };
   }
 
-  #announce(call: Call): void {
+  #announce(call: Call, caller: Caller): void {
     for (const userId of listAudience(call)) this.#deps.sendHint({ userId, topic: 'calls' });
+    const { conversationId, isSilent, memberCount = 0 } = call;
+    if (!isSilent || memberCount > HINTED_MEMBERS_MAX) return;
+    const permissions = new CallPermissions(this.#deps, conversationId, caller);
+    this.#hints.send(conversationId, () => permissions.listMemberIds(HINTED_MEMBERS_MAX));
   }
 
   #retractPush(before: Call | undefined, call: Call, userId: string): void {

@@ -15,6 +15,10 @@ export interface Call {
   readonly conversationId: string;
   readonly callerUserId: string;
   readonly isDirect: boolean;
+  /** True if the call rings nobody. Every member sees it in their list. */
+  readonly isSilent?: boolean;
+  /** In a silent call, the conversation's size at the last heartbeat. New members need a hint. */
+  readonly memberCount?: number;
   readonly video: boolean;
   readonly startMs: number;
   readonly startSequence: number;
@@ -30,7 +34,7 @@ export interface Call {
   readonly endedBy?: string;
 }
 
-const LEASE_MS = 60_000;
+export const LEASE_MS = 60_000;
 /** Longer than the SDK's own timeout, so that a caller who is still connected reports the missed call. */
 export const RING_MS = 50_000;
 const PARTICIPANTS_MAX = 6;
@@ -115,6 +119,7 @@ export function toCallState(call: Call, viewerId: string, nowMs: number): Plain<
     conversationId,
     callerUserId,
     video,
+    silent: call.isSilent === true,
     endReason,
     endedBy,
     participants: call.participants.map(({ participantId, userId }) => ({ participantId, userId })),

@@ -4,8 +4,8 @@ import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { Database, Row, Value } from '../../database/database.ts';
 import type { FieldCipher } from '../../database/field-cipher.ts';
-import { readBytes, readText, toUuid } from '../../database/rows.ts';
-import { type Call, expireParticipants, listAudience } from './call-state.ts';
+import { readBytes, readId, readText, toUuid } from '../../database/rows.ts';
+import { type Call, expireParticipants, LEASE_MS, listAudience } from './call-state.ts';
 
 export interface TableDependencies {
   readonly database: Database;
@@ -18,14 +18,20 @@ export const EXPIRED_CALLS = 'calls where expires_at < now()';
 const RETENTION = { running: '1 day', ended: '3 minutes' };
 const ATTEMPTS_MAX = 40;
 export const LISTED_MAX = 20;
+const SILENT_MAX = 5_000;
 const SELECT = 'select conversation_id, revision, encrypted from calls';
 const QUERIES = {
   find: `${SELECT} where conversation_id = $1`,
-  list: `${SELECT} where user_ids @> array[$1::uuid] order by expires_at desc limit ${LISTED_MAX}`,
-  write: `insert into calls (conversation_id, revision, user_ids, encrypted, expires_at)
-    values ($1, $2, $3, $4, now() + $6::interval)
+  list: `${SELECT} where user_ids @> array[$1::uuid] or conversation_id = any($2::uuid[])
+    order by expires_at desc limit ${LISTED_MAX}`,
+  // Each heartbeat extends the expiry, so this skips abandoned calls.
+  silent: `select conversation_id from calls
+    where is_silent and expires_at > now() + interval '${RETENTION.running}' - interval '${LEASE_MS} ms'
+    limit ${SILENT_MAX}`,
+  write: `insert into calls (conversation_id, revision, user_ids, encrypted, expires_at, is_silent)
+    values ($1, $2, $3, $4, now() + $6::interval, $7)
     on conflict (conversation_id) do update
-    set revision = $2, user_ids = $3, encrypted = $4, expires_at = excluded.expires_at
+    set revision = $2, user_ids = $3, encrypted = $4, expires_at = excluded.expires_at, is_silent = $7
     where calls.revision = $5 returning 1`,
   prune: `delete from ${EXPIRED_CALLS}`,
 };
@@ -42,8 +48,16 @@ export class CallTable {
     return row && this.#decode(row);
   }
 
-  async list(userId: string): Promise<readonly Call[]> {
-    return (await this.#query('list', [toUuid('usr', userId)])).map((row) => this.#decode(row));
+  /** Lists the calls that invited the user or that the user joined, and the calls of the given conversations. */
+  async list(userId: string, conversationIds: readonly string[] = []): Promise<readonly Call[]> {
+    const keys = conversationIds.map((id) => toUuid('cnv', id));
+    const rows = await this.#query('list', [toUuid('usr', userId), keys]);
+    return rows.map((row) => this.#decode(row));
+  }
+
+  /** Returns the IDs of the conversations with a running silent call. */
+  async listSilent(): Promise<readonly string[]> {
+    return (await this.#query('silent', [])).map((row) => readId('cnv', row, 'conversation_id'));
   }
 
   /** Runs `change` again if another request wrote the row first, so that no lock is held while it queries the broker. */
@@ -64,6 +78,7 @@ export class CallTable {
         this.#deps.cipher.seal(`call ${key}`, call),
         row ? readText(row, 'revision') : null,
         call.endReason ? RETENTION.ended : RETENTION.running,
+        call.isSilent === true,
       ]);
       if (written.length > 0) return { before, call };
     }

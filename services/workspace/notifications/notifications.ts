@@ -39,6 +39,7 @@ interface Settings extends AccountSettings {
   readonly quietHours: QuietHours | undefined;
   readonly quietDays?: readonly QuietDay[];
   readonly activityReadTimeMs: number;
+  readonly layout: string;
 }
 
 const SCANS_PER_USER_MAX = 8;
@@ -47,7 +48,7 @@ const CLOCK_SKEW_MS = 5_000;
 
 const READ: Statement = {
   name: 'notification_settings_read',
-  text: `select user_id, quiet_hours, notify_level, keywords, snooze_until_ms, activity_read_ms
+  text: `select user_id, quiet_hours, notify_level, keywords, snooze_until_ms, activity_read_ms, layout
     from users left join notification_settings using (user_id) where user_id = $1`,
   isRead: true,
 };
@@ -55,11 +56,11 @@ const READ: Statement = {
 const WRITE: Statement = {
   name: 'notification_settings_write',
   text: `insert into notification_settings as s
-    select user_id, $2::varchar, $3::bytea, $4::bigint, $5::bigint
+    select user_id, $2::varchar, $3::bytea, $4::bigint, $5::bigint, $6::varchar
     from users where user_id = $1 and kind <> 'deleted' for share
     on conflict (user_id) do update set notify_level = coalesce($2, s.notify_level),
       keywords = coalesce($3, s.keywords), snooze_until_ms = coalesce($4, s.snooze_until_ms),
-      activity_read_ms = greatest($5, s.activity_read_ms)`,
+      activity_read_ms = greatest($5, s.activity_read_ms), layout = coalesce($6, s.layout)`,
 };
 
 export class Notifications implements WorkspaceService {
@@ -91,6 +92,7 @@ export class Notifications implements WorkspaceService {
       quietHours: parseQuietHours(readText(row, 'quiet_hours')),
       ...(quietDays.length > 0 && { quietDays }),
       activityReadTimeMs: Number(row['activity_read_ms'] ?? 0),
+      layout: row['layout'] === null ? '' : readText(row, 'layout'),
     };
   }
 
@@ -120,6 +122,7 @@ export class Notifications implements WorkspaceService {
         : encryptKeywords(await this.#openCipher(), user, [...new Set(words)]),
       request.snoozeUntilMs ?? null,
       Math.min(request.activityReadTimeMs, Math.floor(REAL_CLOCK.nowMs()) + CLOCK_SKEW_MS),
+      request.layout || null,
     ]);
     sendHint({ userId, topic: 'notifications', exceptDeviceId: deviceId });
     return this.#readSettings(userId);

@@ -14,12 +14,14 @@ export interface SetupRequest {
   readonly name: string;
   readonly logo: Uint8Array;
   readonly signup: string;
+  /** `team` or `friends`. If empty, the server's setting stays as it is. */
+  readonly workspaceType: string;
 }
 
 export interface SetupCalls {
   getWorkspaceProfile(): Promise<WorkspaceProfile>;
   getWorkspaceLogo(): Promise<{ readonly logo: Uint8Array; readonly logoVersion: string }>;
-  /** Rejects with STEP_EXPIRED unless the code is valid. Returns the sign-up policy if the operator has configured one. */
-  checkSetup(code: string): Promise<{ readonly fixedSignup?: string }>;
+  /** Rejects with STEP_EXPIRED unless the code is valid. Returns the choices that the operator has configured. */
+  checkSetup(code: string): Promise<{ readonly fixedSignup?: string; readonly fixedWorkspaceType?: string }>;
   completeSetup(request: SetupRequest, address: string): Promise<{ readonly userId: string }>;
 }

@@ -52,6 +52,7 @@ export function openCalls(client: Client): Calls {
   return {
     running,
     current,
+    refresh,
     join(conversationId, options = {}) {
       current.get()?.hangUp();
       const session = new CallSession(client, conversationId, options);

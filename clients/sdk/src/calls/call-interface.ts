@@ -3,10 +3,12 @@ import type { ConversationId, UserId } from '../protocol/contract.ts';
 import type { Store } from '../store.ts';
 
 export interface Calls {
-  /** The running calls that this user was invited to or has joined. */
+  /** The running calls in this user's conversations. */
   readonly running: Store<readonly CallState[]>;
   /** This client's latest call, which may have ended. */
   readonly current: Store<Call | undefined>;
+  /** Lists the calls again. The server sends no hints in a conversation of more than 1,000 members. */
+  refresh(): void;
   /** Hangs up the current call, and then starts a call or joins the running one. With `callId`, it only joins. */
   join(conversationId: ConversationId, options?: JoinOptions): Call;
   decline(call: CallState): Promise<void>;
@@ -45,6 +47,8 @@ export interface CallSnapshot extends MediaState {
   readonly phase: 'starting' | 'waiting' | 'active' | 'ended';
   readonly tracks: Readonly<Partial<Record<InputKind, MediaStreamTrack | undefined>>>;
   readonly peers: readonly CallPeer[];
+  /** True while this client's call rings for others and nobody has answered. */
+  readonly isRinging: boolean;
   /** True if signaling has been end-to-end encrypted since this client joined. */
   readonly isEncrypted: boolean;
   /** True if a video call fell back to audio, until the next attempt to send video. */
@@ -89,6 +93,8 @@ export interface CallState {
   readonly conversationId: ConversationId;
   readonly callerUserId: UserId;
   readonly video?: boolean;
+  /** True if the call rings nobody, as in a channel. */
+  readonly silent?: boolean;
   readonly participants?: readonly Participant[];
   readonly ring?: 'ringing' | 'missed' | '';
   readonly endReason?: 'ended' | 'declined' | 'busy' | '';

@@ -26,8 +26,6 @@ import { SignalCodec } from './signal-codec.ts';
 const TICK_MS = 1_250;
 const TICKS_PER_HEARTBEAT = 4;
 const RING_MS = 45_000;
-/** The server rings nobody in a larger group. */
-const RINGING_MEMBERS_MAX = 32;
 /** If the peer gives up on a link that has been down for this long, this side also reports the failure. */
 const STALLED_MS = 15_000;
 /** How long the only participant of a group call waits for others. */
@@ -81,6 +79,10 @@ export class CallSession implements Call {
   readonly setVideo: Call['setVideo'] = (source) => this.#media.setVideo(source);
   readonly selectDevice: Call['selectDevice'] = (kind, id) => this.#media.selectDevice(kind, id);
   readonly hangUp: Call['hangUp'] = () => this.#finish({ reason: 'left' });
+
+  get #isRinging(): boolean {
+    return !this.#wasAnswered && this.#call?.silent !== true;
+  }
 
   start(): void {
     if (typeof RTCPeerConnection === 'undefined') this.#finish({ reason: 'unsupported' });
@@ -172,13 +174,13 @@ export class CallSession implements Call {
     for (const link of this.#mesh.links) link.tick();
     const nowMs = this.#host.monotonicMs();
     const [peer] = this.#mesh.peers;
-    const { kind, memberCount } = this.#client.conversation(this.conversationId).info.get();
+    const { kind } = this.#client.conversation(this.conversationId).info.get();
     const isDirect = kind === 'direct';
-    const isRinging = !this.#wasAnswered && memberCount <= RINGING_MEMBERS_MAX;
+    const isRinging = this.#isRinging;
     if (peer !== undefined) this.#aloneSinceMs = nowMs;
     if (isDirect && peer?.failure) this.#finish({ reason: peer.failure });
     else if (nowMs - this.#aloneSinceMs > (isRinging ? RING_MS : ALONE_MS))
-      this.#finish({ reason: this.#wasAnswered ? 'ended' : 'unanswered' });
+      this.#finish({ reason: isRinging ? 'unanswered' : 'ended' });
     this.#snapshot.invalidate();
   }
 
@@ -199,7 +201,7 @@ export class CallSession implements Call {
   async #leave({ callId, endReason }: CallState, isStalled = false): Promise<void> {
     const { participantId } = this.#own;
     const canPost = this.#end?.reason !== 'error';
-    const isUnanswered = !this.#wasAnswered && callId === participantId;
+    const isUnanswered = this.#isRinging && callId === participantId;
     // Queued first, because the outbox survives an outage or a closing page.
     if (canPost && isUnanswered) this.#post(endReason === 'declined' ? 'declined' : 'missed');
     const { endedBy, durationMs = 0 } = await this.#request<CallState>('Calls.Leave');
@@ -208,7 +210,7 @@ export class CallSession implements Call {
     const isPoster =
       kind === 'direct' && !isStalled ? endedBy !== participantId : endedBy === participantId;
     if (canPost && canSend && !isUnanswered && isPoster)
-      this.#post(this.#wasConnected ? 'ended' : 'failed', Math.round(durationMs / 1000));
+      this.#post(this.#wasConnected || !this.#wasAnswered ? 'ended' : 'failed', Math.round(durationMs / 1000));
   }
 
   #post(event: CallMessage['event'], seconds = 0): MessageRef {
@@ -240,6 +242,7 @@ export class CallSession implements Call {
       video,
       isCameraUnavailable,
       peers,
+      isRinging: phase === 'waiting' && this.#isRinging,
       isEncrypted: this.#isEncrypted,
       end: this.#end,
     };

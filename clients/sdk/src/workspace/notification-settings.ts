@@ -22,6 +22,8 @@ export interface NotificationSettings {
   /** Unless empty, these hours apply instead of the times in `quietHours`. A weekday that is not listed has no quiet hours. */
   readonly quietDays?: readonly QuietDay[];
   readonly activityReadTimeMs: number;
+  /** The web client's layout. Absent if neither the user nor the server has chosen one. */
+  readonly layout?: 'workspace' | 'messenger';
 }
 
 /** The value is undefined until it has loaded. */
