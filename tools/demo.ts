@@ -1,8 +1,8 @@
 /**
  * Populates a new, running server with sample users and conversations: `npm run demo -- [url]`. Afterwards, sign in as
- * `jomarsh` with the password below.
+ * `jomarsh` with the password below. The users have a team's layout and notification level.
  */
-import { type Client, type Conversation, createClient, memoryStore } from '@parley/sdk';
+import { type Client, type Conversation, createChannel, createClient, memoryStore } from '@parley/sdk';
 import { createAuth } from '@parley/sdk/auth';
 import { nodeWebSocket } from '@parley/sdk/node';
 
@@ -35,6 +35,14 @@ await sendLines(
     [ivo, 'Wind north-west, 4 to 5, later 6. We reef before the point.'],
   ],
 );
+for (const [name, topic, lines] of [
+  ['general', 'News for the whole club', [[ana, 'The season opens on Saturday. Bring gloves.']]],
+  ['repairs', 'Boats, sails and engines', [[ivo, 'The bilge pump is fixed.'], [noor, 'Thanks! The winch is next.']]],
+] as const) {
+  const members = [ana.id, ivo.id, noor.id, yuki.id];
+  const { id } = await createChannel(jo.client, { name, topic, members });
+  await sendLines(({ client }) => client.conversation(id), lines);
+}
 await chatWithJo(ana, [
   [ana, 'The harbour office wants the tide tables: https://charts.example/north-channel'],
   [ana, '🙄'],
@@ -53,6 +61,7 @@ async function createUser(username: string, displayName: string): Promise<DemoUs
     transports,
   });
   await client.start();
+  await client.call('Notifications.UpdateSettings', { layout: 'workspace', level: 'mentions' });
   return { id: userId, client };
 }
 

@@ -2,10 +2,15 @@
 // @covers clients/web/src/calls clients/sdk/src/calls services/workspace/calls
 /** Calls between two Chromium instances with fake devices (R243). */
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
-import type { Browser } from 'playwright-core';
+import type { Browser, Locator } from 'playwright-core';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { Coturn } from '../system/coturn.ts';
+import { type Json, RestUser } from '../system/rest-user.ts';
 import { checkAccessibility } from './accessibility-check.ts';
 import { openBrowser } from './browser.ts';
 import {
@@ -16,8 +21,11 @@ import {
   readStatistics,
   waitForMedia,
 } from './call-actions.ts';
+import { chooseWorkspaceLayout } from './layout.ts';
 import { RunningServer } from './running-server.ts';
-import { openDirect, openFromList, pageErrors, waitForReady } from './user-actions.ts';
+import { getComposer, openDirect, openFromList, PASSWORD, pageErrors, send, waitForReady } from './user-actions.ts';
+
+const PARLEY = fileURLToPath(new URL('../../cli/parley.ts', import.meta.url));
 
 describe('calls', function () {
   this.bail(true);
@@ -206,6 +214,157 @@ describe('calls', function () {
     await bo.page.evaluate(() => Reflect.deleteProperty(Navigator.prototype, 'mediaDevices'));
     await press(bo, 'Voice call');
     await bo.page.getByText('Browsers allow calls only over HTTPS').waitFor();
+    assert.deepEqual(pageErrors, []);
+  });
+});
+
+describe('calls that do not interrupt', function () {
+  this.bail(true);
+  const server = new RunningServer();
+  let browser: Browser;
+  let ana: CallUser;
+  let bo: CallUser;
+  let boByRest: RestUser;
+  let channelId: string;
+  let directId: string;
+
+  const getIncoming = (): Locator => bo.page.getByRole('region', { name: 'Incoming call' });
+  const getBar = (): Locator => bo.page.getByRole('complementary', { name: 'Call', exact: true });
+  const countTones = (): Promise<number> => bo.page.evaluate(() => Number(Reflect.get(window, 'tones')));
+  async function open({ page }: CallUser, id: string): Promise<void> {
+    await page.goto(`/#/c/${id}`);
+    await getComposer(page).waitFor();
+  }
+  async function signInByRest({ username }: CallUser): Promise<RestUser> {
+    const user = new RestUser(server.url, username);
+    const { tokens } = await user.request('POST', '/v1/auth/login', { username, password: PASSWORD });
+    const { accessToken, userId } = tokens as Json;
+    return Object.assign(user, { token: accessToken, userId });
+  }
+
+  before(async () => {
+    [browser] = await Promise.all([openBrowser(), server.start()]);
+    ana = await createCallUser(browser, () => server.url, 'Ana Ray');
+    bo = await createCallUser(browser, () => server.url, 'Bo Lind');
+    await bo.page.setViewportSize({ width: 1280, height: 800 });
+    await bo.page.addInitScript(() => {
+      let tones = 0;
+      Object.defineProperty(window, 'tones', { get: () => tones });
+      window.OscillatorNode = class extends OscillatorNode {
+        override start(when?: number): void {
+          tones++;
+          super.start(when);
+        }
+      };
+    });
+    const anaByRest = await signInByRest(ana);
+    boByRest = await signInByRest(bo);
+    const channel = { requestId: randomUUID(), name: 'engineering', channel: true, members: [boByRest.userId] };
+    channelId = String((await anaByRest.request('POST', '/v1/conversations', channel))['conversationId']);
+    directId = String((await anaByRest.sendText(`direct:${boByRest.userId}`, 'Hi'))['conversationId']);
+    await promisify(execFile)(process.execPath, [PARLEY, 'user', 'role', bo.username, 'admin', '--data-dir', server.dataDir]);
+    await chooseWorkspaceLayout(bo.page);
+    await open(bo, channelId);
+  });
+  after(async () => {
+    await closeCallUsers();
+    await Promise.all([server.stop(), browser.close()]);
+  });
+
+  it('rings without taking the focus or a keystroke, and can be declined by keyboard', async () => {
+    await open(ana, directId);
+    await getComposer(bo.page).pressSequentially('before');
+    await press(ana, 'Video call');
+    await getIncoming().getByRole('alert').getByText('Video call from Ana Ray').waitFor();
+    await bo.page.keyboard.type(' and during');
+    assert.equal(await getComposer(bo.page).inputValue(), 'before and during');
+    await waitFor(async () => (await countTones()) > 0, 'the ringtone');
+    await checkAccessibility(bo.page, 'ringing while typing');
+    for (const key of ['Control+Shift+H', 'Tab', 'Enter']) await bo.page.keyboard.press(key);
+    await ana.page.getByRole('dialog').getByText('Call declined').waitFor();
+    await press(ana, 'Close');
+    await bo.page.keyboard.type('!');
+    assert.equal(await getComposer(bo.page).inputValue(), 'before and during!');
+  });
+
+  it('is silent while notifications are paused, and usable above an open dialog', async () => {
+    await boByRest.request('POST', '/v1/notification-settings', { snoozeUntilMs: Date.now() + 3_600_000 });
+    await bo.page.getByRole('button', { name: 'Settings' }).click();
+    await bo.page.locator('[data-page=notifications]').click();
+    await bo.page.getByRole('button', { name: 'Resume' }).waitFor();
+    const tones = await countTones();
+    await press(ana, 'Voice call');
+    await getIncoming().waitFor();
+    await bo.page.keyboard.press('Control+Shift+H');
+    await bo.page.keyboard.press('Escape');
+    await getIncoming().waitFor({ state: 'detached' });
+    assert.equal(await countTones(), tones);
+    await press(ana, 'Hang up');
+    await bo.page.getByRole('button', { name: 'Resume' }).click();
+    await bo.page.keyboard.press('Escape');
+  });
+
+  it('shows a Join banner in a channel and rings nobody, also after a reload', async () => {
+    await open(ana, channelId);
+    await press(ana, 'Video call');
+    await ana.page.getByText('Waiting for others to join').waitFor();
+    await bo.page.getByText('Ana is in a call').waitFor();
+    assert.equal(await getIncoming().count(), 0);
+    await bo.page.reload();
+    await bo.page.getByText('Ana is in a call').waitFor();
+    await checkAccessibility(bo.page, 'join banner');
+    await press(bo, 'Join');
+    await press(bo, 'Turn on camera');
+    await waitForMedia([ana, bo], 'direct');
+  });
+
+  it('has its controls and a video while it is minimized', async () => {
+    await press(bo, 'Minimize call');
+    await getBar().locator('video').waitFor();
+    await press(bo, 'Mute');
+    await ana.page.getByRole('img', { name: 'Muted' }).waitFor();
+    await press(bo, 'Turn off camera');
+    await ana.page.locator('.call-tile[data-video=off]').waitFor();
+    await checkAccessibility(bo.page, 'call bar');
+    await bo.page.setViewportSize({ width: 320, height: 640 });
+    await checkAccessibility(bo.page, 'call bar');
+    assert.ok(await getBar().evaluate((bar) => bar.scrollWidth <= bar.clientWidth));
+    await bo.page.setViewportSize({ width: 1280, height: 800 });
+    await press(bo, 'Unmute');
+    await press(bo, 'Turn on camera');
+  });
+
+  it('continues in the admin console, where messages are counted but not read', async () => {
+    await press(ana, 'Minimize call');
+    await open(ana, directId);
+    await open(bo, directId);
+    await waitFor(async () => (await bo.page.title()) === 'Parley', 'the DM to be read');
+    await bo.page.getByRole('button', { name: 'Settings' }).click();
+    await bo.page.getByRole('link', { name: 'Administration' }).click();
+    await bo.page.getByRole('heading', { name: 'Overview' }).waitFor();
+    await send(ana.page, 'Are you there?');
+    await bo.page.keyboard.press('Control+/');
+    await waitForMedia([ana, bo], 'direct');
+    await checkAccessibility(bo.page, 'call in the console');
+    await waitFor(async () => (await bo.page.title()) === '(1) Parley', 'the unread count');
+    assert.equal(await bo.page.getByRole('dialog').count(), 0);
+    await bo.page.locator('.head a[href^="#/c/"]').click();
+    await bo.page.locator('.row', { hasText: 'Are you there?' }).waitFor();
+    await waitForMedia([ana, bo], 'direct');
+  });
+
+  it('hangs up from the bar, and reports no missed call in a channel', async () => {
+    await press(bo, 'Hang up');
+    await getBar().waitFor({ state: 'detached' });
+    await open(bo, channelId);
+    await bo.page.getByText('Ana is in a call').waitFor();
+    await press(ana, 'Hang up');
+    await bo.page.locator('.call-banner').waitFor({ state: 'detached' });
+    await open(ana, channelId);
+    await press(ana, 'Voice call');
+    await bo.page.getByText('Ana is in a call').waitFor();
+    await press(ana, 'Hang up');
+    await bo.page.locator('.call-card', { hasText: 'Call ended' }).nth(1).waitFor();
     assert.deepEqual(pageErrors, []);
   });
 });

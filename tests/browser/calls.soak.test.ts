@@ -173,7 +173,7 @@ describe('calls, at length', () => {
     }
     await ana.page.locator('.call-card', { hasText: 'Call failed' }).waitFor();
     await press(ana, 'Voice call');
-    const incoming = bo.page.getByRole('dialog', { name: 'Incoming call' });
+    const incoming = bo.page.getByRole('region', { name: 'Incoming call' });
     await incoming.waitFor();
     // The page closes without reaching the server.
     await ana.page.evaluate(() => void (WebSocket.prototype.send = () => undefined));

@@ -10,7 +10,7 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { checkAccessibility } from './accessibility-check.ts';
 import { BrowserFixture } from './browser-fixture.ts';
 import { RunningServer } from './running-server.ts';
-import { openFromList, pageErrors, PASSWORD, send, waitForRows } from './user-actions.ts';
+import { openFromList, pageErrors, PASSWORD, send, signIn, waitForReady, waitForRows } from './user-actions.ts';
 
 const LOGO = fileURLToPath(new URL('../../clients/web/public/icon-192.png', import.meta.url));
 
@@ -49,6 +49,7 @@ describe('setting up a server in the browser', () => {
     await submitAccount(admin, { username: 'ana', password: PASSWORD });
     await admin.getByText('New members will join #general').waitFor();
     await checkAccessibility(admin, 'setup finished');
+    await waitForLayout(admin, 'workspace');
     assert.equal(await admin.title(), 'Acme <Rowing>');
     assert.doesNotMatch(admin.url(), /setup/);
     await invitee.goto(getLink());
@@ -64,6 +65,8 @@ describe('setting up a server in the browser', () => {
     await invitee.goto(new URL(await admin.locator('.admin-once code').innerText()).search);
     await invitee.getByRole('heading', { name: 'Welcome to Acme <Rowing>' }).waitFor();
     await submitAccount(invitee, { username: 'bob', password: PASSWORD });
+    await waitForLayout(invitee, 'workspace');
+    await chooseLayout(invitee, 'Messenger');
     await invitee.locator('.head .workspace', { hasText: 'Acme <Rowing>' }).waitFor();
     await checkAccessibility(invitee, 'named sidebar');
     await openFromList(invitee, 'general');
@@ -80,17 +83,60 @@ describe('setting up a server in the browser', () => {
     await checkAccessibility(admin, 'usage');
   });
 
+  it('keeps a user’s layout when the admin changes the type, from the first paint on a new device', async () => {
+    await admin.goto('/#/admin/settings');
+    await admin.getByLabel('Who this workspace is for').selectOption('Friends and family');
+    await admin.getByRole('button', { name: 'Save', exact: true }).click();
+    await admin.getByText('Saved', { exact: true }).waitFor();
+    const device = await fixture.newDevice({}, server);
+    await device.context.addInitScript(recordLayouts);
+    const laptop = await device.context.newPage();
+    const readLayouts = (): Promise<unknown> => laptop.evaluate(() => Reflect.get(window, 'layouts'));
+    await laptop.goto('/');
+    await signIn(device, 'ana', laptop);
+    assert.deepEqual(await readLayouts(), ['workspace']);
+    await laptop.reload();
+    await waitForReady(laptop);
+    assert.deepEqual(await readLayouts(), ['workspace']);
+    await admin.goto('/#/');
+    await chooseLayout(admin, 'Messenger');
+    await waitForLayout(laptop, 'messenger');
+    await laptop.close();
+  });
+
   it('changes the name and logo in the console', async () => {
     await admin.goto('/#/admin/settings');
     await admin.getByLabel('Workspace name').fill('');
     await admin.getByRole('button', { name: 'Remove logo' }).click();
     await admin.getByRole('button', { name: 'Save changes' }).click();
     await admin.getByText('Saved.', { exact: true }).waitFor();
-    assert.equal(await admin.title(), 'Parley');
+    assert.match(await admin.title(), /^(\(\d+\) )?Parley$/);
     assert.equal((await fetch(`${server.url}/v1/workspace/logo`)).status, 404);
     assert.deepEqual(pageErrors, []);
   });
 });
+
+function waitForLayout(page: Page, layout: string): Promise<void> {
+  return page.locator(`.shell[data-layout="${layout}"]`).waitFor();
+}
+
+async function chooseLayout(page: Page, name: string): Promise<void> {
+  await page.getByRole('button', { name: 'Settings' }).click();
+  await page.getByRole('radio', { name }).click();
+  await waitForLayout(page, name.toLowerCase());
+  await checkAccessibility(page, 'layout setting');
+  await page.keyboard.press('Escape');
+}
+
+/** Runs in the page, and records every layout that it renders. */
+function recordLayouts(): void {
+  const layouts: string[] = [];
+  Object.assign(window, { layouts });
+  new MutationObserver(() => {
+    const layout = document.querySelector<HTMLElement>('.shell')?.dataset['layout'];
+    if (layout !== undefined && layout !== layouts.at(-1)) layouts.push(layout);
+  }).observe(document, { subtree: true, childList: true, attributeFilter: ['data-layout'] });
+}
 
 async function submitAccount(
   page: Page,

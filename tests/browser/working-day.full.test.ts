@@ -49,15 +49,15 @@ describe('a working day in a workspace imported from Slack', function () {
   it('sets up the server for an import', async () => {
     await ana.goto(await waitFor(() => /\/setup#\S+/.exec(server.log)?.[0], 'the setup link'));
     await ana.getByLabel('Workspace name').fill('Northwind');
+    await ana.getByLabel('Who it’s for').selectOption('Friends and family');
     await ana.getByRole('switch', { name: 'Import history' }).click();
     await ana.getByLabel('Your name').fill('Ana Ruiz');
     await ana.getByLabel('Username').fill('ana');
     await ana.getByLabel('Password', { exact: true }).fill(PASSWORD);
     await checkAccessibility(ana, 'setup');
     await press(ana, 'Create workspace');
-    await ana.getByText('--existing same --links').waitFor();
-    await checkAccessibility(ana, 'import instructions');
-    await ana.keyboard.press('Escape');
+    await ana.waitForURL('**/#/admin/import');
+    await ana.locator('.head a[href="#/"]').click();
   });
 
   it('imports the export while the admin is signed in', async () => {

@@ -17,6 +17,11 @@ const server = new ServerUnderTest({
   },
 });
 const push = new FakeWebPush();
+/** Clients of 0.3.0 send this after every unanswered call. */
+const MISSED_CALL = {
+  text: { body: 'Missed voice call' },
+  custom: { schema: 'parley.call/1', data: btoa('missed voice 0') },
+};
 
 class CallUser extends RestUser {
   participantId = randomUUID();
@@ -30,8 +35,21 @@ class CallUser extends RestUser {
     return this.request('POST', `/v1/conversations/${conversationId}/call/${action}`, body);
   }
 
-  async ring(to: string): Promise<Json> {
-    const { conversationId, sequence } = await this.sendText(to, 'Started a call');
+  async sendMessage(to: string, message: Json): Promise<Json> {
+    const body = { clientMessageId: randomUUID(), body: { message } };
+    const sent = await this.request('POST', `/v1/conversations/${to}/messages`, body);
+    assert.equal(sent['status'], 200, JSON.stringify(sent));
+    return sent;
+  }
+
+  async countUnread(conversationId: string): Promise<number> {
+    const { me } = await this.request('GET', `/v1/conversations/${conversationId}`);
+    return Number((me as Json)['unreadCount'] ?? 0);
+  }
+
+  async ring(to: string, fields: Json = {}): Promise<Json> {
+    const message = { text: { body: 'Started a call' }, ...fields };
+    const { conversationId, sequence } = await this.sendMessage(to, message);
     this.participantId = randomUUID();
     return this.act(
       'join',
@@ -45,11 +63,12 @@ class CallUser extends RestUser {
     return (calls as CallState[]).map(({ ring = '' }) => ring);
   }
 
-  async createGroup(users: readonly RestUser[]): Promise<string> {
+  async createGroup(users: readonly RestUser[], fields: Json = {}): Promise<string> {
     const group = {
       requestId: randomUUID(),
       name: 'crew',
       members: users.map(({ userId }) => userId),
+      ...fields,
     };
     return String((await this.request('POST', '/v1/conversations', group))['conversationId']);
   }
@@ -120,6 +139,53 @@ describe('calls', () => {
     await phone.act('leave', call, { participantId: '' });
     assert.equal((await ana.act('leave', call))['endedBy'], ana.participantId);
     assertRejected(await phone.act('join', call), 'MESSAGE_UNKNOWN');
+  });
+
+  it('rings nobody in a channel, and lists the call for every member, also a later one', async () => {
+    const [ana, bo, late] = await createUsers();
+    await bo.registerPush(push.subscribe());
+    const conversationId = await ana.createGroup([bo], { name: ana.name, channel: true });
+    const call = getCall(await ana.ring(conversationId, { silent: true }));
+    assert.equal(call.silent, true);
+    assert.deepEqual([await bo.listRings(), await late.listRings()], [[''], []]);
+    await late.request('POST', `/v1/channels/${conversationId}/join`, {});
+    await waitFor(async () => (await late.listRings()).length === 1, 'the call of the new member');
+    assert.equal(getCall(await late.act('join', call)).participants?.length, 2);
+    for (const user of [ana, late]) await user.act('leave', call);
+    assert.deepEqual(await bo.listRings(), []);
+
+    await ana.sendMessage(conversationId, MISSED_CALL);
+    assert.equal(await bo.countUnread(conversationId), 0);
+    await ana.sendText(conversationId, 'after the call');
+    const listPushes = (): Json[] =>
+      push.taken.map(({ payload }) => payload).filter((each) => each['conversationId'] === conversationId);
+    await waitFor(() => listPushes().length > 0, 'the push for the later message');
+    assert.match(JSON.stringify(listPushes()[0]), /after the call/);
+  });
+
+  it('rings a private group of nine but not of ten, and reports a missed call only if it rang', async () => {
+    const [ana, bo, tenth] = await createUsers();
+    const others = await Promise.all(Array.from({ length: 7 }, createUser));
+    for (const [members, ring, unread] of [
+      [[bo, ...others], 'ringing', 1],
+      [[bo, tenth, ...others], '', 0],
+    ] as const) {
+      const conversationId = await ana.createGroup(members);
+      const call = getCall(await ana.ring(conversationId, { silent: true }));
+      assert.deepEqual(await bo.listRings(), [ring]);
+      await ana.act('leave', call);
+      await ana.sendMessage(conversationId, MISSED_CALL);
+      assert.equal(await bo.countUnread(conversationId), unread);
+    }
+  });
+
+  it('does not ring in a DM that is muted until a time', async () => {
+    const [ana, bo] = await createUsers();
+    const { conversationId } = await ana.sendText(`direct:${bo.userId}`, 'hello');
+    const mute = { muteUntilMs: Date.now() + 3_600_000 };
+    await bo.request('PATCH', `/v1/conversations/${String(conversationId)}/me`, mute);
+    getCall(await ana.ring(`direct:${bo.userId}`));
+    assert.deepEqual(await bo.listRings(), ['']);
   });
 
   it('reports busy and declined calls', async () => {

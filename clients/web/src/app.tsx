@@ -19,6 +19,7 @@ import { SignedIn } from './account/signed-in.tsx';
 import { useWorkspace } from './account/workspace.ts';
 import { Splash } from './art/splash.tsx';
 import { clearSnapshot } from './list/snapshot.ts';
+import { clearLayout } from './settings/layout-cache.ts';
 import { getInvalidField, getReason, describeReason } from './text/reason-text.ts';
 import { loadChatStrings, loadRareStrings, strings } from './i18n/strings.ts';
 
@@ -46,6 +47,7 @@ export function App(): ReactNode {
   const [authState, setAuthState] = useState<AuthState>(getInitialAuthState);
   const ended = useCallback((reason: string | undefined) => {
     clearSnapshot();
+    clearLayout();
     if (reason === undefined) saveUsername(undefined);
     setAuthState({ is: 'out', notice: reason === undefined ? undefined : describeReason(reason) });
   }, []);
@@ -61,7 +63,10 @@ export function App(): ReactNode {
       <AuthGate
         auth={auth}
         notice={authState.notice}
-        onSignedIn={({ userId }) => setAuthState({ is: 'in', userId })}
+        onSignedIn={({ userId }) => {
+          clearLayout();
+          setAuthState({ is: 'in', userId });
+        }}
       />
     );
   // The console does not wait for the session, so it also opens while chat is unavailable.

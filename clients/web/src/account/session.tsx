@@ -13,7 +13,7 @@ import { showSidebarView } from '../list/sidebar-view.ts';
 import { SHARE_CACHE } from '../media/cache-names.ts';
 import { FilesProvider } from '../media/files.tsx';
 import { clearStagedFiles } from '../media/staged-files.ts';
-import { readLayout } from '../settings/layout-choice.ts';
+import { readLayout } from '../settings/layout-cache.ts';
 import { ErrorBoundary, RenderError } from '../status/error-boundary.tsx';
 import { cleanUpEndedSession, signOutAndWipe } from './end-session.ts';
 

@@ -14,14 +14,18 @@ import { AuthForm } from './auth-form.tsx';
 import { Field } from './field.tsx';
 import type { SignInValues } from './form-validation.ts';
 import { LogoField, toBase64 } from './logo-field.tsx';
-import { refreshWorkspace, SETUP_IMPORT_KEY, SETUP_KEY } from './workspace.ts';
+import { refreshWorkspace, SETUP_KEY } from './workspace.ts';
 
 interface SetupPageProps {
   readonly onSubmit: (entry: SignInValues) => Promise<void>;
 }
 
+const WORKSPACE_TYPES = ['team', 'friends'] as const;
+type WorkspaceType = (typeof WORKSPACE_TYPES)[number];
+
 interface LinkState {
   readonly fixedSignup?: string;
+  readonly fixedWorkspaceType?: WorkspaceType;
   /** The reason why the link cannot be used. */
   readonly failure?: string;
 }
@@ -88,20 +92,21 @@ function SetupForm({ link, onSubmit, onExpired }: SetupFormProps): ReactNode {
     const workspace = {
       name: readField(form, 'name').trim(),
       signup: readField(form, 'signup'),
+      workspaceType: readField(form, 'workspaceType'),
       logo: toBase64(logo),
     };
     setErrors({});
     try {
       const { userId } = await post<{ userId: string }>('/v1/setup', { ...account, ...workspace });
-      localStorage.setItem(SETUP_KEY, userId);
-      if (willImport) localStorage.setItem(SETUP_IMPORT_KEY, userId);
+      // An export has its own #general.
+      if (!willImport) localStorage.setItem(SETUP_KEY, userId);
     } catch (error) {
       if (getReason(error) === 'STEP_EXPIRED') return onExpired();
       const [field, text] = toFieldError(error);
       setErrors({ [field]: text });
       return form.querySelector<HTMLElement>(`[name="${field}"]`)?.focus();
     }
-    history.replaceState(null, '', '/');
+    history.replaceState(null, '', willImport ? '/#/admin/import' : '/');
     await refreshWorkspace();
     // The account exists now, so after a failure the ordinary sign-in page takes over.
     return onSubmit({ mode: 'sign-in', ...account }).catch(() => location.reload());
@@ -121,6 +126,7 @@ function SetupForm({ link, onSubmit, onExpired }: SetupFormProps): ReactNode {
         isFirst
       />
       <LogoField url={logo} onChange={setLogo} />
+      <WorkspaceTypeField fixed={link.fixedWorkspaceType} />
       <SignupField fixed={link.fixedSignup} />
       <SettingSwitch
         label={strings.setupImport}
@@ -158,6 +164,33 @@ function AccountFields({ errors }: { readonly errors: FieldErrors }): ReactNode 
         error={errors['password']}
       />
     </>
+  );
+}
+
+function WorkspaceTypeField({ fixed }: { readonly fixed: WorkspaceType | undefined }): ReactNode {
+  const [chosen, setChosen] = useState(fixed ?? 'team');
+  return (
+    <div className="field">
+      <label htmlFor="workspaceType">{strings.workspaceType}</label>
+      <select
+        id="workspaceType"
+        name="workspaceType"
+        className="input"
+        aria-describedby="workspaceTypeNote"
+        value={chosen}
+        disabled={fixed !== undefined}
+        onChange={({ target }) => setChosen(target.value as WorkspaceType)}
+      >
+        {WORKSPACE_TYPES.map((type) => (
+          <option key={type} value={type}>
+            {strings.workspaceTypes[type]}
+          </option>
+        ))}
+      </select>
+      <p className="note" id="workspaceTypeNote">
+        {strings.workspaceTypeNotes[chosen]} {fixed !== undefined && strings.workspaceTypeFixed}
+      </p>
+    </div>
   );
 }
 

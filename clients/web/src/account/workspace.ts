@@ -9,8 +9,6 @@ interface Workspace {
 const KEY = 'parley.workspace';
 /** The storage key for the ID of a new admin whose default channel has not been created yet. */
 export const SETUP_KEY = 'parley.setup';
-/** Holds the same user ID if that admin plans to import history. */
-export const SETUP_IMPORT_KEY = 'parley.setup.import';
 
 export function useWorkspace(): Workspace {
   return JSON.parse(

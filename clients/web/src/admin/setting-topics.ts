@@ -6,7 +6,7 @@ type Topic = keyof typeof adminStrings.settingTopics;
 
 /** The topics in display order. The first match applies. */
 const TOPICS: readonly (readonly [Topic, RegExp])[] = [
-  ['accounts', /^(SIGNUP($|_)|PASSWORD|SECOND_|TOKEN_|ACCESS_|REFRESH_)/],
+  ['accounts', /^(SIGNUP($|_)|WORKSPACE_|PASSWORD|SECOND_|TOKEN_|ACCESS_|REFRESH_)/],
   ['messages', /^(GROUP_|EDIT_|FEATURES_|PRESENCE|ENCRYPTION|VAULT_|CARDS_)/],
   ['retention', /^(HISTORY|UNDELIVERED|ERASED|AUDIT|MEDIA_RETENTION)_/],
   ['files', /^MEDIA_/],

@@ -1,10 +1,14 @@
 /** A call's start or end in the timeline. */
 import type { MessageRow } from '@parley/sdk';
 import { formatCallDuration, parseCallMessage } from '@parley/sdk/calls';
-import type { ReactNode } from 'react';
+import { type ReactNode, use, useEffect } from 'react';
 import { Icon } from '../art/icons.tsx';
 import { strings } from '../i18n/strings.ts';
+import { CallContext } from './call-context.ts';
 import './calls.css';
+
+/** The call starts after its message, and a large channel's members must not all check at once. */
+const CHECK_AFTER_MS = { min: 2_000, spread: 8_000 };
 
 export function renderCallCard({ content = {}, mine }: MessageRow): ReactNode {
   const message = parseCallMessage(content);
@@ -13,7 +17,7 @@ export function renderCallCard({ content = {}, mine }: MessageRow): ReactNode {
   const text = strings.call;
   const label = {
     started: text.started(video),
-    ended: `${text.ended} · ${formatCallDuration(seconds)}`,
+    ended: seconds === 0 ? text.ended : `${text.ended} · ${formatCallDuration(seconds)}`,
     missed: mine ? text.unanswered(video) : text.missed(video),
     failed: text.failed,
     declined: mine ? text.declinedByPeer : text.declinedByYou,
@@ -22,6 +26,18 @@ export function renderCallCard({ content = {}, mine }: MessageRow): ReactNode {
     <span className="text call-card" data-missed={event === 'missed' && !mine}>
       <Icon name={video ? 'video' : 'phone'} size={18} />
       {label}
+      {event === 'started' && <CallCheck />}
     </span>
   );
+}
+
+/** In a very large channel, the start message is the only sign of a call. */
+function CallCheck(): null {
+  const check = use(CallContext)?.check;
+  useEffect(() => {
+    const { min, spread } = CHECK_AFTER_MS;
+    const timer = setTimeout(() => check?.(), min + Math.random() * spread);
+    return () => clearTimeout(timer);
+  }, [check]);
+  return null;
 }

@@ -16,6 +16,8 @@ export interface RunningCalls {
 
 export interface CallEntry extends RunningCalls {
   readonly request: (request: CallRequest) => void;
+  /** Lists the calls again. */
+  readonly check: () => void;
   readonly Banner: ComponentType<{ call: CallState; onJoin: () => void }> | undefined;
 }
 

@@ -14,7 +14,7 @@ interface ControlsProps {
 
 export function CallControls(props: ControlsProps): ReactNode {
   const { call } = props;
-  const { isMuted, video, phase, isCameraUnavailable } = useStore(call);
+  const { video, phase, isCameraUnavailable } = useStore(call);
   const [hasDevices, setHasDevices] = useState(false);
   const [error, setError] = useState('');
   const text = strings.call;
@@ -24,7 +24,7 @@ export function CallControls(props: ControlsProps): ReactNode {
     setError('');
     change.catch((thrown: unknown) => setError(message ?? describeCallError(thrown)));
   };
-  const [isCamera, isScreen] = [video === 'camera', video === 'screen'];
+  const isScreen = video === 'screen';
   return (
     <>
       {notice && (
@@ -50,11 +50,29 @@ export function CallControls(props: ControlsProps): ReactNode {
             onClick={() => report(call.setVideo(isScreen ? 'off' : 'screen'), text.notShared)}
           />
         )}
+        <MainControls call={call} report={report} />
+      </div>
+    </>
+  );
+}
+
+interface MainControlsProps {
+  readonly call: Call;
+  /** Shows the error if the change fails. */
+  readonly report: (change: Promise<void>) => void;
+}
+
+export function MainControls({ call, report }: MainControlsProps): ReactNode {
+  const { isMuted, video, phase } = useStore(call);
+  const isCamera = video === 'camera';
+  const text = strings.call;
+  return (
+    <>
         <RoundButton
           icon="video"
           label={isCamera ? text.cameraOff : text.cameraOn}
           tone={isCamera ? undefined : 'off'}
-          disabled={disabled}
+          disabled={phase === 'starting'}
           onClick={() => report(call.setVideo(isCamera ? 'off' : 'camera'))}
         />
         <RoundButton
@@ -64,7 +82,6 @@ export function CallControls(props: ControlsProps): ReactNode {
           onClick={() => call.setMuted(!isMuted)}
         />
         <RoundButton icon="phone" tone="end" label={text.hangUp} onClick={() => call.hangUp()} />
-      </div>
     </>
   );
 }

@@ -1,4 +1,4 @@
-/** The dark modal dialog that all call screens use, and the avatar and status in its center. */
+/** The dark modal dialog of the current call, and the avatar and status in its center. */
 import { useClient, useInfo } from '@parley/sdk/react';
 import { type ReactNode, useLayoutEffect, useRef } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
@@ -18,7 +18,7 @@ export function CallDialog({ label, isCompact, onClose, children }: CallDialogPr
   useLayoutEffect(() => {
     const node = dialog.current;
     node?.showModal();
-    // If a button had the focus, a user who is typing could answer a call with the space bar.
+    // If a button had the focus, a user who is typing could hang up with the space bar.
     node?.focus();
     return () => node?.close();
   }, []);
@@ -40,10 +40,16 @@ export function CallDialog({ label, isCompact, onClose, children }: CallDialogPr
   );
 }
 
-export function CallSummary({
-  conversationId,
-  status,
-}: Record<'conversationId' | 'status', string>): ReactNode {
+interface CallSummaryProps {
+  readonly conversationId: string;
+  readonly status: string;
+  /** Screen readers announce the status as soon as it appears. */
+  readonly isUrgent?: boolean;
+  /** Follows the status for screen readers. */
+  readonly hint?: string;
+}
+
+export function CallSummary({ conversationId, status, isUrgent, hint }: CallSummaryProps): ReactNode {
   const conversation = useClient().conversation(conversationId);
   const { id, peer, picture, kind } = useInfo(conversation);
   const title = useTitle(conversation);
@@ -59,7 +65,10 @@ export function CallSummary({
       <h2>
         <bdi>{title}</bdi>
       </h2>
-      <p role="status">{status}</p>
+      <p role={isUrgent ? 'alert' : 'status'}>
+        {status}
+        {hint && <span className="sr-only">. {hint}</span>}
+      </p>
     </div>
   );
 }

@@ -14,11 +14,13 @@ interface CallLayerProps {
   readonly request: CallRequest | undefined;
   readonly setRequest: (request: undefined) => void;
   readonly setRunning: (calls: RunningCalls) => void;
+  /** Increases when the calls must be listed again. */
+  readonly checkCount: number;
 }
 
 const DISMISSED_MAX = 20;
 
-export function CallLayer({ request, setRequest, setRunning }: CallLayerProps): ReactNode {
+export function CallLayer({ request, setRequest, setRunning, checkCount }: CallLayerProps): ReactNode {
   const calls = useCalls();
   const running = useStore(calls?.running);
   const call = useStore(calls?.current);
@@ -28,6 +30,8 @@ export function CallLayer({ request, setRequest, setRunning }: CallLayerProps): 
   const [dismissed, setDismissed] = useState<readonly string[]>([]);
   const activeId = state?.end ? undefined : call?.conversationId;
   useWakeLock(activeId !== undefined);
+  const refresh = useEffectEvent(() => calls?.refresh());
+  useEffect(() => refresh(), [checkCount]);
   // Each poll returns a new list. Every sidebar row renders again when the context changes, so only changes are reported.
   const reportRunning = useEffectEvent(() =>
     setRunning({ running: running ?? [], joinedId: activeId }),

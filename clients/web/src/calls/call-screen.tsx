@@ -1,15 +1,17 @@
 /** The current call: full screen, minimized to a bar above the chat, or the reason why it ended. */
 import { type Call, type CallEnd, formatCallDuration } from '@parley/sdk/calls';
-import { useClient, useInfo, useStore } from '@parley/sdk/react';
+import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useEffectEvent, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
 import { useTitle } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { useToast } from '../status/toasts.tsx';
+import { CallBar } from './call-bar.tsx';
 import { CallControls } from './call-controls.tsx';
 import { CallDialog, CallSummary } from './call-dialog.tsx';
 import { describeCallError } from './call-errors.ts';
 import { PeerAudio, PeerTile, Video } from './call-tiles.tsx';
+import { CornerCard } from './corner-card.tsx';
 import { useRingtone } from './ringtone.ts';
 import { RoundButton } from './round-button.tsx';
 
@@ -44,14 +46,7 @@ function RunningCall({ call, isMinimized, setMinimized }: CallScreenProps): Reac
         />
       ))}
       {isMinimized ? (
-        <aside className="call-bar" aria-label={text.title}>
-          <button type="button" onClick={() => setMinimized(false)}>
-            <Icon name="phone" />
-            <span className="clip">
-              {text.returnToCall} · <bdi>{title}</bdi> · {status}
-            </span>
-          </button>
-        </aside>
+        <CallBar {...{ call, title, status }} onExpand={() => setMinimized(false)} />
       ) : (
         <CallDialog label={text.title} onClose={minimize}>
           <div className="call-head">
@@ -110,11 +105,10 @@ function Stage({ call, status }: { call: Call; status: string }): ReactNode {
 
 /** Also plays the ringback tone. */
 function useStatus(call: Call): string {
-  const { phase, peers } = useStore(call);
+  const { phase, peers, isRinging } = useStore(call);
   const hasConnected = peers.some(({ connection }) => connection !== 'connecting');
-  const isDirect = useInfo(useClient().conversation(call.conversationId)).kind === 'direct';
   const [seconds, setSeconds] = useState(0);
-  useRingtone('outgoing', isDirect && phase === 'waiting');
+  useRingtone('outgoing', isRinging);
   useEffect(() => {
     if (!hasConnected) return undefined;
     const startMs = performance.now();
@@ -127,13 +121,14 @@ function useStatus(call: Call): string {
       setSeconds(0);
     };
   }, [hasConnected]);
-  if (phase === 'waiting') return isDirect ? strings.call.ringing : strings.call.waiting;
+  if (phase === 'waiting') return isRinging ? strings.call.ringing : strings.call.waiting;
   return hasConnected ? formatCallDuration(seconds) : strings.call.connecting;
 }
 
 function EndedCall({
   call,
   end: { reason, error },
+  isMinimized,
   onRetry,
   onClose,
 }: CallScreenProps & { readonly end: CallEnd }): ReactNode {
@@ -147,11 +142,12 @@ function EndedCall({
     if (isNormal) closeQuietly();
   }, [isNormal]);
   if (isNormal) return null;
-  return (
-    <CallDialog label={strings.call.ended} isCompact onClose={onClose}>
+  const content = (
+    <>
       <CallSummary
         conversationId={call.conversationId}
         status={reason === 'error' ? describeCallError(error) : strings.call.ends[reason]}
+        isUrgent={isMinimized}
       />
       <div className="call-controls">
         <RoundButton icon="close" label={strings.close} hasCaption onClick={onClose} />
@@ -165,6 +161,16 @@ function EndedCall({
           />
         )}
       </div>
+    </>
+  );
+  // A user who has minimized the call may be typing.
+  return isMinimized ? (
+    <CornerCard label={strings.call.ended} onClose={onClose}>
+      {content}
+    </CornerCard>
+  ) : (
+    <CallDialog label={strings.call.ended} isCompact onClose={onClose}>
+      {content}
     </CallDialog>
   );
 }

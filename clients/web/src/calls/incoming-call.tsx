@@ -1,15 +1,17 @@
-/** Rings, and lets the user answer or decline. Esc and Back silence the call on this device only. */
+/** Rings, and lets the user answer or decline. Ignoring the call silences it on this page only. */
 import { isQuietTime } from '@parley/sdk';
 import type { Calls, CallState } from '@parley/sdk/calls';
 import { useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect } from 'react';
+import { Icon } from '../art/icons.tsx';
 import { useName } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { useNotifications } from '../notifications/current.ts';
 import { readSound } from '../notifications/sounds.ts';
 import { getNotificationState } from '../status/notifications.ts';
 import { closeNotifications, trackNotification } from '../status/shown-notifications.ts';
-import { CallDialog, CallSummary } from './call-dialog.tsx';
+import { CallSummary } from './call-dialog.tsx';
+import { CornerCard } from './corner-card.tsx';
 import { useRingtone } from './ringtone.ts';
 import { RoundButton } from './round-button.tsx';
 
@@ -38,8 +40,8 @@ export function IncomingCall({ calls, call, onDismiss }: IncomingCallProps): Rea
     calls.decline(call).catch(() => undefined);
   };
   return (
-    <CallDialog label={text.incoming} isCompact onClose={dismiss}>
-      <CallSummary conversationId={conversationId} status={status} />
+    <CornerCard label={text.incoming} onClose={dismiss}>
+      <CallSummary conversationId={conversationId} status={status} isUrgent hint={text.focusHint} />
       <div className="call-controls">
         <RoundButton icon="phone" tone="end" label={text.decline} hasCaption onClick={decline} />
         {video && (
@@ -58,7 +60,10 @@ export function IncomingCall({ calls, call, onDismiss }: IncomingCallProps): Rea
           onClick={() => answer(video)}
         />
       </div>
-    </CallDialog>
+      <button type="button" className="icon-button" aria-label={text.ignore} title={text.ignore} onClick={dismiss}>
+        <Icon name="close" />
+      </button>
+    </CornerCard>
   );
 }
 

@@ -1,7 +1,7 @@
 /** The call buttons and the banner. The rest of the call code loads when the user presses one or the server lists a call. */
 import { type Conversation, type Info, watchHints } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
-import { type ReactNode, use, useEffect, useMemo, useState } from 'react';
+import { type ReactNode, use, useEffect, useMemo, useReducer, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { useIsReadOnly } from '../chat/use-title.ts';
@@ -20,6 +20,7 @@ export function CallProvider({ children }: { children: ReactNode }): ReactNode {
   const [module, setModule] = useState<typeof layer>();
   const [request, setRequest] = useState<CallRequest>();
   const [running, setRunning] = useState<RunningCalls>({ running: [] });
+  const [checkCount, check] = useReducer((count: number) => count + 1, 0);
   useEffect(() => {
     if (!isEnabled || module) return undefined;
     let retry: ReturnType<typeof setTimeout> | undefined;
@@ -37,10 +38,11 @@ export function CallProvider({ children }: { children: ReactNode }): ReactNode {
       stopHints();
       clearTimeout(retry);
     };
-  }, [client, isEnabled, module]);
+  }, [client, isEnabled, module, checkCount]);
   const entry = useMemo(
     () => ({
       ...running,
+      check,
       Banner: module?.JoinBanner,
       request: (next: CallRequest) =>
         void loadLayer().then(
@@ -57,7 +59,7 @@ export function CallProvider({ children }: { children: ReactNode }): ReactNode {
     <CallContext value={isEnabled ? entry : undefined}>
       {children}
       {module && (
-        <module.CallLayer request={request} setRequest={setRequest} setRunning={setRunning} />
+        <module.CallLayer {...{ request, setRequest, setRunning, checkCount }} />
       )}
     </CallContext>
   );

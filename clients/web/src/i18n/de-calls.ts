@@ -19,6 +19,8 @@ export const deCalls = {
     answer: 'Annehmen',
     audioOnly: 'Nur Audio',
     decline: 'Ablehnen',
+    ignore: 'Ignorieren',
+    focusHint: 'Drücke Strg Umschalt H, um anzunehmen oder abzulehnen.',
     hangUp: 'Auflegen',
     ringing: 'Es klingelt …',
     waiting: 'Warten auf andere …',

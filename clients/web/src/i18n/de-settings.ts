@@ -42,6 +42,13 @@ export const deSettings: typeof enSettings = {
   },
   invisibleNote: 'Du wirst anderen als offline angezeigt.',
   themes: { system: 'System', light: 'Hell', dark: 'Dunkel' },
+  layout: 'Layout',
+  layouts: { workspace: 'Workspace', messenger: 'Messenger' },
+  layoutNotes: {
+    workspace: 'Kompakte Seitenleiste und Nachrichten in voller Breite, auf all deinen Geräten.',
+    messenger: 'Neueste Chats zuerst und Sprechblasen, auf all deinen Geräten.',
+  },
+  layoutNotSaved: 'Das Layout wurde nicht gespeichert. Prüfe deine Verbindung und versuche es erneut.',
   language: 'Sprache',
   browserLanguage: 'Automatisch',
   notifyingNotes: {
@@ -80,6 +87,7 @@ export const deSettings: typeof enSettings = {
     ['Strg K', 'Personen, Chats und Nachrichten suchen'],
     ['Alt ↑ ↓', 'Vorheriger oder nächster Chat'],
     ['Alt Umschalt ↑ ↓', 'Vorheriger oder nächster ungelesener Chat'],
+    ['Strg Umschalt H', 'Zum klingelnden oder minimierten Anruf und zurück'],
     ['Strg F6', 'Zum nächsten Bereich'],
     ['↑ ↓', 'Durch Chats oder Nachrichten navigieren'],
     ['Pos1 Ende', 'Zum ersten oder letzten Eintrag'],

@@ -16,6 +16,13 @@ export const deSetup: typeof enSetup = {
   changeLogo: 'Logo ändern',
   removeLogo: 'Logo entfernen',
   badLogo: 'Dieses Bild ist nicht lesbar. Wähle eine PNG-, JPEG- oder WebP-Datei.',
+  workspaceType: 'Für wen',
+  workspaceTypes: { team: 'Ein Team', friends: 'Freunde und Familie' },
+  workspaceTypeNotes: {
+    team: 'Alle starten mit kompakter Seitenleiste und Benachrichtigungen für Direktnachrichten und Erwähnungen. Beides lässt sich ändern.',
+    friends: 'Alle starten mit Sprechblasen und Benachrichtigungen für alle Nachrichten. Beides lässt sich ändern.',
+  },
+  workspaceTypeFixed: 'Durch PARLEY_WORKSPACE_TYPE in der Serverkonfiguration festgelegt.',
   whoCanSignUp: 'Wer sich registrieren darf',
   signupChoices: {
     invite: 'Eingeladene',
@@ -26,12 +33,7 @@ export const deSetup: typeof enSetup = {
     'Durch PARLEY_SIGNUP in der Serverkonfiguration festgelegt. Du kannst das später in der Verwaltung ändern.',
   setupImport: 'Verlauf importieren',
   setupImportNote: 'Aus Slack oder Mattermost. Verwende denselben Benutzernamen wie dort.',
-  setupImportLinks:
-    'Sende danach jeder Person ihren eigenen Link aus people.csv, damit sie ein Passwort wählen kann.',
-  setupCopyCommand: 'Befehl kopieren',
   setupProgress: {
-    import:
-      'Dein Workspace ist bereit. Kopiere deinen Export auf den Server und führe dort diesen Befehl aus:',
     creating: '#general wird erstellt…',
     created: 'Dein Workspace ist bereit. Neue Mitglieder treten #general automatisch bei.',
     failed:

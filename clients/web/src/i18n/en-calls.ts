@@ -19,6 +19,8 @@ export const enCalls = {
     answer: 'Answer',
     audioOnly: 'Audio only',
     decline: 'Decline',
+    ignore: 'Ignore',
+    focusHint: 'Press Control Shift H to answer or decline.',
     hangUp: 'Hang up',
     ringing: 'Ringing…',
     waiting: 'Waiting for others to join…',

@@ -36,6 +36,13 @@ export const enSettings = {
   ownStatuses: { online: 'Online', away: 'Away', busy: 'Busy', invisible: 'Invisible' },
   invisibleNote: 'Others see you as offline.',
   themes: { system: 'System', light: 'Light', dark: 'Dark' },
+  layout: 'Layout',
+  layouts: { workspace: 'Workspace', messenger: 'Messenger' },
+  layoutNotes: {
+    workspace: 'A compact sidebar and full-width messages, on all your devices.',
+    messenger: 'Recent chats first and message bubbles, on all your devices.',
+  },
+  layoutNotSaved: 'Couldn’t save the layout. Check your connection and try again.',
   language: 'Language',
   browserLanguage: 'Automatic',
   notifyingNotes: {
@@ -73,6 +80,7 @@ export const enSettings = {
     ['Ctrl K', 'Search people, conversations and messages'],
     ['Alt ↑ ↓', 'Previous or next conversation'],
     ['Alt Shift ↑ ↓', 'Previous or next unread conversation'],
+    ['Ctrl Shift H', 'Go to a ringing or minimized call, and back'],
     ['Ctrl F6', 'Move to the next section'],
     ['↑ ↓', 'Move through conversations or messages'],
     ['Home End', 'Jump to the first or last item'],

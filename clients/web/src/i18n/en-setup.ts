@@ -15,6 +15,13 @@ export const enSetup = {
   changeLogo: 'Change logo',
   removeLogo: 'Remove logo',
   badLogo: 'Can’t read this image. Choose a PNG, JPEG or WebP file.',
+  workspaceType: 'Who it’s for',
+  workspaceTypes: { team: 'A team', friends: 'Friends and family' },
+  workspaceTypeNotes: {
+    team: 'People start with a compact sidebar and notifications for DMs and mentions. They can change both.',
+    friends: 'People start with message bubbles and notifications for all messages. They can change both.',
+  },
+  workspaceTypeFixed: 'Set by PARLEY_WORKSPACE_TYPE in the server’s configuration.',
   whoCanSignUp: 'Who can sign up',
   signupChoices: {
     invite: 'Invited people',
@@ -25,11 +32,7 @@ export const enSetup = {
     'Set by PARLEY_SIGNUP in the server’s configuration. You can override it later in Administration.',
   setupImport: 'Import history',
   setupImportNote: 'From Slack or Mattermost. Use the same username as you do there.',
-  setupImportLinks:
-    'Then send each person their own link from people.csv, so that they can choose a password.',
-  setupCopyCommand: 'Copy command',
   setupProgress: {
-    import: 'Your workspace is ready. Copy your export to the server and run this command there:',
     creating: 'Creating #general…',
     created: 'Your workspace is ready. New members will join #general automatically.',
     failed:

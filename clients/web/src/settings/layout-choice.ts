@@ -1,13 +1,15 @@
-/** The layout that this user sees. */
+/** The layout that this user sees. The server stores it with the notification settings. */
+import { useStore } from '@parley/sdk/react';
+import { useEffect } from 'react';
 import type { Layout } from '../chat/layout.ts';
-
-const KEY = 'parley.layout';
+import { useNotifications } from '../notifications/current.ts';
+import { cacheLayout, useCachedLayout } from './layout-cache.ts';
 
 export function useLayoutChoice(): Layout {
-  return readLayout();
-}
-
-/** The layout that this device last showed. Startup needs it before the client has opened. */
-export function readLayout(): Layout {
-  return localStorage.getItem(KEY) === 'workspace' ? 'workspace' : 'messenger';
+  const stored = useStore(useNotifications()?.settings)?.layout;
+  useEffect(() => {
+    // A node of an older version omits the layout, which must not reset it.
+    if (stored) cacheLayout(stored);
+  }, [stored]);
+  return useCachedLayout();
 }

@@ -20,6 +20,7 @@ import { DataExport } from './data-export.tsx';
 import { StatusPicker } from './status-picker.tsx';
 import { EmailPage } from './email.tsx';
 import { type AccountSignIn, useSignInMethods } from './use-sign-in-methods.ts';
+import { LayoutPicker } from './layout-picker.tsx';
 import { Privacy } from './privacy.tsx';
 import { Profile, Username } from './profile.tsx';
 import { Password } from './password.tsx';
@@ -197,6 +198,7 @@ function Appearance(): ReactNode {
           </label>
         ))}
       </div>
+      <LayoutPicker />
     </fieldset>
   );
 }

@@ -1,0 +1,47 @@
+/** This browser's copy of the user's layout, which the first paint uses. */
+import { useSyncExternalStore } from 'react';
+import { readSession } from '../account/session-store.ts';
+import type { Layout } from '../chat/layout.ts';
+
+const KEY = 'parley.layout';
+const DEADLINE_MS = 3_000;
+
+export function readLayout(): Layout {
+  return localStorage.getItem(KEY) === 'workspace' ? 'workspace' : 'messenger';
+}
+
+/** Also follows changes in other tabs. */
+export function useCachedLayout(): Layout {
+  return useSyncExternalStore(subscribe, readLayout);
+}
+
+export function cacheLayout(layout: Layout): void {
+  localStorage.setItem(KEY, layout);
+  dispatchEvent(new Event(KEY));
+}
+
+export function clearLayout(): void {
+  localStorage.removeItem(KEY);
+}
+
+/** Fills an empty cache, as after a sign-in. If that fails or is slow, the layout changes when the settings arrive. */
+export async function loadLayout(): Promise<void> {
+  if (localStorage.getItem(KEY) !== null) return;
+  const layout = await fetchLayout().catch(() => undefined);
+  cacheLayout(layout ?? 'messenger');
+}
+
+async function fetchLayout(): Promise<Layout | undefined> {
+  const response = await fetch('/v1/notification-settings', {
+    headers: { authorization: `Bearer ${readSession()?.accessToken}` },
+    signal: AbortSignal.timeout(DEADLINE_MS),
+  });
+  return ((await response.json()) as { layout?: Layout }).layout;
+}
+
+function subscribe(fn: () => void): () => void {
+  for (const name of [KEY, 'storage']) addEventListener(name, fn);
+  return () => {
+    for (const name of [KEY, 'storage']) removeEventListener(name, fn);
+  };
+}
