@@ -25,7 +25,7 @@ import { chooseWorkspaceLayout } from './layout.ts';
 import { RunningServer } from './running-server.ts';
 import { getComposer, openDirect, openFromList, PASSWORD, pageErrors, send, waitForReady } from './user-actions.ts';
 
-const PARLEY = fileURLToPath(new URL('../../cli/parley.ts', import.meta.url));
+const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 
 describe('calls', function () {
   this.bail(true);
@@ -348,7 +348,7 @@ describe('calls that do not interrupt', function () {
     await checkAccessibility(bo.page, 'call in the console');
     await waitFor(async () => (await bo.page.title()) === '(1) Parley', 'the unread count');
     assert.equal(await bo.page.getByRole('dialog').count(), 0);
-    await bo.page.locator('.head a[href^="#/c/"]').click();
+    await bo.page.getByRole('link', { name: 'Back to chats' }).click();
     await bo.page.locator('.row', { hasText: 'Are you there?' }).waitFor();
     await waitForMedia([ana, bo], 'direct');
   });

@@ -87,7 +87,7 @@ describe('setting up a server in the browser', () => {
     await admin.goto('/#/admin/settings');
     await admin.getByLabel('Who this workspace is for').selectOption('Friends and family');
     await admin.getByRole('button', { name: 'Save', exact: true }).click();
-    await admin.getByText('Saved', { exact: true }).waitFor();
+    await admin.getByText('Saved.', { exact: true }).waitFor();
     const device = await fixture.newDevice({}, server);
     await device.context.addInitScript(recordLayouts);
     const laptop = await device.context.newPage();
@@ -109,7 +109,7 @@ describe('setting up a server in the browser', () => {
     await admin.getByLabel('Workspace name').fill('');
     await admin.getByRole('button', { name: 'Remove logo' }).click();
     await admin.getByRole('button', { name: 'Save changes' }).click();
-    await admin.getByText('Saved.', { exact: true }).waitFor();
+    await admin.locator('.admin-card').getByText('Saved.', { exact: true }).waitFor();
     assert.match(await admin.title(), /^(\(\d+\) )?Parley$/);
     assert.equal((await fetch(`${server.url}/v1/workspace/logo`)).status, 404);
     assert.deepEqual(pageErrors, []);

@@ -57,7 +57,7 @@ describe('a working day in a workspace imported from Slack', function () {
     await checkAccessibility(ana, 'setup');
     await press(ana, 'Create workspace');
     await ana.waitForURL('**/#/admin/import');
-    await ana.locator('.head a[href="#/"]').click();
+    await ana.getByRole('link', { name: 'Back to chats' }).click();
   });
 
   it('imports the export while the admin is signed in', async () => {

@@ -148,7 +148,7 @@ describe('calls', () => {
     const call = getCall(await ana.ring(conversationId, { silent: true }));
     assert.equal(call.silent, true);
     assert.deepEqual([await bo.listRings(), await late.listRings()], [[''], []]);
-    await late.request('POST', `/v1/channels/${conversationId}/join`, {});
+    await late.request('POST', `/v1/channels/${conversationId}:join`, {});
     await waitFor(async () => (await late.listRings()).length === 1, 'the call of the new member');
     assert.equal(getCall(await late.act('join', call)).participants?.length, 2);
     for (const user of [ana, late]) await user.act('leave', call);
