@@ -38,7 +38,7 @@ class CallUser extends RestUser {
   async sendMessage(to: string, message: Json): Promise<Json> {
     const body = { clientMessageId: randomUUID(), body: { message } };
     const sent = await this.request('POST', `/v1/conversations/${to}/messages`, body);
-    assert.equal(sent['status'], 200, JSON.stringify(sent));
+    assert.equal(sent['status'], 201, JSON.stringify(sent));
     return sent;
   }
 

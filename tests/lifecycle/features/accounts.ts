@@ -188,3 +188,12 @@ export const pushNotifications: Feature<User> = {
     );
   },
 };
+
+export const layouts: Feature<null> = {
+  fillsAfterUpgrade: true,
+  async fill(world) {
+    await world.call(world.shared.bob, 'POST /v1/notification-settings', { layout: 'workspace' });
+    return null;
+  },
+  observe: (world) => world.read(world.shared.bob, '/v1/notification-settings'),
+};
