@@ -1,5 +1,6 @@
 /** Every feature that stores data. The README explains how to add one. */
 import {
+  layouts,
   profiles,
   profileDetails,
   sessions,
@@ -35,6 +36,7 @@ import { userGroups } from './features/user-groups.ts';
 import type { Feature } from './world.ts';
 
 export const FEATURES: Readonly<Record<string, Feature>> = {
+  layouts,
   profiles,
   profileDetails,
   sessions,
