@@ -2,7 +2,13 @@
  * Populates a new, running server with sample users and conversations: `npm run demo -- [url]`. Afterwards, sign in as
  * `jomarsh` with the password below. The users have a team's layout and notification level.
  */
-import { type Client, type Conversation, createChannel, createClient, memoryStore } from '@parley/sdk';
+import {
+  type Client,
+  type Conversation,
+  createChannel,
+  createClient,
+  memoryStore,
+} from '@parley/sdk';
 import { createAuth } from '@parley/sdk/auth';
 import { nodeWebSocket } from '@parley/sdk/node';
 
@@ -37,7 +43,14 @@ await sendLines(
 );
 for (const [name, topic, lines] of [
   ['general', 'News for the whole club', [[ana, 'The season opens on Saturday. Bring gloves.']]],
-  ['repairs', 'Boats, sails and engines', [[ivo, 'The bilge pump is fixed.'], [noor, 'Thanks! The winch is next.']]],
+  [
+    'repairs',
+    'Boats, sails and engines',
+    [
+      [ivo, 'The bilge pump is fixed.'],
+      [noor, 'Thanks! The winch is next.'],
+    ],
+  ],
 ] as const) {
   const members = [ana.id, ivo.id, noor.id, yuki.id];
   const { id } = await createChannel(jo.client, { name, topic, members });

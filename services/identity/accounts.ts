@@ -37,7 +37,11 @@ interface AccountsOptions {
   readonly devices: Devices;
   readonly keyStores: KeyRotationStores;
   readonly clock: Clock;
-  readonly settings: { readonly signup: SignupMode; readonly oidcLink?: string; readonly workspaceType?: string };
+  readonly settings: {
+    readonly signup: SignupMode;
+    readonly oidcLink?: string;
+    readonly workspaceType?: string;
+  };
   /** `off` means that users sign in through an identity provider. */
   readonly passwordsAre: 'on' | 'off';
   readonly newcomers: SignupPolicy;

@@ -23,7 +23,15 @@ import {
 } from './call-actions.ts';
 import { chooseWorkspaceLayout } from './layout.ts';
 import { RunningServer } from './running-server.ts';
-import { getComposer, openDirect, openFromList, PASSWORD, pageErrors, send, waitForReady } from './user-actions.ts';
+import {
+  getComposer,
+  openDirect,
+  openFromList,
+  PASSWORD,
+  pageErrors,
+  send,
+  waitForReady,
+} from './user-actions.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 
@@ -230,14 +238,18 @@ describe('calls that do not interrupt', function () {
 
   const getIncoming = (): Locator => bo.page.getByRole('region', { name: 'Incoming call' });
   const getBar = (): Locator => bo.page.getByRole('complementary', { name: 'Call', exact: true });
-  const countTones = (): Promise<number> => bo.page.evaluate(() => Number(Reflect.get(window, 'tones')));
+  const countTones = (): Promise<number> =>
+    bo.page.evaluate(() => Number(Reflect.get(window, 'tones')));
   async function open({ page }: CallUser, id: string): Promise<void> {
     await page.goto(`/#/c/${id}`);
     await getComposer(page).waitFor();
   }
   async function signInByRest({ username }: CallUser): Promise<RestUser> {
     const user = new RestUser(server.url, username);
-    const { tokens } = await user.request('POST', '/v1/auth/login', { username, password: PASSWORD });
+    const { tokens } = await user.request('POST', '/v1/auth/login', {
+      username,
+      password: PASSWORD,
+    });
     const { accessToken, userId } = tokens as Json;
     return Object.assign(user, { token: accessToken, userId });
   }
@@ -259,10 +271,27 @@ describe('calls that do not interrupt', function () {
     });
     const anaByRest = await signInByRest(ana);
     boByRest = await signInByRest(bo);
-    const channel = { requestId: randomUUID(), name: 'engineering', channel: true, members: [boByRest.userId] };
-    channelId = String((await anaByRest.request('POST', '/v1/conversations', channel))['conversationId']);
-    directId = String((await anaByRest.sendText(`direct:${boByRest.userId}`, 'Hi'))['conversationId']);
-    await promisify(execFile)(process.execPath, [PARLEY, 'user', 'role', bo.username, 'admin', '--data-dir', server.dataDir]);
+    const channel = {
+      requestId: randomUUID(),
+      name: 'engineering',
+      channel: true,
+      members: [boByRest.userId],
+    };
+    channelId = String(
+      (await anaByRest.request('POST', '/v1/conversations', channel))['conversationId'],
+    );
+    directId = String(
+      (await anaByRest.sendText(`direct:${boByRest.userId}`, 'Hi'))['conversationId'],
+    );
+    await promisify(execFile)(process.execPath, [
+      PARLEY,
+      'user',
+      'role',
+      bo.username,
+      'admin',
+      '--data-dir',
+      server.dataDir,
+    ]);
     await chooseWorkspaceLayout(bo.page);
     await open(bo, channelId);
   });
@@ -288,8 +317,10 @@ describe('calls that do not interrupt', function () {
   });
 
   it('is silent while notifications are paused, and usable above an open dialog', async () => {
-    await boByRest.request('POST', '/v1/notification-settings', { snoozeUntilMs: Date.now() + 3_600_000 });
-    await bo.page.getByRole('button', { name: 'Settings' }).click();
+    await boByRest.request('POST', '/v1/notification-settings', {
+      snoozeUntilMs: Date.now() + 3_600_000,
+    });
+    await bo.page.locator('.side-me').click();
     await bo.page.locator('[data-page=notifications]').click();
     await bo.page.getByRole('button', { name: 'Resume' }).waitFor();
     const tones = await countTones();
@@ -339,7 +370,7 @@ describe('calls that do not interrupt', function () {
     await open(ana, directId);
     await open(bo, directId);
     await waitFor(async () => (await bo.page.title()) === 'Parley', 'the DM to be read');
-    await bo.page.getByRole('button', { name: 'Settings' }).click();
+    await bo.page.locator('.side-me').click();
     await bo.page.getByRole('link', { name: 'Administration' }).click();
     await bo.page.getByRole('heading', { name: 'Overview' }).waitFor();
     await send(ana.page, 'Are you there?');

@@ -10,7 +10,15 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { checkAccessibility } from './accessibility-check.ts';
 import { BrowserFixture } from './browser-fixture.ts';
 import { RunningServer } from './running-server.ts';
-import { openFromList, pageErrors, PASSWORD, send, signIn, waitForReady, waitForRows } from './user-actions.ts';
+import {
+  openFromList,
+  pageErrors,
+  PASSWORD,
+  send,
+  signIn,
+  waitForReady,
+  waitForRows,
+} from './user-actions.ts';
 
 const LOGO = fileURLToPath(new URL('../../clients/web/public/icon-192.png', import.meta.url));
 
@@ -91,7 +99,8 @@ describe('setting up a server in the browser', () => {
     const device = await fixture.newDevice({}, server);
     await device.context.addInitScript(recordLayouts);
     const laptop = await device.context.newPage();
-    const readLayouts = (): Promise<unknown> => laptop.evaluate(() => Reflect.get(window, 'layouts'));
+    const readLayouts = (): Promise<unknown> =>
+      laptop.evaluate(() => Reflect.get(window, 'layouts'));
     await laptop.goto('/');
     await signIn(device, 'ana', laptop);
     assert.deepEqual(await readLayouts(), ['workspace']);
@@ -121,7 +130,7 @@ function waitForLayout(page: Page, layout: string): Promise<void> {
 }
 
 async function chooseLayout(page: Page, name: string): Promise<void> {
-  await page.getByRole('button', { name: 'Settings' }).click();
+  await page.locator('.side-me').click();
   await page.getByRole('radio', { name }).click();
   await waitForLayout(page, name.toLowerCase());
   await checkAccessibility(page, 'layout setting');

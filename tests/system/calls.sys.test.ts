@@ -158,7 +158,9 @@ describe('calls', () => {
     assert.equal(await bo.countUnread(conversationId), 0);
     await ana.sendText(conversationId, 'after the call');
     const listPushes = (): Json[] =>
-      push.taken.map(({ payload }) => payload).filter((each) => each['conversationId'] === conversationId);
+      push.taken
+        .map(({ payload }) => payload)
+        .filter((each) => each['conversationId'] === conversationId);
     await waitFor(() => listPushes().length > 0, 'the push for the later message');
     assert.match(JSON.stringify(listPushes()[0]), /after the call/);
   });

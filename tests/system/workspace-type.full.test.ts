@@ -51,7 +51,7 @@ describe('the workspace type', function () {
     const form = { code, username: 'ana', password: PASSWORD, name: 'Acme', signup: 'open' };
     const setUp = (workspaceType: string): Promise<Json> =>
       early.request('POST', '/v1/setup', { ...form, workspaceType }, '');
-    assert.equal((await setUp('club'))['reason'], 'BAD_FIELD');
+    assert.equal((await setUp('club'))['reason'], 'UNKNOWN_FIELD');
     assert.equal((await setUp('team'))['status'], 200);
     admin = await signIn('ana');
     member = await signUp('member');
@@ -80,21 +80,31 @@ describe('the workspace type', function () {
     const chooser = await signUp('chooser');
     await chooser.request('POST', SETTINGS, { layout: 'messenger' });
     await chooser.request('POST', SETTINGS, { level: 'all' });
-    assert.equal((await chooser.request('POST', SETTINGS, { layout: 'grid' }))['reason'], 'BAD_FIELD');
+    assert.equal(
+      (await chooser.request('POST', SETTINGS, { layout: 'grid' }))['reason'],
+      'BAD_FIELD',
+    );
     assert.deepEqual(await readChoices(await signIn('chooser')), ['all', 'messenger']);
   });
 
   it('changes nothing for active users, and gives an imported account the type at its claim', async () => {
     const people = ['ida', 'ivo'].map((username) => ({ key: username, username }));
     await setType('friends');
-    const { accounts } = await callAdmin('ImportPeople', { source: 'slack', people, existing: 'new' });
+    const { accounts } = await callAdmin('ImportPeople', {
+      source: 'slack',
+      people,
+      existing: 'new',
+    });
     const userIds = (accounts as Json[]).map(({ userId }) => userId);
     const [first, second] = (await callAdmin('CreateClaims', { userIds }))['codes'] as string[];
     const ida = await signIn('ida', 'signup', { inviteCode: first });
     assert.deepEqual(await readChoices(ida), FRIENDS);
     assert.deepEqual(await readChoices(await signIn('member')), TEAM);
     await setType('team');
-    assert.deepEqual(await readChoices(await signIn('ivo', 'signup', { inviteCode: second })), TEAM);
+    assert.deepEqual(
+      await readChoices(await signIn('ivo', 'signup', { inviteCode: second })),
+      TEAM,
+    );
     assert.deepEqual(await readChoices(await signIn('ida')), FRIENDS);
   });
 });

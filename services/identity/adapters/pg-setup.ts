@@ -71,7 +71,10 @@ export class PgSetup {
   }
 
   /** Stores everything and invalidates all codes, or changes nothing. */
-  complete(code: string, { admin, profile, settings, isTeam }: InitialState): Promise<InsertOutcome> {
+  complete(
+    code: string,
+    { admin, profile, settings, isTeam }: InitialState,
+  ): Promise<InsertOutcome> {
     return this.#database.shortSession((session) =>
       inTransaction(session, async () => {
         const queries: Queries = { query: (statement, values) => session.run(statement, values) };

@@ -176,12 +176,17 @@ export class CallService implements WorkspaceService {
         isOwn(each) ? { ...each, heartbeatMs } : each,
       );
       return removeParticipants(
-        { ...resumeCall(running, heartbeatMs), participants, ...(running.isSilent && { memberCount }) },
+        {
+          ...resumeCall(running, heartbeatMs),
+          participants,
+          ...(running.isSilent && { memberCount }),
+        },
         ({ userId }) => excluded.includes(userId),
       );
     });
     const hasChanged =
-      before?.participants.length !== call.participants.length || before.memberCount !== call.memberCount;
+      before?.participants.length !== call.participants.length ||
+      before.memberCount !== call.memberCount;
     if (before && hasChanged) this.#announce(before, caller);
     return this.#grantAccess(call, request, caller);
   }

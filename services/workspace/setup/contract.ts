@@ -22,6 +22,8 @@ export interface SetupCalls {
   getWorkspaceProfile(): Promise<WorkspaceProfile>;
   getWorkspaceLogo(): Promise<{ readonly logo: Uint8Array; readonly logoVersion: string }>;
   /** Rejects with STEP_EXPIRED unless the code is valid. Returns the choices that the operator has configured. */
-  checkSetup(code: string): Promise<{ readonly fixedSignup?: string; readonly fixedWorkspaceType?: string }>;
+  checkSetup(
+    code: string,
+  ): Promise<{ readonly fixedSignup?: string; readonly fixedWorkspaceType?: string }>;
   completeSetup(request: SetupRequest, address: string): Promise<{ readonly userId: string }>;
 }

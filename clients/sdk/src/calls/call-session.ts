@@ -210,7 +210,10 @@ export class CallSession implements Call {
     const isPoster =
       kind === 'direct' && !isStalled ? endedBy !== participantId : endedBy === participantId;
     if (canPost && canSend && !isUnanswered && isPoster)
-      this.#post(this.#wasConnected || !this.#wasAnswered ? 'ended' : 'failed', Math.round(durationMs / 1000));
+      this.#post(
+        this.#wasConnected || !this.#wasAnswered ? 'ended' : 'failed',
+        Math.round(durationMs / 1000),
+      );
   }
 
   #post(event: CallMessage['event'], seconds = 0): MessageRef {

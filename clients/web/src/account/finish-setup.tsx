@@ -27,10 +27,7 @@ export function FinishSetup(): ReactNode {
   }, [client, userId, hasChannels]);
   if (progress === undefined || isClosed) return null;
   return (
-    <Sheet
-      title={strings.invitePeople}
-      close={() => setClosed(true)}
-    >
+    <Sheet title={strings.invitePeople} close={() => setClosed(true)}>
       <div className="sheet-body">
         <p role="status">{strings.setupProgress[progress]}</p>
         {progress !== 'creating' && <ServerInvite isAdmin />}

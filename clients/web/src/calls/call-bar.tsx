@@ -27,7 +27,12 @@ export function CallBar({ call, title, status, onExpand }: CallBarProps): ReactN
   const track = shown?.tracks.video ?? (video === 'camera' ? tracks.video : undefined);
   return (
     <aside ref={bar} className="call call-bar" aria-label={strings.call.title} tabIndex={-1}>
-      <button type="button" className="call-return" title={strings.call.returnToCall} onClick={onExpand}>
+      <button
+        type="button"
+        className="call-return"
+        title={strings.call.returnToCall}
+        onClick={onExpand}
+      >
         {track && <Video track={track} />}
         <span className="sr-only">{strings.call.returnToCall}</span>
         <span className="stack">

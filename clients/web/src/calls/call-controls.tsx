@@ -68,20 +68,20 @@ export function MainControls({ call, report }: MainControlsProps): ReactNode {
   const text = strings.call;
   return (
     <>
-        <RoundButton
-          icon="video"
-          label={isCamera ? text.cameraOff : text.cameraOn}
-          tone={isCamera ? undefined : 'off'}
-          disabled={phase === 'starting'}
-          onClick={() => report(call.setVideo(isCamera ? 'off' : 'camera'))}
-        />
-        <RoundButton
-          icon="mic"
-          label={isMuted ? text.unmute : text.mute}
-          tone={isMuted ? 'off' : undefined}
-          onClick={() => call.setMuted(!isMuted)}
-        />
-        <RoundButton icon="phone" tone="end" label={text.hangUp} onClick={() => call.hangUp()} />
+      <RoundButton
+        icon="video"
+        label={isCamera ? text.cameraOff : text.cameraOn}
+        tone={isCamera ? undefined : 'off'}
+        disabled={phase === 'starting'}
+        onClick={() => report(call.setVideo(isCamera ? 'off' : 'camera'))}
+      />
+      <RoundButton
+        icon="mic"
+        label={isMuted ? text.unmute : text.mute}
+        tone={isMuted ? 'off' : undefined}
+        onClick={() => call.setMuted(!isMuted)}
+      />
+      <RoundButton icon="phone" tone="end" label={text.hangUp} onClick={() => call.hangUp()} />
     </>
   );
 }

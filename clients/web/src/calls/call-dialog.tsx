@@ -49,7 +49,12 @@ interface CallSummaryProps {
   readonly hint?: string;
 }
 
-export function CallSummary({ conversationId, status, isUrgent, hint }: CallSummaryProps): ReactNode {
+export function CallSummary({
+  conversationId,
+  status,
+  isUrgent,
+  hint,
+}: CallSummaryProps): ReactNode {
   const conversation = useClient().conversation(conversationId);
   const { id, peer, picture, kind } = useInfo(conversation);
   const title = useTitle(conversation);

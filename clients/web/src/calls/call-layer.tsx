@@ -20,7 +20,12 @@ interface CallLayerProps {
 
 const DISMISSED_MAX = 20;
 
-export function CallLayer({ request, setRequest, setRunning, checkCount }: CallLayerProps): ReactNode {
+export function CallLayer({
+  request,
+  setRequest,
+  setRunning,
+  checkCount,
+}: CallLayerProps): ReactNode {
   const calls = useCalls();
   const running = useStore(calls?.running);
   const call = useStore(calls?.current);

@@ -60,7 +60,13 @@ export function IncomingCall({ calls, call, onDismiss }: IncomingCallProps): Rea
           onClick={() => answer(video)}
         />
       </div>
-      <button type="button" className="icon-button" aria-label={text.ignore} title={text.ignore} onClick={dismiss}>
+      <button
+        type="button"
+        className="icon-button"
+        aria-label={text.ignore}
+        title={text.ignore}
+        onClick={dismiss}
+      >
         <Icon name="close" />
       </button>
     </CornerCard>

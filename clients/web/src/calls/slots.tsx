@@ -58,9 +58,7 @@ export function CallProvider({ children }: { children: ReactNode }): ReactNode {
   return (
     <CallContext value={isEnabled ? entry : undefined}>
       {children}
-      {module && (
-        <module.CallLayer {...{ request, setRequest, setRunning, checkCount }} />
-      )}
+      {module && <module.CallLayer {...{ request, setRequest, setRunning, checkCount }} />}
     </CallContext>
   );
 }

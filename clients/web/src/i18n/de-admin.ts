@@ -337,7 +337,15 @@ export const deAdmin: typeof enAdmin = {
   askRetention: (period) => `Aufbewahrung auf ${period} verkürzen?`,
   askRetentionMore: 'Ältere Daten werden für alle endgültig gelöscht.',
   shortenRetention: 'Aufbewahrung verkürzen',
-  settingChoices: { on: 'An', off: 'Aus', open: 'Alle', invite: 'Eingeladene', closed: 'Niemand', team: 'Ein Team', friends: 'Freunde und Familie' },
+  settingChoices: {
+    on: 'An',
+    off: 'Aus',
+    open: 'Alle',
+    invite: 'Eingeladene',
+    closed: 'Niemand',
+    team: 'Ein Team',
+    friends: 'Freunde und Familie',
+  },
   features: {
     edit: 'Nachrichten bearbeiten',
     delete: 'Für alle löschen',
@@ -388,7 +396,10 @@ export const deAdmin: typeof enAdmin = {
   },
   settingTexts: {
     SIGNUP: ['Wer sich registrieren kann', 'Admins können immer Konten erstellen.'],
-    WORKSPACE_TYPE: ['Für wen dieser Workspace ist', 'Bestimmt Layout und Benachrichtigungen bei der ersten Anmeldung. Ein Team hat das Workspace-Layout und wird über Direktnachrichten und Erwähnungen benachrichtigt. Bestehende Konten behalten ihre Einstellungen.'],
+    WORKSPACE_TYPE: [
+      'Für wen dieser Workspace ist',
+      'Bestimmt Layout und Benachrichtigungen bei der ersten Anmeldung. Ein Team hat das Workspace-Layout und wird über Direktnachrichten und Erwähnungen benachrichtigt. Bestehende Konten behalten ihre Einstellungen.',
+    ],
     GROUP_MEMBERS_MAX: ['Maximale Gruppengröße', 'So viele Mitglieder kann eine Gruppe haben.'],
     CHANNEL_MEMBERS_MAX: ['Maximale Kanalgröße', 'So viele Mitglieder kann ein Kanal haben.'],
     EDIT_WINDOW_MS: ['Zeitlimit zum Bearbeiten', 'So lange lässt sich eine Nachricht bearbeiten.'],

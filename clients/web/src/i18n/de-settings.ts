@@ -48,7 +48,8 @@ export const deSettings: typeof enSettings = {
     workspace: 'Kompakte Seitenleiste und Nachrichten in voller Breite, auf all deinen Geräten.',
     messenger: 'Neueste Chats zuerst und Sprechblasen, auf all deinen Geräten.',
   },
-  layoutNotSaved: 'Das Layout wurde nicht gespeichert. Prüfe deine Verbindung und versuche es erneut.',
+  layoutNotSaved:
+    'Das Layout wurde nicht gespeichert. Prüfe deine Verbindung und versuche es erneut.',
   language: 'Sprache',
   browserLanguage: 'Automatisch',
   notifyingNotes: {

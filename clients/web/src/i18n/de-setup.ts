@@ -20,7 +20,8 @@ export const deSetup: typeof enSetup = {
   workspaceTypes: { team: 'Ein Team', friends: 'Freunde und Familie' },
   workspaceTypeNotes: {
     team: 'Alle starten mit kompakter Seitenleiste und Benachrichtigungen für Direktnachrichten und Erwähnungen. Beides lässt sich ändern.',
-    friends: 'Alle starten mit Sprechblasen und Benachrichtigungen für alle Nachrichten. Beides lässt sich ändern.',
+    friends:
+      'Alle starten mit Sprechblasen und Benachrichtigungen für alle Nachrichten. Beides lässt sich ändern.',
   },
   workspaceTypeFixed: 'Durch PARLEY_WORKSPACE_TYPE in der Serverkonfiguration festgelegt.',
   whoCanSignUp: 'Wer sich registrieren darf',

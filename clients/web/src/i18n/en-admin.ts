@@ -392,7 +392,10 @@ export const enAdmin = {
   },
   settingTexts: {
     SIGNUP: ['Who can sign up', 'Admins can always create accounts.'],
-    WORKSPACE_TYPE: ['Who this workspace is for', 'Sets the layout and notification level that people get when they first sign in. A team has the workspace layout and is notified of DMs and mentions. Existing users keep their settings.'],
+    WORKSPACE_TYPE: [
+      'Who this workspace is for',
+      'Sets the layout and notification level that people get when they first sign in. A team has the workspace layout and is notified of DMs and mentions. Existing users keep their settings.',
+    ],
     GROUP_MEMBERS_MAX: ['Maximum group size', 'The number of members that a group can have.'],
     CHANNEL_MEMBERS_MAX: ['Maximum channel size', 'The number of members that a channel can have.'],
     EDIT_WINDOW_MS: ['Time limit for editing', 'How long a sent message can be edited.'],

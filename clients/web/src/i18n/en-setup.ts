@@ -19,7 +19,8 @@ export const enSetup = {
   workspaceTypes: { team: 'A team', friends: 'Friends and family' },
   workspaceTypeNotes: {
     team: 'People start with a compact sidebar and notifications for DMs and mentions. They can change both.',
-    friends: 'People start with message bubbles and notifications for all messages. They can change both.',
+    friends:
+      'People start with message bubbles and notifications for all messages. They can change both.',
   },
   workspaceTypeFixed: 'Set by PARLEY_WORKSPACE_TYPE in the server’s configuration.',
   whoCanSignUp: 'Who can sign up',
