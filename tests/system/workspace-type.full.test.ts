@@ -82,7 +82,7 @@ describe('the workspace type', function () {
     await chooser.request('POST', SETTINGS, { level: 'all' });
     assert.equal(
       (await chooser.request('POST', SETTINGS, { layout: 'grid' }))['reason'],
-      'BAD_FIELD',
+      'UNKNOWN_FIELD',
     );
     assert.deepEqual(await readChoices(await signIn('chooser')), ['all', 'messenger']);
   });
