@@ -81,7 +81,7 @@ Calls.Join: Joins the conversation's call, or starts one.
 Calls.Heartbeat: Keeps you in the call for 60 seconds. Send it every 5 seconds, and disconnect from anyone who is no longer listed.
 Calls.Leave: Leaves the call. Without \`participant_id\`, declines it on all of your devices.
 Calls.Signal: Sends a participant a \`hint\` frame with the topic \`callSignal\`. The signal is not stored and can be lost.
-Calls.List: Lists up to 20 running calls that you were invited to or have joined.
+Calls.List: Lists up to 20 running calls in your conversations.
 Conversations.Create: Creates a group. \`requestId\` is a UUID that you generate. Retrying with the same UUID returns the same group. \`settings\` is optional.
 Conversations.OpenGroupDm: Returns the group DM of you and 2 to 8 other users, and creates it if necessary. The same users always get the same conversation. Any of them who left it become members again.
 Conversations.Get: Returns a conversation and your own state in it. An application's user can also pass \`key:\` followed by the backend's key for a group, such as \`key:order-42\`.
@@ -611,6 +611,7 @@ CallState.ring: \`ringing\` or \`missed\`. Empty if the call did not ring for yo
 CallState.endReason: \`ended\`, \`declined\` or \`busy\`. Empty while the call is running.
 CallState.endedBy: The participant who ended the call by leaving.
 CallState.durationMs: The time since the call was first answered.
+CallState.silent: True if the call rings nobody, because it is in a channel or in a group of more than nine members.
 CallAccess.turn: Set if the server has a TURN server and you are in the call with someone else.
 CallAccess.relayOnly: If true, send media only through the TURN server.
 TurnServer: An \`RTCIceServer\` whose credential is valid for 10 minutes.
@@ -682,6 +683,7 @@ NotificationSettings.snoozeUntilMs: No message notifies you before this time.
 NotificationSettings.quietHours: The same value as \`User.quietHours\`.
 NotificationSettings.activityReadTimeMs: Activity up to and including this time is read.
 NotificationSettings.quietDays: If present, these hours apply instead of \`quietHours.from\` and \`quietHours.to\`, in \`quietHours.timeZone\`. A weekday that is not listed has no quiet hours.
+NotificationSettings.layout: The web client's layout: \`workspace\` or \`messenger\`. If empty, the client uses \`messenger\`.
 UpdateNotificationSettingsRequest.level: \`all\`, \`mentions\` or \`none\`.
 UpdateNotificationSettingsRequest.keywords: Replaces all keywords.
 UpdateNotificationSettingsRequest.snoozeUntilMs: 0 resumes notifications.
@@ -689,6 +691,7 @@ UpdateNotificationSettingsRequest.quietHours: Different times also remove the ho
 UpdateNotificationSettingsRequest.clearQuietHours: If true, turns quiet hours off.
 UpdateNotificationSettingsRequest.activityReadTimeMs: The marker never moves back, or more than a few seconds past the current time.
 UpdateNotificationSettingsRequest.quietDays: Replaces the hours by weekday. Quiet hours must be on. With an empty list, \`quietHours\` applies every day.
+UpdateNotificationSettingsRequest.layout: \`workspace\` or \`messenger\`.
 QuietDayList.days: At most one for each weekday.
 KeywordList.words: At most 50 keywords of up to 50 characters each.
 ListActivityRequest.conversationId: Limits the list to one conversation. The list is empty if you are not a member.
