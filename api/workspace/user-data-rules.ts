@@ -11,6 +11,7 @@ export interface KindLimits {
 export const USER_DATA_KINDS: Readonly<Record<string, KindLimits>> = {
   draft: { noun: 'drafts', recordsMax: 200, valueBytesMax: 40_000 },
   saved: { noun: 'saved messages', recordsMax: 1_000, valueBytesMax: 500 },
+  unread: { noun: 'unread marks', recordsMax: 500, valueBytesMax: 500 },
   folder: { noun: 'folders', recordsMax: 20, valueBytesMax: 500 },
   folderItem: { noun: 'conversations in folders', recordsMax: 2_000, valueBytesMax: 500 },
 };

@@ -575,7 +575,7 @@ ListThreadsRequest.pageSize: From 1 to 100. Defaults to 30.
 ListThreadsResponse.unreadThreads: The number of followed threads that have unread replies.
 UserRecord.value: Empty if the record was deleted.
 UserRecord.revision: Increases with every change to any of your records.
-PutUserDataRequest.kind: \`draft\`, \`saved\`, \`folder\` or \`folderItem\`.
+PutUserDataRequest.kind: \`draft\`, \`saved\`, \`unread\`, \`folder\` or \`folderItem\`.
 PutUserDataRequest.key: 1 to 100 characters from A-Z a-z 0-9 _ - / :.
 PutUserDataRequest.value: An empty value deletes the record.
 PutUserDataRequest.ifRevision: If set, the record must have this revision. 0 requires that the record does not exist or is deleted.

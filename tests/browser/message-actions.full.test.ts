@@ -114,6 +114,7 @@ describe('message actions and emoji', () => {
   it('shows a new custom emoji to others without a reload, also when encrypted', async () => {
     const { page } = ana;
     await page.locator('button.mention').click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Message', exact: true }).click();
     await page.getByRole('textbox', { name: /Bo Lind/ }).waitFor();
     await send(page, 'No :other_logo: yet');
     await openDirect(bo.page, ana.username);

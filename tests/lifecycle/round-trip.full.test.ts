@@ -230,6 +230,7 @@ async function fillPersonalData(
     ['draft', conversationId, '{"text":"Unsent"}'],
     ['draft', `${conversationId}/${threadRoot}`, '{"text":"Unsent reply"}'],
     ['saved', `${conversationId}/${sequence}`, '{"timeMs":1}'],
+    ['unread', conversationId, '{"from":1,"through":1,"count":1}'],
     ['folder', folder, '{"name":"Work","position":1}'],
     ['folderItem', conversationId, folder],
   ])

@@ -127,6 +127,29 @@ describe('user data', () => {
     assert.deepEqual([laptop.draft(id).get().text, await laptop.fetchValue(id)], ['', '']);
   });
 
+  it('shares an unread mark, and ignores malformed marks and those left by an earlier client', async () => {
+    const id = await createGroup();
+    const [here, there] = [laptop.client.conversation(id), phone.client.conversation(id)];
+    const timeline = here.timeline();
+    await waitFor(() => timeline.get().rows.some(({ is }) => is === 'message'), 'the message');
+    await laptop.put({ kind: 'unread', key: `${id}/2`, value: '{"from":"x"}' });
+    laptop.data.unread.set(here, timeline, 2);
+    timeline.close();
+    await waitFor(() => there.info.get().unreadFrom === 2, 'the mark');
+    assert.equal(there.info.get().unread, 1);
+    assert.equal(phone.data.unread.get().length, 1);
+    await waitFor(async () => {
+      // An earlier client clears only the flag.
+      const request = { conversationId: id, me: {}, updateMask: ['markedUnread'] };
+      await phone.client.call('Conversations.SetMyState', request);
+      return !here.info.get().markedUnread;
+    }, 'the cleared flag');
+    assert.equal(here.info.get().unread, 0);
+    here.markUnread();
+    assert.equal(here.info.get().unreadFrom, undefined);
+    await waitFor(() => phone.data.unread.get().length === 0, 'the deletion');
+  });
+
   it('keeps the text that a user is typing, and shares it after the next edit', async () => {
     const id = await createGroup();
     phone.data.stop();

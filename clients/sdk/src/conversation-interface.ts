@@ -106,6 +106,8 @@ export interface Info {
   readonly unread: number;
   readonly mentions: number;
   readonly markedUnread: boolean;
+  /** The message that the user marked as unread with `userData.unread.set`. `unread` and `mentions` count from there. */
+  readonly unreadFrom?: Sequence;
   readonly notify: 'all' | 'mentions' | 'none';
   /** True if the level `all` overrides the account's default. */
   readonly notifyOverride?: boolean;

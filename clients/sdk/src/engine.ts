@@ -39,6 +39,7 @@ import { MySettings } from './local/my-settings.ts';
 import { Outbox } from './outbox/outbox.ts';
 import { CurrentUser } from './local/current-user.ts';
 import { LocalState } from './local/local-state.ts';
+import { MarkedUnread } from './views/marked-unread.ts';
 import { UserStore } from './views/users.ts';
 import type { Reason } from './protocol/reasons.ts';
 import { ResilientStore } from './storage/resilient-store.ts';
@@ -57,6 +58,7 @@ export class Engine implements ViewContext {
   readonly people: UserStore;
   readonly myself: CurrentUser;
   readonly history: History;
+  readonly markedUnread: MarkedUnread = new MarkedUnread();
   readonly unread: Derived<UnreadCounts>;
   readonly sealed: ViewContext['sealed'];
   outbox: Outbox;
@@ -125,6 +127,7 @@ export class Engine implements ViewContext {
     );
     this.#lostMessages = new LostMessages(this, this.#own, this.#markers, this.#views);
     this.unread = this.#views.unread;
+    this.markedUnread.marks.subscribe(() => this.#views.refreshAll());
     this.sealed = options.e2ee?.conversations(options.e2ee, {
       client: this,
       store: this.#store,

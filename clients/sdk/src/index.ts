@@ -37,6 +37,7 @@ export * from './workspace/polls.ts';
 export * from './workspace/schedule.ts';
 export { syncUserData, type UserData, type UserDataOptions } from './workspace/user-data.ts';
 export { type Folder, FOLDER_NAME_MAX, FOLDERS_MAX } from './workspace/folders.ts';
+export type { UnreadMark } from './views/marked-unread.ts';
 export type { SavedMessage } from './workspace/saved-messages.ts';
 export { matchesName } from './protocol/name-search.ts';
 export { notifyLevel } from './views/notify-level.ts';

@@ -34,6 +34,7 @@ import { toForwardedContent } from './forwarded.ts';
 import { type InfoContext, buildInfo, buildListRow } from './info.ts';
 import { LiveInvites } from './invites.ts';
 import { withFiles } from '../media/outgoing.ts';
+import { withUnreadMark } from './marked-unread.ts';
 import { LiveMembers } from './members.ts';
 import { applyMessageTimer } from './message-timer.ts';
 import { MessageReceipts } from './message-receipts.ts';
@@ -90,10 +91,10 @@ export class LiveConversation implements Conversation, TimelineOwner {
     this.members = new LiveMembers(context, id, this.#watch);
     this.invites = new LiveInvites(context, id);
     this.bots = new LiveBots(context, id);
-    this.info = new Derived<Info>(
-      () => buildInfo(this.id, this.#getLog(), this.#getInfoContext()),
-      this.#watch,
-    );
+    this.info = new Derived<Info>(() => {
+      const info = buildInfo(this.id, this.#getLog(), this.#getInfoContext());
+      return info.markedUnread ? withUnreadMark(info, context.markedUnread.find(id)) : info;
+    }, this.#watch);
   }
 
   get context(): ViewContext {
@@ -275,10 +276,17 @@ export class LiveConversation implements Conversation, TimelineOwner {
 
   markRead(sequence: Sequence): void {
     this.#context.markRead(this.id, sequence);
+    this.#clearMark();
   }
 
   markUnread(): void {
+    // A client without records may have read the conversation and left the mark behind.
+    if (!this.info.get().markedUnread) this.#clearMark();
     this.#context.setSettings(this.id, { markedUnread: true });
+  }
+
+  #clearMark(): void {
+    if (this.#context.mayWrite()) this.#context.markedUnread.clear(this.id);
   }
 
   notify(level: 'all' | 'always' | 'mentions' | 'none', until?: Date): void {

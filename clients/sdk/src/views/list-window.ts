@@ -138,7 +138,8 @@ export class LiveListWindow implements ListWindow {
     if (this.#filter === 'unread' || this.#filter === 'mentions') {
       const unread = unreadCount(log.unread);
       const isMarked = log.resource.me?.markedUnread === true;
-      if (this.#filter === 'mentions' ? unread.mentions === 0 : unread.messages === 0 && !isMarked)
+      const { mentions } = isMarked ? this.#source.row(log.id) : unread;
+      if (this.#filter === 'mentions' ? mentions === 0 : unread.messages === 0 && !isMarked)
         return false;
     }
     return this.#text === '' || matchesName(this.#text, ...this.#source.getNames(log));

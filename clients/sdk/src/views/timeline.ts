@@ -23,6 +23,7 @@ const FILLS_MAX = 4;
 const RETRIES_MAX = 3;
 
 export interface TimelineOwner {
+  readonly info: { get(): { readonly unreadFrom?: Sequence } };
   readonly id: string;
   rowsInput(): Omit<RowsInput, 'messages' | 'holes'>;
   closed(timeline: AttachedTimeline): void;
@@ -70,6 +71,7 @@ export class WindowTimeline implements AttachedTimeline {
     // unread.
     if (unread !== undefined && unreadCount(unread).messages > 0)
       this.#newFrom = unread.readThrough + 1;
+    this.#newFrom = owner.info.get().unreadFrom ?? this.#newFrom;
     this.#from = (log?.cursor ?? 0) + 1;
     this.#state = new Cell<TimelineState>(this.#compute(), isShallowEqual);
   }

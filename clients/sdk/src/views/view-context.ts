@@ -7,6 +7,7 @@ import type { History } from '../sync/history.ts';
 import type { SettingsPatch } from '../local/settings-patch.ts';
 import type { HostPort } from '../host.ts';
 import type { LocalGroup } from './info.ts';
+import type { MarkedUnread } from './marked-unread.ts';
 import type { Outbox } from '../outbox/outbox.ts';
 import type { UserStore } from './users.ts';
 import type { EncryptedConversations, ReadRange } from '../encrypted/encryption-interface.ts';
@@ -37,6 +38,7 @@ export interface ViewContext extends ServerCalls {
   readonly outbox: Outbox;
   readonly people: UserStore;
   readonly history: History;
+  readonly markedUnread: MarkedUnread;
   /** Absent if the client does not use encryption. */
   readonly sealed: EncryptedConversations | undefined;
   /** The server's URL. */

@@ -3,6 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import { describe, it } from 'mocha';
 import type { Client } from '../client-interface.ts';
 import { Cell } from '../store.ts';
+import { MarkedUnread } from '../views/marked-unread.ts';
 import { followedThreads } from './followed-threads.ts';
 
 describe('followed threads', () => {
@@ -14,7 +15,10 @@ describe('followed threads', () => {
     let calls = 0;
     const list = followedThreads({
       connection: new Cell({ phase: 'live' }),
-      conversation: () => ({ info, context: { history: [], getLog: () => undefined } }),
+      conversation: () => ({
+        info,
+        context: { history: [], getLog: () => undefined, markedUnread: new MarkedUnread() },
+      }),
       call: () => Promise.resolve(++calls === 1 ? unread : {}),
       on: (name: string, listener: (event: object) => void) => {
         listeners.set(name, listener);

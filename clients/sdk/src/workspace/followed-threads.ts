@@ -6,6 +6,7 @@ import type { Reason } from '../protocol/reasons.ts';
 import type { ThreadSummary } from '../protocol/thread-contract.ts';
 import { Cell, isShallowEqual, type Store } from '../store.ts';
 import type { LiveConversation } from '../views/conversation.ts';
+import { withUnreadMark } from '../views/marked-unread.ts';
 import { ALL_VISIBLE, getVisibility, type Visibility } from './visibility.ts';
 
 /** Pass `root` or `lastReply` to `conversation.quote` to get its text, also in an encrypted conversation. */
@@ -40,13 +41,17 @@ interface ListResponse {
   readonly unreadThreads?: number;
 }
 
-const lists = new WeakMap<Client, FollowedThreads>();
+const lists = new WeakMap<Client, FollowedList>();
 
 /** Returns the same store on every call for a client. */
 export function followedThreads(client: Client): FollowedThreads {
   const list = lists.get(client) ?? new FollowedList(client);
   lists.set(client, list);
   return list;
+}
+
+export function refreshFollowedThreads(client: Client): void {
+  lists.get(client)?.refresh();
 }
 
 class FollowedList implements FollowedThreads {
@@ -77,6 +82,10 @@ class FollowedList implements FollowedThreads {
 
   more(): void {
     if (this.get().failed === undefined) this.#pageCount += 1;
+    void this.#refresh();
+  }
+
+  refresh(): void {
     void this.#refresh();
   }
 
@@ -154,11 +163,23 @@ class FollowedList implements FollowedThreads {
         });
     }
     if (!this.#isStale) for (const thread of threads.values()) this.#updateCachedRoot(thread);
+    const listed = [...threads.values()];
+    const marked = listed.map((thread) => this.#withMark(thread));
     return {
-      threads: [...threads.values()],
-      unreadThreads: page.unreadThreads ?? 0,
+      threads: marked,
+      unreadThreads: (page.unreadThreads ?? 0) + countUnread(marked) - countUnread(listed),
       hasMore: Boolean(page.nextPageToken),
     };
+  }
+
+  #withMark(thread: FollowedThread): FollowedThread {
+    const { conversationId, root, summary } = thread;
+    const { context } = this.#client.conversation(conversationId) as LiveConversation;
+    const mark = context.markedUnread.find(conversationId, root);
+    if (mark === undefined) return thread;
+    const { unreadCount = 0, readThrough = 0 } = summary;
+    const { unread } = withUnreadMark({ unread: unreadCount, readThrough, mentions: 0 }, mark);
+    return { ...thread, summary: { ...summary, unreadCount: unread } };
   }
 
   /** Sync does not report what the user read on another device while this device was offline. */
@@ -169,4 +190,8 @@ class FollowedList implements FollowedThreads {
       frame: { receipts: { conversationId, thread: { root, thread } } },
     });
   }
+}
+
+function countUnread(threads: readonly FollowedThread[]): number {
+  return threads.filter(({ summary }) => summary.unreadCount).length;
 }

@@ -3,7 +3,7 @@ import type { HostPort } from '../host.ts';
 import { Cell, type Store } from '../store.ts';
 import type { UserRecord, UserRecords } from './user-records.ts';
 
-interface RecordSource {
+export interface RecordSource {
   readonly host: HostPort;
   readonly records: UserRecords;
   /** Applies the changes on this device and queues them for the server. */

@@ -4,6 +4,7 @@ import type { Sequence, UserId } from '../protocol/contract.ts';
 import type { ThreadSummary } from '../protocol/thread-contract.ts';
 import { Cell, Derived, isShallowEqual, type Store } from '../store.ts';
 import type { LiveConversation } from '../views/conversation.ts';
+import { withUnreadMark } from '../views/marked-unread.ts';
 import { ThreadTimeline } from './thread-timeline.ts';
 
 /**
@@ -31,10 +32,13 @@ export function openThread(conversation: Conversation, root: Sequence): Thread {
     draft,
     broadcast,
     summary: state.summary,
-    info: deriveInfo(parent.info, state.summary),
+    info: deriveInfo(parent, root, state.summary),
     typing: new Cell<readonly UserId[]>([]),
     setTyping: () => undefined,
-    markRead: (sequence) => state.markRead(sequence),
+    markRead: (sequence) => {
+      if (parent.context.mayWrite()) parent.context.markedUnread.clear(parent.id, root);
+      state.markRead(sequence);
+    },
     setFollowing: (following) => state.update({ following }),
     edit: (key, content) => parent.edit(key, content, draft),
     send: (content, options) => {
@@ -67,10 +71,16 @@ export function openThread(conversation: Conversation, root: Sequence): Thread {
   });
 }
 
-function deriveInfo(info: Store<Info>, summary: Store<ThreadSummary>): Store<Info> {
+function deriveInfo(
+  { id, info, context: { markedUnread } }: LiveConversation,
+  root: Sequence,
+  summary: Store<ThreadSummary>,
+): Store<Info> {
   const derived = new Derived<Info>(() => {
     const { unreadCount: unread = 0, readThrough = 0 } = summary.get();
-    return { ...info.get(), unread, readThrough, mentions: 0, markedUnread: false };
+    const { unreadFrom: _unreadFrom, ...shared } = info.get();
+    const own = { ...shared, unread, readThrough, mentions: 0, markedUnread: false };
+    return withUnreadMark(own, markedUnread.find(id, root));
   });
   return {
     get: () => {
@@ -78,7 +88,7 @@ function deriveInfo(info: Store<Info>, summary: Store<ThreadSummary>): Store<Inf
       return derived.get();
     },
     subscribe: (fn) => {
-      const stops = [info.subscribe(fn), summary.subscribe(fn)];
+      const stops = [info, summary, markedUnread.marks].map((store) => store.subscribe(fn));
       return () => stops.forEach((stop) => stop());
     },
   };

@@ -1,4 +1,4 @@
-/** Synchronizes drafts, saved messages and folders between the user's devices. */
+/** Synchronizes drafts, saved messages, unread marks and folders between the user's devices. */
 import type { Client } from '../client-interface.ts';
 import { getEngine } from '../client.ts';
 import type { Engine } from '../engine.ts';
@@ -6,13 +6,16 @@ import { ClientError, getRetryAfterMs } from '../protocol/errors.ts';
 import { callSafely } from '../store.ts';
 import { DraftSync } from './draft-sync.ts';
 import { Folders } from './folders.ts';
+import { refreshFollowedThreads } from './followed-threads.ts';
 import { watchHints } from './hints.ts';
 import { SavedMessages } from './saved-messages.ts';
+import { UnreadMarks } from './unread-marks.ts';
 import { type UserRecord, UserRecords } from './user-records.ts';
 
 /** Changes apply immediately, also while offline, and are sent when the client is connected. */
 export interface UserData {
   readonly saved: Omit<SavedMessages, 'refresh'>;
+  readonly unread: Omit<UnreadMarks, 'refresh' | 'stop'>;
   readonly folders: Omit<Folders, 'refresh'>;
   /**
    * Synchronizes now, without waiting for a pause in typing. Resolves when the attempt has ended. A failed attempt is
@@ -23,7 +26,7 @@ export interface UserData {
 }
 
 export interface UserDataOptions {
-  /** Called when a change is undone because the server rejected it. `kind` is `saved`, `folder` or `folderItem`. */
+  /** Called when a change is undone because the server rejected it. `kind` is `saved`, `unread`, `folder` or `folderItem`. */
   readonly onRejected?: (error: ClientError, kind: string) => void;
 }
 
@@ -42,6 +45,7 @@ export async function syncUserData(
 
 class UserDataSync implements UserData {
   readonly saved: SavedMessages;
+  readonly unread: UnreadMarks;
   readonly folders: Folders;
   readonly #client: Client;
   readonly #options: UserDataOptions;
@@ -67,6 +71,7 @@ class UserDataSync implements UserData {
     this.#records = records;
     this.#drafts = new DraftSync({ engine, records, requestSync: () => this.#requestSync() });
     this.saved = new SavedMessages(source);
+    this.unread = new UnreadMarks(source, engine, () => refreshFollowedThreads(client));
     this.folders = new Folders(source);
   }
 
@@ -101,6 +106,7 @@ class UserDataSync implements UserData {
     this.#isStopped = true;
     for (const unsubscribe of this.#subscriptions.splice(0)) unsubscribe();
     this.#drafts.endTyping();
+    this.unread.stop();
     this.#cancelRetry?.();
   }
 
@@ -163,6 +169,7 @@ class UserDataSync implements UserData {
 
   #refreshViews(): void {
     this.saved.refresh();
+    this.unread.refresh();
     this.folders.refresh();
   }
 }

@@ -11,8 +11,6 @@ interface FlagProps {
   /** A channel shows `#` instead of initials. */
   readonly channel?: boolean | undefined;
   readonly size?: 'small' | 'medium' | 'large' | 'big';
-  /** Overrides the hue derived from the ID, for when adjacent avatars would otherwise be the same color. */
-  readonly hue?: number;
   /** The status of a connected user: online, away or busy. It is also shown as text next to the avatar. */
   readonly status?: string | undefined;
   /** The ID of a group's picture. A user's picture is looked up automatically. */
@@ -50,9 +48,9 @@ interface PlainFlagProps extends Omit<FlagProps, 'picture'> {
 
 /** Also works on pages where no user is signed in. */
 export function Flag(props: PlainFlagProps): ReactNode {
-  const { id, name, group = false, size = 'medium', hue, status, src } = props;
+  const { id, name, group = false, size = 'medium', status, src } = props;
   const flag = deriveFlag(id);
-  const style = { '--dye': `var(--dye-${hue ?? flag.hue})` } as CSSProperties;
+  const style = { '--dye': `var(--dye-${flag.hue})` } as CSSProperties;
   return (
     <span className={`flag ${size}${group ? ' tail' : ''}`} style={style} aria-hidden="true">
       <svg viewBox="0 0 44 44" focusable="false">

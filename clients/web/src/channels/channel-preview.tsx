@@ -9,13 +9,16 @@ import { useClient, useMe } from '@parley/sdk/react';
 import { type ReactNode, useCallback, useEffect, useRef, useState } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon } from '../art/icons.tsx';
+import { useLayout } from '../chat/layout.ts';
 import { closeConversation, useLinkedSequence } from '../chat/route.ts';
+import { Topic } from '../chat/topic.tsx';
 import { useTimes } from '../chat/use-times.tsx';
 import { useName } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { describeFile } from '../media/file-kind.ts';
 import { getReason } from '../text/reason-text.ts';
 import { FormattedText } from '../timeline/formatted-text.tsx';
+import { Byline, SenderAvatar } from '../timeline/sender.tsx';
 import { describeChannelError } from './channel-errors.ts';
 import { RequestStatus, useRequest } from './use-request.tsx';
 
@@ -35,6 +38,7 @@ export function ChannelPreview({ id }: { readonly id: string }): ReactNode {
       list.current?.querySelector('[aria-current="true"]') ?? list.current?.lastElementChild;
     target?.scrollIntoView({ block: 'center' });
   }, [value]);
+  const isWorkspace = useLayout() === 'workspace';
   const channel = value?.channel;
   const messages = value?.messages.filter((message) => isShown(message, linked));
   return (
@@ -51,22 +55,23 @@ export function ChannelPreview({ id }: { readonly id: string }): ReactNode {
         {isUnavailable && <h1 className="head-title">{strings.chatUnavailable}</h1>}
         {channel && (
           <div className="head-who">
-            <FlagAvatar id={id} name={channel.name} size="large" group channel />
+            {!isWorkspace && <FlagAvatar id={id} name={channel.name} size="large" group channel />}
             <div className="stack">
               <h1 className="name clip">
+                {isWorkspace && <span aria-hidden="true"># </span>}
                 <bdi>{channel.name}</bdi>
               </h1>
               <p className="under clip">
-                {[strings.people(channel.memberCount ?? 0), channel.topic]
-                  .filter(Boolean)
-                  .join(' · ')}
+                {strings.people(channel.memberCount ?? 0)}
+                {channel.topic && ' · '}
+                <Topic text={channel.topic ?? ''} />
               </p>
             </div>
           </div>
         )}
       </header>
       <section
-        className="channel-preview"
+        className="channel-preview flat"
         ref={list}
         tabIndex={0}
         aria-label={strings.channelPreview}
@@ -106,15 +111,14 @@ function PreviewMessage({
 }): ReactNode {
   const name = useName(message.senderUserId) || strings.someone;
   const { text, fallback, attachments } = message.content?.message ?? {};
+  const userId = message.senderUserId ?? '';
+  const time = useTimes().formatShort(message.timeMs ?? 0);
   const replyCount = message.thread?.replyCount ?? 0;
   return (
-    <article aria-current={isLinked}>
-      <FlagAvatar id={message.senderUserId ?? ''} name={name} size="small" />
-      <div>
-        <b>
-          <bdi>{name}</bdi>
-        </b>
-        <time>{useTimes().formatShort(message.timeMs ?? 0)}</time>
+    <article className="row first" aria-current={isLinked}>
+      <SenderAvatar userId={userId} />
+      <div className="bubble">
+        <Byline userId={userId} name={name} time={time} isActive />
         <div className="text" dir="auto">
           {text ? <FormattedText text={text} isActive /> : fallback}
         </div>

@@ -12,6 +12,7 @@ import { LockedBanner } from '../encryption/locked-banner.tsx';
 import { requestSearch } from '../list/search-request.ts';
 import { toMarkup } from '../markup/markup.ts';
 import { ConversationScopeProvider } from '../media/files.tsx';
+import { StatusEmoji } from '../people/status-emoji.tsx';
 import { getFirstName } from '../text/names.ts';
 import { isEditable } from '../timeline/failure.ts';
 import { TimelineView } from '../timeline/timeline-view.tsx';
@@ -24,6 +25,8 @@ import {
   PRESENCE_MEMBERS_MAX,
   useUserPresence,
 } from './use-presence.ts';
+import { useLayout } from './layout.ts';
+import { Topic } from './topic.tsx';
 import { useName, useTitle } from './use-title.ts';
 import { useTimes } from './use-times.tsx';
 
@@ -151,6 +154,8 @@ function Header(props: ConversationPaneProps & { readonly title: string }): Reac
   const { people: users } = useClient();
   const peer = useStore(info.peer === undefined ? undefined : users.get(info.peer));
   const presence = useUserPresence(isGroup || peer?.disabled ? undefined : info.peer);
+  const isWorkspace = useLayout() === 'workspace';
+  const hasHash = isWorkspace && info.channel;
   return (
     <header className="head">
       <button
@@ -161,20 +166,27 @@ function Header(props: ConversationPaneProps & { readonly title: string }): Reac
       >
         <Icon name="back" />
       </button>
-      <div className="head-who" onClick={props.toggleInfo}>
-        <FlagAvatar
-          picture={info.picture}
-          id={isGroup ? info.id : (info.peer ?? info.id)}
-          name={props.title}
-          group={isGroup}
-          channel={info.channel}
-          size="large"
-          status={getAvailability(presence)}
-        />
+      <div
+        className="head-who"
+        onClick={(e) => (e.target as Element).closest('a') ?? props.toggleInfo()}
+      >
+        {!hasHash && (
+          <FlagAvatar
+            picture={info.picture}
+            id={isGroup ? info.id : (info.peer ?? info.id)}
+            name={props.title}
+            group={isGroup}
+            channel={info.channel}
+            size="large"
+            status={getAvailability(presence)}
+          />
+        )}
         <div className="stack">
           <h1 className="name marked">
             <span className="clip">
+              {hasHash && <span aria-hidden="true"># </span>}
               <bdi>{props.title}</bdi>
+              {info.peer !== undefined && <StatusEmoji userId={info.peer} />}
               <BotBadge user={peer} />
             </span>
             {info.encrypted && <LockBadge />}
@@ -183,6 +195,11 @@ function Header(props: ConversationPaneProps & { readonly title: string }): Reac
           <Subtitle conversation={props.conversation} presence={presence} />
         </div>
       </div>
+      {isWorkspace && isGroup && (
+        <button type="button" className="member-count" onClick={props.toggleInfo}>
+          {strings.memberCount(info.memberCount)}
+        </button>
+      )}
       {!peer?.disabled && peer?.kind !== 'bot' && peer?.kind !== 'service' && (
         <CallButtons info={info} />
       )}
@@ -227,6 +244,7 @@ function Subtitle({ conversation, presence }: SubtitleProps): ReactNode {
   const info = useStore(conversation.info);
   const typing = useStore(conversation.typing);
   const name = useName(typing[0]);
+  const layout = useLayout();
   if (typing.length > 0) {
     const isNamed = info.kind === 'group' && typing.length === 1;
     return (
@@ -239,11 +257,18 @@ function Subtitle({ conversation, presence }: SubtitleProps): ReactNode {
     const text = formatPresence(presence, (timeMs) => times.formatShort(timeMs));
     return text === '' ? null : <p className="under clip">{text}</p>;
   }
+  if (layout === 'workspace')
+    return (
+      <p className="under clip">
+        {info.onServer ? <Topic text={info.topic} /> : strings.notOnServer}
+      </p>
+    );
   return (
     <p className="under clip">
       {strings.people(info.memberCount)}
       {info.onServer ? <OnlineCount conversation={conversation} /> : ` · ${strings.notOnServer}`}
-      {info.topic && ` · ${info.topic}`}
+      {info.topic && ' · '}
+      <Topic text={info.topic} />
     </p>
   );
 }

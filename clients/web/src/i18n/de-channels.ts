@@ -63,8 +63,8 @@ export const deChannels = {
   unarchiveForAll: 'Archivierung für alle aufheben',
   changedVisibility: (by: string, isPublic: boolean) =>
     `In ${isPublic ? 'einen öffentlichen Kanal' : 'eine private Gruppe'} umgewandelt (${by})`,
-  changedArchive: (by: string, isArchived: boolean) =>
-    `${isArchived ? 'Chat archiviert' : 'Archivierung aufgehoben'} (${by})`,
+  changedArchive: (by: string, isArchived: boolean, isChannel: boolean) =>
+    `${isArchived ? `${isChannel ? 'Kanal' : 'Chat'} archiviert` : 'Archivierung aufgehoben'} (${by})`,
   changedTopic: (by: string, topic: string) =>
     topic === '' ? `Thema entfernt (${by})` : `Neues Thema (${by}): ${topic}`,
   archivedNotice: 'Dieser Chat ist archiviert. Ein Admin kann das unter „Details“ aufheben.',

@@ -21,6 +21,7 @@ export const deComposer = {
     duplicate: 'Die Optionen müssen sich unterscheiden.',
     selectOne: 'Wähle eine Option',
     selectMany: 'Wähle eine oder mehrere Optionen',
+    resultsOffline: 'Ergebnisse erscheinen, sobald du online bist',
     voters: (count: number): string => (count === 0 ? 'Noch keine Stimmen' : `${count} abgestimmt`),
   },
   schedule: {

@@ -101,6 +101,7 @@ export const deSettings: typeof enSettings = {
     ['↑ im leeren Feld', 'Deine letzte Nachricht bearbeiten'],
     ['R', 'Auf Nachricht antworten'],
     ['T', 'Im Thread antworten'],
+    ['U', 'Ab dieser Nachricht als ungelesen markieren'],
     ['E', 'Nachricht bearbeiten'],
     ['Entf', 'Nachricht löschen'],
     ['Esc', 'Zurück'],

@@ -3,6 +3,7 @@ export const deThreads = {
   replyInThread: 'Im Thread antworten',
   viewThread: 'Thread anzeigen',
   replies: (count: number) => (count === 1 ? '1 Antwort' : `${count || 'Keine'} Antworten`),
+  lastReply: (when: string) => `Letzte Antwort ${when}`,
   newReplies: (count: number) => `${count} neu`,
   thread: 'Thread',
   threadIn: (title: string) => `${title} (Thread)`,

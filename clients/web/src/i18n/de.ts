@@ -246,6 +246,7 @@ export const de: Strings = {
   plaintextMessage: 'nicht Ende-zu-Ende-verschlüsselt',
   vanishes: 'verschwindet automatisch',
   people: (count) => pluralize(count, 'Person', 'Personen'),
+  memberCount: (count) => `${count} ${count === 1 ? 'Mitglied' : 'Mitglieder'}`,
   online: (count) => `${count} online`,
   notOnServer: 'noch nicht synchronisiert',
   typing: (count) => (count > 1 ? `${count} Personen schreiben…` : 'schreibt…'),
@@ -259,6 +260,7 @@ export const de: Strings = {
     `Um ihn zu verschlüsseln, warte, bis ${name} Parley auf allen Geräten geöffnet hat.`,
   newMessages: (count) =>
     count > 0 ? pluralize(count, 'neue Nachricht', 'neue Nachrichten') : 'Neue Nachrichten',
+  newMark: 'Neu',
   notSentYet: (count) => (count === 1 ? 'Noch nicht gesendet' : `${count} noch nicht gesendet`),
   notLoaded: (count) => pluralize(count, 'Nachricht nicht geladen', 'Nachrichten nicht geladen'),
   showEarlier: (count) =>
@@ -273,17 +275,19 @@ export const de: Strings = {
   brokenMessage: 'Diese Nachricht kann nicht angezeigt werden',
   unknownMessage: 'Diese Nachricht wird in dieser Version nicht unterstützt',
 
-  made: (by, name) =>
+  made: (by, name, isChannel) =>
     name === ''
       ? `${by} ${conjugateHaben(by)} diesen Chat erstellt`
-      : `${by} ${conjugateHaben(by)} die Gruppe „${name}“ erstellt`,
-  groupCreated: 'Dieser Chat wurde erstellt',
-  renamed: (name) => `Die Gruppe heißt jetzt „${name}“`,
-  groupChanged: (field) => {
-    if (field === 'description') return 'Die Gruppenbeschreibung wurde geändert';
-    if (field === 'pictureMediaId') return 'Das Gruppenbild wurde geändert';
-    if (field === 'closed') return 'Dieser Chat wurde geschlossen';
-    return 'Die Chateinstellungen wurden geändert';
+      : `${by} ${conjugateHaben(by)} ${isChannel ? 'den Kanal' : 'die Gruppe'} „${name}“ erstellt`,
+  groupCreated: (isChannel) => `Dieser ${isChannel ? 'Kanal' : 'Chat'} wurde erstellt`,
+  renamed: (name, isChannel) => `${isChannel ? 'Der Kanal' : 'Die Gruppe'} heißt jetzt „${name}“`,
+  groupChanged: (field, isChannel) => {
+    const group = isChannel ? 'Kanal' : 'Gruppen';
+    const chat = isChannel ? 'Kanal' : 'Chat';
+    if (field === 'description') return `Die ${group}beschreibung wurde geändert`;
+    if (field === 'pictureMediaId') return `Das ${group}bild wurde geändert`;
+    if (field === 'closed') return `Dieser ${chat} wurde geschlossen`;
+    return `Die ${chat}einstellungen wurden geändert`;
   },
   more: (count) => `${count} weitere`,
   added: (by, who) =>
@@ -293,7 +297,7 @@ export const de: Strings = {
   joined: (who) =>
     `${formatList(who)} ${conjugate(who, { du: 'bist', one: 'ist', more: 'sind' })} beigetreten`,
   left: (who) =>
-    `${formatList(who)} ${conjugate(who, { du: 'hast', one: 'hat', more: 'haben' })} die Gruppe verlassen`,
+    `${formatList(who)} ${conjugate(who, { du: 'bist', one: 'ist', more: 'sind' })} ausgetreten`,
   removed: (by, who) =>
     by === ''
       ? `${formatList(who)} ${conjugate(who, { du: 'wurdest', one: 'wurde', more: 'wurden' })} entfernt`

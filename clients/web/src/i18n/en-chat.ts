@@ -17,6 +17,9 @@ const formatPossessive = (names: readonly string[]): string => {
   return `${names.slice(0, -1).join(', ')} and ${names.at(-1)}’s`;
 };
 
+const nameGroup = (isChannel: boolean): string => (isChannel ? 'channel' : 'group');
+const nameChat = (isChannel: boolean): string => (isChannel ? 'channel' : 'chat');
+
 export const enChat = {
   views: {
     chats: 'Chats',
@@ -203,6 +206,7 @@ export const enChat = {
   plaintextMessage: 'not end-to-end encrypted',
   vanishes: 'set to disappear',
   people: (count: number) => pluralize(count, 'person', 'people'),
+  memberCount: (count: number) => pluralize(count, 'member', 'members'),
   online: (count: number) => `${count} online`,
   notOnServer: 'not synced yet',
   typing: (count: number) => (count > 1 ? `${count} people are typing…` : 'typing…'),
@@ -215,6 +219,7 @@ export const enChat = {
     `To encrypt it, wait until ${name} has opened Parley on all their devices.`,
   newMessages: (count: number) =>
     count > 0 ? pluralize(count, 'new message', 'new messages') : 'New messages',
+  newMark: 'New',
   notSentYet: (count: number) => (count === 1 ? 'Not sent yet' : `${count} not sent yet`),
   notLoaded: (count: number) => pluralize(count, 'message not loaded', 'messages not loaded'),
   showEarlier: (count: number) => `Show ${pluralize(count, 'earlier message', 'earlier messages')}`,
@@ -229,24 +234,25 @@ export const enChat = {
   unknownMessage: 'This message isn’t supported in this version',
 
   // Group events
-  made: (by: string, name: string) =>
-    name === '' ? `${by} created this chat` : `${by} created the group “${name}”`,
+  made: (by: string, name: string, isChannel: boolean) =>
+    name === '' ? `${by} created this chat` : `${by} created the ${nameGroup(isChannel)} “${name}”`,
   changedVisibility: (by: string, isPublic: boolean) =>
     `${by} made this a ${isPublic ? 'public channel' : 'private group'}`,
-  changedArchive: (by: string, isArchived: boolean) =>
-    `${by} ${isArchived ? '' : 'un'}archived this chat`,
+  changedArchive: (by: string, isArchived: boolean, isChannel: boolean) =>
+    `${by} ${isArchived ? '' : 'un'}archived this ${nameChat(isChannel)}`,
   changedTopic: (by: string, topic: string) =>
     topic === '' ? `${by} cleared the topic` : `${by} set the topic: ${topic}`,
   archivedNotice: 'This chat is archived. An admin can unarchive it in Details.',
   browseChannels: 'Browse channels',
-  groupCreated: 'This chat was created',
-  renamed: (name: string) => `The group was renamed to “${name}”`,
+  groupCreated: (isChannel: boolean) => `This ${nameChat(isChannel)} was created`,
+  renamed: (name: string, isChannel: boolean) =>
+    `The ${nameGroup(isChannel)} was renamed to “${name}”`,
   /** `field` is the server's name for the changed field. */
-  groupChanged: (field: string): string => {
-    if (field === 'description') return 'The group description was updated';
-    if (field === 'pictureMediaId') return 'The group photo was updated';
-    if (field === 'closed') return 'This chat was closed';
-    return 'Chat settings were updated';
+  groupChanged: (field: string, isChannel: boolean): string => {
+    if (field === 'description') return `The ${nameGroup(isChannel)} description was updated`;
+    if (field === 'pictureMediaId') return `The ${nameGroup(isChannel)} photo was updated`;
+    if (field === 'closed') return `This ${nameChat(isChannel)} was closed`;
+    return `${nameChat(isChannel)} settings were updated`;
   },
   more: (count: number) => `${count} more`,
   added: (by: string, who: readonly string[]) =>
@@ -271,6 +277,7 @@ export const enChat = {
   replyInThread: 'Reply in thread',
   viewThread: 'View thread',
   replies: (count: number) => (count === 1 ? '1 reply' : `${count || 'No'} replies`),
+  lastReply: (when: string) => `Last reply ${when}`,
   newReplies: (count: number) => `${count} new`,
   reply: 'Reply',
   forward: 'Forward',

@@ -20,6 +20,7 @@ export const enComposer = {
     duplicate: 'Each option must be different.',
     selectOne: 'Select one',
     selectMany: 'Select one or more',
+    resultsOffline: 'Reconnect to see the results',
     voters: (count: number): string => (count === 0 ? 'No votes yet' : `${count} voted`),
   },
   schedule: {

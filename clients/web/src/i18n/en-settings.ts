@@ -93,6 +93,7 @@ export const enSettings = {
     ['↑ in an empty message', 'Edit your last message'],
     ['R', 'Reply to message'],
     ['T', 'Reply in thread'],
+    ['U', 'Mark as unread from this message'],
     ['E', 'Edit message'],
     ['Delete', 'Delete message'],
     ['Esc', 'Back'],

@@ -253,7 +253,7 @@ export function BlurredPreview({ file }: { file: Attachment }): ReactNode {
 /** Computes an image's display size from the dimensions stored in the message. */
 function computeBoxStyle({ file, isAlone }: Pick<ItemProps, 'file' | 'isAlone'>): CSSProperties {
   const { width = 4, height = 3 } = file;
-  if (!isAlone || width === 0 || height === 0) return { aspectRatio: '1' };
+  if (!isAlone || width === 0 || height === 0) return { aspectRatio: 'var(--tile-ratio, 1)' };
   const ratio = Math.min(3, Math.max(1 / 2.5, width / height));
   const inlineSize = Math.max(SIDE_MIN, Math.min(width, SIDE_MAX, SIDE_MAX * ratio));
   return { aspectRatio: String(ratio), inlineSize: `${Math.round(inlineSize)}px` };

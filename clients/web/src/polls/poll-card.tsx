@@ -39,7 +39,8 @@ export function PollCard({ row, poll, isActive }: PollCardProps): ReactNode {
   const canVote = !useIsReadOnly() && canVoteIn(info) && isOffered;
   const [showsVoters, setShowsVoters] = useState(false);
   const [latest, setLatest] = useState(-1);
-  const reactors = useReactors(conversation, row);
+  const isLive = useStore(client.connection).phase === 'live';
+  const reactors = useReactors(conversation, row, isLive);
   const own = row.reactions.filter(({ me }) => me).map(({ emoji }) => emoji);
   // While a changed vote is in flight, the row still has the previous vote as well.
   const isChanging = row.change !== undefined && poll.multiple !== true && latest >= 0;
@@ -89,7 +90,7 @@ export function PollCard({ row, poll, isActive }: PollCardProps): ReactNode {
         disabled={total === 0}
         onClick={() => setShowsVoters(!showsVoters)}
       >
-        {reactors ? text.voters(total) : strings.loading}
+        {reactors ? text.voters(total) : isLive ? strings.loading : text.resultsOffline}
       </button>
     </div>
   );
@@ -114,8 +115,8 @@ function VoterName({ userId }: { userId: string }): ReactNode {
 function useReactors(
   conversation: Conversation,
   { key, reactions }: MessageRow,
+  isLive: boolean,
 ): readonly Reactor[] | undefined {
-  const isLive = useStore(useClient().connection).phase === 'live';
   const [loaded, setLoaded] = useState<
     { source: unknown; reactors: readonly Reactor[] } | undefined
   >(reactions.length === 0 ? { source: reactions, reactors: [] } : undefined);

@@ -1,5 +1,6 @@
 /** The line below a message that summarizes its thread, or links a reply to its thread. */
 import type { MessageRow } from '@parley/sdk';
+import { useStore } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { openThreadPanel } from '../chat/route.ts';
@@ -7,6 +8,7 @@ import { useTimes } from '../chat/use-times.tsx';
 import { useName } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { useConversationScope } from '../media/files.tsx';
+import { useUserData } from '../user-data/slots.tsx';
 
 const AVATARS_MAX = 3;
 
@@ -14,7 +16,7 @@ export function ThreadLink({ row, isActive }: { row: MessageRow; isActive: boole
   const { conversationId, timeline } = useConversationScope();
   const { formatShort } = useTimes();
   const { threadRoot, sequence = 0, thread = {} } = row;
-  const { replyCount = 0, unreadCount = 0 } = thread;
+  const { replyCount = 0 } = thread;
   if (timeline.threadRoot === sequence)
     return <p className="thread-divider">{strings.replies(replyCount)}</p>;
   if (timeline.threadRoot !== undefined)
@@ -33,10 +35,25 @@ export function ThreadLink({ row, isActive }: { row: MessageRow; isActive: boole
         <Participant key={id} id={id} />
       ))}
       <b>{threadRoot ? strings.viewThread : strings.replies(replyCount)}</b>
-      {unreadCount > 0 && <span className="badge">{strings.newReplies(unreadCount)}</span>}
-      {thread.lastTimeMs !== undefined && <time>{formatShort(thread.lastTimeMs)}</time>}
+      <UnreadReplies conversationId={conversationId} root={sequence} thread={thread} />
+      {thread.lastTimeMs !== undefined && (
+        <time className="clip">{strings.lastReply(formatShort(thread.lastTimeMs))}</time>
+      )}
     </button>
   );
+}
+
+interface UnreadRepliesProps {
+  readonly conversationId: string;
+  readonly root: number;
+  readonly thread: NonNullable<MessageRow['thread']>;
+}
+
+function UnreadReplies({ conversationId, root, thread }: UnreadRepliesProps): ReactNode {
+  const marks = useUserData()?.data.unread;
+  useStore(marks);
+  const count = marks?.countReplies(conversationId, root, thread) ?? thread.unreadCount ?? 0;
+  return count > 0 && <span className="badge">{strings.newReplies(count)}</span>;
 }
 
 function Participant({ id }: { id: string }): ReactNode {

@@ -1,6 +1,7 @@
 /** Dividers between the rows of a timeline. */
 import type { HoleRow, Timeline } from '@parley/sdk';
 import { type ReactNode, useEffect, useState } from 'react';
+import { useLayout } from '../chat/layout.ts';
 import { useTimes } from '../chat/use-times.tsx';
 import { strings } from '../i18n/strings.ts';
 import type { FeedItemProps } from './message-row.tsx';
@@ -17,7 +18,7 @@ export function DayDivider({ timeMs }: { timeMs: number }): ReactNode {
 export function UnreadDivider({ count }: { count: number }): ReactNode {
   return (
     <div className="mark mark-new">
-      <span>{strings.newMessages(count)}</span>
+      <span>{useLayout() === 'workspace' ? strings.newMark : strings.newMessages(count)}</span>
     </div>
   );
 }

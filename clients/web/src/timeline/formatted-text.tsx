@@ -1,15 +1,17 @@
 /** Renders a message's text with formatting, links and mentions. Text is never converted to HTML. */
 import type { Text } from '@parley/sdk';
-import { useClient, useMe } from '@parley/sdk/react';
+import { useMe } from '@parley/sdk/react';
 import { Fragment, type ReactNode, useMemo, useState } from 'react';
 import { createPortal } from 'react-dom';
 import { Icon } from '../art/icons.tsx';
+import { useLayout } from '../chat/layout.ts';
 import { lazyModule } from '../chat/lazy-module.ts';
 import { UserGroupSheet } from '../chat/lazy-screens.tsx';
 import { openConversation } from '../chat/route.ts';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { EmojiText } from '../emoji/lazy-emoji.tsx';
 import { type Block, isListItem, toBlocks, type Segment } from '../markup/blocks.ts';
+import { ProfileButton } from '../people/profile-button.tsx';
 import { useCopy } from '../status/toasts.tsx';
 import { strings } from '../i18n/strings.ts';
 import { MentionName } from './inline-text.tsx';
@@ -224,9 +226,8 @@ function GroupMention({ piece, isActive }: PieceProps): ReactNode {
   );
 }
 
-/** A mention of a user opens the direct conversation with that user. */
+/** A mention of a user opens that user's profile card. */
 function Mention({ piece, isActive }: PieceProps): ReactNode {
-  const client = useClient();
   const me = useMe();
   const userId = piece.mentions ?? 'all';
   const props = {
@@ -234,16 +235,8 @@ function Mention({ piece, isActive }: PieceProps): ReactNode {
     'data-me': userId === 'all' || userId === me.userId,
     children: <MentionName userId={userId} written={piece.text} />,
   };
-  if (userId === 'all' || me.kind === 'guest' || piece.href !== undefined)
-    return <span {...props} />;
-  return (
-    <button
-      {...props}
-      type="button"
-      tabIndex={isActive ? 0 : -1}
-      onClick={() => openConversation(client.direct(userId).id)}
-    />
-  );
+  if (userId === 'all' || piece.href !== undefined) return <span {...props} />;
+  return <ProfileButton {...props} userId={userId} tabIndex={isActive ? 0 : -1} />;
 }
 
 const useHighlighter = lazyModule(() => import('./highlight.tsx'));
@@ -263,7 +256,8 @@ function CodeBlock({ text, language, isActive }: CodeBlockProps): ReactNode {
   const copy = useCopy();
   return (
     <div className="code" dir="ltr">
-      <pre>
+      {/* The arrow keys scroll long lines, which wrap in the messenger layout. */}
+      <pre tabIndex={useLayout() === 'workspace' ? 0 : undefined}>
         <code>{code}</code>
       </pre>
       <button

@@ -1,13 +1,16 @@
-/** The most common actions for the message under the pointer. Keyboard users find the same actions in its menu. */
+/** The most common actions for the message under the pointer or, in the workspace layout, the focused message. */
 import type { Conversation, MessageRow } from '@parley/sdk';
 import { type MouseEvent, type ReactNode, useLayoutEffect, useRef } from 'react';
 import { Icon, type IconName } from '../art/icons.tsx';
+import { useLayout } from '../chat/layout.ts';
 import type { MenuAnchor } from '../chat/menu.ts';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { useIsReadOnly } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
-import { hasReacted, QUICK_REACTIONS } from './reactions.tsx';
+import { MessageSlot } from '../user-data/slots.tsx';
+import { hasReacted, useQuickReactions } from './reactions.tsx';
 import type { Action } from './row-actions.ts';
+import './hover-bar.css';
 
 export interface HoverBarActions {
   readonly conversation: Conversation;
@@ -19,17 +22,24 @@ export interface HoverBarActions {
 interface HoverBarProps extends HoverBarActions {
   readonly row: MessageRow;
   readonly bubble: HTMLElement;
+  /** If true, Tab reaches the buttons. */
+  readonly hasFocus: boolean;
 }
 
 /** The menu actions that also have a button in the bar. */
 const BAR_ACTIONS: ReadonlySet<string> = new Set(['reply', 'thread']);
 
-export function HoverBar({ row, bubble, ...props }: HoverBarProps): ReactNode {
+export function HoverBar({ row, bubble, hasFocus, ...props }: HoverBarProps): ReactNode {
   const bar = useRef<HTMLDivElement>(null);
   const isReadOnly = useIsReadOnly();
   const canReact = useHasFeature()('reactions') && !isReadOnly && row.sequence !== undefined;
+  const isWorkspace = useLayout() === 'workspace';
+  const quickReactions = useQuickReactions();
+  const tabIndex = hasFocus ? 0 : -1;
+  const actions = props.listActions(row).filter(({ does }) => BAR_ACTIONS.has(does));
   // The bar covers nothing when it is beside the bubble. It moves above the bubble only if it does not fit there.
   useLayoutEffect(() => {
+    if (isWorkspace) return;
     const rowWidth = bubble.parentElement?.offsetWidth ?? 0;
     const space = Math.max(bubble.offsetLeft, rowWidth - bubble.offsetLeft - bubble.offsetWidth);
     bar.current?.toggleAttribute('data-above', space < bar.current.offsetWidth);
@@ -44,30 +54,49 @@ export function HoverBar({ row, bubble, ...props }: HoverBarProps): ReactNode {
       className="hover-bar"
       // The bar disappears when the pointer leaves, so it must not take the focus.
       onMouseDown={(e) => e.preventDefault()}
+      // A picker or menu returns the focus to the row, because the bar may be gone by then.
+      onClickCapture={() => hasFocus && bubble.parentElement?.focus({ preventScroll: true })}
       onContextMenu={openMenu}
     >
       {canReact &&
-        QUICK_REACTIONS.slice(0, 3).map((emoji) => (
-          <button
-            type="button"
-            key={emoji}
-            tabIndex={-1}
-            data-emoji={emoji}
-            aria-label={strings.reactWith(emoji)}
-            aria-pressed={hasReacted(row, emoji)}
-            onClick={() => props.conversation.react(row.key, emoji, !hasReacted(row, emoji))}
-          />
-        ))}
+        quickReactions
+          .slice(0, 3)
+          .map((emoji) => (
+            <button
+              type="button"
+              key={emoji}
+              tabIndex={tabIndex}
+              data-emoji={emoji}
+              aria-label={strings.reactWith(emoji)}
+              aria-pressed={hasReacted(row, emoji)}
+              onClick={() => props.conversation.react(row.key, emoji, !hasReacted(row, emoji))}
+            />
+          ))}
       {canReact && (
-        <BarButton icon="smile" label={strings.addReaction} run={() => props.pickEmoji(row.key)} />
+        <BarButton
+          tabIndex={tabIndex}
+          icon="smile"
+          label={strings.addReaction}
+          run={() => props.pickEmoji(row.key)}
+        />
       )}
-      {props
-        .listActions(row)
-        .filter(({ does }) => BAR_ACTIONS.has(does))
-        .map((action) => (
-          <BarButton key={action.does} {...action} />
-        ))}
-      <BarButton icon="more" label={strings.moreMessageActions} run={openMenu} />
+      {actions.slice(isWorkspace ? -1 : 0).map((action) => (
+        <BarButton key={action.does} {...action} tabIndex={tabIndex} />
+      ))}
+      {isWorkspace && (
+        <MessageSlot
+          name="SaveButton"
+          conversationId={props.conversation.id}
+          sequence={row.sequence}
+          tabIndex={tabIndex}
+        />
+      )}
+      <BarButton
+        tabIndex={tabIndex}
+        icon="more"
+        label={strings.moreMessageActions}
+        run={openMenu}
+      />
     </div>
   );
 }
@@ -75,12 +104,13 @@ export function HoverBar({ row, bubble, ...props }: HoverBarProps): ReactNode {
 interface BarButtonProps {
   readonly icon: IconName;
   readonly label: string;
+  readonly tabIndex: number;
   readonly run: (e: MouseEvent) => void;
 }
 
-function BarButton({ icon, label, run }: BarButtonProps): ReactNode {
+function BarButton({ icon, label, tabIndex, run }: BarButtonProps): ReactNode {
   return (
-    <button type="button" tabIndex={-1} title={label} aria-label={label} onClick={run}>
+    <button type="button" tabIndex={tabIndex} title={label} aria-label={label} onClick={run}>
       <Icon name={icon} size={18} />
     </button>
   );

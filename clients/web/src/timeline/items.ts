@@ -3,7 +3,7 @@
  * unsent row) and runs. A run is a group of rows from the same sender on the same day, each less than five minutes
  * after the previous one.
  */
-import type { MessageRow, Row, SendState, Store } from '@parley/sdk';
+import type { MessageRow, Row, SendState, Store, TimelineState } from '@parley/sdk';
 
 export type Item =
   | { readonly is: 'day'; readonly key: string; readonly timeMs: number }
@@ -17,7 +17,12 @@ export interface RunPosition {
   readonly last: boolean;
 }
 
-export interface ItemOptions {
+export interface MarkedState extends TimelineState {
+  /** The message that the user marked as unread. The divider goes above it even if it could not be unread otherwise. */
+  readonly markedFrom?: number | undefined;
+}
+
+export interface ItemOptions extends Pick<MarkedState, 'markedFrom'> {
   /** The sequence number of the row below the unread divider. Absent if there is no divider. */
   readonly newFrom?: number | undefined;
   /** The count shown on the unsent divider, or 0 if there is no such divider. */
@@ -49,7 +54,7 @@ export function buildItems(rows: readonly Row[], options: ItemOptions): Item[] {
       day = rowDay;
       isMarked = true;
     }
-    if (!hasNew && startsUnread(row, options.newFrom ?? 0)) {
+    if (!hasNew && startsUnread(row, options.newFrom ?? 0, options.markedFrom)) {
       items.push({ is: 'new', key: 'new' });
       hasNew = isMarked = true;
     }
@@ -92,8 +97,9 @@ export function isPending(row: Row): boolean {
 }
 
 /** Whether the unread divider goes above this row. Service rows, imported messages and the user's own are never unread. */
-export function startsUnread(row: Row, newFrom: number): boolean {
+export function startsUnread(row: Row, newFrom: number, markedFrom?: number): boolean {
   if (row.is === 'hole') return row.before > newFrom;
+  if (markedFrom !== undefined && row.sequence === markedFrom) return true;
   if (row.is === 'service' || (row.is === 'message' && (row.mine || row.content?.origin)))
     return false;
   return row.sequence !== undefined && row.sequence >= newFrom;

@@ -1,6 +1,7 @@
 /**
  * A message in the timeline. All rows share one roving tab stop. The time and status are shown in fixed-width boxes at
- * the end of the bubble, so that receipts and check marks never change the row's height.
+ * the end of the bubble, so that receipts and check marks never change the row's height. The workspace layout shows the
+ * time beside the sender's name instead.
  */
 import {
   findVotedOption,
@@ -10,17 +11,15 @@ import {
   SYSTEM_USER_ID,
 } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
-import { type CSSProperties, memo, type MouseEvent, type ReactNode, useState } from 'react';
-import { BotBadge } from '../art/bot-badge.tsx';
-import { FlagAvatar } from '../art/flag.tsx';
+import { memo, type MouseEvent, type ReactNode, use, useState } from 'react';
 import { Icon, Tick } from '../art/icons.tsx';
 import type { MenuAnchor } from '../chat/menu.ts';
+import { useLayout } from '../chat/layout.ts';
 import { lazyModule } from '../chat/lazy-module.ts';
 import { useDistinctName } from '../chat/duplicate-names.tsx';
 import { useHasFeature } from '../chat/use-feature.ts';
-import { useIsReadOnly, useName } from '../chat/use-title.ts';
+import { useIsReadOnly } from '../chat/use-title.ts';
 import { useTimes } from '../chat/use-times.tsx';
-import { deriveFlag } from '../art/flag-pattern.ts';
 import { EmojiText } from '../emoji/lazy-emoji.tsx';
 import { Attachments } from '../media/attachments.tsx';
 import { LinkPreview } from '../media/link-preview.tsx';
@@ -34,6 +33,8 @@ import { FormattedText } from './formatted-text.tsx';
 import type { RunPosition } from './items.ts';
 import { QuoteText } from './inline-text.tsx';
 import { getRowText, useSpokenText } from './row-text.ts';
+import { Byline, getHueStyle, SenderAvatar, SenderName } from './sender.tsx';
+import { LinkContext } from './text-link.tsx';
 import { writtenMentions } from './written-mentions.ts';
 
 export interface FeedItemProps {
@@ -44,8 +45,6 @@ export interface FeedItemProps {
 export interface RowActions {
   readonly conversationId: string;
   readonly openMenu: (key: string, near: MenuAnchor) => void;
-  /** Opens the direct conversation with a user. */
-  readonly openDirect: (userId: string) => void;
   /** Jumps to the message that a reply quotes. */
   readonly jumpToQuoted: (sequence: number) => void;
   readonly react: (key: string, emoji: string, isOn: boolean) => void;
@@ -58,8 +57,9 @@ interface MessageProps extends FeedItemProps {
   readonly isGroup: boolean;
   /** True if the conversation is encrypted but this message is not. */
   readonly isPlaintext: boolean;
-  readonly hue: number | undefined;
-  readonly quotedHue: number | undefined;
+  readonly isPinned: boolean;
+  /** False if only pending and failed messages show their status. */
+  readonly showsReceipts: boolean;
   readonly actions: RowActions;
 }
 
@@ -77,11 +77,14 @@ export const MessageArticle = memo(function MessageArticle(props: MessageProps):
   const [isFresh] = useState(row.sequence === undefined);
   const hasHint = !row.deleted && (isUndecrypted(state) || writtenMentions.has(row.key));
   const hints = useHints(hasHint);
+  const isWorkspace = useLayout() === 'workspace';
+  const hasByline = isWorkspace && run.first;
   const label = [
     row.mine ? strings.youName : name,
     useSpokenText(row, useClient()),
     row.edited && !row.deleted ? strings.edited : '',
     isDisappearing(row) ? strings.vanishes : '',
+    props.isPinned ? strings.pinned : '',
     props.isPlaintext ? strings.plaintextMessage : '',
     time,
     state === undefined || failure?.isSend ? '' : strings.states[state.is],
@@ -90,7 +93,7 @@ export const MessageArticle = memo(function MessageArticle(props: MessageProps):
   return (
     <article
       className={getRowClass(props, isFresh)}
-      style={{ '--hue': `var(--dye-${props.hue ?? deriveFlag(row.sender).hue})` } as CSSProperties}
+      style={getHueStyle(row.sender)}
       data-key={row.key}
       data-sequence={row.sequence}
       data-state={state?.is}
@@ -101,15 +104,22 @@ export const MessageArticle = memo(function MessageArticle(props: MessageProps):
       aria-setsize={props.setSize}
       onContextMenu={(e) => openMenuAt(e, props)}
     >
-      {props.isGroup && !row.mine && run.last && <SenderFlag userId={row.sender} hue={props.hue} />}
+      {(isWorkspace ? run.first : props.isGroup && !row.mine && run.last) && (
+        <SenderAvatar userId={row.sender} />
+      )}
       <div className="bubble">
-        <MessageHeader {...props} name={name} />
-        <Attachments row={row} state={state} isActive={props.isActive} />
-        <LinkPreview row={row} isActive={props.isActive} />
-        <div className="flow" dir="auto">
-          <MessageBody row={row} isActive={props.isActive} />
-          <Meta {...props} time={time} tick={failure === undefined ? state?.is : 'FAILED'} />
-        </div>
+        {hasByline && (
+          <Byline userId={row.sender} name={name} time={time} isActive={props.isActive} />
+        )}
+        {!isWorkspace && run.first && !row.mine && <BubbleSender {...props} name={name} />}
+        <MessageOrigin {...props} />
+        <MessageContent {...props} state={state}>
+          <Meta
+            {...props}
+            time={hasByline ? undefined : time}
+            tick={getTick(state, failure, props.showsReceipts)}
+          />
+        </MessageContent>
         {row.content?.buttons !== undefined && (
           <Buttons row={row} isActive={props.isActive} press={actions.press} />
         )}
@@ -136,6 +146,15 @@ const useHints = lazyModule(
   async () => (await Promise.all([import('./sender-hints.tsx'), loadRareStrings()]))[0],
 );
 
+function getTick(
+  state: SendState | undefined,
+  failure: Failure | undefined,
+  showsReceipts: boolean,
+): SendState['is'] | undefined {
+  if (failure !== undefined) return 'FAILED';
+  return showsReceipts || state?.is === 'SENDING' ? state?.is : undefined;
+}
+
 function isUndecrypted(state: SendState | undefined): boolean {
   return state !== undefined && 'undecrypted' in state;
 }
@@ -147,38 +166,23 @@ function openMenuAt(e: MouseEvent<HTMLElement>, { row, actions }: MessageProps):
   actions.openMenu(row.key, isKey ? e.currentTarget : { x: e.clientX, y: e.clientY });
 }
 
-/** Take the initials from the name alone, without the suffix that distinguishes users with the same name. */
-function SenderFlag({ userId, hue }: { userId: string; hue: number | undefined }): ReactNode {
-  return <FlagAvatar id={userId} name={useName(userId)} size="small" {...hueProp(hue)} />;
+/** Without a visible name, a system message in a DM would appear to come from the other user. */
+function BubbleSender(props: MessageProps & { readonly name: string }): ReactNode {
+  const { row, name, isActive } = props;
+  if (props.isGroup || row.sender === SYSTEM_USER_ID)
+    return <SenderName userId={row.sender} name={name} isActive={isActive} />;
+  return (
+    <div className="sr-only">
+      <bdi>{name}</bdi>
+    </div>
+  );
 }
 
-/** Shows the sender, and the message being replied to or forwarded. */
-function MessageHeader(props: MessageProps & { readonly name: string }): ReactNode {
-  const { row } = props;
+/** Shows the message being replied to or forwarded. */
+function MessageOrigin({ row, isActive, actions }: MessageProps): ReactNode {
   const author = useDistinctName(row.content?.forwardUserId);
-  const sender = useStore(useClient().people.get(row.sender));
-  // Without a visible name, a system message in a DM would appear to come from the other user.
-  const isSystem = row.sender === SYSTEM_USER_ID;
   return (
     <>
-      {props.run.first && !row.mine && (!props.isGroup || isSystem) && (
-        <div className={isSystem ? 'speaker' : 'sr-only'}>
-          <bdi>{props.name}</bdi>
-        </div>
-      )}
-      {props.run.first && !row.mine && props.isGroup && !isSystem && (
-        <button
-          type="button"
-          className="speaker"
-          title={strings.writeTo(props.name)}
-          tabIndex={props.isActive ? 0 : -1}
-          onClick={() => props.actions.openDirect(row.sender)}
-        >
-          <bdi>{props.name}</bdi>
-          <BotBadge user={sender} />
-          {sender?.kind === 'guest' && <span className="bot-mark">{strings.guestBadge}</span>}
-        </button>
-      )}
       {row.content?.forwardOf !== undefined && (
         <div className="forwarded">
           <Icon name="forward" size={14} />
@@ -186,13 +190,41 @@ function MessageHeader(props: MessageProps & { readonly name: string }): ReactNo
         </div>
       )}
       {row.quote !== undefined && !row.deleted && (
-        <ReplyQuote
-          quote={row.quote}
-          hue={props.quotedHue}
-          isActive={props.isActive}
-          open={props.actions.jumpToQuoted}
-        />
+        <ReplyQuote quote={row.quote} isActive={isActive} open={actions.jumpToQuoted} />
       )}
+    </>
+  );
+}
+
+const useLinkedQuote = lazyModule(() => import('./linked-quote.tsx'));
+
+interface ContentProps extends MessageProps {
+  readonly state: SendState | undefined;
+  /** The time and status. */
+  readonly children: ReactNode;
+}
+
+/** A bubble ends with its text, so that the time can follow it. The workspace layout starts with the text. */
+function MessageContent({ row, state, isActive, children }: ContentProps): ReactNode {
+  const { text, card } = row.content ?? {};
+  const resolve = use(LinkContext);
+  const mayLinkMessage =
+    text?.body.includes('/#/') === true || text?.entities?.some(({ url }) => url?.includes('/#/'));
+  const linked = useLinkedQuote(mayLinkMessage === true);
+  const isTextFirst = useLayout() === 'workspace';
+  const flow = (
+    <div className="flow" dir="auto">
+      <MessageBody row={row} isActive={isActive} />
+      {children}
+    </div>
+  );
+  return (
+    <>
+      {isTextFirst && flow}
+      <Attachments row={row} state={state} isActive={isActive} />
+      {!resolve(card?.url ?? '') && <LinkPreview row={row} isActive={isActive} />}
+      {linked && text && mayLinkMessage && <linked.LinkedQuote text={text} isActive={isActive} />}
+      {!isTextFirst && flow}
     </>
   );
 }
@@ -200,12 +232,13 @@ function MessageHeader(props: MessageProps & { readonly name: string }): ReactNo
 interface MetaProps {
   readonly actions: RowActions;
   readonly row: MessageRow;
-  readonly time: string;
+  readonly time: string | undefined;
   readonly isPlaintext: boolean;
+  readonly isPinned: boolean;
   readonly tick: SendState['is'] | undefined;
 }
 
-function Meta({ row, actions, time, isPlaintext, tick }: MetaProps): ReactNode {
+function Meta({ row, actions, time, isPlaintext, isPinned, tick }: MetaProps): ReactNode {
   return (
     <span className="meta" dir="ltr">
       <MessageSlot
@@ -213,6 +246,11 @@ function Meta({ row, actions, time, isPlaintext, tick }: MetaProps): ReactNode {
         conversationId={actions.conversationId}
         sequence={row.sequence}
       />
+      {isPinned && (
+        <span className="pinned-mark" title={strings.pinned}>
+          <Icon name="pin" size={12} />
+        </span>
+      )}
       {row.edited && !row.deleted && <span className="edited">{strings.edited}</span>}
       {isDisappearing(row) && (
         <span className="vanishes" title={strings.vanishes}>
@@ -224,7 +262,7 @@ function Meta({ row, actions, time, isPlaintext, tick }: MetaProps): ReactNode {
           <Icon name="unlocked" size={12} />
         </span>
       )}
-      <span className="at">{time}</span>
+      {time !== undefined && <span className="at">{time}</span>}
       {tick !== undefined && <Tick is={tick} />}
     </span>
   );
@@ -232,10 +270,6 @@ function Meta({ row, actions, time, isPlaintext, tick }: MetaProps): ReactNode {
 
 function isDisappearing({ content }: MessageRow): boolean {
   return (content?.expireAfterMs ?? 0) > 0;
-}
-
-function hueProp(hue: number | undefined): { readonly hue?: number } {
-  return hue === undefined ? {} : { hue };
 }
 
 /** A poll shows its own votes. */
@@ -270,20 +304,18 @@ function isBigEmoji(row: MessageRow): boolean {
 
 interface ReplyQuoteProps {
   readonly quote: Quote;
-  readonly hue: number | undefined;
   readonly isActive: boolean;
   readonly open: (sequence: number) => void;
 }
 
-function ReplyQuote({ quote, isActive, open, ...props }: ReplyQuoteProps): ReactNode {
+function ReplyQuote({ quote, isActive, open }: ReplyQuoteProps): ReactNode {
   const me = useClient().me.get().userId;
   const name = useDistinctName(quote.sender);
-  const hue = props.hue ?? (quote.sender === undefined ? 0 : deriveFlag(quote.sender).hue);
   return (
     <button
       type="button"
       className="quoted"
-      style={{ '--hue': `var(--dye-${hue})` } as CSSProperties}
+      style={getHueStyle(quote.sender)}
       tabIndex={isActive ? 0 : -1}
       onClick={() => open(quote.sequence)}
     >
@@ -305,6 +337,7 @@ interface ReactionsProps {
 function Reactions({ row, isActive, react }: ReactionsProps): ReactNode {
   const isReadOnly = useIsReadOnly();
   const isOffered = useHasFeature()('reactions');
+  const countMin = useLayout() === 'workspace' ? 1 : 2;
   return (
     <div className="reactions" role="group" aria-label={strings.reactions}>
       {getChips(row).map(({ emoji, count = 1, me = false }) => (
@@ -319,7 +352,7 @@ function Reactions({ row, isActive, react }: ReactionsProps): ReactNode {
           onClick={() => react(row.key, emoji, !me)}
         >
           <EmojiText text={emoji} />
-          {count > 1 && <span>{count}</span>}
+          {count >= countMin && <span>{count}</span>}
         </button>
       ))}
     </div>

@@ -2,10 +2,18 @@
 import type { MessageRow } from '@parley/sdk';
 import type { ReactNode } from 'react';
 import { Icon } from '../art/icons.tsx';
+import { useLayout } from '../chat/layout.ts';
 import { chooseReactionForm } from '../text/emoji-forms.ts';
 import { strings } from '../i18n/strings.ts';
 
-export const QUICK_REACTIONS = ['👍', '❤️', '😂', '🎉', '😮', '😢'];
+const QUICK_REACTIONS = {
+  workspace: ['👀', '✅', '👍', '🎉', '❤️', '😂'],
+  messenger: ['👍', '❤️', '😂', '🎉', '😮', '😢'],
+};
+
+export function useQuickReactions(): readonly string[] {
+  return QUICK_REACTIONS[useLayout()];
+}
 
 export function hasReacted(row: MessageRow, emoji: string): boolean {
   const form = chooseReactionForm(emoji, row.reactions);
@@ -21,7 +29,7 @@ interface QuickReactionsProps {
 export function QuickReactions({ row, react, onMore }: QuickReactionsProps): ReactNode {
   return (
     <div className="quick" role="group" aria-label={strings.react}>
-      {QUICK_REACTIONS.map((emoji) => (
+      {useQuickReactions().map((emoji) => (
         <button
           type="button"
           role="menuitemcheckbox"

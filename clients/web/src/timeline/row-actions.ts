@@ -15,6 +15,7 @@ export interface Action {
     | 'forward'
     | 'edit'
     | 'copy'
+    | 'unread'
     | 'pin'
     | 'report'
     | 'delete'
@@ -31,6 +32,8 @@ export interface ActionContext {
   readonly me: Pick<User, 'role'>;
   readonly edit: (key: string) => void;
   readonly reply: (key: string) => void;
+  /** Undefined if the server or this tab cannot mark messages as unread. */
+  readonly markUnread: ((key: string) => void) | undefined;
   readonly isReadOnly: boolean;
   readonly confirmDelete: () => void;
   /** Prompts for the destination. */
@@ -56,8 +59,16 @@ export function getActions(row: MessageRow, context: ActionContext): Action[] {
     ...unsettled,
     ...(isOnServer ? getShareActions(row, context) : []),
     copy,
+    ...(isOnServer ? getUnreadActions(row, context) : []),
     ...getModifyActions(row, context),
   ];
+}
+
+/** In a thread, only replies can be unread. */
+function getUnreadActions(row: MessageRow, { conversation, markUnread }: ActionContext): Action[] {
+  if (markUnread === undefined || row.sequence === conversation.threadRoot) return [];
+  const run = (): void => markUnread(row.key);
+  return [{ does: 'unread', label: strings.markUnread, icon: 'unread', keys: 'U', run }];
 }
 
 /** Returns the actions that create a new message based on this one. */

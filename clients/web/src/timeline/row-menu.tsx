@@ -48,6 +48,7 @@ interface RowMenuProps {
   readonly rows: readonly Row[];
   readonly edit: (key: string) => void;
   readonly reply: (key: string) => void;
+  readonly markUnread: ((key: string) => void) | undefined;
 }
 
 const useShortcuts = lazyModule(

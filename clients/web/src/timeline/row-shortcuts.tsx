@@ -2,6 +2,7 @@
 import type { MessageRow, Row } from '@parley/sdk';
 import { type ReactNode, type RefObject, useEffect, useEffectEvent, useState } from 'react';
 import { createPortal } from 'react-dom';
+import { useLayout } from '../chat/layout.ts';
 import { HoverBar, type HoverBarActions } from './hover-bar.tsx';
 import { ReactionTooltip } from './reaction-tooltip.tsx';
 import { watchSwipes } from './swipe.ts';
@@ -14,6 +15,7 @@ interface RowShortcutsProps extends HoverBarActions {
 
 export function RowShortcuts({ menu, rows, ...actions }: RowShortcutsProps): ReactNode {
   const [bubble, setBubble] = useState<HTMLElement | null>();
+  const focused = useFocusedBubble(menu);
   const [chip, setChip] = useState<HTMLElement | null>();
   const findRow = (node: Element | null | undefined): MessageRow | undefined => {
     const key = node?.closest<HTMLElement>('[data-key]')?.dataset['key'];
@@ -45,14 +47,16 @@ export function RowShortcuts({ menu, rows, ...actions }: RowShortcutsProps): Rea
     watchSwipes(timeline, (node) => findReply(node), listeners.signal);
     return () => listeners.abort();
   }, [menu]);
-  const [hovered, reacted] = [findRow(bubble), findRow(chip)];
+  const reacted = findRow(chip);
   const reaction = reacted?.reactions.find(({ emoji }) => emoji === chip?.dataset['reaction']);
   return (
     <>
-      {bubble &&
-        hovered &&
-        !hovered.deleted &&
-        createPortal(<HoverBar {...actions} row={hovered} bubble={bubble} />, bubble)}
+      {[...new Set([focused, bubble])].map((node) => {
+        const row = findRow(node);
+        if (!node || !row || row.deleted) return null;
+        const bar = <HoverBar {...actions} row={row} bubble={node} hasFocus={node === focused} />;
+        return createPortal(bar, node, row.key);
+      })}
       {chip && reaction && (
         <ReactionTooltip
           key={`${reacted?.key} ${reaction.emoji}`}
@@ -64,4 +68,27 @@ export function RowShortcuts({ menu, rows, ...actions }: RowShortcutsProps): Rea
       )}
     </>
   );
+}
+
+/** Returns the bubble of the row that contains the keyboard focus, in the workspace layout. */
+function useFocusedBubble(menu: RefObject<HTMLElement | null>): HTMLElement | null | undefined {
+  const isEnabled = useLayout() === 'workspace';
+  const [bubble, setBubble] = useState<HTMLElement | null>();
+  useEffect(() => {
+    const timeline = menu.current?.parentElement;
+    if (!timeline || !isEnabled) return;
+    const listeners = new AbortController();
+    const options = { signal: listeners.signal };
+    const enter = (): void => {
+      const row = timeline.querySelector(':focus-visible')?.closest('.row');
+      setBubble(row?.querySelector<HTMLElement>('.bubble'));
+    };
+    const leave = ({ relatedTarget }: FocusEvent): void => {
+      if (!(relatedTarget instanceof Node && timeline.contains(relatedTarget))) setBubble(null);
+    };
+    timeline.addEventListener('focusin', enter, options);
+    timeline.addEventListener('focusout', leave, options);
+    return () => listeners.abort();
+  }, [menu, isEnabled]);
+  return isEnabled ? bubble : undefined;
 }

@@ -12,11 +12,12 @@ import { NAMES_MAX as NAMED_MAX, formatServiceRow, getNamedUsers } from './servi
 
 interface ServiceProps extends FeedItemProps {
   readonly row: ServiceRow;
+  readonly isChannel: boolean;
 }
 
 export const ServiceArticle = memo(function ServiceArticle(props: ServiceProps): ReactNode {
   const { row } = props;
-  const text = formatServiceRow(row, useNames(getNamedUsers(row)));
+  const text = formatServiceRow(row, useNames(getNamedUsers(row)), props.isChannel);
   const { changed = [], added = [] } = row.secured ?? {};
   return (
     <article

@@ -25,6 +25,20 @@ describe('service rows', () => {
     );
   });
 
+  it('call a channel a channel', () => {
+    const text = (more: Partial<ServiceRow>): string => formatServiceRow(row(more), getName, true);
+    assert.equal(
+      text({ created: { name: 'sales', by: 'a', users: ['a'] } }),
+      'A created the channel “sales”',
+    );
+    assert.equal(
+      text({ update: { fields: ['name'], name: 'deals' } }),
+      'The channel was renamed to “deals”',
+    );
+    for (const field of ['description', 'pictureMediaId', 'closed', 'settings'])
+      assert.match(text({ update: { fields: [field] } }), /channel/i);
+  });
+
   it('describe additions, removals, departures and role changes', () => {
     const text = (member: ServiceRow['member']): string =>
       formatServiceRow(row(member === undefined ? {} : { member }), getName);

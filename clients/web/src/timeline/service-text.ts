@@ -3,8 +3,12 @@ import { type MemberChange, type ServiceRow, SYSTEM_USER_ID } from '@parley/sdk'
 import { strings } from '../i18n/strings.ts';
 import { formatTimer } from '../text/message-timer.ts';
 
-export function formatServiceRow(row: ServiceRow, nameOf: (userId: string) => string): string {
-  return capitalize(buildSentence(row, nameOf));
+export function formatServiceRow(
+  row: ServiceRow,
+  nameOf: (userId: string) => string,
+  isChannel = false,
+): string {
+  return capitalize(buildSentence(row, nameOf, isChannel));
 }
 
 export function getNamedUsers(row: ServiceRow): string[] {
@@ -21,15 +25,20 @@ export function getNamedUsers(row: ServiceRow): string[] {
   return named.filter((id) => id !== undefined);
 }
 
-function buildSentence(row: ServiceRow, nameOf: (userId: string) => string): string {
-  if (row.created?.by === SYSTEM_USER_ID) return strings.groupCreated;
-  if (row.created !== undefined) return strings.made(nameOf(row.created.by), row.created.name);
+function buildSentence(
+  row: ServiceRow,
+  nameOf: (userId: string) => string,
+  isChannel: boolean,
+): string {
+  if (row.created?.by === SYSTEM_USER_ID) return strings.groupCreated(isChannel);
+  if (row.created !== undefined)
+    return strings.made(nameOf(row.created.by), row.created.name, isChannel);
   if (row.channelChange !== undefined) {
     const { by, channel = false, archived = false, topic = '' } = row.channelChange;
     if (row.update?.fields.includes('channel'))
       return strings.changedVisibility(nameOf(by), channel);
     if (row.update?.fields.includes('archived'))
-      return strings.changedArchive(nameOf(by), archived);
+      return strings.changedArchive(nameOf(by), archived, isChannel);
     return strings.changedTopic(nameOf(by), topic);
   }
   if (row.member !== undefined) return formatMemberChange(row.member, nameOf);
@@ -39,9 +48,9 @@ function buildSentence(row: ServiceRow, nameOf: (userId: string) => string): str
   }
   if (row.encryptedBy !== undefined) return strings.turnedOnEncryption(nameOf(row.encryptedBy));
   if (row.secured !== undefined) return formatSecured(row.secured, nameOf);
-  if (row.update?.name !== undefined) return strings.renamed(row.update.name);
+  if (row.update?.name !== undefined) return strings.renamed(row.update.name, isChannel);
   const [field = '', ...further] = row.update?.fields ?? [];
-  return strings.groupChanged(further.length === 0 ? field : '');
+  return strings.groupChanged(further.length === 0 ? field : '', isChannel);
 }
 
 function formatSecured(

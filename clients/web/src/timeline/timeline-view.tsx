@@ -1,5 +1,5 @@
 /** The timeline, rendered as a feed of articles inside a column-reverse container with a single child. */
-import type { Conversation, Info, Row, Timeline, TimelineState } from '@parley/sdk';
+import type { Conversation, Info, Row, Timeline } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import {
   type CSSProperties,
@@ -14,11 +14,11 @@ import {
   useState,
 } from 'react';
 import { DuplicateNamesProvider } from '../chat/duplicate-names.tsx';
+import { type Layout, useLayout } from '../chat/layout.ts';
 import type { MenuAnchor } from '../chat/menu.ts';
 import { useLinkedMessage } from '../chat/route.ts';
 import { type HasFeature, useHasFeature } from '../chat/use-feature.ts';
 import { useLongPress } from '../chat/use-long-press.ts';
-import { openConversation } from '../chat/route.ts';
 import { useIsReadOnly } from '../chat/use-title.ts';
 import { useTimes } from '../chat/use-times.tsx';
 import { getKeyName } from '../keys/keys.ts';
@@ -28,16 +28,16 @@ import { strings } from '../i18n/strings.ts';
 import { getThreadOpener, useShowMessage } from '../threads/thread-navigation.ts';
 import { BrokenRow } from './broken-row.tsx';
 import { JumpButton, OlderEdge, TypingIndicator } from './edges.tsx';
-import { type Item, buildItems } from './items.ts';
+import { type Item, buildItems, type MarkedState } from './items.ts';
 import { DayDivider, HolePlaceholder, UnreadDivider, UnsentDivider } from './dividers.tsx';
 import { MessageArticle, type RowActions } from './message-row.tsx';
 import { Pins } from './pins.tsx';
 import { withoutRedundantReaders } from './reader-notices.ts';
 import { RowMenu, type RowMenuHandle } from './row-menu.tsx';
 import { ServiceArticle } from './service-row.tsx';
-import { SenderHues } from './sender-hues.ts';
 import { type Viewport, useViewport } from './use-viewport.ts';
 import { useReadMarkers } from './use-read-markers.ts';
+import { useUnreadMark } from './use-unread-mark.ts';
 import { useUnsentIndicator } from './use-unsent-indicator.ts';
 import { WaitingArticle } from './waiting-row.tsx';
 
@@ -56,7 +56,9 @@ interface TimelineViewProps {
 
 export function TimelineView(props: TimelineViewProps): ReactNode {
   const { conversation, timeline } = props;
-  const state = useTimelineState(timeline);
+  const { markedFrom, isHeld, markUnread } = useUnreadMark(props);
+  const state = useTimelineState(timeline, markedFrom);
+  const layout = useLayout();
   const info = useStore(conversation.info);
   const isReadOnly = useIsReadOnly();
   const offers = useHasFeature();
@@ -67,7 +69,7 @@ export function TimelineView(props: TimelineViewProps): ReactNode {
   const shown = useShownRows(state.rows, reading);
   const items = useItems(shown, state, props.sends);
   const newCount = useUnreadCount(conversation, state.newFrom);
-  useReadMarkers(conversation, box, shown, props.isCovered);
+  useReadMarkers(conversation, box, shown, props.isCovered || isHeld);
   useScrollOnSend(shown, props.sends, reading.scrollToEnd);
 
   const { actions, setActive, active } = useRowActions(props, { box, menu, reading });
@@ -75,8 +77,8 @@ export function TimelineView(props: TimelineViewProps): ReactNode {
   const onKeyDown = (e: KeyboardEvent<HTMLDivElement>): void => {
     const row = e.target as HTMLElement;
     if (row.dataset['key'] === undefined) return;
-    if (onRowKey(getKeyName(e), row, { ...props, ...actions, reading, isReadOnly, offers }))
-      e.preventDefault();
+    const context = { ...props, ...actions, reading, isReadOnly, offers, markUnread };
+    if (onRowKey(getKeyName(e), row, context)) e.preventDefault();
   };
 
   return (
@@ -84,7 +86,7 @@ export function TimelineView(props: TimelineViewProps): ReactNode {
       {!timeline.threadRoot && <Pins conversation={conversation} show={actions.jumpToQuoted} />}
       <div className="scroll" ref={box} tabIndex={-1}>
         <div
-          className="column"
+          className={layout === 'workspace' ? 'column flat' : 'column'}
           style={{ '--time-width': width } as CSSProperties}
           role={shown.length > 0 ? 'feed' : undefined}
           aria-label={shown.length > 0 ? strings.messagesWith(props.title) : undefined}
@@ -103,7 +105,7 @@ export function TimelineView(props: TimelineViewProps): ReactNode {
             items={items}
             rows={shown}
             activeKey={activeKey}
-            {...getItemProps(info)}
+            {...getItemProps(info, layout)}
             setSize={state.head}
             actions={actions}
             timeline={timeline}
@@ -121,6 +123,7 @@ export function TimelineView(props: TimelineViewProps): ReactNode {
         rows={shown}
         edit={props.edit}
         reply={props.reply}
+        markUnread={markUnread}
       />
     </div>
   );
@@ -130,10 +133,13 @@ function useShownRows(rows: readonly Row[], { from, to }: Viewport): readonly Ro
   return useMemo(() => rows.slice(from, to), [rows, from, to]);
 }
 
-function useTimelineState(timeline: Timeline): TimelineState {
+function useTimelineState(timeline: Timeline, markedFrom: number | undefined): MarkedState {
   const state = useStore(timeline);
   const rows = useMemo(() => withoutRedundantReaders(state.rows), [state.rows]);
-  return useMemo(() => ({ ...state, rows }), [state, rows]);
+  return useMemo(
+    () => ({ ...state, rows, ...(markedFrom && { markedFrom, newFrom: markedFrom }) }),
+    [state, rows, markedFrom],
+  );
 }
 
 /** Returns the unread count as of when the unread divider was placed. */
@@ -158,7 +164,6 @@ interface ActiveRow {
 function useRowActions(props: TimelineViewProps, context: RowActionsContext): ActiveRow {
   const { conversation } = props;
   const { box, menu } = context;
-  const client = useClient();
   const jumpToSequence = useShowMessage(props, context.reading.jumpToSequence);
   useLinkedMessage(conversation, jumpToSequence);
   const [active, setActive] = useState<string | undefined>(undefined);
@@ -169,14 +174,13 @@ function useRowActions(props: TimelineViewProps, context: RowActionsContext): Ac
         setActive(key);
         menu.current?.open(key, near);
       },
-      openDirect: (userId: string) => openConversation(client.direct(userId).id),
       jumpToQuoted: jumpToSequence,
       react: (key: string, emoji: string, isOn: boolean) => {
         conversation.react(key, emoji, isOn);
       },
       press: (sequence: number, buttonId: string) => conversation.bots.press(sequence, buttonId),
     }),
-    [client, conversation, menu, jumpToSequence],
+    [conversation, menu, jumpToSequence],
   );
   const press = useCallback(
     (bubble: HTMLElement) => {
@@ -189,9 +193,10 @@ function useRowActions(props: TimelineViewProps, context: RowActionsContext): Ac
   return { actions, active, setActive };
 }
 
-function useItems(shown: readonly Row[], state: TimelineState, sends: number): Item[] {
+function useItems(shown: readonly Row[], state: MarkedState, sends: number): Item[] {
   // Once the user replies, the new messages are considered read.
-  const newFrom = sends > 0 ? undefined : state.newFrom;
+  const { markedFrom } = state;
+  const newFrom = sends > 0 ? markedFrom : state.newFrom;
   const isLive = useStore(useClient().connection).phase === 'live';
   const decided = useRef(new Map<string, { after: string; first: boolean }>());
   const unsent = useUnsentIndicator(state.rows, isLive);
@@ -201,12 +206,13 @@ function useItems(shown: readonly Row[], state: TimelineState, sends: number): I
     () =>
       buildItems(shown, {
         newFrom,
+        markedFrom,
         unsent,
         getDayKey,
         decided: decided.current,
       }),
     // oxlint-disable-next-line react-hooks/exhaustive-deps -- getDayKey depends on the time zone, which `times` tracks
-    [shown, newFrom, unsent, times],
+    [shown, newFrom, markedFrom, unsent, times],
   );
 }
 
@@ -224,23 +230,33 @@ function useScrollOnSend(shown: readonly Row[], sends: number, toEnd: () => void
   }, [shown, sends]);
 }
 
-function getItemProps(info: Info): Pick<ItemProps, 'isGroup' | 'plaintextThrough'> {
-  return { isGroup: info.kind === 'group', plaintextThrough: info.plaintextThrough ?? 0 };
+interface ConversationProps {
+  readonly isGroup: boolean;
+  readonly isChannel: boolean;
+  readonly plaintextThrough: number;
+  readonly showsReceipts: boolean;
+  /** The messages that show a pin. Bubbles have no room for it. */
+  readonly pins: readonly number[];
 }
 
-interface ItemsProps extends Omit<ItemProps, 'item' | 'isActive' | 'hue' | 'quotedHue'> {
+function getItemProps(info: Info, layout: Layout): ConversationProps {
+  const isGroup = info.kind === 'group';
+  return {
+    isGroup,
+    isChannel: info.channel,
+    plaintextThrough: info.plaintextThrough ?? 0,
+    showsReceipts: layout === 'messenger' || !isGroup || info.groupDm === true,
+    pins: layout === 'workspace' ? info.pins : [],
+  };
+}
+
+interface ItemsProps extends Omit<ItemProps, 'item' | 'isActive'> {
   readonly items: readonly Item[];
   readonly rows: readonly Row[];
   readonly activeKey: string | undefined;
 }
 
 function Items({ items, rows, activeKey, setSize, ...rest }: ItemsProps): ReactNode {
-  const { isGroup } = rest;
-  const colours = useRef(new SenderHues());
-  const hues = useMemo(() => {
-    if (!isGroup) return undefined;
-    return { own: colours.current.assign(rows), quoted: colours.current.assignQuoted(rows) };
-  }, [rows, isGroup]);
   return (
     <DuplicateNamesProvider rows={rows}>
       {items.map((item) => {
@@ -253,8 +269,6 @@ function Items({ items, rows, activeKey, setSize, ...rest }: ItemsProps): ReactN
             // The total changes with every message, so only pass it to the row that is being announced. -1 means
             // unknown.
             setSize={isActive ? setSize : -1}
-            hue={hues?.own.get(item.key)}
-            quotedHue={hues?.quoted.get(item.key)}
             {...rest}
           />
         );
@@ -263,14 +277,10 @@ function Items({ items, rows, activeKey, setSize, ...rest }: ItemsProps): ReactN
   );
 }
 
-interface ItemProps {
+interface ItemProps extends ConversationProps {
   readonly item: Item;
   readonly isActive: boolean;
-  readonly isGroup: boolean;
-  readonly plaintextThrough: number;
   readonly setSize: number;
-  readonly hue: number | undefined;
-  readonly quotedHue: number | undefined;
   readonly actions: RowActions;
   readonly timeline: Timeline;
   readonly newCount: number;
@@ -308,14 +318,14 @@ function RowView(props: ItemProps & { item: Extract<Item, { is: 'row' }> }): Rea
           run={run}
           isGroup={props.isGroup}
           isPlaintext={(row.sequence ?? Infinity) <= props.plaintextThrough}
-          hue={props.hue}
-          quotedHue={props.quotedHue}
+          isPinned={props.pins.includes(row.sequence ?? 0)}
+          showsReceipts={props.showsReceipts}
           actions={props.actions}
           {...place}
         />
       );
     case 'service':
-      return <ServiceArticle row={row} {...place} />;
+      return <ServiceArticle row={row} isChannel={props.isChannel} {...place} />;
     case 'hole':
       return <HolePlaceholder row={row} timeline={props.timeline} {...place} />;
     case 'waiting':
@@ -331,6 +341,7 @@ interface RowKeyContext {
   readonly onLeave: () => void;
   readonly reply: (key: string) => void;
   readonly openMenu: (key: string, near: MenuAnchor) => void;
+  readonly markUnread: ((key: string) => void) | undefined;
   readonly reading: Viewport;
   readonly isReadOnly: boolean;
 }
@@ -371,6 +382,9 @@ function onRowKey(name: string, row: HTMLElement, context: RowKeyContext): boole
         context.timeline.get().rows.find((each) => each.key === key),
         context,
       )?.();
+      return true;
+    case 'U':
+      context.markUnread?.(key);
       return true;
     case 'E':
       if (!context.isReadOnly) context.edit(key);

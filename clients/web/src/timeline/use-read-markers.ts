@@ -12,12 +12,12 @@ export function useReadMarkers(
   box: RefObject<HTMLElement | null>,
   /** Changes when rows are added to or removed from the DOM. */
   rows: unknown,
-  isCovered: boolean,
+  isPaused: boolean,
 ): void {
   const watch = useRef<IntersectionObserver>(null);
   useEffect(() => {
     const root = box.current;
-    if (root === null || isCovered) return;
+    if (root === null || isPaused) return;
     const seen = new SeenRows();
     let timer: number | undefined;
     const wait = (): void => {
@@ -66,19 +66,20 @@ export function useReadMarkers(
       removeEventListener('focus', again);
       document.removeEventListener('visibilitychange', again);
     };
-  }, [conversation, box, isCovered]);
+  }, [conversation, box, isPaused]);
   useEffect(() => {
     // Rows that are already being observed are unaffected. A row that was removed from the DOM is reported as out of
     // view.
     for (const row of box.current?.querySelectorAll('[data-sequence]') ?? [])
       watch.current?.observe(row);
-  }, [conversation, box, rows, isCovered]);
+  }, [conversation, box, rows, isPaused]);
 }
 
 /** Viewing a conversation that was manually marked as unread marks it as read, even if it has no new messages. */
 function markReadThrough(conversation: Conversation, sequence: number): void {
-  const { readThrough, markedUnread } = conversation.info.get();
-  if (sequence > readThrough || (sequence > 0 && markedUnread)) conversation.markRead(sequence);
+  const { readThrough, markedUnread, unreadFrom } = conversation.info.get();
+  const isMarked = markedUnread || unreadFrom !== undefined;
+  if (sequence > readThrough || (sequence > 0 && isMarked)) conversation.markRead(sequence);
 }
 
 function isPageActive(): boolean {

@@ -6,7 +6,7 @@
 import type { Row, Timeline, TimelineState } from '@parley/sdk';
 import { useConnection } from '@parley/sdk/react';
 import { type RefObject, useCallback, useEffect, useLayoutEffect, useRef, useState } from 'react';
-import { startsUnread } from './items.ts';
+import { type MarkedState, startsUnread } from './items.ts';
 import { Scroller } from './scroller.ts';
 import {
   AT_END,
@@ -222,7 +222,7 @@ export function hasOlder(state: TimelineState): boolean {
 }
 
 interface PlacementState {
-  readonly state: TimelineState;
+  readonly state: MarkedState;
   isPlaced: boolean;
 }
 
@@ -235,9 +235,9 @@ function setInitialPosition(
   now: PlacementState,
   setShown: (shown: RenderRange) => void,
 ): void {
-  const { rows, newFrom, atEnd } = now.state;
+  const { rows, newFrom, markedFrom, atEnd } = now.state;
   const line = rows.find(
-    (row) => newFrom !== undefined && row.is !== 'hole' && startsUnread(row, newFrom),
+    (row) => newFrom !== undefined && row.is !== 'hole' && startsUnread(row, newFrom, markedFrom),
   );
   now.isPlaced = true;
   if (line === undefined) return;

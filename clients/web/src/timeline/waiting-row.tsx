@@ -6,10 +6,12 @@ import type { WaitingRow } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { memo, type ReactNode } from 'react';
 import { useDistinctName } from '../chat/duplicate-names.tsx';
+import { useLayout } from '../chat/layout.ts';
 import { useTimes } from '../chat/use-times.tsx';
 import { strings } from '../i18n/strings.ts';
 import { useConversationScope } from '../media/files.tsx';
 import type { FeedItemProps } from './message-row.tsx';
+import { Byline, SenderAvatar } from './sender.tsx';
 
 interface WaitingProps extends FeedItemProps {
   readonly row: WaitingRow;
@@ -27,6 +29,7 @@ export const WaitingArticle = memo(function WaitingArticle(props: WaitingProps):
       userId === client.me.get().userId && from <= row.sequence && row.sequence <= through,
   );
   const text = isLost && !row.mine ? strings.cannotDecrypt : strings.waitingForMessage;
+  const isWorkspace = useLayout() === 'workspace';
   const side = row.mine ? 'mine' : props.isGroup ? 'theirs in-group' : 'theirs';
   return (
     <article
@@ -38,12 +41,18 @@ export const WaitingArticle = memo(function WaitingArticle(props: WaitingProps):
       aria-posinset={row.sequence}
       aria-setsize={props.setSize}
     >
+      {isWorkspace && <SenderAvatar userId={row.sender} />}
       <div className="bubble">
+        {isWorkspace && (
+          <Byline userId={row.sender} name={name} time={time} isActive={props.isActive} />
+        )}
         <div className="flow" dir="auto">
           <span className="text gone">{text}</span>
-          <span className="meta" dir="ltr">
-            <span className="at">{time}</span>
-          </span>
+          {!isWorkspace && (
+            <span className="meta" dir="ltr">
+              <span className="at">{time}</span>
+            </span>
+          )}
         </div>
       </div>
     </article>

@@ -1,4 +1,4 @@
-/** The menu item that saves a message, and the mark on a saved message. */
+/** The menu item and the button that save a message, and the mark on a saved message. */
 import type { UserData } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
@@ -12,6 +12,7 @@ interface SaveProps {
   readonly conversationId: string;
   readonly sequence: number;
   readonly close?: () => void;
+  readonly tabIndex?: number;
 }
 
 export function SavedMark(props: SaveProps): ReactNode {
@@ -25,20 +26,43 @@ export function SavedMark(props: SaveProps): ReactNode {
 }
 
 export function SaveItem(props: SaveProps): ReactNode {
-  const isSaved = useIsSaved(props);
-  const showToast = useToast();
+  const { label, toggle } = useSaveAction(props);
   if (useIsReadOnly()) return null;
-  const toggle = (): void => {
-    props.close?.();
-    props.saved.set(props.conversationId, props.sequence, !isSaved);
-    showToast(isSaved ? strings.removedFromLater : strings.savedForLater);
-  };
   return (
     <button type="button" role="menuitem" data-does="later" onClick={toggle}>
       <Icon name="bookmark" />
-      {isSaved ? strings.removeFromLater : strings.saveForLater}
+      {label}
     </button>
   );
+}
+
+export function SaveButton(props: SaveProps): ReactNode {
+  const { label, toggle } = useSaveAction(props);
+  if (useIsReadOnly()) return null;
+  return (
+    <button
+      type="button"
+      tabIndex={props.tabIndex}
+      title={label}
+      aria-label={label}
+      onClick={toggle}
+    >
+      <Icon name="bookmark" size={18} />
+    </button>
+  );
+}
+
+function useSaveAction(props: SaveProps): { label: string; toggle: () => void } {
+  const isSaved = useIsSaved(props);
+  const showToast = useToast();
+  return {
+    label: isSaved ? strings.removeFromLater : strings.saveForLater,
+    toggle: () => {
+      props.close?.();
+      props.saved.set(props.conversationId, props.sequence, !isSaved);
+      showToast(isSaved ? strings.removedFromLater : strings.savedForLater);
+    },
+  };
 }
 
 function useIsSaved({ saved, conversationId, sequence }: SaveProps): boolean {

@@ -45,10 +45,11 @@ export function UserDataLoader(): ReactNode {
 }
 
 export function MessageSlot(props: {
-  readonly name: 'SavedMark' | 'SaveItem';
+  readonly name: 'SavedMark' | 'SaveItem' | 'SaveButton';
   readonly conversationId: string;
   readonly sequence: number | undefined;
   readonly close?: () => void;
+  readonly tabIndex?: number;
 }): ReactNode {
   const userData = useUserData();
   if (userData === undefined || props.sequence === undefined) return null;

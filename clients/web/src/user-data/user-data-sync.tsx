@@ -10,7 +10,7 @@ import { useToast } from '../status/toasts.tsx';
 import { describeReason } from '../text/reason-text.ts';
 import { FolderBar } from './folder-bar.tsx';
 import { MoveSheet } from './folder-sheets.tsx';
-import { SavedMark, SaveItem } from './save-controls.tsx';
+import { SaveButton, SavedMark, SaveItem } from './save-controls.tsx';
 
 interface MoveItemProps {
   readonly conversationId: string;
@@ -21,6 +21,7 @@ export interface UserDataComponents {
   readonly FolderBar: typeof FolderBar;
   readonly SavedMark: typeof SavedMark;
   readonly SaveItem: typeof SaveItem;
+  readonly SaveButton: typeof SaveButton;
   readonly MoveItem: (props: MoveItemProps) => ReactNode;
 }
 
@@ -37,7 +38,7 @@ export function UserDataSync({ publish }: UserDataSyncProps): ReactNode {
     const MoveItem = (props: MoveItemProps): ReactNode => (
       <MoveButton {...props} open={setMoving} />
     );
-    publish({ data, FolderBar, SavedMark, SaveItem, MoveItem });
+    publish({ data, FolderBar, SavedMark, SaveItem, SaveButton, MoveItem });
     // A user who leaves this page may continue on another device at once.
     const flush = (): void => void data.flush();
     document.addEventListener('visibilitychange', flush);
@@ -60,7 +61,9 @@ function useSync(): UserData | undefined {
   const [data, setData] = useState<UserData>();
   useEffect(() => {
     const starting = syncUserData(client, {
+      // An older server rejects the position of an unread mark, but the conversation is still marked.
       onRejected: ({ reason }, kind) =>
+        kind !== 'unread' &&
         showToast(
           (reason === 'QUOTA_EXCEEDED' && strings.userDataLimits[kind]) || describeReason(reason),
         ),

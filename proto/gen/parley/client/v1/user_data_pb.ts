@@ -56,7 +56,7 @@ export const UserRecordSchema: GenMessage<UserRecord> = /*@__PURE__*/
  */
 export type PutUserDataRequest = Message<"parley.client.v1.PutUserDataRequest"> & {
   /**
-   * `draft`, `saved`, `folder` or `folderItem`.
+   * `draft`, `saved`, `unread`, `folder` or `folderItem`.
    *
    * @generated from field: string kind = 1;
    */

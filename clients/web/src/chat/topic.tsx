@@ -1,0 +1,20 @@
+/** A conversation's topic, which is plain text whose URLs are links. */
+import { Fragment, type ReactNode } from 'react';
+import { findLinks } from '../markup/links.ts';
+import { TextLink } from '../timeline/text-link.tsx';
+import { useShortLinks } from '../timeline/use-short-links.ts';
+
+export function Topic({ text }: { readonly text: string }): ReactNode {
+  const links = findLinks(text, useShortLinks(text));
+  return (
+    <bdi title={text}>
+      {text.slice(0, links[0]?.from)}
+      {links.map(({ from, to, href }, i) => (
+        <Fragment key={from}>
+          <TextLink href={href}>{text.slice(from, to)}</TextLink>
+          {text.slice(to, links[i + 1]?.from)}
+        </Fragment>
+      ))}
+    </bdi>
+  );
+}
