@@ -6,6 +6,11 @@ import { ParleyError } from '../core/errors.ts';
 import type { AdminCalls } from '../services/admin/admin-calls.ts';
 import type { ImportLimits } from '../services/history/dry-run-port.ts';
 import { openArchive } from '../services/history/archive.ts';
+import {
+  fetchLimits,
+  rejectOwnExport,
+  warnAboutRetention,
+} from '../services/history/import-checks.ts';
 import type { ImportPort } from '../services/history/import-port.ts';
 import { ImportReport } from '../services/history/import-report.ts';
 import { Importer, type ImportedUser, type ImporterOptions } from '../services/history/importer.ts';
@@ -165,12 +170,7 @@ async function checkServer(
   existing: ImportOptions['existing'],
 ): Promise<void> {
   const { history } = input;
-  const { state } = await admin.getNode({});
-  if (history.fromServer !== '' && history.fromServer === state?.clusterId)
-    throw new ParleyError(
-      'BAD_FIELD',
-      'this export was created by this server, which already has all of its data',
-    );
+  await rejectOwnExport(admin, history);
   if (existing === undefined)
     rejectNameConflicts(
       await Importer.findUsernameConflicts({ ...input, port: admin }, history.people.values()),
@@ -194,33 +194,6 @@ function importWithPort(
     progress.end();
     fetchLinks?.stop();
   });
-}
-
-async function fetchLimits(admin: AdminCalls): Promise<ImportLimits> {
-  const { settings } = await admin.listSettings({});
-  const getSetting = (wanted: string): string =>
-    settings.find(({ name }) => name === wanted)?.value ?? '';
-  return {
-    groupMembersMax: Number(getSetting('PARLEY_GROUP_MEMBERS_MAX')),
-    channelMembersMax: Number(
-      getSetting('PARLEY_CHANNEL_MEMBERS_MAX') || getSetting('PARLEY_GROUP_MEMBERS_MAX'),
-    ),
-    mediaFileBytesMax: Number(getSetting('PARLEY_MEDIA_FILE_BYTES_MAX')),
-    mediaUserBytesMax: Number(getSetting('PARLEY_MEDIA_USER_BYTES_MAX')),
-    mediaTypes: getSetting('PARLEY_MEDIA_TYPES').split(','),
-    historyMs: Number(getSetting('PARLEY_HISTORY_MS')),
-  };
-}
-
-function warnAboutRetention(
-  { spool, conversations, report }: ParsedHistory,
-  { historyMs }: ImportLimits,
-): void {
-  const what =
-    'conversations with messages older than PARLEY_HISTORY_MS, which the server will delete';
-  for (const key of historyMs > 0 ? spool.conversations : [])
-    if (spool.getFirstTimeUs(key) / 1000 < Date.now() - historyMs)
-      report.note(what, conversations.get(key)?.name || key, { isExpected: true });
 }
 
 function rejectNameConflicts(names: readonly string[]): void {

@@ -248,7 +248,7 @@ export class ParleyNode {
       keys !== undefined && isServing
         ? await this.#startFrontends(cluster, await keys, guard)
         : await this.#startHealth();
-    if (keys !== undefined) this.#startWorkers(cluster, wrap, await this.#createStores(cluster));
+    if (keys !== undefined) this.#startWorkers(cluster, wrap, await stores(), guard);
     this.#backups.start();
     links?.followMap();
     return this.#addresses;
@@ -488,14 +488,17 @@ export class ParleyNode {
     });
   }
 
-  #startWorkers(cluster: Cluster, keyWrap: SecretWrap, stores: Stores): void {
+  #startWorkers(cluster: Cluster, keyWrap: SecretWrap, stores: Stores, guard: StoreGuard): void {
     const { identity } = this.#requireAccounts();
+    invariant(this.#admin !== undefined, 'node.admin-started');
     const own = { identity, keyWrap, nodes: this.#clusterService, files: this.#files };
     const getRowCount = async (): Promise<number> => (await this.#store?.calls.getRowCount()) ?? 0;
     this.#workers = new Workers({
       ...this.#options,
       ...own,
       secret: this.#keyFile?.secret,
+      fileStore: guard.getFileStore(),
+      admin: this.#admin,
       stores,
       getRowCount,
       accounts: this.#requireAccounts(),

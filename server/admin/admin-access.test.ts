@@ -56,6 +56,7 @@ const GRAVE: ReadonlySet<string> = new Set([
   'SetUserRole',
   'StartBackupAt',
   'StartExport',
+  'StartImportJob',
   'StepLogMove',
   'SplitShards',
   'StepSplit',

@@ -102,6 +102,9 @@ export class AdminApi implements OperatorPort {
     return this.#operators.authorizeOperatorCall(call);
   }
 
+  /** Runs and audits a call that the server makes itself. */
+  readonly dispatch: AdminDispatcher['handle'] = (...call) => this.#dispatcher.handle(...call);
+
   /** Closes the socket. Idempotent. */
   stop(): Promise<void> {
     return this.#server.stop();

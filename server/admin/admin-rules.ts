@@ -155,6 +155,19 @@ const RULES: Rules = {
   tracePush: readRule('message'),
   traceMessage: readRule('message', ['user']),
 
+  createImportJob: { ...writeRule('', ['sizeBytes']), makes: 'jobId' },
+  getImportJob: readRule(),
+  createImportPartLink: bulkRule('jobId'),
+  checkImportJob: writeRule('jobId'),
+  startImportJob: sensitiveRule('jobId', [
+    'existing',
+    'replaceEmptyChannels',
+    'enableGuests',
+    'addAuthors',
+    'fetchLinks',
+  ]),
+  cancelImportJob: writeRule('jobId'),
+
   // An import writes on behalf of other users.
   importPeople: { ...bulkRule('source'), isGrave: true },
   importConversation: { ...sensitiveRule('source'), makes: 'conversationId' },

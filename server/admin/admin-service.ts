@@ -26,6 +26,7 @@ import type { WebhookHandlers } from '../../services/webhooks/webhooks.ts';
 import type { BackupHandlers } from '../../services/backup/backups.ts';
 import type { PushHandlers } from '../../services/push/push.ts';
 import type { HistoryHandlers } from '../../services/history/history.ts';
+import type { ImportJobHandlers } from '../../services/history/jobs/import-jobs.ts';
 import type { PrivacyOperations } from '../../services/privacy/contract.ts';
 
 export interface AdminServiceOptions {
@@ -61,6 +62,7 @@ interface WorkerHandlers {
   readonly webhooks: WebhookHandlers | undefined;
   /** Imports and exports. */
   readonly history: HistoryHandlers | undefined;
+  readonly importJobs: { readonly handlers: ImportJobHandlers } | undefined;
   readonly groups: GroupHandlers | undefined;
   readonly moderation: ModerationService | undefined;
   readonly quarantine: QuarantineService | undefined;
@@ -145,6 +147,7 @@ export function createAdminHandlers(options: AdminServiceOptions): AdminHandlers
     updateWorkspace: async (request) => requireGateway(options.workspace).updateWorkspace(request),
     getSearch: async (request) => requireSearch(options).getSearch(request),
     rebuildSearch: async (request) => requireSearch(options).rebuildSearch(request),
+    ...importJobHandlers(options),
     ...webhookHandlers(options),
     ...settingsHandlers(options.settings),
     ...signInHandlers(options.administration),
@@ -231,6 +234,27 @@ function webhookHandlers({ workers }: AdminServiceOptions): WebhookHandlers {
     resumeWebhook: async (request) => sent().resumeWebhook(request),
     listWebhookDeliveries: async (request) => sent().listWebhookDeliveries(request),
     replayWebhook: async (request) => sent().replayWebhook(request),
+  };
+}
+
+function importJobHandlers({ workers }: AdminServiceOptions): ImportJobHandlers {
+  const jobs = (): ImportJobHandlers => {
+    const started = workers();
+    if (started === undefined)
+      throw new ParleyError('BACKEND_UNAVAILABLE', 'the server is not ready: try again in a moment');
+    if (started.importJobs !== undefined) return started.importJobs.handlers;
+    throw new ParleyError(
+      'FEATURE_DISABLED',
+      'this server does not accept uploads: set up file storage, or run parley import on the server',
+    );
+  };
+  return {
+    createImportJob: async (request) => jobs().createImportJob(request),
+    getImportJob: async (request) => jobs().getImportJob(request),
+    createImportPartLink: async (request) => jobs().createImportPartLink(request),
+    checkImportJob: async (request) => jobs().checkImportJob(request),
+    startImportJob: async (request) => jobs().startImportJob(request),
+    cancelImportJob: async (request) => jobs().cancelImportJob(request),
   };
 }
 

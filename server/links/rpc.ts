@@ -19,6 +19,13 @@ interface Request {
   readonly args: readonly unknown[];
 }
 
+/** A MessagePort, or the channel to a parent or child process. */
+interface CallPort {
+  // oxlint-disable-next-line typescript/no-explicit-any -- as in MessagePort
+  on(event: 'message', listener: (message: any) => void): unknown;
+  postMessage(message: object, transfer?: readonly MessagePort[]): void;
+}
+
 interface Response {
   readonly id: number;
   readonly result?: unknown;
@@ -29,7 +36,7 @@ interface Response {
  * Dispatches calls arriving on the port to the methods of `targets`. Arguments and results must be
  * structured-cloneable. If several targets have the same method, the first target wins.
  */
-export function serveCalls(port: MessagePort, log: Logger, ...targets: readonly object[]): void {
+export function serveCalls(port: CallPort, log: Logger, ...targets: readonly object[]): void {
   port.on('message', (request: Request) => {
     void handleRequest(targets, request, log).then((response) => port.postMessage(response));
   });
@@ -73,7 +80,7 @@ interface CallOptions<T> {
 
 /** Returns a proxy for the methods that the other thread exposes. Every method returns a promise. */
 export function createRpcClient<T extends object>(
-  port: MessagePort,
+  port: CallPort,
   options: CallOptions<T> = {},
 ): T {
   const deadlineMs = options.deadlineMs ?? DEADLINE_MS;

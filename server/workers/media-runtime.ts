@@ -155,7 +155,7 @@ export class MediaRuntime {
 }
 
 /** Describes the same file store for a child process. */
-function describeStore(config: Config, secret: Uint8Array): ProcessJob['store'] {
+export function describeStore(config: Config, secret: Uint8Array): ProcessJob['store'] {
   const slice = getDirectorySlice(config, secret);
   if (slice === undefined) return { s3Url: config.mediaS3Url.reveal() };
   const toBase64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');

@@ -6,6 +6,8 @@ import type { AuditLog, AuditStore } from '../../services/audit/contract.ts';
 import type { IdentityService } from '../../services/identity/contract.ts';
 import type { KeyWrap } from '../../services/identity/ports.ts';
 import type { MediaReader, MediaService } from '../../services/media/contract.ts';
+import type { FileStore } from '../../services/media/ports.ts';
+import type { AdminApi } from '../admin/admin-api.ts';
 import type { DeferredAccounts } from '../accounts/deferred-accounts.ts';
 import type { Config } from '../config/config-table.ts';
 import type { ClusterService } from '../admin/cluster-service.ts';
@@ -27,6 +29,8 @@ export interface WorkersOptions {
   /** The secret from the key file. */
   readonly secret: Uint8Array | undefined;
   readonly files: MediaService & MediaReader;
+  readonly fileStore: FileStore | undefined;
+  readonly admin: Pick<AdminApi, 'dispatch'>;
   readonly membership: { readonly nodes: readonly number[] };
   /** Queries each node about the users that it serves. */
   readonly nodes: Pick<ClusterService, 'getLiveConnections' | 'fetchHops' | 'broadcastHint'>;

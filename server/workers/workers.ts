@@ -29,6 +29,7 @@ import type { UsageHistory } from '../../services/workspace/usage/usage-history.
 import type { ModerationService } from '../admin/moderation-service.ts';
 import type { ApplicationCleaner } from '../../services/applications/cleaner.ts';
 import { startCleaner } from './applications.ts';
+import { startImportJobs, type RunningImportJobs } from './import-jobs.ts';
 import { createModeration } from './moderation.ts';
 import type { ConversationFinder } from '../../services/queries/contract.ts';
 import type { ConversationIndex } from '../../services/queries/conversation-index.ts';
@@ -59,6 +60,7 @@ export class Workers {
   readonly webhooks: Webhooks | undefined;
   readonly kafka: KafkaExport | undefined;
   readonly history: History | undefined;
+  readonly importJobs: RunningImportJobs | undefined;
   readonly groups: GroupService | undefined;
   readonly moderation: ModerationService | undefined;
   readonly quarantine: QuarantineService | undefined;
@@ -104,6 +106,7 @@ export class Workers {
       channelNames: Workers.createChannelNames(() => this),
       getWorkspace: () => this.workspace,
     });
+    this.importJobs = startImportJobs(options, target, broker);
     this.groups = new GroupService({ ...options, broker, shards, identity, clock: REAL_CLOCK });
     this.moderation = createModeration(options, this.groups);
     this.quarantine = new QuarantineService(options.stores);
@@ -254,6 +257,7 @@ export class Workers {
   async stop(): Promise<void> {
     this.#isStopping = true;
     await Promise.all([
+      this.importJobs?.stop(),
       this.history?.stop(),
       this.usage?.stop(),
       this.projections?.stop(),

@@ -3,15 +3,35 @@ import { isUtf8 } from 'node:buffer';
 import { createReadStream } from 'node:fs';
 import { open, readdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { getFileNameLowLevel, openPromise, validateFileName, type Entry } from 'yauzl';
-import { ParleyError } from '../../core/errors.ts';
+import { Readable } from 'node:stream';
+import { buffer as readAll } from 'node:stream/consumers';
+import { crc32 } from 'node:zlib';
+import {
+  fromRandomAccessReaderPromise,
+  getFileNameLowLevel,
+  openPromise,
+  RandomAccessReader,
+  validateFileName,
+  type Entry,
+  type ZipFile,
+} from 'yauzl';
+import { ParleyError, toErrorMessage } from '../../core/errors.ts';
 
 export interface Archive {
   /** File sizes by path. The top-level folder is omitted from the paths. */
   readonly files: ReadonlyMap<string, number>;
   /** Rejects if the file is damaged, encrypted or missing. */
   open(path: string): Promise<AsyncIterable<Uint8Array>>;
+  /** Reads a zip's files, and rejects with BAD_FIELD if one of them does not match its checksum. */
+  verify?(onProgress: (bytes: number) => void): Promise<void>;
   close(): void;
+}
+
+/** An export that is not a local file. */
+export interface ArchiveSource {
+  readonly name: string;
+  readonly sizeBytes: number;
+  read(from: number, until: number): AsyncIterable<Buffer>;
 }
 
 /** Limitation: the maximum number of files in an archive. */
@@ -26,6 +46,7 @@ const READ_ERRORS: Readonly<Record<string, string>> = {
   ENOTDIR: 'a part of the path is not a folder. Check the path',
   EACCES: 'permission denied. Give the user who runs this command read access',
 };
+const ZIP_OPTIONS = { lazyEntries: true, autoClose: false, decodeStrings: false };
 const ZIP_MARK = 'PK';
 const UTF8_FLAG = 0x800;
 const DAY_FILE = /^\d{4}-\d{2}-\d{2}\.json$/;
@@ -45,6 +66,35 @@ export async function openArchive(
   }
 }
 
+/** Like `openArchive`, for a zip or a single history file. */
+export async function openArchiveSource(
+  source: ArchiveSource,
+  leftOut: (what: string, where: string) => void,
+): Promise<Archive> {
+  const { name, sizeBytes } = source;
+  if ((await readAll(source.read(0, ZIP_MARK.length))).toString('latin1') !== ZIP_MARK)
+    return {
+      files: new Map([[name, sizeBytes]]),
+      open: async () => source.read(0, sizeBytes),
+      close: () => undefined,
+    };
+  const opening = fromRandomAccessReaderPromise(new SourceReader(source), sizeBytes, ZIP_OPTIONS);
+  return stripRoot(await openZip(name, opening, leftOut));
+}
+
+class SourceReader extends RandomAccessReader {
+  readonly #source: ArchiveSource;
+
+  constructor(source: ArchiveSource) {
+    super();
+    this.#source = source;
+  }
+
+  override _readStreamForRange(start: number, end: number): Readable {
+    return Readable.from(this.#source.read(start, end), { objectMode: false });
+  }
+}
+
 async function openPath(
   path: string,
   leftOut: (what: string, where: string) => void,
@@ -52,7 +102,7 @@ async function openPath(
   const found = await stat(path);
   if (!found.isDirectory())
     return (await isZip(path))
-      ? stripRoot(await openZip(path, leftOut))
+      ? stripRoot(await openZip(path, openPromise(path, ZIP_OPTIONS), leftOut))
       : openSingleFile(path, found.size);
   const files = await listFiles(path);
   const [only, ...others] = [...files.keys()];
@@ -121,10 +171,10 @@ async function listFiles(root: string): Promise<ReadonlyMap<string, number>> {
 
 async function openZip(
   path: string,
+  opening: Promise<ZipFile>,
   leftOut: (what: string, where: string) => void,
 ): Promise<Archive> {
-  const options = { lazyEntries: true, autoClose: false, decodeStrings: false };
-  const zip = await openPromise(path, options).catch((thrown: unknown) => {
+  const zip = await opening.catch((thrown: unknown) => {
     throw damagedZipError(path, thrown);
   });
   const entries = new Map<string, Entry>();
@@ -163,8 +213,29 @@ async function openZip(
       // The stream fails if it yields more data than the entry declared.
       return zip.openReadStreamPromise(entry);
     },
+    verify: async (onProgress) => {
+      for (const [name, entry] of entries)
+        await verifyEntry(zip, entry, onProgress).catch((thrown: unknown) => {
+          throw damagedZipError(path, new Error(`${name}: ${toErrorMessage(thrown)}`));
+        });
+    },
     close: () => zip.close(),
   };
+}
+
+/** yauzl checks sizes, but not checksums. */
+async function verifyEntry(
+  zip: ZipFile,
+  entry: Entry,
+  onProgress: (bytes: number) => void,
+): Promise<void> {
+  if (entry.isEncrypted()) throw new Error('the file is protected with a password');
+  let checksum = 0;
+  for await (const chunk of (await zip.openReadStreamPromise(entry)) as AsyncIterable<Buffer>) {
+    checksum = crc32(chunk, checksum);
+    onProgress(chunk.length);
+  }
+  if (checksum !== entry.crc32) throw new Error('the file does not match its checksum');
 }
 
 /** Users often zip the folder that contains the export, so this strips that folder from all paths. */
@@ -172,7 +243,7 @@ function stripRoot(archive: Archive): Archive {
   const root = findRoot([...archive.files.keys()]);
   if (root === '') return archive;
   const files = new Map([...archive.files].map(([path, size]) => [path.slice(root.length), size]));
-  return { files, open: (path) => archive.open(root + path), close: () => archive.close() };
+  return { ...archive, files, open: (path) => archive.open(root + path) };
 }
 
 function findRoot(paths: readonly string[]): string {
@@ -192,7 +263,7 @@ function extendRoot(root: string, inside: readonly string[]): string {
 
 function damagedZipError(path: string, cause: unknown): ParleyError {
   const why = cause instanceof Error ? `: ${cause.message}` : '';
-  return new ParleyError('BAD_FIELD', `${path} is a damaged zip${why}`, {}, { cause });
+  return new ParleyError('BAD_FIELD', `${path} is a damaged zip${why}`, { rule: 'damaged-zip' }, { cause });
 }
 
 function tooManyFilesError(): ParleyError {

@@ -1,8 +1,10 @@
 /**
  * Buffers messages on disk until they are imported. They are read back one conversation at a time and in chronological
  * order, regardless of their order in the source. Only each message's position (about 30 bytes) is kept in memory.
+ * The file has no name and is encrypted with a key that exists only in memory, so nothing readable outlives the process.
  */
-import { closeSync, mkdtempSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
+import { createCipheriv, createSecretKey, randomBytes, randomUUID } from 'node:crypto';
+import { closeSync, openSync, readSync, unlinkSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ITEM_KINDS, countItems, type ItemKind, type SourceMessage } from './contract.ts';
@@ -26,10 +28,11 @@ interface ConversationIndex {
 }
 
 const WRITE_BYTES = 1024 * 1024;
+const AES_BLOCK_BYTES = 16;
 
 export class Spool {
-  readonly #folder: string = mkdtempSync(join(tmpdir(), 'parley-import-'));
-  readonly #file: number = openSync(join(this.#folder, 'messages'), 'w+', 0o600);
+  readonly #file: number = openUnnamedFile();
+  readonly #key = createSecretKey(randomBytes(32));
   readonly #conversations = new Map<string, ConversationIndex>();
   /** The IDs of messages that have replies. */
   readonly #repliedTo = new Set<string>();
@@ -128,12 +131,11 @@ export class Spool {
 
   close(): void {
     closeSync(this.#file);
-    rmSync(this.#folder, { recursive: true, force: true });
   }
 
   #flush(): void {
     if (this.#bufferedBytes === 0) return;
-    const bytes = Buffer.concat(this.#buffered);
+    const bytes = this.#crypt(Buffer.concat(this.#buffered), this.#bytes - this.#bufferedBytes);
     for (let at = 0; at < bytes.length; ) at += writeSync(this.#file, bytes, at);
     [this.#buffered, this.#bufferedBytes] = [[], 0];
   }
@@ -147,8 +149,24 @@ export class Spool {
     }
     // The cast is safe because `add` wrote this data.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-    return JSON.parse(bytes.toString()) as SourceMessage;
+    return JSON.parse(this.#crypt(bytes, offset).toString()) as SourceMessage;
   }
+
+  /** Encrypts or decrypts the bytes at this position in the file. */
+  #crypt(bytes: Buffer, offset: number): Buffer {
+    const counter = Buffer.alloc(AES_BLOCK_BYTES);
+    counter.writeUIntBE(Math.floor(offset / AES_BLOCK_BYTES), AES_BLOCK_BYTES - 6, 6);
+    const cipher = createCipheriv('aes-256-ctr', this.#key, counter);
+    cipher.update(counter.subarray(0, offset % AES_BLOCK_BYTES));
+    return cipher.update(bytes);
+  }
+}
+
+function openUnnamedFile(): number {
+  const path = join(tmpdir(), `parley-import-${randomUUID()}.tmp`);
+  const file = openSync(path, 'wx+', 0o600);
+  unlinkSync(path);
+  return file;
 }
 
 /** Returns the next position. Positions always increase, even when more messages share a timestamp than a row name can distinguish. */

@@ -47,10 +47,12 @@ export const REQUIRED_FOLDERS: Readonly<Record<string, RegExp>> = {
 /** The areas of a file store, by path in its directory or key in its bucket. */
 export const FILE_AREAS: Readonly<
   Record<
-    'files' | 'uploads' | 'snapshots' | 'owner',
+    'imports' | 'files' | 'uploads' | 'snapshots' | 'owner',
     { readonly kind: StateKind; readonly path: RegExp }
   >
 > = {
+  /** The export that an import job is reading. */
+  imports: { kind: 'temporary', path: /^(\w\w\/)?import-[\da-f-]{36}(\.\d+)?$/ },
   /** Originals and renditions. `listRecordedFiles` lists them. */
   files: { kind: 'durable', path: /^(\w\w\/)?([\w-]+-)?[\da-f-]{36}(\.\d+)?$/ },
   uploads: { kind: 'temporary', path: /^\w\w\/[\w-]+\.\d+\.part(\.\w+)?$/ },

@@ -39,6 +39,7 @@ const ACCOUNT_TABLES = {
   hold_shards: 'durable',
   holds: 'durable',
   identity_keys: 'durable',
+  import_jobs: 'temporary',
   key_packages: 'durable',
   keyed_devices: 'durable',
   keyed_requests: 'durable',
@@ -85,6 +86,8 @@ export const SCHEMAS: readonly SchemaDeclaration[] = [
     schema: '',
     migrations: ACCOUNTS,
     tables: ACCOUNT_TABLES,
+    // The server deletes an uploaded export only while a row names it.
+    resets: { import_jobs: "state = 'canceled', expires_at = now()" },
   },
   {
     schema: events.SCHEMA,

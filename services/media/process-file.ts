@@ -13,10 +13,9 @@ import {
   findImageLocation,
   findVideoLocation,
 } from '../../core/location-metadata.ts';
-import { DirectoryStore } from './adapters/directory-store.ts';
 import { createByteSource } from './byte-source.ts';
 import { ORIGINAL } from './media-tables.ts';
-import { SignedLinks } from './signed-links.ts';
+import { openStore } from './open-store.ts';
 import type { FileStore } from './ports.ts';
 import type { ProcessResult } from './processing.ts';
 import { enforceMemoryLimit, type ProcessJob, type ProcessOutput } from './process-job.ts';
@@ -96,16 +95,6 @@ async function removeLocation(
     }
   }
   await writer.write({ name: ORIGINAL, mimeType, width: 0, height: 0 }, patched());
-}
-
-async function openStore(store: ProcessJob['store']): Promise<FileStore> {
-  if ('s3Url' in store) {
-    const { S3Store } = await import('./adapters/s3-store.ts');
-    return new S3Store(store.s3Url, () => Date.now(), { withoutChecksums: true });
-  }
-  const { directory, secret, linkKey } = store;
-  const links = new SignedLinks(Buffer.from(linkKey, 'base64'));
-  return new DirectoryStore({ directory, secret: Buffer.from(secret, 'base64'), links });
 }
 
 /** Uses the scanner's exit code, following the convention of clamdscan and others: 0 means that nothing was found. */

@@ -66,7 +66,7 @@ function startLauncher(): ChildProcess {
   return child;
 }
 
-function inheritedEnvironment(): NodeJS.ProcessEnv {
+export function inheritedEnvironment(): NodeJS.ProcessEnv {
   const flags = [...process.execArgv, ...(process.env['NODE_OPTIONS'] ?? '').split(/\s+/)];
   return {
     ...Object.fromEntries(INHERITED.map((name) => [name, process.env[name]])),

@@ -54,6 +54,8 @@ export const EXEMPT_SECRETS: Readonly<Record<string, string>> = {
     'SendHookSettings.url SendHookSettings.secret',
   'Ends for good when the server gets its first admin': 'server/admin/setup-service.ts#1',
   'Expires after 10 minutes, and gives access to no data': 'TurnServer.credential',
+  'Gives access to Slack only, and is discarded when the import ends':
+    'StartImportJobRequest.slack_token',
   'Known only to the nodes, and ends with its backup': 'StepBackupRequest.token',
   'Never leaves the server': `server/postgres/embedded-postgres.ts#1 services/media/process-file.ts#1
     services/identity/accounts.ts#2`,

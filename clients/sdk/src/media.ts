@@ -1,3 +1,4 @@
+export { hashBytes } from './media/bytes.ts';
 export { type FileShelf, memoryFiles } from './media/file-store.ts';
 export { indexedDbFiles } from './media/indexeddb-files.ts';
 export {

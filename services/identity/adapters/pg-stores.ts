@@ -38,6 +38,7 @@ import { USER_DATA } from '../../database/migrations/0025-user-data.ts';
 import { WORKSPACE_SETUP } from '../../database/migrations/0028-workspace-setup.ts';
 import { CALLS } from '../../database/migrations/0029-calls.ts';
 import { SCHEDULED_ITEMS } from '../../database/migrations/0026-scheduled-items.ts';
+import { IMPORT_JOBS } from '../../database/migrations/0038-import-jobs.ts';
 import { APPLICATIONS } from '../../database/migrations/0030-applications.ts';
 import { ApplicationTable } from '../../applications/application-table.ts';
 import { CHANNEL_RULES } from '../../database/migrations/0035-channel-rules.ts';
@@ -104,6 +105,7 @@ export const MIGRATIONS: readonly Migration[] = [
   CHANNEL_RULES,
   PROFILE_DETAILS,
   SILENT_CALLS_AND_LAYOUTS,
+  IMPORT_JOBS,
   ACCOUNT_CLAIMS,
 ];
 

@@ -9,6 +9,7 @@ import { Applications } from './applications.tsx';
 import { Audit } from './audit.tsx';
 import { Backups } from './backups.tsx';
 import { Groups } from './groups.tsx';
+import { Import } from './import.tsx';
 import { Invitations } from './invitations.tsx';
 import { LiveSettings } from './live-settings.tsx';
 import { AdminClient, AdminProvider, AdminError } from './admin-client.ts';
@@ -32,6 +33,7 @@ const SHOWN: Readonly<Record<PageName, readonly [IconName, () => ReactNode]>> = 
   groups: ['unread', Groups],
   reports: ['report', Reports],
   invitations: ['link', Invitations],
+  import: ['file', Import],
   applications: ['key', Applications],
   programs: ['bot', Integrations],
   messages: ['find', Trace],

@@ -11,6 +11,7 @@ export const PAGES = [
   'groups',
   'reports',
   'invitations',
+  'import',
   'applications',
   'programs',
   'messages',
@@ -87,9 +88,10 @@ export function replaceRoute(link: string): void {
   dispatchEvent(new HashChangeEvent('hashchange'));
 }
 
-/** Redirects `/admin` to the console, since that is the URL users are likely to type. */
+/** Redirects `/admin` and `/admin/import` to the console, since those are the URLs users are likely to type. */
 export function redirectAdminPath(): void {
-  if (/^\/admin\/?$/.test(location.pathname)) history.replaceState(null, '', `/${START}`);
+  const path = /^\/admin(\/import)?\/?$/.exec(location.pathname);
+  if (path !== null) history.replaceState(null, '', `/${START}${path[1] ?? ''}`);
 }
 
 function subscribe(fn: () => void): () => void {

@@ -1,6 +1,7 @@
 /** German strings for the admin console. */
 import { deClaims } from './de-claims.ts';
 import { deUserGroups } from './de-user-groups.ts';
+import { deImport } from './de-import.ts';
 import { deApplications } from './de-applications.ts';
 import type { enAdmin } from './en-admin.ts';
 
@@ -17,6 +18,7 @@ export const deAdmin: typeof enAdmin = {
     groups: 'Gruppen',
     reports: 'Meldungen',
     invitations: 'Einladungen',
+    import: 'Import',
     applications: 'Anwendungen',
     programs: 'Bots und Webhooks',
     messages: 'Nachricht verfolgen',
@@ -25,6 +27,7 @@ export const deAdmin: typeof enAdmin = {
     backups: 'Backups',
     audit: 'Audit-Log',
   },
+  importing: deImport,
   apps: deApplications,
   userGroups: deUserGroups,
   noAdmin: 'Du hast keine Adminrechte.',

@@ -33,7 +33,7 @@ export const deSetup: typeof enSetup = {
   signupFixed:
     'Durch PARLEY_SIGNUP in der Serverkonfiguration festgelegt. Du kannst das später in der Verwaltung ändern.',
   setupImport: 'Verlauf importieren',
-  setupImportNote: 'Aus Slack oder Mattermost. Verwende denselben Benutzernamen wie dort.',
+  setupImportNote: 'Aus Slack oder Mattermost. Den Export lädst du im nächsten Schritt hoch.',
   setupProgress: {
     creating: '#general wird erstellt…',
     created: 'Dein Workspace ist bereit. Neue Mitglieder treten #general automatisch bei.',

@@ -1,6 +1,7 @@
 /** English strings for the admin console. */
 import { enClaims } from './en-claims.ts';
 import { enUserGroups } from './en-user-groups.ts';
+import { enImport } from './en-import.ts';
 import { enApplications } from './en-applications.ts';
 
 const pluralize = (count: number, one: string, more: string): string =>
@@ -16,6 +17,7 @@ export const enAdmin = {
     groups: 'Groups',
     reports: 'Reports',
     invitations: 'Invitations',
+    import: 'Import',
     applications: 'Applications',
     programs: 'Bots and webhooks',
     messages: 'Trace a message',
@@ -24,6 +26,7 @@ export const enAdmin = {
     backups: 'Backups',
     audit: 'Audit log',
   },
+  importing: enImport,
   apps: enApplications,
   userGroups: enUserGroups,
   noAdmin: 'You don’t have admin access.',

@@ -32,7 +32,7 @@ export const enSetup = {
   signupFixed:
     'Set by PARLEY_SIGNUP in the server’s configuration. You can override it later in Administration.',
   setupImport: 'Import history',
-  setupImportNote: 'From Slack or Mattermost. Use the same username as you do there.',
+  setupImportNote: 'From Slack or Mattermost. You upload the export next.',
   setupProgress: {
     creating: 'Creating #general…',
     created: 'Your workspace is ready. New members will join #general automatically.',

@@ -1,0 +1,135 @@
+/** The decisions that the admin makes between the dry run and the import. */
+import { type ReactNode, useId, useState } from 'react';
+import { AdminError, useAdmin } from './admin-client.ts';
+import { adminStrings } from './admin-strings.ts';
+import { ActionButton, Section, Switch, TextField } from './components.tsx';
+import type { ImportJob, ImportReview } from './import-job.ts';
+
+interface ImportChoicesProps {
+  readonly job: ImportJob;
+  readonly onStarted: () => void;
+  readonly cancel: ReactNode;
+}
+
+const NAMES_SHOWN = 50;
+
+export function ImportChoices({ job, onStarted, cancel }: ImportChoicesProps): ReactNode {
+  const text = adminStrings.importing;
+  const admin = useAdmin();
+  const { jobId, summary, review = {}, suggestedKey = '', callerUsername } = job;
+  const { people = [], channels = [], guests = 0, groupsWithoutMembers = 0 } = review;
+  const [ownKey, setOwnKey] = useState(suggestedKey);
+  const [existing, setExisting] = useState('');
+  const [slackToken, setSlackToken] = useState('');
+  const [flags, setFlags] = useState({
+    replaceEmptyChannels: true,
+    enableGuests: false,
+    addAuthors: false,
+    fetchLinks: false,
+  });
+  const taken = (review.takenUsernames ?? []).filter((name) => name !== callerUsername);
+  const listChannels = (isEmpty: boolean): string =>
+    channels.flatMap(({ name, empty = false }) => (empty === isEmpty ? `#${name}` : [])).join(', ');
+  const [empty, used] = [listChannels(true), listChannels(false)];
+  const canFetch = summary?.format === 'slack';
+  const option = (name: keyof typeof flags, label: string, note: string): ReactNode => (
+    <div>
+      <Switch label={label} isOn={flags[name]} onToggle={(is) => setFlags({ ...flags, [name]: is })} />
+      <p className="note">{note}</p>
+    </div>
+  );
+  const start = async (): Promise<void> => {
+    if (taken.length > 0 && existing === '') throw new AdminError('BAD_FIELD', text.takenRequired);
+    const token = flags.fetchLinks ? slackToken.trim() : '';
+    await admin.call('StartImportJob', { jobId, ownKey, existing, ...flags, slackToken: token });
+    onStarted();
+  };
+  return (
+    <>
+      <Section title={text.accounts} note={text.accountsNote}>
+        <div className="admin-card import-options">
+          <OwnAccount people={people} value={ownKey} onChange={setOwnKey} />
+          {taken.length > 0 && (
+            <fieldset className="plain stack">
+              <legend>{text.taken(taken.length)}</legend>
+              <p className="note">
+                {taken.slice(0, NAMES_SHOWN).join(', ')}
+                {taken.length > NAMES_SHOWN && ', …'}
+              </p>
+              {(['same', 'new'] as const).map((mode) => (
+                <label key={mode} className="import-radio">
+                  <input
+                    type="radio"
+                    name="existing"
+                    checked={existing === mode}
+                    onChange={() => setExisting(mode)}
+                  />
+                  {mode === 'same' ? text.takenSame : text.takenNew(`${taken[0]}-2`)}
+                </label>
+              ))}
+            </fieldset>
+          )}
+          {guests > 0 && option('enableGuests', text.guests(guests), text.guestsNote)}
+        </div>
+      </Section>
+      {(canFetch || channels.length > 0 || groupsWithoutMembers > 0) && (
+        <Section title={text.options}>
+          <div className="admin-card import-options">
+            {canFetch && option('fetchLinks', text.fetch, text.fetchNote(review.linkedFiles ?? 0))}
+            {flags.fetchLinks && (
+              <div>
+                <TextField
+                  label={text.token}
+                  type="password"
+                  hint="xoxp-…"
+                  value={slackToken}
+                  onChange={setSlackToken}
+                />
+                <p className="note">{text.tokenNote}</p>
+              </div>
+            )}
+            {empty !== '' && option('replaceEmptyChannels', text.replace(empty), text.replaceNote)}
+            {used !== '' && <p className="note">{text.renamed(used)}</p>}
+            {groupsWithoutMembers > 0 &&
+              option('addAuthors', text.authors, text.authorsNote(groupsWithoutMembers))}
+          </div>
+        </Section>
+      )}
+      <div className="admin-acts import-acts">
+        <ActionButton label={text.start} isMain act={start} />
+        {cancel}
+      </div>
+    </>
+  );
+}
+
+interface OwnAccountProps {
+  readonly people: NonNullable<ImportReview['people']>;
+  readonly value: string;
+  readonly onChange: (key: string) => void;
+}
+
+function OwnAccount({ people, value, onChange }: OwnAccountProps): ReactNode {
+  const text = adminStrings.importing;
+  const id = useId();
+  const choices = people
+    .map(({ key, displayName, username, email }) => ({
+      key,
+      label: `${displayName ?? ''} (${email ?? username ?? key})`,
+    }))
+    .sort((a, b) => a.label.localeCompare(b.label));
+  return (
+    <div className="field">
+      <label htmlFor={id}>{text.own}</label>
+      <select id={id} className="input" value={value} onChange={(e) => onChange(e.target.value)}>
+        <option value="">{text.notInExport}</option>
+        {choices.map(({ key, label }) => (
+          <option key={key} value={key}>
+            {label}
+          </option>
+        ))}
+      </select>
+      <p className="note">{value === '' ? text.ownNone : text.ownNote}</p>
+    </div>
+  );
+}

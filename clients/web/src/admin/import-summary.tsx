@@ -1,0 +1,62 @@
+/** The counts of a dry run or an import, and the reasons for what it skips. */
+import type { ReactNode } from 'react';
+import { adminStrings } from './admin-strings.ts';
+import { Section } from './components.tsx';
+import type { ImportNote, ImportSummary } from './import-job.ts';
+
+interface SummaryProps {
+  readonly title: string;
+  readonly note: string;
+  readonly summary: ImportSummary;
+  readonly isDryRun?: boolean;
+}
+
+export function Summary({ title, note, summary, isDryRun = false }: SummaryProps): ReactNode {
+  const text = adminStrings.importing;
+  const { counts = [], notes = [] } = summary;
+  const losses = notes.filter(({ expected }) => expected !== true);
+  const warnings = notes.filter(({ expected }) => expected === true);
+  return (
+    <>
+      <Section title={title} note={note}>
+        <dl className="import-counts">
+          {counts.map(({ kind, imported = 0, skipped = 0 }) => (
+            <div key={kind}>
+              <dt>{text.kinds[kind]}</dt>
+              <dd>
+                <b>{imported.toLocaleString(document.documentElement.lang)}</b>
+                {skipped > 0 && <span className="note">{text.skipped(skipped)}</span>}
+              </dd>
+            </div>
+          ))}
+        </dl>
+      </Section>
+      {losses.length > 0 && (
+        <Section title={text.losses} note={isDryRun ? text.lossesNote : undefined}>
+          <Notes notes={losses} />
+        </Section>
+      )}
+      {warnings.length > 0 && (
+        <Section title={text.warnings}>
+          <Notes notes={warnings} />
+        </Section>
+      )}
+    </>
+  );
+}
+
+function Notes({ notes }: { notes: readonly ImportNote[] }): ReactNode {
+  return (
+    <div className="admin-checks import-notes" lang="en">
+      {notes.map(({ what, count = 0, places = [], expected }) => (
+        <details key={what}>
+          <summary>
+            <b className={expected === true ? undefined : 'error'}>{count.toLocaleString()}</b>{' '}
+            {what}
+          </summary>
+          <code>{[...places, ...(count > places.length ? ['…'] : [])].join('\n')}</code>
+        </details>
+      ))}
+    </div>
+  );
+}

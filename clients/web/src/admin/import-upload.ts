@@ -1,0 +1,114 @@
+/** Uploads an export in parts. The upload outlives the import page, so the admin can use the rest of the client. */
+import { hashBytes, putPart } from '@parley/sdk/media';
+import { useSyncExternalStore } from 'react';
+import { getReason } from '../text/reason-text.ts';
+import { type AdminClient, AdminError, getErrorText } from './admin-client.ts';
+import { adminStrings } from './admin-strings.ts';
+import type { ImportJob } from './import-job.ts';
+
+export interface Upload {
+  readonly file: File;
+  readonly sentBytes: number;
+  readonly isRetrying?: boolean;
+  /** Set once the upload has given up. */
+  readonly error?: string;
+}
+
+type PartLink = Parameters<typeof putPart>[0];
+
+/** Enough for the server to restart. */
+const TRIES_MAX = 12;
+const WAIT_MS_MAX = 10_000;
+const TEMPORARY = /^(BACKEND_UNAVAILABLE|DRAINING|OVERLOADED|RATE_LIMITED|DEADLINE)$/;
+
+const listeners = new Set<() => void>();
+let current: Upload | undefined;
+let running: AbortController | undefined;
+
+export function useUpload(): Upload | undefined {
+  return useSyncExternalStore(subscribe, () => current);
+}
+
+/** Continues the server's upload if it is of the same file. */
+export async function startUpload(admin: AdminClient, file: File): Promise<void> {
+  running?.abort();
+  running = new AbortController();
+  const { signal } = running;
+  const show = (upload: Upload | undefined): void => void (signal.aborted || publish(upload));
+  let sentBytes = 0;
+  const retry = async <T>(call: () => Promise<T>): Promise<T> => {
+    for (let tries = 1; ; tries++) {
+      signal.throwIfAborted();
+      try {
+        return await call();
+      } catch (error) {
+        if (tries === TRIES_MAX || !TEMPORARY.test(getReason(error) ?? '')) throw error;
+        show({ file, sentBytes, isRetrying: true });
+        await new Promise((done) => setTimeout(done, Math.min(WAIT_MS_MAX, 250 * 2 ** tries)));
+      }
+    }
+  };
+  show({ file, sentBytes });
+  try {
+    const { jobId, partBytes = file.size, parts = [] } = await retry(() => openJob(admin, file));
+    for (let number = 1; sentBytes < file.size; number++) {
+      const bytes = await readPart(file.slice(sentBytes, sentBytes + partBytes));
+      const sha256 = btoa(String.fromCharCode(...(await hashBytes(bytes))));
+      if (!parts.some((part) => part.number === number && part.sha256 === sha256))
+        await retry(async () => {
+          const request = { jobId, number, sha256 };
+          const link = await admin.call<PartLink>('CreateImportPartLink', request);
+          const progress = (sent: number): void => show({ file, sentBytes: sentBytes + sent });
+          await putPart(link, bytes, { signal, progress }).catch(explainRejection);
+        });
+      sentBytes += bytes.length;
+      show({ file, sentBytes });
+    }
+    await retry(() => admin.call('CheckImportJob', { jobId }));
+    show(undefined);
+  } catch (error) {
+    show({ file, sentBytes, error: getErrorText(error) });
+  }
+}
+
+export function stopUpload(): void {
+  running?.abort();
+  publish(undefined);
+}
+
+async function openJob(admin: AdminClient, { name, size }: File): Promise<ImportJob> {
+  const job = await admin.call<ImportJob>('GetImportJob');
+  // The hashes decide which parts to keep, so the name does not have to match.
+  if (job.state === 'uploading' && job.sizeBytes === size) return job;
+  return admin.call<ImportJob>('CreateImportJob', { fileName: name, sizeBytes: size });
+}
+
+async function readPart(part: Blob): Promise<Uint8Array<ArrayBuffer>> {
+  try {
+    return new Uint8Array(await part.arrayBuffer());
+  } catch {
+    throw new AdminError('BAD_FIELD', adminStrings.importing.unreadable);
+  }
+}
+
+function explainRejection(error: unknown): never {
+  const { metadata } = error as { metadata?: { status?: string } };
+  if (metadata?.status !== '413') throw error;
+  throw new AdminError('PAYLOAD_TOO_LARGE', adminStrings.importing.proxyLimit);
+}
+
+function publish(upload: Upload | undefined): void {
+  current = upload;
+  if (upload !== undefined && upload.error === undefined) addEventListener('beforeunload', warn);
+  else removeEventListener('beforeunload', warn);
+  for (const listener of listeners) listener();
+}
+
+function warn(event: BeforeUnloadEvent): void {
+  event.preventDefault();
+}
+
+function subscribe(listener: () => void): () => void {
+  listeners.add(listener);
+  return () => void listeners.delete(listener);
+}

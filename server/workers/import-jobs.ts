@@ -1,0 +1,133 @@
+/** Connects import jobs (services/history/jobs) to a running node. */
+import { fork } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { ParleyError } from '../../core/errors.ts';
+import { resolveThreadFile } from '../../core/thread-file.ts';
+import { toRejection } from '../../gateways/grpc/grpc-calls.ts';
+import { ADMIN_METHODS } from '../../services/admin/admin-calls.ts';
+import { Database } from '../../services/database/database.ts';
+import type { DatabaseTarget } from '../../services/database/database-target.ts';
+import { FieldCipher } from '../../services/database/field-cipher.ts';
+import { findChannelConflicts } from '../../services/history/jobs/channel-conflicts.ts';
+import type { JobHost, JobProcess } from '../../services/history/jobs/contract.ts';
+import { ImportJobs, type ImportJobHandlers } from '../../services/history/jobs/import-jobs.ts';
+import { JobRunner } from '../../services/history/jobs/job-runner.ts';
+import { DUE_JOB, JobTable } from '../../services/history/jobs/job-table.ts';
+import { getDiskSpace } from '../../services/system/disk-usage.ts';
+import { inheritedEnvironment } from '../../services/system/launcher-client.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
+import type { BrokerReader } from '../broker-client/broker-reader.ts';
+import type { Config } from '../config/config-table.ts';
+import { hasRole } from '../config/config.ts';
+import { acceptsUploads } from '../config/media-settings.ts';
+import { serveCalls } from '../links/rpc.ts';
+import { describeStore } from './media-runtime.ts';
+import type { WorkersOptions } from './workers-options.ts';
+
+const PROGRAM = fileURLToPath(resolveThreadFile('./import-process', import.meta.url));
+const HEAP_FLAGS = [
+  '--max-old-space-size=1024',
+  '--max-semi-space-size=4',
+  '--heap-growing-percent=30',
+];
+
+export interface RunningImportJobs {
+  readonly handlers: ImportJobHandlers;
+  stop(): Promise<void>;
+}
+
+/** Returns undefined unless this node accepts uploads. */
+export function startImportJobs(
+  options: WorkersOptions,
+  target: DatabaseTarget,
+  broker: BrokerReader,
+): RunningImportJobs | undefined {
+  const { config, cluster, secret, fileStore: files, accounts, probe, log } = options;
+  if (!hasRole(config, 'gateway') || !acceptsUploads(config)) return undefined;
+  if (secret === undefined || files === undefined) return undefined;
+  const cipher = new FieldCipher();
+  cipher.setSecret(secret);
+  const database = new Database({ target, poolMax: 1 });
+  const table = new JobTable(database, cipher);
+  const store = describeStore(config, secret);
+  const requireSpace: JobHost['requireSpace'] = async (historyBytes, fileBytes) => {
+    await requireDiskSpace(config, config.dataDir, historyBytes);
+    // Both directories are usually on one disk.
+    if ('directory' in store)
+      await requireDiskSpace(config, store.directory, historyBytes + fileBytes);
+  };
+  const shared = { table, files, clock: REAL_CLOCK };
+  const runner = new JobRunner({
+    ...{ ...shared, node: config.nodeId, timers: REAL_TIMERS, log },
+    startProcess: ({ jobId, file, details }, host) =>
+      forkJob(options, {
+        ...host,
+        requireSpace,
+        getWork: async () => ({ file, details, store, slackUrl: config.slackUrl }),
+        findChannelConflicts: (source, channels) =>
+          findChannelConflicts({ broker, shards: () => cluster.shards }, source, channels),
+        callAdmin: async (name, request) => {
+          const method = ADMIN_METHODS.find((each) => each.name === name);
+          if (method === undefined)
+            throw new ParleyError('PROTOCOL_UNSUPPORTED', `unknown method ${name}`);
+          const operator = { by: '', from: `import ${jobId}`, name: '' };
+          return options.admin.dispatch(method, request, operator).catch((thrown: unknown) => {
+            throw toRejection(thrown);
+          });
+        },
+      }),
+  });
+  const findEmail = async (username: string): Promise<string> => {
+    const { administration } = accounts.requireOpen();
+    // The caller may be a service token.
+    const user = await administration.user(username).catch(() => undefined);
+    return user === undefined ? '' : (await administration.signIn.getMethods(user.userId)).email;
+  };
+  const trigger = probe.whenExists(DUE_JOB)(() => runner.poll());
+  runner.poll();
+  return {
+    handlers: new ImportJobs({ ...shared, runner, requireSpace, findEmail }),
+    stop: async () => {
+      trigger.cancel();
+      await runner.stop();
+      await database.stop();
+    },
+  };
+}
+
+function forkJob({ config, log }: WorkersOptions, host: JobHost): JobProcess {
+  const child = fork(PROGRAM, {
+    execArgv: HEAP_FLAGS,
+    env: {
+      ...inheritedEnvironment(),
+      NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'],
+      // The spool goes here, because /tmp is often small or in memory.
+      TMPDIR: config.dataDir,
+    },
+    serialization: 'advanced',
+    stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
+  });
+  const port: Parameters<typeof serveCalls>[0] = {
+    on: (event, listener) => child.on(event, listener),
+    // The callback discards the error for a process that has exited.
+    postMessage: (message) => void child.send(message, () => undefined),
+  };
+  serveCalls(port, log, host);
+  return {
+    exited: new Promise((resolve) => {
+      child.on('error', () => resolve(undefined));
+      child.on('exit', (_, signal) => resolve(signal ?? undefined));
+    }),
+    kill: () => void child.kill('SIGKILL'),
+  };
+}
+
+async function requireDiskSpace(config: Config, folder: string, bytes: number): Promise<void> {
+  const { freeBytes, totalBytes } = await getDiskSpace(folder);
+  const usable = Math.max(0, freeBytes - (totalBytes * config.diskFreePercentMin) / 100);
+  if (bytes > usable)
+    throw new ParleyError(
+      'QUOTA_EXCEEDED',
+      `this export needs ${Math.ceil(bytes / 1e6)} MB in ${folder}, but only ${Math.floor(usable / 1e6)} MB are available: free some disk space, then try again`,
+    );
+}

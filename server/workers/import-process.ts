@@ -1,0 +1,26 @@
+/** Runs one stage of an import job for the server that forked it (import-jobs.ts). */
+import { constants, setPriority } from 'node:os';
+import type { JobHost } from '../../services/history/jobs/contract.ts';
+import { runJob } from '../../services/history/jobs/run-job.ts';
+import { createRpcClient } from '../links/rpc.ts';
+
+const CALL_MS = 120_000;
+
+// The server was killed, and will start another process.
+process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
+// A terminal or a service manager signals the whole process group. The server decides when this process ends.
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => undefined);
+try {
+  setPriority(constants.priority.PRIORITY_BELOW_NORMAL);
+} catch {
+  // The server already has a lower priority.
+}
+
+const host = createRpcClient<JobHost>(
+  {
+    on: (event, listener) => process.on(event, listener),
+    postMessage: (message) => void process.send?.(message),
+  },
+  { deadlineMs: CALL_MS },
+);
+await host.finish(await runJob(host));

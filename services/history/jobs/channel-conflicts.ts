@@ -1,0 +1,36 @@
+/** Finds the channels on this server that occupy the names of an export's channels. */
+import { sameBytes } from '../../../core/bytes.ts';
+import { NO_ID } from '../../../core/command.ts';
+import { decodeId, groupConversationRaw, parseId, SEQUENCE_MAX } from '../../../core/ids.ts';
+import type { ShardCount } from '../../../core/shard-count.ts';
+import type { BrokerQueries } from '../../consumers/broker-queries.ts';
+import { deriveGroupRequestId } from '../row-names.ts';
+import type { ChannelConflict, SourceChannel } from './contract.ts';
+
+interface ConflictSources {
+  readonly broker: Pick<BrokerQueries, 'findChannels' | 'standing'>;
+  readonly shards: ShardCount;
+}
+
+const WITHOUT_ROWS = { through: SEQUENCE_MAX - 1, changesThrough: SEQUENCE_MAX };
+
+/** A channel that an earlier import of the same source created is not a conflict. */
+export async function findChannelConflicts(
+  { broker, shards }: ConflictSources,
+  source: string,
+  channels: readonly SourceChannel[],
+): Promise<readonly ChannelConflict[]> {
+  const conflicts: ChannelConflict[] = [];
+  for (const { key, name } of channels) {
+    const search = { query: name, exact: true, limit: 1 };
+    const [conversationId] = await broker.findChannels(shards, search);
+    if (conversationId === undefined) continue;
+    const raw = parseId('cnv', conversationId, 'conversationId');
+    const channel = (await broker.standing.standing(raw, WITHOUT_ROWS))?.conversation;
+    if (channel === undefined) continue;
+    const creator = decodeId('usr', channel.creatorUserId) ?? NO_ID;
+    if (!sameBytes(groupConversationRaw(creator, deriveGroupRequestId(source, key)), raw))
+      conflicts.push({ conversationId, name: channel.name, empty: channel.messageCount === 0 });
+  }
+  return conflicts;
+}
