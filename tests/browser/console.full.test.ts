@@ -124,6 +124,7 @@ describe('the operator console', () => {
       'Groups',
       'Reports',
       'Invitations',
+      'Import',
       'Applications',
       'Bots and webhooks',
       'Trace a message',

@@ -1,6 +1,8 @@
 /** The work of a job's process: the dry run, or the import itself. Both can be killed at any point and repeated. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { text, utf8 } from '../../../core/bytes.ts';
 import { getErrorCode, ParleyError, toErrorMessage } from '../../../core/errors.ts';
+import { truncate } from '../../../core/text-cleanup.ts';
 import { createAdminCalls, type AdminCalls } from '../../admin/admin-calls.ts';
 import { openStore } from '../../media/open-store.ts';
 import { openArchiveSource, type Archive } from '../archive.ts';
@@ -22,7 +24,7 @@ const HISTORY_FILE = /\.jsonl?$/i;
 const PROGRESS_MS = 250;
 const CANDIDATES_MAX = 5000;
 const CHANNELS_AT_ONCE = 100;
-const TEXT_MAX = 300;
+const TEXT_MAX = 500;
 
 /** Never rejects. */
 export async function runJob(host: JobHost): Promise<JobOutcome> {
@@ -182,14 +184,15 @@ function countReads(archive: Archive, onRead: (bytes: number) => void): Archive 
   return { ...archive, open: async (path) => count(await archive.open(path)) };
 }
 
-function shorten(text: string): string {
-  return text.slice(0, TEXT_MAX).toWellFormed();
+/** The round trip through UTF-8 replaces lone surrogates, which the API cannot encode. */
+function shorten(given: string): string {
+  return truncate(text(utf8(given)), TEXT_MAX);
 }
 
 function describeFailure(thrown: unknown): string {
   if (getErrorCode(thrown) === 'ENOSPC')
     return 'the server’s disk is full: free some space, then try again';
-  const message = toErrorMessage(thrown).slice(0, 1000).toWellFormed();
+  const message = shorten(toErrorMessage(thrown));
   if (!(thrown instanceof ParleyError)) return message;
   if (thrown.details['rule'] === 'unknown-format')
     return 'this is not a Slack, Mattermost or Parley export: choose the zip file as you downloaded it, without unpacking it';
