@@ -206,6 +206,8 @@ describe('an import job', function () {
     await jobs.call('StartImportJob', { ...choices, existing: 'same', slackToken: 'wrong' });
     const stopped = await jobs.waitUntilIdle();
     assert.equal(stopped.state, 'ready');
+    assert.match(JSON.stringify(stopped), /"ownKey":"U1"/);
+    assert.doesNotMatch(JSON.stringify(stopped), /slackToken/);
     assert.match(stopped.error ?? '', /linked files cannot be fetched/);
     assert.deepEqual(await listContents(), ['ana', 'ben', 'cleo', 'general']);
 

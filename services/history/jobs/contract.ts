@@ -24,11 +24,11 @@ export type JobChoices = Plain<pb.StartImportJobRequest>;
 /** Encrypted at rest, because it holds names, addresses and the Slack token. */
 export interface JobDetails {
   readonly fileName: string;
-  readonly summary?: JobSummary;
-  readonly review?: JobReview;
-  /** Present only while the job is importing. */
+  readonly summary?: JobSummary | undefined;
+  readonly review?: JobReview | undefined;
+  /** Absent until the import is started. The token is kept only while it runs. */
   readonly choices?: JobChoices;
-  readonly error?: string;
+  readonly error?: string | undefined;
 }
 
 export interface JobProgress {

@@ -73,14 +73,14 @@ export class ImportJobs implements ImportJobHandlers {
   readonly getImportJob: ImportJobHandlers['getImportJob'] = async ({ operator }) => {
     const job = await this.#options.table.read();
     if (job === undefined) return {};
-    const { review } = job.details;
+    const { review, choices } = job.details;
     if (job.state === 'uploading') {
       const parts = await this.#listParts(job.file);
       return { ...toResponse(job), parts: parts.map(({ number, sha256 }) => ({ number, sha256 })) };
     }
     if (job.state !== 'ready' || review === undefined) return toResponse(job);
     const suggestedKey = await this.#suggest(review, operator);
-    return { ...toResponse(job), review, suggestedKey, callerUsername: operator };
+    return { ...toResponse(job), review, choices, suggestedKey, callerUsername: operator };
   };
 
   readonly createImportPartLink: ImportJobHandlers['createImportPartLink'] = async (request) => {

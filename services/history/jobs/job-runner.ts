@@ -63,31 +63,29 @@ export class JobRunner {
   }
 
   async #run(job: Job): Promise<void> {
-    const { table, node, log } = this.#options;
-    for (let crashes = 1; !this.#isStopped; crashes++) {
+    for (let runs = 1; !this.#isStopped; runs++) {
       const outcome = await this.#runProcess(job);
       if (outcome === 'interrupted') return;
-      if (outcome === 'crashed' && crashes < CRASHES_MAX) continue;
-      const { error, summary, review } = outcome === 'crashed' ? CRASHED : outcome;
-      const { fileName } = job.details;
-      // The message can contain names from the export, so it appears only in the console.
-      log.info('an import job finished a stage', {
-        jobId: job.jobId,
-        stage: job.state,
-        hasFailed: error !== undefined,
-      });
-      if (job.state === 'checking')
-        await table.move(
-          job,
-          error === undefined ? 'ready' : 'failed',
-          { fileName, summary, review, error },
-          node,
-        );
-      else if (error === undefined) await table.move(job, 'done', { fileName, summary }, node);
+      if (outcome !== 'crashed') return this.#record(job, outcome);
+      if (runs === CRASHES_MAX) return this.#record(job, CRASHED);
+    }
+  }
+
+  async #record(job: Job, outcome: JobOutcome): Promise<void> {
+    const { table, node, log } = this.#options;
+    const { fileName, choices } = job.details;
+    const { error } = outcome;
+    // The error can contain names from the export, so it appears only in the console.
+    const fields = { jobId: job.jobId, stage: job.state, hasFailed: error !== undefined };
+    log.info('an import job finished a stage', fields);
+    if (choices !== undefined && error !== undefined) {
       // The archive stays, so that the admin can fix the cause and continue.
-      else await table.move(job, 'ready', { ...job.details, choices: undefined, error }, node);
+      const kept = { ...job.details, choices: { ...choices, slackToken: '' }, error };
+      await table.move(job, 'ready', kept, node);
       return;
     }
+    const next = choices === undefined ? 'ready' : 'done';
+    await table.move(job, error === undefined ? next : 'failed', { fileName, ...outcome }, node);
   }
 
   async #runProcess(job: Job): Promise<JobOutcome | 'interrupted' | 'crashed'> {

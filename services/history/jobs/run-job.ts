@@ -115,7 +115,7 @@ class JobRun {
           displayName: shorten(displayName),
           email: shorten(email),
         })),
-      takenUsernames,
+      takenUsernames: [...takenUsernames],
       channels,
       guests: people.length - members.length,
       groupsWithoutMembers: conversations.filter(

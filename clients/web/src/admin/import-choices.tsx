@@ -16,16 +16,18 @@ const NAMES_SHOWN = 50;
 export function ImportChoices({ job, onStarted, cancel }: ImportChoicesProps): ReactNode {
   const text = adminStrings.importing;
   const admin = useAdmin();
-  const { jobId, summary, review = {}, suggestedKey = '', callerUsername } = job;
+  const { jobId, summary, review = {}, suggestedKey = '', callerUsername, choices: last } = job;
   const { people = [], channels = [], guests = 0, groupsWithoutMembers = 0 } = review;
-  const [ownKey, setOwnKey] = useState(suggestedKey);
-  const [existing, setExisting] = useState('');
+  const [ownKey, setOwnKey] = useState(
+    last !== undefined && last.operator === callerUsername ? (last.ownKey ?? '') : suggestedKey,
+  );
+  const [existing, setExisting] = useState(last?.existing ?? '');
   const [slackToken, setSlackToken] = useState('');
   const [flags, setFlags] = useState({
-    replaceEmptyChannels: true,
-    enableGuests: false,
-    addAuthors: false,
-    fetchLinks: false,
+    replaceEmptyChannels: last === undefined || last.replaceEmptyChannels === true,
+    enableGuests: last?.enableGuests === true,
+    addAuthors: last?.addAuthors === true,
+    fetchLinks: last?.fetchLinks === true,
   });
   const taken = (review.takenUsernames ?? []).filter((name) => name !== callerUsername);
   const listChannels = (isEmpty: boolean): string =>

@@ -15,6 +15,15 @@ export interface ImportJob {
   readonly review?: ImportReview;
   readonly suggestedKey?: string;
   readonly callerUsername?: string;
+  readonly choices?: {
+    readonly operator?: string;
+    readonly ownKey?: string;
+    readonly existing?: string;
+    readonly replaceEmptyChannels?: boolean;
+    readonly enableGuests?: boolean;
+    readonly addAuthors?: boolean;
+    readonly fetchLinks?: boolean;
+  };
 }
 
 export interface ImportSummary {
