@@ -58,6 +58,12 @@ Emoji.List: Lists all custom emoji, oldest first. A server has at most 1,000.
 Emoji.GetImages: Returns the images of up to 8 custom emoji. Unknown names are omitted.
 Emoji.Create: Adds a custom emoji. Retrying with the same name and image returns the same emoji.
 Emoji.Delete: Deletes a custom emoji, if it exists. Messages and reactions that use the emoji show its name instead.
+Media.Create: Starts a file upload. The response contains an upload URL for each part whose hash you provide (up to 100 parts). Retrying with the same \`requestId\` (a UUID) returns the same file.
+Media.OpenParts: Returns upload URLs for additional parts, or for parts whose URLs have expired. Parts that have already been uploaded are listed in \`receivedParts\` instead.
+Media.Complete: Completes an upload. If you provide \`sha256\`, the server checks it against the uploaded parts.
+Media.Get: Returns a file that you uploaded, or that is attached to a message that you can read. Specifying the message speeds up the lookup.
+Media.Delete: Deletes a file that you uploaded. Messages that refer to it are kept, but the file is no longer available.
+Media.MakeLinkCard: Creates a link preview to send as a message's \`card\`. The server fetches only public addresses and times out after 3 seconds. Results are cached for a day and shared across users. The response is empty if the page is unavailable or has no title. The preview image is stored as one of your files and is deleted after a day unless a message refers to it. Never call this method for links in encrypted conversations.
 Schedule.Create: Schedules a message or a reminder. Reminders arrive in a private group named Reminders.
 Schedule.Update: Edits or reschedules an item. A failed item becomes pending again.
 Schedule.Cancel: Cancels an item.
@@ -102,12 +108,6 @@ Keys.Get: Returns the public keys of up to 200 users, or your own by default. Us
 Keys.Claim: Claims one key package for each of up to 200 users. Each package is issued only once, except for an account's last-resort package, which is reused when no others remain.
 Keys.PutVault: Writes an entry to your vault, which is shared by your devices and encrypted on the client. Set \`version\` to the version that you are replacing, or omit it for a new entry. To delete the entry, leave \`sealed\` empty.
 Keys.GetVault: Returns entries from your vault, sorted by name. Pass up to 50 \`names\`, or a \`prefix\` to get all entries whose names start with it.
-Media.Create: Starts a file upload. The response contains an upload URL for each part whose hash you provide (up to 100 parts). Retrying with the same \`requestId\` (a UUID) returns the same file.
-Media.OpenParts: Returns upload URLs for additional parts, or for parts whose URLs have expired. Parts that have already been uploaded are listed in \`receivedParts\` instead.
-Media.Complete: Completes an upload. If you provide \`sha256\`, the server checks it against the uploaded parts.
-Media.Get: Returns a file that you uploaded, or that is attached to a message that you can read. Specifying the message speeds up the lookup.
-Media.Delete: Deletes a file that you uploaded. Messages that refer to it are kept, but the file is no longer available.
-Media.MakeLinkCard: Creates a link preview to send as a message's \`card\`. The server fetches only public addresses and times out after 3 seconds. Results are cached for a day and shared across users. The response is empty if the page is unavailable or has no title. The preview image is stored as one of your files and is deleted after a day unless a message refers to it. Never call this method for links in encrypted conversations.
 Notifications.GetSettings: Returns your notification settings. For a single conversation, see \`Conversations.SetMyState\`.
 Notifications.UpdateSettings: Changes the fields that are present. Your other devices receive a \`hint\` frame with the topic \`notifications\`.
 Notifications.ListActivity: Lists up to 200 mentions, keyword matches, replies in threads that you follow and reactions to your messages, newest first. It covers the last 14 days, within the newest 1,000 rows of your 50 most recently active conversations. For end-to-end encrypted messages, it lists only thread replies.
@@ -550,6 +550,16 @@ GetEmojiImagesRequest.names: At most 8 names.
 EmojiImage.image: A WebP image of at most 128 by 128 pixels and 32 KiB. It can be animated.
 CreateEmojiRequest.name: 2 to 30 characters from \`a-z 0-9 _ -\`.
 CreateEmojiRequest.image: A PNG, JPEG, GIF or WebP file of at most 128 KiB.
+CreateMediaRequest.requestId: A UUID. Retrying with the same UUID returns the same file.
+CreateMediaRequest.kind: One of: image, video, audio, file. If empty, it is inferred from the MIME type.
+CreateMediaRequest.parts: Up to 100 parts for which you want upload URLs immediately.
+PartHash.number: The part number, starting at 1. Every part except the last is \`partBytes\` long.
+PartHash.sha256: The SHA-256 hash of the part's bytes. The upload URL accepts only content with this hash.
+PartLink: \`PUT\` the part's bytes to the URL, with these headers.
+OpenPartsRequest.parts: At most 100 parts.
+CompleteMediaRequest.sha256: If set, it must match the hash of the uploaded parts.
+GetMediaRequest.conversationId: The message that references the file, if known. If set, no other messages are searched.
+MakeLinkCardResponse.card: Absent if the page cannot be fetched or has no preview metadata.
 ScheduledItem.itemId: The \`requestId\` that created the item.
 ScheduledItem.message: Absent for a reminder, and after the item is sent or canceled.
 ScheduledItem.sequence: The message that a reminder points to.
@@ -667,16 +677,6 @@ PutVaultResponse.version: The new version, or 0 if the entry was deleted.
 GetVaultRequest.names: At most 50 names.
 GetVaultRequest.prefix: An alternative to \`names\` that returns all entries with this prefix, sorted by name.
 GetVaultResponse.entries: The entries that exist, sorted by name.
-CreateMediaRequest.requestId: A UUID. Retrying with the same UUID returns the same file.
-CreateMediaRequest.kind: One of: image, video, audio, file. If empty, it is inferred from the MIME type.
-CreateMediaRequest.parts: Up to 100 parts for which you want upload URLs immediately.
-PartHash.number: The part number, starting at 1. Every part except the last is \`partBytes\` long.
-PartHash.sha256: The SHA-256 hash of the part's bytes. The upload URL accepts only content with this hash.
-PartLink: \`PUT\` the part's bytes to the URL, with these headers.
-OpenPartsRequest.parts: At most 100 parts.
-CompleteMediaRequest.sha256: If set, it must match the hash of the uploaded parts.
-GetMediaRequest.conversationId: The message that references the file, if known. If set, no other messages are searched.
-MakeLinkCardResponse.card: Absent if the page cannot be fetched or has no preview metadata.
 NotificationSettings.level: The default for conversations: \`all\`, \`mentions\` (which includes direct messages) or \`none\`.
 NotificationSettings.keywords: Whole words or phrases that notify you like a mention, in any letter case.
 NotificationSettings.snoozeUntilMs: No message notifies you before this time.

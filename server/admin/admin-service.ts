@@ -241,7 +241,10 @@ function importJobHandlers({ workers }: AdminServiceOptions): ImportJobHandlers 
   const jobs = (): ImportJobHandlers => {
     const started = workers();
     if (started === undefined)
-      throw new ParleyError('BACKEND_UNAVAILABLE', 'the server is not ready: try again in a moment');
+      throw new ParleyError(
+        'BACKEND_UNAVAILABLE',
+        'the server is not ready: try again in a moment',
+      );
     if (started.importJobs !== undefined) return started.importJobs.handlers;
     throw new ParleyError(
       'FEATURE_DISABLED',

@@ -79,10 +79,7 @@ interface CallOptions<T> {
 }
 
 /** Returns a proxy for the methods that the other thread exposes. Every method returns a promise. */
-export function createRpcClient<T extends object>(
-  port: CallPort,
-  options: CallOptions<T> = {},
-): T {
+export function createRpcClient<T extends object>(port: CallPort, options: CallOptions<T> = {}): T {
   const deadlineMs = options.deadlineMs ?? DEADLINE_MS;
   const unbounded = new Set<string>(options.unbounded);
   const pending = new Map<

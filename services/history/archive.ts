@@ -263,7 +263,12 @@ function extendRoot(root: string, inside: readonly string[]): string {
 
 function damagedZipError(path: string, cause: unknown): ParleyError {
   const why = cause instanceof Error ? `: ${cause.message}` : '';
-  return new ParleyError('BAD_FIELD', `${path} is a damaged zip${why}`, { rule: 'damaged-zip' }, { cause });
+  return new ParleyError(
+    'BAD_FIELD',
+    `${path} is a damaged zip${why}`,
+    { rule: 'damaged-zip' },
+    { cause },
+  );
 }
 
 function tooManyFilesError(): ParleyError {

@@ -74,7 +74,7 @@ describe('importing in the console', function () {
     await page.goto(link);
     await page.getByLabel('Workspace name').fill('Northwind');
     await page.getByRole('switch', { name: 'Import history' }).click();
-    await page.getByLabel('Anyone').check();
+    await page.getByLabel('Who can sign up').selectOption('open');
     await page.getByLabel('Your name').fill('Ana Ruiz');
     await page.getByLabel('Username').fill('ana');
     await page.getByLabel('Password', { exact: true }).fill(PASSWORD);

@@ -34,7 +34,10 @@ describe('an import job in a cluster', () => {
       '__uploads/F1/a.bin': randomBytes(9e6),
     });
     const file = new Blob([new Uint8Array(zip)]);
-    const job = await on(first).call('CreateImportJob', { fileName: 'a.zip', sizeBytes: file.size });
+    const job = await on(first).call('CreateImportJob', {
+      fileName: 'a.zip',
+      sizeBytes: file.size,
+    });
     const { jobId } = job;
     await on(second).sendPart(job, file, 1);
     await on(third).sendPart(job, file, 2);

@@ -134,7 +134,9 @@ describe('an import job', function () {
 
   it('names the cause for a wrong or damaged archive, changes nothing, and deletes it', async () => {
     const before = await listContents();
-    const whole = await createExport('damaged', { '__uploads/F9/a.txt': Buffer.from(PRIVATE_TEXT) });
+    const whole = await createExport('damaged', {
+      '__uploads/F9/a.txt': Buffer.from(PRIVATE_TEXT),
+    });
     const flipped = Buffer.from(whole);
     flipped.write('X', flipped.indexOf(PRIVATE_TEXT));
     const bomb = await createZip({ 'users.json': USERS });

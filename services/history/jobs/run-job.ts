@@ -69,7 +69,9 @@ class JobRun {
       );
     }
     const input = { archive, history, source: kind };
-    const review = await (choices === undefined ? this.#check(input) : this.#import(input, choices));
+    const review = await (choices === undefined
+      ? this.#check(input)
+      : this.#import(input, choices));
     const counts = ITEM_KINDS.map((each) => {
       const { imported, skipped } = report.counts[each];
       return { kind: each, imported, skipped };
@@ -138,8 +140,8 @@ class JobRun {
     const options = { ...input, port, enableGuests, addAuthors, fetchLinks };
     // A wrong token must not leave the channels archived.
     await checkLinks(options);
+    // This call leaves a channel alone if someone has posted in it since the dry run.
     for (const { conversationId, empty } of choices.replaceEmptyChannels ? channels : [])
-      // This call leaves a channel alone if someone has posted in it since the dry run.
       if (empty) await port.endImport({ conversationId, archived: true, timeMs: Date.now() });
     await this.#runImporter(options);
     return undefined;
@@ -196,7 +198,8 @@ function describeFailure(thrown: unknown): string {
   if (!(thrown instanceof ParleyError)) return message;
   if (thrown.details['rule'] === 'unknown-format')
     return 'this is not a Slack, Mattermost or Parley export: choose the zip file as you downloaded it, without unpacking it';
-  if (thrown.details['rule'] === 'damaged-zip') return `${message.replace(/\.$/, '')}. Download the export again`;
+  if (thrown.details['rule'] === 'damaged-zip')
+    return `${message.replace(/\.$/, '')}. Download the export again`;
   if (thrown.reason === 'MEDIA_UNKNOWN')
     return 'the uploaded export is no longer in the file store: upload it again';
   return message;

@@ -36,7 +36,11 @@ export function ImportChoices({ job, onStarted, cancel }: ImportChoicesProps): R
   const canFetch = summary?.format === 'slack';
   const option = (name: keyof typeof flags, label: string, note: string): ReactNode => (
     <div>
-      <Switch label={label} isOn={flags[name]} onToggle={(is) => setFlags({ ...flags, [name]: is })} />
+      <Switch
+        label={label}
+        isOn={flags[name]}
+        onToggle={(is) => setFlags({ ...flags, [name]: is })}
+      />
       <p className="note">{note}</p>
     </div>
   );

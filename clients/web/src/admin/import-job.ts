@@ -2,7 +2,14 @@
 
 export interface ImportJob {
   readonly jobId?: string;
-  readonly state?: 'uploading' | 'checking' | 'ready' | 'importing' | 'done' | 'failed' | 'canceled';
+  readonly state?:
+    | 'uploading'
+    | 'checking'
+    | 'ready'
+    | 'importing'
+    | 'done'
+    | 'failed'
+    | 'canceled';
   readonly fileName?: string;
   readonly sizeBytes?: number;
   readonly partBytes?: number;

@@ -12,7 +12,15 @@ import './import.css';
 import { buildLink } from './route.ts';
 
 const POLL_MS = 1000;
-const STAGES = { uploading: 0, failed: 0, canceled: 0, checking: 1, ready: 1, importing: 2, done: 3 };
+const STAGES = {
+  uploading: 0,
+  failed: 0,
+  canceled: 0,
+  checking: 1,
+  ready: 1,
+  importing: 2,
+  done: 3,
+};
 
 export function Import(): ReactNode {
   const text = adminStrings.importing;
@@ -114,7 +122,9 @@ function JobStep({ job, refetch, cancel }: JobStepProps): ReactNode {
   if (state === 'ready')
     return (
       <>
-        {error !== undefined && <Notice title={text.stopped} cause={error} next={text.stoppedNext} />}
+        {error !== undefined && (
+          <Notice title={text.stopped} cause={error} next={text.stoppedNext} />
+        )}
         <Summary title={text.dryRun} note={text.dryRunNote(fileName)} summary={summary} isDryRun />
         <ImportChoices job={job} onStarted={refetch} cancel={cancel} />
       </>
@@ -153,7 +163,9 @@ function JobStep({ job, refetch, cancel }: JobStepProps): ReactNode {
               <span className="stack grow">
                 <span className="name">{name}</span>
                 <span className="under">{steps}</span>
-                {name === 'Mattermost' && <code>mmctl export create --include-archived-channels</code>}
+                {name === 'Mattermost' && (
+                  <code>mmctl export create --include-archived-channels</code>
+                )}
               </span>
             </li>
           ))}

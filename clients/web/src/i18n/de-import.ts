@@ -33,7 +33,8 @@ export const deImport: typeof enImport = {
   discard: 'Upload verwerfen',
   checking: 'Export wird geprüft',
   importing: 'Import läuft',
-  keepsRunning: 'Du kannst diese Seite verlassen. Der Server macht weiter, auch nach einem Neustart.',
+  keepsRunning:
+    'Du kannst diese Seite verlassen. Der Server macht weiter, auch nach einem Neustart.',
   activity: {
     starting: 'Wird gestartet…',
     verifying: 'Datei wird auf Schäden geprüft…',
@@ -91,7 +92,8 @@ export const deImport: typeof enImport = {
   start: 'Import starten',
   stop: 'Import abbrechen',
   stopQuestion: 'Import abbrechen?',
-  stopFollows: 'Bereits Importiertes bleibt erhalten. Lade den Export erneut hoch, um fortzufahren.',
+  stopFollows:
+    'Bereits Importiertes bleibt erhalten. Lade den Export erneut hoch, um fortzufahren.',
   stopped: 'Der Import wurde angehalten',
   stoppedNext: 'Starte ihn erneut, um fortzufahren. Nichts wird doppelt importiert.',
   done: 'Import abgeschlossen',

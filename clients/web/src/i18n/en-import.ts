@@ -62,7 +62,9 @@ export const enImport = {
   ownNote: 'Your account gets this person’s messages, channels and DMs.',
   ownNone: 'Your account stays separate from everyone in the export.',
   taken: (count: number) =>
-    count === 1 ? '1 username already exists here' : `${format(count)} usernames already exist here`,
+    count === 1
+      ? '1 username already exists here'
+      : `${format(count)} usernames already exist here`,
   takenSame: 'Same people: give the existing accounts their history',
   takenNew: (example: string) => `Different people: create new accounts, such as ${example}`,
   takenRequired: 'Choose whether the existing usernames belong to the same people.',
