@@ -23,6 +23,7 @@ import type { Reason } from './protocol/reasons.ts';
 import type { StorePort } from './storage/store-port.ts';
 import type { Store } from './store.ts';
 import type { LockPort } from './tabs/locks.ts';
+import type { TabsPort } from './tabs/shared-tabs.ts';
 
 export type Phase = 'stopped' | 'offline' | 'connecting' | 'catching-up' | 'live';
 
@@ -224,6 +225,11 @@ export interface ClientOptions {
   readonly transports?: readonly (Transport | TransportName)[];
   /** In browsers, use `webLocks()`. Default: the client does not check for another owner. */
   readonly locks?: LockPort;
+  /**
+   * Lets every tab read and write at once. Use `sharedTabs()`, together with `locks` and `indexedDbStore`. Default: the
+   * newest tab takes over, and the others become passive.
+   */
+  readonly tabs?: TabsPort;
   /** The clock, timers, randomness and network events. Default: the current platform's implementation. */
   readonly host?: HostPort;
   /** Enables end-to-end encryption. Use `endToEnd()` from `@parley/sdk/e2ee`. */

@@ -120,7 +120,7 @@ class LiveClient implements Client {
   }
 
   takeOver(): Promise<void> {
-    return this.#engine.takeOver();
+    return this.#engine.tabs?.isFollowing ? Promise.resolve() : this.#engine.takeOver();
   }
 
   conversations(query: ListQuery): ListWindow {

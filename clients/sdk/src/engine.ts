@@ -49,6 +49,8 @@ import { Sync } from './sync/sync.ts';
 import type { SyncOutcome } from './sync/sync-machine.ts';
 import { createTransmitter } from './outbox/transmit.ts';
 import { resolveTransports } from './connection/transports.ts';
+import type { EngineInternals } from './tabs/engine-internals.ts';
+import type { TabGroup } from './tabs/shared-tabs.ts';
 import { type UnreadCounts, Views } from './views/views.ts';
 
 export class Engine implements ViewContext {
@@ -61,6 +63,7 @@ export class Engine implements ViewContext {
   readonly markedUnread: MarkedUnread = new MarkedUnread();
   readonly unread: Derived<UnreadCounts>;
   readonly sealed: ViewContext['sealed'];
+  readonly tabs: TabGroup | undefined;
   outbox: Outbox;
   readonly #options: ClientOptions;
   readonly #store: ResilientStore;
@@ -132,7 +135,10 @@ export class Engine implements ViewContext {
       client: this,
       store: this.#store,
       sync: () => this.#sync,
-      arrived: (arrived) => announce(this, this.#events, arrived),
+      arrived: (arrived) => {
+        this.tabs?.leader?.onArrived(arrived);
+        announce(this, this.#events, arrived);
+      },
     });
     this.#cache = new FirstScreenCache(this.#store, this);
     this.outbox = this.#createOutbox(undefined);
@@ -145,6 +151,7 @@ export class Engine implements ViewContext {
         if (row.senderUserId === this.me()) this.outbox.appeared(row);
       },
     });
+    this.tabs = options.locks?.tryTake && options.tabs?.(this.#getInternals());
     this.#lifecycle = this.#createLifecycle();
     this.connection.state.subscribe(() => this.#views.refreshLists());
   }
@@ -162,6 +169,7 @@ export class Engine implements ViewContext {
         resume: () => this.#sync.machine.resume(new Set(this.#views.open())),
         ready: (ready) => this.#onReady(ready),
         onPush: (frames) => {
+          this.tabs?.leader?.onFrames(frames);
           for (const frame of this.focus.consumePresence(this.people.onFrames(frames))) {
             if (frame.hint === undefined) this.#sync.push({ is: 'frame', frame });
             announceFrame(this.#events, frame);
@@ -172,6 +180,30 @@ export class Engine implements ViewContext {
         replaced: () => this.#lifecycle.becomePassive(),
       },
     );
+  }
+
+  #getInternals(): EngineInternals {
+    return {
+      engine: this,
+      options: this.#options,
+      store: this.#store,
+      views: this.#views,
+      events: this.#events,
+      settings: this.#settings,
+      directs: this.#directs,
+      markers: this.#markers,
+      getSync: () => this.#sync,
+      loadLogs: (logs) => this.#loadLogs(logs),
+      createOutbox: (former) => this.#createOutbox(former),
+      resume: (outbox, logs, loaded) => {
+        this.outbox = outbox;
+        this.#sync = this.#createSync();
+        this.#loadLogs(logs);
+        this.#onRunning();
+        this.#onLoaded(loaded);
+        this.#views.onTakeover();
+      },
+    };
   }
 
   start(): Promise<void> {
@@ -188,8 +220,10 @@ export class Engine implements ViewContext {
   }
 
   async signOut(wipe: boolean): Promise<void> {
+    const announceSignOut = this.tabs?.session?.beginSignOut();
     if (this.isReady())
       await this.call('Auth.RevokeSession', { sessionId: 'current' }).catch(() => undefined);
+    announceSignOut?.();
     this.#views.stop();
     await (wipe ? this.#lifecycle.stopAndWipe(this.me()) : this.#lifecycle.stop());
     if (wipe) await this.#options.media?.wipe();
@@ -204,11 +238,12 @@ export class Engine implements ViewContext {
       credential: () => this.#options.credential('start'),
       host: this.host,
       locks,
+      tabs: this.tabs,
       lockName: (userId) => `parley:${url}:${userId}`,
       hooks: {
         onIdentified: (userId) => this.account.user.set({ userId }),
         shelf: (first) => this.#onFirstScreen(first),
-        loadOutbox: () => this.outbox.load(),
+        loadOutbox: () => this.outbox.load().then(() => this.tabs?.takeQueued()),
         onRunning: () => this.#onRunning(),
         onLogs: (logs) => this.#loadLogs(logs),
         onLoaded: (loaded) => this.#onLoaded(loaded),
@@ -258,12 +293,15 @@ export class Engine implements ViewContext {
     this.#sync.machine.resumeFrom(loaded.syncToken);
     this.#views.refreshAll();
     this.connection.restore(loaded.transports);
-    if (this.mayWrite()) this.connection.start();
+    if (!this.mayWrite()) return;
+    this.connection.start();
+    this.tabs?.lead();
   }
 
   #onPassive(): Promise<void> {
     this.connection.patchState({ readOnly: true, passive: true });
     const halted = this.#halt('REPLACED');
+    this.tabs?.resign(halted);
     this.#events.emit('replaced', {});
     return halted;
   }
@@ -381,7 +419,7 @@ export class Engine implements ViewContext {
   }
 
   mayWrite(): boolean {
-    return !this.#lifecycle.isPassive;
+    return !this.#lifecycle.isPassive || this.tabs?.isFollowing === true;
   }
 
   isReady(): boolean {
@@ -478,7 +516,11 @@ export class Engine implements ViewContext {
       hooks: {
         client: this,
         changed: (outcome, messages) => this.#onSyncChange(outcome, messages),
-        onStored: (outcome) => this.#onSyncStored(outcome),
+        onStored: (outcome, messages) => {
+          this.tabs?.leader?.onStored(outcome, messages);
+          this.#onSyncStored(outcome);
+        },
+        onEvicted: (ids) => this.tabs?.leader?.onEvicted(ids),
         listed: () => this.#onLive(),
         onOverflow: () => this.connection.reconnect(),
         isShown: (page) => this.#views.isShown(page),
@@ -515,7 +557,7 @@ export class Engine implements ViewContext {
     this.#views.onOnline();
   }
 
-  #createOutbox(former: Outbox | undefined): Outbox {
+  #createOutbox(former: Pick<Outbox, 'refs'> | undefined): Outbox {
     return new Outbox({
       former,
       store: this.#store,

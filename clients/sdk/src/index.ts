@@ -68,6 +68,7 @@ export type * from './connection/transport.ts';
 export { connectTransport } from './connection/connect.ts';
 export { longPollTransport } from './connection/long-poll.ts';
 export { webSocketTransport } from './connection/websocket.ts';
+export { electTab, sharedTabs, type TabsPort } from './tabs/shared-tabs.ts';
 export { webLocks } from './tabs/web-locks.ts';
 export {
   createChannel,

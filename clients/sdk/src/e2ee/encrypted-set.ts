@@ -56,6 +56,11 @@ export class EncryptedSet {
     for (const id of (await this.#openStore().all(KIND)).keys()) this.#ids.add(id);
   }
 
+  /** Called when the client restarts. */
+  reconnect(): void {
+    this.#store = undefined;
+  }
+
   has(id: ConversationId): boolean {
     return this.#ids.has(id);
   }

@@ -106,6 +106,10 @@ class Encryption implements EndToEnd, EncryptionPort {
   }
 
   connect(client: E2eeClient): EncryptionPort {
+    // Another tab may have changed the stored keys since this client last owned them.
+    this.#opening = this.#opened = undefined;
+    this.#keys.clear();
+    this.#encrypted.reconnect();
     this.#client = client;
     return this;
   }

@@ -139,6 +139,8 @@ export class EncryptionClient implements E2eeClient {
   }
 
   write(puts: readonly StorePut<OwnTable>[]): Promise<void> {
+    // The fence does not stop leftover work once this client has taken over again.
+    if (this.#isStopped) return Promise.reject(stoppedError());
     return this.#context.store.writeOwn(puts);
   }
 

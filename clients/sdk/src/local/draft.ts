@@ -70,7 +70,7 @@ export class SavedDraft implements DraftStore {
     if (this.#cancel === undefined) return;
     this.#cancel();
     this.#cancel = undefined;
-    this.#state.write([this.#toPut(this.#cell.get())]);
+    this.#state.write([this.#toPut(this.get())]);
   }
 
   /**

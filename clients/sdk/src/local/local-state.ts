@@ -42,12 +42,14 @@ export class LocalState {
     this.identity = pair?.value as Identity | undefined;
   }
 
-  async load(): Promise<void> {
+  /** Pass `keepDrafts` if the drafts in memory are at least as new as the stored ones. */
+  async load(keepDrafts = false): Promise<void> {
     const previousDrafts = [...this.drafts.keys()];
-    for (const map of [this.drafts, this.groups, this.reads, this.patches]) map.clear();
+    if (!keepDrafts) this.drafts.clear();
+    for (const map of [this.groups, this.reads, this.patches]) map.clear();
     const id = (key: readonly (string | number)[]): ConversationId => String(key[0]);
     const [drafts, groups, marks, intents] = await Promise.all([
-      this.#store.readOwn('drafts', under()),
+      keepDrafts ? [] : this.#store.readOwn('drafts', under()),
       this.#store.readOwn('groups', under()),
       this.#store.readOwn('marks', under()),
       this.#store.readOwn('intents', under()),
@@ -57,6 +59,7 @@ export class LocalState {
     for (const { key, value } of groups) this.groups.set(id(key), value as LocalGroup);
     for (const { key, value } of marks) this.reads.set(id(key), (value as { read: Sequence }).read);
     for (const { key, value } of intents) this.patches.set(id(key), value as SettingsPatch);
+    if (keepDrafts) return;
     // Another tab may have changed a draft that is open in this one.
     for (const key of new Set([...previousDrafts, ...this.drafts.keys()]))
       for (const listener of this.draftListeners) listener(key);

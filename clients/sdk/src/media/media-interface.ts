@@ -50,7 +50,8 @@ export interface UploadEvents {
 
 /** Manages the files attached to messages, by message key. */
 export interface MediaTransfers {
-  keep(key: string, files: readonly OutgoingFile[]): void;
+  /** If this returns a promise, it resolves once other tabs can read the files. */
+  keep(key: string, files: readonly OutgoingFile[]): unknown;
   /** Starts the upload, or resumes it after a reload. Does nothing if it is already running. */
   upload(key: string, events: UploadEvents): void;
   /** Called when the message has been accepted or abandoned. */

@@ -65,11 +65,11 @@ export class Uploads implements MediaTransfers {
     this.#deps = deps;
   }
 
-  keep(key: string, files: readonly OutgoingFile[]): void {
+  keep(key: string, files: readonly OutgoingFile[]): Promise<void> {
     const kept = files.map((file) => this.#prepare(file));
     this.#files.set(key, kept);
     // If the device is out of space, the upload continues but will not survive a reload.
-    this.#deps.shelf.put(key, kept).catch(() => undefined);
+    return this.#deps.shelf.put(key, kept).catch(() => undefined);
   }
 
   #prepare(file: OutgoingFile): StoredFile {

@@ -77,12 +77,14 @@ export interface OutboxHooks {
 
 export class Outbox {
   readonly machine: OutboxMachine = new OutboxMachine();
+  readonly refs: Map<Key, SendRef>;
+  /** The sends that could not be stored because another tab had taken over, each with its other writes. */
+  readonly unsaved: [OutboxEntry, readonly StorePut<OwnTable>[]][] = [];
   readonly #store: ResilientStore;
   readonly #host: HostPort;
   readonly #hooks: OutboxHooks;
   readonly #content: ContentPort;
   readonly #files: MediaTransfers | undefined;
-  readonly #refs: Map<Key, SendRef>;
   readonly #recent = new Map<Key, Body>();
   #clock: ServerClock;
   #nextOrdinal = 1;
@@ -101,9 +103,9 @@ export class Outbox {
     hooks: OutboxHooks;
     content: ContentPort;
     files?: MediaTransfers | undefined;
-    former: Outbox | undefined;
+    former: Pick<Outbox, 'refs'> | undefined;
   }) {
-    this.#refs = new Map(o.former === undefined ? [] : o.former.#refs);
+    this.refs = new Map(o.former?.refs);
     this.#store = o.store;
     this.#host = o.host;
     this.#hooks = o.hooks;
@@ -141,12 +143,12 @@ export class Outbox {
   }
 
   #adoptRefs(entries: readonly OutboxEntry[]): void {
-    const former = new Map(this.#refs);
-    this.#refs.clear();
+    const former = new Map(this.refs);
+    this.refs.clear();
     for (const entry of entries) {
       const ref = former.get(entry.key) ?? new SendRef(entry.key);
       ref.held(this.#createActions(entry.key), entry.failed);
-      this.#refs.set(entry.key, ref);
+      this.refs.set(entry.key, ref);
       former.delete(entry.key);
     }
     // Either another tab sent or cancelled these messages, or they were never stored. There is no way to tell which.
@@ -178,18 +180,32 @@ export class Outbox {
       throw new ClientError('OVERLOADED', 'too many pending messages');
     if (files.length > 0 && this.#files === undefined) throw featureDisabledError('sending files');
     this.#files?.keep(entry.key, files);
-    const whole: OutboxEntry = {
+    const dated = {
       ...entry,
       ...(files.length === 0 ? {} : { hasFiles: true }),
-      ordinal: this.#nextOrdinal++,
       queuedTimeMs: this.#host.nowMs(),
-      queuedServerMs: this.#clock.nowMs(),
     };
-    const ref = this.#createRef(whole);
-    this.#refs.set(entry.key, ref);
+    return this.insert(dated, alongside);
+  }
+
+  /** Like `add`, for an entry that has been checked and whose files are stored. Another tab may have created it. */
+  insert(
+    entry: Omit<OutboxEntry, 'ordinal'>,
+    alongside: () => readonly StorePut<OwnTable>[],
+    ref: SendRef = new SendRef(entry.key),
+  ): MessageRef {
+    const { key } = entry;
+    const whole = { ...entry, ordinal: this.#nextOrdinal++, queuedServerMs: this.#clock.nowMs() };
+    ref.held(this.#createActions(key), undefined);
+    this.refs.set(key, ref);
     this.#step({ is: 'added', entry: whole });
     this.#hooks.changed(entry.conversationId);
-    this.#write([toPut(whole), ...alongside()], () => this.#step({ is: 'saved', key: whole.key }));
+    const others = alongside();
+    this.#write(
+      [toPut(whole), ...others],
+      () => this.#step({ is: 'saved', key }),
+      () => this.unsaved.push([whole, others]),
+    );
     return ref;
   }
 
@@ -202,7 +218,7 @@ export class Outbox {
     const failed = { reason: 'CURSOR_TRUNCATED', retryable: true } as const;
     const ref = new SendRef(key);
     ref.held(this.#createActions(key), failed);
-    this.#refs.set(key, ref);
+    this.refs.set(key, ref);
     this.#step({ is: 'returned', entry: { ...entry, ordinal: this.#nextOrdinal++, failed } });
     this.#publishState(key);
     this.#hooks.changed(entry.conversationId);
@@ -217,7 +233,7 @@ export class Outbox {
     content: Content,
     alongside: () => readonly StorePut<OwnTable>[],
   ): MessageRef | undefined {
-    const ref = this.#refs.get(key);
+    const ref = this.refs.get(key);
     if (this.#isStopped || ref === undefined || !this.machine.isRewritable(key)) return undefined;
     const replacement = { content, alongside: alongside() };
     this.#step({ is: 'retry', key, serverMs: this.#clock.nowMs(), anew: replacement });
@@ -226,7 +242,7 @@ export class Outbox {
   }
 
   getRef(key: Key): MessageRef | undefined {
-    return this.#refs.get(key);
+    return this.refs.get(key);
   }
 
   /**
@@ -309,11 +325,11 @@ export class Outbox {
       case 'settled':
         return this.#onSettled(effect.settled);
       case 'failed':
-        this.#refs.get(effect.entry.key)?.markRejected(effect.failed);
+        this.refs.get(effect.entry.key)?.markRejected(effect.failed);
         return this.#hooks.failed(effect.entry, effect.failed.reason);
       case 'cancelled':
-        this.#refs.get(effect.entry.key)?.markRejected({ reason: 'CANCELED', retryable: false });
-        this.#refs.delete(effect.entry.key);
+        this.refs.get(effect.entry.key)?.markRejected({ reason: 'CANCELED', retryable: false });
+        this.refs.delete(effect.entry.key);
         this.#files?.drop(effect.entry.key);
         return this.#hooks.changed(effect.entry.conversationId);
       case 'compare':
@@ -387,8 +403,8 @@ export class Outbox {
             changeSequence: settled.sequence,
           }
         : undefined;
-    const ref = this.#refs.get(entry.key);
-    this.#refs.delete(entry.key);
+    const ref = this.refs.get(entry.key);
+    this.refs.delete(entry.key);
     ref?.settled(settled);
     const landing: SettledRef | undefined =
       ref === undefined ? undefined : { ...settled, ref, state: ref.state, isCached: false };
@@ -428,14 +444,16 @@ export class Outbox {
     );
   }
 
-  #write(puts: readonly StorePut<OwnTable>[], then: () => void): void {
+  #write(puts: readonly StorePut<OwnTable>[], then: () => void, onFenced?: () => void): void {
     const write: Promise<void> = this.#store
       .writeOwn(puts)
       .then(() => {
         if (!this.#isStopped) then();
       })
       // FENCED means that another tab now owns the outbox and will send its contents.
-      .catch(() => undefined)
+      .catch((error: unknown) => {
+        if (getReason(error) === 'FENCED') onFenced?.();
+      })
       .finally(() => this.#writes.delete(write));
     this.#writes.add(write);
   }
@@ -443,7 +461,7 @@ export class Outbox {
   #publishState(key: Key): void {
     const state = this.machine.getState(key);
     if (state === undefined) return;
-    this.#refs.get(key)?.state.set(state);
+    this.refs.get(key)?.state.set(state);
     if (state.is === 'SENDING' && state.step === 'uploading') this.#upload(key);
   }
 
@@ -456,7 +474,7 @@ export class Outbox {
     this.#files.upload(key, {
       mustEncrypt: async () => (await this.#content.mustEncryptFiles?.(id)) === true,
       progress: (done) =>
-        this.#refs.get(key)?.state.set({ is: 'SENDING', step: 'uploading', done }),
+        this.refs.get(key)?.state.set({ is: 'SENDING', step: 'uploading', done }),
       done: ended,
       failed: ended,
     });
@@ -471,12 +489,6 @@ export class Outbox {
     // Wait at least 10 ms to avoid a busy loop, and cap the delay at a value that timers can handle.
     const ms = Math.min(Math.max(at - this.#host.monotonicMs(), 10), 3_600_000);
     this.#cancelTimer = this.#host.after(ms, () => this.#step({ is: 'tick' }));
-  }
-
-  #createRef(entry: OutboxEntry): SendRef {
-    const ref = new SendRef(entry.key);
-    ref.held(this.#createActions(entry.key), undefined);
-    return ref;
   }
 
   /** The actions do nothing after `stop`, because another tab may now be responsible for the message. */

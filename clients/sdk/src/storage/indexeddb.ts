@@ -12,6 +12,7 @@ import {
   type CacheTable,
   type DatabaseName,
   type OwnTable,
+  SHARED_FENCE,
   type StoredPair,
   type StoreKey,
   type StorePort,
@@ -136,7 +137,7 @@ class IdbStore implements StorePort {
       .finally(() => {
         if (this.#batch?.puts === puts) this.#batch = undefined;
       })
-      .then((held: unknown) => commit(transaction, puts, held === fence));
+      .then((held: unknown) => commit(transaction, puts, held === fence || fence === SHARED_FENCE));
     return { fence, puts, done };
   }
 

@@ -7,6 +7,7 @@ import {
   type CacheTable,
   type DatabaseName,
   type OwnTable,
+  SHARED_FENCE,
   type StoredPair,
   type StoreKey,
   type StorePort,
@@ -47,7 +48,7 @@ class MemoryStore implements StorePort {
   }
 
   async writeOwn(puts: readonly StorePut<OwnTable>[], fence: number): Promise<void> {
-    this.#checkFence(fence);
+    if (fence !== SHARED_FENCE) this.#checkFence(fence);
     this.#write('own', puts);
   }
 

@@ -56,9 +56,10 @@ export class ResilientStore {
     return this.#attempt(async (port) => port.readCache(table, range));
   }
 
-  async writeOwn(puts: readonly StorePut<OwnTable>[]): Promise<void> {
+  /** `fence` defaults to the fence of the latest claim. */
+  async writeOwn(puts: readonly StorePut<OwnTable>[], fence?: number): Promise<void> {
     if (puts.length === 0) return;
-    await this.#attempt(async (port) => port.writeOwn(puts, this.#fence));
+    await this.#attempt(async (port) => port.writeOwn(puts, fence ?? this.#fence));
   }
 
   /** Only the owner tab writes to the cache. Writes from other tabs fail with FENCED, as they do for `own`. */
@@ -69,6 +70,10 @@ export class ResilientStore {
 
   async wipe(database: DatabaseName): Promise<void> {
     await this.#attempt(async (port) => port.wipe(database));
+  }
+
+  get fence(): number {
+    return this.#fence;
   }
 
   get isSaved(): boolean {

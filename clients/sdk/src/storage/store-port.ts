@@ -60,6 +60,12 @@ export interface StorePort {
  */
 export const VALUE_BYTES_MAX: number = 512 * 1024;
 
+/**
+ * Tabs that do not own the data pass this fence to `writeOwn`, which must then skip its check. Only a store that is used
+ * with the `tabs` option has to support it.
+ */
+export const SHARED_FENCE = -1;
+
 /** Returns the range of all keys that start with `prefix`. */
 export function under(...prefix: (string | number)[]): StoreRange {
   return { from: prefix, through: [...prefix, '\uffff'] };

@@ -56,7 +56,8 @@ export interface SyncHooks {
   /** Called before the write, as soon as the UI can be updated. */
   changed(outcome: SyncOutcome, messages: MessageBatch): void;
   /** Called after the write, once it is safe to acknowledge the stored messages to the server. */
-  onStored(outcome: SyncOutcome): void;
+  onStored(outcome: SyncOutcome, messages: MessageBatch): void;
+  onEvicted?(ids: Iterable<ConversationId>): void;
   listed(): void;
   /** Called when too many pushes are queued. The connection must restart from the stored token. */
   onOverflow(): void;
@@ -205,6 +206,7 @@ export class Sync {
       puts.push(this.#pages.untrack(page));
     }
     puts.push(...this.#buildLogPuts(touched));
+    this.#hooks.onEvicted?.(touched);
     // A FENCED error means that another tab now owns the cache and is responsible for limiting its size.
     await this.#store.writeCache(puts).catch(() => undefined);
     return excess.length > 0;
@@ -245,7 +247,7 @@ export class Sync {
     } finally {
       this.#unwritten = undefined;
     }
-    this.#hooks.onStored(outcome);
+    this.#hooks.onStored(outcome, messages);
     for (const done of outcome.afterwards) done();
     this.#scheduleWork(outcome);
   }

@@ -11,6 +11,8 @@ import type { HostPort } from '../host.ts';
 import { type FirstScreen, type LoadedCache, loadCache, loadFirstScreen } from '../storage/load.ts';
 import type { Lease, LockPort } from './locks.ts';
 import type { LocalState } from '../local/local-state.ts';
+import type { Follower } from './follower.ts';
+import type { TabGroup } from './shared-tabs.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
 
 /** The maximum number of attempts to claim the data when racing with another client. */
@@ -28,6 +30,8 @@ export interface LifecycleOptions {
    * owner exits.
    */
   readonly locks: LockPort | undefined;
+  /** Set if a tab that does not own the data can follow the owner. Such a tab counts as passive in this class. */
+  readonly tabs: TabGroup | undefined;
   /** Returns the name of the lock for an account's data. */
   readonly lockName: (userId: UserId) => string;
   readonly host: Pick<HostPort, 'after'>;
@@ -122,6 +126,7 @@ export class Lifecycle {
     this.#starting = undefined;
     this.#isRunning = false;
     this.#waiting?.abort();
+    this.#options.tabs?.close();
     const lease = this.#lease;
     this.#lease = undefined;
     try {
@@ -169,16 +174,34 @@ export class Lifecycle {
     this.#waiting?.abort();
     this.#lease?.release();
     this.#lease = undefined;
+    const follower = this.#options.tabs?.beginTakeover();
     // Wait for this client's last writes as owner to fail against the old fence, so that those failures are not
     // attributed to the new fence.
     await this.#halting;
     await this.#loading?.catch(() => undefined);
     await this.#claim(userId, life, granted);
     if (life !== this.#generation) return;
+    if (follower !== undefined) return this.#promote(follower, life);
     this.#hooks.onReset();
     if (await this.#isSignedOut()) return this.#onSignedOut();
     await this.#load(life);
     if (life === this.#generation) this.#hooks.onTakeover();
+  }
+
+  /** A follower stays usable while it loads the data. It remains a follower if another tab takes the lock meanwhile. */
+  async #promote(follower: Pick<Follower, 'promote'>, life: number): Promise<void> {
+    if (await this.#isSignedOut()) {
+      this.#options.tabs?.close();
+      await this.#hooks.halt();
+      this.#hooks.onReset();
+      return this.#onSignedOut();
+    }
+    await follower.promote(() => {
+      if (life !== this.#generation) return false;
+      this.#isRunning = true;
+      this.#isPassive = this.#isLost || this.#lease === undefined;
+      return !this.#isPassive;
+    });
   }
 
   /** Whether the previous owner removed the data. This cannot be determined if the store has failed. */
@@ -218,8 +241,10 @@ export class Lifecycle {
     const { locks, lockName } = this.#options;
     while (!signal.aborted) {
       const lease = await locks?.wait?.(lockName(userId), signal);
-      if (lease === undefined) return;
-      if (await this.#isAbandoned(lease, signal)) return this.#takeOverOnce(userId, lease);
+      if (lease === undefined || signal.aborted) return lease?.release();
+      // A reloaded page can follow this tab, so a follower does not wait for it.
+      const isFollowing = this.#options.tabs?.isFollowing === true;
+      if (isFollowing || (await this.#isAbandoned(lease, signal))) return this.#takeOverOnce(userId, lease);
     }
   }
 
@@ -241,7 +266,7 @@ export class Lifecycle {
   }
 
   async #start(life: number): Promise<void> {
-    const { store, own } = this.#options;
+    const { store, own, tabs, locks, lockName } = this.#options;
     await store.open();
     await own.loadIdentity();
     if (own.identity === undefined) {
@@ -250,7 +275,18 @@ export class Lifecycle {
       await this.#claim(userId, life);
       if (life !== this.#generation) return;
       own.setIdentity({ userId, deviceId });
-    } else await this.#claim(own.identity.userId, life);
+      tabs?.open(lockName(userId));
+    } else {
+      const { userId } = own.identity;
+      if (life === this.#generation) tabs?.open(lockName(userId));
+      const lease = tabs && (await locks?.tryTake?.(lockName(userId)));
+      if (tabs && !lease && life === this.#generation && (await tabs.follow(lockName(userId)))) {
+        if (life !== this.#generation) return;
+        this.#isRunning = this.#isPassive = true;
+        return this.#wait();
+      }
+      await this.#claim(userId, life, lease);
+    }
     if (life === this.#generation) await this.#load(life);
   }
 

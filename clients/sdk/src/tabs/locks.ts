@@ -13,6 +13,8 @@ export interface Lease {
 export interface LockPort {
   /** Steals the lock from its holder. */
   take(name: string): Promise<Lease>;
+  /** Resolves to undefined if another tab holds the lock. Without this method, the `tabs` option has no effect. */
+  tryTake?(name: string): Promise<Lease | undefined>;
   /**
    * Resolves once no other tab holds the lock, without stealing it. Rejects if `signal` aborts. Without this method, a
    * passive client waits for `takeOver`.

@@ -5,11 +5,12 @@ import type { Lease, LockPort } from './locks.ts';
 
 interface LockOptions {
   readonly steal?: boolean;
+  readonly ifAvailable?: boolean;
   readonly signal?: AbortSignal;
 }
 
 interface LockManagerLike {
-  request(name: string, options: LockOptions, fn: () => Promise<void>): Promise<void>;
+  request(name: string, options: LockOptions, fn: (lock: unknown) => unknown): Promise<void>;
 }
 
 /**
@@ -25,6 +26,7 @@ export function webLocks(): LockPort | undefined {
   if (manager !== undefined)
     return {
       take: (name) => requestLock(manager, name, { steal: true }),
+      tryTake: (name) => requestLock(manager, name, { ifAvailable: true }).catch(() => undefined),
       wait: (name, signal) => requestLock(manager, name, { signal }),
     };
   const channel = platform.BroadcastChannel;
@@ -47,7 +49,8 @@ function requestLock(manager: LockManagerLike, name: string, options: LockOption
       };
     });
     manager
-      .request(name, options, () => {
+      .request(name, options, (lock) => {
+        if (lock === null) throw new Error('the lock is held');
         wasGranted = true;
         resolve({ lost, release });
         return held;

@@ -4,6 +4,7 @@ import { getEngine } from '../client.ts';
 import type { Engine } from '../engine.ts';
 import { ClientError, getRetryAfterMs } from '../protocol/errors.ts';
 import { callSafely } from '../store.ts';
+import type { WriteListener } from '../tabs/shared-tabs.ts';
 import { DraftSync } from './draft-sync.ts';
 import { Folders } from './folders.ts';
 import { refreshFollowedThreads } from './followed-threads.ts';
@@ -76,16 +77,24 @@ class UserDataSync implements UserData {
   }
 
   async start(): Promise<void> {
-    this.#needsLoad = !this.#engine.mayWrite();
+    this.#needsLoad = !this.#isOwner();
     await this.#load();
     const { connection } = this.#client;
     const { draftListeners } = this.#engine.own;
     draftListeners.add(this.#drafts.onLocalChange);
+    const { tabs } = this.#engine;
+    const onSharedWrite: WriteListener = (puts) => {
+      if (!this.#records.applyShared(puts)) return;
+      this.#refreshViews();
+      this.#requestSync();
+    };
+    tabs?.writeListeners.add(onSharedWrite);
     this.#subscriptions = [
+      () => tabs?.writeListeners.delete(onSharedWrite),
       () => draftListeners.delete(this.#drafts.onLocalChange),
       connection.subscribe(() => {
-        // While this client is passive, another tab changes the stored copy.
-        if (connection.get().passive) this.#needsLoad = true;
+        // The tab that owns the data changes the stored copy.
+        if (connection.get().passive || !this.#isOwner()) this.#needsLoad = true;
         else if (this.#needsLoad) this.#requestSync();
       }),
       watchHints(this.#client, 'userData', () => {
@@ -130,7 +139,7 @@ class UserDataSync implements UserData {
   async #sync(): Promise<void> {
     this.#isQueued = false;
     this.#cancelRetry?.();
-    if (this.#isStopped || !this.#engine.mayWrite()) return;
+    if (this.#isStopped || !this.#isOwner()) return;
     if (this.#needsLoad) await this.#load();
     this.#needsLoad = false;
     if (!this.#canSync()) return;
@@ -151,6 +160,10 @@ class UserDataSync implements UserData {
     const backoffMs = Math.min(RETRY_MS_MAX, RETRY_MS * 2 ** this.#failures++);
     const delayMs = Math.max(backoffMs, getRetryAfterMs(error));
     this.#cancelRetry = this.#engine.host.after(delayMs, () => this.#requestSync());
+  }
+
+  #isOwner(): boolean {
+    return this.#engine.mayWrite() && this.#engine.tabs?.isFollowing !== true;
   }
 
   #canSync(): boolean {

@@ -1,7 +1,7 @@
 /** This device's copy of the user's private records, and the changes that the server has not confirmed. */
 import type { Engine } from '../engine.ts';
 import { ClientError } from '../protocol/errors.ts';
-import { under } from '../storage/store-port.ts';
+import { type OwnTable, type StorePut, under } from '../storage/store-port.ts';
 
 export interface UserRecord {
   readonly kind: string;
@@ -54,6 +54,15 @@ export class StoredMap<T> {
     for (const { key, value } of pairs) this.entries.set(String(key[2]), value as T);
   }
 
+  /** Applies writes that another tab made. Returns true if any of them belongs to this map. */
+  applyShared(puts: readonly StorePut<OwnTable>[]): boolean {
+    const matching = puts.filter(({ key }) => key[0] === 'userData' && key[1] === this.#name);
+    for (const { key, value } of matching)
+      if (value === undefined) this.entries.delete(String(key[2]));
+      else this.entries.set(String(key[2]), value as T);
+    return matching.length > 0;
+  }
+
   /** Applies the changes in one transaction. An undefined value deletes its entry. */
   write(changes: Iterable<readonly [id: string, value: T | undefined]>): void {
     const puts = Array.from(changes, ([id, value]) => {
@@ -83,6 +92,11 @@ export class UserRecords {
 
   async load(): Promise<void> {
     await Promise.all([this.#confirmed.load(), this.#pending.load(), this.#cursor.load()]);
+  }
+
+  /** Applies writes that another tab made. Returns true if any record changed. */
+  applyShared(puts: readonly StorePut<OwnTable>[]): boolean {
+    return [this.#confirmed, this.#pending].filter((map) => map.applyShared(puts)).length > 0;
   }
 
   getConfirmed(name: UserRecord): UserRecord | undefined {

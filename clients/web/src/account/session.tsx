@@ -1,5 +1,5 @@
 /** A signed-in session, which owns the client. It is loaded after sign-in to keep the sign-in page small. */
-import { type Client, createClient, type EndToEnd, type StorePort, webLocks } from '@parley/sdk';
+import { type Client, createClient, type EndToEnd, sharedTabs, type StorePort, webLocks } from '@parley/sdk';
 import type { Auth } from '@parley/sdk/auth';
 import { indexedDbStore } from '@parley/sdk/indexeddb';
 import { indexedDbFiles, type MediaFiles, mediaFiles } from '@parley/sdk/media';
@@ -121,6 +121,7 @@ function openClient(auth: Auth, userId: string, { media, endToEnd }: ClientDepen
     credential: (why, url) => auth.credential(why, url),
     store: createStore(userId),
     media,
+    tabs: sharedTabs(),
     ...(endToEnd === undefined ? {} : { e2ee: endToEnd }),
     ...(locks === undefined ? {} : { locks }),
   });

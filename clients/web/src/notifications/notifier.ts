@@ -1,5 +1,5 @@
 /** Shows notifications and plays sounds while Parley is open, and keeps the push subscription current. */
-import { type Client, type MessageAlert, openNotifications } from '@parley/sdk';
+import { type Client, electTab, type MessageAlert, openNotifications } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { useEffect } from 'react';
 import { openConversation, useRoute } from '../chat/route.ts';
@@ -10,7 +10,7 @@ import { closeNotifications, trackNotification } from '../status/shown-notificat
 import { getDisplayName } from '../text/names.ts';
 import { getSpokenText } from '../timeline/row-text.ts';
 import { setCurrentNotifications } from './current.ts';
-import { playAlertSound } from './sounds.ts';
+import { canPlayAudio, playAlertSound } from './sounds.ts';
 import { type AlertSource, watchAlert } from './watch-alert.ts';
 
 export function Notifier(): null {
@@ -20,7 +20,7 @@ export function Notifier(): null {
   useEffect(() => {
     const watchers = new Map<string, () => void>();
     const notifications = openNotifications(client, {
-      onAlert: (alert) => handleAlert(client, alert, watchers),
+      onAlert: (alert) => void handleAlert(client, alert, watchers),
     });
     setCurrentNotifications(notifications);
     return () => {
@@ -61,9 +61,13 @@ function usePush(client: Client): void {
   }, [client, features, state]);
 }
 
-function handleAlert(client: Client, alert: MessageAlert, watchers: Map<string, () => void>): void {
+async function handleAlert(client: Client, alert: MessageAlert, watchers: Map<string, () => void>): Promise<void> {
   const state = getNotificationState();
-  if (state === 'off' || isOnScreen(alert)) return;
+  const isSeen = isOnScreen(alert);
+  // One tab handles each message. A tab that shows the message wins and stays silent.
+  const priority = isSeen ? 2 : Number(canPlayAudio());
+  const isElected = await electTab(client, `${alert.conversationId}/${alert.sequence}`, priority);
+  if (state === 'off' || isSeen || !isElected) return;
   // The system's own sound plays only if the page cannot play the chosen one.
   const isSilent = alert.isQuiet || playAlertSound();
   if (state !== 'on') return;

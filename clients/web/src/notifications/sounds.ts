@@ -19,10 +19,15 @@ export function chooseSound(sound: Sound): void {
   localStorage.setItem(KEY, sound);
 }
 
-/** Returns false if the page may not play audio, which is the case until the user first interacts with it. */
+/** A page may not play audio until the user first interacts with it. */
+export function canPlayAudio(): boolean {
+  return 'userActivation' in navigator && navigator.userActivation.hasBeenActive;
+}
+
+/** Returns false if the page may not play audio. */
 export function playAlertSound(): boolean {
   if (readSound() === 'off' || performance.now() - playedMs < REPEAT_MS_MIN) return true;
-  if (!('userActivation' in navigator && navigator.userActivation.hasBeenActive)) return false;
+  if (!canPlayAudio()) return false;
   playedMs = performance.now();
   playSound(readSound());
   return true;
