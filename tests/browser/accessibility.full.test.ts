@@ -96,12 +96,6 @@ describe('accessibility in a browser', () => {
     await checkAccessibility(page, 'offline');
     await goOnline(ana);
     await page.locator('[data-status="offline"]').waitFor({ state: 'detached' });
-    const second = await ana.context.newPage();
-    await second.goto('/');
-    await page.locator('[data-status="passive"]').waitFor();
-    await checkAccessibility(page, 'taken over');
-    await second.close();
-    await page.locator('[data-status="passive"]').waitFor({ state: 'detached' });
     await page.setViewportSize({ width: 390, height: 844 });
     await checkAccessibility(page, 'phone');
   });

@@ -144,7 +144,6 @@ describe('calls', function () {
     const tab = await ana.device.context.newPage();
     await tab.goto('/');
     await waitForReady(tab);
-    await tab.getByRole('button', { name: 'Use here' }).waitFor();
     for (const { page } of [ana, bo]) {
       const readUsername = async (): Promise<unknown> =>
         (await page.evaluate(readStatistics))[0]?.iceUsername;

@@ -174,7 +174,7 @@ describe('reading in a browser', () => {
     assert.equal((await readTexts(bo.page)).includes('without Bo'), false);
   });
 
-  it('lets a second tab take over and the first take back after a notice, with one connection throughout', async () => {
+  it('sends from two tabs, with one connection throughout', async () => {
     await openFromList(ana.page, 'Bo Lind');
     await waitForRows(ana.page, (rows) => rows[0]?.text.length === 300);
     await openFromList(bo.page, 'Ruiz');
@@ -182,26 +182,12 @@ describe('reading in a browser', () => {
     const second = await ana.device.context.newPage();
     await second.goto(`/${await ana.page.evaluate(() => location.hash)}`);
     await waitForReady(second);
-    await ana.page.locator('[data-status="passive"]').waitFor();
-    await ana.page.locator('.row[data-key]').last().focus();
-    await ana.page.keyboard.press('e');
-    await ana.page.keyboard.press('Enter');
-    assert.deepEqual(await ana.page.getByRole('menuitem').allInnerTexts(), [
-      'Copy text',
-      'Copy link',
-      'Delivery details\nRead',
-    ]);
-    await ana.page.keyboard.press('Escape');
-    assert.equal(await getComposer(ana.page).inputValue(), '');
     await send(second, 'from the second tab');
     await waitForRows(
       second,
       (rows) => rows.at(-1)?.text === 'from the second tab' && areSettled(rows),
     );
     assert.equal(ana.device.proxy.liveConnections, 1);
-    await ana.page.getByRole('button', { name: 'Use here' }).click();
-    await second.locator('[data-status="passive"]').waitFor();
-    await ana.page.locator('[data-status="passive"]').waitFor({ state: 'detached' });
     await waitForRows(ana.page, (rows) => rows.at(-1)?.text === 'from the second tab');
     await send(ana.page, 'from the first again');
     await openFromList(bo.page, 'Ruiz');
