@@ -76,8 +76,10 @@ class Lock {
   }
 
   #grant(page: Page): Lease {
-    const { promise: lost, resolve } = Promise.withResolvers<void>();
-    const holder = { page, lose: () => page.run(resolve) };
+    const holder = { page, lose: (): void => undefined };
+    const lost = new Promise<void>((resolve) => {
+      holder.lose = () => page.run(resolve);
+    });
     this.#holder?.lose();
     this.#holder = holder;
     return { lost, release: () => page.run(() => this.#holder === holder && this.#release()) };

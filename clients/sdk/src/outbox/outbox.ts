@@ -473,8 +473,7 @@ export class Outbox {
     const id = this.machine.entry(key)?.conversationId ?? '';
     this.#files.upload(key, {
       mustEncrypt: async () => (await this.#content.mustEncryptFiles?.(id)) === true,
-      progress: (done) =>
-        this.refs.get(key)?.state.set({ is: 'SENDING', step: 'uploading', done }),
+      progress: (done) => this.refs.get(key)?.state.set({ is: 'SENDING', step: 'uploading', done }),
       done: ended,
       failed: ended,
     });

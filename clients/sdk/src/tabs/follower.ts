@@ -76,7 +76,10 @@ export class Follower {
     this.#options.writer.written
       .then(() => this.#link.request('drain'))
       // If the leader changes, its snapshot repeats the check.
-      .then(() => this.#outbox.dropMissing(keys), () => undefined);
+      .then(
+        () => this.#outbox.dropMissing(keys),
+        () => undefined,
+      );
   }
 
   /** A message `isStale` if it waited while this tab was frozen. Other tabs have already notified the user. */
@@ -95,7 +98,12 @@ export class Follower {
   onLeaderLost(): void {
     const { phase, slow, saved } = this.#internals.engine.connection.state.get();
     const flags = { readOnly: false, passive: false, follower: false };
-    this.#setConnection({ ...flags, phase: phase === 'offline' ? phase : 'connecting', slow, saved });
+    this.#setConnection({
+      ...flags,
+      phase: phase === 'offline' ? phase : 'connecting',
+      slow,
+      saved,
+    });
   }
 
   /** Call this after claiming the data. The user can keep sending meanwhile. `commit` returns false to abort. */
@@ -181,10 +189,10 @@ export class Follower {
   async #push(event: SyncEvent): Promise<void> {
     if (event.is === 'committed') return;
     if (event.is !== 'page') return this.#link.request('push', event);
-    const { done, ...page } = event;
-    const decrypted = await this.#link.request('pushPage', page);
-    Object.assign(event.answer, decrypted);
-    done(decrypted !== undefined);
+    const { is, conversationId, answer, covers } = event;
+    const decrypted = await this.#link.request('pushPage', { is, conversationId, answer, covers });
+    Object.assign(answer, decrypted);
+    event.done(decrypted !== undefined);
   }
 
   #applyState(state: LeaderState): void {
@@ -240,7 +248,8 @@ export class Follower {
   #applyFrames(frames: readonly ServerFrame[]): void {
     const { engine, events } = this.#internals;
     for (const frame of engine.focus.consumePresence(engine.people.onFrames(frames))) {
-      if (frame.receipts) engine.getLog(frame.receipts.conversationId)?.receipts.take(frame.receipts);
+      if (frame.receipts)
+        engine.getLog(frame.receipts.conversationId)?.receipts.take(frame.receipts);
       announceFrame(events, frame);
     }
   }

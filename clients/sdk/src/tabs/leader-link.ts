@@ -61,7 +61,7 @@ export class LeaderLink {
   setTerm(term: number): void {
     this.term = term;
     if (term > 0) this.#missedMax = MISSED_PINGS_MAX;
-    for (const { reject } of this.#pending.values()) reject(noLeaderError());
+    for (const request of this.#pending.values()) request.reject(noLeaderError());
     this.#pending.clear();
   }
 

@@ -106,7 +106,9 @@ export class Leader {
 
   /** Followers get everything else from `onStored`. */
   onFrames(all: readonly ServerFrame[]): void {
-    const frames = all.filter((each) => each.hint ?? each.presence ?? each.contacts ?? each.receipts);
+    const frames = all.filter(
+      (each) => each.hint ?? each.presence ?? each.contacts ?? each.receipts,
+    );
     if (frames.length > 0) this.#post({ is: 'frames', frames });
   }
 
@@ -150,7 +152,10 @@ export class Leader {
     const call = connection.call.bind(connection);
     this.#overrides.replace(focus, {
       set: (ids) =>
-        setFocus([...ids, ...[...this.#followers.values()].flatMap((each) => each.focus.conversations)]),
+        setFocus([
+          ...ids,
+          ...[...this.#followers.values()].flatMap((each) => each.focus.conversations),
+        ]),
     });
     this.#overrides.replace(connection, {
       // The server does not report these changes to the device that made them.

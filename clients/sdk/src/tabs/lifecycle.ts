@@ -244,7 +244,8 @@ export class Lifecycle {
       if (lease === undefined || signal.aborted) return lease?.release();
       // A reloaded page can follow this tab, so a follower does not wait for it.
       const isFollowing = this.#options.tabs?.isFollowing === true;
-      if (isFollowing || (await this.#isAbandoned(lease, signal))) return this.#takeOverOnce(userId, lease);
+      if (isFollowing || (await this.#isAbandoned(lease, signal)))
+        return this.#takeOverOnce(userId, lease);
     }
   }
 

@@ -1,5 +1,5 @@
 /** A follower's view of the outbox: the leader's entries, followed by this tab's sends that are still in the queue. */
-import type { MediaTransfers } from '../media/media-interface.ts';
+import type { MediaTransfers, OutgoingFile } from '../media/media-interface.ts';
 import type { Key } from '../message-interface.ts';
 import type { OutboxEntry } from '../outbox/outbox-entry.ts';
 import { ENTRIES_MAX } from '../outbox/outbox-machine.ts';
@@ -37,7 +37,11 @@ export class OutboxMirror {
 
   install(overrides: Overrides): void {
     const { outbox } = this.#internals.engine;
-    overrides.replace(outbox, { add: this.#add, rewrite: this.#rewrite, setPaused: () => undefined });
+    overrides.replace(outbox, {
+      add: this.#add,
+      rewrite: this.#rewrite,
+      setPaused: () => undefined,
+    });
     overrides.replace(outbox.machine, {
       entry: (key) => this.#getEntry(key),
       getEntries: (id) => this.#getIndex().get(id) ?? [],
@@ -78,7 +82,8 @@ export class OutboxMirror {
       this.#remove(key)?.markRejected({ reason: 'CANCELED', retryable: false });
   }
 
-  readonly #add: Outbox['add'] = (written, alongside, files = []) => {
+  readonly #add: Outbox['add'] = (written, alongside, attached?: readonly OutgoingFile[]) => {
+    const files = attached ?? [];
     if (this.refs.size >= ENTRIES_MAX)
       throw new ClientError('OVERLOADED', 'too many pending messages');
     const hasFiles = files.length > 0;
@@ -157,7 +162,10 @@ export class OutboxMirror {
     if (this.#byConversation !== undefined) return this.#byConversation;
     const index = new Map<ConversationId, OutboxEntry[]>();
     const stored = [...this.#sends.values()].map(({ entry }) => entry);
-    for (const entry of [...stored.sort((a, b) => a.ordinal - b.ordinal), ...this.queued.values()]) {
+    for (const entry of [
+      ...stored.sort((a, b) => a.ordinal - b.ordinal),
+      ...this.queued.values(),
+    ]) {
       const entries = index.get(entry.conversationId) ?? [];
       entries.push(entry);
       index.set(entry.conversationId, entries);

@@ -59,8 +59,11 @@ export class RemoteEncryption {
 
   applyState({ encryption, isEncryptionInUse }: LeaderState): void {
     const { engine, options } = this.#internals;
-    const state = (options.e2ee as EndToEnd | undefined)?.state as Cell<EncryptionState> | undefined;
-    if (encryption !== undefined && !isShallowEqual(state?.get(), encryption)) state?.set(encryption);
+    const state = (options.e2ee as EndToEnd | undefined)?.state as
+      | Cell<EncryptionState>
+      | undefined;
+    if (encryption !== undefined && !isShallowEqual(state?.get(), encryption))
+      state?.set(encryption);
     if (isEncryptionInUse) (engine.sealed?.inUse as Cell<boolean> | undefined)?.set(true);
   }
 

@@ -64,8 +64,8 @@ export class QueueWriter {
 
   /** Queues the sends that a former leader showed as pending but could no longer store. */
   appendUnsaved(outbox: Outbox): void {
+    // A send that came from the queue is still there, or the new leader has taken it.
     for (const [entry, alongside] of outbox.unsaved.splice(0))
-      // A send that came from the queue is still there, or the new leader has taken it.
       if (!alongside.some(({ key }) => key[0] === QUEUE))
         this.append({ is: 'send', key: entry.key, entry }, alongside).catch(() => undefined);
   }
@@ -142,11 +142,13 @@ export class QueueReader {
     // The outbox resolves only references to its own entries, and those can be accepted during a lookup.
     const missing = getDependencies(queued).find((key) => !outbox.machine.entry(key));
     if (missing === undefined) {
-      if (!this.#isStopped) outbox.insert(queued, () => removal, this.#options.getRef?.(queued.key));
+      if (!this.#isStopped)
+        outbox.insert(queued, () => removal, this.#options.getRef?.(queued.key));
       return true;
     }
     const sequence = this.#accepted.get(missing) ?? (await this.#findCached(queued, missing));
-    if (sequence !== undefined) return this.#insert(resolveRefs(queued, missing, sequence), removal);
+    if (sequence !== undefined)
+      return this.#insert(resolveRefs(queued, missing, sequence), removal);
     const { after: _after, action, ...rest } = queued;
     if (action.is !== 'message') return false;
     return this.#insert({ ...rest, action: { is: 'message', content: action.content } }, removal);

@@ -104,7 +104,10 @@ describe('shared tabs under random faults', () => {
         assert.deepEqual(
           texts.filter((text) => text?.startsWith(`${i}:`)),
           sent
-            .filter((each) => each.tab === tab && (texts.includes(each.text) || !mayBeLost.has(each.text)))
+            .filter(
+              (each) =>
+                each.tab === tab && (texts.includes(each.text) || !mayBeLost.has(each.text)),
+            )
             .map(({ text }) => text),
         );
       for (const [{ client }, timeline] of timelines) {

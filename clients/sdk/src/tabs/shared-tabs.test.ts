@@ -26,7 +26,12 @@ describe('shared tabs (S21)', () => {
     profile.server.postMessage(profile.server.direct(ANA, BO), BO, 'reply');
     await profile.advance(300);
     for (const timeline of timelines)
-      assert.deepEqual(getTexts(timeline), ['hello', 'from the follower', 'from the leader', 'reply']);
+      assert.deepEqual(getTexts(timeline), [
+        'hello',
+        'from the follower',
+        'from the leader',
+        'reply',
+      ]);
     assert.equal((await ref.accepted).sequence, 2);
     assert.equal(profile.server.attempts, 1);
     const { phase, passive, readOnly } = follower.client.connection.get();
@@ -132,7 +137,8 @@ describe('shared tabs (S21)', () => {
     const { profile, leader, follower } = await openTwo();
     const third = await profile.open();
     const ended: unknown[] = [];
-    for (const { client } of [leader, third]) client.on('signedOut', ({ reason }) => ended.push(reason));
+    for (const { client } of [leader, third])
+      client.on('signedOut', ({ reason }) => ended.push(reason));
     const conversation = third.client.direct(BO);
     conversation.draft.set({ text: 'secret' });
     await follower.client.signOut(true);
@@ -142,7 +148,8 @@ describe('shared tabs (S21)', () => {
       assert.deepEqual(await profile.store.readOwn(table, under()), []);
     assert.deepEqual(await profile.store.readCache('conversations', under()), []);
     assert.equal(profile.server.connections.size, 0);
-    for (const { host } of profile.tabs) assert.deepEqual([host.timerCount, host.listenerCount], [0, 0]);
+    for (const { host } of profile.tabs)
+      assert.deepEqual([host.timerCount, host.listenerCount], [0, 0]);
   });
 
   it('become passive while a tab of an earlier release has the data, and resume when it closes', async () => {
@@ -154,7 +161,8 @@ describe('shared tabs (S21)', () => {
     leader.resume();
     legacy.client.direct(BO).send(textContent('legacy'));
     await profile.advance(10_000);
-    const getPassive = (tabs: Tab[]): boolean[] => tabs.map(({ client }) => client.connection.get().passive);
+    const getPassive = (tabs: Tab[]): boolean[] =>
+      tabs.map(({ client }) => client.connection.get().passive);
     assert.deepEqual(getPassive([leader, follower, legacy]), [true, true, false]);
     await legacy.client.stop();
     await profile.advance(3_000);

@@ -46,7 +46,8 @@ export class TabSession {
     this.#port = {
       tab,
       post: (message, term = 0) => {
-        if (!this.#isClosed) channel.postMessage({ ...message, from: tab, term, timeMs: host.nowMs() });
+        if (!this.#isClosed)
+          channel.postMessage({ ...message, from: tab, term, timeMs: host.nowMs() });
       },
       isStale: ({ timeMs }) => host.nowMs() - timeMs > STALE_MS,
     };
@@ -170,7 +171,8 @@ export class TabSession {
   #onLeaderMessage(message: LeaderMessage & Header): void {
     this.#link.onHeard();
     if (!this.#internals.store.isSaved) return this.#takeOver();
-    if (message.is !== 'resigned') return this.follower?.apply(message, this.#port.isStale(message));
+    if (message.is !== 'resigned')
+      return this.follower?.apply(message, this.#port.isStale(message));
     this.#mayTakeOver = !message.wasReplaced;
     this.#link.setTerm(0);
     this.follower?.onLeaderLost();

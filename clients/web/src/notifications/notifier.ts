@@ -61,7 +61,11 @@ function usePush(client: Client): void {
   }, [client, features, state]);
 }
 
-async function handleAlert(client: Client, alert: MessageAlert, watchers: Map<string, () => void>): Promise<void> {
+async function handleAlert(
+  client: Client,
+  alert: MessageAlert,
+  watchers: Map<string, () => void>,
+): Promise<void> {
   const state = getNotificationState();
   const isSeen = isOnScreen(alert);
   // One tab handles each message. A tab that shows the message wins and stays silent.
