@@ -248,7 +248,7 @@ export class Engine implements ViewContext {
         onLogs: (logs) => this.#loadLogs(logs),
         onLoaded: (loaded) => this.#onLoaded(loaded),
         onPassive: () => this.#onPassive(),
-        halt: () => this.#halt(undefined),
+        halt: () => this.#halt(undefined).then(() => this.tabs?.queueUnsaved(this.outbox)),
         onReset: () => {
           this.outbox = this.#createOutbox(this.outbox);
           this.#sync = this.#createSync();

@@ -17,6 +17,8 @@ import type { ResilientStore } from '../storage/resilient-store.ts';
 
 /** The maximum number of attempts to claim the data when racing with another client. */
 const CLAIMS_MAX = 3;
+/** Keeps two copies of a browser profile from replacing each other's connection forever. */
+const RELEASES_MAX = 3;
 /** How long a reloaded page has to reclaim its data. Other tabs wait this long so that they do not react to a simple reload. */
 export const RELOAD_MS_MAX = 1_000;
 
@@ -80,6 +82,7 @@ export class Lifecycle {
   #waiting: AbortController | undefined;
   /** Incremented on each stop and takeover, which invalidates any earlier start. */
   #generation = 0;
+  #releasesLeft = RELEASES_MAX;
 
   constructor(options: LifecycleOptions) {
     this.#options = options;
@@ -151,6 +154,16 @@ export class Lifecycle {
     else if (!this.#isPassive) {
       this.#isPassive = true;
       this.#halting = this.#hooks.onPassive().catch(() => undefined);
+      // A former leader that wakes up can replace the connection of the tab that has the lock. Releasing the lock starts
+      // another takeover.
+      if (
+        this.#options.tabs !== undefined &&
+        this.#lease !== undefined &&
+        this.#releasesLeft-- > 0
+      ) {
+        this.#lease.release();
+        this.#lease = undefined;
+      }
       this.#wait();
     }
   }

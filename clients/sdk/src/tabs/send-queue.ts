@@ -63,11 +63,14 @@ export class QueueWriter {
   }
 
   /** Queues the sends that a former leader showed as pending but could no longer store. */
-  appendUnsaved(outbox: Outbox): void {
+  async appendUnsaved(outbox: Outbox): Promise<void> {
+    // A sign-out in another tab has the same effect as a takeover, and nothing may be stored after it.
+    if ((await this.#internals.store.readOwn('meta', under('me'))).length === 0) return;
     // A send that came from the queue is still there, or the new leader has taken it.
     for (const [entry, alongside] of outbox.unsaved.splice(0))
       if (!alongside.some(({ key }) => key[0] === QUEUE))
         this.append({ is: 'send', key: entry.key, entry }, alongside).catch(() => undefined);
+    await this.written;
   }
 }
 

@@ -4,6 +4,7 @@
  */
 import type { Client } from '../client-interface.ts';
 import { getEngine } from '../client.ts';
+import type { Outbox } from '../outbox/outbox.ts';
 import { type OwnTable, type StorePut, under } from '../storage/store-port.ts';
 import type { ChannelConstructor, ChannelLike } from './channel-locks.ts';
 import type { EngineInternals } from './engine-internals.ts';
@@ -78,6 +79,13 @@ export class TabGroup {
   async takeQueued(): Promise<void> {
     const queued = await this.#internals.store.readOwn('meta', under('queue'));
     if (queued.length > 0) await (await this.#load())?.takeQueued();
+  }
+
+  /** Queues the sends that this tab could no longer store when it stopped. */
+  async queueUnsaved(outbox: Outbox): Promise<void> {
+    if (outbox.unsaved.length === 0) return;
+    const module = await import('./tab-session.ts').catch(() => undefined);
+    await module?.queueUnsaved(this.#internals, outbox);
   }
 
   lead(): void {

@@ -16,6 +16,10 @@ import type { Envelope, Header, LeaderMessage, Port, Snapshot } from './tab-mess
 /** A tab that receives a message this late was frozen. */
 const STALE_MS = 15_000;
 
+export function queueUnsaved(internals: EngineInternals, outbox: Outbox): Promise<void> {
+  return new QueueWriter(internals).appendUnsaved(outbox);
+}
+
 export class TabSession {
   leader: Leader | undefined;
   follower: Follower | undefined;
@@ -95,9 +99,7 @@ export class TabSession {
     if (!this.#group.isLeading) this.leader = undefined;
     await halted.catch(() => undefined);
     if (this.#isClosed) return;
-    // A sign-out in another tab has the same effect as a takeover, and nothing may be stored after it.
-    const isSignedIn = (await store.readOwn('meta', { from: ['me'], through: ['me'] })).length > 0;
-    if (isSignedIn && !this.#isClosed) this.#writer.appendUnsaved(outbox);
+    await this.#writer.appendUnsaved(outbox);
     if (this.#group.hasResigned && store.isSaved && !this.#isClosed) this.#seekLeader();
   }
 

@@ -14,6 +14,7 @@ import { CallSummary } from './call-dialog.tsx';
 import { CornerCard } from './corner-card.tsx';
 import { useRingtone } from './ringtone.ts';
 import { RoundButton } from './round-button.tsx';
+import { useIsRingingTab } from './use-ringing-tab.ts';
 
 interface IncomingCallProps {
   readonly calls: Calls;
@@ -25,7 +26,7 @@ export function IncomingCall({ calls, call, onDismiss }: IncomingCallProps): Rea
   const { conversationId, callId, video = false } = call;
   const text = strings.call;
   const status = text.incomingFrom(useName(call.callerUserId) || strings.someone, video);
-  useAlert(conversationId, status);
+  useAlert(conversationId, status, useIsRingingTab(callId));
   const dismiss = (): void => {
     void closeNotifications(conversationId);
     onDismiss();
@@ -73,9 +74,10 @@ export function IncomingCall({ calls, call, onDismiss }: IncomingCallProps): Rea
   );
 }
 
-function useAlert(tag: string, title: string): void {
+function useAlert(tag: string, title: string, isRingingTab: boolean): void {
   const settings = useStore(useNotifications()?.settings);
   const isAllowed =
+    isRingingTab &&
     settings !== undefined &&
     settings.level !== 'none' &&
     Date.now() >= settings.snoozeUntilMs &&
