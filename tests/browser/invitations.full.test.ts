@@ -245,7 +245,8 @@ describe('moving a team from Slack', function () {
   it('verifies the address of a user who follows the emailed link', async () => {
     const link = await mail.waitForLink('ben@example.org');
     const ben = await (await openDevice(browser, () => server.url, LIGHT_DEVICE)).context.newPage();
-    await ben.goto(link.href);
+    assert.equal(link.origin, server.url);
+    await ben.goto(link.pathname + link.search);
     await ben.getByLabel('Password', { exact: true }).fill(PASSWORD);
     await ben.locator('[type=submit]').click();
     await page.getByText('3 of 29 arrived').waitFor();
