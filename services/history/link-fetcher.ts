@@ -14,6 +14,7 @@ import {
   type PublicResponse,
 } from '../outbound/public-fetch.ts';
 import { getObject, getString, isObject, type Json } from './json-fields.ts';
+import { isSlackFileUrl } from './slack-hosts.ts';
 
 export interface LinkFetcherOptions {
   /** A Slack token with the scopes `files:read` and `emoji:read`. */
@@ -49,8 +50,6 @@ export interface FetchFailure {
 }
 
 const SLACK_API = 'https://slack.com';
-/** The token can also call Slack's API, so a link from an export gets it only on the file hosts. */
-const SLACK_FILES = /^https:\/\/files(-origin)?\.slack(-gov)?\.com$/;
 const REDIRECTS_MAX = 5;
 const TRIES_MAX = 3;
 const THROTTLED_TRIES_MAX = 8;
@@ -154,19 +153,13 @@ export class LinkFetcher {
     let { url } = request;
     let sendsToken = this.#token !== '';
     for (let redirects = 0; ; redirects++) {
-      sendsToken &&= (isApi && redirects === 0) || this.#isFileHost(url);
+      sendsToken &&= (isApi && redirects === 0) || isSlackFileUrl(url, this.#mock);
       const headers = sendsToken ? { authorization: `Bearer ${this.#token}` } : {};
       const answer = await this.#fetcher.fetch({ ...request, url, method: 'GET', headers });
       const next = redirects < REDIRECTS_MAX ? getRedirectUrl(answer) : undefined;
       if (next === undefined) return answer;
       url = next;
     }
-  }
-
-  #isFileHost(url: string): boolean {
-    if (!URL.canParse(url)) return false;
-    const { origin } = new URL(url);
-    return this.#mock === '' ? SLACK_FILES.test(origin) : origin === this.#mock;
   }
 
   #throwIfStopped(): void {

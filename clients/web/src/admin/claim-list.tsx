@@ -64,7 +64,7 @@ function ImportedPeople({ summary }: { summary: ClaimPage }): ReactNode {
           />
         )}
       </div>
-      <SearchField page="invitations" name="search" label={adminStrings.findClaim} />
+      {arrived < total && <><SearchField page="invitations" name="search" label={adminStrings.findClaim} />
       <Rows list={list} empty={adminStrings.nobody}>
         {(claim) => (
           <ClaimRow
@@ -75,12 +75,12 @@ function ImportedPeople({ summary }: { summary: ClaimPage }): ReactNode {
             onSelect={(isSelected) => select(claim.userId, isSelected)}
           />
         )}
-      </Rows>
+      </Rows></>}
     </Section>
   );
 }
 
-/** Loads all users, sorted by name, and loads them again when the counts change. */
+/** Loads all users, sorted by name with failed emails first, and loads them again when the counts change. */
 function useClaims({ total, arrived }: ClaimPage): {
   readonly claims?: readonly Claim[];
   readonly error?: string;
@@ -93,7 +93,8 @@ function useClaims({ total, arrived }: ClaimPage): {
     const turn = ++latest.current;
     try {
       const claims = await listClaims(admin);
-      claims.sort((a, b) => getDisplayName(a).localeCompare(getDisplayName(b)));
+      const rank = ({ state }: Claim): number => Number(state !== 'failed');
+      claims.sort((a, b) => rank(a) - rank(b) || getDisplayName(a).localeCompare(getDisplayName(b)));
       if (turn === latest.current) setResult({ claims });
     } catch (thrown) {
       if (turn === latest.current) setResult((now) => ({ ...now, error: getErrorText(thrown) }));
@@ -138,7 +139,7 @@ function BulkActions(props: BulkActionsProps): ReactNode {
   };
   return (
     <>
-      <div className="admin-form">
+      <div className="admin-acts">
         {summary.canMail === true && toMail.length > 0 && (
           <ActionButton
             label={adminStrings.mailClaims(toMail.length)}

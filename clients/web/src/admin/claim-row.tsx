@@ -1,6 +1,7 @@
 /** An imported user with the state of their invitation. */
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { Flag } from '../art/flag.tsx';
+import { Icon } from '../art/icons.tsx';
 import { useTimes } from '../chat/use-times.tsx';
 import { getErrorText, useAdmin } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
@@ -26,13 +27,12 @@ export function ClaimRow(props: ClaimRowProps): ReactNode {
   return (
     <li className="admin-row claim-row">
       <label className="claim-who">
-        <input
+        {hasArrived ? <Icon name="check" size={18} /> : <input
           type="checkbox"
           aria-label={adminStrings.selectClaim(name)}
-          checked={isSelected && !hasArrived}
-          disabled={hasArrived}
+          checked={isSelected}
           onChange={(e) => onSelect(e.target.checked)}
-        />
+        />}
         <Flag id={userId} name={name} />
         <span className="stack grow">
           <span className="name clip" dir="auto">

@@ -127,6 +127,7 @@ export function ActionButton({
         follows={confirmation[1]}
         yes={label}
         no={adminStrings.cancel}
+        isHarmless={isMain}
         onCancel={() => setState('idle')}
         onConfirm={run}
       />
