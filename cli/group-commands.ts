@@ -60,14 +60,16 @@ function showCommand(): Command {
     .description('show a group and its members')
     .argument('<group>', 'group ID from "group list"');
   return withJson(command).action(async (conversationId: string, options: JsonOption) => {
-    const answer = await callServer(command, (admin) => admin.getGroup({ conversationId }));
+    const answer = await callServer(command, (admin) =>
+      admin.getGroup({ conversationId, countMessages: true }),
+    );
     printResult(options, answer, () => {
       const { group, members } = answer;
       printOutput(`name      ${escapeControls(group?.name ?? '')}`);
       if (group?.application) printOutput(`app       ${group.application}`);
       if (group?.key) printOutput(`key       ${escapeControls(group.key)}`);
       printOutput(`created   ${formatDate(group?.createTimeMs ?? 0)}`);
-      printOutput(`messages  ${group?.messages ?? 0}`);
+      printOutput(`messages  ${answer.messageCount}${answer.messageCountPartial ? '+' : ''}`);
       const rows = members.map((one) => [
         one.role,
         formatDate(one.joinTimeMs),

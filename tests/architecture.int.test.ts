@@ -130,6 +130,7 @@ const SERVICE_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'database',
     'identity',
     'media',
+    'outbound',
     'system',
     'workspace',
   ],

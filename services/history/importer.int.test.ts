@@ -4,10 +4,10 @@ import { compareBytes, hex } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { SourceMessage } from './contract.ts';
 import type { ImportPort } from './import-port.ts';
-import { Importer, type ImportedUser } from './importer.ts';
+import { Importer, type ImportedUser, type ImporterOptions } from './importer.ts';
 import { ImportReport } from './import-report.ts';
 import { ParsedHistory } from './read-history.ts';
-import { createMemoryArchive } from './testing/memory-archive.ts';
+import { createMemoryArchive, toChunks } from './testing/memory-archive.ts';
 
 type RowsRequest = Parameters<ImportPort['importRows']>[0];
 type Row = NonNullable<RowsRequest['rows']>[number];
@@ -87,9 +87,13 @@ describe('an import', () => {
     });
   }
 
-  function run(server: FakeServer): Promise<readonly ImportedUser[]> {
+  function run(
+    server: FakeServer,
+    fetchLinks?: ImporterOptions['fetchLinks'],
+  ): Promise<readonly ImportedUser[]> {
     history.complete();
     return new Importer({
+      fetchLinks,
       port: server,
       archive: createMemoryArchive({ 'a.txt': '0123456789' }),
       history,
@@ -99,6 +103,33 @@ describe('an import', () => {
       onProgress: () => undefined,
     }).run();
   }
+
+  it('keeps the link of a file that cannot be fetched, and reports it without its URL', async () => {
+    const files = ['good', 'bad'].map((name) => ({
+      ...{ path: name, name, mimeType: 'text/plain' },
+      link: { url: `https://x/${name}?t=xoxe-1`, pageUrl: `https://x/page/${name}` },
+    }));
+    addMessage(1000, { files });
+    const server = new FakeServer();
+    const open = (): AsyncIterable<Uint8Array> => toChunks(Buffer.from('0123456789'));
+    await run(server, {
+      listEmoji: async () => undefined,
+      download: async ({ url }) =>
+        url.includes('good')
+          ? { sizeBytes: 10, mimeType: '', open, discard: () => undefined }
+          : { kind: 'other', cause: 'status 500' },
+    });
+    const { report } = history;
+    const rows = JSON.stringify([...server.rows.values()]);
+    assert.match(rows, /📎 bad.*https:\/\/x\/page\/bad.*med_1/);
+    assert.deepEqual(server.parts, [4, 4, 2]);
+    assert.deepEqual(report.linked.files, { found: 2, fetched: 1 });
+    assert.deepEqual(
+      report.entries.filter(({ expected }) => !expected).map(({ what, places }) => [what, places]),
+      [['files that were not fetched: status 500 (the links are kept)', ['line 1000: bad']]],
+    );
+    assert.doesNotMatch(rows, /xoxe/);
+  });
 
   const getTexts = (server: FakeServer): readonly string[] =>
     [...server.rows.values()].flatMap(({ body }) => {

@@ -207,7 +207,7 @@ function parseObject(text: string): Json {
 /** The file is unlinked while it is open, so a crash leaves nothing behind. */
 class TemporaryFile {
   #descriptor: number | undefined;
-  #error: unknown;
+  #error: Error | undefined;
 
   constructor(directory: string) {
     const path = join(directory, `parley-download-${randomUUID()}`);
@@ -220,7 +220,7 @@ class TemporaryFile {
       for (let at = 0; this.#descriptor !== undefined && at < chunk.length; )
         at += writeSync(this.#descriptor, chunk, at, chunk.length - at, position + at);
     } catch (thrown) {
-      this.#error = thrown;
+      this.#error = thrown instanceof Error ? thrown : new Error(String(thrown));
     }
   };
 

@@ -131,7 +131,10 @@ describe('moving a team from Slack', function () {
     for (const { username, userId } of (await admin<Users>('ListUsers')).users)
       userIds.set(username, userId);
     const ben = await get(`users/${userIds.get('ben')}`);
-    assert.deepEqual([ben['displayName'], ben['title'], ben['timeZone']], ['Ben Okafor', 'Software Engineer', 'Europe/London']);
+    assert.deepEqual(
+      [ben['displayName'], ben['title'], ben['timeZone']],
+      ['Ben Okafor', 'Software Engineer', 'Europe/London'],
+    );
     const photo = await fetch(`${server.url}/v1/pictures/${String(ben['pictureMediaId'])}`);
     assert.match(photo.headers.get('content-type') ?? '', /^image\//);
     const { emoji } = await get<{ emoji: { name: string }[] }>('emoji');

@@ -23,7 +23,8 @@ describe('the invitations of imported accounts on PostgreSQL', () => {
 
   async function importAnn(profile: Partial<ImportedUser>, source = 'slack') {
     const people = [{ ...ANN, ...profile }];
-    const [account] = (await administration.importUsers({ source, people, existing: 'same' })).accounts;
+    const [account] = (await administration.importUsers({ source, people, existing: 'same' }))
+      .accounts;
     assert.ok(account);
     return account;
   }
@@ -44,13 +45,18 @@ describe('the invitations of imported accounts on PostgreSQL', () => {
     (await administration.claims.mail({ userIds: [userId], resend, language: '' }))[0]?.outcome;
   const readCode = (at: number): string => /invite=([\w-]+)/.exec(sent[at]?.text ?? '')?.[1] ?? '';
   const claim = (inviteCode = '') =>
-    fixture.node.identity.signUp({ username: 'ann', password: PASSWORD, inviteCode }, CLIENT_ORIGIN);
+    fixture.node.identity.signUp(
+      { username: 'ann', password: PASSWORD, inviteCode },
+      CLIENT_ORIGIN,
+    );
   const query = (text: string) => fixture.bench.query(fixture.target, text);
 
   it('stores the address encrypted and unverified, and erases it with the account', async () => {
     await mail();
     const [row] = await query('select encrypted_email from account_claims');
-    assert.ok(Buffer.isBuffer(row?.['encrypted_email']) && !row['encrypted_email'].includes('example'));
+    assert.ok(
+      Buffer.isBuffer(row?.['encrypted_email']) && !row['encrypted_email'].includes('example'),
+    );
     assert.deepEqual(await fixture.stores.signIn.findUsersByEmail(EMAIL, 1), []);
     await administration.privacy.erase(userId, { operator: '', messages: false });
     await fixture.stores.erasures.eraseAccount(userId, { keepsName: false });
@@ -66,7 +72,10 @@ describe('the invitations of imported accounts on PostgreSQL', () => {
     await administration.claims.setEmail(userId, 'new@example.org');
     await importAnn({ email: EMAIL });
     await mail();
-    assert.deepEqual(sent.map(({ to }) => to), ['new@example.org']);
+    assert.deepEqual(
+      sent.map(({ to }) => to),
+      ['new@example.org'],
+    );
   });
 
   it('sends one email for concurrent calls, and resends after a minute', async () => {

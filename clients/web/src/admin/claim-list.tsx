@@ -64,18 +64,22 @@ function ImportedPeople({ summary }: { summary: ClaimPage }): ReactNode {
           />
         )}
       </div>
-      {arrived < total && <><SearchField page="invitations" name="search" label={adminStrings.findClaim} />
-      <Rows list={list} empty={adminStrings.nobody}>
-        {(claim) => (
-          <ClaimRow
-            key={claim.userId}
-            {...{ claim, reload }}
-            canMail={canMail && !passwordsOff}
-            isSelected={selected.has(claim.userId)}
-            onSelect={(isSelected) => select(claim.userId, isSelected)}
-          />
-        )}
-      </Rows></>}
+      {arrived < total && (
+        <>
+          <SearchField page="invitations" name="search" label={adminStrings.findClaim} />
+          <Rows list={list} empty={adminStrings.nobody}>
+            {(claim) => (
+              <ClaimRow
+                key={claim.userId}
+                {...{ claim, reload }}
+                canMail={canMail && !passwordsOff}
+                isSelected={selected.has(claim.userId)}
+                onSelect={(isSelected) => select(claim.userId, isSelected)}
+              />
+            )}
+          </Rows>
+        </>
+      )}
     </Section>
   );
 }
@@ -94,7 +98,9 @@ function useClaims({ total, arrived }: ClaimPage): {
     try {
       const claims = await listClaims(admin);
       const rank = ({ state }: Claim): number => Number(state !== 'failed');
-      claims.sort((a, b) => rank(a) - rank(b) || getDisplayName(a).localeCompare(getDisplayName(b)));
+      claims.sort(
+        (a, b) => rank(a) - rank(b) || getDisplayName(a).localeCompare(getDisplayName(b)),
+      );
       if (turn === latest.current) setResult({ claims });
     } catch (thrown) {
       if (turn === latest.current) setResult((now) => ({ ...now, error: getErrorText(thrown) }));

@@ -27,12 +27,16 @@ export function ClaimRow(props: ClaimRowProps): ReactNode {
   return (
     <li className="admin-row claim-row">
       <label className="claim-who">
-        {hasArrived ? <Icon name="check" size={18} /> : <input
-          type="checkbox"
-          aria-label={adminStrings.selectClaim(name)}
-          checked={isSelected}
-          onChange={(e) => onSelect(e.target.checked)}
-        />}
+        {hasArrived ? (
+          <Icon name="check" size={18} />
+        ) : (
+          <input
+            type="checkbox"
+            aria-label={adminStrings.selectClaim(name)}
+            checked={isSelected}
+            onChange={(e) => onSelect(e.target.checked)}
+          />
+        )}
         <Flag id={userId} name={name} />
         <span className="stack grow">
           <span className="name clip" dir="auto">
