@@ -10,7 +10,7 @@ import { type Caller, call, logIn, sendMessage } from './api.ts';
 import { BrowserFixture, type TestUser } from './browser-fixture.ts';
 import { chooseWorkspaceLayout } from './layout.ts';
 import { chooseFiles, createPhoto, sendStaged, waitForImages } from './test-files.ts';
-import { goOnline, pageErrors, send, signIn } from './user-actions.ts';
+import { goOnline, openDirect, pageErrors, send, signIn } from './user-actions.ts';
 import { choose, getChat, getThread, openMenu, press } from './workspace-actions.ts';
 
 const DESKTOP = { width: 1280, height: 800 };
@@ -147,6 +147,10 @@ describe('messages in the workspace layout', () => {
 
   it('opens the profile card from a name, an avatar and a mention', async () => {
     const row = getRow(chat, 'take a look');
+    const status = { statusEmoji: '🌴', statusText: 'On vacation' };
+    await call(`PATCH ${dev.url}/v1/users/me`, status, dev.token);
+    await page.reload();
+    await row.locator('.byline').getByRole('img', { name: 'On vacation' }).waitFor();
     for (const [selector, name] of [
       ['.speaker', 'Dev Patel'],
       ['.sender-avatar', 'Dev Patel'],
@@ -198,6 +202,10 @@ describe('messages in the workspace layout', () => {
     await page.keyboard.press('u');
     await getThread(page).locator('.mark-new + .row', { hasText: 'Answer' }).waitFor();
     await chat.locator('.thread-link .badge', { hasText: '1 new' }).waitFor();
+    await page.evaluate(() => location.assign('#/unread'));
+    const unread = page.locator(`[data-unread-in="${id}"]`);
+    await unread.getByText('Third').waitFor();
+    assert.equal(await unread.getByText('Second').count(), 0);
     await open(page, channel);
 
     const phone = await signIn(await fixture.newDevice(PHONE), ana.username);
@@ -271,6 +279,39 @@ describe('messages in the workspace layout', () => {
     assert.ok(page.url().endsWith(direct));
   });
 
+  it('quotes only cached messages in an encrypted chat', async () => {
+    const ben = await fixture.createUser('ben', 'Ben Okafor');
+    const unjoined = await create(chloe, { name: 'support', channel: true });
+    await say(chloe, unjoined, 'A customer is waiting');
+    const frames: string[] = [];
+    page.on('websocket', (socket) =>
+      socket.on('framesent', ({ payload }) => frames.push(String(payload))),
+    );
+    await page.reload();
+    await open(page, channel);
+    await getRow(chat, 'Checkout').waitFor();
+    await openDirect(ben.page, ana.username);
+    await send(ben.page, 'Hello');
+    await page.locator('[data-conversation]', { hasText: 'Ben Okafor' }).click();
+    await press(page, 'Details');
+    await press(page, 'Turn on encryption');
+    await page
+      .getByRole('group', { name: 'Turn on end-to-end encryption?' })
+      .getByRole('button', { name: 'Turn on' })
+      .click();
+    await ben.page.getByText('Ana Ruiz turned on end-to-end encryption').waitFor();
+    await press(page, 'Close details');
+    const origin = new URL(page.url()).origin;
+    await send(ben.page, `Elsewhere ${origin}/#/c/${unjoined}/2`);
+    await send(ben.page, `Cached ${origin}/#/c/${channel}/2`);
+    await getRow(chat, 'Cached').getByText('Checkout has been slow').waitFor();
+    await send(page, 'Seen both');
+    await getRow(getChat(ben.page), 'Seen both').waitFor();
+    assert.equal(await getRow(chat, 'Elsewhere').locator('.quoted').count(), 0);
+    assert.ok(frames.length > 0 && !frames.join().includes(unjoined));
+    await ben.page.close();
+  });
+
   it('leaves no gap in an album of three photos', async () => {
     await page.reload();
     await open(page, channel);
@@ -281,9 +322,11 @@ describe('messages in the workspace layout', () => {
     await waitForImages(page, 3);
     const [first, last] = [chat.locator('.picture').first(), chat.locator('.picture').last()];
     assert.ok((await getBox(last)).width >= 2 * (await getBox(first)).width);
+    await checkAccessibility(page, 'workspace album');
   });
 
   it('explains that a poll needs a connection to show its results', async () => {
+    const { username: outsider } = await get<{ username: string }>(chloe, '/v1/users/me');
     const id = await create(dev, { name: 'Lunch', members: [anaApi.userId] });
     await say(dev, id, 'When? Monday or Friday', {
       poll: { question: 'When?', options: ['Monday', 'Friday'] },
@@ -293,6 +336,8 @@ describe('messages in the workspace layout', () => {
     await chat.getByText('1 voted').waitFor();
     await say(dev, id, 'Great, see you there', { replyTo: 2 });
     await getRow(chat, 'see you there').waitFor();
+    await send(page, `@${outsider} are you coming?`);
+    await chat.getByText('Only visible to you').waitFor();
     await checkAccessibility(page, 'workspace poll');
     await open(page, channel);
     await getRow(chat, 'On it').waitFor();

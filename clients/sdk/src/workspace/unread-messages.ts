@@ -9,13 +9,13 @@ import type { LiveConversation } from '../views/conversation.ts';
 const PAGE_ROWS = 50;
 
 /**
- * Returns the unread messages of the main timeline, oldest first, from the 50 rows after the read marker. Fetches the
- * rows unless they are cached or the client is offline. Marks nothing as read.
+ * Returns the unread messages of the main timeline, oldest first, from the 50 rows after the read marker or unread mark.
+ * Fetches the rows unless they are cached or the client is offline. Marks nothing as read.
  */
 export async function readUnreadMessages(conversation: Conversation): Promise<readonly Message[]> {
   const { context, id } = conversation as LiveConversation;
-  const { readThrough, first, head } = conversation.info.get();
-  const from = Math.max(readThrough + 1, first);
+  const { readThrough, unreadFrom, first, head } = conversation.info.get();
+  const from = Math.max(unreadFrom ?? readThrough + 1, first);
   const range = { from, through: head, limit: PAGE_ROWS, isNewest: false };
   let rows = await context.history.readMessages(id, range);
   const needed = rows.length < PAGE_ROWS ? head : (rows.at(-1)?.sequence ?? head);

@@ -62,7 +62,7 @@ export function ChannelPreview({ id }: { readonly id: string }): ReactNode {
                 <bdi>{channel.name}</bdi>
               </h1>
               <p className="under clip">
-                {strings.people(channel.memberCount ?? 0)}
+                {(isWorkspace ? strings.memberCount : strings.people)(channel.memberCount ?? 0)}
                 {channel.topic && ' · '}
                 <Topic text={channel.topic ?? ''} />
               </p>
@@ -115,7 +115,7 @@ function PreviewMessage({
   const time = useTimes().formatShort(message.timeMs ?? 0);
   const replyCount = message.thread?.replyCount ?? 0;
   return (
-    <article className="row first" aria-current={isLinked}>
+    <article className="row first last" aria-current={isLinked}>
       <SenderAvatar userId={userId} />
       <div className="bubble">
         <Byline userId={userId} name={name} time={time} isActive />

@@ -109,6 +109,7 @@ function UnreadGroup({ id }: { readonly id: string }): ReactNode {
 function useUnreadMessages(conversation: Conversation): readonly Message[] | undefined {
   const client = useClient();
   const isLive = useConnection().phase === 'live';
+  const { unreadFrom } = useStore(conversation.info);
   const [messages, setMessages] = useState<readonly Message[]>();
   useEffect(() => {
     let isMounted = true;
@@ -133,6 +134,6 @@ function useUnreadMessages(conversation: Conversation): readonly Message[] | und
       clearTimeout(timer);
       stop();
     };
-  }, [client, conversation, isLive]);
+  }, [client, conversation, isLive, unreadFrom]);
   return messages;
 }
