@@ -209,9 +209,10 @@ describe('messages in the workspace layout', () => {
     await open(page, channel);
 
     const phone = await signIn(await fixture.newDevice(PHONE), ana.username);
-    const listed = phone.locator(`[data-conversation="${id}"]`);
-    await listed.locator('.badge', { hasText: '1' }).waitFor();
-    await listed.tap();
+    await phone.locator('.shell[data-layout="workspace"]').waitFor();
+    await phone.evaluate(() => location.assign('#/unread'));
+    await phone.locator(`[data-unread-in="${id}"]`).getByText('1 new message').waitFor();
+    await open(phone, id);
     await getChat(phone).locator('.mark-new + .row', { hasText: 'Third' }).waitFor();
     await waitFor(async () => !(await readMe(anaApi, id)).markedUnread, 'the cleared mark');
     await getChat(phone).locator('.thread-link', { hasText: '1 new' }).tap();
@@ -222,7 +223,6 @@ describe('messages in the workspace layout', () => {
       return !records.some(({ kind, value }) => kind === 'unread' && value);
     }, 'the deleted marks');
 
-    await chooseWorkspaceLayout(phone);
     await open(phone, channel);
     await getRow(getChat(phone), 'take a look').waitFor();
     await checkAccessibility(phone, 'workspace channel');

@@ -42,6 +42,6 @@ describe('languages', () => {
   it('address the current user with correct grammar in German', () => {
     assert.equal(de.added('Ana', ['du', 'Bo']), 'Ana hat dich und Bo hinzugefügt');
     assert.equal(de.added('du', ['Bo']), 'du hast Bo hinzugefügt');
-    assert.equal(de.left(['du']), 'du hast die Gruppe verlassen');
+    assert.equal(de.left(['du']), 'du bist ausgetreten');
   });
 });
