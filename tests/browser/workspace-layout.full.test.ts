@@ -130,6 +130,16 @@ describe('the workspace layout', () => {
     await checkAccessibility(page, 'workspace sidebar');
   });
 
+  it('shows a colleague’s status emoji, and the user’s own status', async () => {
+    await ben.client.me.update({ statusEmoji: '🌴', statusText: 'On vacation' });
+    await getRow('ben').getByRole('img', { name: 'On vacation' }).waitFor();
+    const statusExpireTimeMs = Date.now() + 3_600_000;
+    await ana.client.me.update({ statusEmoji: '🎧', statusText: 'Focusing', statusExpireTimeMs });
+    await page.locator('.side-me', { hasText: /🎧 Focusing until .*\d/ }).click();
+    await page.getByRole('dialog', { name: /status/i }).waitFor();
+    await page.keyboard.press('Escape');
+  });
+
   it('shows unread and open rows in a collapsed section, also after a reload', async () => {
     await getRow('general').click();
     await page.locator('[data-section="channels"]').click();
@@ -137,15 +147,16 @@ describe('the workspace layout', () => {
       'Starred|engineering-hq|People|hiring|Channels|deploys-hq|general-hq|random-hq|Direct messages|Ben Quist|Ben Quist, Cleo Varga';
     await waitForLines(collapsed);
     await page.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
-    const held = Promise.withResolvers<void>();
+    let release: (() => void) | undefined;
+    const held = new Promise<void>((done) => (release = done));
     await page.route('**/assets/workspace-pane-*.js', async (route) => {
-      await held.promise;
+      await held;
       await route.continue();
     });
     await page.reload({ waitUntil: 'commit' });
     await page.locator('.shell[data-layout="workspace"] .splash').waitFor();
     await waitForLines(collapsed);
-    held.resolve();
+    release?.();
     await getComposer(page).waitFor();
     await page.unrouteAll({ behavior: 'wait' });
     await waitForLines(collapsed);
@@ -275,7 +286,7 @@ describe('the workspace layout', () => {
     await menu.click();
     await page.getByRole('menuitem', { name: 'Invite people' }).waitFor();
     await checkAccessibility(page, 'workspace menu');
-    await choose('Archive');
+    await choose('Archived chats');
     await page.locator('.main-page .list-row', { hasText: 'random-hq' }).waitFor();
     await checkAccessibility(page, 'workspace archive');
     await menu.click();

@@ -11,7 +11,8 @@ import { chooseWorkspaceLayout } from './layout.ts';
 import { RunningServer } from './running-server.ts';
 import { type Device, openDevice, signIn } from './user-actions.ts';
 
-const CONVERSATIONS = 300;
+const CONVERSATIONS = Number(process.env['CONVERSATIONS'] ?? 300);
+const AT_ONCE = 20;
 /** The channels that are visited. Each has more messages than a timeline first loads. */
 const VISITED = 10;
 const MESSAGES = 60;
@@ -34,11 +35,13 @@ describe('the workspace layout in a browser', function () {
     await server.start();
     const ana = await signUpClient(server.url, 'ana', 'Ana Ruiz');
     const bo = await signUpClient(server.url, 'bo', 'Bo Lind');
-    for (let i = 0; i < CONVERSATIONS; i++) {
-      const name = `team-${String(i).padStart(3, '0')}`;
-      const { id } = await createChannel(bo.client, { name, members: [ana.userId] });
-      if (i < VISITED) ids.push(id);
-    }
+    const createLane = async (from: number): Promise<void> => {
+      for (let i = from; i < CONVERSATIONS; i += AT_ONCE) {
+        const { id } = await createChannel(bo.client, { name: `team-${i}`, members: [ana.userId] });
+        if (i < VISITED) ids.push(id);
+      }
+    };
+    await Promise.all(Array.from({ length: AT_ONCE }, (_, from) => createLane(from)));
     for (const id of ids) await fillChannel(id, [ana, bo]);
     browser = await openBenchmarkBrowser();
     device = await openDevice(browser, () => server.url);
@@ -60,11 +63,23 @@ describe('the workspace layout in a browser', function () {
 
   it('switches between cached channels (goal: 100 ms at P95)', async () => {
     for (const id of ids) await measureSwitch(page, id);
+    const session = await device.context.newCDPSession(page);
+    await session.send('Performance.enable', { timeDomain: 'threadTicks' });
     const took: number[] = [];
     for (let i = 0; i < SWITCHES; i++) {
       await page.waitForTimeout(PAUSE_MS);
       took.push(await measureSwitch(page, ids[i % VISITED] ?? ''));
     }
+    const { metrics } = await session.send('Performance.getMetrics');
+    const [task, script, layout, style] = ['Task', 'Script', 'Layout', 'RecalcStyle'].map(
+      (kind) => {
+        const seconds = metrics.find(({ name }) => name === `${kind}Duration`)?.value ?? Number.NaN;
+        return Math.round((seconds * 1_000) / SWITCHES);
+      },
+    );
+    process.stdout.write(
+      `      main thread CPU per switch: ${task} ms (script ${script}, layout ${layout}, style ${style})\n`,
+    );
     took.sort((a, b) => a - b);
     const [p50, p95, max] = [0.5, 0.95, 1].map((share) =>
       Math.round(took[Math.ceil(share * SWITCHES) - 1] ?? Number.NaN),
@@ -72,6 +87,14 @@ describe('the workspace layout in a browser', function () {
     process.stdout.write(
       `      from click to painted messages: P50 ${p50} ms, P95 ${p95} ms, longest ${max} ms\n`,
     );
+  });
+
+  it('renders only the rows near the viewport, and reaches the last by keyboard', async () => {
+    await page.locator('.list-rows [tabindex="0"]').press('End');
+    await page.keyboard.press('ArrowUp');
+    await page.locator('.side-row:focus', { hasText: `team-${CONVERSATIONS - 1}` }).waitFor();
+    await page.getByText(`team-${CONVERSATIONS - 10}`, { exact: true }).waitFor();
+    assert.ok((await page.locator('.list-row').count()) < 60);
   });
 
   it('loads the scripts and styles that the sidebar waits for (goal: 250 kB gzipped)', async () => {
@@ -88,15 +111,16 @@ describe('the workspace layout in a browser', function () {
         .map(({ name, encodedBodySize }) => ({ name, encodedBodySize }));
     });
     assert.ok(files.length > 0);
-    let [gzipped, sent] = [0, 0];
+    let [gzipped, sent, encryption] = [0, 0, 0];
     for (const { name, encodedBodySize } of files) {
       const { length } = gzipSync(await (await fetch(name)).bytes());
       process.stdout.write(`      ${new URL(name).pathname} ${formatKb(length)}\n`);
       gzipped += length;
       sent += encodedBodySize;
+      if (name.includes('/e2ee-')) encryption += length;
     }
     process.stdout.write(
-      `      in total ${formatKb(gzipped)} gzipped, ${formatKb(sent)} as sent\n`,
+      `      in total ${formatKb(gzipped)} gzipped, ${formatKb(sent)} as sent, including ${formatKb(encryption)} for encryption\n`,
     );
   });
 });

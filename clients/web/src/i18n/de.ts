@@ -56,7 +56,7 @@ export const de: Strings = {
     activity: 'Aktivität',
     later: 'Später',
     unread: 'Ungelesen',
-    archive: 'Archiv',
+    archive: 'Archivierte Chats',
   },
   sidebar: {
     sections: { starred: 'Favoriten', channels: 'Kanäle', direct: 'Direktnachrichten' },
@@ -65,6 +65,7 @@ export const de: Strings = {
     draft: 'Entwurf',
     ctrl: 'Strg',
     setStatus: 'Status festlegen',
+    until: (time) => `bis ${time}`,
     star: 'Zu Favoriten hinzufügen',
     unstar: 'Aus Favoriten entfernen',
   },

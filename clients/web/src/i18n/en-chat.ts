@@ -28,7 +28,7 @@ export const enChat = {
     activity: 'Activity',
     later: 'Later',
     unread: 'Unread',
-    archive: 'Archive',
+    archive: 'Archived chats',
   },
   sidebar: {
     sections: {
@@ -41,6 +41,7 @@ export const enChat = {
     draft: 'Draft',
     ctrl: 'Ctrl',
     setStatus: 'Set a status',
+    until: (time: string) => `until ${time}`,
     star: 'Star',
     unstar: 'Unstar',
   },

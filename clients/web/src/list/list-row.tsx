@@ -7,6 +7,7 @@ import { Icon, Tick } from '../art/icons.tsx';
 import { getTitle, useName } from '../chat/use-title.ts';
 import { getAvailability, useUserPresence } from '../chat/use-presence.ts';
 import { useTimes } from '../chat/use-times.tsx';
+import { StatusEmoji } from '../people/status-emoji.tsx';
 import { ErrorBoundary } from '../status/error-boundary.tsx';
 import { getFirstName, getHandle, getDisplayName, findDuplicateNames } from '../text/names.ts';
 import { InlineText } from '../timeline/inline-text.tsx';
@@ -58,6 +59,7 @@ export const ListRow = memo(function ListRow(props: ListRowProps): ReactNode {
           {there !== undefined && <span className="sr-only"> ({strings.there[there]})</span>}
           {props.isDoubtful && <span className="handle"> {getHandle(peer)}</span>}
         </span>
+        <StatusEmoji userId={row.peer} />
         {row.muted && (
           <span className="muted-sign" title={strings.muted}>
             <Icon name="muted" size={15} />

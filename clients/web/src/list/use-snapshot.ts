@@ -11,8 +11,8 @@ import type { SerializedNode } from './snapshot.ts';
 /** This interval also limits how long deleted or expired text can remain in the snapshot. */
 const KEEP_EVERY_MS = 10_000;
 
-/** Transient elements: presence, typing indicators, calls, connection status, and open menus and dialogs. */
-const FLEETING = '.there, .sr-only, .live, .status, .menu, [data-mark], dialog';
+/** Transient elements: presence, statuses, typing indicators, calls, connection status, and open menus and dialogs. */
+const FLEETING = '.there, .sr-only, .live, .status, .menu, [data-mark], .status-emoji, dialog';
 
 /** Matches the text in a row. For encrypted conversations, this text is never saved outside the client's own storage. */
 const TEXT_SELECTOR = '.name, .preview, .flag b';

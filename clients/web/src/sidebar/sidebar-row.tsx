@@ -8,6 +8,7 @@ import { useHasCall } from '../calls/slots.tsx';
 import { getAvailability, useUserPresence } from '../chat/use-presence.ts';
 import { useTitle } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
+import { StatusEmoji } from '../people/status-emoji.tsx';
 import { getHandle } from '../text/names.ts';
 
 interface SidebarRowProps {
@@ -50,6 +51,7 @@ export const SidebarRow = memo(function SidebarRow(props: SidebarRowProps): Reac
           {title}
           {props.isDoubtful && ` ${getHandle(peer)}`}
         </bdi>
+        <StatusEmoji userId={info.peer} />
         {peer?.disabled && <small>{strings.disabledBadge}</small>}
       </span>
       <span className="sr-only">

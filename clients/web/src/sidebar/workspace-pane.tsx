@@ -1,7 +1,7 @@
 /** The workspace layout's sidebar. It connects the list to the route, the device's storage and the app's dialogs. */
 import { conversationSummaries } from '@parley/sdk';
 import { useClient, useMe, usePresence, useStore } from '@parley/sdk/react';
-import { type ReactNode, useLayoutEffect, useMemo, useRef, useState } from 'react';
+import { type ReactNode, use, useLayoutEffect, useMemo, useRef, useState } from 'react';
 import { useWorkspace } from '../account/workspace.ts';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon } from '../art/icons.tsx';
@@ -11,11 +11,15 @@ import { openPage, usePageRoute } from '../chat/route.ts';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { TWO_REGIONS_PX, useMinWidth } from '../chat/use-min-width.ts';
 import { getAvailability } from '../chat/use-presence.ts';
+import { useTimes } from '../chat/use-times.tsx';
+import { EmojiText } from '../emoji/lazy-emoji.tsx';
 import { strings } from '../i18n/strings.ts';
 import { requestSearch } from '../list/search-request.ts';
 import { useTabs } from '../list/sidebar-tabs.tsx';
 import { useFirstRowMark, useSnapshot } from '../list/use-snapshot.ts';
 import { PageTabs } from '../pages/pages.tsx';
+import { ProfileContext } from '../people/profile-button.tsx';
+import { formatExpiry } from '../people/profile-times.ts';
 import { findDuplicateNames, getDisplayName } from '../text/names.ts';
 import { buildSidebarItems } from './sections.ts';
 import { SidebarList } from './sidebar-list.tsx';
@@ -67,7 +71,7 @@ export function ListPane(props: ListPaneProps): ReactNode {
         onToggle={toggle}
       />
       {props.prompts}
-      <OwnRow onClick={props.settings} />
+      <OwnRow />
       <PageTabs />
     </>
   );
@@ -148,18 +152,36 @@ function PageLinks(): ReactNode {
   );
 }
 
-function OwnRow({ onClick }: { readonly onClick: () => void }): ReactNode {
+function OwnRow(): ReactNode {
   const me = useMe();
+  const showProfile = use(ProfileContext);
+  const times = useTimes();
+  const { statusEmoji, statusText, statusExpireTimeMs: expiryMs } = me;
+  const until = expiryMs && strings.sidebar.until(formatExpiry(expiryMs, Date.now(), times));
+  const status = [statusEmoji, statusText, until].filter(Boolean).join(' ');
   const there = getAvailability(usePresence([me.userId]).get(me.userId));
   const name = getDisplayName(me);
   return (
-    <button type="button" className="side-me" title={strings.settings} onClick={onClick}>
+    <button
+      type="button"
+      className="side-me"
+      aria-haspopup="dialog"
+      onClick={() => showProfile({ is: 'status' })}
+    >
       <FlagAvatar id={me.userId} name={name} size="small" status={there} />
       <span className="stack">
         <b className="clip">
           <bdi>{name}</bdi>
         </b>
-        <small className="clip">{me.statusText || strings.sidebar.setStatus}</small>
+        <small className="clip">
+          {status ? (
+            <span data-mark="status">
+              <EmojiText text={status} />
+            </span>
+          ) : (
+            strings.sidebar.setStatus
+          )}
+        </small>
       </span>
     </button>
   );
