@@ -27,8 +27,9 @@ import type { WorkersOptions } from './workers-options.ts';
 const PROGRAM = fileURLToPath(resolveThreadFile('./import-process', import.meta.url));
 const HEAP_FLAGS = [
   '--max-old-space-size=1024',
-  '--max-semi-space-size=4',
+  '--max-semi-space-size=2',
   '--heap-growing-percent=30',
+  '--expose-gc',
 ];
 
 export interface RunningImportJobs {
@@ -100,7 +101,9 @@ function forkJob({ config, log }: WorkersOptions, host: JobHost): JobProcess {
     execArgv: HEAP_FLAGS,
     env: {
       ...inheritedEnvironment(),
-      NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'],
+      // Makes glibc return large buffers to the system when they are freed.
+      MALLOC_MMAP_THRESHOLD_: '65536',
+      MALLOC_ARENA_MAX: '2',
       // The spool goes here, because /tmp is often small or in memory.
       TMPDIR: config.dataDir,
     },

@@ -1,10 +1,17 @@
 /** Runs one stage of an import job for the server that forked it (import-jobs.ts). */
+import { flushCompileCache } from 'node:module';
 import { constants, setPriority } from 'node:os';
+import { getHeapStatistics } from 'node:v8';
+import { MIB } from '../../core/units.ts';
 import type { JobHost } from '../../services/history/jobs/contract.ts';
 import { runJob } from '../../services/history/jobs/run-job.ts';
 import { createRpcClient } from '../links/rpc.ts';
 
 const CALL_MS = 120_000;
+const GARBAGE_CHECK_MS = 20;
+const GARBAGE_BYTES_MAX = 16 * MIB;
+
+flushCompileCache();
 
 // The server was killed, and will start another process.
 process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
@@ -15,6 +22,16 @@ try {
 } catch {
   // The server already has a lower priority.
 }
+
+// V8 lets over 64 MB of unused buffers pile up before it collects them.
+let liveBytes = Infinity;
+setInterval(() => {
+  const bytes = getHeapStatistics().external_memory;
+  liveBytes = Math.min(liveBytes, bytes);
+  if (bytes < liveBytes + GARBAGE_BYTES_MAX) return;
+  globalThis.gc?.();
+  liveBytes = bytes;
+}, GARBAGE_CHECK_MS).unref();
 
 const host = createRpcClient<JobHost>(
   {

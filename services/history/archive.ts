@@ -262,7 +262,8 @@ function extendRoot(root: string, inside: readonly string[]): string {
 }
 
 function damagedZipError(path: string, cause: unknown): ParleyError {
-  const why = cause instanceof Error ? `: ${cause.message}` : '';
+  const message = toErrorMessage(cause);
+  const why = message.startsWith('End of central') ? ': the file is truncated' : `: ${message}`;
   return new ParleyError(
     'BAD_FIELD',
     `${path} is a damaged zip${why}`,

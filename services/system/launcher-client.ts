@@ -8,11 +8,12 @@ import type { Program } from './isolated-process.ts';
 const LAUNCHER = fileURLToPath(resolveThreadFile('./launcher', import.meta.url));
 
 /**
- * Child processes must not inherit any secrets. They only get the path needed to find ffmpeg and the scanner, and the
- * trusted certificates.
+ * Child processes must not inherit any secrets. They only get the path needed to find ffmpeg and the scanner, the
+ * compile cache, and the trusted certificates.
  */
 const INHERITED = [
   'PATH',
+  'NODE_COMPILE_CACHE',
   'NODE_EXTRA_CA_CERTS',
   'NODE_USE_SYSTEM_CA',
   'SSL_CERT_FILE',

@@ -1,10 +1,10 @@
 /**
  * Measures the memory that the server and its child processes add while they receive and import a Slack export. It uses the
- * console's HTTP routes without a browser. `IMPORT_MB` sets the size of the zip file.
+ * console's HTTP routes without a browser. `IMPORT_MB` and `IMPORT_MESSAGES` set the size of the export.
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { createWriteStream, openAsBlob } from 'node:fs';
+import { createWriteStream, openAsBlob, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
@@ -22,7 +22,7 @@ import { ServerUnderTest } from '../system/server-under-test.ts';
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const EXPORT_MB = Number(process.env['IMPORT_MB'] ?? 1000);
 const ADDED_MB_MAX = 300;
-const MESSAGES = 200 * EXPORT_MB;
+const MESSAGES = Number(process.env['IMPORT_MESSAGES'] ?? 200 * EXPORT_MB);
 const MESSAGES_PER_DAY = 40;
 const USERS = Array.from({ length: 100 }, (_, i) => `U${i}`);
 const CHANNELS = Array.from({ length: 40 }, (_, i) => `channel-${i}`);
@@ -30,6 +30,7 @@ const CHANNELS = Array.from({ length: 40 }, (_, i) => `channel-${i}`);
 const FILE_KB = [20, 0, 60, 150, 300, 600, 1200, 2500, 100, 12_000];
 const START_S = 1_600_000_000;
 const SAMPLE_MS = 200;
+const CHILDREN = /import-process|process-file|launcher|postgres/;
 
 describe('importing an export through the console’s routes', function () {
   this.timeout(1_800_000);
@@ -44,23 +45,25 @@ describe('importing an export through the console’s routes', function () {
     const admin = await new RestUser(server.url, 'admin1').signUp();
     await makeAdmin(server.dataDir, admin.name);
     const jobs = new ImportJobClient(admin, server.url);
-    const readMb = (pids = getProcessTree(server.pid)): number => readResidentBytes(pids) / 1e6;
-    const [idleMb, idleMainMb] = [readMb(), readMb([server.pid])];
+    const idle = readMemory(server.pid);
     let addedMb = 0;
     const measure = async <T>(stage: string, work: () => Promise<T>): Promise<T> => {
       const startMs = performance.now();
-      let peak = { all: 0, main: 0 };
+      let peak = idle;
       const sample = (): void => {
-        const all = readMb() - idleMb;
-        if (all > peak.all) peak = { all, main: readMb([server.pid]) - idleMainMb };
+        const now = readMemory(server.pid);
+        if (sum(now) > sum(peak)) peak = now;
       };
       const sampling = setInterval(sample, SAMPLE_MS);
       const result = await work().finally(() => clearInterval(sampling));
       sample();
-      addedMb = Math.max(addedMb, peak.all);
+      addedMb = Math.max(addedMb, sum(peak) - sum(idle));
       const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
-      console.log(
-        `      ${stage}: ${seconds} s, ${peak.all.toFixed(0)} MB added, ${peak.main.toFixed(0)} MB of it in the server process`,
+      const shares = [...peak].map(
+        ([name, mb]) => `${name} ${(mb - (idle.get(name) ?? 0)).toFixed(0)}`,
+      );
+      process.stdout.write(
+        `      ${stage}: ${seconds} s, ${(sum(peak) - sum(idle)).toFixed(0)} MB added (${shares.join(', ')})\n`,
       );
       return result;
     };
@@ -75,12 +78,35 @@ describe('importing an export through the console’s routes', function () {
     assert.equal(done.state, 'done', done.error);
     assert.equal(countImported(done, 'messages'), MESSAGES);
     assert.equal(countImported(done, 'files'), files);
-    console.log(
-      `      ${(file.size / 1e6).toFixed(0)} MB with ${MESSAGES} messages and ${files} files: at most ${addedMb.toFixed(0)} MB added to ${idleMb.toFixed(0)} MB (target: under ${ADDED_MB_MAX} MB)`,
+    process.stdout.write(
+      `      ${(file.size / 1e6).toFixed(0)} MB with ${MESSAGES} messages and ${files} files: at most ${addedMb.toFixed(0)} MB added to ${sum(idle).toFixed(0)} MB (target: under ${ADDED_MB_MAX} MB)\n`,
     );
     assert.ok(addedMb < ADDED_MB_MAX);
   });
 });
+
+/** Returns the resident megabytes of the server and of each kind of child process. */
+function readMemory(server: number): ReadonlyMap<string, number> {
+  const memory = new Map<string, number>();
+  for (const pid of getProcessTree(server)) {
+    const name = CHILDREN.exec(readCommand(pid))?.[0] ?? 'server';
+    memory.set(name, (memory.get(name) ?? 0) + readResidentBytes([pid]) / 1e6);
+  }
+  return memory;
+}
+
+function readCommand(pid: number): string {
+  try {
+    return readFileSync(`/proc/${pid}/cmdline`, 'utf8');
+  } catch {
+    // The process has exited.
+    return '';
+  }
+}
+
+function sum(memory: ReadonlyMap<string, number>): number {
+  return [...memory.values()].reduce((total, mb) => total + mb, 0);
+}
 
 /** Returns the number of attachments. */
 async function writeExport(path: string): Promise<number> {

@@ -163,7 +163,8 @@ describe('an import job', function () {
     const target = { ...found, password: found.password.reveal() };
     const database = new Database({ target, poolMax: 1 });
     const text = "update import_jobs set expires_at = expires_at - interval '25 hours'";
-    await database.query({ name: 'age', text }, []).finally(() => database.stop());
+    await database.query({ name: 'age', text }, []);
+    await database.stop();
     await waitForDeletion();
     await waitFor(async () => (await jobs.call('GetImportJob')).state === undefined, 'no job');
   });

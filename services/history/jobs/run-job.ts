@@ -5,6 +5,7 @@ import { getErrorCode, ParleyError, toErrorMessage } from '../../../core/errors.
 import { truncate } from '../../../core/text-cleanup.ts';
 import { createAdminCalls, type AdminCalls } from '../../admin/admin-calls.ts';
 import { openStore } from '../../media/open-store.ts';
+import type { FileStore } from '../../media/ports.ts';
 import { openArchiveSource, type Archive } from '../archive.ts';
 import { ITEM_KINDS } from '../contract.ts';
 import { DryRunPort } from '../dry-run-port.ts';
@@ -16,11 +17,14 @@ import { LinkFetcher } from '../link-fetcher.ts';
 import { readHistory } from '../read-history.ts';
 import { applyAccountChoices } from './account-choices.ts';
 import type { JobChoices, JobHost, JobOutcome, JobReview, JobWork } from './contract.ts';
+import { readLargeFilesInTurn, writePartsDirectly } from './file-transfer.ts';
 import { StoredArchive } from './stored-archive.ts';
 
 type Input = Pick<ImporterOptions, 'archive' | 'history' | 'source'>;
 
 const HISTORY_FILE = /\.jsonl?$/i;
+/** The console has its own controls for what these parentheses advise. */
+const CLI_HINT = / \([^()]*(--[a-z]|"parley )[^()]*\)$/;
 const PROGRESS_MS = 250;
 const CANDIDATES_MAX = 5000;
 const CHANNELS_AT_ONCE = 100;
@@ -30,8 +34,9 @@ const TEXT_MAX = 500;
 export async function runJob(host: JobHost): Promise<JobOutcome> {
   try {
     const work = await host.getWork();
-    const source = new StoredArchive(await openStore(work.store), work.file, work.details.fileName);
-    return await Promise.race([new JobRun(host, work).run(source), source.failure]);
+    const files = await openStore(work.store);
+    const source = new StoredArchive(files, work.file, work.details.fileName);
+    return await Promise.race([new JobRun(host, work, files).run(source), source.failure]);
   } catch (thrown) {
     return { error: describeFailure(thrown) };
   }
@@ -40,9 +45,11 @@ export async function runJob(host: JobHost): Promise<JobOutcome> {
 class JobRun {
   readonly #host: JobHost;
   readonly #work: JobWork;
+  readonly #files: FileStore;
   readonly #admin: AdminCalls;
 
-  constructor(host: JobHost, work: JobWork) {
+  constructor(host: JobHost, work: JobWork, files: FileStore) {
+    this.#files = files;
     this.#host = host;
     this.#work = work;
     this.#admin = createAdminCalls((method, request) => host.callAdmin(method.name, request));
@@ -68,7 +75,7 @@ class JobRun {
         `the export contains no people or conversations${cause}: create or download it again`,
       );
     }
-    const input = { archive, history, source: kind };
+    const input = { archive: readLargeFilesInTurn(archive), history, source: kind };
     const review = await (choices === undefined
       ? this.#check(input)
       : this.#import(input, choices));
@@ -78,7 +85,7 @@ class JobRun {
     });
     const notes = report.entries.map((entry) => ({
       ...entry,
-      what: shorten(entry.what),
+      what: shorten(entry.what.replace(CLI_HINT, '')),
       places: entry.places.map(shorten),
     }));
     return { summary: { format: kind, counts, notes }, review };
@@ -128,12 +135,14 @@ class JobRun {
   }
 
   async #import(input: Input, choices: JobChoices): Promise<undefined> {
-    const { details, slackUrl } = this.#work;
+    const { details, store, slackUrl } = this.#work;
     const { takenUsernames = [], channels = [] } = details.review ?? {};
     const { enableGuests, addAuthors, slackToken: token } = choices;
     const limits = await fetchLimits(this.#admin);
     warnAboutRetention(input.history, limits);
-    const port = applyAccountChoices(this.#admin, input.history, choices, takenUsernames);
+    const server =
+      'directory' in store ? writePartsDirectly(this.#admin, this.#files) : this.#admin;
+    const port = applyAccountChoices(server, input.history, choices, takenUsernames);
     const fetchLinks = choices.fetchLinks
       ? new LinkFetcher({ token, slackUrl, fileBytesMax: limits.mediaFileBytesMax })
       : undefined;

@@ -51,8 +51,8 @@ function Notes({ notes }: { notes: readonly ImportNote[] }): ReactNode {
       {notes.map(({ what, count = 0, places = [], expected }) => (
         <details key={what}>
           <summary>
-            <b className={expected === true ? undefined : 'error'}>{count.toLocaleString()}</b>{' '}
-            {what}
+            {what.charAt(0).toUpperCase() + what.slice(1)}:{' '}
+            <b className={expected === true ? undefined : 'error'}>{count.toLocaleString()}</b>
           </summary>
           <code>{[...places, ...(count > places.length ? ['…'] : [])].join('\n')}</code>
         </details>

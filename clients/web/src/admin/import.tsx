@@ -133,7 +133,9 @@ function JobStep({ job, refetch, cancel }: JobStepProps): ReactNode {
     return (
       <>
         <div className="admin-state well import-done" role="status">
-          <b>{text.done}</b>
+          <b>
+            {summary.notes?.some((note) => note.expected !== true) ? text.donePartly : text.done}
+          </b>
           <p>{text.doneNext}</p>
           <a className="button primary" href={buildLink('invitations')}>
             {text.invite}

@@ -25,8 +25,7 @@ export const deImport: typeof enImport = {
   retrying: 'Verbindung unterbrochen. Neuer Versuch…',
   unreadable:
     'Die Datei kann nicht gelesen werden. Prüfe, ob sie verschoben wurde, und wähle sie erneut aus.',
-  proxyLimit:
-    'Ein Proxy vor dem Server hat den Upload abgelehnt. Erlaube dort Anfragen mit 9 MB und versuche es erneut.',
+  proxyLimit: 'Ein Proxy vor dem Server hat den Upload abgelehnt. Erlaube dort Anfragen mit 9 MB.',
   resume: 'Upload fortsetzen',
   resumeNote: (name, size) =>
     `Der Upload von ${name} (${size}) ist nicht fertig. Wähle dieselbe Datei aus, um ihn fortzusetzen.`,
@@ -97,6 +96,7 @@ export const deImport: typeof enImport = {
   stopped: 'Der Import wurde angehalten',
   stoppedNext: 'Starte ihn erneut, um fortzufahren. Nichts wird doppelt importiert.',
   done: 'Import abgeschlossen',
+  donePartly: 'Import abgeschlossen, einiges wurde übersprungen',
   doneNext: 'Sende jetzt allen einen Link, mit dem sie ihr Konto übernehmen.',
   invite: 'Personen einladen',
   result: 'Importiert',

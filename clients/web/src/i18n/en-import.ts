@@ -24,7 +24,7 @@ export const enImport = {
   retrying: 'Connection lost. Retrying…',
   unreadable: 'Can’t read this file. Check that it hasn’t been moved, then choose it again.',
   proxyLimit:
-    'A proxy in front of the server rejected the upload. Allow request bodies of 9 MB there, then try again.',
+    'A proxy in front of the server rejected the upload. Allow request bodies of 9 MB there.',
   resume: 'Continue the upload',
   resumeNote: (name: string, size: string) =>
     `The upload of ${name} (${size}) isn’t finished. Choose the same file to continue where it stopped.`,
@@ -92,6 +92,7 @@ export const enImport = {
   stopped: 'The import stopped',
   stoppedNext: 'Start it again to continue. Nothing is imported twice.',
   done: 'Import complete',
+  donePartly: 'Import complete, with some items skipped',
   doneNext: 'Next, send everyone a link to claim their account.',
   invite: 'Invite people',
   result: 'Imported',
