@@ -57,7 +57,7 @@ export const EXEMPT_SECRETS: Readonly<Record<string, string>> = {
   'Gives access to Slack only, and is discarded when the import ends':
     'StartImportJobRequest.slack_token',
   'Known only to the nodes, and ends with its backup': 'StepBackupRequest.token',
-  'Never leaves the server': `server/postgres/embedded-postgres.ts#1 services/media/process-file.ts#1
+  'Never leaves the server': `server/postgres/embedded-postgres.ts#1 services/media/open-store.ts#1
     services/identity/accounts.ts#2`,
   'Issued before an account is known': `BeginProviderResponse.ticket BeginProviderResponse.url
     ContinueRequest.returned_url BeginPasskeyResponse.ticket step:provider step:newcomer step:passkey
