@@ -23,7 +23,7 @@ import type { Reason } from './protocol/reasons.ts';
 import type { StorePort } from './storage/store-port.ts';
 import type { Store } from './store.ts';
 import type { LockPort } from './tabs/locks.ts';
-import type { TabsPort } from './tabs/shared-tabs.ts';
+import type { TabsPort } from './tabs/tabs-port.ts';
 
 export type Phase = 'stopped' | 'offline' | 'connecting' | 'catching-up' | 'live';
 

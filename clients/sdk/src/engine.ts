@@ -49,9 +49,26 @@ import { Sync } from './sync/sync.ts';
 import type { SyncOutcome } from './sync/sync-machine.ts';
 import { createTransmitter } from './outbox/transmit.ts';
 import { resolveTransports } from './connection/transports.ts';
-import type { EngineInternals } from './tabs/engine-internals.ts';
-import type { TabGroup } from './tabs/shared-tabs.ts';
+import type { TabGroup } from './tabs/tabs-port.ts';
 import { type UnreadCounts, Views } from './views/views.ts';
+
+/** The engine's private components, which leading and following tabs need. */
+export interface EngineInternals {
+  readonly engine: Engine;
+  readonly options: ClientOptions;
+  readonly store: ResilientStore;
+  readonly views: Views;
+  readonly events: Emitter;
+  readonly settings: MySettings;
+  readonly directs: LocalDirects;
+  readonly markers: Markers;
+  getSync(): Sync;
+  /** Adds the logs that are not known yet, and applies the unconfirmed read markers and settings to all of them. */
+  loadLogs(logs: readonly ConversationLog[]): void;
+  createOutbox(former: Pick<Outbox, 'refs'>): Outbox;
+  /** Makes the engine run as the owner, with data that has already been loaded. */
+  resume(outbox: Outbox, logs: readonly ConversationLog[], loaded: LoadedCache): void;
+}
 
 export class Engine implements ViewContext {
   readonly host: HostPort;
@@ -151,7 +168,7 @@ export class Engine implements ViewContext {
         if (row.senderUserId === this.me()) this.outbox.appeared(row);
       },
     });
-    this.tabs = options.locks?.tryTake && options.tabs?.(this.#getInternals());
+    this.tabs = options.locks?.tryTake && options.tabs?.(this.#getInternals() as never);
     this.#lifecycle = this.#createLifecycle();
     this.connection.state.subscribe(() => this.#views.refreshLists());
   }

@@ -68,7 +68,8 @@ export type * from './connection/transport.ts';
 export { connectTransport } from './connection/connect.ts';
 export { longPollTransport } from './connection/long-poll.ts';
 export { webSocketTransport } from './connection/websocket.ts';
-export { electTab, sharedTabs, type TabsPort } from './tabs/shared-tabs.ts';
+export { electTab, sharedTabs } from './tabs/shared-tabs.ts';
+export type { TabsPort } from './tabs/tabs-port.ts';
 export { webLocks } from './tabs/web-locks.ts';
 export {
   createChannel,

@@ -11,7 +11,7 @@ import { under } from '../storage/store-port.ts';
 import { MessageBatch } from '../sync/message-batch.ts';
 import type { SyncEvent } from '../sync/sync-machine.ts';
 import { CACHED_MAX } from '../views/users.ts';
-import type { EngineInternals } from './engine-internals.ts';
+import type { EngineInternals } from '../engine.ts';
 import type { LeaderLink } from './leader-link.ts';
 import { OutboxMirror } from './outbox-mirror.ts';
 import { Overrides } from './overrides.ts';

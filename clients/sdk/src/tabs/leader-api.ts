@@ -4,7 +4,7 @@ import type { EncryptedConversations } from '../encrypted/encryption-interface.t
 import type { ClientFrame, ConversationId, ListMessagesAnswer } from '../protocol/contract.ts';
 import { featureDisabledError } from '../protocol/errors.ts';
 import type { SyncEvent } from '../sync/sync-machine.ts';
-import type { EngineInternals } from './engine-internals.ts';
+import type { EngineInternals } from '../engine.ts';
 
 type Methods<T> = Record<keyof T, (...args: unknown[]) => unknown>;
 type PageEvent = Omit<Extract<SyncEvent, { is: 'page' }>, 'done'>;

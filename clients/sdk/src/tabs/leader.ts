@@ -6,7 +6,7 @@ import { ClientError, getReason, getRetryAfterMs } from '../protocol/errors.ts';
 import type { MessageBatch } from '../sync/message-batch.ts';
 import type { SyncOutcome } from '../sync/sync-machine.ts';
 import { Elections } from './elections.ts';
-import type { EngineInternals } from './engine-internals.ts';
+import type { EngineInternals } from '../engine.ts';
 import { LeaderApi } from './leader-api.ts';
 import { OutboxPublisher } from './outbox-publisher.ts';
 import { Overrides } from './overrides.ts';

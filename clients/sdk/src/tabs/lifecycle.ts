@@ -11,8 +11,7 @@ import type { HostPort } from '../host.ts';
 import { type FirstScreen, type LoadedCache, loadCache, loadFirstScreen } from '../storage/load.ts';
 import type { Lease, LockPort } from './locks.ts';
 import type { LocalState } from '../local/local-state.ts';
-import type { Follower } from './follower.ts';
-import type { TabGroup } from './shared-tabs.ts';
+import type { Promotable, TabGroup } from './tabs-port.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
 
 /** The maximum number of attempts to claim the data when racing with another client. */
@@ -202,7 +201,7 @@ export class Lifecycle {
   }
 
   /** A follower stays usable while it loads the data. It remains a follower if another tab takes the lock meanwhile. */
-  async #promote(follower: Pick<Follower, 'promote'>, life: number): Promise<void> {
+  async #promote(follower: Promotable, life: number): Promise<void> {
     if (await this.#isSignedOut()) {
       this.#options.tabs?.close();
       await this.#hooks.halt();

@@ -7,9 +7,9 @@ import type { LocalDirect } from '../local/local-state.ts';
 import type { SettingsPatch } from '../local/settings-patch.ts';
 import { type OwnTable, SHARED_FENCE, type StorePut } from '../storage/store-port.ts';
 import type { LocalGroup } from '../views/info.ts';
-import type { EngineInternals } from './engine-internals.ts';
+import type { EngineInternals } from '../engine.ts';
 import type { Overrides } from './overrides.ts';
-import type { TabGroup } from './shared-tabs.ts';
+import type { TabGroup } from './tabs-port.ts';
 import type { Port } from './tab-messages.ts';
 
 export class LocalSharing {

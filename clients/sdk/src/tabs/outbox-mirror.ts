@@ -8,7 +8,7 @@ import { SendRef } from '../outbox/send-ref.ts';
 import type { ConversationId } from '../protocol/contract.ts';
 import { ClientError, featureDisabledError, getReason } from '../protocol/errors.ts';
 import type { OwnTable, StorePut } from '../storage/store-port.ts';
-import type { EngineInternals } from './engine-internals.ts';
+import type { EngineInternals } from '../engine.ts';
 import type { Overrides } from './overrides.ts';
 import type { QueuedCommand, QueueWriter } from './send-queue.ts';
 import type { MirroredSend, OutboxChange } from './tab-messages.ts';

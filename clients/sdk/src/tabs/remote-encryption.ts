@@ -3,7 +3,7 @@ import type { EncryptionState, EndToEnd } from '../e2ee/e2ee-interface.ts';
 import type { EncryptedConversations, EncryptionInfo } from '../encrypted/encryption-interface.ts';
 import type { ConversationId } from '../protocol/contract.ts';
 import { type Cell, isShallowEqual } from '../store.ts';
-import type { EngineInternals } from './engine-internals.ts';
+import type { EngineInternals } from '../engine.ts';
 import { KEY_METHODS, type LeaderApi } from './leader-api.ts';
 import type { LeaderLink } from './leader-link.ts';
 import type { Overrides } from './overrides.ts';

@@ -9,7 +9,7 @@ import type { Outbox } from '../outbox/outbox.ts';
 import type { SendRef } from '../outbox/send-ref.ts';
 import type { Sequence } from '../protocol/contract.ts';
 import { type OwnTable, SHARED_FENCE, type StorePut, under } from '../storage/store-port.ts';
-import type { EngineInternals } from './engine-internals.ts';
+import type { EngineInternals } from '../engine.ts';
 
 export type QueuedCommand = { readonly key: Key } & (
   | { readonly is: 'send'; readonly entry: OutboxEntry }

@@ -5,22 +5,18 @@
 import type { Client } from '../client-interface.ts';
 import { getEngine } from '../client.ts';
 import type { Outbox } from '../outbox/outbox.ts';
-import { type OwnTable, type StorePut, under } from '../storage/store-port.ts';
+import { under } from '../storage/store-port.ts';
 import type { ChannelConstructor, ChannelLike } from './channel-locks.ts';
-import type { EngineInternals } from './engine-internals.ts';
+import type { EngineInternals } from '../engine.ts';
 import type { Follower } from './follower.ts';
 import type { Leader } from './leader.ts';
 import type { Envelope } from './tab-messages.ts';
 import type { TabSession } from './tab-session.ts';
-
-/** The result of `sharedTabs()`. Its parameter and result are internal to the SDK. */
-export type TabsPort = (internals: EngineInternals) => TabGroup;
-
-export type WriteListener = (puts: readonly StorePut<OwnTable>[]) => void;
+import type { TabGroup, TabsPort, WriteListener } from './tabs-port.ts';
 
 /** Pass the result to `createClient` as `tabs`. `Channel` defaults to the platform's BroadcastChannel. */
 export function sharedTabs(Channel?: ChannelConstructor): TabsPort {
-  return (internals) => new TabGroup(internals, Channel);
+  return (internals) => new ChannelTabGroup(internals, Channel);
 }
 
 /**
@@ -31,7 +27,7 @@ export async function electTab(client: Client, key: string, priority = 0): Promi
   return getEngine(client).tabs?.session?.elect(key, priority) ?? true;
 }
 
-export class TabGroup {
+class ChannelTabGroup implements TabGroup {
   /** Called with the writes that other tabs make to the `own` database. */
   readonly writeListeners: Set<WriteListener> = new Set();
   session: TabSession | undefined;

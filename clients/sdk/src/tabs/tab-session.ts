@@ -3,14 +3,14 @@ import type { Outbox } from '../outbox/outbox.ts';
 import type { Reason } from '../protocol/reasons.ts';
 import { newUuid } from '../protocol/uuid.ts';
 import type { ChannelLike } from './channel-locks.ts';
-import type { EngineInternals } from './engine-internals.ts';
+import type { EngineInternals } from '../engine.ts';
 import { Follower } from './follower.ts';
 import { LeaderLink } from './leader-link.ts';
 import { Leader } from './leader.ts';
 import { LocalSharing } from './local-sharing.ts';
 import { Overrides } from './overrides.ts';
 import { QueueReader, QueueWriter } from './send-queue.ts';
-import type { TabGroup } from './shared-tabs.ts';
+import type { TabGroup } from './tabs-port.ts';
 import type { Envelope, Header, LeaderMessage, Port, Snapshot } from './tab-messages.ts';
 
 /** A tab that receives a message this late was frozen. */

@@ -4,7 +4,7 @@ import { getEngine } from '../client.ts';
 import type { Engine } from '../engine.ts';
 import { ClientError, getRetryAfterMs } from '../protocol/errors.ts';
 import { callSafely } from '../store.ts';
-import type { WriteListener } from '../tabs/shared-tabs.ts';
+import type { WriteListener } from '../tabs/tabs-port.ts';
 import { DraftSync } from './draft-sync.ts';
 import { Folders } from './folders.ts';
 import { refreshFollowedThreads } from './followed-threads.ts';
