@@ -81,6 +81,7 @@ describe('profile cards and statuses', () => {
     await bo.getByRole('button', { name: 'Save' }).click();
     await bo.getByText('Choose a time within the next year.').waitFor();
     await bo.getByLabel('Clear after').selectOption('fourHours');
+    await bo.getByText('Choose a time within the next year.').waitFor({ state: 'detached' });
     await checkAccessibility(bo, 'status editor');
     await bo.getByLabel('Status text').press('Enter');
     await getMember(bo).getByRole('img', { name: 'In a meeting' }).getByText('🌴').waitFor();

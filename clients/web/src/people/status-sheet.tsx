@@ -40,8 +40,11 @@ const CHOICES = [...DURATIONS, 'custom'] as const;
 export function StatusSheet(props: { onClose: () => void; children?: ReactNode }): ReactNode {
   const me = useMe();
   const [draft, setDraft] = useState(() => toDraft(me));
-  const change: DraftProps['change'] = (part) => setDraft({ ...draft, ...part });
-  const { save, isBusy, errorText } = useSaveStatus(props.onClose);
+  const { save, isBusy, errorText, clearError } = useSaveStatus(props.onClose);
+  const change: DraftProps['change'] = (part) => {
+    setDraft({ ...draft, ...part });
+    clearError();
+  };
   const foot = (
     <>
       {(me.statusText || me.statusEmoji) && (
@@ -93,6 +96,7 @@ function useSaveStatus(onSaved: () => void): {
   save: (draft: Draft) => void;
   isBusy: boolean;
   errorText: string;
+  clearError: () => void;
 } {
   const client = useClient();
   const isLive = useConnection().phase === 'live';
@@ -116,7 +120,7 @@ function useSaveStatus(onSaved: () => void): {
         setErrorText(`${strings.profile.statusNotSaved} ${describeReason(getReason(error))}`);
       });
   };
-  return { save, isBusy, errorText };
+  return { save, isBusy, errorText, clearError: () => setErrorText('') };
 }
 
 function StatusField({
