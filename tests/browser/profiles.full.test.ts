@@ -128,7 +128,7 @@ describe('profile cards and statuses', () => {
     await ana.setViewportSize(PHONE);
     await checkAccessibility(ana, 'profile card in the workspace');
     await ana.setViewportSize(DESKTOP);
-    await bo.getByRole('button', { name: 'Settings' }).click();
+    await bo.getByRole('button', { name: 'Settings', exact: true }).click();
     await bo.getByRole('button', { name: 'Privacy' }).click();
     await bo.getByRole('switch', { name: 'Show my local time' }).click();
     await updateBo({ statusText: MARKUP, statusEmoji: ':tada:' });
@@ -141,7 +141,7 @@ describe('profile cards and statuses', () => {
   });
 
   it('quiet hours can differ by weekday', async () => {
-    await bo.getByRole('button', { name: 'Settings' }).click();
+    await bo.getByRole('button', { name: 'Settings', exact: true }).click();
     await bo.getByRole('button', { name: 'Notifications' }).click();
     await bo.getByRole('switch', { name: 'Quiet hours' }).click();
     await bo.getByRole('switch', { name: 'Different hours for each day' }).click();
