@@ -140,7 +140,7 @@ describe('channels in a browser', () => {
     await click(page, 'Archive');
     await bo.page.getByText('This chat is archived.').waitFor();
     await click(page, 'Unarchive for everyone');
-    await page.getByRole('article', { name: 'You unarchived this chat' }).waitFor();
+    await page.getByRole('article', { name: 'You unarchived this channel' }).waitFor();
     await bo.page.locator('.head-who').click();
     await click(bo.page, 'Leave channel');
     await click(bo.page, 'Leave');
