@@ -141,6 +141,8 @@ describe('profile cards and statuses', () => {
   });
 
   it('quiet hours can differ by weekday', async () => {
+    // At phone size, the details would cover the settings.
+    await bo.getByRole('button', { name: 'Close details' }).click();
     await bo.getByRole('button', { name: 'Settings', exact: true }).click();
     await bo.getByRole('button', { name: 'Notifications' }).click();
     await bo.getByRole('switch', { name: 'Quiet hours' }).click();
