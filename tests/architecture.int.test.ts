@@ -123,6 +123,7 @@ const SERVICE_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   push: ['admin', 'applications', 'consumers', 'database', 'identity', 'outbound', 'system'],
   privacy: ['audit', 'consumers', 'database', 'identity', 'media', 'system'],
   history: [
+    'outbound',
     'admin',
     'applications',
     'audit',

@@ -100,7 +100,7 @@ describe('setting up a server in the browser', () => {
     await device.context.addInitScript(recordLayouts);
     const laptop = await device.context.newPage();
     const readLayouts = (): Promise<unknown> =>
-      laptop.evaluate(() => Reflect.get(window, 'layouts'));
+      laptop.evaluate((): unknown => Reflect.get(window, 'layouts'));
     await laptop.goto('/');
     await signIn(device, 'ana', laptop);
     assert.deepEqual(await readLayouts(), ['workspace']);
