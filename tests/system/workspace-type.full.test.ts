@@ -26,7 +26,7 @@ describe('the workspace type', function () {
     const user = new RestUser(server.url, username);
     const body = { username, password: PASSWORD, ...fields };
     const response = await user.request('POST', `/v1/auth/${path}`, body);
-    assert.equal(response['status'], 200, JSON.stringify(response));
+    assert.ok('tokens' in response, JSON.stringify(response));
     user.token = String((response['tokens'] as Json)['accessToken']);
     return user;
   }
