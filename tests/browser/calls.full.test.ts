@@ -21,7 +21,7 @@ import {
   readStatistics,
   waitForMedia,
 } from './call-actions.ts';
-import { chooseWorkspaceLayout } from './layout.ts';
+import { chooseWorkspaceLayout, openWorkspaceSettings } from './layout.ts';
 import { RunningServer } from './running-server.ts';
 import {
   getComposer,
@@ -319,7 +319,7 @@ describe('calls that do not interrupt', function () {
     await boByRest.request('POST', '/v1/notification-settings', {
       snoozeUntilMs: Date.now() + 3_600_000,
     });
-    await bo.page.locator('.side-me').click();
+    await openWorkspaceSettings(bo.page);
     await bo.page.locator('[data-page=notifications]').click();
     await bo.page.getByRole('button', { name: 'Resume' }).waitFor();
     const tones = await countTones();
@@ -369,7 +369,7 @@ describe('calls that do not interrupt', function () {
     await open(ana, directId);
     await open(bo, directId);
     await waitFor(async () => (await bo.page.title()) === 'Parley', 'the DM to be read');
-    await bo.page.locator('.side-me').click();
+    await openWorkspaceSettings(bo.page);
     await bo.page.getByRole('link', { name: 'Administration' }).click();
     await bo.page.getByRole('heading', { name: 'Overview' }).waitFor();
     await send(ana.page, 'Are you there?');

@@ -19,3 +19,9 @@ export async function chooseWorkspaceLayout(page: Page): Promise<void> {
   await page.reload();
   await page.locator('.shell[data-layout="workspace"]').waitFor();
 }
+
+/** Opens Settings from the workspace menu, which is the sidebar's first menu. */
+export async function openWorkspaceSettings(page: Page): Promise<void> {
+  await page.locator('.region-list [aria-haspopup="menu"]').first().click();
+  await page.getByRole('menuitem', { name: 'Settings' }).click();
+}

@@ -9,6 +9,7 @@ import type { Page } from 'playwright-core';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { checkAccessibility } from './accessibility-check.ts';
 import { BrowserFixture } from './browser-fixture.ts';
+import { openWorkspaceSettings } from './layout.ts';
 import { RunningServer } from './running-server.ts';
 import {
   openFromList,
@@ -130,7 +131,7 @@ function waitForLayout(page: Page, layout: string): Promise<void> {
 }
 
 async function chooseLayout(page: Page, name: string): Promise<void> {
-  await page.locator('.side-me').click();
+  await openWorkspaceSettings(page);
   await page.getByRole('radio', { name }).click();
   await waitForLayout(page, name.toLowerCase());
   await checkAccessibility(page, 'layout setting');
