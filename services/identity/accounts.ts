@@ -138,14 +138,15 @@ export class Accounts {
 
   /**
    * Sets the initial password for an imported account, if the caller has the account's code. Returns undefined if the
-   * account was not imported or already has a password, or if the code is invalid.
+   * account was not imported, is disabled or already has a password, or if the code is invalid.
    */
   async #claimAccount(
     row: AccountRow | undefined,
     password: string,
     { inviteCode }: SignUpRequest,
   ): Promise<AccountRow | undefined> {
-    if (row === undefined || row.passwordHash !== '' || !inviteCode) return undefined;
+    if (row === undefined || row.passwordHash !== '' || row.isSuspended || !inviteCode)
+      return undefined;
     const { store, passwords } = this.#options;
     rejectCommonPassword(password, { username: row.username });
     const codeHash = hashClaimCode(row.userId, inviteCode);

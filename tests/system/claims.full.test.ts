@@ -103,6 +103,29 @@ describe('the invitations of imported accounts on PostgreSQL', () => {
     assert.equal((await administration.claims.summarize()).arrived, 1);
   });
 
+  it('does not revive a link when the account is unlinked from single sign-on', async () => {
+    await mail();
+    await fixture.stores.signIn.linkProviderAccount('subject', userId);
+    await administration.signIn.unlink(userId);
+    await assert.rejects(claim(readCode(0)), ParleyError);
+    assert.equal(await mail(true), 'no_address');
+  });
+
+  it('does not let a link set the password of a disabled account', async () => {
+    await mail();
+    await fixture.stores.administration.setDisabled(userId, 1);
+    await assert.rejects(claim(readCode(0)), ParleyError);
+    await fixture.stores.administration.setDisabled(userId, undefined);
+    assert.equal((await administration.claims.summarize()).arrived, 0);
+    await claim(readCode(0));
+  });
+
+  it('does not restore an address that an admin removed', async () => {
+    await administration.claims.setEmail(userId, '');
+    await importAnn({ email: EMAIL });
+    assert.equal(await mail(), 'no_address');
+  });
+
   it('keeps the ten newest downloaded links, and the emailed one', async () => {
     await mail();
     for (let i = 0; i < 12; i++) {

@@ -26,6 +26,8 @@ const COLUMNS = `user_id, username, display_name, profile_pic_url, status_text, 
 const CODES_MAX = 10;
 /** Longer than an SMTP session can take. */
 const SENDING_MS = 30_000;
+/** Unlike null, this value keeps a later import from restoring an address that an admin removed. */
+const REMOVED_EMAIL = Buffer.alloc(0);
 
 const COUNT: Statement = {
   name: 'claims_count',
@@ -66,7 +68,7 @@ const ADD_CODE: Statement = {
 const BEGIN_MAIL: Statement = {
   name: 'claims_begin_mail',
   text: `with target as (update account_claims set sending_until = $4
-      where user_id = $1 and encrypted_email is not null and (mailed_at is null or mailed_at < $5)
+      where user_id = $1 and length(encrypted_email) > 0 and (mailed_at is null or mailed_at < $5)
         and (sending_until is null or sending_until < $3)
       returning user_id, encrypted_email, true as is_mailed),
     ${STORE_CODE} select encrypted_email from target`,
@@ -136,7 +138,7 @@ export class PgClaims implements ClaimStore {
 
   setEmail(userId: UserId, email: string): Promise<void> {
     const assignments = 'encrypted_email = $2, revoked_at = null';
-    return this.#reset(userId, assignments, this.#encrypt(userId, email));
+    return this.#reset(userId, assignments, this.#encrypt(userId, email) ?? REMOVED_EMAIL);
   }
 
   async finish(userId: UserId, codeHash: Uint8Array): Promise<string | undefined> {
@@ -174,7 +176,7 @@ export class PgClaims implements ClaimStore {
 
   #decrypt(userId: UserId, row: Row | undefined): string | undefined {
     const bytes = row?.['encrypted_email'];
-    if (!(bytes instanceof Uint8Array)) return undefined;
+    if (!(bytes instanceof Uint8Array) || bytes.length === 0) return undefined;
     return String(this.#cipher.open(`claim email ${userId}`, bytes));
   }
 }

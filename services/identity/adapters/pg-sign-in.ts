@@ -32,6 +32,9 @@ const FIND_PROVIDER: Statement = {
 const LINK_PROVIDER = `insert into provider_accounts (subject_hash, user_id)
   select $1::bytea, $2::uuid where not exists (select 1 from provider_accounts where user_id = $2)
   on conflict do nothing returning user_id`;
+/** Otherwise, old invitation links would work again once an admin unlinks the account. */
+const END_INVITATION = `with codes as (delete from signup_codes where user_id = $1)
+  update account_claims set encrypted_email = null where user_id = $1`;
 const UNLINK_PROVIDER: Statement = {
   name: 'provider_accounts_unlink',
   text: 'delete from provider_accounts where user_id = $1 returning user_id',
@@ -107,7 +110,9 @@ export class PgSignIn implements SignInStore {
       inTransaction(session, async () => {
         // Use a lock rather than a unique index, because older versions could store several links for one account.
         await session.run('select 1 from users where user_id = $1 for no key update', [id]);
-        return session.run(LINK_PROVIDER, [hashSubject(this.#sealer, subject), id]);
+        const rows = await session.run(LINK_PROVIDER, [hashSubject(this.#sealer, subject), id]);
+        if (rows.length === 1) await session.run(END_INVITATION, [id]);
+        return rows;
       }),
     );
     return linked.length === 1;
