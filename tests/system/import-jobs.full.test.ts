@@ -268,4 +268,22 @@ describe('an import job', function () {
     assert.equal((await jobs.waitUntilIdle()).state, 'done');
     assert.equal((await readMessages(channel)).length, MESSAGES);
   });
+
+  it('does not offer to replace a channel that has only imported messages', async () => {
+    const check = async (id: string) =>
+      jobs.check(
+        await createZip({
+          'users.json': [{ id: 'U9', name: 'dora' }],
+          'channels.json': [{ id, name: 'design', members: ['U9'] }],
+          'design/2020-09-13.json': [{ user: 'U9', text: 'Hello', ts: `${START_S}.000100` }],
+        }),
+      );
+    await jobs.call('StartImportJob', { jobId: (await check('C1')).jobId });
+    assert.equal((await jobs.waitUntilIdle()).state, 'done');
+    const { review } = await check('C2');
+    assert.deepEqual(
+      review?.channels?.map(({ name, empty = false }) => [name, empty]),
+      [['design', false]],
+    );
+  });
 });
