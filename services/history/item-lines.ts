@@ -46,6 +46,8 @@ async function* exportUserData(workspace: WorkspacePort, person: string): AsyncG
     const { records, hasMore } = await callWorkspace(workspace, 'UserData.List', { since }, caller);
     for (const { kind, key, value, revision } of records) {
       since = revision;
+      // The value of an unread mark holds sequence numbers, which are different on the importing server.
+      if (kind === 'unread') continue;
       const [, conversation, message] = RECORD_KEY.exec(key) ?? [];
       const place = conversation === undefined ? { key } : { conversation, message };
       if (value !== '') yield formatLine({ type: 'user_data', person, kind, ...place, value });

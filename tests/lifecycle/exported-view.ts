@@ -96,7 +96,11 @@ export class ExportedView {
       ),
       records: await this.#reduceSet(
         UserRecordSchema,
-        await this.#list('/v1/user-data', 'records'),
+        omit(
+          'readState',
+          await this.#list('/v1/user-data', 'records'),
+          ({ kind }) => kind === 'unread',
+        ),
       ),
     };
   }
