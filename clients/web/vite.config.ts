@@ -169,19 +169,23 @@ const OF_CONSOLE = /^assets\/(?:\w\w-)?admin-/;
 function listFiles(): Plugin {
   return {
     name: 'parley:list-files',
-    generateBundle(_options, bundle) {
-      const worker = bundle[`${WORKER}.js`];
-      if (worker?.type !== 'chunk') throw new Error('the build has no service worker');
-      const files = Object.keys(bundle).filter(
-        (file) =>
-          file.startsWith('assets/') &&
-          !/^assets\/(?:docs|highlight)-/.test(file) &&
-          !OF_CONSOLE.test(file),
-      );
-      const marked = /["'`]__FILES__["'`]/;
-      if (!marked.test(worker.code)) throw new Error('the service worker has no __FILES__');
-      const paths = ['/', '/icon.svg', ...files.map((file) => `/${file}`)];
-      worker.code = worker.code.replace(marked, JSON.stringify(paths).slice(1, -1));
+    generateBundle: {
+      // Vite first removes the scripts of chunks that contain only styles.
+      order: 'post',
+      handler(_options, bundle) {
+        const worker = bundle[`${WORKER}.js`];
+        if (worker?.type !== 'chunk') throw new Error('the build has no service worker');
+        const files = Object.keys(bundle).filter(
+          (file) =>
+            file.startsWith('assets/') &&
+            !/^assets\/(?:docs|highlight)-/.test(file) &&
+            !OF_CONSOLE.test(file),
+        );
+        const marked = /["'`]__FILES__["'`]/;
+        if (!marked.test(worker.code)) throw new Error('the service worker has no __FILES__');
+        const paths = ['/', '/icon.svg', ...files.map((file) => `/${file}`)];
+        worker.code = worker.code.replace(marked, JSON.stringify(paths).slice(1, -1));
+      },
     },
   };
 }

@@ -118,6 +118,16 @@ describe('the web client build', () => {
       assert.doesNotMatch(readFileSync(file, 'utf8'), /\beval\(|new Function\(/);
   });
 
+  it('the service worker lists only files that exist, because one missing file fails its installation', () => {
+    const code = readFileSync(join(DIST, 'service-worker.js'), 'utf8');
+    const paths = code.match(/\/assets\/[\w.-]+/g) ?? [];
+    assert.ok(paths.length > 0);
+    assert.deepEqual(
+      paths.filter((path) => !existsSync(join(DIST, path))),
+      [],
+    );
+  });
+
   it('the service worker does not download PDF.js', () => {
     assert.doesNotMatch(readFileSync(join(DIST, 'service-worker.js'), 'utf8'), /pdfjs\//);
   });
