@@ -12,7 +12,9 @@ export interface UploadOptions {
   readonly port: ImportPort;
   readonly archive: Archive;
   readonly source: string;
-  readonly fetchLinks?: Pick<LinkFetcher, 'download' | 'listEmoji'> | undefined;
+  readonly fetchLinks?:
+    | (Pick<LinkFetcher, 'download' | 'listEmoji'> & Partial<Pick<LinkFetcher, 'listEmails'>>)
+    | undefined;
 }
 
 interface FileContent {

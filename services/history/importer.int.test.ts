@@ -104,6 +104,22 @@ describe('an import', () => {
     }).run();
   }
 
+  it('adds the email addresses that a Slack export omits, and keeps the others', async () => {
+    history.isSlack = true;
+    const user = { displayName: 'Someone', isBot: false, isGone: false };
+    history.person({ ...user, key: 'U1', username: 'uma' });
+    history.person({ ...user, key: 'U2', username: 'udo', email: 'udo@example.org' });
+    const users = await run(new FakeServer(), {
+      listEmoji: async () => undefined,
+      listEmails: async () => new Map(['U1', 'U2'].map((key) => [key, `${key}@example.org`])),
+      download: () => assert.fail('the export has no links'),
+    });
+    assert.deepEqual(
+      users.flatMap(({ email }) => email || []),
+      ['U1@example.org', 'udo@example.org'],
+    );
+  });
+
   it('keeps the link of a file that cannot be fetched, and reports it without its URL', async () => {
     const files = ['good', 'bad'].map((name) => ({
       ...{ path: name, name, mimeType: 'text/plain' },

@@ -19,6 +19,7 @@ import { checkLinks } from './link-check.ts';
 import type { KeyResolver } from './message-content.ts';
 import type { ParsedHistory } from './read-history.ts';
 import { deriveGroupRequestId, TIME_US_MAX } from './row-names.ts';
+import { fetchMissingEmails } from './slack-emails.ts';
 import { truncateLine } from '../../core/truncate-line.ts';
 import { CHANNEL_DEFAULTS } from '../../core/channel-rules.ts';
 
@@ -93,6 +94,7 @@ export class Importer {
   async run(): Promise<readonly ImportedUser[]> {
     const { history } = this.#options;
     await checkLinks(this.#options);
+    await fetchMissingEmails(this.#options);
     const people = [...history.people.values()];
     const active = people.filter((user) => isActive(toImportedPerson(user, this.#options)));
     for (const some of paginate(active, USERS_AT_ONCE)) this.#importUsers(some);

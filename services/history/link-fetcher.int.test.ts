@@ -132,6 +132,21 @@ describe('fetching linked files', () => {
     await assert.rejects(download(create(slack), slack), /the import was stopped/);
   });
 
+  it('lists the email addresses of every page, and names the scope if there are none', async () => {
+    const pages = new Map<string | null, object>([
+      [null, { members: [{ id: 'U1', profile: {} }], response_metadata: { next_cursor: 'a+=' } }],
+      ['a+=', { members: [{ id: 'U2', profile: { email: 'bo@example.org' } }] }],
+    ]);
+    const slack = await serve(({ url = '' }, response) => {
+      const page = pages.get(new URLSearchParams(url.split('?')[1]).get('cursor'));
+      response.end(JSON.stringify({ ok: true, ...page }));
+    });
+    assert.deepEqual(await create(slack).listEmails(), new Map([['U2', 'bo@example.org']]));
+    assert.equal(await create(slack, { token: '' }).listEmails(), undefined);
+    pages.delete('a+=');
+    assert.match(JSON.stringify(await create(slack).listEmails()), /users:read\.email/);
+  });
+
   it('reports why Slack does not list the emoji, without repeating its response', async () => {
     const errors = ['missing_scope', `bad token ${TOKEN}`];
     const slack = await serve((_, response) =>

@@ -13,11 +13,11 @@ import {
   type PublicRequest,
   type PublicResponse,
 } from '../outbound/public-fetch.ts';
-import { getObject, getString, isObject, type Json } from './json-fields.ts';
+import { getObject, getObjects, getString, isObject, type Json } from './json-fields.ts';
 import { isSlackFileUrl } from './slack-hosts.ts';
 
 export interface LinkFetcherOptions {
-  /** A Slack token with the scopes `files:read` and `emoji:read`. */
+  /** A Slack token with the scopes `files:read`, `emoji:read`, `users:read` and `users:read.email`. */
   readonly token?: string | undefined;
   /** PARLEY_MEDIA_FILE_BYTES_MAX. */
   readonly fileBytesMax: number;
@@ -58,7 +58,9 @@ const DEADLINE_MS_MIN = 30_000;
 const DEADLINE_MS_MAX = 15 * 60_000;
 const BYTES_PER_MS_MIN = 100;
 const CHUNK_BYTES = 256 * 1024;
-const EMOJI_LIST_BYTES_MAX = 16 * 1024 * 1024;
+const API_BYTES_MAX = 16 * 1024 * 1024;
+const USER_PAGES_MAX = 1000;
+const EMAIL_SCOPES = 'the scopes users:read and users:read.email';
 const DENIED: FetchFailure = {
   kind: 'blocked',
   cause: 'the host requires a sign-in, so provide a Slack token with the files:read scope',
@@ -117,23 +119,50 @@ export class LinkFetcher {
   /** Returns the `emoji` field of Slack's `emoji.list`, or undefined without a token. */
   async listEmoji(): Promise<{ readonly emoji: Json } | FetchFailure | undefined> {
     if (this.#token === '') return undefined;
-    const url = `${this.#mock || SLACK_API}/api/emoji.list`;
-    const limits = { bytesMax: EMOJI_LIST_BYTES_MAX, deadlineMs: DEADLINE_MS_MIN };
-    const answer = await this.#get({ url, ...limits }, true);
-    if ('cause' in answer) return answer;
-    const body = parseObject(answer.body.toString());
-    if (body['ok'] === true) return { emoji: getObject(body, 'emoji') };
-    const code = /^[a-z_]{1,50}$/.exec(getString(body, 'error'))?.[0] ?? 'an invalid response';
-    return {
-      kind: 'blocked',
-      cause: `Slack returned ${code}, so check that the token is valid and has the emoji:read scope`,
-    };
+    const answer = await this.#callApi('emoji.list', 'the emoji:read scope');
+    return 'cause' in answer ? answer : { emoji: getObject(answer.body, 'emoji') };
+  }
+
+  /** Returns the email addresses in Slack's `users.list` by user ID, or undefined without a token. */
+  async listEmails(): Promise<ReadonlyMap<string, string> | FetchFailure | undefined> {
+    if (this.#token === '') return undefined;
+    const emails = new Map<string, string>();
+    let cursor = '';
+    for (let page = 0; page < USER_PAGES_MAX; page++) {
+      const query = new URLSearchParams({ limit: '200', ...(cursor && { cursor }) }).toString();
+      const answer = await this.#callApi(`users.list?${query}`, EMAIL_SCOPES);
+      if ('cause' in answer) return answer;
+      for (const user of getObjects(answer.body, 'members')) {
+        const email = getString(getObject(user, 'profile'), 'email');
+        if (email !== '') emails.set(getString(user, 'id'), email);
+      }
+      cursor = getString(getObject(answer.body, 'response_metadata'), 'next_cursor');
+      if (cursor === '') break;
+    }
+    if (emails.size > 0) return emails;
+    // Without users:read.email, the call succeeds and omits the addresses.
+    const cause = `Slack listed no addresses, so check that the token has ${EMAIL_SCOPES}`;
+    return { kind: 'blocked', cause };
   }
 
   /** Makes current and later downloads reject, so that the import stops instead of keeping their links. */
   stop(): void {
     this.#stopping.abort();
     this.#fetcher.stop();
+  }
+
+  async #callApi(method: string, scopes: string): Promise<{ readonly body: Json } | FetchFailure> {
+    const url = `${this.#mock || SLACK_API}/api/${method}`;
+    const limits = { bytesMax: API_BYTES_MAX, deadlineMs: DEADLINE_MS_MIN };
+    const answer = await this.#get({ url, ...limits }, true);
+    if ('cause' in answer) return answer;
+    const body = parseObject(answer.body.toString());
+    if (body['ok'] === true) return { body };
+    const code = /^[a-z_]{1,50}$/.exec(getString(body, 'error'))?.[0] ?? 'an invalid response';
+    return {
+      kind: 'blocked',
+      cause: `Slack returned ${code}, so check that the token is valid and has ${scopes}`,
+    };
   }
 
   async #get(request: GetRequest, isApi = false): Promise<PublicResponse | FetchFailure> {

@@ -79,7 +79,7 @@ export const deImport: typeof enImport = {
     `Der Export enthält dafür nur Links (${format(count)} gefunden). Schalte das ein, um sie von Slack herunterzuladen. Dateien lassen sich später nicht ergänzen.`,
   token: 'Slack-Token (optional)',
   tokenNote:
-    'Eigene Emojis und geschützte Dateien brauchen ein Token mit den Scopes emoji:read und files:read. Es wird nach dem Import gelöscht.',
+    'Eigene Emojis und geschützte Dateien brauchen ein Token mit den Scopes emoji:read und files:read. Mit users:read und users:read.email werden auch E-Mail-Adressen geladen, die im Export fehlen. Das Token wird nach dem Import gelöscht.',
   replace: (names) => `${names} ersetzen`,
   replaceNote:
     'Dort hat noch niemand geschrieben. Der leere Kanal wird archiviert, und der importierte übernimmt seinen Namen.',

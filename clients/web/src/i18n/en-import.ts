@@ -76,7 +76,7 @@ export const enImport = {
     `The export only links to these (${format(count)} found). Turn this on to download them from Slack. Files can’t be added later.`,
   token: 'Slack token (optional)',
   tokenNote:
-    'Custom emoji and protected files need a token with the scopes emoji:read and files:read. It’s deleted when the import ends.',
+    'Custom emoji and protected files need a token with the scopes emoji:read and files:read. Add users:read and users:read.email to fetch email addresses that the export omits. The token is deleted when the import ends.',
   replace: (names: string) => `Replace ${names}`,
   replaceNote:
     'Nobody has posted there yet. The empty channel is archived, and the imported one takes its name.',
