@@ -45,6 +45,8 @@ export const deWriting = {
       binary: 'Das ist keine Textdatei. Lade sie herunter, um sie in einer anderen App zu öffnen.',
       damaged: 'Diese PDF-Datei ist beschädigt. Lade sie herunter und versuche eine andere App.',
       locked: 'Diese PDF-Datei ist passwortgeschützt. Lade sie herunter, um sie zu öffnen.',
+      oldBrowser:
+        'Dieser Browser ist zu alt für die PDF-Vorschau. Aktualisiere ihn oder lade die Datei herunter.',
       noViewer:
         'Die PDF-Anzeige konnte nicht geladen werden. Lade die Seite neu oder die Datei herunter.',
       page: (number: number, count: number): string => `Seite ${number} von ${count}`,

@@ -6,6 +6,7 @@ import { strings } from '../i18n/strings.ts';
 import { describeReason, getReason } from '../text/reason-text.ts';
 import { decodeText } from './decode-text.ts';
 import { formatSize, getPreviewKind } from './file-kind.ts';
+import { canShowPdf } from './pdf-document.ts';
 import { PdfPages } from './pdf-pages.tsx';
 import './file-preview.css';
 
@@ -68,12 +69,14 @@ export function FilePreview({ file, load, save, onClose }: FilePreviewProps): Re
 
 async function readContent(file: Attachment, load: () => Promise<Blob>): Promise<Content> {
   const messages = strings.writing.file;
+  const isPdf = getPreviewKind(file) === 'pdf';
+  if (isPdf && !canShowPdf()) return { is: 'error', message: messages.oldBrowser };
   const blob = (file.sizeBytes ?? 0) > FILE_BYTES_MAX ? undefined : await load();
   // The sender declares `sizeBytes`, so it can be wrong.
   if (blob === undefined || blob.size > FILE_BYTES_MAX)
     return { is: 'error', message: messages.tooLarge(formatSize(FILE_BYTES_MAX)) };
   if (blob.size === 0) return { is: 'error', message: messages.empty };
-  if (getPreviewKind(file) === 'pdf') return { is: 'pdf', blob };
+  if (isPdf) return { is: 'pdf', blob };
   const isPartial = blob.size > TEXT_BYTES_MAX;
   const text = decodeText(
     new Uint8Array(await blob.slice(0, TEXT_BYTES_MAX).arrayBuffer()),
