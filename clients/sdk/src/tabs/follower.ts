@@ -4,6 +4,7 @@
  */
 import { announce, announceFrame, emitSyncEvents } from '../announce.ts';
 import type { ConnectionState } from '../client-interface.ts';
+import type { UpdateRequest } from '../encrypted/group-info.ts';
 import { ConversationLog, type LogRecord } from '../log/conversation-log.ts';
 import type { ServerFrame } from '../protocol/contract.ts';
 import { loadCache } from '../storage/load.ts';
@@ -36,6 +37,7 @@ export class Follower {
   readonly #outbox: OutboxMirror;
   readonly #encryption: RemoteEncryption;
   #lastPush: Promise<unknown> = Promise.resolve();
+  #isClosed = false;
 
   /** Loads the stored data that the leader does not publish. */
   static async load({ engine, store }: EngineInternals, isFirst: boolean): Promise<void> {
@@ -60,6 +62,7 @@ export class Follower {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#overrides.restore();
   }
 
@@ -152,9 +155,18 @@ export class Follower {
         return connection.isReady;
       },
     });
+    const callLocally = engine.callWhenReady.bind(engine);
     this.#overrides.replace(engine, {
       callWhenReady: async <T>(method: string, request: unknown) => {
+        // The name of a new encrypted group is sent through the queue, so that it survives a change of leader.
+        if (method === 'Conversations.Update') {
+          const { conversationId } = request as UpdateRequest;
+          if (engine.localGroup(conversationId)?.encryption === 'mls')
+            return callLocally<T>(method, request);
+        }
         if (link.term === 0) await connection.untilReady();
+        // This tab may have become the leader during the wait.
+        if (this.#isClosed) return engine.callWhenReady<T>(method, request);
         return (await link.request('callWhenReady', method, request)) as T;
       },
       syncNow: (id) => link.send('syncNow', id),

@@ -65,6 +65,8 @@ export class Leader {
     this.#observeOutbox();
     this.#observeState();
     this.#observeConnection();
+    // A follower may have created a group while this tab was loading. Its messages must wait, and may need encryption.
+    engine.groups.adoptAll();
     void this.#queue.drain();
   }
 

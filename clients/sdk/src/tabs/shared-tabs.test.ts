@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ANA, BO, CY, getTexts, messages, textContent } from '../../test/client-fixture.ts';
+import { decryptBody, FakeEncryption, FakeKeys } from '../../test/fake-encryption.ts';
 import { SharedTabsFixture, type Tab } from '../../test/shared-tabs-fixture.ts';
+import { getEngine } from '../client.ts';
 import { under } from '../storage/store-port.ts';
 import { electTab } from './shared-tabs.ts';
 
@@ -109,6 +111,64 @@ describe('shared tabs (S21)', () => {
     leader.client.direct(BO).send(textContent('awake'));
     await profile.advance(1_000);
     assert.deepEqual(getSent(profile), ['hello', 'queued', 'unsaved', 'awake']);
+  });
+
+  it('complete a request that waited while its own tab took over', async () => {
+    const { profile, leader, follower } = await openTwo();
+    profile.server.isUp = false;
+    const claim = profile.store.claim.bind(profile.store);
+    let response: Promise<unknown> | undefined;
+    profile.store.claim = () => {
+      response ??= getEngine(follower.client)
+        .callWhenReady('Users.Get', {})
+        .catch((error: unknown) => error);
+      return claim();
+    };
+    leader.crash();
+    await profile.advance(300);
+    profile.server.isUp = true;
+    await profile.advance(5_000);
+    assert.equal(((await response) as { userId?: string }).userId, ANA);
+  });
+
+  it('encrypt the name and messages of a group that was created while the new leader was loading', async () => {
+    const profile = new SharedTabsFixture();
+    const { server, store } = profile;
+    const keys = new FakeKeys(server);
+    server.features = ['encryption'];
+    let isCreateRejected = true;
+    server.onRequest = (frame, connection) =>
+      isCreateRejected && frame.call?.method === 'Conversations.Create'
+        ? { error: { reason: 'BACKEND_UNAVAILABLE' } }
+        : keys.handleRequest(frame, connection);
+    for (const user of [ANA, BO]) keys.ready.add(user);
+    const leader = await profile.open({ e2ee: new FakeEncryption() });
+    const follower = await profile.open({ e2ee: new FakeEncryption() });
+    leader.freeze();
+    const readCache = store.readCache.bind(store);
+    let finishLoading = (): void => undefined;
+    const loading = new Promise<void>((resolve) => (finishLoading = resolve));
+    store.readCache = async (table, range) => {
+      if (table === 'users') await loading;
+      return readCache(table, range);
+    };
+    void profile.create({ e2ee: new FakeEncryption() }).client.start();
+    await profile.advance(2_600);
+    const group = follower.client.encrypted?.createGroup({ name: 'Crew', members: [BO] });
+    group?.send(textContent('secret'));
+    await profile.advance(100);
+    finishLoading();
+    await profile.advance(2_000);
+    isCreateRejected = false;
+    await profile.advance(15_000);
+    const bodies = server.conversations.get(group?.id ?? '')?.rows.map(({ body }) => body) ?? [];
+    assert.deepEqual(
+      bodies.filter((body) => body?.message),
+      [],
+    );
+    assert.equal(bodies.filter((body) => body?.sealed?.countable).length, 1);
+    const updates = bodies.map((body) => body?.sealed && decryptBody(body).update);
+    assert.equal(updates.find(Boolean)?.name, 'Crew');
   });
 
   it('send what a closed tab left in the queue at the next start', async () => {
