@@ -20,6 +20,7 @@ import { signInHandlers } from './sign-in-service.ts';
 import type { ProjectionHandlers } from '../../services/projections/projections.ts';
 import type { ModerationService } from './moderation-service.ts';
 import type { QuarantineService } from './quarantine-service.ts';
+import type { SetupCalls } from '../../services/workspace/setup/contract.ts';
 import type { UsageHistory } from '../../services/workspace/usage/usage-history.ts';
 import type { SearchHandlers } from '../../services/search/search.ts';
 import type { WebhookHandlers } from '../../services/webhooks/webhooks.ts';
@@ -38,7 +39,8 @@ export interface AdminServiceOptions {
   readonly cluster: ClusterHandlers;
   readonly members: MemberHandlers;
   /** Absent if no server is running. */
-  readonly workspace?: Pick<AdminHandlers, 'updateWorkspace'>;
+  readonly workspace?: Pick<AdminHandlers, 'updateWorkspace'> &
+    Pick<SetupCalls, 'getWorkspaceProfile'>;
   /** Absent if no server is running. */
   readonly registry?: () => ApplicationRegistry;
   /** Absent if no server is running. */
@@ -121,7 +123,7 @@ export function createAdminHandlers(options: AdminServiceOptions): AdminHandlers
     getProjections: async (request) => requireProjections(options).getProjections(request),
     rebuildProjections: async (request) => requireProjections(options).rebuildProjections(request),
     importPeople: async (request) => (await options.administration()).importUsers(request),
-    ...claimHandlers(options.administration),
+    ...claimHandlers(options.administration, options.workspace),
     importConversation: async (request) => requireHistory(options).importConversation(request),
     importRows: async (request) => requireHistory(options).importRows(request),
     importFile: async (request) => requireHistory(options).importFile(request),

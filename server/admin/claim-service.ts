@@ -1,9 +1,11 @@
 /** The admin.v1 handlers for the invitations of imported accounts. */
 import type { AdminHandlers } from '../../services/admin/admin-calls.ts';
 import type { Administration } from '../../services/identity/administration.ts';
+import type { SetupCalls } from '../../services/workspace/setup/contract.ts';
 
 export function claimHandlers(
   administration: () => Promise<Administration>,
+  workspace: Pick<SetupCalls, 'getWorkspaceProfile'> | undefined,
 ): Pick<
   AdminHandlers,
   'createClaims' | 'listClaims' | 'mailClaims' | 'revokeClaim' | 'setClaimEmail'
@@ -17,9 +19,11 @@ export function claimHandlers(
       const { items, hasMore } = await accounts.listClaims(request);
       return { claims: items, hasMore, ...(await accounts.claims.summarize()) };
     },
-    mailClaims: async (request) => ({
-      results: await (await administration()).claims.mail(request),
-    }),
+    mailClaims: async (request) => {
+      const { claims } = await administration();
+      const workspaceName = (await workspace?.getWorkspaceProfile())?.name ?? '';
+      return { results: await claims.mail({ ...request, workspaceName }) };
+    },
     revokeClaim: async ({ userId }) => {
       await (await administration()).claims.revoke(userId);
       return {};

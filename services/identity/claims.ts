@@ -32,6 +32,8 @@ interface MailRequest {
   readonly userIds: readonly string[];
   readonly resend: boolean;
   readonly language: string;
+  /** Lets the recipients recognize the sender. Empty if the workspace has no name. */
+  readonly workspaceName: string;
 }
 
 /** See `MailedClaim` in claims.proto. */
@@ -131,6 +133,7 @@ export class Claims {
     const content = getEmailTemplates(request.language).claim(
       { username, url },
       new URL(publicUrl).host,
+      request.workspaceName,
     );
     const outcome = await mailer.send({ to, ...content }).then(
       (): Outcome => 'sent',

@@ -14,7 +14,8 @@ interface EmailTemplates {
   reset(links: readonly ResetLink[], host: string): EmailContent;
   addressChanged(username: string, host: string): EmailContent;
   invitation(url: string, host: string): EmailContent;
-  claim(link: ResetLink, host: string): EmailContent;
+  /** `workspace` is empty if the workspace has no name. */
+  claim(link: ResetLink, host: string, workspace: string): EmailContent;
 }
 
 const en: EmailTemplates = {
@@ -34,9 +35,9 @@ const en: EmailTemplates = {
     subject: `You are invited to ${host}`,
     text: `You have been invited to chat at ${host}. Create your account here:\n\n    ${url}\n\nThe link can be used to create one account.\n`,
   }),
-  claim: ({ username, url }, host) => ({
-    subject: `Your account at ${host} is ready`,
-    text: `Your team has moved its chat to ${host}, along with your conversations.\nYour username is ${username}. Choose a password to sign in:\n\n    ${url}\n\nThe link works once. Do not forward this email, because anyone with the link can take over your account.\n`,
+  claim: ({ username, url }, host, workspace) => ({
+    subject: `Your account at ${workspace || host} is ready`,
+    text: `${workspace || 'Your team'} has moved its chat to ${host}, along with your conversations.\nYour username is ${username}. Choose a password to sign in:\n\n    ${url}\n\nThe link works once. Do not forward this email, because anyone with the link can take over your account.\n`,
   }),
 };
 
@@ -57,9 +58,9 @@ const de: EmailTemplates = {
     subject: `Einladung zu ${host}`,
     text: `Du wurdest zum Chat bei ${host} eingeladen. Erstelle hier dein Konto:\n\n    ${url}\n\nDer Link gilt für ein Konto.\n`,
   }),
-  claim: ({ username, url }, host) => ({
-    subject: `Dein Konto bei ${host} ist bereit`,
-    text: `Dein Team ist mit seinem Chat zu ${host} umgezogen, samt deinen Unterhaltungen.\nDein Benutzername ist ${username}. Wähle ein Passwort, um dich anzumelden:\n\n    ${url}\n\nDer Link funktioniert einmal. Leite diese E-Mail nicht weiter, denn mit dem Link kann jeder dein Konto übernehmen.\n`,
+  claim: ({ username, url }, host, workspace) => ({
+    subject: `Dein Konto bei ${workspace || host} ist bereit`,
+    text: `${workspace || 'Dein Team'} ist mit dem Chat zu ${host} umgezogen, samt deinen Unterhaltungen.\nDein Benutzername ist ${username}. Wähle ein Passwort, um dich anzumelden:\n\n    ${url}\n\nDer Link funktioniert einmal. Leite diese E-Mail nicht weiter, denn mit dem Link kann jeder dein Konto übernehmen.\n`,
   }),
 };
 
