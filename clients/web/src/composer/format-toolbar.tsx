@@ -25,6 +25,8 @@ interface FormatToolbarProps {
 interface Tool {
   readonly name: keyof typeof strings.writing.tools;
   readonly path: string;
+  /** The button is hidden where the toolbar does not fit. */
+  readonly isOptional?: boolean;
   readonly apply: (field: HTMLTextAreaElement) => void;
 }
 
@@ -41,6 +43,7 @@ const TOOLS: readonly Tool[] = [
   },
   {
     name: 'strike',
+    isOptional: true,
     path: 'M4.5 12h15M16.3 7.5C15.8 5.9 14.2 5 12 5 9.5 5 8 6.3 8 8.2q0 .8.5 1.4M7.5 16c.5 2 2.2 3 4.5 3 2.7 0 4.4-1.3 4.4-3.3q0-.6-.2-1.2',
     apply: (field) => toggleStyle(field, '~~'),
   },
@@ -57,11 +60,13 @@ const TOOLS: readonly Tool[] = [
   },
   {
     name: 'quote',
+    isOptional: true,
     path: 'M5 5v14M10 7.5h10M10 12h10M10 16.5h6',
     apply: (field) => toggleLines(field, 'quote'),
   },
   {
     name: 'mention',
+    isOptional: true,
     path: 'M15.5 12a3.5 3.5 0 1 1-7 0 3.5 3.5 0 0 1 7 0zv1.2a2.5 2.5 0 0 0 5 0V12a8.5 8.5 0 1 0-3.5 6.9',
     apply: startMention,
   },
@@ -89,11 +94,12 @@ export function FormatToolbar(props: FormatToolbarProps): ReactNode {
           if (index >= 0) setActive(index);
         }}
       >
-        {TOOLS.map(({ name, path, apply }, i) => (
+        {TOOLS.map(({ name, path, isOptional = false, apply }, i) => (
           <ToolButton
             key={name}
             label={strings.writing.tools[name]}
             path={path}
+            isOptional={isOptional}
             tabIndex={getTabIndex(i)}
             onClick={() => field.current && apply(field.current)}
           />
@@ -115,11 +121,13 @@ interface ToolButtonProps {
   readonly label: string;
   readonly path: string;
   readonly tabIndex: number;
+  readonly isOptional?: boolean;
   readonly isPressed?: boolean;
   readonly onClick: () => void;
 }
 
-function ToolButton({ label, path, tabIndex, isPressed, onClick }: ToolButtonProps): ReactNode {
+function ToolButton(props: ToolButtonProps): ReactNode {
+  const { label, path, tabIndex, isOptional, isPressed, onClick } = props;
   return (
     <button
       type="button"
@@ -127,6 +135,7 @@ function ToolButton({ label, path, tabIndex, isPressed, onClick }: ToolButtonPro
       title={label}
       aria-label={label}
       aria-pressed={isPressed}
+      data-optional={isOptional}
       tabIndex={tabIndex}
       // Keep the field's selection visible and the on-screen keyboard open.
       onPointerDown={(e) => e.preventDefault()}
@@ -142,7 +151,7 @@ function getButtons(toolbar: HTMLElement): HTMLElement[] {
 }
 
 function moveFocus(e: KeyboardEvent<HTMLElement>): void {
-  const buttons = getButtons(e.currentTarget);
+  const buttons = getButtons(e.currentTarget).filter((button) => button.offsetWidth > 0);
   const at = buttons.findIndex((button) => button === e.target);
   const next = { ArrowRight: at + 1, ArrowLeft: at - 1, Home: 0, End: -1 }[e.key];
   if (at < 0 || next === undefined || e.altKey) return;

@@ -46,7 +46,7 @@ export const deImport: typeof enImport = {
   dryRun: 'Bereit zum Import',
   dryRunNote: (name) => `Das ist ein Probelauf mit ${name}.`,
   kinds: {
-    people: 'Personen',
+    people: 'Personen und Bots',
     conversations: 'Kanäle und Chats',
     messages: 'Nachrichten',
     files: 'Dateien',

@@ -178,7 +178,7 @@ export const de: Strings = {
   adminCreatesAccounts: 'Die Registrierung ist geschlossen. Nur Admins können Konten erstellen.',
   createInvitation: 'Einladung erstellen',
   makeGroup: 'Gruppe erstellen',
-  hereAlready: 'Schon dabei',
+  hereAlready: 'Personen, denen du schreiben kannst',
   write: 'Schreiben',
   writeTo: (name) => `${name} schreiben`,
 

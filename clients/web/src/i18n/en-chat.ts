@@ -135,7 +135,7 @@ export const enChat = {
   adminCreatesAccounts: 'Sign-up is closed. Only admins can create accounts.',
   createInvitation: 'Create an invitation',
   makeGroup: 'Create group',
-  hereAlready: 'Already here',
+  hereAlready: 'People you can message',
   write: 'Message',
   writeTo: (name: string) => `Message ${name}`,
 

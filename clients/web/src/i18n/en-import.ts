@@ -44,7 +44,7 @@ export const enImport = {
   dryRun: 'Ready to import',
   dryRunNote: (name: string) => `This is a dry run of ${name}.`,
   kinds: {
-    people: 'People',
+    people: 'People and bots',
     conversations: 'Channels and DMs',
     messages: 'Messages',
     files: 'Files',
