@@ -42,7 +42,14 @@ describe('the invitations of imported accounts on PostgreSQL', () => {
   });
 
   const mail = async (resend = false): Promise<string | undefined> =>
-    (await administration.claims.mail({ userIds: [userId], resend, language: '' }))[0]?.outcome;
+    (
+      await administration.claims.mail({
+        userIds: [userId],
+        resend,
+        language: '',
+        workspaceName: '',
+      })
+    )[0]?.outcome;
   const readCode = (at: number): string => /invite=([\w-]+)/.exec(sent[at]?.text ?? '')?.[1] ?? '';
   const claim = (inviteCode = '') =>
     fixture.node.identity.signUp(
