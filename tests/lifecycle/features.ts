@@ -13,6 +13,7 @@ import {
   reports,
   erasures,
   legalHolds,
+  claimAddresses,
   importedHistory,
   auditLog,
 } from './features/administration.ts';
@@ -47,6 +48,7 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
   reports,
   erasures,
   legalHolds,
+  claimAddresses,
   importedHistory,
   auditLog,
   serverApi,

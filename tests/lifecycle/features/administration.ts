@@ -163,11 +163,7 @@ export const importedHistory: Feature<string> = {
       },
       {
         type: 'user',
-        user: {
-          username: 'ivan',
-          email: 'ivan@example.org',
-          teams: [{ name: 'port', channels: [{ name: 'logbook' }] }],
-        },
+        user: { username: 'ivan', teams: [{ name: 'port', channels: [{ name: 'logbook' }] }] },
       },
       {
         type: 'post',
@@ -189,9 +185,25 @@ export const importedHistory: Feature<string> = {
     return String(channels[0]?.['conversationId']);
   },
   observe: (world, id) => world.read(world.shared.bob, `/v1/channels/${id}`),
-  async probe(world) {
+};
+
+export const claimAddresses: Feature<null> = {
+  fillsAfterUpgrade: true,
+  async fill(world) {
+    const path = join(world.installation.root, 'invited.jsonl');
+    const lines = [
+      { type: 'version', version: 1 },
+      { type: 'user', user: { username: 'ines.invited', email: 'ines@example.org' } },
+    ];
+    writeFileSync(path, lines.map((line) => JSON.stringify(line)).join('\n'));
+    await world.installation.getNode(0).run('import', path);
+    return null;
+  },
+  async observe(world) {
     const { claims } = await world.callAdmin<{ claims: Json[] }>('ListClaims');
-    assert.equal(claims.find(({ username }) => username === 'ivan')?.['email'], 'ivan@example.org');
+    const claim = claims.find(({ username }) => username === 'ines.invited');
+    assert.equal(claim?.['email'], 'ines@example.org');
+    return claim;
   },
 };
 
