@@ -61,7 +61,7 @@ describe('the workspace layout in a browser', function () {
     await server.stop();
   });
 
-  it('switches between cached channels (goal: 100 ms at P95)', async () => {
+  it('switches between cached channels', async () => {
     for (const id of ids) await measureSwitch(page, id);
     const session = await device.context.newCDPSession(page);
     await session.send('Performance.enable', { timeDomain: 'threadTicks' });
@@ -97,7 +97,7 @@ describe('the workspace layout in a browser', function () {
     assert.ok((await page.locator('.list-row').count()) < 60);
   });
 
-  it('loads the scripts and styles that the sidebar waits for (goal: 250 kB gzipped)', async () => {
+  it('loads the scripts and styles that the sidebar waits for', async () => {
     const fresh = await device.context.newPage();
     await page.close();
     await (await device.context.newCDPSession(fresh)).send('Network.clearBrowserCache');
@@ -108,19 +108,18 @@ describe('the workspace layout in a browser', function () {
       const shownMs = performance.getEntriesByName('first-row')[0]?.startTime ?? 0;
       return (performance.getEntriesByType('resource') as PerformanceResourceTiming[])
         .filter(({ name, responseEnd }) => /\.(?:js|css)$/.test(name) && responseEnd <= shownMs)
-        .map(({ name, encodedBodySize }) => ({ name, encodedBodySize }));
+        .map(({ name }) => name);
     });
     assert.ok(files.length > 0);
-    let [gzipped, sent, encryption] = [0, 0, 0];
-    for (const { name, encodedBodySize } of files) {
+    let [gzipped, encryption] = [0, 0];
+    for (const name of files) {
       const { length } = gzipSync(await (await fetch(name)).bytes());
       process.stdout.write(`      ${new URL(name).pathname} ${formatKb(length)}\n`);
       gzipped += length;
-      sent += encodedBodySize;
       if (name.includes('/e2ee-')) encryption += length;
     }
     process.stdout.write(
-      `      in total ${formatKb(gzipped)} gzipped, ${formatKb(sent)} as sent, including ${formatKb(encryption)} for encryption\n`,
+      `      in total ${formatKb(gzipped)} gzipped, including ${formatKb(encryption)} for encryption\n`,
     );
   });
 });
