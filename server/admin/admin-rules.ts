@@ -164,6 +164,7 @@ const RULES: Rules = {
     'replaceEmptyChannels',
     'enableGuests',
     'addAuthors',
+    'sameSource',
     'fetchLinks',
   ]),
   cancelImportJob: writeRule('jobId'),

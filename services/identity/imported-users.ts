@@ -43,6 +43,8 @@ export interface ImportRequest {
 export interface ImportUsersResult {
   readonly accounts: readonly ImportedAccount[];
   readonly taken: readonly string[];
+  /** The number of users that an earlier import created. Set only if nobody is imported and there are some. */
+  readonly known?: number;
 }
 
 interface ImportedAccount {
@@ -106,7 +108,7 @@ export async function importUsers(
     await deps.claims.register(account.userId, isEmail(email) ? email : '');
     accounts.push({ ...account, needsPhoto: isFillable && needsPhoto(row) });
   }
-  return { accounts, taken };
+  return { accounts, taken, ...(existing === '' && known.size > 0 && { known: known.size }) };
 }
 
 /** Returns a version 7 UUID with a timestamp of 0, which is only used for imported accounts. */

@@ -22,6 +22,7 @@ export interface JobJson {
   };
   readonly review?: {
     readonly takenUsernames?: readonly string[];
+    readonly knownPeople?: number;
     readonly channels?: readonly { readonly name: string; readonly empty?: boolean }[];
   };
 }

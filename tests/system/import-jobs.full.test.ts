@@ -286,4 +286,22 @@ describe('an import job', function () {
       [['design', false]],
     );
   });
+
+  it('requires confirmation before a Mattermost export reuses the accounts of an earlier one', async () => {
+    const check = async (...usernames: string[]) => {
+      const users = usernames.map((username) => ({ type: 'user', user: { username } }));
+      const lines = [{ type: 'version', version: 1 }, ...users].map((line) => JSON.stringify(line));
+      return jobs.check(await createZip({ 'import.jsonl': Buffer.from(lines.join('\n')) }));
+    };
+    await jobs.call('StartImportJob', { jobId: (await check('mia', 'max')).jobId });
+    assert.equal((await jobs.waitUntilIdle()).state, 'done');
+
+    const { jobId, review } = await check('mia', 'mel');
+    const rejected = await jobs.attempt('StartImportJob', { jobId });
+    assert.equal(rejected['status'], 400);
+    assert.match(JSON.stringify(rejected), /--source/);
+    assert.equal(review?.knownPeople, 1);
+    await jobs.call('StartImportJob', { jobId, sameSource: true });
+    assert.equal((await jobs.waitUntilIdle()).state, 'done');
+  });
 });

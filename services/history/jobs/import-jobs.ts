@@ -169,7 +169,12 @@ export class ImportJobs implements ImportJobHandlers {
 
 function checkChoices(choices: JobChoices, review: JobReview | undefined): void {
   const { existing, ownKey, operator, slackToken } = choices;
-  const { people = [], takenUsernames = [] } = review ?? {};
+  const { people = [], takenUsernames = [], knownPeople = 0 } = review ?? {};
+  if (knownPeople > 0 && !choices.sameSource)
+    throw badField(
+      'sameSource',
+      'must be true, because an earlier import has some of these people: if this export is from another server, run "parley import" with --source',
+    );
   const isOptional = existing === '' && takenUsernames.every((name) => name === operator);
   if (existing !== 'same' && existing !== 'new' && !isOptional)
     throw badField('existing', 'must be same or new, because some usernames already exist');

@@ -28,6 +28,7 @@ const CLI_HINT = / \([^()]*(--[a-z]|"parley )[^()]*\)$/;
 const PROGRESS_MS = 250;
 const CANDIDATES_MAX = 5000;
 const CHANNELS_AT_ONCE = 100;
+const PEOPLE_AT_ONCE = 200;
 const TEXT_MAX = 500;
 
 /** Never rejects. */
@@ -125,6 +126,7 @@ class JobRun {
           email: shorten(email),
         })),
       takenUsernames: [...takenUsernames],
+      knownPeople: history.isSlack ? 0 : await this.#countKnown(input),
       channels,
       guests: people.length - members.length,
       groupsWithoutMembers: conversations.filter(
@@ -132,6 +134,17 @@ class JobRun {
       ).length,
       linkedFiles: Object.values(history.report.linked).reduce((sum, { found }) => sum + found, 0),
     };
+  }
+
+  /** Only Slack's IDs are unique. In other formats, an ID from another server can name a different person. */
+  async #countKnown({ history, source }: Input): Promise<number> {
+    const keys = [...history.people.keys()];
+    let count = 0;
+    for (let i = 0; i < keys.length; i += PEOPLE_AT_ONCE) {
+      const people = keys.slice(i, i + PEOPLE_AT_ONCE).map((key) => ({ key, gone: true }));
+      count += (await this.#admin.importPeople({ source, people, existing: '' })).known ?? 0;
+    }
+    return count;
   }
 
   async #import(input: Input, choices: JobChoices): Promise<undefined> {

@@ -17,7 +17,13 @@ export function ImportChoices({ job, onStarted, cancel }: ImportChoicesProps): R
   const text = adminStrings.importing;
   const admin = useAdmin();
   const { jobId, summary, review = {}, suggestedKey = '', callerUsername, choices: last } = job;
-  const { people = [], channels = [], guests = 0, groupsWithoutMembers = 0 } = review;
+  const {
+    people = [],
+    channels = [],
+    guests = 0,
+    groupsWithoutMembers = 0,
+    knownPeople = 0,
+  } = review;
   const [ownKey, setOwnKey] = useState(
     last !== undefined && last.operator === callerUsername ? (last.ownKey ?? '') : suggestedKey,
   );
@@ -28,6 +34,7 @@ export function ImportChoices({ job, onStarted, cancel }: ImportChoicesProps): R
     enableGuests: last?.enableGuests === true,
     addAuthors: last?.addAuthors === true,
     fetchLinks: last?.fetchLinks === true,
+    sameSource: last?.sameSource === true,
   });
   const taken = (review.takenUsernames ?? []).filter((name) => name !== callerUsername);
   const listChannels = (isEmpty: boolean): string =>
@@ -46,6 +53,8 @@ export function ImportChoices({ job, onStarted, cancel }: ImportChoicesProps): R
   );
   const start = async (): Promise<void> => {
     if (taken.length > 0 && existing === '') throw new AdminError('BAD_FIELD', text.takenRequired);
+    if (knownPeople > 0 && !flags.sameSource)
+      throw new AdminError('BAD_FIELD', text.sameSourceRequired);
     const token = flags.fetchLinks ? slackToken.trim() : '';
     await admin.call('StartImportJob', { jobId, ownKey, existing, ...flags, slackToken: token });
     onStarted();
@@ -56,25 +65,10 @@ export function ImportChoices({ job, onStarted, cancel }: ImportChoicesProps): R
         <div className="admin-card import-options">
           <OwnAccount people={people} value={ownKey} onChange={setOwnKey} />
           {taken.length > 0 && (
-            <fieldset className="plain stack">
-              <legend>{text.taken(taken.length)}</legend>
-              <p className="note">
-                {taken.slice(0, NAMES_SHOWN).join(', ')}
-                {taken.length > NAMES_SHOWN && ', …'}
-              </p>
-              {(['same', 'new'] as const).map((mode) => (
-                <label key={mode} className="import-radio">
-                  <input
-                    type="radio"
-                    name="existing"
-                    checked={existing === mode}
-                    onChange={() => setExisting(mode)}
-                  />
-                  {mode === 'same' ? text.takenSame : text.takenNew(`${taken[0]}-2`)}
-                </label>
-              ))}
-            </fieldset>
+            <TakenUsernames taken={taken} value={existing} onChange={setExisting} />
           )}
+          {knownPeople > 0 &&
+            option('sameSource', text.sameSource, text.sameSourceNote(knownPeople))}
           {guests > 0 && option('enableGuests', text.guests(guests), text.guestsNote)}
         </div>
       </Section>
@@ -106,6 +100,36 @@ export function ImportChoices({ job, onStarted, cancel }: ImportChoicesProps): R
         {cancel}
       </div>
     </>
+  );
+}
+
+interface TakenUsernamesProps {
+  readonly taken: readonly string[];
+  readonly value: string;
+  readonly onChange: (mode: string) => void;
+}
+
+function TakenUsernames({ taken, value, onChange }: TakenUsernamesProps): ReactNode {
+  const text = adminStrings.importing;
+  return (
+    <fieldset className="plain stack">
+      <legend>{text.taken(taken.length)}</legend>
+      <p className="note">
+        {taken.slice(0, NAMES_SHOWN).join(', ')}
+        {taken.length > NAMES_SHOWN && ', …'}
+      </p>
+      {(['same', 'new'] as const).map((mode) => (
+        <label key={mode} className="import-radio">
+          <input
+            type="radio"
+            name="existing"
+            checked={value === mode}
+            onChange={() => onChange(mode)}
+          />
+          {mode === 'same' ? text.takenSame : text.takenNew(`${taken[0]}-2`)}
+        </label>
+      ))}
+    </fieldset>
   );
 }
 

@@ -29,6 +29,7 @@ export interface ImportJob {
     readonly replaceEmptyChannels?: boolean;
     readonly enableGuests?: boolean;
     readonly addAuthors?: boolean;
+    readonly sameSource?: boolean;
     readonly fetchLinks?: boolean;
   };
 }
@@ -61,5 +62,6 @@ export interface ImportReview {
   readonly channels?: readonly { readonly name: string; readonly empty?: boolean }[];
   readonly guests?: number;
   readonly groupsWithoutMembers?: number;
+  readonly knownPeople?: number;
   readonly linkedFiles?: number;
 }

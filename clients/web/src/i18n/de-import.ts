@@ -70,6 +70,10 @@ export const deImport: typeof enImport = {
   takenSame: 'Dieselben Personen: Die vorhandenen Konten erhalten ihren Verlauf',
   takenNew: (example) => `Andere Personen: neue Konten wie ${example} erstellen`,
   takenRequired: 'Wähle, ob die vorhandenen Benutzernamen denselben Personen gehören.',
+  sameSource: 'Dieser Export stammt vom selben Server wie der frühere',
+  sameSourceNote: (count) =>
+    `Personen aus einem früheren Import (${format(count)}) behalten ihre Konten und erhalten ihre Direktnachrichten aus diesem Export. Um einen anderen Server zu importieren, führe „parley import“ mit --source aus.`,
+  sameSourceRequired: 'Bestätige, dass dieser Export vom selben Server stammt wie der frühere.',
   guests: (count) => `Gästen vollwertige Konten geben (${format(count)})`,
   guestsNote:
     'Ein vollwertiges Konto kann alle finden und anschreiben. Sonst sind Gäste zunächst deaktiviert.',

@@ -68,6 +68,10 @@ export const enImport = {
   takenSame: 'Same people: give the existing accounts their history',
   takenNew: (example: string) => `Different people: create new accounts, such as ${example}`,
   takenRequired: 'Choose whether the existing usernames belong to the same people.',
+  sameSource: 'This export is from the same server as the earlier one',
+  sameSourceNote: (count: number) =>
+    `People who match an earlier import (${format(count)}) keep their accounts, which get their DMs from this export. To import another server, run “parley import” with --source.`,
+  sameSourceRequired: 'Confirm that this export is from the same server as the earlier one.',
   guests: (count: number) => `Give guests full accounts (${format(count)})`,
   guestsNote: 'A full account can find and message everyone. Otherwise, guests start disabled.',
   options: 'Options',
