@@ -150,7 +150,7 @@ export class Accounts {
     const { store, passwords } = this.#options;
     rejectCommonPassword(password, { username: row.username });
     const codeHash = hashClaimCode(row.userId, inviteCode);
-    if (!(await store.consumeSignupCode(codeHash))) return undefined;
+    if (!(await store.consumeSignupCode(codeHash, row.userId))) return undefined;
     const passwordHash = await passwords.hash(password);
     const isFirst = await store.setPasswordHash(row.userId, { replaced: '', passwordHash });
     if (isFirst) await this.#options.onClaimed?.(row.userId, codeHash);

@@ -161,7 +161,7 @@ export interface AccountStore {
   recordSeen(seen: readonly Seen[]): Promise<void>;
   insertSignupCode(codeHash: Uint8Array, uses: number, timeMs: number): Promise<void>;
   /** Consumes one use of the code. Returns false if it is unknown, revoked or used up. */
-  consumeSignupCode(codeHash: Uint8Array): Promise<boolean>;
+  consumeSignupCode(codeHash: Uint8Array, userId: UserId): Promise<boolean>;
 }
 
 export interface DeviceRow {

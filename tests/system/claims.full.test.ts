@@ -118,6 +118,34 @@ describe('the invitations of imported accounts on PostgreSQL', () => {
     assert.equal(await mail(true), 'no_address');
   });
 
+  describe('a link that 0.3.0 created', () => {
+    let code: string | undefined;
+
+    beforeEach(async () => {
+      [code] = await administration.claims.createCodes([userId]);
+      await query('update signup_codes set user_id = null');
+      await query('delete from account_claims');
+    });
+
+    it('claims its account', async () => {
+      await claim(code);
+    });
+
+    it('ends when the invitation is revoked, while a new link works', async () => {
+      await administration.claims.revoke(userId);
+      const [next] = await administration.claims.createCodes([userId]);
+      await assert.rejects(claim(code), ParleyError);
+      await claim(next);
+    });
+
+    it('ends with single sign-on, also after the account is unlinked', async () => {
+      await fixture.stores.signIn.linkProviderAccount('subject', userId);
+      await assert.rejects(claim(code), ParleyError);
+      await administration.signIn.unlink(userId);
+      await assert.rejects(claim(code), ParleyError);
+    });
+  });
+
   it('does not let a link set the password of a disabled account', async () => {
     await mail();
     await fixture.stores.administration.setDisabled(userId, 1);

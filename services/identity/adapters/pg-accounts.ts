@@ -207,7 +207,9 @@ const TAKE_CODE: Statement = {
   name: 'signup_codes_take',
   text: `update signup_codes set uses_left = uses_left - 1
     where code_hash = $1 and uses_left > 0 and revoked_at is null
-      and not exists (select from provider_accounts p where p.user_id = signup_codes.user_id)
+      and not exists (select from provider_accounts p where p.user_id = $2)
+      and (user_id is not null
+        or not exists (select from account_claims c where c.user_id = $2 and old_codes_ended))
     returning code_hash`,
 };
 const INSERT_CODE: Statement = {
@@ -391,8 +393,8 @@ export class PgAccounts implements AccountStore {
     await this.#database.query(INSERT_CODE, [codeHash, uses, new Date(timeMs)]);
   }
 
-  async consumeSignupCode(codeHash: Uint8Array): Promise<boolean> {
-    return (await this.#database.query(TAKE_CODE, [codeHash])).length === 1;
+  async consumeSignupCode(codeHash: Uint8Array, userId: UserId): Promise<boolean> {
+    return (await this.#database.query(TAKE_CODE, [codeHash, toUuid('usr', userId)])).length === 1;
   }
 
   async #queryUserIds(

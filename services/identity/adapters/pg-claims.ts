@@ -8,7 +8,7 @@ import type { ClaimCode, ClaimRecord, ClaimStore } from '../claim-store.ts';
 import { readNames } from './name-columns.ts';
 
 /** The IDs of imported accounts have the timestamp 0. */
-const HAS_IMPORTED_ID = `users.user_id < '00000000-0001-0000-0000-000000000000'`;
+export const HAS_IMPORTED_ID = `users.user_id < '00000000-0001-0000-0000-000000000000'`;
 const CAN_SIGN_IN = `kind = 'person' and suspended_at is null and external_key is null`;
 const HAS_ARRIVED = `(password_hash <> ''
   or exists (select from provider_accounts p where p.user_id = users.user_id))`;
@@ -88,7 +88,8 @@ const FINISH: Statement = {
     select encrypted_email from account_claims
     where user_id = $1 and exists (select from codes where code_hash = $2 and is_mailed)`,
 };
-const RESET = `update account_claims set mailed_at = null, mail_error = '', sending_until = null`;
+const RESET = `update account_claims set mailed_at = null, mail_error = '', sending_until = null,
+  old_codes_ended = true`;
 
 export class PgClaims implements ClaimStore {
   readonly #database: Database;

@@ -6,6 +6,7 @@ import type { SignInStore } from '../sign-in/sign-in-store.ts';
 import type { Database, Statement } from '../../database/database.ts';
 import { inTransaction } from '../../database/migrate.ts';
 import { readBytes, readUserId, toUuid } from '../../database/rows.ts';
+import { HAS_IMPORTED_ID } from './pg-claims.ts';
 
 const INSERT_STEP: Statement = {
   name: 'sign_in_steps_insert',
@@ -35,9 +36,14 @@ const LINK_PROVIDER = `insert into provider_accounts (subject_hash, user_id)
 /** Otherwise, old invitation links would work again once an admin unlinks the account. */
 const END_INVITATION = `with codes as (delete from signup_codes where user_id = $1)
   update account_claims set encrypted_email = null where user_id = $1`;
+/** Also ends the invitation links that older versions created. */
 const UNLINK_PROVIDER: Statement = {
   name: 'provider_accounts_unlink',
-  text: 'delete from provider_accounts where user_id = $1 returning user_id',
+  text: `with unlinked as (delete from provider_accounts where user_id = $1 returning user_id),
+    ended as (insert into account_claims (user_id, old_codes_ended)
+      select user_id, true from users where user_id in (select user_id from unlinked) and ${HAS_IMPORTED_ID}
+      on conflict (user_id) do update set old_codes_ended = true)
+    select user_id from unlinked`,
 };
 const HAS_PROVIDER: Statement = {
   name: 'provider_accounts_has',
