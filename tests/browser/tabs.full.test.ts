@@ -6,12 +6,14 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
+import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { checkAccessibility } from './accessibility-check.ts';
 import { BrowserFixture, type TestUser } from './browser-fixture.ts';
 import { chooseFiles, createPhoto, sendStaged, waitForImages } from './test-files.ts';
 import {
   areSettled,
+  type Device,
   find,
   getComposer,
   goOnline,
@@ -32,6 +34,46 @@ const RECORD_ALERTS = `window.shown = []; window.notes = 0;
   OscillatorNode.prototype.stop = () => notes++;
   window.Notification = class { static permission = 'granted'; close() {}
     constructor(title, { body }) { shown.push(body); } };`;
+
+/** Long enough for a follower to give up on a silent leader. */
+const TAKEOVER_MS = 8_000;
+/** An open transaction blocks the other tabs, so this script first waits for those that the page has started. */
+const SUSPEND_WHEN_IDLE = `(async () => {
+  let open = 0;
+  const { transaction } = IDBDatabase.prototype;
+  IDBDatabase.prototype.transaction = function (...args) {
+    const started = transaction.apply(this, args);
+    open++;
+    for (const end of ['complete', 'abort']) started.addEventListener(end, () => open--);
+    return started;
+  };
+  for (const { name } of await indexedDB.databases()) {
+    const db = await new Promise((done) => (indexedDB.open(name).onsuccess = (e) => done(e.target.result)));
+    await new Promise((done) => (db.transaction([...db.objectStoreNames], 'readwrite').oncomplete = done));
+    db.close();
+  }
+  while (open > 0) await new Promise(requestIdleCallback);
+  debugger;
+})()`;
+const SUSPEND_IN_TRANSACTION = `(async () => {
+  const { name } = (await indexedDB.databases()).find(({ name }) => name.endsWith('.cache'));
+  const db = await new Promise((done) => (indexedDB.open(name).onsuccess = (e) => done(e.target.result)));
+  const stores = [...db.objectStoreNames];
+  db.transaction(stores, 'readwrite').objectStore(stores[0]).count().onsuccess = () => {
+    debugger;
+    db.close();
+  };
+})()`;
+
+/** Runs a script that stops at a `debugger` statement, and returns a function that resumes the page. */
+async function suspend(device: Device, page: Page, script: string) {
+  const debug = await device.context.newCDPSession(page);
+  await debug.send('Debugger.enable');
+  const paused = new Promise((done) => debug.once('Debugger.paused', done));
+  await debug.send('Runtime.evaluate', { expression: `setTimeout(() => ${script})` });
+  await paused;
+  return () => debug.send('Debugger.disable');
+}
 
 describe('tabs', () => {
   const fixture = new BrowserFixture();
@@ -130,15 +172,29 @@ describe('tabs', () => {
   it('a tab replaces a leader that is suspended, and both work after it resumes', async () => {
     const { page: first, device } = await startChat('Ana Frozen');
     const second = await duplicate(first);
-    const debug = await device.context.newCDPSession(first);
-    await debug.send('Debugger.enable');
-    await debug.send('Debugger.pause');
+    const resume = await suspend(device, first, SUSPEND_WHEN_IDLE);
     await send(second, 'while suspended');
     await waitForTexts([bo.page], 'hello,while suspended');
-    await debug.send('Debugger.disable');
+    await resume();
     await waitForTexts([first], 'hello,while suspended');
     await send(first, 'awake');
     await waitForTexts([bo.page, second], 'hello,while suspended,awake');
+    await Promise.all([first.close(), second.close()]);
+  });
+
+  it('a leader that is suspended inside a transaction loses no message of another tab', async () => {
+    const { page: first, device } = await startChat('Ana Blocking');
+    const second = await duplicate(first);
+    const resume = await suspend(device, first, SUSPEND_IN_TRANSACTION);
+    await send(second, 'while blocked');
+    await waitForRows(second, (rows) => rows.at(-1)?.state === 'SENDING');
+    await deliberatePause(TAKEOVER_MS, 'the duration of the suspension');
+    await resume();
+    await send(first, 'awake');
+    for (const page of [bo.page, first, second]) {
+      await waitForRows(page, (rows) => rows.length === 3 && areSettled(rows));
+      assert.deepEqual((await readTexts(page)).toSorted(), ['awake', 'hello', 'while blocked']);
+    }
     await Promise.all([first.close(), second.close()]);
   });
 
