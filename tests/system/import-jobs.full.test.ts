@@ -280,7 +280,8 @@ describe('an import job', function () {
       );
     await jobs.call('StartImportJob', { jobId: (await check('C1')).jobId });
     assert.equal((await jobs.waitUntilIdle()).state, 'done');
-    const { review } = await check('C2');
+    const { jobId, review } = await check('C2');
+    await jobs.call('CancelImportJob', { jobId });
     assert.deepEqual(
       review?.channels?.map(({ name, empty = false }) => [name, empty]),
       [['design', false]],
