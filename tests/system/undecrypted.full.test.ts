@@ -93,7 +93,8 @@ describe('a message that its recipient cannot decrypt', () => {
 
     const copy = chat.resend(first.key);
     await waitFor(() => list(shown).join() === '?,first', 'the copy');
-    assert.equal(theirs.info.get().unread, 1);
+    // The server counts the original as unread until Bo's marker arrives, which can be after the copy.
+    await waitFor(() => theirs.info.get().unread === 1, 'only the copy is unread');
     theirs.markRead((await copy.accepted).sequence);
     await waitForState(copy, 'READ');
     assert.deepEqual(first.state.get(), { is: 'DELIVERED', undecrypted: true });
