@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { describe, it } from 'mocha';
+import { after, describe, it } from 'mocha';
+import { isDeclaredPublic, setOutboundProxy } from './proxy.ts';
 import { parseDomainRule, parseHostRule, parseProxyUrl } from './proxy-settings.ts';
 
 describe('the proxy URL', () => {
@@ -87,6 +88,18 @@ describe('an entry of the bypass list', () => {
 });
 
 describe('a domain that is declared public', () => {
+  after(() => setOutboundProxy(undefined));
+
+  it('covers only valid host names', () => {
+    setOutboundProxy({ url: 'http://proxy.example', bypass: [], publicHosts: ['push.example'] });
+    const valid = ['push.example', 'a-1.push.example.', `${'a.'.repeat(119)}aa.push.example`];
+    const invalid = ['a;.push.example', 'a..push.example', `${'a.'.repeat(121)}push.example`];
+    assert.deepEqual(
+      [...valid, ...invalid].filter((host) => isDeclaredPublic(host, 443)),
+      valid,
+    );
+  });
+
   it('cannot be a wildcard, an address or a range', () =>
     assert.deepEqual(
       ['*', '*.', '10.0.0.7', '0x7f.1', '::1', '10.0.0.0/8'].filter(parseDomainRule),

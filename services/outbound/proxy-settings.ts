@@ -20,6 +20,7 @@ export interface ProxyAddress {
 type HostRule = (host: string, port: number) => boolean;
 
 const HOST_NAME = /^[a-z\d_-]+(\.[a-z\d_-]+)*$/;
+const HOST_NAME_LENGTH_MAX = 253;
 const WITH_PORT = /^(\[.*\]|[^:]*):(\d{1,5})$/;
 
 /** Returns undefined if the URL is invalid. */
@@ -60,6 +61,12 @@ export function parseDomainRule(text: string): HostRule | undefined {
   const domain = domainToASCII(text.replace(/^\*?\.|\.$/g, ''));
   if (!HOST_NAME.test(domain) || isIP(domain) !== 0) return undefined;
   return (host) => `.${host.toLowerCase().replace(/\.$/, '')}`.endsWith(`.${domain}`);
+}
+
+/** A URL's host can be longer than DNS allows, and can contain characters such as `;`. */
+export function isHostName(host: string): boolean {
+  const name = host.toLowerCase().replace(/\.$/, '');
+  return name.length <= HOST_NAME_LENGTH_MAX && HOST_NAME.test(name);
 }
 
 function parseAddressRule(text: string): HostRule | undefined {

@@ -10,6 +10,7 @@ import {
   type Diagnosis,
 } from '../../core/diagnosis.ts';
 import {
+  isHostName,
   parseDomainRule,
   parseHostRule,
   parseProxyUrl,
@@ -40,6 +41,8 @@ export function findProxy(host: string, port: number): ProxyAddress | undefined 
 
 /** Whether the operator has declared that this host name resolves only to public addresses. */
 export function isDeclaredPublic(host: string, port: number): boolean {
+  // A proxy could truncate a malformed name, or stop at a delimiter, and so drop the declared domain.
+  if (!isHostName(host)) return false;
   const domains = getOutboundProxy()?.publicHosts ?? [];
   return domains.some((domain) => parseDomainRule(domain)?.(host, port));
 }
