@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { directConversationRaw } from '../../core/ids.ts';
 import { RECORD } from '../../core/record.ts';
-import { RowView } from '../../core/row.ts';
 import type { ConversationMachine } from '../conversation/contract.ts';
 import { createConversationMachine } from '../conversation/test-kit.ts';
 import {
@@ -15,14 +14,8 @@ import {
   getBodies,
   sendMany,
 } from './testing/test-commands.ts';
-import { type TestGateway, decodeRowRecord } from './testing/test-gateway.ts';
+import { getSequences } from './testing/test-gateway.ts';
 import { TestNode } from './testing/test-node.ts';
-
-function getSequences(gateway: TestGateway): number[] {
-  return gateway
-    .getRecords(RECORD.row)
-    .map((record) => new RowView(decodeRowRecord(record).row).sequence);
-}
 
 describe('a store with a power, disk or shard failure', () => {
   it('keeps acknowledged sends across power failures, in order and without gaps (R016, R144, CONTRACT 5)', async () => {

@@ -6,7 +6,7 @@ import { COMMAND_KIND, NO_ID } from '../../core/command.ts';
 import { groupConversationRaw } from '../../core/ids.ts';
 import { decodeAccountEvent, decodeReceipts } from '../../core/link-payload.ts';
 import { RECORD } from '../../core/record.ts';
-import { BODY_KIND, RowView } from '../../core/row.ts';
+import { BODY_KIND } from '../../core/row.ts';
 import { testId, buildMarkCommand } from '../conversation/test-kit.ts';
 import {
   ANA,
@@ -18,17 +18,16 @@ import {
   removeMember,
   sendMany,
 } from './testing/test-commands.ts';
-import { readHandles, decodeRowRecord, type TestGateway } from './testing/test-gateway.ts';
+import {
+  readHandles,
+  decodeRowRecord,
+  type TestGateway,
+  getSequences,
+} from './testing/test-gateway.ts';
 import { TestNode } from './testing/test-node.ts';
 
 function byNumber(a: number, b: number): number {
   return a - b;
-}
-
-function getSequences(gateway: TestGateway): number[] {
-  return gateway
-    .getRecords(RECORD.row)
-    .map((record) => new RowView(decodeRowRecord(record).row).sequence);
 }
 
 const ALL_THREE = [

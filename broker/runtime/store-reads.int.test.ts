@@ -17,16 +17,11 @@ import {
   buildMessage,
   getBodies,
   removeMember,
+  readUnreadCount,
   sendMany,
 } from './testing/test-commands.ts';
 import { readHandles } from './testing/test-gateway.ts';
 import { TestNode } from './testing/test-node.ts';
-
-function readUnreadCount(node: TestNode, user: Uint8Array): Promise<number | undefined> {
-  return node.until(
-    node.store.reads.loadConversation(DIRECT).then((view) => view?.me(user)?.unreadCount),
-  );
-}
 
 function getStoredBytes(node: TestNode): string {
   return [...node.medium.getContents().values()]

@@ -15,6 +15,7 @@ import {
   DIRECT,
   createGroup,
   buildMessage,
+  readUnreadCount,
   sendMany,
 } from './testing/test-commands.ts';
 import { decodeRowRecord } from './testing/test-gateway.ts';
@@ -22,12 +23,6 @@ import { TestNode } from './testing/test-node.ts';
 
 function byNumber(a: number, b: number): number {
   return a - b;
-}
-
-function readUnreadCount(node: TestNode, user: Uint8Array): Promise<number | undefined> {
-  return node.until(
-    node.store.reads.loadConversation(DIRECT).then((view) => view?.me(user)?.unreadCount),
-  );
 }
 
 describe('a single-node store', () => {

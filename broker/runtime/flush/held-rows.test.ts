@@ -5,7 +5,7 @@ import { encodeCommand } from '../../../core/command-codec.ts';
 import { RowView } from '../../../core/row.ts';
 import { getSettingsKey } from '../../placement/shard-settings.ts';
 import { ANA, DIRECT, buildMessage } from '../testing/test-commands.ts';
-import { TestNode } from '../testing/test-node.ts';
+import { advanceTime, TestNode } from '../testing/test-node.ts';
 
 const SECRET = 'the-held-one';
 /** Long enough to include the scan for released rows, which runs one minute after startup. */
@@ -14,13 +14,6 @@ const FIRST_SCAN_WAIT_MS = 75_000;
 /** Returns true if the state store contains the bytes anywhere. */
 function isStored(node: TestNode, text: string): boolean {
   return [...node.medium.getContents().values()].some((value) => Buffer.from(value).includes(text));
-}
-
-async function advanceTime(node: TestNode, ms: number): Promise<void> {
-  for (let left = ms; left > 0; left -= 5000) {
-    await node.time.advance(Math.min(left, 5000));
-    await node.time.settle();
-  }
 }
 
 async function setHolds(node: TestNode, held: Uint8Array): Promise<void> {

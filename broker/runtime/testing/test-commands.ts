@@ -11,6 +11,7 @@ import {
   buildSendCommand,
 } from '../../conversation/test-kit.ts';
 import type { TestGateway } from './test-gateway.ts';
+import type { TestNode } from './test-node.ts';
 
 export const ANA: Uint8Array = testId(1);
 export const BO: Uint8Array = testId(2);
@@ -70,4 +71,10 @@ export function removeMember(conversation: Uint8Array, user: Uint8Array): Uint8A
 
 export function getBodies(rows: readonly { readonly row: Uint8Array }[]): string[] {
   return rows.map(({ row }) => text(new RowView(row).body));
+}
+
+export function readUnreadCount(node: TestNode, user: Uint8Array): Promise<number | undefined> {
+  return node.until(
+    node.store.reads.loadConversation(DIRECT).then((view) => view?.me(user)?.unreadCount),
+  );
 }

@@ -21,6 +21,7 @@ import {
   requestAt,
   shardAt,
 } from '../../../core/record.ts';
+import { RowView } from '../../../core/row.ts';
 import type { MemoryLink } from '../../../core/testing/memory-link.ts';
 
 /** A record that a gateway received, copied out of its slab. */
@@ -163,4 +164,10 @@ function copyRecordAt(slab: Slab, at: number): ReceivedRecord {
 /** Reads the handles of a pushed record, which identify its recipients. */
 export function readHandles(input: ByteReader): number[] {
   return Array.from({ length: input.u32() }, () => input.u32());
+}
+
+export function getSequences(gateway: TestGateway): number[] {
+  return gateway
+    .getRecords(RECORD.row)
+    .map((record) => new RowView(decodeRowRecord(record).row).sequence);
 }

@@ -327,3 +327,10 @@ export class TestNode {
     return this.wal;
   }
 }
+
+export async function advanceTime(node: TestNode, ms: number): Promise<void> {
+  for (let left = ms; left > 0; left -= 5000) {
+    await node.time.advance(Math.min(left, 5000));
+    await node.time.settle();
+  }
+}

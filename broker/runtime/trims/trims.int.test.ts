@@ -8,7 +8,7 @@ import { decodeOverlay } from '../../conversation/overlay.ts';
 import { testId, buildMarkCommand } from '../../conversation/test-kit.ts';
 import type { CurrentRow } from '../contract.ts';
 import { ALL_ROWS, ANA, BO, DIRECT, buildMessage } from '../testing/test-commands.ts';
-import { TestNode } from '../testing/test-node.ts';
+import { advanceTime, TestNode } from '../testing/test-node.ts';
 import { SYSTEM_USER } from '../../../core/system-user.ts';
 
 /** A store scans for old messages one minute after startup. */
@@ -27,13 +27,6 @@ function isDeleted({ overlay }: CurrentRow): boolean {
 /** Returns true if the text appears anywhere in the state store. */
 function isStored(node: TestNode, text: string): boolean {
   return [...node.medium.getContents().values()].some((value) => Buffer.from(value).includes(text));
-}
-
-async function advanceTime(node: TestNode, ms: number): Promise<void> {
-  for (let left = ms; left > 0; left -= 5000) {
-    await node.time.advance(Math.min(left, 5000));
-    await node.time.settle();
-  }
 }
 
 describe('expiring messages', () => {
