@@ -24,5 +24,6 @@ ENV PARLEY_HOST=0.0.0.0 PARLEY_GRPC_HOST=0.0.0.0 PARLEY_WS_PORT=8082 PARLEY_DATA
 ENV PATH=/opt/parley/node_modules/.bin:$PATH
 VOLUME /data /key
 EXPOSE 8080 8081 8082
-HEALTHCHECK --start-period=60s CMD ["node", "-e", "fetch(`http://127.0.0.1:${process.env.PARLEY_HTTP_PORT ?? 8080}/readyz`).then(({ ok }) => process.exit(ok ? 0 : 1))"]
+# The check does not verify the certificate, which is not issued for 127.0.0.1.
+HEALTHCHECK --start-period=60s CMD ["node", "-e", "const { env } = process; require(env.PARLEY_TLS_CERT_FILE ? 'node:https' : 'node:http').get({ host: '127.0.0.1', port: env.PARLEY_HTTP_PORT || 8080, path: '/readyz', agent: false, rejectUnauthorized: false }, ({ statusCode }) => process.exit(statusCode === 200 ? 0 : 1))"]
 CMD ["node_modules/.bin/parley", "start"]

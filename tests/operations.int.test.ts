@@ -3,12 +3,15 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { globSync, readdirSync, readFileSync } from 'node:fs';
-import { createServer } from 'node:http';
+import { createServer, type RequestListener } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, it } from 'mocha';
 import { loadConfig } from '../server/config/config.ts';
+import { createNodeCertificates } from '../server/links/node-certificates.ts';
+import { REAL_CLOCK } from '../services/system/real-time.ts';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const ROOMS = ['server', 'storage-engine', 'broker', 'api', 'gateways', 'services', 'core'];
@@ -76,24 +79,31 @@ describe('the image', () => {
     assert.deepEqual(/^EXPOSE (.*)$/m.exec(dockerfile)?.[1]?.split(' '), ports);
   });
 
-  it('reports healthy only while it serves users, not as soon as it starts', async () => {
-    const [, command = ''] =
-      /^HEALTHCHECK .* CMD (.*)$/m.exec(readFileSync(join(ROOT, 'Dockerfile'), 'utf8')) ?? [];
-    const [program, ...args] = JSON.parse(command) as string[];
-    assert.equal(program, 'node');
-    let status = 503;
-    const server = createServer(({ url }, response) => {
-      response.writeHead(url === '/readyz' ? status : 404).end();
+  for (const scheme of ['HTTP', 'HTTPS'])
+    it(`reports healthy over ${scheme} only while it serves users, not as soon as it starts`, async () => {
+      const [, command = ''] =
+        /^HEALTHCHECK .* CMD (.*)$/m.exec(readFileSync(join(ROOT, 'Dockerfile'), 'utf8')) ?? [];
+      const [program, ...args] = JSON.parse(command) as string[];
+      assert.equal(program, 'node');
+      let status = 503;
+      const respond: RequestListener = ({ url }, response) => {
+        response.writeHead(url === '/readyz' ? status : 404).end();
+      };
+      const isTls = scheme === 'HTTPS';
+      const { cert, key } = await createNodeCertificates(new Uint8Array(32), REAL_CLOCK);
+      const server = isTls ? createTlsServer({ cert, key }, respond) : createServer(respond);
+      await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
+      const env = {
+        PARLEY_HTTP_PORT: String((server.address() as AddressInfo).port),
+        ...(isTls && { PARLEY_TLS_CERT_FILE: '/tls/tls.crt' }),
+      };
+      const exitCode = async (): Promise<unknown> =>
+        (await once(spawn(process.execPath, args, { env, stdio: 'ignore' }), 'exit'))[0];
+      assert.equal(await exitCode(), 1, 'it is starting');
+      status = 200;
+      assert.equal(await exitCode(), 0);
+      server.closeAllConnections();
+      await new Promise((done) => server.close(done));
+      assert.equal(await exitCode(), 1, 'nothing listens');
     });
-    await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
-    const env = { PARLEY_HTTP_PORT: String((server.address() as AddressInfo).port) };
-    const exitCode = async (): Promise<unknown> =>
-      (await once(spawn(process.execPath, args, { env, stdio: 'ignore' }), 'exit'))[0];
-    assert.equal(await exitCode(), 1, 'it is starting');
-    status = 200;
-    assert.equal(await exitCode(), 0);
-    server.closeAllConnections();
-    await new Promise((done) => server.close(done));
-    assert.equal(await exitCode(), 1, 'nothing listens');
-  });
 });
