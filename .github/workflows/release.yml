@@ -82,7 +82,8 @@ jobs:
           docker save parley:latest "parley:$version" | gzip >"$file.tar.gz"
           echo "file=$file" >>"$GITHUB_OUTPUT"
       # Unlike the SBOM of the other packages, this one includes Debian's packages.
-      - uses: anchore/sbom-action@v0
+      # This third-party action could modify the saved image, so it is pinned to a commit.
+      - uses: anchore/sbom-action@e22c389904149dbc22b58101806040fa8d37a610 # v0.24.0
         with:
           image: docker:parley:latest
           format: cyclonedx-json
