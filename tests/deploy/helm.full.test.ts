@@ -92,6 +92,13 @@ describe('the Helm chart', () => {
     assert.match(stderr, /grpc.tlsSecret is empty/);
   });
 
+  it('probes with HTTPS only the pods that serve TLS', () => {
+    const values = `${ONE}  PARLEY_TLS_CERT_FILE: /tls/tls.crt\n${EDGES}`;
+    const { stdout } = runHelm(['template', 'parley', CHART], values);
+    const schemes = stdout.match(/(?<=scheme: )\w+/g)?.join(' ');
+    assert.equal(schemes, 'HTTP HTTP HTTP HTTPS HTTPS HTTPS');
+  });
+
   it('changes only the replica count when the cluster is scaled', () => {
     const three = renderStatefulSet('parley', THREE).spec;
     const five = renderStatefulSet('parley', withNodes(5)).spec;
@@ -210,6 +217,14 @@ edge: { replicas: 1, token: { secret: edge }, upstreams: ['grpcs://node1.example
     );
   });
 
+  it('adds edges to the values of an older chart, as with --reuse-values', () => {
+    const values = `${ONE}topology: null
+edge: { replicas: 2, token: { secret: edge, key: null }, settings: null }`;
+    const { stdout, stderr } = runHelm(['template', 'parley', CHART], values);
+    assert.match(stdout, /key: "token"/, stderr);
+    assert.deepEqual(stdout.match(/topologyKey: .*/g), ['topologyKey: kubernetes.io/hostname']);
+  });
+
   it('stops the edges in maintenance mode, because helm would wait for them to become ready', () => {
     const values = `${ONE}${EDGES}maintenance: true`;
     assert.equal(renderStatefulSet('parley', values, 'Deployment').spec.replicas, 0);
@@ -222,6 +237,7 @@ edge: { replicas: 1, token: { secret: edge }, upstreams: ['grpcs://node1.example
       ['edge: { replicas: 1 }', 'edge.token.secret is empty'],
       ['edge: { replicas: 1, mutualTls: true }', 'edge.tlsSecret is empty'],
       ['edge: { replicas: 1, tlsSecret: ca }', 'edge.tlsSecret is set'],
+      ['edge: { replicas: 1 }, grpc: { tlsSecret: tls }', 'edge.tlsSecret is empty, but'],
       ['edge: { replicas: 1 }, grpc: { mutualTls: true }', 'edge.mutualTls is false'],
       ['edge: { settings: { PARLEY_ROLES: broker } }', 'edge.settings.PARLEY_ROLES is set'],
       ['topology: zone, settings: { PARLEY_ZONE: a }', 'settings.PARLEY_ZONE is set'],

@@ -91,7 +91,7 @@ edge:
     key: token
   # The gRPC URLs of the nodes, such as grpcs://node1.example.org:8081. Defaults to the pods of this release.
   upstreams: []
-  # A Secret whose ca.crt signed the certificates of the nodes. If empty, public CAs are trusted.
+  # A Secret whose ca.crt signed the certificates of the nodes. If empty, `upstreams` must have certificates from public CAs.
   tlsSecret: ""
   # Presents that Secret's tls.crt and tls.key to the nodes.
   mutualTls: false

@@ -23,6 +23,11 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- if (.Values.edge).replicas }}true{{ end -}}
 {{- end -}}
 
+{{/* Takes a pod's settings. The kubelet does not verify the certificate. */}}
+{{- define "parley.probeScheme" -}}
+{{- if (default dict .).PARLEY_TLS_CERT_FILE }}HTTPS{{ else }}HTTP{{ end -}}
+{{- end -}}
+
 {{- define "parley.labels" -}}
 {{ include "parley.selector" . }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}

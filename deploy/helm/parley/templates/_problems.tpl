@@ -53,6 +53,9 @@
 {{- if and $edge.tlsSecret (contains "grpc://" (include "parley.edgeUpstreams" .)) -}}
 {{- $problems = append $problems "edge.tlsSecret is set, but the nodes' gRPC port is unencrypted: set grpc.tlsSecret, or use grpcs:// in edge.upstreams" -}}
 {{- end -}}
+{{- if and .Values.grpc.tlsSecret (not $edge.upstreams) (not $edge.tlsSecret) -}}
+{{- $problems = append $problems "edge.tlsSecret is empty, but no public CA can sign the pods' names: set it to a Secret with the ca.crt of grpc.tlsSecret" -}}
+{{- end -}}
 {{- if and .Values.grpc.mutualTls (not $edge.upstreams) (not $edge.mutualTls) -}}
 {{- $problems = append $problems "edge.mutualTls is false, but the nodes require client certificates: set it and edge.tlsSecret" -}}
 {{- end -}}

@@ -1,6 +1,7 @@
 {{- if include "parley.hasEdges" . -}}
 {{- $name := include "parley.name" . -}}
 {{- $edge := .Values.edge -}}
+{{- $scheme := include "parley.probeScheme" $edge.settings -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -45,7 +46,7 @@ spec:
       tolerations: {{- toYaml . | nindent 8 }}
       {{- end }}
       topologySpreadConstraints:
-        {{- range without (list "kubernetes.io/hostname" (printf "topology.kubernetes.io/%s" .Values.topology)) "topology.kubernetes.io/none" }}
+        {{- range without (list "kubernetes.io/hostname" (printf "topology.kubernetes.io/%s" (default "none" .Values.topology))) "topology.kubernetes.io/none" }}
         - topologyKey: {{ . }}
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
@@ -58,15 +59,15 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           command: [parley, start]
           startupProbe:
-            httpGet: { path: /livez, port: http }
+            httpGet: { path: /livez, port: http, scheme: {{ $scheme }} }
             periodSeconds: 2
             failureThreshold: 60
           livenessProbe:
-            httpGet: { path: /livez, port: http }
+            httpGet: { path: /livez, port: http, scheme: {{ $scheme }} }
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: { path: /readyz, port: http }
+            httpGet: { path: /readyz, port: http, scheme: {{ $scheme }} }
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 2
@@ -89,7 +90,7 @@ spec:
               valueFrom:
                 secretKeyRef:
                   name: {{ quote $edge.token.secret }}
-                  key: {{ quote $edge.token.key }}
+                  key: {{ quote (default "token" $edge.token.key) }}
             {{- if $edge.tlsSecret }}
             - { name: PARLEY_EDGE_TLS_CA_FILE, value: /edge-tls/ca.crt }
             {{- end }}

@@ -4,6 +4,7 @@
 {{- $drainedSeconds := max .Values.stop.drainSeconds .Values.settleSeconds -}}
 {{- $topology := default "none" .Values.topology -}}
 {{- $servesGrpc := or .Values.grpc.enabled (not (empty (include "parley.hasEdges" .))) -}}
+{{- $scheme := include "parley.probeScheme" .Values.settings -}}
 {{- if .Values.nodes -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -90,15 +91,15 @@ spec:
           command: [parley, start]
           # The port opens after the log has been replayed and, in a new cluster, all nodes have connected.
           startupProbe:
-            httpGet: { path: /livez, port: http }
+            httpGet: { path: /livez, port: http, scheme: {{ $scheme }} }
             periodSeconds: 2
             failureThreshold: 900
           livenessProbe:
-            httpGet: { path: /livez, port: http }
+            httpGet: { path: /livez, port: http, scheme: {{ $scheme }} }
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: { path: /readyz, port: http }
+            httpGet: { path: /readyz, port: http, scheme: {{ $scheme }} }
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 2
