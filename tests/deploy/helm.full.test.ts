@@ -230,6 +230,11 @@ edge: { replicas: 2, token: { secret: edge, key: null }, settings: null }`;
     assert.equal(renderStatefulSet('parley', values, 'Deployment').spec.replicas, 0);
   });
 
+  it('accepts a topology for the maintenance step from one node to three', () => {
+    const command = ['template', 'parley', CHART, '--set', 'nodes=1,maintenance=true'];
+    assert.equal(runHelm(command, `${THREE}topology: zone`).stderr, '');
+  });
+
   it('names the cause of each combination that cannot work', () => {
     for (const [values, problem] of [
       ['topology: zone', 'topology is zone, but a single node'],

@@ -33,7 +33,8 @@
 {{- $problems = append $problems "grpc.tlsSecret is empty: set it to use grpc.mutualTls" -}}
 {{- end -}}
 {{- $hasTopology := has .Values.topology (list "zone" "region") -}}
-{{- if and $hasTopology (eq $nodes 1) -}}
+{{- /* A release that grows to a cluster runs one pod in maintenance mode, with the cluster's other values. */ -}}
+{{- if and $hasTopology (eq $nodes 1) (not .Values.maintenance) -}}
 {{- $problems = append $problems (printf "topology is %s, but a single node cannot be spread: use 3 or more nodes" .Values.topology) -}}
 {{- end -}}
 {{- if and $hasTopology (gt $nodes 3) (semverCompare "<1.35.0-0" .Capabilities.KubeVersion.Version) -}}
