@@ -29,7 +29,7 @@ export const COMMON_SETTINGS: readonly (readonly [keyof Config, string])[] = [
   ['host', 'Accept connections from other machines.'],
   ['httpPort', 'Serve the web client and the APIs on another port.'],
   ['trustedProxies', 'Apply rate limits to each client instead of to your reverse proxy.'],
-  ['dataDir', 'Store the data on another disk.'],
+  ['dataDir', 'Store the data on another disk. Move existing data and its key file first.'],
   ['signup', 'Stop strangers from creating accounts.'],
   ['backupTo', 'Turn on hourly backups.'],
   ['smtpUrl', 'Email invitations and password reset links.'],
@@ -54,6 +54,9 @@ Most installations need only some of these settings:
 | Setting | Default | Set it to |
 | --- | --- | --- |
 ${COMMON_SETTINGS.map(formatCommonSetting).join('\n')}
+
+If your server already has accounts or files, do not just set \`PARLEY_POSTGRES_URL\` or \`PARLEY_MEDIA_S3_URL\`.
+[Move the data with \`parley migrate\`](../operate/migration.md).
 
 ## Sources and formats
 

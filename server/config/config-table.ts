@@ -311,7 +311,7 @@ export const CONFIG_TABLE: ConfigTable = {
     pattern: /^https?:\/\/[^\s/]+$/,
     expected: 'an origin; use the form https://example.org',
     reloadable: false,
-    doc: 'Comma-separated web origins that browsers may connect from, in addition to the server’s own. Other origins are rejected with ORIGIN_DENIED.',
+    doc: 'Comma-separated web origins that browsers may connect from, in addition to the server’s own. Other origins are rejected with ORIGIN_DENIED. Single sign-on can redirect users to these origins, so list only sites that you trust.',
   },
   trustedProxies: {
     type: 'list',
@@ -484,7 +484,7 @@ export const CONFIG_TABLE: ConfigTable = {
   edgeTlsKeyFile: path('', 'PEM file with the unencrypted private key for the certificate.'),
   dataDir: path(
     'data',
-    'Directory for all server data. It is created if missing. Only one server can use it at a time.',
+    'Directory for all server data. It is created if missing. Only one server can use it at a time. The key file and the settings file are stored next to it, so use a subdirectory of a mounted disk, such as /mnt/parley/data. To move a server, stop it and move all three. Otherwise, it starts as a new server without accounts or saved settings.',
   ),
   keyFile: path(
     '',
