@@ -1,10 +1,13 @@
 /** Shared helpers for operator commands: settings, the server connection, and paginated lists. */
 import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { InvalidArgumentError, type Command } from 'commander';
+import { ParleyError } from '../core/errors.ts';
 import type { AdminCalls } from '../services/admin/admin-calls.ts';
 import { withAdmin } from '../server/admin/admin-client.ts';
 import { loadConfig, type Config, type LoadedConfig } from '../server/config/config.ts';
-import { readSettingsFile } from '../server/config/settings-file.ts';
+import { CONFIG_TABLE } from '../server/config/config-table.ts';
+import { getSettingsPath, readSettingsFile } from '../server/config/settings-file.ts';
 import { formatJson, printOutput, printMessage } from './output.ts';
 import { applyProxySettings } from '../server/config/proxy-settings.ts';
 
@@ -45,13 +48,25 @@ export function loadSettingOrigins(command: Command): LoadedConfig['origins'] {
   return readConfig(getGlobalFlags(command)).origins;
 }
 
+/** Call this before saving settings next to the data directory. Throws if the server would read another file. */
+export function assertSettingsFileIsRead(flags: readonly string[]): void {
+  const { config, origins } = readConfig(flags);
+  const read = getSettingsPath(resolve(CONFIG_TABLE.dataDir.default));
+  const saved = getSettingsPath(config.dataDir);
+  if (origins.dataDir === 'file' && read !== saved)
+    throw new ParleyError(
+      'BAD_FIELD',
+      `this command saves settings in ${saved}, but the server reads ${read}, which sets PARLEY_DATA_DIR: move that file to ${saved}, and set PARLEY_DATA_DIR in the environment`,
+    );
+}
+
 export function loadSettingsWithFlags(flags: readonly string[]): Config {
   const { config } = readConfig(flags);
   applyProxySettings(config);
   return config;
 }
 
-function getGlobalFlags(command: Command): readonly string[] {
+export function getGlobalFlags(command: Command): readonly string[] {
   const { dataDir }: { dataDir?: string } = command.optsWithGlobals();
   return dataDir === undefined ? [] : ['--data-dir', dataDir];
 }

@@ -1,10 +1,13 @@
 /** `parley join <code>` and `parley start --join <code>`: set up this machine as a node of a running cluster. */
 import { existsSync } from 'node:fs';
 import { Command } from 'commander';
-import type { Config } from '../server/config/config.ts';
 import { getSettingsPath } from '../server/config/settings-file.ts';
 import { REAL_CLOCK } from '../services/system/real-time.ts';
-import { loadSettings, loadSettingsWithFlags } from './command-support.ts';
+import {
+  assertSettingsFileIsRead,
+  getGlobalFlags,
+  loadSettingsWithFlags,
+} from './command-support.ts';
 import { printMessage } from './output.ts';
 
 const CERTIFICATE = [
@@ -20,21 +23,22 @@ export function joinCommand(): Command {
     )
     .argument('<code>', 'single-use join code, valid for 10 minutes');
   return command.action(async (code: string) => {
-    await redeemCode(code, loadSettings(command));
+    await redeemCode(code, getGlobalFlags(command));
     printMessage('Run parley start.');
   });
 }
 
 /** Implements `parley start --join`. The code may stay in a service's command line, so later starts ignore it. */
 export async function joinBeforeStart(code: string, flags: readonly string[]): Promise<void> {
-  const config = loadSettingsWithFlags(flags);
-  const { dataDir, keyFile, clusterNodes, nodeId } = config;
+  const { dataDir, keyFile, clusterNodes, nodeId } = loadSettingsWithFlags(flags);
   if (clusterNodes.length > 0 && existsSync(keyFile) && existsSync(getSettingsPath(dataDir)))
     printMessage(`This machine has already joined as node ${nodeId}, so the code is ignored.`);
-  else await redeemCode(code, config);
+  else await redeemCode(code, flags);
 }
 
-async function redeemCode(code: string, config: Config): Promise<void> {
+async function redeemCode(code: string, flags: readonly string[]): Promise<void> {
+  assertSettingsFileIsRead(flags);
+  const config = loadSettingsWithFlags(flags);
   const { joinCluster } = await import('../server/join/new-node.ts');
   const { settings, settingsFile, keyFile } = await joinCluster(code, config, () =>
     REAL_CLOCK.nowMs(),

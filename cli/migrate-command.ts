@@ -4,6 +4,8 @@ import { ParleyError } from '../core/errors.ts';
 import type { MigrationOptions, MigrationReport } from '../server/migration/migrate-node.ts';
 import type { StoreName } from '../server/ownership/wrong-store.ts';
 import {
+  assertSettingsFileIsRead,
+  getGlobalFlags,
   loadSettings,
   loadSettingOrigins,
   printResult,
@@ -45,6 +47,7 @@ export function migrateCommand(): Command {
     .option('--dry-run', 'check the source and the destination, and report what would be copied');
   return withJson(command).action(
     async (options: Omit<MigrationOptions, 'startStage'> & JsonOption) => {
+      assertSettingsFileIsRead(getGlobalFlags(command));
       const { migrateNode } = await import('../server/migration/migrate-node.ts');
       let progress: Progress | undefined;
       const report = await migrateNode(loadSettings(command), loadSettingOrigins(command), {
