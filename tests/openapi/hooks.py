@@ -30,11 +30,12 @@ RULE_ERROR = re.compile(
     r"is required|must be one of|must be an? (ID|UUID|string|integer|array|object)|is not a (UUID|valid \w+ ID)"
     r"|negative|must not exceed|must be at least|(more|longer) than \d|\d+ to \d+ characters|unknown field"
 )
-# These errors depend on other fields or on headers.
+# These errors depend on other fields, on headers or on stored values.
 CONDITIONAL_ERROR = re.compile(
     r"(group_id|conversation_id|media_id|status|conversationId|sender|file|Content-Length|settings\.\w+) is required"
     r"|but not both|clientSeq must be at least|(outboxId|clientMessageId|requestId) (must be|is not) a UUID"
     r"|sendHook.url is required|userId must be an ID|push.provider must be|unknown field .(filter|before|limit|page_token)"
+    r"|is required with a new URL"
 )
 
 fixtures = defaultdict(Fixture)
