@@ -11,7 +11,8 @@ import { createSwarm, type Swarm } from './swarm.ts';
 import * as twins from './mutants.ts';
 import { Simulation, type Outcome } from './simulation.ts';
 
-const RUNS_MAX = 12;
+/** A skipped sync matters in only about a third of the runs. Each test stops at its first detection. */
+const RUNS_MAX = 40;
 const ACTS = 60;
 
 /** The only injected faults are power failures, so any violation must be caused by the faulty component. */
