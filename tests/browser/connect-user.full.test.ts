@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { SignJWT } from 'jose';
 import { after, afterEach, before, describe, it } from 'mocha';
 import type { Browser, Page } from 'playwright-core';
+import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { openBrowser } from './browser.ts';
 import { HostSite } from './host-site.ts';
@@ -94,6 +95,7 @@ describe('connectUser on another origin', function () {
       await page.context().setOffline(true);
       await waitForProblem(page, /^offline: /);
       await page.evaluate("token = 'throw'");
+      await deliberatePause(500, 'the token expires while the device is offline');
       await page.context().setOffline(false);
       await waitForProblem(page, /^token-provider: .*HTTP 502/);
       await page.evaluate("token = undefined; dispatchEvent(new Event('online'))");
