@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { MessageChannel } from 'node:worker_threads';
 import { after, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
@@ -59,12 +60,16 @@ describe('calls between threads', () => {
     assert.equal(await store.start(), 'recovered');
     channel.port1.close();
   });
-  it('give a thread that is slow to load a longer deadline for its start', async () => {
+  it('give a thread that is slow to load a longer deadline for its first calls and its start', async () => {
     const channel = new MessageChannel();
     const silent = createRpcClient<{ start(): Promise<void>; metrics(): Promise<void> }>(
       channel.port2,
       { deadlineMs: 2 },
     );
+    await assert.rejects(silent.metrics(), { message: 'metrics took longer than 10 ms' });
+    const responded = once(channel.port2, 'message');
+    channel.port1.postMessage({ id: 1 });
+    await responded;
     await assert.rejects(silent.start(), { message: 'start took longer than 10 ms' });
     await assert.rejects(silent.metrics(), { message: 'metrics took longer than 2 ms' });
     channel.port1.close();

@@ -10,7 +10,7 @@ import type { Logger } from '../../core/observe.ts';
 
 const PENDING_MAX = 4096;
 const DEADLINE_MS = 30_000;
-/** A `start` call also waits for the thread to load its modules, which is slow on a busy or throttled machine. */
+/** Applies to `start`, and to calls that wait for the thread to load its modules, which is slow on a busy machine. */
 const START_DEADLINE_FACTOR = 5;
 
 interface Request {
@@ -91,7 +91,9 @@ export function createRpcClient<T extends object>(port: CallPort, options: CallO
     }
   >();
   let next = 1;
+  let hasResponded = false;
   port.on('message', (response: Response) => {
+    hasResponded = true;
     const call = pending.get(response.id);
     if (call === undefined) return;
     pending.delete(response.id);
@@ -106,7 +108,8 @@ export function createRpcClient<T extends object>(port: CallPort, options: CallO
       );
     const id = next++;
     return new Promise((resolve, reject) => {
-      const limitMs = method === 'start' ? START_DEADLINE_FACTOR * deadlineMs : deadlineMs;
+      const isStarting = method === 'start' || !hasResponded;
+      const limitMs = isStarting ? START_DEADLINE_FACTOR * deadlineMs : deadlineMs;
       const late = (): void => {
         pending.delete(id);
         reject(new ParleyError('DEADLINE', `${method} took longer than ${limitMs} ms`));
