@@ -8,20 +8,32 @@ export function createPolicyLookup(applications: Pick<ApplicationDirectory, 'get
   return (id) => toPolicy(applications.get(id));
 }
 
-/** Resolves once the gateway threads have the current policies, and keeps them up to date. */
+/** A policy is undefined if its application was deleted. */
+export type PolicyChanges = ReadonlyMap<ApplicationId, ApplicationPolicy | undefined>;
+
+/**
+ * Resolves once the gateway threads have the current policies, and keeps them up to date. Simultaneous changes share
+ * one call, because there can be more applications than calls in flight.
+ */
 export async function copyPolicies(
-  applications: ApplicationDirectory,
-  gateway: { setPolicy(id: ApplicationId, policy: ApplicationPolicy | undefined): Promise<void> },
+  applications: Pick<ApplicationDirectory, 'list' | 'subscribe'>,
+  gateway: { setPolicies(changes: PolicyChanges): Promise<void> },
   log: Logger,
 ): Promise<void> {
-  applications.subscribe((id, current) => {
+  const changes = new Map<ApplicationId, ApplicationPolicy | undefined>();
+  const flush = (): void => {
     gateway
-      .setPolicy(id, toPolicy(current))
+      .setPolicies(new Map(changes))
       .catch((error: unknown) =>
         log.warn('the gateway was not notified of a policy change', { cause: String(error) }),
       );
+    changes.clear();
+  };
+  applications.subscribe((id, current) => {
+    if (changes.size === 0) queueMicrotask(flush);
+    changes.set(id, toPolicy(current));
   });
-  await Promise.all(applications.list().map((one) => gateway.setPolicy(one.id, toPolicy(one))));
+  await gateway.setPolicies(new Map(applications.list().map((one) => [one.id, toPolicy(one)])));
 }
 
 function toPolicy(application: Application | undefined): ApplicationPolicy | undefined {

@@ -31,7 +31,7 @@ export function combineGateways(threads: readonly NodeGateway[]): NodeGateway {
     onUserWrite: (write) => toAll((thread) => thread.onUserWrite(write)),
     pushHint: (hint) => toAll((thread) => thread.pushHint(hint)),
     configure: (settings) => toAll((thread) => thread.configure(settings)),
-    setPolicy: (id, policy) => toAll((thread) => thread.setPolicy(id, policy)),
+    setPolicies: (changes) => toAll((thread) => thread.setPolicies(changes)),
     setRemoteGateways: (gateways) => toAll((thread) => thread.setRemoteGateways(gateways)),
     setStoreWarnings: (warnings) => toAll((thread) => thread.setStoreWarnings(warnings)),
     drain: () => toAll((thread) => thread.drain()),

@@ -37,6 +37,7 @@ import type {
 import type { SignInService } from '../../services/identity/sign-in/contract.ts';
 import type { MediaService } from '../../services/media/contract.ts';
 import type { ExportCalls } from '../../services/history/export-calls.ts';
+import type { PolicyChanges } from '../accounts/policies.ts';
 import { listRevokedSessions } from '../accounts/grace-revocations.ts';
 import { IdentityGateway, type UserWrite } from '../accounts/identity-port.ts';
 import { createLinkSource } from '../links/link-source.ts';
@@ -173,8 +174,7 @@ export interface GatewayCalls {
   metrics(): Promise<readonly MetricSample[]>;
   /** Applies settings that an operator changed. */
   configure(changed: GatewaySettings): Promise<void>;
-  /** The policy is undefined if the application was deleted. */
-  setPolicy(id: ApplicationId, policy: ApplicationPolicy | undefined): Promise<void>;
+  setPolicies(changes: PolicyChanges): Promise<void>;
   /** Counts a call to the gRPC port toward its application's rate limit. */
   countApplication(id: ApplicationId): Promise<void>;
   getState(): Promise<GatewayState>;
@@ -396,12 +396,14 @@ class GatewayThread implements GatewayCalls {
     return Promise.resolve();
   }
 
-  setPolicy(id: ApplicationId, policy: ApplicationPolicy | undefined): Promise<void> {
-    this.#hookUsers.setPolicy(id, policy);
-    const isNew = !this.#policies.has(id);
-    if (policy === undefined) this.#policies.delete(id);
-    else this.#policies.set(id, policy);
-    if (!isNew) this.#gateway.onPolicyChange(id);
+  setPolicies(changes: PolicyChanges): Promise<void> {
+    for (const [id, policy] of changes) {
+      this.#hookUsers.setPolicy(id, policy);
+      const isNew = !this.#policies.has(id);
+      if (policy === undefined) this.#policies.delete(id);
+      else this.#policies.set(id, policy);
+      if (!isNew) this.#gateway.onPolicyChange(id);
+    }
     return Promise.resolve();
   }
 
