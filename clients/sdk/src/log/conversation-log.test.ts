@@ -150,6 +150,20 @@ describe('conversation log', () => {
     assert.equal(late.cursor, 40);
   });
 
+  it('leaves a hole for a pushed row that arrives after a sync has passed its edit', () => {
+    const cnv = createLog(1);
+    const ctx = createContext();
+    const edit = row(5, { body: { edit: { target: { sequence: 2 }, message: textContent('b') } } });
+    cnv.applySync(
+      { messages: [row(4)], hole: { after: 1, before: 4 }, cursor: { epoch: 1, sequence: 5 } },
+      { asked: 1, isLast: true },
+      ctx,
+    );
+    const { arrived } = cnv.applyRows(rows(row(2), row(3), row(4), edit), ctx);
+    assert.equal(arrived.length, 2);
+    assert.deepEqual(cnv.ranges, [{ from: 4, through: 5 }]);
+  });
+
   it('fetches a conversation that the list did not include, even after a reload', () => {
     const doubtful = createLog(3);
     doubtful.isDoubtful = true;

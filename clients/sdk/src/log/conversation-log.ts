@@ -247,7 +247,7 @@ export class ConversationLog {
 
   #receiveRow(row: LogRow, context: RowContext, outcome: RowsOutcome): void {
     if (row.sequence <= this.cursor) {
-      if (findSpan(this.ranges, row.sequence) === undefined) this.#apply(row, context, outcome);
+      if (findSpan(this.ranges, row.sequence) === undefined) this.#applyLate(row, context, outcome);
       else if (row.senderUserId === context.me) outcome.own.push(row);
     } else if (row.sequence === this.cursor + 1) {
       this.cursor = row.sequence;
@@ -263,6 +263,14 @@ export class ConversationLog {
     }
   }
 
+  /** Applies a row that the cursor has passed. If later changes to it are unknown, its position remains a hole. */
+  #applyLate(row: LogRow, context: RowContext, outcome: RowsOutcome): void {
+    const { sequence } = row;
+    this.#apply(row, context, outcome);
+    if (sequence < this.#controls.from) this.evict({ from: sequence, through: sequence });
+    else this.#controls.replay(sequence, context);
+  }
+
   #drainBuffered(context: RowContext, outcome: RowsOutcome): void {
     if (this.#buffered.length === 0) return;
     const waiting = this.#buffered.sort((a, b) => a.sequence - b.sequence);
@@ -274,7 +282,6 @@ export class ConversationLog {
       // rows that changed it may already have been processed.
       if (isPassed && row.sequence < this.#controls.from) continue;
       this.#receiveRow(row, context, outcome);
-      if (isPassed) this.#controls.replay(row.sequence, context);
     }
   }
 
