@@ -12,7 +12,7 @@ import { getVerifiedPeer } from './direct-peer.ts';
 import type { E2eeClient, Readers, SealedRow } from './e2ee-interface.ts';
 import type { Group, Groups } from './group.ts';
 import type { OwnCommitSecrets } from './group-commit.ts';
-import { KeyRing, type OwnCommit, type SerializedRing } from './key-ring.ts';
+import { KeyRing, type GroupHead, type OwnCommit, type SerializedRing } from './key-ring.ts';
 import type { OwnPackage } from './own-packages.ts';
 import type { Bytes } from './suite.ts';
 import { SerialQueue } from './serial-queue.ts';
@@ -452,8 +452,26 @@ export class CommitChain {
     const kept = new KeyRing(JSON.parse(new TextDecoder().decode(bytes)) as SerializedRing);
     const epoch = Math.max(ring.epoch, kept.epoch);
     for (const each of [ring, kept]) await this.#syncEpoch(each, epoch);
+    const last = ring.newest;
     ring.join(kept.serialize());
     this.#vaultSize = kept.size;
+    if (last !== undefined) this.#announceNewReaders(ring, last);
+  }
+
+  /**
+   * The device that stored a restart in the vault may have compared its members with an older tree than `last`, this
+   * device's latest. It then misses a member who was removed in between.
+   */
+  #announceNewReaders(ring: KeyRing, last: GroupHead): void {
+    const { groups } = this.#options;
+    const { newest } = ring;
+    if (newest === undefined || newest.commit === last.commit) return;
+    const known = new Set([
+      ...groups.getMembers(groups.decode(fromBase64(last.group))).keys(),
+      ...ring.commits.filter((commit) => commit > last.commit).flatMap((at) => ring.getAdded(at)),
+    ]);
+    const missed = this.#getMembers(ring, newest.commit).filter((user) => !known.has(user));
+    if (missed.length > 0) ring.recordAdditions(newest.commit, missed);
   }
 
   /** Ensures that `made` ends up in the vault entry, even if other devices write to the entry concurrently. */

@@ -17,4 +17,10 @@ describe('simulated conversations on a dishonest server', () => {
     for (const [name, count] of Object.entries(counts))
       assert.ok(count > 0, `no message was ${name}`);
   });
+
+  it('announce a reader who returns in a restart that another device stored in the vault', async () => {
+    const { faults, overheard } = await runDishonestSimulations([211_791_634], STEPS);
+    assert.deepEqual(faults, []);
+    assert.ok(overheard > 0);
+  });
 });

@@ -207,7 +207,7 @@ export class KeyRing {
 
   addCommit({ secret, people, group, added = [], keyNumber, ...end }: CommitStep): void {
     // The members of the first known commit can be derived from `people`, so omit them to save space in large groups.
-    if (added.length > 0 && this.size > 0) this.#recordAdditions(end.commit, added);
+    if (added.length > 0 && this.size > 0) this.recordAdditions(end.commit, added);
     if (keyNumber !== undefined) this.#recordOwnLeaf([end.commit, keyNumber]);
     this.#secrets.set(end.commit, { secret: toBase64(secret), timeMs: end.timeMs });
     for (const [user, key] of people) this.#recordKey(user, [end.commit, toBase64(key)]);
@@ -231,7 +231,7 @@ export class KeyRing {
     for (const [user, keys] of form.people) for (const key of keys) this.#recordKey(user, key);
     for (const end of form.ends) this.#advanceHead(end);
     for (const made of form.made) this.propose(made);
-    for (const [commit, users] of form.additions ?? []) this.#recordAdditions(commit, users);
+    for (const [commit, users] of form.additions ?? []) this.recordAdditions(commit, users);
     if (form.ownLeaf !== undefined) this.#recordOwnLeaf(form.ownLeaf);
   }
 
@@ -257,7 +257,7 @@ export class KeyRing {
     }
   }
 
-  #recordAdditions(commit: Sequence, users: readonly UserId[]): void {
+  recordAdditions(commit: Sequence, users: readonly UserId[]): void {
     this.#additions.set(commit, [...new Set([...(this.#additions.get(commit) ?? []), ...users])]);
   }
 
