@@ -75,7 +75,10 @@ export class HintProbe {
         });
         clients.push(client);
         assert.ok((await client.hello(reader.user.token, { features: ['hints'] })).ready);
-        await this.#checkDrafts(reader, client);
+        // `ready` can arrive before the home shard's leader has the route. A query follows the route on the same Link.
+        const list = { method: 'Sync.ListConversations', request: {} };
+        assert.ok((await client.request({ call: list })).result);
+        await this.#checkDrafts(reader, client, url);
         await this.#checkSignals(reader.user, client);
       }
       // A slow response counts as offline, so a busy machine can need several attempts.
@@ -88,7 +91,7 @@ export class HintProbe {
     }
   }
 
-  async #checkDrafts({ otherToken }: Reader, client: TestClient): Promise<void> {
+  async #checkDrafts({ otherToken }: Reader, client: TestClient, gateway: string): Promise<void> {
     for (const url of this.#urls) {
       client.frames.length = 0;
       await call(url, otherToken, 'UserDataService/Put', {
@@ -97,7 +100,7 @@ export class HintProbe {
         value: randomUUID(),
       });
       const hasHint = (): boolean => client.frames.some(({ hint }) => hint?.topic === 'userData');
-      await waitFor(hasHint, `a draft from ${url}`, WAIT);
+      await waitFor(hasHint, `a draft from ${url} at ${gateway}`, WAIT);
     }
   }
 
