@@ -76,8 +76,7 @@ export class HintProbe {
         clients.push(client);
         assert.ok((await client.hello(reader.user.token, { features: ['hints'] })).ready);
         // `ready` can arrive before the home shard's leader has the route. A query follows the route on the same Link.
-        const list = { method: 'Sync.ListConversations', request: {} };
-        assert.ok((await client.request({ call: list })).result);
+        assert.ok((await client.call('Sync.ListConversations', {})).result);
         await this.#checkDrafts(reader, client, url);
         await this.#checkSignals(reader.user, client);
       }

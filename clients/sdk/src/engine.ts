@@ -139,7 +139,7 @@ export class Engine implements ViewContext {
     });
     this.#settings = new MySettings(this.host, this.#own, {
       client: this,
-      onResponse: (resource) => this.#sync.push({ is: 'resource', resource }),
+      expectResource: () => this.#sync.expectResource(),
       onUnmuted: (id) => this.#views.changed(id),
       hidden: (conversationId, hiding) => this.#sync.push({ is: 'hidden', conversationId, hiding }),
     });
@@ -366,8 +366,8 @@ export class Engine implements ViewContext {
     const id = keyedConversationId(this.me(), key);
     if (!this.getLog(id)?.resource.me?.role) {
       const request = { conversationId: `key:${key}` };
-      const resource = await this.callWhenReady<ConversationResource>('Conversations.Get', request);
-      this.#sync.push({ is: 'resource', resource });
+      const onResponse = this.#sync.expectResource();
+      onResponse(await this.callWhenReady<ConversationResource>('Conversations.Get', request));
       await this.#sync.waitForQueue();
     }
     return this.conversation(id);
@@ -375,11 +375,12 @@ export class Engine implements ViewContext {
 
   async openGroupDm(userIds: readonly UserId[]): Promise<LiveConversation> {
     this.#assertStarted();
+    const onResponse = this.#sync.expectResource();
     // A cached conversation with these members can be a larger one that somebody left and can rejoin.
     const resource = await this.callWhenReady<ConversationResource>('Conversations.OpenGroupDm', {
       userIds,
     });
-    this.#sync.push({ is: 'resource', resource });
+    onResponse(resource);
     await this.#sync.waitForQueue();
     return this.conversation(resource.conversationId);
   }
@@ -621,7 +622,7 @@ export class Engine implements ViewContext {
       client: this,
       setPaused: (id, isHeld) => this.outbox.setPaused(id, isHeld),
       adopt: (log) => this.#sync.machine.adopt(log),
-      onCreated: (resource) => this.#sync.push({ is: 'resource', resource }),
+      expectResource: () => this.#sync.expectResource(),
       onLeft: (conversationId) => this.#sync.push({ is: 'gone', conversationId }),
       changed: (id) => this.#views.changed(id),
     });

@@ -97,12 +97,13 @@ export class EncryptionClient implements E2eeClient {
   }
 
   async refresh(id: ConversationId): Promise<ConversationResource | undefined> {
+    const onResponse = this.#context.sync().expectResource();
     try {
       const resource = await this.call<ConversationResource>('Conversations.Get', {
         conversationId: id,
       });
       this.#responses.set(id, resource);
-      this.#context.sync().push({ is: 'resource', resource: { ...resource } });
+      onResponse({ ...resource });
       return this.conversation(id);
     } catch (error) {
       if (getReason(error) === 'CONVERSATION_UNKNOWN') return undefined;

@@ -9,6 +9,7 @@ import type { ConversationLog } from '../log/conversation-log.ts';
 import type { ContentPort } from '../protocol/content-port.ts';
 import type {
   ConversationId,
+  ConversationResource,
   DeviceId,
   ListMessagesAnswer,
   Message,
@@ -122,6 +123,7 @@ export interface EncryptionContext {
   sync(): {
     readonly machine: Pick<SyncMachine, 'logs'>;
     push(event: SyncEvent): void;
+    expectResource(): (resource: ConversationResource) => void;
     settled(): Promise<void>;
   };
   /** Called when a newly arrived message from another user has been decrypted. */

@@ -26,7 +26,7 @@ export interface GroupCreatorHooks {
   setPaused(id: ConversationId, isHeld: boolean): void;
   /** Adds a conversation that exists only on this device. */
   adopt(log: ConversationLog): void;
-  onCreated(resource: ConversationResource): void;
+  expectResource(): (resource: ConversationResource) => void;
   /** Called if the group already existed and this user is no longer a member. */
   onLeft(id: ConversationId): void;
   changed(id: ConversationId): void;
@@ -67,11 +67,12 @@ export class GroupCreator {
 
   /** Joins a group with an invitation link or code. */
   async join(invitation: string): Promise<ConversationId> {
+    const onResponse = this.#hooks.expectResource();
     const resource = await this.#hooks.client.callWhenReady<ConversationResource>(
       'Conversations.AcceptInvite',
       { code: parseInviteCode(invitation) },
     );
-    this.#hooks.onCreated(resource);
+    onResponse(resource);
     return resource.conversationId;
   }
 
@@ -104,11 +105,12 @@ export class GroupCreator {
     const { requestId, members, encryption } = group;
     // The name of an encrypted group is not sent to the server.
     const name = encryption === undefined ? group.name : '';
+    const onResponse = this.#hooks.expectResource();
     this.#hooks.client
       .call<ConversationResource>('Conversations.Create', { requestId, name, members, encryption })
       .finally(() => this.#inFlight.delete(id))
       .then((resource) => {
-        this.#hooks.onCreated(resource);
+        onResponse(resource);
         this.#release(id);
       })
       .catch((error: unknown) => this.#onRejected(group, error));

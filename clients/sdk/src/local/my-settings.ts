@@ -18,7 +18,7 @@ const MUTE_CHECK_MS = 3_600_000;
 
 export interface MySettingsHooks {
   readonly client: Pick<ViewContext, 'getLog' | 'call' | 'isReady'>;
-  onResponse(resource: ConversationResource): void;
+  expectResource(): (resource: ConversationResource) => void;
   /** Called when a conversation's mute period ends. */
   onUnmuted(id: ConversationId): void;
   /** Hides messages on this device without waiting for the server. */
@@ -109,11 +109,12 @@ export class MySettings {
     const updateMask = Object.keys(me);
     const settings = updateMask.length === 0 ? {} : { me, updateMask };
     const request = { conversationId: id, ...settings, ...(hide.length === 0 ? {} : { hide }) };
+    const onResponse = this.#hooks.expectResource();
     this.#hooks.client
       .call<ConversationResource>('Conversations.SetMyState', request)
       .then((resource) => {
         this.#state.confirmPatch(id, patch);
-        this.#hooks.onResponse(resource);
+        onResponse(resource);
         this.#sending.delete(id);
         // The setting was changed again in the meantime.
         this.#send(id);

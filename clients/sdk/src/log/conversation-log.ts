@@ -93,6 +93,8 @@ export class ConversationLog {
   /** Out-of-order rows, buffered until a sync fetches the rows in between. */
   #buffered: LogRow[] = [];
   readonly #controls: RecentControls;
+  /** The latest pushed resource: its number among all pushed resources, and its head. */
+  #lastPush = { number: 0, head: 0 };
 
   constructor(record: LogRecord) {
     this.id = record.resource.conversationId;
@@ -156,17 +158,21 @@ export class ConversationLog {
 
   /**
    * Merges in a conversation resource from any source. If the resource is out of date, only its markers are used, and
-   * markers never move backward.
+   * markers never move backward. Personal settings change without a row, so at the same head, a resource that was
+   * pushed during a request counts as newer than the response. `pushCount` is the count when the request was sent.
    */
-  applyResource(resource: ConversationResource): void {
+  applyResource(resource: ConversationResource, pushCount: number = Infinity): void {
     this.isDoubtful = false;
     const head = resource.head ?? 0;
-    if (this.isOlderEpoch(resource)) this.#resetEpoch(head);
+    const isNewEpoch = this.isOlderEpoch(resource);
+    const { number, head: pushedHead } = this.#lastPush;
+    const isOvertaken = !isNewEpoch && number > pushCount && pushedHead >= head;
+    if (isNewEpoch) this.#resetEpoch(head);
     this.epoch = resource.epoch ?? this.epoch;
     const heldHead = this.resource.head ?? 0;
     // A group that becomes a channel reveals its earlier history.
     if (resource.channel && !this.resource.channel && head >= heldHead) this.first = 1;
-    if (head >= heldHead || resource.me?.role !== this.resource.me?.role)
+    if ((head >= heldHead && !isOvertaken) || resource.me?.role !== this.resource.me?.role)
       this.resource = mergePreview(this.resource, resource);
     else this.#offerPreview(resource.lastMessage);
     this.first = Math.max(this.first, resource.me?.historyFrom ?? 0);
@@ -178,6 +184,10 @@ export class ConversationLog {
     // resource's head still need a sync, because they change the preview and the unread count.
     if (this.cursor < head && this.ranges.length === 0 && this.#buffered.length === 0)
       this.#skipTo(head);
+  }
+
+  recordPush(number: number, { head = 0 }: ConversationResource): void {
+    this.#lastPush = { number, head };
   }
 
   applyHead(item: Head): void {
@@ -397,7 +407,7 @@ export class ConversationLog {
    */
   applySync(
     answer: SyncConversationAnswer,
-    o: { readonly asked: Sequence; readonly isLast: boolean },
+    o: { readonly asked: Sequence; readonly isLast: boolean; readonly pushCount?: number },
     context: RowContext,
   ): RowsOutcome {
     const outcome: RowsOutcome = { arrived: [], own: [], needsResource: false };
@@ -416,7 +426,7 @@ export class ConversationLog {
     }
     // The resource may be newer than the messages. Now that the messages are cached, any rows between them and the
     // resource's head have to be synced.
-    if (answer.conversation !== undefined) this.applyResource(answer.conversation);
+    if (answer.conversation !== undefined) this.applyResource(answer.conversation, o.pushCount);
     for (const receipt of answer.receipts ?? [])
       if (receipt.userId === this.resource.peerUserId)
         this.receipts.advance(receipt.deliveredThrough ?? 0, receipt.readThrough ?? 0);

@@ -31,6 +31,7 @@ const CURSORS_MAX = 50;
 
 export type Resume = NonNullable<NonNullable<ClientFrame['hello']>['resume']>;
 
+/** In a response's event, `pushCount` is the machine's `pushCount` at the time of the request. */
 export type SyncEvent =
   | { readonly is: 'ready'; readonly ready: Ready }
   | { readonly is: 'frame'; readonly frame: ServerFrame }
@@ -39,12 +40,14 @@ export type SyncEvent =
       readonly answer: ListConversationsAnswer;
       /** The machine's `listRound` at the time the first page was requested. */
       readonly round: number;
+      readonly pushCount: number;
     }
   | {
       readonly is: 'synced';
       readonly conversationId: ConversationId;
       readonly answer: SyncConversationAnswer;
       readonly asked: Sequence;
+      readonly pushCount: number;
     }
   | {
       readonly is: 'page';
@@ -61,7 +64,7 @@ export type SyncEvent =
       readonly message?: Message;
       done(): void;
     }
-  | { readonly is: 'resource'; readonly resource: ConversationResource }
+  | { readonly is: 'resource'; readonly resource: ConversationResource; readonly pushCount: number }
   | { readonly is: 'read'; readonly conversationId: ConversationId; readonly sequence: Sequence }
   | { readonly is: 'gone'; readonly conversationId: ConversationId }
   | { readonly is: 'hidden'; readonly conversationId: ConversationId; readonly hiding: PendingHide }
@@ -138,6 +141,8 @@ export interface SyncPorts {
 }
 
 export class SyncMachine {
+  /** The number of resources that the server has pushed. */
+  pushCount = 0;
   readonly logs: Map<ConversationId, ConversationLog> = new Map();
   readonly #ports: SyncPorts;
   #syncToken = '';
@@ -274,7 +279,7 @@ export class SyncMachine {
       case 'committed':
         return this.#onCommitted(event, messages, outcome);
       case 'resource':
-        return this.#onResource(event.resource, messages, outcome);
+        return this.#onResource(event, messages, outcome);
       case 'read':
         this.logs.get(event.conversationId)?.read(event.sequence);
         outcome.touched.add(event.conversationId);
@@ -342,8 +347,10 @@ export class SyncMachine {
         if (log.owesSync) outcome.lateSyncs.add(log.id);
       }
     }
-    for (const resource of frame.conversations?.items ?? [])
-      this.#onResource(resource, messages, outcome);
+    for (const resource of frame.conversations?.items ?? []) {
+      this.#onResource({ resource, pushCount: this.pushCount++ }, messages, outcome);
+      this.logs.get(resource.conversationId)?.recordPush(this.pushCount, resource);
+    }
     for (const id of frame.conversations?.removed ?? []) this.#onGone(id, outcome);
     if (frame.receipts !== undefined) {
       const id = frame.receipts.conversationId;
@@ -390,7 +397,11 @@ export class SyncMachine {
     for (const log of this.logs.values()) if (log.owesSync) outcome.syncs.add(log.id);
   }
 
-  #onResource(resource: ConversationResource, messages: MessageBatch, outcome: SyncOutcome): void {
+  #onResource(
+    { resource, pushCount }: Omit<Extract<SyncEvent, { is: 'resource' }>, 'is'>,
+    messages: MessageBatch,
+    outcome: SyncOutcome,
+  ): void {
     this.#listed?.add(resource.conversationId);
     const known = this.logs.get(resource.conversationId);
     const log = known ?? ConversationLog.of(resource);
@@ -400,7 +411,7 @@ export class SyncMachine {
         messages.drop(log.id);
         outcome.begunAnew.push({ conversationId: log.id, own: [] });
       }
-      this.#applyAndTrim(log, outcome, () => log.applyResource(resource));
+      this.#applyAndTrim(log, outcome, () => log.applyResource(resource, pushCount));
     }
     outcome.touched.add(log.id);
     if (log.owesSync) outcome.syncs.add(log.id);
@@ -415,9 +426,9 @@ export class SyncMachine {
     messages: MessageBatch,
     outcome: SyncOutcome,
   ): void {
-    const { answer } = event;
+    const { answer, pushCount } = event;
     for (const resource of answer.conversations ?? [])
-      this.#onResource(resource, messages, outcome);
+      this.#onResource({ resource, pushCount }, messages, outcome);
     for (const id of answer.removed ?? []) this.#onGone(id, outcome);
     // Ignore a fetch that started before the current round, because it does not include changes that we missed after it
     // started.
@@ -446,7 +457,7 @@ export class SyncMachine {
     const log = this.logs.get(event.conversationId);
     if (log === undefined) return;
     const isLast = (event.answer.nextPageToken ?? '') === '';
-    const o = { asked: event.asked, isLast };
+    const o = { asked: event.asked, isLast, pushCount: event.pushCount };
     this.#applyAndTrim(log, outcome, () =>
       this.#recordRows(
         log,

@@ -125,6 +125,12 @@ export class Sync {
     if (!this.#isRunning) this.#running = this.#run();
   }
 
+  /** Call this before a request that returns a conversation, and pass the response to the returned function. */
+  expectResource(): (resource: ConversationResource) => void {
+    const { pushCount } = this.machine;
+    return (resource) => this.push({ is: 'resource', resource, pushCount });
+  }
+
   /** Resolves once the pushed events have been applied. */
   async waitForQueue(): Promise<void> {
     await this.#running;
@@ -380,6 +386,7 @@ export class Sync {
     const cursor = { epoch: log.epoch, sequence: requested };
     let first: SyncConversationAnswer | undefined;
     await readPages(async (pageToken) => {
+      const { pushCount } = this.machine;
       const answer = await this.#hooks.client.call<SyncConversationAnswer>(
         'Sync.SyncConversation',
         {
@@ -395,6 +402,7 @@ export class Sync {
         conversationId,
         answer: { ...getSyncBounds(first), ...answer },
         asked: requested,
+        pushCount,
       });
       await this.#waitForStorage();
       return answer.nextPageToken ?? '';
@@ -470,6 +478,7 @@ export class Sync {
     await readPages(async (pageToken) => {
       // The next connection will start its own list fetch.
       if (generation !== this.#generation) return '';
+      const { pushCount } = this.machine;
       const answer = await this.#hooks.client.call<ListConversationsAnswer>(
         'Sync.ListConversations',
         {
@@ -478,7 +487,7 @@ export class Sync {
           ...(this.machine.canListPartially && { allowPartial: true }),
         },
       );
-      this.push({ is: 'listed', answer, round });
+      this.push({ is: 'listed', answer, round, pushCount });
       await this.#waitForStorage();
       return answer.nextPageToken ?? '';
     });
@@ -492,8 +501,9 @@ export class Sync {
     // Wait briefly so that a burst of membership rows triggers only one fetch.
     this.#setTimer(ms, () => {
       this.#refreshing.delete(conversationId);
+      const { pushCount } = this.machine;
       this.#hooks.client.call<ConversationResource>('Conversations.Get', { conversationId }).then(
-        (resource) => this.#finishRefresh({ is: 'resource', resource }, conversationId),
+        (resource) => this.#finishRefresh({ is: 'resource', resource, pushCount }, conversationId),
         (error: unknown) => this.#onRefreshFailed(conversationId, error),
       );
     });
