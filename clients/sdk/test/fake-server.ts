@@ -427,8 +427,11 @@ export class FakeConnection implements TransportConnection {
       case 'Conversations.ListMembers':
         return { members: [...(conversation?.members.keys() ?? [])].map((userId) => ({ userId })) };
       case 'Conversations.SetMyState':
-        conversation?.setSettings(this.userId, request);
-        return conversation?.getResource(this.userId);
+        if (conversation === undefined) return undefined;
+        conversation.setSettings(this.userId, request);
+        // The real server also pushes the change to the device that made it.
+        this.push({ conversations: { items: [conversation.getResource(this.userId)] } });
+        return conversation.getResource(this.userId);
       case 'Conversations.Create':
         return server
           .group(this.userId, String(request['requestId']), {
