@@ -215,6 +215,8 @@ async function fillTeamData(world: World): Promise<void> {
   for (const { userId, disableTimeMs } of users)
     if (!disableTimeMs)
       await world.request(ana, `POST /v1/conversations/${lobby}/members`, { userIds: [userId] });
+  // Ana cannot add a user whom she has blocked.
+  await world.call(await world.logIn('sailor0'), `POST /v1/channels/${lobby}:join`, {});
   await world.call(ana, `POST /v1/channels/${lobby}:setDefault`, { isDefault: true });
 }
 
