@@ -96,16 +96,16 @@ async function listMembers(
   request: Plain<ListMembersRequest>,
 ): Promise<ReadResult<ListMembersResponse>> {
   const readable = await openReadable(context, request.conversationId);
-  if (readable === undefined) return { response: {}, index: 0 };
-  const question = ['members', context.caller.user, readable.raw] as const;
-  const { pageToken } = request;
-  const after = pageToken === '' ? undefined : decodePageToken(pageToken, question, ID_BYTES);
-  const limit = clampPageSize(request.pageSize);
   if (request.userIds.length > USER_IDS_MAX)
     throw new ParleyError('BAD_FIELD', `userIds must have at most ${USER_IDS_MAX} items`, {
       field: 'userIds',
     });
   const wanted = new Set(request.userIds.map((id) => hex(parseId('usr', id, 'userIds'))));
+  if (readable === undefined) return { response: {}, index: 0 };
+  const question = ['members', context.caller.user, readable.raw] as const;
+  const { pageToken } = request;
+  const after = pageToken === '' ? undefined : decodePageToken(pageToken, question, ID_BYTES);
+  const limit = clampPageSize(request.pageSize);
   const users = listMemberIds(readable.view)
     .filter((user) => wanted.size === 0 || wanted.has(hex(user)))
     .sort(compareBytes);
