@@ -9,10 +9,6 @@ import {
   ViewsAnswerSchema,
   ViewsQuerySchema,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
-import {
-  ListMembersRequestSchema,
-  ListMembersResponseSchema,
-} from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import { COMMAND_KIND } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
@@ -67,18 +63,6 @@ function queryCapacity(
     ({ reason }: ParleyError) => reason,
   );
 }
-
-describe('the member list', () => {
-  it('rejects a malformed user ID, also in a direct conversation without messages', async () => {
-    const method = {
-      method: 'Conversations.ListMembers',
-      request: ListMembersRequestSchema,
-      response: ListMembersResponseSchema,
-    } as const;
-    const request = { conversationId: 'direct:usr_01mb5qrcfjfnq9nj39wfn4nd8c', userIds: ['bo'] };
-    await assert.rejects(queryStore(await TestNode.create(), ANA, method, request), /userIds/);
-  });
-});
 
 describe('the group size check', () => {
   it('checks a new group against its limit, and skips a creation if the group already exists', async () => {

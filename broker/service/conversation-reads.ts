@@ -95,12 +95,12 @@ async function listMembers(
   context: ReadContext,
   request: Plain<ListMembersRequest>,
 ): Promise<ReadResult<ListMembersResponse>> {
-  const readable = await openReadable(context, request.conversationId);
   if (request.userIds.length > USER_IDS_MAX)
     throw new ParleyError('BAD_FIELD', `userIds must have at most ${USER_IDS_MAX} items`, {
       field: 'userIds',
     });
   const wanted = new Set(request.userIds.map((id) => hex(parseId('usr', id, 'userIds'))));
+  const readable = await openReadable(context, request.conversationId);
   if (readable === undefined) return { response: {}, index: 0 };
   const question = ['members', context.caller.user, readable.raw] as const;
   const { pageToken } = request;
