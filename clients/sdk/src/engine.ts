@@ -2,6 +2,7 @@
 import { Account } from './account.ts';
 import { announce, emitSyncEvents, announceFrame } from './announce.ts';
 import { CACHE_BYTES_MAX } from './sync/cache-pages.ts';
+import { expectResource } from './sync/expect-resource.ts';
 import type { ClientOptions, Events } from './client-interface.ts';
 import type { ListQuery } from './conversation-interface.ts';
 import { Connection } from './connection/connection.ts';
@@ -139,7 +140,7 @@ export class Engine implements ViewContext {
     });
     this.#settings = new MySettings(this.host, this.#own, {
       client: this,
-      expectResource: () => this.#sync.expectResource(),
+      expectResource: () => expectResource(() => this.#sync),
       onUnmuted: (id) => this.#views.changed(id),
       hidden: (conversationId, hiding) => this.#sync.push({ is: 'hidden', conversationId, hiding }),
     });
@@ -366,7 +367,7 @@ export class Engine implements ViewContext {
     const id = keyedConversationId(this.me(), key);
     if (!this.getLog(id)?.resource.me?.role) {
       const request = { conversationId: `key:${key}` };
-      const onResponse = this.#sync.expectResource();
+      const onResponse = expectResource(() => this.#sync);
       onResponse(await this.callWhenReady<ConversationResource>('Conversations.Get', request));
       await this.#sync.waitForQueue();
     }
@@ -375,7 +376,7 @@ export class Engine implements ViewContext {
 
   async openGroupDm(userIds: readonly UserId[]): Promise<LiveConversation> {
     this.#assertStarted();
-    const onResponse = this.#sync.expectResource();
+    const onResponse = expectResource(() => this.#sync);
     // A cached conversation with these members can be a larger one that somebody left and can rejoin.
     const resource = await this.callWhenReady<ConversationResource>('Conversations.OpenGroupDm', {
       userIds,
@@ -622,7 +623,7 @@ export class Engine implements ViewContext {
       client: this,
       setPaused: (id, isHeld) => this.outbox.setPaused(id, isHeld),
       adopt: (log) => this.#sync.machine.adopt(log),
-      expectResource: () => this.#sync.expectResource(),
+      expectResource: () => expectResource(() => this.#sync),
       onLeft: (conversationId) => this.#sync.push({ is: 'gone', conversationId }),
       changed: (id) => this.#views.changed(id),
     });

@@ -14,6 +14,7 @@ import type {
 } from '../protocol/contract.ts';
 import { ClientError, getReason } from '../protocol/errors.ts';
 import { type OwnTable, type StoredPair, type StorePut, under } from '../storage/store-port.ts';
+import { expectResource } from '../sync/expect-resource.ts';
 import { isEncryptionOptional } from './plaintext-reasons.ts';
 import type { EncryptionContext } from './encryption-interface.ts';
 import type { SealedRecords } from './sealed-records.ts';
@@ -97,7 +98,7 @@ export class EncryptionClient implements E2eeClient {
   }
 
   async refresh(id: ConversationId): Promise<ConversationResource | undefined> {
-    const onResponse = this.#context.sync().expectResource();
+    const onResponse = expectResource(() => this.#context.sync());
     try {
       const resource = await this.call<ConversationResource>('Conversations.Get', {
         conversationId: id,

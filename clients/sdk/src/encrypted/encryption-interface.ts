@@ -9,7 +9,6 @@ import type { ConversationLog } from '../log/conversation-log.ts';
 import type { ContentPort } from '../protocol/content-port.ts';
 import type {
   ConversationId,
-  ConversationResource,
   DeviceId,
   ListMessagesAnswer,
   Message,
@@ -121,9 +120,8 @@ export interface EncryptionContext {
   readonly store: ResilientStore;
   /** A new instance is created on every start and takeover. */
   sync(): {
-    readonly machine: Pick<SyncMachine, 'logs'>;
+    readonly machine: Pick<SyncMachine, 'logs' | 'pushCount'>;
     push(event: SyncEvent): void;
-    expectResource(): (resource: ConversationResource) => void;
     settled(): Promise<void>;
   };
   /** Called when a newly arrived message from another user has been decrypted. */

@@ -60,6 +60,29 @@ describe('conversation log', () => {
     );
   });
 
+  it('takes an edited preview from a response that a push overtook', () => {
+    const cnv = createLog();
+    cnv.applyRows(rows(row(1)), createContext());
+    const { lastMessage, ...pushed } = { ...cnv.resource, head: 2 };
+    assert.ok(lastMessage);
+    cnv.applyResource(pushed);
+    cnv.recordPush(1, pushed);
+    const content = { message: textContent('edited') };
+    const edited = { ...lastMessage, changeSequence: 2, content };
+    cnv.applyResource({ ...pushed, lastMessage: edited }, 0);
+    assert.deepEqual(cnv.resource.lastMessage, edited);
+    cnv.applyResource({ ...pushed, lastMessage }, 0);
+    assert.deepEqual(cnv.resource.lastMessage, edited);
+  });
+
+  it('does not let a push from an earlier epoch overtake a response', () => {
+    const cnv = createLog(9);
+    cnv.recordPush(1, cnv.resource);
+    cnv.applyResource({ ...cnv.resource, epoch: 2, head: 3 });
+    cnv.applyResource({ ...cnv.resource, head: 4 }, 0);
+    assert.equal(cnv.resource.head, 4);
+  });
+
   it('delivers another user’s bot event like an incoming message, although the bot is its sender', () => {
     const cnv = createLog();
     const event = { kind: 'press', userId: 'usr_other', conversationId: 'cnv_there' } as const;

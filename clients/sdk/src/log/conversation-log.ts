@@ -356,8 +356,10 @@ export class ConversationLog {
   #offerPreview(message: Message | undefined): void {
     const { resource } = this;
     if (message === undefined || isHidden(resource, message.sequence)) return;
-    if (message.sequence > (resource.lastMessage?.sequence ?? 0))
-      this.resource = { ...resource, lastMessage: message };
+    const held = resource.lastMessage;
+    if (message.sequence < (held?.sequence ?? 1)) return;
+    const lastMessage = message.sequence === held?.sequence ? pickNewer(held, message) : message;
+    if (lastMessage !== held) this.resource = { ...resource, lastMessage };
   }
 
   #moveHead(row: LogRow, message: Message | undefined, isMine: boolean, me: UserId): void {
@@ -516,6 +518,7 @@ export class ConversationLog {
     this.receipts.reset();
     this.unread = { ...NOTHING_UNREAD };
     this.#buffered = [];
+    this.#lastPush = { number: 0, head: 0 };
     this.#controls.restart(this.cursor);
   }
 

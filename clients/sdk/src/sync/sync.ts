@@ -125,12 +125,6 @@ export class Sync {
     if (!this.#isRunning) this.#running = this.#run();
   }
 
-  /** Call this before a request that returns a conversation, and pass the response to the returned function. */
-  expectResource(): (resource: ConversationResource) => void {
-    const { pushCount } = this.machine;
-    return (resource) => this.push({ is: 'resource', resource, pushCount });
-  }
-
   /** Resolves once the pushed events have been applied. */
   async waitForQueue(): Promise<void> {
     await this.#running;

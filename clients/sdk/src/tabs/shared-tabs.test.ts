@@ -131,6 +131,33 @@ describe('shared tabs (S21)', () => {
     assert.equal(((await response) as { userId?: string }).userId, ANA);
   });
 
+  it('apply the conversation in a response that arrives after its own tab took over', async () => {
+    const { profile, leader, follower } = await openTwo();
+    const { server } = profile;
+    const resource = {
+      conversationId: 'cnv_group',
+      kind: 'group',
+      epoch: 1,
+      head: 1,
+      me: { role: 'member' },
+    };
+    server.onRequest = ({ call }) =>
+      call?.method === 'Conversations.OpenGroupDm' ? { result: resource } : undefined;
+    server.isUp = false;
+    const engine = getEngine(follower.client);
+    const claim = profile.store.claim.bind(profile.store);
+    let role: Promise<unknown> | undefined;
+    profile.store.claim = () => {
+      role ??= engine.openGroupDm([BO, CY]).then(({ id }) => engine.getLog(id)?.resource.me?.role);
+      return claim();
+    };
+    leader.crash();
+    await profile.advance(300);
+    server.isUp = true;
+    await profile.advance(5_000);
+    assert.equal(await role, 'member');
+  });
+
   it('encrypt the name and messages of a group that was created while the new leader was loading', async () => {
     const profile = new SharedTabsFixture();
     const { server, store } = profile;
