@@ -58,11 +58,13 @@ describe('backups of a grown cluster', function () {
 
   it('can be created by the gateway while nodes join', async () => {
     for (const id of [3, 4, 5]) await cluster.run(2, ['node', 'add', cluster.list(id).slice(2)]);
-    await cluster.start([3, 4, 5]);
+    // With three brokers up, node 2 keeps every shard and its whole log, which the restore with `--at` needs.
+    await cluster.start([3, 4]);
     await cluster.send(GATEWAY, 'grown');
     grownAt = new Date().toISOString();
     await cluster.send(GATEWAY, 'later');
     await cluster.run(GATEWAY, ['backup', 'to', place]);
+    await cluster.start([5]);
     await cluster.waitForReplicas(BROKERS);
   });
 
