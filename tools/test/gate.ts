@@ -15,7 +15,7 @@ import { runTests } from './test-run.ts';
 
 const SELECTION_SECONDS_MAX = 3 * 60;
 /** The selection shrinks so that it ends by this time, which leaves room within 25 minutes to overrun and shut down. */
-const PLANNED_END_SECONDS = 23.5 * 60;
+const PLANNED_END_SECONDS = 22 * 60;
 /** Durations are estimates, so the selected files are stopped once they exceed their time by this much. */
 const OVERRUN_SECONDS_MAX = 45;
 
