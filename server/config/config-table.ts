@@ -118,6 +118,10 @@ export interface Config {
   readonly undeliveredMs: number;
   readonly erasedMs: number;
   readonly signup: SignupMode;
+  readonly signupCheck: 'none' | 'email' | 'approval';
+  readonly spamProtection: 'off' | 'on';
+  readonly channelCreators: 'everyone' | 'established' | 'admins';
+  readonly channelMentions: 'everyone' | 'established' | 'admins';
   readonly workspaceType: 'friends' | 'team';
   readonly tokenIssuer: string;
   readonly accessTokenTtlMs: number;
@@ -137,6 +141,7 @@ export interface Config {
   readonly mediaCdnUrl: string;
   readonly mediaFileBytesMax: number;
   readonly mediaUserBytesMax: number;
+  readonly mediaTotalBytesMax: number;
   readonly mediaTypes: readonly string[];
   readonly mediaRetentionMs: number;
   readonly mediaScanCommand: string;
@@ -786,6 +791,14 @@ export const CONFIG_TABLE: ConfigTable = {
       'Storage quota per user. Uploads that would exceed it fail with QUOTA_EXCEEDED.',
     ),
   ),
+  mediaTotalBytesMax: reloadable(
+    integer(
+      0,
+      'bytes',
+      { min: 0, max: 1_000_000_000_000_000 },
+      'Total file storage for the server. Uploads that would exceed it fail with QUOTA_EXCEEDED. Set this to 0 for no total.',
+    ),
+  ),
   mediaTypes: {
     type: 'list',
     default: ['*'],
@@ -821,6 +834,30 @@ export const CONFIG_TABLE: ConfigTable = {
     choice(
       ['open', 'invite', 'closed'],
       'Who can sign up: anyone, users with an invite code, or no one. If you choose a policy on the setup page, change it later in the admin console or with `parley settings set`, because the saved choice overrides this variable.',
+    ),
+  ),
+  signupCheck: reloadable(
+    choice(
+      ['none', 'email', 'approval'],
+      'What a user who signs up without an invitation needs: nothing, a verified email address, or an admin’s approval.',
+    ),
+  ),
+  spamProtection: reloadable(
+    choice(
+      ['off', 'on'],
+      'Whether to limit each account’s new contacts, added members and new conversations, with lower limits for new accounts. Turn this on if anyone can sign up. Admins, bots, backends and imports are exempt.',
+    ),
+  ),
+  channelCreators: reloadable(
+    choice(
+      ['everyone', 'established', 'admins'],
+      'Who can create channels: every user, users whose accounts are no longer new, or only server admins.',
+    ),
+  ),
+  channelMentions: reloadable(
+    choice(
+      ['everyone', 'established', 'admins'],
+      'Who can notify a whole conversation with `@channel`: every member, members whose accounts are no longer new, or only admins.',
     ),
   ),
   workspaceType: reloadable(
