@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
+import { describe, it } from 'mocha';
 import { FairPool } from './fair-pool.ts';
 
 /** The first letter of a job's name is its owner. */
