@@ -97,6 +97,19 @@ describe('commands', () => {
         '0d',
         `${'03'.repeat(16)}${'04'.repeat(8)}${'05'.repeat(16)}02000000${u53(9)}`,
       ],
+      [
+        {
+          kind: COMMAND_KIND.createInvite,
+          invite,
+          secret,
+          target,
+          usesMax: 2,
+          expireTimeMs: 9,
+          accountsOnly: true,
+        },
+        '0d',
+        `${'03'.repeat(16)}${'04'.repeat(8)}${'05'.repeat(16)}02000000${u53(9)}01`,
+      ],
       [{ kind: COMMAND_KIND.revokeInvite, invite }, '0e', '03'.repeat(16)],
       [{ kind: COMMAND_KIND.acceptInvite, secret, isGuest: true }, '0f', `${'04'.repeat(8)}01`],
     ] as const;

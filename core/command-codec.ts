@@ -182,6 +182,7 @@ function encodeTrim(command: TrimCommand, out: ByteWriter): void {
 function encodeInvite(command: CreateInviteCommand, out: ByteWriter): void {
   out.raw(command.invite).raw(command.secret).raw(command.target);
   out.u32(command.usesMax).u53(command.expireTimeMs);
+  if (command.accountsOnly === true) out.u8(1);
 }
 
 function encodeShardSettings(command: ShardSettingsCommand, out: ByteWriter): void {
@@ -380,6 +381,7 @@ function decodeConversationCommand(
         target: input.raw(16),
         usesMax: input.u32(),
         expireTimeMs: input.u53(),
+        ...(input.remaining === 0 ? {} : { accountsOnly: input.u8() === 1 }),
       };
     case COMMAND_KIND.revokeInvite:
       return { kind, ...header, invite: input.raw(16) };

@@ -297,6 +297,8 @@ export interface CreateInviteCommand extends CommandHeader {
   readonly usesMax: number;
   /** The expiry time, or 0 if the invitation never expires. */
   readonly expireTimeMs: number;
+  /** If true, the invitation admits no guests. Requires feature level 10. */
+  readonly accountsOnly?: boolean;
 }
 
 export interface RevokeInviteCommand extends CommandHeader {

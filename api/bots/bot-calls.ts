@@ -16,6 +16,7 @@ import type { Caller } from '../common/caller.ts';
 import type { Content, GatewayContext } from '../common/contract.ts';
 import { isEncrypted } from '../encryption/encryption-rules.ts';
 import { FEATURES } from '../methods/features.ts';
+import { scopeRequestId } from '../common/request-id.ts';
 import { badField } from '../common/field-errors.ts';
 import { checkFields } from '../common/field-rule.ts';
 import { REQUEST_RULES } from '../methods/request-rules.ts';
@@ -133,7 +134,9 @@ function* notifyBot(
   if (blocked.length > 0) throw new ParleyError('BLOCKED', 'one of you has blocked the other');
   const request = {
     ...{ to: `direct:${notification.bot}`, outboxId: '', clientSeq: 0, after: 0 },
-    clientMessageId: notification.requestId,
+    // All users' events share the bot's conversation and its deduplication.
+    clientMessageId:
+      notification.requestId && encodeUuid(scopeRequestId(notification.requestId, caller)),
     body: buildEventContent(notification),
   };
   // Enable all features here, because disabling a feature for users does not restrict what the server itself can write.

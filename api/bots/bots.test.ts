@@ -74,6 +74,20 @@ describe('bots', () => {
     assert.deepEqual([event['sender_id'], event['content']], [at.ann.userId, 'Yes']);
   });
 
+  it('are notified once per user when two users choose the same idempotency key', async () => {
+    const at = await createBotGroup();
+    for (const { userId, token } of [at.ann, at.eve]) {
+      const question = { text: { body: 'Ship it?' }, buttons: BUTTONS };
+      const { json } = await sendMessage(`direct:${userId}`, at.bot, question);
+      const line = `POST /v1/conversations/direct:${at.bot.userId}/messages/${String(json['sequence'])}:press`;
+      const press = { token, body: { buttonId: 'yes' }, headers: { 'idempotency-key': '1' } };
+      for (let attempt = 0; attempt < 2; attempt++)
+        assert.equal((await fixture.request(line, press)).status, 204);
+    }
+    const senders = (await fetchUpdates(at.bot)).map((event) => event['sender_id']);
+    assert.deepEqual(senders, [at.ann.userId, at.eve.userId]);
+  });
+
   it('are not notified of presses on unknown buttons, by non-members, or in conversations they have left', async () => {
     const at = await createBotGroup();
     const { json } = await sendMessage(at.id, at.bot, {

@@ -21,6 +21,7 @@ export const LEVEL = {
   /** The rights of a channel's members. */
   channelRules: 9,
   groupDms: 9,
+  accountsOnlyInvites: 10,
 } as const;
 
 /** Rejects with FEATURE_DISABLED if any node is still running an older version. */

@@ -8,8 +8,7 @@ import { rawQuery, type Routine } from '../common/routine.ts';
 import type { Caller } from '../common/caller.ts';
 import type { Response, GatewayContext } from '../common/contract.ts';
 import { getConversationByKey, KEY_PREFIX } from './key-lookup.ts';
-import { NO_ID } from '../../core/command.ts';
-import { findOwnView, managesAsServerAdmin } from './server-admins.ts';
+import { listInvites } from './guest-access.ts';
 
 type ReadMethod = MethodsWith<{ handler: 'store' }> | 'Messages.List';
 
@@ -25,12 +24,8 @@ export function* forwardRead(
   const address = parseAddress(request.conversationId, caller.user, 'conversationId');
   const { conversation: key, conversationId, peer } = address;
   try {
-    const resolved = { ...request, conversationId };
-    const seesAll =
-      method === 'Conversations.ListInvites' &&
-      (yield* managesAsServerAdmin(yield* findOwnView(key, caller), caller.userId));
-    const reader = seesAll ? { ...caller, user: NO_ID, device: NO_ID } : caller;
-    return yield* rawQuery({ method, key, caller: reader, request: resolved });
+    if (method === 'Conversations.ListInvites') return yield* listInvites(address, caller, context);
+    return yield* rawQuery({ method, key, caller, request: { ...request, conversationId } });
   } catch (error) {
     const isUncreated = error instanceof ParleyError && error.reason === 'CONVERSATION_UNKNOWN';
     if (peer === undefined || !isUncreated) throw error;

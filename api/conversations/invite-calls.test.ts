@@ -85,6 +85,54 @@ describe('invitations and guests', () => {
     assert.equal(ended.length, 2, 'nobody was made');
   });
 
+  it('admit accounts but no new or existing guest through an accounts-only link', async () => {
+    const other = encodeId('cnv', await fixture.running.broker.addGroup([ann.user]));
+    const path = `/v1/conversations/${other}/invites`;
+    const body = { accountsOnly: true };
+    const { json: link } = await fixture.request(`POST ${path}`, { token: ann.token, body });
+    const code = String(link['code']);
+    const join = async (inviteCode: string, requestId: string): Promise<Reply['json']> => {
+      const entry = { inviteCode, requestId, displayName: 'Gus' };
+      return (await fixture.request('POST /v1/auth/guest', { body: entry })).json;
+    };
+    const accept = async (token: string): Promise<unknown> =>
+      (await fixture.request(`POST /v1/invites/${code}:accept`, { token, body: {} })).json[
+        'reason'
+      ];
+    assert.equal((await join(code, crypto.randomUUID()))['reason'], 'ROLE_REQUIRED');
+    const requestId = crypto.randomUUID();
+    const { tokens } = await join((await invite()).code, requestId);
+    assert.equal((await join(code, requestId))['reason'], 'ROLE_REQUIRED');
+    assert.equal(await accept((tokens as { accessToken: string }).accessToken), 'SCOPE_REQUIRED');
+    assert.equal(await accept(bob.token), undefined);
+    assert.partialDeepStrictEqual(link, body);
+    assert.partialDeepStrictEqual((await fixture.request(`GET /v1/invites/${code}`)).json, body);
+    assert.partialDeepStrictEqual((await fixture.request(`GET ${path}`, ann)).json, {
+      invites: [{ ...body, uses: 1 }],
+    });
+  });
+
+  it('give each caller their own link for the same idempotency key', async () => {
+    const { json: created } = await fixture.request('POST /v1/conversations', {
+      token: ann.token,
+      body: { requestId: crypto.randomUUID(), name: 'crew', members: [bob.userId] },
+    });
+    const path = `/v1/conversations/${String(created['conversationId'])}`;
+    const promotion = { token: ann.token, body: { role: 'admin' } };
+    await fixture.request(`PATCH ${path}/members/${bob.userId}`, promotion);
+    const headers = { 'idempotency-key': 'link-1' };
+    const create = async ({ token }: TestUser, body: object): Promise<Reply['json']> =>
+      (await fixture.request(`POST ${path}/invites`, { token, body, headers })).json;
+    const unlimited = await create(ann, {});
+    const single = await create(bob, { usesMax: 1 });
+    assert.partialDeepStrictEqual(single, { usesMax: 1, creatorUserId: bob.userId });
+    assert.deepEqual(
+      [await create(ann, {}), await create(bob, { usesMax: 1 })],
+      [unlimited, single],
+    );
+    assert.equal((await create(ann, { accountsOnly: true }))['reason'], 'IDEMPOTENCY_CONFLICT');
+  });
+
   it("a disabled user's invitation admits nobody new, and a member can still repeat the request", async () => {
     const { disabled } = fixture.running.identity;
     const { code } = await invite();

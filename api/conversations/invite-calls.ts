@@ -3,7 +3,7 @@ import { isZero } from '../../core/bytes.ts';
 import { COMMAND_KIND, markServerAdmin, NO_ID } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { decodeId, decodeInviteCode, decodeUuid, encodeId, parseId } from '../../core/ids.ts';
+import { decodeId, decodeInviteCode, encodeId, parseId } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { InviteAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type * as requests from '../../proto/gen/parley/client/v1/conversations_pb.ts';
@@ -16,8 +16,10 @@ import { getConversation, commandHeader, requireUsersExist } from './conversatio
 import { isInviteAuthorized } from './delegated-access.ts';
 import { requireKeys } from '../encryption/encryption-rules.ts';
 import { checkFields } from '../common/field-rule.ts';
+import { isAccountsOnly } from './guest-access.ts';
 import { revokeGuests } from './guests.ts';
-import { requireFeatureLevel } from '../common/feature-level.ts';
+import { scopeRequestId } from '../common/request-id.ts';
+import { LEVEL, requireFeatureLevel } from '../common/feature-level.ts';
 import { badField } from '../common/field-errors.ts';
 import { REQUEST_RULES } from '../methods/request-rules.ts';
 import {
@@ -50,14 +52,19 @@ function* createInvite(
   context: GatewayContext,
 ): Routine<Reply<'Conversations.CreateInvite'>> {
   const address = parseAddress(request.conversationId, caller.user, 'conversationId');
-  const { usesMax, expireTimeMs, targetUserId } = request;
+  const { usesMax, expireTimeMs, targetUserId, accountsOnly } = request;
   checkFields(request, REQUEST_RULES.CreateInviteRequest);
   if (expireTimeMs > 0 && expireTimeMs <= context.wallMs())
     throw badField('expireTimeMs', 'is in the past');
   const target = targetUserId === '' ? NO_ID : parseId('usr', targetUserId, 'targetUserId');
   if (!isZero(target)) yield* requireUsersExist([target], caller);
-  const invite = request.requestId === '' ? context.newUuid() : toInviteId(request.requestId);
-  yield* requireFeatureLevel(address.conversation, caller);
+  const invite =
+    request.requestId === '' ? context.newUuid() : scopeRequestId(request.requestId, caller);
+  yield* requireFeatureLevel(
+    address.conversation,
+    caller,
+    accountsOnly ? LEVEL.accountsOnlyInvites : LEVEL.groups,
+  );
   // An invitation would let the user return as a guest after the application revoked their tokens.
   if (yield* isAppUser(caller))
     throw new ParleyError(
@@ -65,7 +72,7 @@ function* createInvite(
       'an application manages this account, so it cannot create invitations: add members directly',
     );
   const view = yield* findOwnView(address.conversation, caller);
-  // Unlike a member's link, a server admin's link admits guests.
+  // Unlike a member's link, a server admin's link can admit guests.
   const isOverride = yield* overrideRole(view, caller, 'create-invite', [encodeId('inv', invite)]);
   const commit = yield* runCommand(
     markServerAdmin(
@@ -77,6 +84,7 @@ function* createInvite(
         target,
         usesMax,
         expireTimeMs,
+        accountsOnly,
       }),
       isOverride,
     ),
@@ -90,7 +98,13 @@ function* createInvite(
   const inviteId = encodeId('inv', invite);
   const made = invites.find((each) => each.inviteId === inviteId);
   if (made === undefined) throw unknownInviteError();
-  return { response: made, replayed: commit.replayed };
+  if (made.accountsOnly !== accountsOnly)
+    throw new ParleyError(
+      'IDEMPOTENCY_CONFLICT',
+      'this requestId or Idempotency-Key was already used with a different accountsOnly: use a new one',
+    );
+  const response = { ...made, accountsOnly: yield* isAccountsOnly(made, view, context) };
+  return { response, replayed: commit.replayed };
 }
 
 /** Also removes the guests who joined through the invitation and ends their sessions. */
@@ -150,7 +164,15 @@ export function* previewInvite(
   const { name, memberCount, pictureMediaId, encrypted } = invite;
   const hasPicture = pictureMediaId !== '' && context.features.includes('media');
   const pictureUrl = hasPicture ? yield* getImageUrl(pictureMediaId) : '';
-  return { response: { name, memberCount, pictureUrl, encrypted }, replayed: false };
+  const link = {
+    accountsOnly: invite.accountsOnly,
+    conversationId: encodeId('cnv', parseInviteCode(request.code).conversation),
+    creatorUserId: isZero(invite.creator) ? '' : encodeId('usr', invite.creator),
+    targetUserId: isZero(invite.target) ? '' : encodeId('usr', invite.target),
+  };
+  const group = { channel: invite.channel, encryption: encrypted ? 'mls' : 'none' };
+  const accountsOnly = yield* isAccountsOnly(link, group, context);
+  return { response: { name, memberCount, pictureUrl, encrypted, accountsOnly }, replayed: false };
 }
 
 /** If the picture is unavailable, show the page without it. */
@@ -173,11 +195,17 @@ export function* createGuest(
 ): Routine<Reply<'Auth.CreateGuest'>> {
   const displayName = normalizeName(request.displayName, 'displayName');
   // Allow an invitation that is used up, since this may be a retry from the caller who used it last.
-  const { isByServerAdmin } = yield* requireUsableInvite(
+  const { isByServerAdmin, accountsOnly } = yield* requireUsableInvite(
     request.inviteCode,
     context,
     request.requestId !== '',
   );
+  // The log would also reject the guest, but only after their account had been created.
+  if (accountsOnly)
+    throw new ParleyError(
+      'ROLE_REQUIRED',
+      'this link does not admit guests: sign in, or request a link that allows guests',
+    );
   const { conversation, secret } = parseInviteCode(request.inviteCode);
   const response = yield* callIdentity('Auth.CreateGuest', { ...request, displayName }, undefined);
   const user = decodeId('usr', response.tokens?.userId ?? '') ?? NO_ID;
@@ -272,16 +300,6 @@ function parseInviteCode(code: string): {
   const decoded = decodeInviteCode(code);
   if (decoded === undefined) throw unknownInviteError();
   return decoded;
-}
-
-/** Converts the caller's request ID to an invitation ID in UUID version 7 format. */
-function toInviteId(requestId: string): Uint8Array {
-  const raw = decodeUuid(requestId);
-  if (raw === undefined || isZero(raw))
-    throw new ParleyError('BAD_ID', 'requestId must be a UUID', { field: 'requestId' });
-  raw[6] = ((raw[6] ?? 0) & 15) | 0x70;
-  raw[8] = ((raw[8] ?? 0) & 63) | 0x80;
-  return raw;
 }
 
 function unknownInviteError(): ParleyError {

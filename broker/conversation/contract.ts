@@ -178,6 +178,7 @@ export interface InvitationView {
   readonly uses: number;
   readonly expireTimeMs: number;
   readonly createTimeMs: number;
+  readonly accountsOnly: boolean;
   /** The guests (users without an account) who joined through this invitation and are still members. */
   readonly guests: readonly Uint8Array[];
 }

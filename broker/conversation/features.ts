@@ -46,7 +46,9 @@ export const FEATURE_LEVEL = {
   polls: 9,
   /** Other outboxes cannot evict the outbox of scheduled messages. */
   scheduleOutbox: 9,
+  /** Invitations that admit no guests. Older replicas cannot enforce this, so the proposer checks the level. */
+  accountsOnlyInvites: 10,
 } as const;
 
 /** The highest level that this version supports. */
-export const FEATURE_LEVEL_MAX: number = FEATURE_LEVEL.quarantine;
+export const FEATURE_LEVEL_MAX: number = FEATURE_LEVEL.accountsOnlyInvites;

@@ -12,7 +12,8 @@
  *   52      u48       expiry time, or 0 if the invitation never expires
  *   58      u48       creation time
  *   64      u16       invitation number
- *   66      u16       zero
+ *   66      u8        1 if the invitation admits no guests
+ *   67      u8        zero
  */
 import { ROLE } from '../../core/facts.ts';
 import { INVITATION_BYTES, type HeaderCursor } from './header.ts';
@@ -31,6 +32,7 @@ export interface Invitation {
   readonly expireTimeMs: number;
   readonly createTimeMs: number;
   readonly number: number;
+  readonly accountsOnly: boolean;
 }
 
 /** Returns copies, not views. */
@@ -48,6 +50,7 @@ export function readInvitations(header: HeaderCursor): Invitation[] {
       expireTimeMs: readU48(view, at + 52),
       createTimeMs: readU48(view, at + 58),
       number: view.getUint16(at + 64, true),
+      accountsOnly: view.getUint8(at + 66) === 1,
     };
   });
 }
@@ -83,6 +86,7 @@ export function addInvitation(
   writeU48(view, at + 52, invitation.expireTimeMs);
   writeU48(view, at + 58, invitation.createTimeMs);
   view.setUint16(at + 64, number, true);
+  view.setUint8(at + 66, Number(invitation.accountsOnly));
   live.markHeaderDirty();
 }
 

@@ -30,6 +30,13 @@ describe('a group invitation', () => {
     assert.equal(shard.getMyView(id, ANN).historyFrom, 2);
   });
 
+  it('rejects guests if it is for accounts only, even if the gateway does not check', () => {
+    const { shard, id } = setUpGroup();
+    shard.invite(id, OWNER, { accountsOnly: true });
+    assertRejected(shard.accept(id, ANN, { isGuest: true }), 'ROLE_REQUIRED');
+    assert.equal(getSequence(shard.accept(id, BEN)), 2);
+  });
+
   it('succeeds without a new row when accepted again, even if it is used up or revoked', () => {
     const { shard, id } = setUpGroup();
     shard.invite(id, OWNER, { usesMax: 1 });

@@ -49,7 +49,7 @@ export function applyCreateInvite(
   const { live, conversation, nowMs } = context;
   const forbidden = checkMembership(context, command.caller) ?? authorizeInvite(context);
   if (forbidden !== undefined) return reject(context, forbidden);
-  const { invite: id, secret, target, usesMax } = command;
+  const { invite: id, secret, target, usesMax, accountsOnly = false } = command;
   const expireTimeMs = Math.min(command.expireTimeMs, U48_MAX);
   const makerSlot = live.member.slot;
   if (readInvitations(live.header).some((known) => sameBytes(known.id, id)))
@@ -66,7 +66,7 @@ export function applyCreateInvite(
       ),
     );
   const limits = { usesMax, uses: 0, expireTimeMs, createTimeMs: nowMs };
-  addInvitation(live, { id, secret, target, makerSlot, ...limits });
+  addInvitation(live, { id, secret, target, makerSlot, accountsOnly, ...limits });
   return { conversation, answer: registerResult(context) };
 }
 
@@ -131,6 +131,14 @@ export function applyAcceptInvite(
     return reject(context, forbidden ?? unknownInviteError());
   // Guests do not have accounts, so they do not have encryption keys either.
   if (isGuest && live.header.isSealed) return reject(context, encryptionMismatchError());
+  if (isGuest && invitation.accountsOnly)
+    return reject(
+      context,
+      createRejection(
+        'ROLE_REQUIRED',
+        'this link does not admit guests: sign in, or request a link that allows guests',
+      ),
+    );
   // Anyone can become a member of a channel, so membership alone must not be enough to open it to outsiders.
   live.seekMember(invitation.makerSlot);
   if (isGuest && live.header.isChannel && !canRoleInvite(getActingRole(context), false))

@@ -106,6 +106,7 @@ async function readInvite(
       creator: maker,
       target,
       channel,
+      accountsOnly: found.accountsOnly,
     },
     index,
   };

@@ -87,7 +87,13 @@ export const GROUPS: readonly Case[] = [
       const { conversationId } = await ann.createGroup([bob]);
       const { code, inviteId } = await ann.call(createInvite, { conversationId });
       const seen = await ann.call(getInvite, { code });
-      assert.deepEqual(seen, { name: 'a group', pictureUrl: '', memberCount: 2, encrypted: false });
+      assert.deepEqual(seen, {
+        name: 'a group',
+        pictureUrl: '',
+        memberCount: 2,
+        encrypted: false,
+        accountsOnly: false,
+      });
       const guestRequest = { inviteCode: code, displayName: 'Dora', requestId: randomUUID() };
       const { tokens, user } = await ann.call(AuthService.method.createGuest, guestRequest);
       assert.equal(user?.kind, 'guest');

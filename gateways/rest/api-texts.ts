@@ -331,6 +331,7 @@ Invite.targetUserId: The only user who can accept the invite. If empty, anyone w
 Invite.usesMax: 0 means unlimited.
 Invite.expireTimeMs: 0 if the invite never expires.
 Invite.guestCount: The number of guests who joined through this invite and are still members. They are removed when it is revoked.
+Invite.accountsOnly: True if the invite does not admit guests now, because of its creator's choice or another rule for guests.
 Row: A sequenced record, as originally appended.
 Row.body: Absent if the row is redacted or is a stub on the sending connection.
 Message: The current state of a row after edits and deletes.
@@ -653,10 +654,12 @@ CreateInviteRequest.requestId: A UUID chosen by the caller. Retrying with the sa
 CreateInviteRequest.usesMax: The maximum number of users who can join with this invitation, or 0 for no limit.
 CreateInviteRequest.expireTimeMs: The expiry time, or 0 if the invitation never expires.
 CreateInviteRequest.targetUserId: The only user who may accept the invitation. If empty, anyone with the code may accept it.
+CreateInviteRequest.accountsOnly: If true, the invitation never admits guests. Otherwise, anyone with the code can join without an account, and read what a new member can read. In a channel, that is the whole history.
 ListInvitesResponse.invites: Newest first. Admins see all of the group's invitations, and other members see only their own.
 InvitePreview.name: Empty if the group is encrypted, because the server does not know the name.
 InvitePreview.pictureUrl: Empty if the group has no picture.
 InvitePreview.encrypted: Only users with an account can join an encrypted group.
+InvitePreview.accountsOnly: True if you cannot join as a guest with this invitation.
 PutKeysRequest.accountKey: The account's 32-byte Ed25519 public key.
 PutKeysRequest.packages: Key packages to add. Each is valid for one conversation and is at most 4 KiB. The newest 100 are kept. If \`replace\` is set, they overwrite the existing packages.
 PutKeysRequest.lastPackage: The last-resort package, which is returned as often as needed when no other packages are left. If empty, the existing one is kept.

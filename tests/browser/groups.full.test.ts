@@ -48,10 +48,26 @@ describe('groups in a browser', () => {
       return [flag.getAttribute('style'), figure?.getAttribute('d') ?? null];
     });
 
+  async function createLink(label: string): Promise<string> {
+    await inSheet(ana.page, 'Create link').click();
+    return ana.page.locator('[data-invite]', { hasText: label }).locator('.name').innerText();
+  }
+
+  it('create an invite link that requires an account by default', async () => {
+    await ana.page.getByRole('button', { name: 'Invite by link' }).click();
+    const path = (await createLink('Account required')).replace(/^[^/]+/, '');
+    await ana.page.keyboard.press('Escape');
+    const page = await (await fixture.newDevice()).context.newPage();
+    await page.goto(path);
+    await page.getByText('You need an account to join with this link.').waitFor();
+    assert.equal(await page.getByRole('button', { name: 'Join as a guest' }).count(), 0);
+  });
+
   it('create an invite link that admits a guest to that group only', async () => {
     await ana.page.getByRole('button', { name: 'Invite by link' }).click();
-    await inSheet(ana.page, 'Create link').click();
-    link = (await ana.page.locator('[data-invite] .name').textContent()) ?? '';
+    await ana.page.getByText('read messages and files sent after they join').waitFor();
+    await ana.page.getByRole('switch', { name: 'Allow guests' }).click();
+    link = await createLink('Guests allowed');
     assert.match(link, /\/join\/[\w-]+$/);
     await checkAccessibility(ana.page, 'links');
     await ana.page.keyboard.press('Escape');

@@ -270,7 +270,11 @@ describe('encrypted conversations', () => {
     const id = String(conversationId);
     const { code } = await ana.requestOk(`POST /v1/conversations/${id}/invites`, {});
     const invite = `/v1/invites/${String(code)}`;
-    assert.deepEqual(await dan.requestOk(`GET ${invite}`), { memberCount: 1, encrypted: true });
+    assert.deepEqual(await dan.requestOk(`GET ${invite}`), {
+      memberCount: 1,
+      encrypted: true,
+      accountsOnly: true,
+    });
     assert.equal(await rejection(dan, `POST ${invite}:accept`, {}), '429 KEYS_EXHAUSTED');
     const guest = { inviteCode: code, displayName: 'Gus', requestId: crypto.randomUUID() };
     assert.equal(await rejection(dan, 'POST /v1/auth/guest', guest), '400 ENCRYPTION_MISMATCH');

@@ -227,7 +227,7 @@ export interface Members extends Store<MemberList> {
 
 /** An invitation, ready to display or share. */
 export interface Invitation extends Invite {
-  /** A link that opens the server's web client. It works with or without an account. */
+  /** A link that opens the server's web client. */
   readonly link: string;
 }
 
@@ -240,6 +240,8 @@ export interface Invites {
     readonly usesMax?: number;
     readonly expires?: Date;
     readonly for?: UserId;
+    /** Unless this is true, people can join as guests and read what a new member can read. */
+    readonly accountsOnly?: boolean;
   }): Promise<Invitation>;
   /** Newest first. Owners and admins see all invitations, and other members see only the ones that they created. */
   list(): Promise<readonly Invitation[]>;

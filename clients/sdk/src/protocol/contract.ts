@@ -382,6 +382,8 @@ export interface Invite {
   readonly createTimeMs?: number;
   /** The number of guests who joined through this invitation and are still members. */
   readonly guestCount?: number;
+  /** True if the invitation does not admit guests. */
+  readonly accountsOnly?: boolean;
 }
 
 /** The preview shown on an invitation link's page. */
@@ -391,6 +393,8 @@ export interface InvitePreview {
   readonly memberCount: number;
   /** If the group is encrypted, its name is not visible and only users with an account can join. */
   readonly encrypted?: boolean;
+  /** True if the invitation does not admit guests. */
+  readonly accountsOnly?: boolean;
 }
 
 export interface Member {

@@ -1,6 +1,6 @@
 /** A group's invitations. Nothing is cached, so every call goes to the server. */
 import type { Invitation, Invites } from '../conversation-interface.ts';
-import type { ConversationId, Invite, UserId } from '../protocol/contract.ts';
+import type { ConversationId, Invite } from '../protocol/contract.ts';
 import type { HostPort } from '../host.ts';
 import type { ServerCalls } from '../connection/connection.ts';
 import { newUuid } from '../protocol/uuid.ts';
@@ -19,15 +19,15 @@ export class LiveInvites implements Invites {
     this.#conversationId = conversationId;
   }
 
-  async create(
-    o: { readonly usesMax?: number; readonly expires?: Date; readonly for?: UserId } = {},
-  ): Promise<Invitation> {
+  async create(o: Parameters<Invites['create']>[0] = {}): Promise<Invitation> {
     const invite = await this.#context.callWhenReady<Invite>('Conversations.CreateInvite', {
       conversationId: this.#conversationId,
       requestId: newUuid(this.#context.host),
       usesMax: o.usesMax ?? 0,
       expireTimeMs: o.expires?.getTime() ?? 0,
       targetUserId: o.for ?? '',
+      // Older servers reject the field, so they never create a link that admits guests by mistake.
+      ...(o.accountsOnly && { accountsOnly: true }),
     });
     return this.#toInvitation(invite);
   }

@@ -1,4 +1,4 @@
-/** The group invite page for signed-out users. They can join with an account or as a guest. */
+/** The group invite page for signed-out users. They can join with an account or, if the link allows it, as a guest. */
 import type { InvitePreview, User } from '@parley/sdk';
 import { type SubmitEvent, type ReactNode, useEffect, useId, useState } from 'react';
 import { WorkspaceLabel } from '../art/brand.tsx';
@@ -49,6 +49,8 @@ export function InvitePage(props: InvitePageProps): ReactNode {
     <p className="gate-swap">
       {preview.encrypted === true ? (
         strings.noGuestsHere
+      ) : preview.accountsOnly === true ? (
+        strings.guestLinkRequired
       ) : (
         <button type="button" className="link-button" onClick={() => setGuest(!isGuest)}>
           {isGuest ? strings.joinWithAccount : strings.joinAsGuest}
@@ -101,6 +103,13 @@ export function GroupPreview({ code, preview }: GroupPreviewProps): ReactNode {
   );
 }
 
+function describeGuestError(error: unknown): string {
+  const reason = getReason(error);
+  const minutes = Math.ceil(((error as { retryAfterMs?: number }).retryAfterMs ?? 0) / 60_000);
+  if (reason === 'RATE_LIMITED' && minutes > 1) return strings.tooManyGuests(minutes);
+  return reason === 'ROLE_REQUIRED' ? strings.guestLinkRequired : describeReason(reason);
+}
+
 function GuestForm({ form, code, onJoined }: InvitePageProps): ReactNode {
   const id = useId();
   const [problem, setError] = useState<string | undefined>(undefined);
@@ -110,8 +119,7 @@ function GuestForm({ form, code, onJoined }: InvitePageProps): ReactNode {
     try {
       onJoined(await form.auth.joinAsGuest({ invitation: code, displayName }));
     } catch (error) {
-      const reason = getReason(error);
-      setError(reason === 'ROLE_REQUIRED' ? strings.guestLinkRequired : describeReason(reason));
+      setError(describeGuestError(error));
     }
   };
   return (

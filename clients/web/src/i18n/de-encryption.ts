@@ -46,8 +46,7 @@ export const deEncryption: typeof enEncryption = {
   newMembersRead:
     'Diese Gruppe ist verschlüsselt. Neue Mitglieder sehen daher keine früheren Nachrichten.',
   pictureIsSeen: 'Dein Server-Admin kann das Gruppenbild sehen.',
-  guestLinkRequired:
-    'Gäste brauchen einen Link von einem Kanal-Admin. Bitte um einen, oder melde dich an.',
+  guestLinkRequired: 'Du brauchst ein Konto, um mit diesem Link beizutreten.',
   noGuestsHere: 'Du brauchst ein Konto, um dieser verschlüsselten Gruppe beizutreten.',
 
   askForwardOut: 'An einen unverschlüsselten Chat weiterleiten?',

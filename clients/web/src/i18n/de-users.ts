@@ -64,7 +64,6 @@ export const deUsers: typeof enUsers = {
     `Du wurdest in diese Gruppe eingeladen. Sie hat ${count} ${count === 1 ? 'Mitglied' : 'Mitglieder'}.`,
   invitePeople: 'Personen einladen',
   anyoneCanSignUp: 'Teile diesen Link, damit sich andere registrieren können.',
-  linkCreatesNoAccount: 'Ein Gruppenlink reicht auf diesem Server nicht für die Registrierung.',
   joinWithAccount: 'Mit Konto beitreten',
   joinAsGuest: 'Als Gast beitreten',
   guestNote: 'Als Gast kannst du nur in dieser Gruppe und nur auf diesem Gerät chatten.',
@@ -81,6 +80,18 @@ export const deUsers: typeof enUsers = {
     hundred: '100 Personen',
   },
   linkTimes: { never: 'Unbegrenzt', day: '1 Tag', week: '1 Woche', month: '30 Tage' },
+  allowGuests: 'Gäste zulassen',
+  guestsRead: {
+    all: 'Erlaubt allen mit dem Link, ohne Konto beizutreten, die Mitglieder zu sehen und alle bisherigen und neuen Nachrichten und Dateien zu lesen.',
+    new: 'Erlaubt allen mit dem Link, ohne Konto beizutreten, die Mitglieder zu sehen und Nachrichten und Dateien ab ihrem Beitritt zu lesen.',
+  },
+  linkAllowsGuests: 'Gäste zugelassen',
+  linkAccountsOnly: 'Konto erforderlich',
+  linkNeedsAccount: 'Mit diesem Link können nur Personen mit einem Konto beitreten.',
+  linkNeedsUpgrade:
+    'Links ohne Gastzugang sind verfügbar, sobald dein Admin das Server-Upgrade abgeschlossen hat. Füge Mitglieder bis dahin direkt hinzu.',
+  tooManyGuests: (minutes) =>
+    `Dein Netzwerk hat das stündliche Limit für Registrierungen erreicht. Versuche es in ${minutes} Minuten erneut.`,
   makeLink: 'Link erstellen',
   links: 'Links',
   linkFacts: (uses, usesMax) =>

@@ -44,7 +44,7 @@ export const enEncryption = {
   botInTheWay: (name: string) => `${name} is a bot that can’t read encrypted messages.`,
   newMembersRead: 'This group is encrypted, so new members can’t see earlier messages.',
   pictureIsSeen: 'Your server admin can see the group photo.',
-  guestLinkRequired: 'Guests need a link from a channel admin. Ask for one, or sign in.',
+  guestLinkRequired: 'You need an account to join with this link.',
   noGuestsHere: 'You need an account to join this encrypted group.',
 
   // Sharing content outside an encrypted conversation

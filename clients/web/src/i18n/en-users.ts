@@ -63,7 +63,6 @@ export const enUsers = {
     `You’ve been invited to join a group with ${count} ${count === 1 ? 'member' : 'members'}.`,
   invitePeople: 'Invite people',
   anyoneCanSignUp: 'Share this link so that others can sign up.',
-  linkCreatesNoAccount: 'A group link isn’t enough to sign up on this server.',
   joinWithAccount: 'Join with an account',
   joinAsGuest: 'Join as a guest',
   guestNote: 'As a guest, you can only chat in this group, and only on this device.',
@@ -75,6 +74,18 @@ export const enUsers = {
   linkUntil: 'Expires',
   linkUses: { any: 'No limit', one: '1 person', ten: '10 people', hundred: '100 people' },
   linkTimes: { never: 'Never', day: 'In 1 day', week: 'In 1 week', month: 'In 30 days' },
+  allowGuests: 'Allow guests',
+  guestsRead: {
+    all: 'Lets anyone with the link join without an account, see the members, and read all past and new messages and files.',
+    new: 'Lets anyone with the link join without an account, see the members, and read messages and files sent after they join.',
+  },
+  linkAllowsGuests: 'Guests allowed',
+  linkAccountsOnly: 'Account required',
+  linkNeedsAccount: 'Only people with an account can join with this link.',
+  linkNeedsUpgrade:
+    'Links without guest access are available once your admin finishes the server upgrade. Until then, add members directly.',
+  tooManyGuests: (minutes: number) =>
+    `Your network has reached its hourly sign-up limit. Try again in ${minutes} minutes.`,
   makeLink: 'Create link',
   links: 'Links',
   linkFacts: (uses: number, usesMax: number) =>

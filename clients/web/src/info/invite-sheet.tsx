@@ -1,5 +1,6 @@
 /** Creates, shares and revokes group invite links. */
 import type { Conversation, Invitation } from '@parley/sdk';
+import { useInfo, useMe } from '@parley/sdk/react';
 import { type SubmitEvent, type ReactNode, useCallback, useEffect, useState } from 'react';
 import { useSignupPolicy } from '../account/use-signup-policy.ts';
 import { Icon } from '@parley/react/internal/art/icons.tsx';
@@ -9,6 +10,9 @@ import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import { useCopy } from '@parley/react/internal/status/toasts.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
+import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
+import { canManage } from '@parley/react/internal/info/roles.ts';
+import { SettingSwitch } from '../chat/setting-switch.tsx';
 import { strings } from '../i18n/strings.ts';
 
 interface InviteSheetProps {
@@ -22,9 +26,18 @@ type ExpiryOption = keyof typeof TIMES_MS;
 /** 0 means unlimited. */
 const USES = { any: 0, one: 1, ten: 10, hundred: 100 } as const;
 type UsesOption = keyof typeof USES;
+/** The errors for `accountsOnly` from a node whose upgrade is held, and from an older node. */
+const BEFORE_UPGRADE: ReadonlySet<unknown> = new Set(['FEATURE_DISABLED', 'UNKNOWN_FIELD']);
 
 export function InviteSheet({ conversation, onClose }: InviteSheetProps): ReactNode {
   const copy = useCopy();
+  const info = useInfo(conversation);
+  const me = useMe();
+  const hasFeature = useHasFeature();
+  const canAllowGuests =
+    hasFeature('guests') && !info.encrypted && (!info.channel || canManage(info, me));
+  const [wantsGuests, setWantsGuests] = useState(false);
+  const accountsOnly = !(canAllowGuests && wantsGuests);
   const [links, setLinks] = useState<readonly Invitation[] | undefined>(undefined);
   const [problem, setProblem] = useState<string | undefined>(undefined);
   const act = useCallback(async (run: () => Promise<void>): Promise<void> => {
@@ -43,10 +56,18 @@ export function InviteSheet({ conversation, onClose }: InviteSheetProps): ReactN
     const usesMax = USES[readField(e.currentTarget, 'uses') as UsesOption];
     const lastsMs = TIMES_MS[readField(e.currentTarget, 'time') as ExpiryOption];
     void act(async () => {
-      const made = await conversation.invites.create({
+      const limits = {
         ...(usesMax === 0 ? {} : { usesMax }),
         ...(lastsMs === 0 ? {} : { expires: new Date(Date.now() + lastsMs) }),
-      });
+      };
+      const made = await conversation.invites
+        .create({ ...limits, accountsOnly })
+        .catch((error: unknown) => {
+          if (!accountsOnly || !BEFORE_UPGRADE.has(getReason(error))) throw error;
+          // If another rule keeps guests out, an ordinary link is enough.
+          return canAllowGuests ? undefined : conversation.invites.create(limits);
+        });
+      if (made === undefined) return setProblem(strings.linkNeedsUpgrade);
       setLinks((now = []) => [made, ...now]);
       copy(made.link);
     });
@@ -67,10 +88,18 @@ export function InviteSheet({ conversation, onClose }: InviteSheetProps): ReactN
             choices={strings.linkTimes}
             chosen="week"
           />
+          {canAllowGuests && (
+            <SettingSwitch
+              label={strings.allowGuests}
+              note={strings.guestsRead[info.settings.history === 'all' ? 'all' : 'new']}
+              isOn={wantsGuests}
+              onChange={setWantsGuests}
+            />
+          )}
           <button type="submit" className="button primary" data-focus>
             {strings.makeLink}
           </button>
-          <SignupNote />
+          {accountsOnly && <SignupNote />}
         </form>
         {problem !== undefined && (
           <p className="error" role="alert">
@@ -95,12 +124,10 @@ export function InviteSheet({ conversation, onClose }: InviteSheetProps): ReactN
 function SignupNote(): ReactNode {
   const mode = useSignupPolicy()?.mode ?? 'open';
   return (
-    mode !== 'open' && (
-      <p className="note">
-        {strings.linkCreatesNoAccount}{' '}
-        {mode === 'invite' ? strings.invitedOnly : strings.adminCreatesAccounts}
-      </p>
-    )
+    <p className="note">
+      {strings.linkNeedsAccount}{' '}
+      {mode !== 'open' && (mode === 'invite' ? strings.invitedOnly : strings.adminCreatesAccounts)}
+    </p>
   );
 }
 
@@ -150,6 +177,13 @@ function InviteItem({ link, onRevoke }: { link: Invitation; onRevoke: () => void
     <li className="person" data-invite={link.inviteId}>
       <span className="stack">
         <span className="name clip">{link.link.replace(/^https?:\/\//, '')}</span>
+        <span className="under">
+          {link.accountsOnly ? (
+            strings.linkAccountsOnly
+          ) : (
+            <strong>{strings.linkAllowsGuests}</strong>
+          )}
+        </span>
         <span className="under">{facts.join(' · ')}</span>
       </span>
       <button type="button" className="button small" onClick={() => copy(link.link)}>

@@ -984,7 +984,7 @@ export const AuthService: GenService<{
    * ```
    *
    * Errors: `INVITE_UNKNOWN`, `INVITE_EXPIRED`, `CONVERSATION_CLOSED`, `GROUP_FULL`, `NOT_A_MEMBER` (the guest was
-   * removed).
+   * removed), `ROLE_REQUIRED` (the invitation does not admit guests), `RATE_LIMITED`.
    *
    * @generated from rpc parley.client.v1.AuthService.CreateGuest
    */

@@ -1,0 +1,54 @@
+/** Reports whether invitations admit guests, so that clients can label them. The conversation's log enforces the rules. */
+import { NO_ID } from '../../core/command.ts';
+import type { Plain } from '../../proto/codec.ts';
+import type { Conversation, Invite } from '../../proto/gen/parley/v1/types_pb.ts';
+import type { Address } from '../common/address.ts';
+import { ANONYMOUS, type Caller } from '../common/caller.ts';
+import type { GatewayContext } from '../common/contract.ts';
+import { query, type Routine } from '../common/routine.ts';
+import { readAsMember } from './delegated-access.ts';
+import { findOwnView, isManager, managesAsServerAdmin } from './server-admins.ts';
+
+type Link = Pick<
+  Plain<Invite>,
+  'accountsOnly' | 'conversationId' | 'creatorUserId' | 'targetUserId'
+>;
+type Group = Pick<Plain<Conversation>, 'channel' | 'encryption'>;
+
+/** `managers` caches each creator's result for the links of one channel. */
+export function* isAccountsOnly(
+  { accountsOnly, conversationId, creatorUserId, targetUserId }: Link,
+  group: Group | undefined,
+  { features }: GatewayContext,
+  managers: Map<string, boolean> = new Map(),
+): Routine<boolean> {
+  if (accountsOnly || targetUserId !== '' || group?.encryption === 'mls') return true;
+  if (!features.includes('guests')) return true;
+  if (group?.channel !== true) return false;
+  if (!managers.has(creatorUserId)) {
+    const view = yield* readAsMember(creatorUserId, conversationId, ANONYMOUS);
+    const hasRole = view !== undefined && isManager(view);
+    managers.set(creatorUserId, hasRole || (yield* managesAsServerAdmin(view, creatorUserId)));
+  }
+  return managers.get(creatorUserId) !== true;
+}
+
+export function* listInvites(
+  { conversation: key, conversationId }: Address,
+  caller: Caller,
+  context: GatewayContext,
+): Routine<{ readonly invites: readonly Plain<Invite>[] }> {
+  const view = yield* findOwnView(key, caller);
+  const seesAll = yield* managesAsServerAdmin(view, caller.userId);
+  const stored = yield* query({
+    method: 'Conversations.ListInvites',
+    key,
+    caller: seesAll ? { ...caller, user: NO_ID, device: NO_ID } : caller,
+    request: { conversationId },
+  });
+  const managers = new Map<string, boolean>();
+  const invites = [];
+  for (const link of stored.invites)
+    invites.push({ ...link, accountsOnly: yield* isAccountsOnly(link, view, context, managers) });
+  return { invites };
+}
