@@ -16,13 +16,14 @@ export interface Release {
 export const EARLIER_RELEASES: readonly Release[] = [
   { name: '0.1.0', commit: 'd9f5a09', reportedVersion: '0.1.0', featureLevel: 1 },
   { name: '0.2.0', commit: 'aff3c3ec', reportedVersion: '0.2.0', featureLevel: 7 },
+  { name: '0.3.0', commit: 'e89b1c86', reportedVersion: '0.2.0', featureLevel: 8 },
 ];
 
 export const LATEST_RELEASE: Release = {
-  name: '0.3.0',
-  commit: 'e89b1c86',
-  reportedVersion: '0.2.0',
-  featureLevel: 8,
+  name: '0.4.0',
+  commit: '7215239b',
+  reportedVersion: '0.4.0',
+  featureLevel: 9,
 };
 
 export const RELEASES: readonly Release[] = [...EARLIER_RELEASES, LATEST_RELEASE];

@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { build, type Rolldown } from 'vite';
 import { ApplicationsFixture, type TestApplication } from '../system/applications/fixture.ts';
 
-const ENTRY = join(import.meta.dirname, 'host-page.js');
 const PAGE = `<!doctype html><html lang="en"><title>Shop</title><meta name="viewport" content="width=device-width">
 <body style="margin:0"><main id="root"></main><script type="module" src="/host-page.js"></script>`;
 
@@ -33,7 +32,7 @@ export class HostSite {
     this.deadUrl = await this.#listen(createServer().on('connection', (each) => each.destroy()));
     [this.parley] = await Promise.all([
       ApplicationsFixture.start({ PARLEY_ALLOWED_ORIGINS: this.url, ...env }),
-      this.#bundle(script),
+      this.deploy(script),
     ]);
     this.shop = await this.parley.createApplication('shop');
   }
@@ -68,8 +67,12 @@ export class HostSite {
     } else response.setHeader('content-type', 'text/html').end(PAGE);
   }
 
-  /** Uses React's development build, because only that build runs strict mode's checks. */
-  async #bundle(script: string): Promise<void> {
+  /**
+   * Replaces the page's module, whose imports are resolved from `folder`. Uses React's development build, because only
+   * that build runs strict mode's checks.
+   */
+  async deploy(script: string, folder: string = import.meta.dirname): Promise<void> {
+    const entry = join(folder, 'host-page.js');
     const { output } = (await build({
       configFile: false,
       publicDir: false,
@@ -78,14 +81,14 @@ export class HostSite {
       plugins: [
         {
           name: 'host-page',
-          resolveId: (id) => (id === ENTRY ? id : undefined),
-          load: (id) => (id === ENTRY ? script : undefined),
+          resolveId: (id) => (id === entry ? id : undefined),
+          load: (id) => (id === entry ? script : undefined),
         },
       ],
       build: {
         write: false,
         minify: false,
-        rolldownOptions: { input: ENTRY, output: { entryFileNames: 'host-page.js' } },
+        rolldownOptions: { input: entry, output: { entryFileNames: 'host-page.js' } },
       },
     })) as Rolldown.RolldownOutput;
     for (const file of output)

@@ -1,29 +1,65 @@
-/** Installs a packed SDK in a temporary application. Its dependencies are linked from this clone, so no registry is needed. */
+/** Installs packed libraries in a temporary application. Their dependencies are linked from this clone, so no registry is needed. */
 import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { RELEASES, type Release } from '../../tools/releases.ts';
 
 const PACKAGES = fileURLToPath(new URL('../../node_modules', import.meta.url));
 
-export function getReleasedTarball(commit: string): string {
-  return fileURLToPath(new URL(`sdk-${commit}.tgz`, import.meta.url));
+/** The React components and the server libraries were first released in 0.4.0. */
+export const RELEASES_WITH_LIBRARIES: readonly Release[] = RELEASES.slice(
+  RELEASES.findIndex(({ name }) => name === '0.4.0'),
+);
+
+export function getReleasedTarball(
+  commit: string,
+  library: 'sdk' | 'react' | 'server-node' = 'sdk',
+): string {
+  return fileURLToPath(new URL(`${library}-${commit}.tgz`, import.meta.url));
+}
+
+export function getReleasedWheel({ commit, reportedVersion }: Release): string {
+  const path = `${commit}/parley_server-${reportedVersion}-py3-none-any.whl`;
+  return fileURLToPath(new URL(path, import.meta.url));
 }
 
 /** Returns the application's folder, which is created inside `parent`. */
 export async function installSdk(tarball: string, parent: string): Promise<string> {
   const app = mkdtempSync(join(parent, 'app-'));
-  const sdk = join(app, 'node_modules/@parley/sdk');
-  mkdirSync(sdk, { recursive: true });
-  await promisify(execFile)('tar', ['-xzf', tarball, '-C', sdk, '--strip-components=1']);
-  const manifest = readFileSync(join(sdk, 'package.json'), 'utf8');
+  await installPackage(app, { name: '@parley/sdk', tarball });
+  writeFileSync(join(app, 'package.json'), '{"type":"module","private":true}');
+  return app;
+}
+
+/** Like `installSdk`, but also installs the release's components and React. */
+export async function installReleasedComponents(commit: string, parent: string): Promise<string> {
+  const app = await installSdk(getReleasedTarball(commit), parent);
+  await installPackage(app, {
+    name: '@parley/react',
+    tarball: getReleasedTarball(commit, 'react'),
+  });
+  linkPackages(app, ['react', 'react-dom']);
+  return app;
+}
+
+async function installPackage(
+  app: string,
+  { name, tarball }: { name: string; tarball: string },
+): Promise<void> {
+  const folder = join(app, 'node_modules', name);
+  mkdirSync(folder, { recursive: true });
+  await promisify(execFile)('tar', ['-xzf', tarball, '-C', folder, '--strip-components=1']);
+  const manifest = readFileSync(join(folder, 'package.json'), 'utf8');
   const { dependencies = {} } = JSON.parse(manifest) as { dependencies?: object };
-  for (const name of Object.keys(dependencies)) {
+  linkPackages(app, Object.keys(dependencies));
+}
+
+function linkPackages(app: string, names: readonly string[]): void {
+  for (const name of names) {
     const path = join(app, 'node_modules', name);
     mkdirSync(dirname(path), { recursive: true });
     symlinkSync(join(PACKAGES, name), path);
   }
-  writeFileSync(join(app, 'package.json'), '{"type":"module","private":true}');
-  return app;
 }

@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, it } from 'mocha';
 import { RELEASES } from '../../tools/releases.ts';
 import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
+import { RELEASES_WITH_LIBRARIES } from './packed-sdk.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 /** The server and the Debian package read their version from this file. */
@@ -15,11 +16,12 @@ const { version: VERSION } = JSON.parse(readText('package.json')) as { version: 
 const COPIES: readonly (readonly [glob: string, pattern: RegExp])[] = [
   ['clients/*/{package,app}.json', /"version": "(.+?)"/g],
   ['{.,clients/*}/package-lock.json', /"name": "@?parley[^"]*",\s+"version": "(.+?)"/g],
-  ['{.,clients/*}/package{,-lock}.json', /"@parley\/sdk": "(\d.*?)"/g],
+  ['{.,clients/*}/package{,-lock}.json', /"@parley\/\w+": "(\d.*?)"/g],
+  ['clients/server-python/pyproject.toml', /^version = "(.+?)"/gm],
   ['deploy/helm/parley/Chart.yaml', /^(?:version|appVersion): (.+)/gm],
   [
     '{README.md,docs/**/*.md,clients/*/README.md,deploy/*.service}',
-    /\bparley(?:-sdk)?[-_:](\d+\.\d+\.\d+)/g,
+    /\bparley(?:-sdk|-react|[-_]server)?[-_:](\d+\.\d+\.\d+)/g,
   ],
 ];
 
@@ -50,13 +52,19 @@ describe('the version', () => {
 });
 
 describe('the table of releases', () => {
-  it('matches the stored data and the packed SDKs', () => {
+  it('matches the stored data and the packed libraries', () => {
     const expected = RELEASES.flatMap(({ commit }) => [
       `${commit}/killed.tar.br`,
       `${commit}/stopped.tar.br`,
       `sdk-${commit}.tgz`,
     ]);
-    const found = globSync(['*/*.tar.br', '*.tgz'], { cwd: join(ROOT, 'tests/compat') });
+    for (const { commit, reportedVersion } of RELEASES_WITH_LIBRARIES)
+      expected.push(
+        `react-${commit}.tgz`,
+        `server-node-${commit}.tgz`,
+        `${commit}/parley_server-${reportedVersion}-py3-none-any.whl`,
+      );
+    const found = globSync(['*/*.{tar.br,whl}', '*.tgz'], { cwd: join(ROOT, 'tests/compat') });
     assert.deepEqual(found.toSorted(), expected.toSorted());
   });
 

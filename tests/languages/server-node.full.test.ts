@@ -6,6 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
+import type { Release } from '../../tools/releases.ts';
+import { RELEASES_WITH_LIBRARIES, getReleasedTarball } from '../compat/packed-sdk.ts';
 import { ROOT } from '../manual/blocks.ts';
 import { describeServerLibrary } from './server-libraries/library-contract.ts';
 
@@ -25,16 +27,19 @@ await parley.upsertUser({ userId: 'ana' });
 (await parley.getUser({ user: 'ana' })).$typeName;
 `;
 
-describe('the packed Node server library', () => {
+describe('the packed Node server library', () => testLibrary());
+for (const release of RELEASES_WITH_LIBRARIES)
+  describe(`the Node server library of ${release.name}`, () => testLibrary(release));
+
+function testLibrary(release?: Release): void {
   const cwd = mkdtempSync(join(tmpdir(), 'parley-server-node-'));
 
   before(async () => {
-    const pack = ['pack', '-w', 'clients/server-node', '--json', '--pack-destination', cwd];
-    const [packed] = JSON.parse((await run('npm', pack, { cwd: ROOT })).stdout) as {
-      filename: string;
-    }[];
+    const tarball = release
+      ? getReleasedTarball(release.commit, 'server-node')
+      : await packLibrary(cwd);
     writeFileSync(join(cwd, 'package.json'), '{"type":"module","private":true}');
-    await run('npm', ['install', '--prefer-offline', '--no-audit', `./${packed?.filename}`], {
+    await run('npm', ['install', '--prefer-offline', '--no-audit', tarball], {
       cwd,
     });
     cpSync(new URL('server-libraries/driver.mjs', import.meta.url), join(cwd, 'driver.mjs'));
@@ -51,6 +56,7 @@ describe('the packed Node server library', () => {
 
   describeServerLibrary({
     language: 'js',
+    isReleased: release !== undefined,
     driver: [process.execPath, join(cwd, 'driver.mjs')],
     async runBackend(code, device, env) {
       mkdirSync(join(cwd, 'chat-token'), { recursive: true });
@@ -66,4 +72,12 @@ describe('the packed Node server library', () => {
       return (await run(process.execPath, args, { cwd, env })).stdout;
     },
   });
-});
+}
+
+async function packLibrary(cwd: string): Promise<string> {
+  const pack = ['pack', '-w', 'clients/server-node', '--json', '--pack-destination', cwd];
+  const [packed] = JSON.parse((await run('npm', pack, { cwd: ROOT })).stdout) as {
+    filename: string;
+  }[];
+  return `./${packed?.filename}`;
+}

@@ -8,6 +8,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
+import type { Release } from '../../tools/releases.ts';
+import { RELEASES_WITH_LIBRARIES, getReleasedWheel } from '../compat/packed-sdk.ts';
 import { ROOT } from '../manual/blocks.ts';
 import { describeServerLibrary } from './server-libraries/library-contract.ts';
 import { ScriptedProxy } from './server-libraries/scripted-proxy.ts';
@@ -28,13 +30,18 @@ os.wait()
 client.get_application()
 `;
 
-describe('the Python server library’s wheel', () => {
+describe('the Python server library’s wheel', () => testLibrary());
+for (const release of RELEASES_WITH_LIBRARIES)
+  describe(`the Python server library of ${release.name}`, () => testLibrary(release));
+
+function testLibrary(release?: Release): void {
   const cwd = mkdtempSync(join(tmpdir(), 'parley-server-python-'));
   const python = join(cwd, 'venv/bin/python');
 
   before(async () => {
     await run('python3', ['-m', 'venv', 'venv'], { cwd });
-    await run(python, ['-m', 'pip', 'wheel', '--no-deps', join(ROOT, 'clients/server-python')], {
+    const source = release ? getReleasedWheel(release) : join(ROOT, 'clients/server-python');
+    await run(python, ['-m', 'pip', 'wheel', '--no-deps', source], {
       cwd,
     });
     await run(python, ['-m', 'pip', 'install', ...globSync('*.whl', { cwd }), 'flask==3.1.2'], {
@@ -60,6 +67,7 @@ describe('the Python server library’s wheel', () => {
 
   describeServerLibrary({
     language: 'python',
+    isReleased: release !== undefined,
     driver: [python, join(ROOT, 'tests/languages/server-libraries/driver.py')],
     async runBackend(code, device, env) {
       writeFileSync(join(cwd, 'backend.py'), code);
@@ -69,4 +77,4 @@ print(backend.app.test_client().post("/chat-token", json={"device": sys.argv[1]}
       return (await run(python, ['-c', program, device], { cwd, env })).stdout;
     },
   });
-});
+}

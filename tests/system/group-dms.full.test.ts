@@ -10,7 +10,6 @@ import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
-import { LATEST_RELEASE } from '../../tools/releases.ts';
 import {
   exchangeMessages,
   loadCurrentSdk,
@@ -199,7 +198,8 @@ describe('group DMs', () => {
     const { url, root } = fixture.server;
     const [current, released] = await Promise.all([
       loadCurrentSdk(),
-      loadReleasedSdk(LATEST_RELEASE.commit, root),
+      // Version 0.3.0 has no group DMs.
+      loadReleasedSdk('e89b1c86', root),
     ]);
     const [ann, bob, cid] = await Promise.all([
       new SdkDevice(current, url).signUp('ann6'),

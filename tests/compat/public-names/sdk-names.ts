@@ -1,7 +1,12 @@
 /** The exports of every entry point of the SDK, and the members of its exported types. */
 import { readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
-import { SymbolFlags, type Project, type Type } from 'typescript/unstable/sync';
+import {
+  SymbolFlags,
+  type Project,
+  type Symbol as TypeSymbol,
+  type Type,
+} from 'typescript/unstable/sync';
 import { ROOT } from './source-files.ts';
 import { PropertyPaths } from './type-checker.ts';
 
@@ -19,6 +24,25 @@ export function listSdkEntryPoints(): EntryPoints {
       entries.set(`@parley/sdk${subpath.slice(1)}`, join(folder, `src/${module}.ts`));
   }
   return entries;
+}
+
+/** The libraries with one entry point. Node cannot import JSX, so only the type checker reads them. */
+export const LIBRARY_ENTRY_POINTS: EntryPoints = new Map([
+  ['@parley/react', join(ROOT, 'clients/react/src/index.ts')],
+  ['@parley/server', join(ROOT, 'clients/server-node/src/index.ts')],
+]);
+
+/** Lists the libraries' exports, and the direct members of their exported types, such as a component's props. */
+export function listLibraryNames(project: Project): string[] {
+  const paths = new PropertyPaths(project.checker, () => true);
+  return [...LIBRARY_ENTRY_POINTS].flatMap(([specifier, file]) =>
+    [
+      ...getExports(file, project).map(({ name }) => name),
+      ...getExportedTypes(file, project).flatMap(({ name, type }) =>
+        paths.list(type).map((path) => `${name}${path}`),
+      ),
+    ].map((name) => `${specifier} ${name}`),
+  );
 }
 
 export async function listSdkValues(entries: EntryPoints): Promise<string[]> {
@@ -44,14 +68,16 @@ export function listSdkTypes(
   };
 }
 
-function getExportedTypes(
-  file: string,
-  { checker, program }: Project,
-): { name: string; type: Type }[] {
+function getExports(file: string, { checker, program }: Project): readonly TypeSymbol[] {
   const source = program.getSourceFile(file);
   const module = source && checker.getSymbolAtLocation(source);
   if (module === undefined) throw new TypeError(`${file} is not a TypeScript module`);
-  return checker.getExportsOfModule(module).flatMap((symbol) => {
+  return checker.getExportsOfModule(module);
+}
+
+function getExportedTypes(file: string, project: Project): { name: string; type: Type }[] {
+  const { checker } = project;
+  return getExports(file, project).flatMap((symbol) => {
     const target = symbol.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
     if ((target.flags & SymbolFlags.Type) === 0) return [];
     return [{ name: symbol.name, type: checker.getDeclaredTypeOfSymbol(target) }];

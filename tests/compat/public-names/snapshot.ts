@@ -3,7 +3,13 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { REASONS } from '../../../core/reasons.ts';
 import { createConfigCommand } from '../../../server/config/config.ts';
 import { listFlags, listJsonKeys, loadCommands } from './cli-names.ts';
-import { listSdkEntryPoints, listSdkTypes, listSdkValues } from './sdk-names.ts';
+import {
+  LIBRARY_ENTRY_POINTS,
+  listLibraryNames,
+  listSdkEntryPoints,
+  listSdkTypes,
+  listSdkValues,
+} from './sdk-names.ts';
 import {
   listClusterFlags,
   listGrpcMethods,
@@ -20,6 +26,7 @@ export const KINDS = [
   'cli-json-key',
   'error-reason',
   'grpc-method',
+  'library',
   'metric',
   'route',
   'sdk-member',
@@ -38,10 +45,12 @@ export async function collectNames(): Promise<ReadonlySet<string>> {
   const entries = listSdkEntryPoints();
   const files = new Set([
     ...entries.values(),
+    ...LIBRARY_ENTRY_POINTS.values(),
     ...commands.flatMap(({ action }) => action?.file ?? []),
   ]);
-  const { types, members, keys } = withProject([...files], (project) => ({
+  const { types, members, library, keys } = withProject([...files], (project) => ({
     ...listSdkTypes(entries, project),
+    library: listLibraryNames(project),
     keys: commands.flatMap((command) => listJsonKeys(command, project)),
   }));
   const start = { name: 'parley start', flags: listFlags(createConfigCommand('start')) };
@@ -54,6 +63,7 @@ export async function collectNames(): Promise<ReadonlySet<string>> {
     'cli-json-key': keys,
     'error-reason': Object.keys(REASONS),
     'grpc-method': await listGrpcMethods(),
+    library,
     metric: listMetrics(sources),
     route: listRoutes(sources),
     'sdk-member': members,

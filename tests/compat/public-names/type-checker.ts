@@ -11,7 +11,7 @@ const DEPTH_MAX = 6;
 export function withProject<T>(files: readonly string[], use: (project: Project) => T): T {
   const folder = mkdtempSync(join(tmpdir(), 'parley-public-names-'));
   const config = join(folder, 'tsconfig.json');
-  const compilerOptions = { composite: false, lib: ['esnext', 'dom'], types: [] };
+  const compilerOptions = { composite: false, jsx: 'react-jsx', lib: ['esnext', 'dom'], types: [] };
   const base = join(ROOT, 'tsconfig.base.json');
   writeFileSync(config, JSON.stringify({ extends: base, compilerOptions, files }));
   const api = new API({ cwd: ROOT });

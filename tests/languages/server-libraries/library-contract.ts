@@ -27,6 +27,8 @@ import { ScriptedProxy } from './scripted-proxy.ts';
 interface Library {
   readonly language: 'js' | 'python';
   readonly driver: readonly string[];
+  /** A released library lacks the methods that were added later. */
+  readonly isReleased: boolean;
   /** Runs the guide's backend for the user `dora`, and returns the body of its token endpoint's response. */
   readonly runBackend: (code: string, device: string, env: NodeJS.ProcessEnv) => Promise<string>;
 }
@@ -91,15 +93,16 @@ export function describeServerLibrary(library: Library): void {
       await server.remove();
     });
 
-    it('has every method of the server-side API', async () => {
-      const names = await start('listMethods', {}).result<string[]>();
-      assert.deepEqual(
-        ServerService.methods
-          .map(({ localName }) => localName)
-          .filter((name) => !names.includes(name)),
-        [],
-      );
-    });
+    if (!library.isReleased)
+      it('has every method of the server-side API', async () => {
+        const names = await start('listMethods', {}).result<string[]>();
+        assert.deepEqual(
+          ServerService.methods
+            .map(({ localName }) => localName)
+            .filter((name) => !names.includes(name)),
+          [],
+        );
+      });
 
     it('runs the guide’s backend, whose response signs the SDK in', async () => {
       const guide = readFileSync(join(ROOT, 'docs/build/server-libraries.md'), 'utf8');
