@@ -1,4 +1,5 @@
 /** The live protocol's limits, and the token bucket that rate-limits a connection's frames. */
+import type { SpamSettings } from '../spam/spam-limits.ts';
 
 export const FRAME_BYTES_MAX: number = 256 * 1024;
 export const CONTENT_BYTES_MAX: number = 64 * 1024;
@@ -123,7 +124,7 @@ export const FLOW_INTERVAL_MS = 1000;
 export const RECONNECT = { baseMs: 500, maxMs: 30_000 } as const;
 
 /** The configurable limits. The server's configuration has a section with the same structure. */
-export interface ConnectionLimits {
+export interface ConnectionLimits extends SpamSettings {
   readonly helloTimeoutMs: number;
   readonly pingIntervalMs: number;
   readonly pingTimeoutMs: number;

@@ -13,6 +13,7 @@ import type { RequestOf, ResponseOf } from '../methods/method-names.ts';
 import type { IdentityMethod } from '../methods/method-table.ts';
 import type { Content, VisiblePresence } from './contract.ts';
 import type { ChannelOperations } from '../conversations/channel-operations.ts';
+import type { Outreach, Standing } from '../spam/spam-limits.ts';
 
 /** How much of a response is decoded: all of it, only the outermost message, or nothing. */
 export type DecodeMode = 'whole' | 'opened' | 'bytes';
@@ -73,6 +74,8 @@ export type RoutineRequest =
       readonly args: readonly unknown[];
     }
   | { readonly ask: 'channels'; readonly call: keyof ChannelOperations; readonly argument: unknown }
+  /** Calls the SpamLedger. */
+  | { readonly ask: 'outreach'; readonly userId: string; readonly outreach: Outreach }
   /** Returns the subset of `users` who list the caller as a friend. */
   | { readonly ask: 'friends'; readonly users: readonly Uint8Array[]; readonly caller: Caller }
   | { readonly ask: 'button-press'; readonly press: SystemButtonPress }
@@ -168,6 +171,7 @@ interface Results {
   search: Candidates;
   'mls-forms': readonly MlsForm[];
   judge: Verdict;
+  outreach: Standing;
   report: Fields<ResponseOf<'Reports.Create'>>;
 }
 

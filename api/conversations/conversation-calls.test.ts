@@ -8,6 +8,9 @@ import { ID } from '../../gateways/testing/one-conversation.ts';
 import { createCaller, ScriptedProtocol } from '../../gateways/testing/scripted-protocol.ts';
 import { createGroup } from './conversation-calls.ts';
 import { MEMBERS_UNCHECKED_MAX } from '../common/limits.ts';
+import { getInitialPolicy } from '../../core/permissions.ts';
+import { DEFAULT_LIMITS } from '../../gateways/testing/default-limits.ts';
+import { PolicyCache } from '../policy/policy-cache.ts';
 
 function createUserIds(count: number): string[] {
   return Array.from({ length: count }, () => encodeId('usr', newRawId(30)));
@@ -128,6 +131,9 @@ describe('an encrypted group', () => {
     const unset = { settings: undefined, channel: false, topic: '', messageTimerMs: 0 };
     const call = createGroup({ ...request, ...unset }, createCaller(), {
       features: [],
+      limits: DEFAULT_LIMITS,
+      getPolicy: getInitialPolicy,
+      policyCache: new PolicyCache(),
     });
     assert.throws(() => call.next(), { reason: 'FEATURE_DISABLED' });
   });

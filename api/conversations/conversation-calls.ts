@@ -63,6 +63,8 @@ import type { GatewayContext } from '../common/contract.ts';
 import { checkText, normalizeName } from '../common/text-rules.ts';
 import type { Handlers, Reply } from '../common/handler.ts';
 import { isForeign } from '../policy/confinement.ts';
+import { requireChannelCreator } from '../spam/channel-restrictions.ts';
+import { countDirect, countGroup, countMembers, type SpamContext } from '../spam/outreach.ts';
 
 export const CONVERSATION_HANDLERS: Handlers<
   | 'Conversations.Create'
@@ -85,7 +87,7 @@ export const CONVERSATION_HANDLERS: Handlers<
 export function* createGroup(
   request: Plain<requests.CreateConversationRequest>,
   caller: Caller,
-  context: Pick<GatewayContext, 'features'>,
+  context: Pick<GatewayContext, 'features'> & SpamContext,
 ): Routine<Reply<'Conversations.Create'>> {
   const requestId = decodeUuid(request.requestId);
   if (requestId === undefined || isZero(requestId))
@@ -101,6 +103,7 @@ export function* createGroup(
   if (properties !== undefined) yield* requireFeatureLevel(key, caller, LEVEL.hardening);
   if (request.channel) yield* requireDirectoryAccess(caller);
   else yield* requireCapacity(key, members, caller, { creates: true, ifVersion: 0 });
+  if (request.channel) yield* requireChannelCreator(key, caller, context);
   yield* requireUsersExist(members, caller);
   yield* requireNotBlocked(caller, members);
   if (isSealed) {
@@ -120,8 +123,10 @@ export function* createGroup(
       isSealed,
       ...(properties && { properties }),
     });
+  const count = (): Routine<void> => countGroup(key, members, caller, context);
+  if (!request.channel) yield* count();
   const commit = yield* request.channel
-    ? commitWithName(encodeId('cnv', key), name, encode)
+    ? commitWithName(encodeId('cnv', key), name, encode, count)
     : runCommand(encode());
   const response = yield* getConversation(key, caller);
   return { response, replayed: commit.replayed };
@@ -165,6 +170,8 @@ function* updateConversation(
   if (properties !== undefined) yield* requireFeatureLevel(conversation, caller, LEVEL.hardening);
   const mayCreate = peer !== undefined && fields.has('messageTimerMs');
   if (mayCreate) yield* requireUsersExist([peer], caller);
+  if (mayCreate) yield* countDirect({ conversation, peer }, caller, context);
+  if (properties?.channel === true) yield* requireChannelCreator(conversation, caller, context);
   const commit = yield* commitUpdate(
     {
       kind: COMMAND_KIND.updateConversation,
@@ -202,9 +209,11 @@ function* closeConversation(
   return { response: yield* getConversation(conversation, caller), replayed: commit.replayed };
 }
 
+/** Without `context`, the users do not count toward the spam limits. */
 export function* addMembers(
   request: Plain<requests.AddMembersRequest>,
   caller: Caller,
+  context?: SpamContext,
 ): Routine<Reply<'Conversations.AddMembers'>> {
   const address = parseAddress(request.conversationId, caller.user, 'conversationId');
   const users = parseUsers(request.userIds, 'userIds');
@@ -217,6 +226,7 @@ export function* addMembers(
   const conversation = yield* readConversation(address.conversation, caller);
   const isOverride = yield* authorizeChannelAdd(conversation, { users, role }, caller);
   if (conversation.encryption === 'mls') yield* requireKeys(users, caller);
+  if (context !== undefined) yield* countMembers(address.conversation, users, caller, context);
   const commit = yield* runCommand(
     markServerAdmin(
       encodeCommand({

@@ -26,6 +26,7 @@ import {
   requireUsersExist,
   unknownUserError,
 } from './conversation-calls.ts';
+import { countGroup, type SpamContext } from '../spam/outreach.ts';
 
 export const GROUP_DM_HANDLERS: Handlers<'Conversations.OpenGroupDm'> = {
   'Conversations.OpenGroupDm': openGroupDm,
@@ -33,7 +34,11 @@ export const GROUP_DM_HANDLERS: Handlers<'Conversations.OpenGroupDm'> = {
 
 type OpenReply = Reply<'Conversations.OpenGroupDm'>;
 
-function* openGroupDm(request: Plain<OpenGroupDmRequest>, caller: Caller): Routine<OpenReply> {
+function* openGroupDm(
+  request: Plain<OpenGroupDmRequest>,
+  caller: Caller,
+  context: SpamContext,
+): Routine<OpenReply> {
   const others = parseUsers(request.userIds, 'userIds').filter(
     (user) => !sameBytes(user, caller.user),
   );
@@ -48,13 +53,22 @@ function* openGroupDm(request: Plain<OpenGroupDmRequest>, caller: Caller): Routi
   yield* requireUsersExist(others, caller);
   const name = yield* joinNames(users, caller);
   const [blocked] = yield* perform({ ask: 'blocked', users: others, caller });
+  let limited: ParleyError | undefined;
+  try {
+    if (blocked === undefined) yield* countGroup(key, others, caller, context);
+  } catch (error) {
+    if (!hasReason(error, 'MESSAGE_REFUSED')) throw error;
+    // As with a block, the log still opens a group DM that was imported under another ID.
+    limited = error;
+  }
   const command: OpenGroupDmCommand = {
     ...{ kind: COMMAND_KIND.openGroupDm, timeMs: 0, key, caller: caller.user, users, name },
-    ...{ isBlocked: blocked !== undefined, hasKeys: false, alias: EMPTY },
+    ...{ isBlocked: (blocked ?? limited) !== undefined, hasKeys: false, alias: EMPTY },
   };
   try {
     return yield* openOrFollowAlias(command, caller);
   } catch (error) {
+    if (limited !== undefined && hasReason(error, 'BLOCKED')) throw limited;
     if (blocked === undefined || !hasReason(error, 'BLOCKED')) throw error;
     throw new ParleyError('BLOCKED', error.message, { userId: encodeId('usr', blocked) });
   }

@@ -9,6 +9,8 @@ import type { Reply } from '../common/handler.ts';
 import { perform, type Routine } from '../common/routine.ts';
 import { readConversation } from '../encryption/encryption-rules.ts';
 import { getGrants, isConfined, isForeign, type PolicyContext } from './confinement.ts';
+import { listRestrictions } from '../spam/channel-restrictions.ts';
+import type { SpamContext } from '../spam/outreach.ts';
 
 /**
  * `target` is a conversation or its type. Without it, a grant for any type is enough. The error reuses a final reason,
@@ -38,9 +40,9 @@ export function* requirePermission(
 /** Returns the grants that match the caller's role. The names of other roles are not revealed. */
 export function* listGrants(
   caller: Caller,
-  context: PolicyContext,
+  context: SpamContext,
 ): Routine<Reply<'Users.GetPermissions'>['response']> {
-  if (!isConfined(caller, context)) return {};
+  if (!isConfined(caller, context)) return yield* listRestrictions(caller, context);
   const all = getGrants(caller, context);
   const own = all.every(({ role }) => role === ANY) ? ANY : yield* readRole(caller);
   const grants = all

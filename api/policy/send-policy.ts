@@ -1,4 +1,4 @@
-/** Applies an application's policy to the sends that create a DM or contain files. */
+/** Applies an application's policy to the sends that create a DM or contain files, and then the spam limits. */
 import { ParleyError } from '../../core/errors.ts';
 import type { Caller } from '../common/caller.ts';
 import type { GatewayContext } from '../common/contract.ts';
@@ -8,8 +8,10 @@ import type { PreparedSend } from '../messages/send.ts';
 import type { PolicyContext } from './confinement.ts';
 import { canReachPeer, isExistingDirect, isRestrictedPeer } from './direct-access.ts';
 import { requirePermission } from './grants.ts';
+import { applySendLimits } from '../spam/send-limits.ts';
 
 const DENIALS: ReadonlySet<string> = new Set([
+  'MESSAGE_REFUSED',
   'ROLE_REQUIRED',
   'NOT_A_MEMBER',
   'CONVERSATION_UNKNOWN',
@@ -33,10 +35,21 @@ export function* authorizeSend(
     }
     if (send.mediaIds.length > 0) yield* authorizeFiles(send, caller, context, isNew);
   } catch (error) {
-    if (error instanceof ParleyError && DENIALS.has(error.reason)) return toVeto(error);
-    throw error;
+    return toDenial(error);
   }
-  return yield* checkSend(send, caller, context);
+  const decision = yield* checkSend(send, caller, context);
+  if (decision.veto !== undefined) return decision;
+  try {
+    yield* applySendLimits(send, caller, context, decision.changed);
+    return decision;
+  } catch (error) {
+    return toDenial(error);
+  }
+}
+
+function toDenial(error: unknown): SendDecision {
+  if (error instanceof ParleyError && DENIALS.has(error.reason)) return toVeto(error);
+  throw error;
 }
 
 export function* authorizeFiles(

@@ -17,6 +17,7 @@ import type { MediaOperations } from '../media/media-operations.ts';
 import type { SafetyHeaders } from '../codecs/server-headers.ts';
 import type { TimePosition } from '../../core/time-pages.ts';
 import type { ChannelOperations } from '../conversations/channel-operations.ts';
+import type { SpamLedger } from '../spam/spam-limits.ts';
 
 /**
  * Validates access tokens. Rejects with TOKEN_INVALID, TOKEN_EXPIRED, SESSION_REVOKED, DEVICE_UNKNOWN or
@@ -222,7 +223,7 @@ export interface SearchPort {
   findParts(wanted: IndexQuery): Promise<Candidates>;
 }
 
-export interface IdentityPort {
+export interface IdentityPort extends SpamLedger {
   /** Calls a unary method of the Auth, Users or Devices service. The request and response are plain objects. */
   call(method: IdentityMethod, request: object, context: IdentityContext): Promise<object>;
   /** Returns the subset of the given users that do not exist. Accepts at most 500 users. */

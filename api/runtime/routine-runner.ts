@@ -264,6 +264,8 @@ export class RoutineRunner {
         return this.#settle(identity.findAppUsers(request.users), done);
       case 'channels':
         return this.#settle(identity.callChannels(request.call, request.argument), done);
+      case 'outreach':
+        return this.#settle(identity.countOutreach(request.userId, request.outreach), done);
       case 'app-role':
         return this.#settle(identity.findAppRole(request.user), done);
       case 'disabled-users':

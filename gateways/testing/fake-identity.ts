@@ -251,6 +251,10 @@ export class FakeIdentity implements IdentityPort, TokenVerifier, HookVerifier {
     );
   }
 
+  countOutreach(): Promise<'established'> {
+    return Promise.resolve('established');
+  }
+
   findAppRole(): Promise<undefined> {
     return Promise.resolve(undefined);
   }

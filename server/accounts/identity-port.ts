@@ -53,6 +53,7 @@ import { readTimePage } from '../../core/time-pages.ts';
 import { getDeviceList, getSessionList } from '../../services/identity/account-lists.ts';
 import { SEARCH_MAX } from '../../services/identity/profiles.ts';
 import type { ChannelOperations } from '../../api/conversations/channel-operations.ts';
+import type { Outreach, Standing } from '../../api/spam/spam-limits.ts';
 
 /** The services, other than accounts, that users and applications can call. */
 type ExtraServices = PushCalls & TopicCalls & SignInService & WorkspaceCalls;
@@ -119,6 +120,10 @@ export class IdentityGateway implements IdentityPort {
 
   callChannels(call: keyof ChannelOperations, argument: unknown): Promise<unknown> {
     return this.#requireExtraServices().handleChannelCall(call, argument);
+  }
+
+  countOutreach(userId: string, outreach: Outreach): Promise<Standing> {
+    return this.#requireExtraServices().countOutreach(userId, outreach);
   }
 
   async findAppRole(user: Uint8Array): Promise<string | undefined> {

@@ -7,6 +7,7 @@ import type { AssistantSettings } from '../../services/assistant/contract.ts';
 import type { Cluster } from '../storage/cluster.ts';
 import type { Config, SignupMode } from './config-table.ts';
 import { acceptsUploads } from './media-settings.ts';
+import type { SpamSettings } from '../../api/spam/spam-limits.ts';
 
 type SignInSlice = Pick<
   Config,
@@ -37,7 +38,7 @@ export interface IdentitySlice extends SignInSlice {
   readonly erasedMs: number;
 }
 
-interface ConnectionSlice {
+interface ConnectionSlice extends SpamSettings {
   readonly helloTimeoutMs: number;
   readonly pingIntervalMs: number;
   readonly pingTimeoutMs: number;
@@ -137,6 +138,9 @@ export function connectionSlice(config: Config): ConnectionSlice {
     'roundTripMs',
     'groupHeadsMembersMin',
     'syncTokenTtlMs',
+    'spamProtection',
+    'channelCreators',
+    'channelMentions',
   ]);
 }
 

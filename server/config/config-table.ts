@@ -857,7 +857,7 @@ export const CONFIG_TABLE: ConfigTable = {
   channelMentions: reloadable(
     choice(
       ['everyone', 'established', 'admins'],
-      'Who can notify a whole conversation with `@channel`: every member, members whose accounts are no longer new, or only admins.',
+      'Who can notify a whole group or channel with `@channel` or `@here`: every member, members whose accounts are no longer new, or only admins. Server admins and the conversation’s owners and admins always can.',
     ),
   ),
   workspaceType: reloadable(

@@ -93,13 +93,14 @@ export class NodeSettings {
     const { gateway, store, workers } = this.#options;
     const { config } = this.live;
     const { requestRate, rateLimits } = connectionSlice(config);
+    const { spamProtection, channelCreators, channelMentions } = config;
     const { historyMs, undeliveredMs, groupMembersMax: membersMax, editWindowMs } = config;
     const cluster = this.#options.cluster();
     invariant(cluster !== undefined, 'settings.cluster-opened');
     await Promise.all([
       gateway()?.configure({
         features: getEnabledFeatures(config, cluster),
-        limits: { requestRate, rateLimits },
+        limits: { requestRate, rateLimits, spamProtection, channelCreators, channelMentions },
       }),
       store()?.configure({
         limits: { historyMs, undeliveredMs },

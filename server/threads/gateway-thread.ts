@@ -66,6 +66,7 @@ import {
 import { SendHookUsers, type ServerHookContent } from './send-hook-users.ts';
 import { THREAD_LOOP } from './thread-loop.ts';
 import { countApplicationRequest } from '../../api/admission/application-rate.ts';
+import type { SpamSettings } from '../../api/spam/spam-limits.ts';
 
 export interface GatewayThreadOptions extends CommonGatewayOptions {
   readonly name: `gateway${string}`;
@@ -140,7 +141,7 @@ interface GatewayState {
 /** The settings that can be changed on a running gateway. */
 export interface GatewaySettings {
   readonly features: readonly string[];
-  readonly limits: Pick<ConnectionLimits, 'requestRate' | 'rateLimits'>;
+  readonly limits: Pick<ConnectionLimits, 'requestRate' | 'rateLimits'> & SpamSettings;
 }
 
 interface TracedMessage {

@@ -228,6 +228,7 @@ export class Workers {
       handleWorkspaceCall: async (...args) =>
         requireWorkspace(workers()).handleWorkspaceCall(...args),
       handleChannelCall: async (...args) => requireWorkspace(workers()).handleChannelCall(...args),
+      countOutreach: async (...args) => requireWorkspace(workers()).countOutreach(...args),
       webPushKey: async () => push().webPushKey(),
       testPush: async (...args) => push().testPush(...args),
       notify: async (...args) => push().notify(...args),

@@ -29,6 +29,8 @@ import type { WorkersOptions } from './workers-options.ts';
 import { createPolicyLookup } from '../accounts/policies.ts';
 import type { ChannelOperations } from '../../api/conversations/channel-operations.ts';
 import { ChannelAuthority } from '../../services/workspace/channels/channel-authority.ts';
+import { PgSpamLedger } from '../../services/workspace/spam/pg-spam-ledger.ts';
+import { PolicyCache } from '../../api/policy/policy-cache.ts';
 
 interface WorkspaceOptions extends WorkersOptions {
   readonly target: DatabaseTarget;
@@ -45,6 +47,7 @@ interface WorkspaceOptions extends WorkersOptions {
 
 export class Workspace implements WorkspaceCalls {
   readonly channelCalls: ChannelOperations;
+  readonly countOutreach: WorkspaceCalls['countOutreach'];
   readonly emoji: EmojiService;
   readonly getUserGroups: () => UserGroups;
   readonly #database: Database;
@@ -73,8 +76,11 @@ export class Workspace implements WorkspaceCalls {
     this.#groupDms = new GroupDmBackfill({ ...options, database, timers: REAL_TIMERS });
     this.#groupDms.start();
     const getPolicy = createPolicyLookup(options.applications);
+    const ledger = new PgSpamLedger({ database, hashKey });
+    this.countOutreach = (...args) => ledger.countOutreach(...args);
     const calls = new CallService({
       ...options,
+      ledger,
       getPolicy,
       database,
       cipher,
@@ -85,6 +91,9 @@ export class Workspace implements WorkspaceCalls {
     calls.start();
     const schedule = new ScheduleService({
       ...options,
+      ledger,
+      limits: options.config,
+      policyCache: new PolicyCache(),
       getPolicy,
       database,
       cipher,

@@ -60,6 +60,7 @@ const ACCOUNT_TABLES = {
   setup_codes: 'durable',
   sign_in_steps: 'durable',
   signup_codes: 'durable',
+  spam_counts: 'temporary',
   usage_samples: 'durable',
   user_data: 'durable',
   user_group_members: 'durable',

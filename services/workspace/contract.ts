@@ -5,6 +5,7 @@ import type { WorkspaceMethod } from '../../api/methods/method-table.ts';
 import type { MethodOf, RequestOf, ResponseOf } from '../../api/methods/method-names.ts';
 import type { Fields } from '../../proto/codec.ts';
 import type { ChannelOperations } from '../../api/conversations/channel-operations.ts';
+import type { SpamLedger } from '../../api/spam/spam-limits.ts';
 
 /** Has a handler for every method of the services that the method table routes here. A handler validates its request. */
 export type WorkspaceHandlers<Service extends string = string> = {
@@ -24,7 +25,7 @@ export interface WorkspaceService {
   stop?(): Promise<void>;
 }
 
-export interface WorkspaceCalls {
+export interface WorkspaceCalls extends SpamLedger {
   handleWorkspaceCall(method: WorkspaceMethod, request: object, caller: Caller): Promise<object>;
   handleChannelCall(call: keyof ChannelOperations, argument: unknown): Promise<unknown>;
 }

@@ -123,6 +123,10 @@ class ScopedAccounts implements IdentityPort, TokenVerifier {
     );
   }
 
+  countOutreach(): Promise<'established'> {
+    return Promise.resolve('established');
+  }
+
   findAppRole(): Promise<undefined> {
     return Promise.resolve(undefined);
   }

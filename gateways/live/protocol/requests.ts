@@ -30,6 +30,7 @@ import type { SyncPosition } from '../../../api/sync/sync-token.ts';
 import { parseReport } from '../../../api/messages/message-calls.ts';
 import { isRestrictedPeer, parseSendAddress } from '../../../api/policy/direct-access.ts';
 import { authorizeSend } from '../../../api/policy/send-policy.ts';
+import { needsSendLimits } from '../../../api/spam/send-limits.ts';
 
 type CallFrame = NonNullable<ClientFrame['call']>;
 type ReceiptFrame = NonNullable<ClientFrame['receipt']>;
@@ -208,6 +209,7 @@ export class Requests {
       send.pollTarget > 0 ||
       send.content?.pin !== undefined ||
       isRestrictedPeer(send.peer, this.#caller(), this.#context) ||
+      needsSendLimits(send, this.#caller(), this.#context) ||
       isModerated(this.#caller(), this.#context);
     if (forwardOf !== undefined || mediaIds.length > 0 || commit !== undefined || needsCheck) {
       lane.waiting = [];

@@ -23,7 +23,8 @@ export const TABLES: Readonly<Record<string, Names>> = {
     applications: 'app_revocations applications',
     administration: `audit_head audit_log erasures hold_shards holds live_settings media_quotas report_acts reports
       usage_samples workspace_profile`,
-    recreated: 'backfills calls channel_name_claims import_jobs keyed_requests user_words',
+    recreated:
+      'backfills calls channel_name_claims import_jobs keyed_requests spam_counts user_words',
   },
   parley_events: { integrations: 'groups recorded statuses' },
   parley_webhooks: { integrations: 'webhooks deliveries' },

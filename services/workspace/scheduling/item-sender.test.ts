@@ -54,6 +54,7 @@ describe('a scheduled message from the workspace to an application’s user', ()
     const message = getCodec(TextMessageSchema).fromJson({ text: { body: 'hello' } });
     const claim = { userId, peerId, message, clientSeq: 1, isFirstAttempt: true };
     const deps = {
+      limits: { spamProtection: 'off', channelMentions: 'everyone' },
       clock: { nowMs: () => 0, monotonicMs: () => 0 },
       context: {
         encodeContent: (content: object) => getCodec(ContentSchema).encode(content),

@@ -32,8 +32,10 @@ import { canReachPeer, hasDirect } from '../../../api/policy/direct-access.ts';
 import { requirePermission } from '../../../api/policy/grants.ts';
 import { authorizeFiles } from '../../../api/policy/send-policy.ts';
 import { getApplication, getApplicationOfId } from '../../../core/application.ts';
+import type { SpamContext } from '../../../api/spam/outreach.ts';
+import { applySendLimits, needsSendLimits } from '../../../api/spam/send-limits.ts';
 
-export interface SenderDependencies extends RoutineDependencies {
+export interface SenderDependencies extends RoutineDependencies, SpamContext {
   readonly store: ConversationStore;
   readonly context: PublishDependencies['surroundings'];
   readonly config: { readonly publicUrl: string };
@@ -147,7 +149,12 @@ async function checkItem(
   if (!deps.context.features.includes('scheduling')) return { veto: 'FEATURE_DISABLED' };
   if (claim.message !== undefined) await runRoutine(checkPolicy(send, caller, deps), deps);
   const hasSendHook = (): boolean => claim.message !== undefined;
-  return runRoutine(checkSend(send, caller, { hasSendHook }), deps);
+  const decision = await runRoutine(checkSend(send, caller, { hasSendHook }), deps);
+  if (claim.message && decision.veto === undefined && needsSendLimits(send, caller, deps)) {
+    const appRole = await runRoutine(perform({ ask: 'app-role', user: caller.user }), deps);
+    await runRoutine(applySendLimits(send, { ...caller, appRole }, deps, decision.changed), deps);
+  }
+  return decision;
 }
 
 /** The user's role, grants and admission as staff may have changed since the message was scheduled. */

@@ -22,6 +22,7 @@ import { type Item, type ItemKey, ScheduleTable } from './schedule-table.ts';
 import { ScheduleWorker, type WorkerDependencies } from './schedule-worker.ts';
 import { runRoutine } from './send-routines.ts';
 import { authorizeFiles } from '../../../api/policy/send-policy.ts';
+import { applySendLimits } from '../../../api/spam/send-limits.ts';
 
 interface ScheduleDependencies extends WorkerDependencies {
   readonly database: Database;
@@ -152,6 +153,8 @@ export class ScheduleService implements WorkspaceService {
       if (earlier > 0 && (yield* readMessageAt(key, earlier, caller)) === undefined)
         throw new ParleyError('MESSAGE_UNKNOWN', 'the message that you reply to was not found');
     yield* authorizeFiles(send, caller, this.#deps, isNewDirect);
+    // An import has no session.
+    if (caller.sessionId !== '') yield* applySendLimits(send, caller, this.#deps);
     const veto = send.mediaIds.length > 0 ? yield* retainMedia(send, caller) : undefined;
     if (veto !== undefined)
       throw new ParleyError(veto, 'an attached file is not available: upload it again');

@@ -15,11 +15,13 @@ import type { IdentityService } from '../../identity/contract.ts';
 import { parseUserId } from '../../identity/new-ids.ts';
 import { encodeId, parseId } from '../../../core/ids.ts';
 import { listUserGroups, type UserGroupSource } from '../user-groups/service-mentions.ts';
+import type { SpamLedger } from '../../../api/spam/spam-limits.ts';
 
 export interface RoutineDependencies extends PolicyContext {
   readonly accounts: UserGroupSource;
   readonly identity: Pick<IdentityService, 'findAppRoles' | 'findAppUsers' | 'findUnknownUsers'>;
   readonly stores: Pick<Stores, 'command' | 'query'>;
+  readonly ledger: SpamLedger;
   readonly files: MediaService;
   readonly sendHook: { moderate(message: ModeratedMessage): Promise<Verdict> };
 }
@@ -36,9 +38,10 @@ export async function runRoutine<T>(routine: Routine<T>, deps: RoutineDependenci
 
 async function executeRequest(
   request: RoutineRequest,
-  { accounts, identity, stores, files, sendHook }: RoutineDependencies,
+  { accounts, identity, stores, files, sendHook, ledger }: RoutineDependencies,
 ): Promise<unknown> {
   if (request.ask === 'judge') return sendHook.moderate(request.message);
+  if (request.ask === 'outreach') return ledger.countOutreach(request.userId, request.outreach);
   if (request.ask === 'identity') return listUserGroups(request, accounts);
   if (request.ask === 'app-role') {
     const userId = parseUserId(encodeId('usr', request.user), 'userId');

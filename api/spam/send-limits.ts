@@ -1,0 +1,140 @@
+/** Applies spam protection and the `@channel` setting to the sends that create a DM or mention someone. */
+import { ParleyError } from '../../core/errors.ts';
+import { parseId } from '../../core/ids.ts';
+import type { Caller } from '../common/caller.ts';
+import type { Content } from '../common/contract.ts';
+import { query, type Routine } from '../common/routine.ts';
+import { findOwnView, isManager } from '../conversations/server-admins.ts';
+import { readMessageAt } from '../messages/read-message.ts';
+import type { PreparedSend } from '../messages/send.ts';
+import { newAccountMentionError, requireChannelMention } from './channel-restrictions.ts';
+import {
+  countContacts,
+  countDirect,
+  isExempt,
+  readStanding,
+  type SpamContext,
+} from './outreach.ts';
+import { SMALL_GROUP_MEMBERS_MAX, type Standing } from './spam-limits.ts';
+
+interface Mentions {
+  readonly all: boolean;
+  readonly named: readonly string[];
+  /** The users who are mentioned through user groups. */
+  readonly grouped: readonly string[];
+}
+
+/** Returns false, without a lookup, for a plain send to an existing conversation. */
+export function needsSendLimits(send: PreparedSend, caller: Caller, context: SpamContext): boolean {
+  const { spamProtection, channelMentions } = context.limits;
+  if (spamProtection === 'off' && channelMentions === 'everyone') return false;
+  if (isExempt(caller, context)) return false;
+  if (send.peer !== undefined)
+    return spamProtection === 'on' && !context.policyCache.counted.has(send.conversationId);
+  const { all, named } = listMentions(send.content);
+  return all || (spamProtection === 'on' && (send.mentionsGroups || named.length > 0));
+}
+
+/** `content` has the resolved user groups. Pass a rejection through the log, because this send may be a retry. */
+export function* applySendLimits(
+  send: PreparedSend,
+  caller: Caller,
+  context: SpamContext,
+  content: Content | undefined = send.content,
+): Routine<void> {
+  if (!needsSendLimits(send, caller, context)) return;
+  const { conversation, peer } = send;
+  if (peer !== undefined) return yield* countDirect({ conversation, peer }, caller, context);
+  // Without a view, the strictest rules apply, because the caller may join before the log applies the send.
+  const view = yield* findOwnView(conversation, caller);
+  if (view !== undefined && (view.kind === 'direct' || view.groupDm || isManager(view))) return;
+  const { spamProtection, channelMentions } = context.limits;
+  const isSmall = view !== undefined && view.memberCount <= SMALL_GROUP_MEMBERS_MAX;
+  const isCounted = spamProtection === 'on' && (!isSmall || view.channel);
+  const { all, named, grouped } = yield* listAddedMentions(send, content, caller);
+  if (all && channelMentions !== 'everyone')
+    requireChannelMention(channelMentions, yield* findStanding(caller, context));
+  if (!isCounted) return;
+  const isNew = (all || grouped.length > 0) && (yield* findStanding(caller, context)) === 'new';
+  if (isNew && all && !isSmall) throw newAccountMentionError();
+  const audience = isNew ? (all ? yield* listMembers(send, caller) : grouped) : [];
+  yield* countMentions(send, new Set([...named, ...audience]), caller, context);
+}
+
+function* countMentions(
+  { conversation, content }: PreparedSend,
+  userIds: Set<string>,
+  caller: Caller,
+  { policyCache: { counted } }: SpamContext,
+): Routine<void> {
+  for (const id of userIds)
+    if (id === caller.userId || counted.has(caller.userId + id)) userIds.delete(id);
+  // A reply can always mention the author whom it answers.
+  for (const sequence of [content?.message?.replyTo, content?.message?.threadRoot])
+    if (sequence && userIds.size > 0)
+      userIds.delete((yield* readMessageAt(conversation, sequence, caller))?.senderUserId ?? '');
+  const users = [...userIds].map((id) => parseId('usr', id, 'userId'));
+  try {
+    yield* countContacts(users, caller);
+    for (const id of userIds) counted.set(caller.userId + id, true);
+  } catch (error) {
+    if (!isOutage(error)) throw error;
+  }
+}
+
+/** An account never becomes new again, so that result is cached unless the setting depends on the admin role. */
+function* findStanding(caller: Caller, { limits, policyCache }: SpamContext): Routine<Standing> {
+  if (limits.channelMentions !== 'admins' && policyCache.counted.has(caller.userId))
+    return 'established';
+  try {
+    const standing = yield* readStanding(caller);
+    if (standing === 'established') policyCache.counted.set(caller.userId, true);
+    return standing;
+  } catch (error) {
+    if (isOutage(error)) return 'established';
+    throw error;
+  }
+}
+
+/** Existing conversations must keep working without the database or the sender's home shard. */
+function isOutage(error: unknown): boolean {
+  const { reason } = error instanceof ParleyError ? error : {};
+  return reason === 'BACKEND_UNAVAILABLE' || reason === 'SHARD_UNAVAILABLE';
+}
+
+/** An edit can keep the mentions that its message already has. */
+function* listAddedMentions(
+  { conversation, changes }: PreparedSend,
+  content: Content | undefined,
+  caller: Caller,
+): Routine<Mentions> {
+  const after = listMentions(content);
+  if (changes === 0) return after;
+  const before = listMentions((yield* readMessageAt(conversation, changes, caller))?.content);
+  const kept = new Set([...before.named, ...before.grouped]);
+  return {
+    all: after.all && !before.all,
+    named: after.named.filter((id) => !kept.has(id)),
+    grouped: after.grouped.filter((id) => !kept.has(id)),
+  };
+}
+
+function listMentions(content: Pick<Content, 'message' | 'edit'> | undefined): Mentions {
+  const entities = (content?.message ?? content?.edit?.message)?.text?.entities ?? [];
+  const mentions = { all: false, named: [] as string[], grouped: [] as string[] };
+  for (const { type, userId, userIds } of entities) {
+    if (type === 'mention_all' || type === 'mention_here') mentions.all = true;
+    else if (type === 'mention') mentions.named.push(userId);
+    else if (type === 'mention_group') mentions.grouped.push(...userIds);
+  }
+  return mentions;
+}
+
+function* listMembers(
+  { conversation: key, conversationId }: PreparedSend,
+  caller: Caller,
+): Routine<string[]> {
+  const request = { conversationId, pageSize: SMALL_GROUP_MEMBERS_MAX };
+  const { members } = yield* query({ method: 'Conversations.ListMembers', key, caller, request });
+  return members.map(({ userId }) => userId);
+}
