@@ -98,6 +98,8 @@ export interface Info {
   readonly onServer: boolean;
   /** Why the server did not create this group. A KEYS_EXHAUSTED error clears once all members have keys. */
   readonly failed?: Reason;
+  /** The metadata of that error, such as the `limit` that was reached. `members.leave()` discards a rejected group. */
+  readonly failedMetadata?: Readonly<Record<string, string>> | undefined;
   /** The pinned messages, in the order in which they were pinned. Use `timeline.moveTo({ sequence })` to jump to one. */
   readonly pins: readonly Sequence[];
   readonly head: Sequence;

@@ -153,7 +153,7 @@ function Failure({ pending }: { pending: MessageRef }) {
   return (
     <>
       <Label role="alert" size="small" color="danger">
-        Not sent. {describeReason(state.reason)}
+        Not sent. {state.metadata?.['text'] || describeReason(state.reason)}
       </Label>
       <View style={{ flexDirection: 'row' }}>
         {state.retryable && <Button label="Retry" onPress={() => pending.retry()} />}

@@ -1,6 +1,7 @@
 /** Explains why a change to a channel failed. */
 import { strings } from '../i18n/strings.ts';
-import { describeReason, getMetadata, getReason } from '../text/reason-text.ts';
+import { getMetadata, getReason } from '../text/reason-text.ts';
+import { describeLimitOrReason } from '../text/limit-text.ts';
 
 export function describeChannelError(
   error: unknown,
@@ -9,5 +10,5 @@ export function describeChannelError(
   const reason = getReason(error);
   if (getMetadata(error)['rule'] === 'taken') return nameTaken;
   if (reason === 'QUOTA_EXCEEDED') return strings.tooManyDefaults;
-  return reason === 'NOT_A_MEMBER' ? strings.channelBanned : describeReason(reason);
+  return reason === 'NOT_A_MEMBER' ? strings.channelBanned : describeLimitOrReason(error);
 }

@@ -52,6 +52,7 @@ import { StagedPreviewNote, useStagedPreview } from './staged-preview.tsx';
 import { parseDraft } from './parse-draft.ts';
 import { useQueuedSubmit } from './use-queued-submit.ts';
 import { useSelectionChange } from './use-selection-change.ts';
+import { describeLimitOrReason } from '../text/limit-text.ts';
 
 interface ComposerProps {
   readonly conversation: Conversation;
@@ -386,7 +387,8 @@ function isSendableText(text: string): boolean {
 }
 
 function getDisabledReason(info: Info): string | undefined {
-  if (info.failed !== undefined) return `${strings.groupNotMade} ${describeReason(info.failed)}`;
+  if (info.failed !== undefined)
+    return `${strings.groupNotMade} ${describeLimitOrReason({ reason: info.failed, metadata: info.failedMetadata })}`;
   if (info.canSend) return undefined;
   if (info.blocked) return strings.youBlock;
   if (info.role === undefined) return strings.notAMember;

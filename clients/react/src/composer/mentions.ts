@@ -6,6 +6,7 @@ import { type MentionResolver, foldName, MENTION_START, parseMarkup } from '../m
 import { lookUpUsers, getOutsiders } from './outsiders.ts';
 import { matchUserGroups, useUserGroups } from './user-groups.ts';
 import { getDisplayName, hasGeneratedUsername } from '../text/names.ts';
+import { useRestrictions } from '../channels/use-restrictions.ts';
 
 /** Matches a word that starts with `@` and ends at the caret. */
 const BEGUN = new RegExp(`(?<!/)${MENTION_START.source}([\\p{L}\\p{M}\\p{N}._-]*)$`, 'u');
@@ -91,10 +92,14 @@ export function useMentions(
   const query = encrypted || !onServer ? '' : (begun ?? '');
   useEffect(() => lookUpUsers(client, query, () => setLookups((n) => n + 1)), [client, query]);
   const userGroups = useUserGroups(kind === 'group', isSuggesting);
+  const canMentionAll = useCanMentionAll(conversation, isSuggesting);
   const options = useMemo(
-    () => (isSuggesting ? suggest(client, conversation, begun, userGroups) : []),
+    () =>
+      (isSuggesting ? suggest(client, conversation, begun, userGroups) : []).filter(
+        (option) => canMentionAll || typeof option !== 'string',
+      ),
     // oxlint-disable-next-line react-hooks/exhaustive-deps -- `items` and `lookups` track the users that are read inside
-    [client, conversation, begun, isSuggesting, items, lookups, userGroups],
+    [client, conversation, begun, isSuggesting, items, lookups, userGroups, canMentionAll],
   );
   const isOutsider = ({ userId }: User): boolean =>
     (complete || kind === 'direct') && !getMemberIds(client, conversation).includes(userId);
@@ -127,6 +132,14 @@ export function useMentions(
     return true;
   };
   return { options, active, isOutsider, select, onKey, update };
+}
+
+function useCanMentionAll(conversation: Conversation, isSuggesting: boolean): boolean {
+  const { kind, groupDm, encrypted, role, memberCount } = useStore(conversation.info);
+  const isFree = kind !== 'group' || groupDm || encrypted || role === 'owner' || role === 'admin';
+  const { denied = [], mentionAllMembersMax } = useRestrictions(isSuggesting && !isFree);
+  const isTooLarge = memberCount > (mentionAllMembersMax || Infinity);
+  return isFree || !(isTooLarge || denied.includes('mention_all'));
 }
 
 /**

@@ -237,6 +237,20 @@ export const deChat: typeof enChat = {
   doNotSend: 'Nicht senden',
   sendAgain: 'Erneut senden',
   tryAgain: 'Erneut versuchen',
+  limits: {
+    'spam-contacts': (max) =>
+      `Zum Schutz vor Spam kannst du pro Tag ${max} neue Personen anschreiben, hinzufügen oder erwähnen.`,
+    'spam-members': (max) => `Zum Schutz vor Spam kannst du pro Tag ${max} Mitglieder hinzufügen.`,
+    'spam-conversations': (max) =>
+      `Zum Schutz vor Spam kannst du pro Tag ${max} Gruppen und Kanäle erstellen.`,
+    retry: (time) => `Versuche es ab ${time} erneut.`,
+    chooseFewer: 'Wähle weniger Personen oder frage einen Admin.',
+    adminsCreate: 'Nur Server-Admins können Kanäle erstellen.',
+    newCreator: (days) => `Du kannst Kanäle erstellen, sobald dein Konto ${days} Tage alt ist.`,
+    adminsMention: 'Nur Admins können hier alle benachrichtigen. Entferne die Erwähnung.',
+    newMention: (days) =>
+      `Gäste und Konten, die jünger als ${days} Tage sind, können hier nicht alle benachrichtigen. Entferne die Erwähnung.`,
+  },
   mutedByModerator: (until) => `Du wurdest bis ${until} stummgeschaltet.`,
   notSent: 'Nicht gesendet.',
   lostByServer: 'Der Server hat diese Nachricht verloren.',

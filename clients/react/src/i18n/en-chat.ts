@@ -252,6 +252,20 @@ export const enChat = {
   doNotSend: 'Don’t send',
   sendAgain: 'Send again',
   tryAgain: 'Try again',
+  limits: {
+    'spam-contacts': (max: string) =>
+      `To prevent spam, you can message, add or mention ${max} new people per day.`,
+    'spam-members': (max: string) => `To prevent spam, you can add ${max} members per day.`,
+    'spam-conversations': (max: string) =>
+      `To prevent spam, you can create ${max} groups and channels per day.`,
+    retry: (time: string) => `Try again after ${time}.`,
+    chooseFewer: 'Choose fewer people, or ask an admin.',
+    adminsCreate: 'Only server admins can create channels.',
+    newCreator: (days: string) => `You can create channels when your account is ${days} days old.`,
+    adminsMention: 'Only admins can notify everyone here. Remove the mention.',
+    newMention: (days: string) =>
+      `Accounts under ${days} days old and guests can’t notify everyone here. Remove the mention.`,
+  },
   mutedByModerator: (until: string) => `A moderator muted you until ${until}.`,
   notSent: 'Not sent.',
   lostByServer: 'The server lost this message.',

@@ -8,6 +8,7 @@ import { MessagePointer } from './message-pointer.tsx';
 import { EditSheet } from './schedule-sheets.tsx';
 import { formatDueTime, describeScheduleError, describeFailure } from './schedule-text.ts';
 import { useScheduled } from './use-scheduled.ts';
+import { describeLimit } from '../text/limit-text.ts';
 
 export function ScheduledList(): ReactNode {
   return (
@@ -74,7 +75,9 @@ function ItemRow({ item, onEdit }: { item: ScheduledItem; onEdit: () => void }):
     setError(isLive ? '' : text.offline);
     if (isLive)
       void change()
-        .catch((thrown: unknown) => setError(describeScheduleError(getReason(thrown))))
+        .catch((thrown: unknown) =>
+          setError(describeLimit(thrown) ?? describeScheduleError(getReason(thrown))),
+        )
         .finally(refresh);
   };
   const cancel = run(() => cancelScheduled(client, item));

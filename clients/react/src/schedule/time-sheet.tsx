@@ -7,6 +7,7 @@ import { useToast } from '../status/toasts.tsx';
 import { getReason } from '../text/reason-text.ts';
 import { getPresets, parseLocalTime, toLocalTime } from './due-times.ts';
 import { formatDueTime, describeScheduleError } from './schedule-text.ts';
+import { describeLimit } from '../text/limit-text.ts';
 
 interface TimeSheetProps {
   readonly title: string;
@@ -41,7 +42,7 @@ export function TimeSheet(props: TimeSheetProps): ReactNode {
       notify(text.confirmed(formatDueTime(dueTimeMs)));
       props.onClose();
     } catch (thrown) {
-      setError(describeScheduleError(getReason(thrown)));
+      setError(describeLimit(thrown) ?? describeScheduleError(getReason(thrown)));
       setBusy(false);
     }
   };

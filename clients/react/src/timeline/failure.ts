@@ -3,6 +3,7 @@ import type { MessageRef, MessageRow } from '@parley/sdk';
 import { describeReason } from '../text/reason-text.ts';
 import { createTimeFormatter } from '../text/times.ts';
 import { getLocale, strings } from '../i18n/strings.ts';
+import { describeLimit } from '../text/limit-text.ts';
 
 export interface Failure {
   readonly ref: MessageRef;
@@ -51,5 +52,8 @@ function toFailure(ref: MessageRef | undefined, isSend: boolean): Failure | unde
     return { ...known, text: `${what} ${strings.olderUnavailable}` };
   // The operator's custom rules may provide a reason.
   const why = state.reason === 'MESSAGE_REFUSED' ? state.metadata?.['text'] : '';
-  return { ...known, text: `${what} ${why || describeReason(state.reason)}` };
+  return {
+    ...known,
+    text: `${what} ${describeLimit(state) ?? (why || describeReason(state.reason))}`,
+  };
 }

@@ -7,9 +7,9 @@ import { strings } from '../i18n/strings.ts';
 import { useConversationScope } from '../media/files.tsx';
 import { useToast } from '../status/toasts.tsx';
 import { getDisplayName } from '../text/names.ts';
-import { describeReason, getReason } from '../text/reason-text.ts';
 import { findUnreached, type Unreached } from './unreached-users.ts';
 import { writtenMentions } from './written-mentions.ts';
+import { describeLimitOrReason } from '../text/limit-text.ts';
 import './sender-hints.css';
 
 interface HintProps {
@@ -79,7 +79,7 @@ function MentionHint({ conversation, row, isActive }: HintProps): ReactNode {
   const add = (userId: string): void => {
     conversation.members.add([userId]).then(
       () => setAdded((before) => [...before, userId]),
-      (error: unknown) => notify(describeReason(getReason(error))),
+      (error: unknown) => notify(describeLimitOrReason(error)),
     );
   };
   const addable = users.filter((user) => canAdd && !user.disabled && !added.includes(user.userId));

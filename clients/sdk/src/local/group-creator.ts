@@ -5,7 +5,7 @@
  */
 import type { ConversationId, ConversationResource, UserId } from '../protocol/contract.ts';
 import { ConversationLog } from '../log/conversation-log.ts';
-import { shouldRetryLater, getReason } from '../protocol/errors.ts';
+import { shouldRetryLater, toRejection } from '../protocol/errors.ts';
 import type { NewGroup } from '../encrypted-interface.ts';
 import type { HostPort } from '../host.ts';
 import type { LocalGroup } from '../views/info.ts';
@@ -76,6 +76,12 @@ export class GroupCreator {
     return resource.conversationId;
   }
 
+  /** Removes a group that the user is not a member of on the server. */
+  discard(id: ConversationId): void {
+    this.#hooks.onLeft(id);
+    this.#release(id);
+  }
+
   /** Restores the groups that were created before the last restart and do not exist on the server yet. */
   adoptAll(): void {
     for (const group of this.#state.groups.values()) this.#adopt(group);
@@ -118,18 +124,15 @@ export class GroupCreator {
 
   #onRejected(group: LocalGroup, error: unknown): void {
     const { conversationId: id } = group;
-    const reason = getReason(error);
+    const { reason, metadata } = toRejection(error);
     // The first response was lost, and this user has since been removed from the group. Release the pending sends,
     // which will then each be rejected.
-    if (reason === 'NOT_A_MEMBER') {
-      this.#hooks.onLeft(id);
-      return this.#release(id);
-    }
+    if (reason === 'NOT_A_MEMBER') return this.discard(id);
     // KEYS_EXHAUSTED means that one of the members does not have any keys, and possibly never will. Report the failure,
     // but keep retrying.
     if (!shouldRetryLater(reason) || reason === 'KEYS_EXHAUSTED') {
       // The group's messages are kept and shown as unsent, so that nothing the user wrote is silently dropped.
-      this.#state.setGroup({ ...group, failed: reason });
+      this.#state.setGroup({ ...group, failed: reason, failedMetadata: metadata });
       this.#hooks.changed(id);
     }
     if (!this.#hooks.client.isReady()) return;

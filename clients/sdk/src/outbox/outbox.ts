@@ -18,6 +18,7 @@ import {
   isPermanentError,
   toKnownReason,
   getReason,
+  toRejection,
   getRetryAfterMs,
 } from '../protocol/errors.ts';
 import { type HostPort, createEventContext } from '../host.ts';
@@ -348,7 +349,7 @@ export class Outbox {
       if (!(sealed instanceof Promise)) return { entry, sealed };
       return sealed.then(
         (body) => ({ entry, sealed: body }),
-        (error: unknown) => ({ entry, sealed: toFailure({ reason: getReason(error) }) }),
+        (error: unknown) => ({ entry, sealed: toFailure(toRejection(error)) }),
       );
     });
     // If all results are already available, continue synchronously.
@@ -364,7 +365,7 @@ export class Outbox {
       const sealed = await this.#content.seal(conversationId, toBody(action), { key });
       return { entry, action, sealed };
     } catch (error) {
-      return { entry, sealed: toFailure({ reason: getReason(error) }) };
+      return { entry, sealed: toFailure(toRejection(error)) };
     }
   }
 

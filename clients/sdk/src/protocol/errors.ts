@@ -83,6 +83,12 @@ export function getReason(error: unknown): Reason {
   return error instanceof ClientError ? error.reason : 'INVARIANT';
 }
 
+/** Omits empty metadata, as the server does. */
+export function toRejection(error: unknown): WireError & { readonly reason: Reason } {
+  const hasMetadata = error instanceof ClientError && Object.keys(error.metadata).length > 0;
+  return hasMetadata ? error : { reason: getReason(error) };
+}
+
 /** Returns the retry delay that the server requested, or 0 if it did not specify one. */
 export function getRetryAfterMs(error: unknown): number {
   return error instanceof ClientError ? error.retryAfterMs : 0;

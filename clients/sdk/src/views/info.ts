@@ -27,6 +27,7 @@ export interface LocalGroup {
   readonly encryption?: 'mls' | undefined;
   readonly createTimeMs: number;
   readonly failed?: Reason;
+  readonly failedMetadata?: Readonly<Record<string, string>> | undefined;
 }
 
 export interface InfoContext {
@@ -98,7 +99,7 @@ export function buildInfo(
     encrypted: resource?.encryption === 'mls',
     ...context.more,
     onServer: isOnServer,
-    ...(failed === undefined ? {} : { failed }),
+    ...(failed === undefined ? {} : { failed, failedMetadata: context.localGroup?.failedMetadata }),
     pins: resource?.pins ?? NO_PINS,
     head: log?.head ?? 0,
     first: log?.first ?? 1,

@@ -3,6 +3,7 @@ import type { MemberList, Members } from '../conversation-interface.ts';
 import type { ConversationId, Member, Role, UserId } from '../protocol/contract.ts';
 import type { ViewContext } from './view-context.ts';
 import { Cell, type Watch } from '../store.ts';
+import { shouldRetryLater } from '../protocol/errors.ts';
 
 const PAGE_SIZE = 200;
 const PAGES_MAX = 10;
@@ -99,7 +100,9 @@ export class LiveMembers implements Members {
   }
 
   async leave(): Promise<void> {
-    await this.remove(this.#context.me());
+    const failed = this.#context.localGroup(this.#id)?.failed;
+    if (failed && !shouldRetryLater(failed)) this.#context.groups.discard(this.#id);
+    else await this.remove(this.#context.me());
   }
 
   async #load(): Promise<void> {

@@ -47,6 +47,7 @@ export interface ViewContext extends ServerCalls {
   getLog(id: ConversationId): ConversationLog | undefined;
   /** Returns a locally created group that does not exist on the server yet. */
   localGroup(id: ConversationId): LocalGroup | undefined;
+  readonly groups: { discard(id: ConversationId): void };
   /** False in a passive tab. */
   mayWrite(): boolean;
   /** Signals that the conversation is being viewed, so any pending sync should run now. */

@@ -13,6 +13,7 @@ import { describeChannelError } from '@parley/react/internal/channels/channel-er
 import { TopicField } from './new-channel.tsx';
 import { useRequest } from '@parley/react/internal/channels/use-request.tsx';
 import { canManage, hasRight } from '@parley/react/internal/info/roles.ts';
+import { useRestrictions } from '@parley/react/internal/channels/use-restrictions.ts';
 
 interface ChannelProps {
   readonly conversation: Conversation;
@@ -22,7 +23,8 @@ export function ChannelActions({ conversation }: ChannelProps): ReactNode {
   const info = useInfo(conversation);
   const me = useMe();
   const { channel, archivedForAll, role, encrypted, closed, onServer } = info;
-  const hasChannels = useHasFeature()('channels');
+  const { denied = [] } = useRestrictions(role === 'owner' && !channel);
+  const canPublish = useHasFeature()('channels') && !denied.includes('create_channels');
   const [open, setOpen] = useState<'topic' | 'visibility' | 'archive'>();
   const [problem, setProblem] = useState<string>();
   const isManager = canManage(info, me);
@@ -64,7 +66,7 @@ export function ChannelActions({ conversation }: ChannelProps): ReactNode {
         {isEditable && (
           <ActionRow icon="edit" label={strings.editTopic} onClick={() => setOpen('topic')} />
         )}
-        {role === 'owner' && (channel || (isEditable && hasChannels)) && (
+        {role === 'owner' && (channel || (isEditable && canPublish)) && (
           <ActionRow icon="hash" label={visibility} onClick={() => setOpen('visibility')} />
         )}
         {isManager && (

@@ -8,6 +8,7 @@ import { openConversation, useRoute } from '../chat/route.ts';
 import { strings } from '../i18n/strings.ts';
 import { NewChannel } from './new-channel.tsx';
 import { RequestStatus, useRequest } from '@parley/react/internal/channels/use-request.tsx';
+import { useRestrictions } from '@parley/react/internal/channels/use-restrictions.ts';
 import '../pages/pages.css';
 
 const TYPING_PAUSE_MS = 150;
@@ -17,6 +18,7 @@ export function ChannelDirectory(): ReactNode {
   const [includeArchived, setIncludeArchived] = useState(false);
   const [isCreating, setCreating] = useState(false);
   const [created, setCreated] = useState('');
+  const canCreate = !useRestrictions(true).denied?.includes('create_channels');
   const onCreated = (id: string): void => {
     setCreating(false);
     setCreated(id);
@@ -44,10 +46,12 @@ export function ChannelDirectory(): ReactNode {
           />
           {strings.showArchivedChannels}
         </label>
-        <button type="button" className="button small" onClick={() => setCreating(true)}>
-          <Icon name="plus" size={16} />
-          {strings.newChannel}
-        </button>
+        {canCreate && (
+          <button type="button" className="button small" onClick={() => setCreating(true)}>
+            <Icon name="plus" size={16} />
+            {strings.newChannel}
+          </button>
+        )}
       </div>
       <DirectoryPage key={created} query={query} includeArchived={includeArchived} pageToken="" />
       {isCreating && (

@@ -5,7 +5,8 @@ export const deChannels = {
   createChannel: 'Kanal erstellen',
   showArchivedChannels: 'Archivierte anzeigen',
   moreChannels: 'Weitere Kanäle anzeigen',
-  noChannels: 'Noch keine Kanäle. Erstelle einen für ein Team, Projekt oder Thema.',
+  noChannels:
+    'Noch keine Kanäle. Kanäle stehen allen offen, etwa für ein Team, Projekt oder Thema.',
   noChannelMatches: 'Keine passenden Kanäle gefunden.',
   channelsPartial: 'Einige Kanäle sind vorübergehend nicht verfügbar.',
   channelJoined: 'Beigetreten',

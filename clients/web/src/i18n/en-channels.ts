@@ -5,7 +5,7 @@ export const enChannels = {
   createChannel: 'Create channel',
   showArchivedChannels: 'Show archived',
   moreChannels: 'Show more channels',
-  noChannels: 'No channels yet. Create one for a team, project or topic.',
+  noChannels: 'No channels yet. Channels are open to everyone, for a team, project or topic.',
   noChannelMatches: 'No channels match your search.',
   channelsPartial: 'Some channels are temporarily unavailable.',
   channelJoined: 'Joined',

@@ -26,7 +26,7 @@ import { ProfileButton } from '@parley/react/internal/people/profile-button.tsx'
 import { StatusEmoji } from '@parley/react/internal/people/status-emoji.tsx';
 import { StatusSummary } from '../people/status-summary.tsx';
 import { getHandle, getDisplayName } from '@parley/react/internal/text/names.ts';
-import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
+import { getReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { NotifyLevelField } from '../notifications/level-field.tsx';
 import { AddMembers } from './add-members.tsx';
@@ -37,6 +37,7 @@ import { type ActionRunner, MemberMenu } from './member-menu.tsx';
 import { UserActions } from './user-actions.tsx';
 import { MessageTimerField } from './message-timer-field.tsx';
 import { canAddMembers, canManage, getActingRole } from '@parley/react/internal/info/roles.ts';
+import { describeLimitOrReason } from '@parley/react/internal/text/limit-text.ts';
 
 export interface InfoProps {
   readonly conversation: Conversation;
@@ -103,9 +104,11 @@ export function InfoBody({ conversation }: InfoProps): ReactNode {
         <UserActions userId={info.peer} name={title} />
       )}
       <ClearHistory conversation={conversation} />
-      {isGroup && info.role !== undefined && info.onServer && (
-        <LeaveGroup conversation={conversation} />
-      )}
+      {isGroup &&
+        info.role !== undefined &&
+        (info.onServer || info.failed === 'MESSAGE_REFUSED') && (
+          <LeaveGroup conversation={conversation} />
+        )}
     </div>
   );
 }
@@ -162,7 +165,7 @@ function MemberList({ conversation }: InfoProps): ReactNode {
       await run();
     } catch (error) {
       const reason = getReason(error);
-      setProblem(reason === 'BLOCKED' ? strings.bannedOrBlocked : describeReason(reason));
+      setProblem(reason === 'BLOCKED' ? strings.bannedOrBlocked : describeLimitOrReason(error));
     }
   };
   return (

@@ -6,8 +6,8 @@ import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
 import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { formatTimer } from '@parley/react/internal/text/message-timer.ts';
-import { describeReason, getReason } from '@parley/react/internal/text/reason-text.ts';
 import { canSetTimer, getActingRole } from '@parley/react/internal/info/roles.ts';
+import { describeLimitOrReason } from '@parley/react/internal/text/limit-text.ts';
 
 const CHOICES_MS = [0, 300_000, 3_600_000, 86_400_000, 604_800_000, 2_419_200_000];
 
@@ -25,7 +25,7 @@ export function MessageTimerField({ conversation }: { conversation: Conversation
     setSavingMs(messageTimerMs);
     void conversation
       .update({ messageTimerMs })
-      .catch((thrown: unknown) => setError(describeReason(getReason(thrown))))
+      .catch((thrown: unknown) => setError(describeLimitOrReason(thrown)))
       .finally(() => setSavingMs(undefined));
   };
   const choices = [...new Set([...CHOICES_MS, info.messageTimerMs])].sort((a, b) => a - b);

@@ -10,9 +10,10 @@ import { FooterButton, Sheet } from '@parley/react/internal/chat/sheet.tsx';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
 import { useEncryptChoice } from '../encryption/encrypt-switch.tsx';
 import { EncryptionContext } from '@parley/react/internal/encryption/use-encryption.ts';
-import { describeReason, getReason } from '@parley/react/internal/text/reason-text.ts';
+import { describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { UserPicker } from './user-picker.tsx';
+import { describeLimitOrReason } from '@parley/react/internal/text/limit-text.ts';
 
 export interface NewConversationProps {
   readonly close: () => void;
@@ -127,7 +128,7 @@ function useGroupDm({ close, onOpen }: NewConversationProps) {
       close();
       onOpen(id);
     } catch (error) {
-      setProblem(describeReason(getReason(error)));
+      setProblem(describeLimitOrReason(error));
       setOpening(false);
     }
   };

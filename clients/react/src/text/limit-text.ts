@@ -1,0 +1,27 @@
+/** Explains a rejection by spam protection or by a channel restriction. */
+import { getLocale, strings } from '../i18n/strings.ts';
+import { describeReason, getMetadata, getReason } from './reason-text.ts';
+import { createTimeFormatter } from './times.ts';
+
+const MINUTE_MS = 60_000;
+
+/** Returns undefined for any other error. */
+export function describeLimit(error: unknown): string | undefined {
+  const { limit, max = '', days, retryTimeMs } = getMetadata(error);
+  const { limits } = strings;
+  if (limit === 'channel-creators') return days ? limits.newCreator(days) : limits.adminsCreate;
+  if (limit === 'channel-mentions') return days ? limits.newMention(days) : limits.adminsMention;
+  if (limit !== 'spam-contacts' && limit !== 'spam-members' && limit !== 'spam-conversations')
+    return undefined;
+  // The time is shown without seconds, so it is rounded up.
+  const retryMs = Math.ceil(Number(retryTimeMs) / MINUTE_MS) * MINUTE_MS;
+  const advice = retryMs
+    ? limits.retry(createTimeFormatter(Date.now(), getLocale()).formatDateTime(retryMs))
+    : limits.chooseFewer;
+  return `${limits[limit](max)} ${advice}`;
+}
+
+/** Use this for any request that can create a conversation or add a member. */
+export function describeLimitOrReason(error: unknown): string {
+  return describeLimit(error) ?? describeReason(getReason(error));
+}
