@@ -13,6 +13,7 @@ import { importCommand } from './import-command.ts';
 import { userGroupCommand } from './user-group-commands.ts';
 import { groupCommand } from './group-commands.ts';
 import { quarantineCommand } from './quarantine-commands.ts';
+import { signupCommand } from './signup-commands.ts';
 import { inviteCommand } from './invite-commands.ts';
 import { reportCommand } from './report-commands.ts';
 import { joinBeforeStart, joinCommand } from './join-command.ts';
@@ -98,6 +99,7 @@ export function createProgram(): Command {
     userGroupCommand(),
     sessionCommand(),
     inviteCommand(),
+    signupCommand(),
     groupCommand(),
     reportCommand(),
     auditCommand(),

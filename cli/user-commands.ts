@@ -22,6 +22,7 @@ import {
   formatTable,
 } from './output.ts';
 import { readPassword } from './read-password.ts';
+import { removeSpammerCommand } from './spammer-command.ts';
 import { userEraseCommand, userErasedCommand } from './privacy-commands.ts';
 
 const USER = 'username, user ID (usr_…), app/NAME:ID or app:ID';
@@ -40,6 +41,7 @@ export function userCommand(): Command {
   user.addCommand(roleCommand());
   user.addCommand(userEraseCommand());
   user.addCommand(userErasedCommand());
+  user.addCommand(removeSpammerCommand());
   user.addCommand(copyCommand());
   return user;
 }

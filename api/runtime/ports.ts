@@ -183,6 +183,8 @@ export interface LastSeenUpdate {
 /** The information that a sign-up page needs before anyone has signed in. */
 export interface SignupPolicy {
   readonly mode: 'open' | 'invite' | 'closed';
+  /** What a sign-up without an invitation needs, if anything. */
+  readonly check?: 'email' | 'approval';
   /** True if the server has no accounts yet. */
   readonly isFirst: boolean;
 }

@@ -377,7 +377,7 @@ function buildDiscoveryOperations(schemas: SchemaRegistry): Operation[] {
       limits: schemas.reference(LimitsSchema, 'response'),
     },
     {
-      signup: toObject({ mode: STRING, isFirst: BOOLEAN }),
+      signup: toObject({ mode: STRING, isFirst: BOOLEAN }, { check: STRING }),
       signIn: toObject(
         { passwords: BOOLEAN, emails: BOOLEAN, signupDomains: STRINGS },
         { provider: toObject({ name: STRING }) },

@@ -20,6 +20,7 @@ import { OperatorAuthorizer } from './operator-authorizer.ts';
 const GRAVE: ReadonlySet<string> = new Set([
   'AddNode',
   'AddWebhook',
+  'ApproveSignup',
   'CloseGroup',
   'CreateBotToken',
   'CreateClaims',
@@ -43,6 +44,7 @@ const GRAVE: ReadonlySet<string> = new Set([
   'ReleaseQuarantine',
   'RemoveHold',
   'RemoveMessage',
+  'RemoveSpammer',
   'MailClaims',
   'MailInvites',
   'MoveLogs',

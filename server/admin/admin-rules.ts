@@ -210,8 +210,13 @@ const RULES: Rules = {
   removeFactors: sensitiveRule('user'),
   unlinkUser: sensitiveRule('user'),
   mailInvites: sensitiveRule(),
+  listSignups: readRule(),
+  approveSignup: { ...sensitiveRule('', ['requestId']), makes: 'userId' },
+  rejectSignups: writeRule('', ['requestIds']),
 
   eraseUser: sensitiveRule('user', ['messages']),
+  previewSpammerRemoval: readRule('user'),
+  removeSpammer: sensitiveRule('user'),
   getErasure: readRule('user'),
   listErasures: readRule(),
   // This deletes older messages for everyone.
@@ -249,6 +254,7 @@ const NOTABLE_READS: ReadonlySet<string> = new Set<keyof Methods>([
   'getReport',
   'getGroup',
   'getSignIn',
+  'previewSpammerRemoval',
   'listSessions',
   'traceMessage',
   'tracePush',

@@ -398,6 +398,7 @@ function toReport(report: ReportRecord, acts: readonly ReportAction[] = []): Fie
   const { reportId, reporter, user, text, createTimeMs, closeTimeMs, conversationId } = report;
   return {
     ...{ reportId, reporter, user, text, createTimeMs, closeTimeMs, conversationId },
+    ...(user === undefined && { deletedUserId: report.userId }),
     messages: report.messages,
     acts,
   };

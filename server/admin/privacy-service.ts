@@ -16,6 +16,8 @@ interface PrivacyServiceDependencies {
 type PrivacyHandlers = Pick<
   AdminHandlers,
   | 'eraseUser'
+  | 'previewSpammerRemoval'
+  | 'removeSpammer'
   | 'getErasure'
   | 'listErasures'
   | 'keepMessages'
@@ -36,10 +38,30 @@ export function privacyHandlers({
   const settled = async (): Promise<boolean> => (await workers()?.privacy?.syncHolds()) === true;
   const shown = async (row: ErasureRow): Promise<Fields<pb.Erasure>> =>
     toErasure(row, await (await acts()).listHolds());
+  const requireWorker = (): PrivacyOperations => {
+    const work = workers()?.privacy;
+    if (work !== undefined) return work;
+    throw new ParleyError(
+      'BAD_FIELD',
+      'no gateway node is running on this data directory: start the server first',
+    );
+  };
   return {
     eraseUser: async ({ user, ...request }) => {
       const { erasure, changed, ended } = await (await acts()).erase(user, request);
       return { erasure: await shown(erasure), changed, sessionsEnded: ended };
+    },
+    previewSpammerRemoval: async ({ user }) => {
+      const userId = await (await acts()).resolveSpammer(user);
+      return { userId, ...(await requireWorker().previewRemoval(userId)) };
+    },
+    removeSpammer: async ({ user, operator }) => {
+      if ((await (await acts()).listHolds()).length > 0 && !(await requireWorker().syncHolds()))
+        throw new ParleyError(
+          'BACKEND_UNAVAILABLE',
+          'a legal hold is not active on every node yet: retry when "hold list" shows it as active',
+        );
+      return { erasure: await shown(await (await acts()).removeSpammer(user, operator)) };
     },
     getErasure: async ({ user }) => shown(await (await acts()).getErasure(user)),
     listErasures: async ({ after, limit }) => {
@@ -50,12 +72,7 @@ export function privacyHandlers({
       return { erasures, hasMore: rows.length > max };
     },
     keepMessages: async ({ conversationId, keepMs }) => {
-      const work = workers()?.privacy;
-      if (work === undefined)
-        throw new ParleyError(
-          'BAD_FIELD',
-          'no gateway node is running on this data directory: start the server first',
-        );
+      const work = requireWorker();
       if (keepMs !== 0 && (keepMs < HOUR_MS || keepMs > KEEP_MS_MAX))
         throw new ParleyError('BAD_FIELD', 'the retention period must be at least one hour', {
           field: 'keepMs',
@@ -85,7 +102,16 @@ function toErasure(row: ErasureRow, holds: readonly HoldRow[]): Fields<pb.Erasur
   const isPaused = isOnlyNameLeft(row) || (isHeld && (stage === 'account' || stage === 'rest'));
   const working = stage === 'rest' || stage === 'traces' ? 'resting' : 'erasing';
   const state = stage === 'done' ? 'done' : isPaused ? 'held' : working;
-  return { userId, askedBy, askTimeMs, messages, state, parts, endTimeMs };
+  return {
+    userId,
+    askedBy,
+    askTimeMs,
+    messages,
+    state,
+    parts,
+    endTimeMs,
+    spammer: row.isSpammer === true,
+  };
 }
 
 function toHold(row: HoldRow, inForce: boolean): Fields<pb.Hold> {

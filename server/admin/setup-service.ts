@@ -66,7 +66,11 @@ export class SetupService implements SetupCalls {
     const { setup, administration } = this.#options.accounts();
     const signup =
       fixedSignup ?? requireOneOf(request.signup, ['open', 'invite', 'closed'], 'signup');
-    const settings = new Map(fixedSignup === undefined ? [['PARLEY_SIGNUP', signup]] : []);
+    const settings = new Map<string, string>(
+      fixedSignup === undefined ? [['PARLEY_SIGNUP', signup]] : [],
+    );
+    if (signup === 'open' && this.#options.settings.live.origins.spamProtection === 'default')
+      settings.set('PARLEY_SPAM_PROTECTION', 'on');
     if (fixedWorkspaceType === undefined && request.workspaceType !== '')
       settings.set(
         'PARLEY_WORKSPACE_TYPE',

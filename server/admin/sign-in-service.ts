@@ -4,7 +4,16 @@ import type { AdminHandlers } from '../../services/admin/admin-calls.ts';
 
 export function signInHandlers(
   administration: () => Promise<Administration>,
-): Pick<AdminHandlers, 'getSignIn' | 'removeFactors' | 'unlinkUser' | 'mailInvites'> {
+): Pick<
+  AdminHandlers,
+  | 'getSignIn'
+  | 'removeFactors'
+  | 'unlinkUser'
+  | 'mailInvites'
+  | 'listSignups'
+  | 'approveSignup'
+  | 'rejectSignups'
+> {
   return {
     getSignIn: async ({ user }) => {
       const accounts = await administration();
@@ -21,6 +30,11 @@ export function signInHandlers(
       const { userId } = await accounts.user(user);
       return { changed: await accounts.signIn.unlink(userId) };
     },
+    listSignups: async ({ after, limit }) => (await administration()).signups.list(after, limit),
+    approveSignup: async ({ requestId }) => (await administration()).signups.approve(requestId),
+    rejectSignups: async ({ requestIds }) => ({
+      rejected: await (await administration()).signups.reject(requestIds),
+    }),
     mailInvites: async ({ emails, language }) => ({
       invites: await (await administration()).signIn.mailInvites(emails, language),
     }),

@@ -19,6 +19,7 @@ type SignInSlice = Pick<
   | 'oidcUsernameDomain'
   | 'oidcRequiredGroup'
   | 'oidcAdminGroup'
+  | 'signupCheck'
   | 'signupDomains'
   | 'signupsPerHour'
   | 'secondFactor'
@@ -112,6 +113,7 @@ export function identitySlice(config: Config): IdentitySlice {
     'oidcRequiredGroup',
     'oidcAdminGroup',
     'erasedMs',
+    'signupCheck',
     'signupDomains',
     'signupsPerHour',
     'secondFactor',

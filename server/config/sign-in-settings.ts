@@ -42,6 +42,10 @@ export function validateSignInConfig(config: Config): readonly string[] {
     problems.push(
       'PARLEY_SIGNUP_DOMAINS needs email to send verification codes: set PARLEY_SMTP_URL',
     );
+  if (config.signupCheck === 'email' && !sendsMails && config.passwords === 'on')
+    problems.push(
+      'PARLEY_SIGNUP_CHECK=email needs email to send verification codes: set PARLEY_SMTP_URL',
+    );
   const jwt = readBuiltInJwt(config);
   return jwt === undefined ? problems : [...problems, ...findJwtProblems(jwt, VARIABLE_NAMES)];
 }

@@ -1,4 +1,5 @@
 /** Connects the admin API's moderation methods to the stores. */
+import type { GroupDeletion } from '../../services/privacy/contract.ts';
 import { ConversationStore } from '../../services/server-api/conversation-store.ts';
 import { GroupMembers } from '../../services/server-api/group-members.ts';
 import { MessageSender } from '../../services/server-api/message-sender.ts';
@@ -12,11 +13,29 @@ import type { WorkersOptions } from './workers-options.ts';
 export function createModeration(options: WorkersOptions, groups: GroupService): ModerationService {
   const { config, cluster, files: media } = options;
   const store = new ConversationStore(options.stores, () => cluster.shards);
-  const identity = new IdentityGateway(options.identity, REAL_CLOCK);
   return new ModerationService({
     store,
     groups,
-    members: new GroupMembers({ store, revokeGuests: (guests) => identity.revokeGuests(guests) }),
+    members: createMembers(options, store),
     sender: new MessageSender({ store, media, context: createSendContext(config, cluster) }),
   });
+}
+
+export function createGroupDeletion(options: WorkersOptions): GroupDeletion {
+  const store = new ConversationStore(options.stores, () => options.cluster.shards);
+  const members = createMembers(options, store);
+  return {
+    isDeleted: async (raw) => (await store.readDetails(raw)).deleted,
+    async delete(raw) {
+      const { application } = await store.readDetails(raw);
+      await members.disband({ raw, application, ifVersion: 0 });
+      // If this fails, a periodic scan releases the files.
+      await options.files.mediaChanged({ conversation: raw, sequence: 0 }).catch(() => undefined);
+    },
+  };
+}
+
+function createMembers(options: WorkersOptions, store: ConversationStore): GroupMembers {
+  const identity = new IdentityGateway(options.identity, REAL_CLOCK);
+  return new GroupMembers({ store, revokeGuests: (guests) => identity.revokeGuests(guests) });
 }

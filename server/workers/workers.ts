@@ -30,7 +30,7 @@ import type { ModerationService } from '../admin/moderation-service.ts';
 import type { ApplicationCleaner } from '../../services/applications/cleaner.ts';
 import { startCleaner } from './applications.ts';
 import { startImportJobs, type RunningImportJobs } from './import-jobs.ts';
-import { createModeration } from './moderation.ts';
+import { createGroupDeletion, createModeration } from './moderation.ts';
 import type { ConversationFinder } from '../../services/queries/contract.ts';
 import type { ConversationIndex } from '../../services/queries/conversation-index.ts';
 import { createConversationIndex } from './queries.ts';
@@ -115,6 +115,7 @@ export class Workers {
       ...options,
       target,
       broker,
+      deletion: createGroupDeletion(options),
       redactWebhooks: async (userId) => this.webhooks?.redactErasedUser(userId),
     });
     if (config.projections === 'on')

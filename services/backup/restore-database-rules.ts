@@ -111,6 +111,7 @@ export const MERGE_RULES: Readonly<Record<DurableTable, MergeRule>> = {
   key_packages: keepNewest(),
   recovery_codes: keepNewest(),
   signup_codes: keepNewest(),
+  signup_requests: keepNewest(),
   account_claims: merge(mergeAccountClaims),
   setup_codes: keepNewest(),
   app_revocations: keepNewest(),

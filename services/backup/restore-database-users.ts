@@ -128,6 +128,12 @@ function buildErasureMerge({ at, baseAt, startAt, eraseAgain }: MergeUsersOption
     `update users t set kind = 'deleted', suspended_at = coalesce(suspended_at, now()), role = '', external_key = null, ${TOUCH}
       where (kind <> 'deleted' or suspended_at is null) and user_id in (select user_id from erased)`,
     'update sessions set revoked_at = now() where revoked_at is null and user_id in (select user_id from erased)',
+    ...sources.map(
+      (
+        table,
+      ) => `update erasures set is_spammer = true, messages = true where is_spammer is not true
+        and (user_id, asked_at) in (select user_id, asked_at from ${table} where is_spammer)`,
+    ),
     buildReplays(startAt).erasures,
   ];
 }

@@ -45,7 +45,7 @@ export class AccountAudit {
       this.#record('sign-in', { userId, from: address, details: { device: deviceId } });
       return signedIn;
     } catch (error) {
-      if (error instanceof ParleyError && TRIED.has(error.reason))
+      if (isFailedAttempt(error))
         void this.#recordFailedSignIn(String(username), address, error.reason);
       throw error;
     }
@@ -79,7 +79,7 @@ export class AccountAudit {
       this.#record('sign-in', { userId, from: address, details: { device: deviceId, way } });
       return signedIn;
     } catch (error) {
-      if (error instanceof ParleyError && TRIED.has(error.reason)) {
+      if (isFailedAttempt(error)) {
         const outcome = error.reason;
         const act = { act: 'sign-in.failed', by: '', from: address, about, outcome };
         this.#deps.audit.enqueue({ ...act, details: { way } });
@@ -184,6 +184,11 @@ export class AccountAudit {
     const { userId, from, outcome = 'done', details = {} } = about;
     this.#deps.audit.enqueue({ act, by: userId, from, about: userId, outcome, details });
   }
+}
+
+/** An applicant who learns the state of their sign-up has presented the right credentials. */
+function isFailedAttempt(error: unknown): error is ParleyError {
+  return error instanceof ParleyError && TRIED.has(error.reason) && !('approval' in error.metadata);
 }
 
 /** Records the device instead of the address. The address was already recorded when the device signed in. */

@@ -35,7 +35,7 @@ export class AccountEraser {
    */
   async begin(
     userId: UserId,
-    { by, messages }: { readonly by: string; readonly messages: boolean },
+    { by, ...scope }: { readonly by: string } & Pick<ErasureRow, 'messages' | 'isSpammer'>,
   ): Promise<ErasureResult> {
     const { store, clock, revoke, erasedMs } = this.#options;
     const nowMs = clock.nowMs();
@@ -43,7 +43,7 @@ export class AccountEraser {
       userId,
       askedBy: by,
       askTimeMs: nowMs,
-      messages,
+      ...scope,
       stage: 'chats',
       walked: '',
       parts: [],

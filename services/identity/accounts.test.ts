@@ -49,7 +49,10 @@ class Fixture {
   readonly codes: Set<string> = new Set();
   readonly sessionId = newId('ses', 2) as SessionId;
   readonly callersSessionId = newId('ses', 4) as SessionId;
-  readonly settings: { signup: SignupMode } = { signup: 'open' };
+  readonly settings: { signup: SignupMode; signupCheck: 'none' } = {
+    signup: 'open',
+    signupCheck: 'none',
+  };
   readonly accounts: Accounts = this.accountsWhere('on');
 
   accountsWhere(passwordsAre: 'on' | 'off'): Accounts {
@@ -97,6 +100,7 @@ class Fixture {
       factors: { enforce: () => this.demand() },
       acts: { recordSignUp: (userId) => void this.signedUp.push(userId) },
       newcomers: { admit: () => Promise.resolve() } as unknown as SignupPolicy,
+      approvals: { find: () => assert.fail(), add: () => assert.fail() },
       nobodysHash: 'nobody',
     });
   }

@@ -13,7 +13,6 @@ import type {
   LogInRequest,
   Origin,
   SignInResult,
-  SignupMode,
   SignupTerms,
   SignUpRequest,
 } from './contract.ts';
@@ -24,7 +23,8 @@ import { newUserId } from './new-ids.ts';
 import type { AccountRow, AccountStore, PasswordHasher } from './ports.ts';
 import { toUser } from './profiles.ts';
 import type { Sessions } from './sessions.ts';
-import type { SignupPolicy } from './sign-in/signup-policy.ts';
+import { notApprovedError, type ApprovalQueue } from './sign-in/approval-queue.ts';
+import { getRequirement, type AdmissionRules, type SignupPolicy } from './sign-in/signup-policy.ts';
 import type { TwoFactorService } from './sign-in/two-factor.ts';
 import type { PasswordResetStep, SignupStep } from './sign-in/steps.ts';
 import { checkName, checkPassword, checkUsername, getPasswordForms } from './text-rules.ts';
@@ -37,14 +37,14 @@ interface AccountsOptions {
   readonly devices: Devices;
   readonly keyStores: KeyRotationStores;
   readonly clock: Clock;
-  readonly settings: {
-    readonly signup: SignupMode;
+  readonly settings: AdmissionRules & {
     readonly oidcLink?: string;
     readonly workspaceType?: string;
   };
   /** `off` means that users sign in through an identity provider. */
   readonly passwordsAre: 'on' | 'off';
   readonly newcomers: SignupPolicy;
+  readonly approvals: Pick<ApprovalQueue, 'find' | 'add'>;
   readonly factors: Pick<TwoFactorService, 'enforce'>;
   readonly acts: Pick<AccountAudit, 'recordSignUp'>;
   /** Called after the code with this hash has set an imported account's first password. */
@@ -99,13 +99,24 @@ export class Accounts {
       const row = await this.#verifyRepeatedSignUp(found, password, origin);
       return { ...(await this.#continueSignIn(row, request.device)), created: false };
     }
+    const needs = getRequirement(settings, request.inviteCode);
+    if (needs === 'approval') await this.#rejectRepeatedRequest({ username, password }, origin);
     // Do this after the retry check, so that a retried sign-up can sign in to the existing account even if its password
     // is a common one.
     rejectCommonPassword(password, { username });
-    const code = signup === 'invite' ? requireInviteHash(request.inviteCode) : undefined;
+    const code = needs === 'invitation' ? requireInviteHash(request.inviteCode) : undefined;
     const passwordHash = await this.#options.passwords.hash(password);
     const given = { username, displayName, passwordHash };
     await this.#options.newcomers.admit(given, request, origin);
+    if (needs === 'approval') {
+      const queued = await this.#options.approvals.add(
+        { ...given, email: '', language: '' },
+        origin,
+      );
+      if (queued.passwordHash === passwordHash) throw notApprovedError(queued);
+      await this.#rejectRepeatedRequest({ username, password }, origin);
+      throw usernameTaken();
+    }
     const row = this.#buildSelfRegistered(given);
     const outcome = await store.insertAccount(row, code);
     if (outcome === 'made') return this.#finishSignUp(row, request, origin);
@@ -114,6 +125,23 @@ export class Accounts {
     if (winner === undefined) throw outcome === 'taken' ? usernameTaken() : inviteCodeRequired();
     await this.#verifyRepeatedSignUp(winner, password, origin);
     return { ...(await this.#continueSignIn(winner, request.device)), created: false };
+  }
+
+  /** If a sign-up request has this username, rejects with its state, or with USERNAME_TAKEN if the password is wrong. */
+  async #rejectRepeatedRequest(
+    { username, password }: LogInRequest,
+    origin: Origin,
+  ): Promise<void> {
+    const { approvals, throttle } = this.#options;
+    const queued = await approvals.find({ username });
+    if (queued === undefined) return;
+    const target = { unknownUsername: username };
+    throttle.check(target, origin);
+    const isRight = await this.#matchesHash(queued.passwordHash, password);
+    throttle.check(target, origin);
+    if (isRight) throw notApprovedError(queued);
+    throttle.recordFailure(target, origin);
+    throw usernameTaken();
   }
 
   /**
@@ -160,7 +188,9 @@ export class Accounts {
   async getSignupPolicy(): Promise<SignupTerms> {
     const { store, settings } = this.#options;
     this.#hasAccounts ||= (await store.listFirstAccounts(1)).length > 0;
-    return { mode: settings.signup, isFirst: !this.#hasAccounts };
+    const terms = { mode: settings.signup, isFirst: !this.#hasAccounts };
+    const check = getRequirement(settings);
+    return check === 'email' || check === 'approval' ? { ...terms, check } : terms;
   }
 
   async logIn(request: LogInRequest, origin: Origin): Promise<SignInResult> {
@@ -173,14 +203,22 @@ export class Accounts {
     const username = request.username.trim().toLowerCase();
     // No account can have a username or password this long, so skip the hashing.
     if (username.length > USERNAME_MAX || password.length > PASSWORD_UNITS_MAX) throw loginFailed();
-    const row = await store.findByUsername(username);
+    // Both queries always run, so that the response time does not reveal whether the account exists.
+    const [row, queued] = await Promise.all([
+      store.findByUsername(username),
+      this.#options.settings.signupCheck === 'approval'
+        ? this.#options.approvals.find({ username })
+        : undefined,
+    ]);
     // Unknown usernames are throttled too, so that throttling does not reveal which accounts exist.
     const target = row?.userId ?? { unknownUsername: username };
     throttle.check(target, origin);
     const hasPassword = row !== undefined && row.passwordHash !== '';
-    const isRight = await this.#matchesHash(hasPassword ? row.passwordHash : nobodysHash, password);
+    const hash = hasPassword ? row.passwordHash : (queued?.passwordHash ?? nobodysHash);
+    const isRight = await this.#matchesHash(hash, password);
     // Check again, because several concurrent guesses could all have passed the first check.
     throttle.check(target, origin);
+    if (!hasPassword && queued !== undefined && isRight) throw notApprovedError(queued);
     if (!hasPassword || !isRight) {
       throttle.recordFailure(target, origin);
       throw loginFailed();
@@ -226,13 +264,21 @@ export class Accounts {
 
   /** Completes a sign-up that was waiting for a code. Rejects with USERNAME_TAKEN if someone else took the name first. */
   async completeSignUp(
-    { account, inviteCode }: Pick<SignupStep, 'account' | 'inviteCode'>,
+    { account, inviteCode, email, language = '' }: Omit<SignupStep, 'is' | 'code'>,
     origin: Origin,
   ): Promise<AccountRow> {
     const { signup } = this.#options.settings;
     // The operator may have closed sign-up while the email was in transit.
     if (signup === 'closed') throw signupClosed();
-    const code = signup === 'invite' ? requireInviteHash(inviteCode) : undefined;
+    const needs = getRequirement(this.#options.settings, inviteCode);
+    if (needs === 'approval') {
+      if (await this.#options.store.findByUsername(account.username)) throw usernameTaken();
+      const queued = await this.#options.approvals.add({ ...account, email, language }, origin);
+      throw queued.passwordHash === account.passwordHash
+        ? notApprovedError(queued)
+        : usernameTaken();
+    }
+    const code = needs === 'invitation' ? requireInviteHash(inviteCode) : undefined;
     const row = this.#buildSelfRegistered(account);
     const outcome = await this.#options.store.insertAccount(row, code);
     if (outcome !== 'made') throw outcome === 'taken' ? usernameTaken() : inviteCodeRequired();

@@ -30,6 +30,7 @@ import type { ReportAction, ReportRow } from './report-store.ts';
 import type { Mailer } from './sign-in/email.ts';
 import { buildSignupLink } from './sign-in/redirects.ts';
 import { SignInAdminService } from './sign-in/sign-in-admin.ts';
+import { SignupApprovals } from './sign-in/signup-approvals.ts';
 import { parseSessionId, parseUserId } from './new-ids.ts';
 import { rejectCommonPassword } from './common-passwords.ts';
 import { removeKeyHolders } from './key-rotation.ts';
@@ -50,6 +51,7 @@ interface AdministrationOptions {
     | 'accounts'
     | 'claims'
     | 'signIn'
+    | 'signupRequests'
     | 'factors'
     | 'sessions'
     | 'devices'
@@ -122,12 +124,14 @@ export class Administration {
   readonly signIn: SignInAdminService;
   /** The invitations of imported accounts. */
   readonly claims: Claims;
+  readonly signups: SignupApprovals;
 
   constructor(options: AdministrationOptions) {
     const { accounts, signIn: store, factors } = options.stores;
     this.#options = options;
     this.signIn = new SignInAdminService({ ...options, accounts, store, factors });
     this.claims = new Claims({ ...options, store: options.stores.claims });
+    this.signups = new SignupApprovals({ ...options, store: options.stores.signupRequests });
     this.office = new AccountAdmin({ ...options, accounts, store: options.stores.administration });
     this.#bots = new Bots({ ...options, revoke: (match) => this.#revoke(match) });
     this.#tokens = new ServiceTokens(options.stores.serviceTokens, options.clock);

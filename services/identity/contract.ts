@@ -312,10 +312,14 @@ export interface GuestRequest {
 }
 
 export type SignupMode = 'open' | 'invite' | 'closed';
+/** What an open sign-up without an invitation needs. */
+export type SignupCheck = 'none' | 'email' | 'approval';
 
 /** The information that a sign-up page needs before the first sign-in. */
 export interface SignupTerms {
   readonly mode: SignupMode;
+  /** Absent if no check applies. */
+  readonly check?: Exclude<SignupCheck, 'none'>;
   /** True if there are no accounts yet. */
   readonly isFirst: boolean;
 }

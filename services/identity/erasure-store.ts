@@ -28,6 +28,8 @@ export interface ErasureRow {
   readonly askTimeMs: number;
   /** Whether the messages are also deleted. */
   readonly messages: boolean;
+  /** Whether the channels and groups that the user created are also deleted. */
+  readonly isSpammer?: boolean;
   readonly stage: ErasureStage;
   /** The UUID of the last conversation processed, or '' if there is none. */
   readonly walked: string;
@@ -66,6 +68,8 @@ export interface ErasureStore {
    * erasure has not finished.
    */
   restart(userId: UserId, messages: boolean, nowMs: number): Promise<boolean>;
+  /** Extends an erasure to the user's messages and groups, and makes it process the conversations again. */
+  markSpammer(userId: UserId, nowMs: number): Promise<void>;
   /** Returns erasures newest first, starting after the given user. */
   list(after: UserId | undefined, limit: number): Promise<readonly ErasureRow[]>;
   /** Claims an erasure that is due. No other worker can claim it before `untilMs`. */

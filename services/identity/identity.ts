@@ -189,6 +189,7 @@ export class Identity implements IdentityService {
       keyStores: stores,
       passwordsAre: settings.passwords,
       newcomers: this.#tools.newcomers,
+      approvals: this.#tools.approvals,
       factors: this.#tools.factors,
       acts: this.#actions,
       onClaimed: async (userId, codeHash) => {
@@ -555,6 +556,7 @@ export class Identity implements IdentityService {
     await this.#options.stores.sessions.prune(expiredMs);
     await this.#options.stores.appUsers.pruneJwtRevocations(expiredMs - JWT_AGE_MS_MAX);
     await this.#tools.steps.maintain();
+    await this.#options.stores.signupRequests.prune(this.#options.clock.nowMs());
     await this.#contacts.maintain();
     await this.#reports.maintain();
   }

@@ -7,11 +7,15 @@ import type { ErasureRow, ErasureStore, HeldName } from './erasure-store.ts';
 import { AccountEraser, type ErasureResult } from './account-eraser.ts';
 import type { HoldRow, HoldStore } from './hold-store.ts';
 import { parseUserId } from './new-ids.ts';
-import type { RevokeMatch } from './ports.ts';
+import type { AccountStore, RevokeMatch } from './ports.ts';
 import { checkName, checkFreeText } from './text-rules.ts';
 
 interface PrivacyActionsOptions {
-  readonly stores: { readonly erasures: ErasureStore; readonly holds: HoldStore };
+  readonly stores: {
+    readonly accounts: Pick<AccountStore, 'findAccounts'>;
+    readonly erasures: ErasureStore;
+    readonly holds: HoldStore;
+  };
   readonly clock: Clock;
   /** After this long, the last traces of an erased account are removed. */
   readonly erasedMs: number;
@@ -33,7 +37,11 @@ export class PrivacyActions {
    */
   async erase(
     named: string,
-    { operator, messages }: { readonly operator: string; readonly messages: boolean },
+    {
+      operator,
+      messages,
+      isSpammer = false,
+    }: { readonly operator: string } & Pick<ErasureRow, 'messages' | 'isSpammer'>,
   ): Promise<ErasureResult & { readonly erasure: ErasureRow; readonly ended: number }> {
     const { stores, clock, erasedMs, user } = this.#options;
     const known = await this.#findErasure(named);
@@ -49,11 +57,37 @@ export class PrivacyActions {
     };
     const erasing = new AccountEraser({ store: stores.erasures, clock, erasedMs, revoke });
     const by = checkName(operator, 'operator') || 'operator';
-    const { erasure, changed } = await erasing.begin(userId, { by, messages });
+    const { erasure, changed } = await erasing.begin(userId, { by, messages, isSpammer });
     if (erasure !== undefined) return { erasure, changed, ended };
-    throw new ParleyError('BAD_FIELD', 'this account is a bot; run "bot remove" instead', {
+    throw botError();
+  }
+
+  /** Accepts the ID of a deleted account, because a spammer can delete the account and leave the spam. */
+  async resolveSpammer(named: string): Promise<UserId> {
+    const known = await this.#findErasure(named);
+    if (known !== undefined) return known.userId;
+    const { userId, role } = await this.#options.user(named);
+    const [account] = await this.#options.stores.accounts.findAccounts([userId]);
+    if (account?.kind === 'bot') throw botError();
+    if (role !== 'admin') return userId;
+    throw new ParleyError('BAD_FIELD', 'this account is an admin: remove its admin role first', {
       field: 'user',
     });
+  }
+
+  async removeSpammer(named: string, operator: string): Promise<ErasureRow> {
+    const { stores, clock, revoke } = this.#options;
+    const userId = await this.resolveSpammer(named);
+    const { erasure, changed } = await this.erase(userId, {
+      operator,
+      messages: true,
+      isSpammer: true,
+    });
+    if (changed && erasure.isSpammer === true) return erasure;
+    // An earlier call may have failed before it revoked the sessions.
+    await revoke({ userId });
+    await stores.erasures.markSpammer(userId, clock.nowMs());
+    return this.getErasure(userId);
   }
 
   async getErasure(userId: string): Promise<ErasureRow> {
@@ -115,4 +149,10 @@ export class PrivacyActions {
     const userId: UserId = parseUserId(named, 'user');
     return this.#options.stores.erasures.find(userId);
   }
+}
+
+function botError(): ParleyError {
+  return new ParleyError('BAD_FIELD', 'this account is a bot; run "bot remove" instead', {
+    field: 'user',
+  });
 }

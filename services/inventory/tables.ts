@@ -61,6 +61,7 @@ const ACCOUNT_TABLES = {
   sign_in_steps: 'durable',
   signup_codes: 'durable',
   spam_counts: 'temporary',
+  signup_requests: 'durable',
   usage_samples: 'durable',
   user_data: 'durable',
   user_group_members: 'durable',

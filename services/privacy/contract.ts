@@ -1,5 +1,15 @@
 /** The conversation log operations that account erasure and legal holds depend on. */
 import type { UserId } from '../../core/ids.ts';
+import type { Plain } from '../../proto/codec.ts';
+import type { PreviewSpammerRemovalResponse } from '../../proto/gen/parley/admin/v1/privacy_pb.ts';
+
+export type RemovalPreview = Omit<Plain<PreviewSpammerRemovalResponse>, 'userId'>;
+
+export interface GroupDeletion {
+  isDeleted(group: Uint8Array): Promise<boolean>;
+  /** Deletes a group for all members. A legal hold keeps its messages and files for export. */
+  delete(group: Uint8Array): Promise<void>;
+}
 
 export interface LeaveResult {
   /** The number of deleted messages. */
@@ -23,6 +33,8 @@ export interface UserConversations {
 
 /** The operations that require a running server. */
 export interface PrivacyOperations {
+  /** Returns what removing the user as a spammer would delete. */
+  previewRemoval(userId: UserId): Promise<RemovalPreview>;
   /** Returns true if the current holds have been propagated to all shards. */
   syncHolds(): Promise<boolean>;
   /** Returns false if the conversation already had this retention period. */

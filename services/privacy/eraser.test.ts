@@ -35,6 +35,7 @@ describe('erasing an account', () => {
     begin: async () => false,
     find: async () => row,
     restart: async () => false,
+    markSpammer: async () => undefined,
     list: async () => [row],
     claim: async (nowMs, untilMs) => {
       if (row.dueMs === undefined || row.dueMs > nowMs) return undefined;
@@ -69,6 +70,7 @@ describe('erasing an account', () => {
     const eraser = new Eraser({
       whenDue: (fire) => time.every(1_000, fire),
       redactWebhooks: async () => undefined,
+      deleteIfCreated: async (_, conversation) => done.push(`delete ${conversation}`) > 0,
       prepare: async () => undefined,
       store,
       holds: { listHolds: async () => held },

@@ -25,6 +25,8 @@ interface EraserOptions {
   readonly store: ErasureStore;
   readonly holds: Pick<HoldStore, 'listHolds'>;
   readonly chats: UserConversations;
+  /** Deletes the conversation and returns true if it is a group that the user created. */
+  readonly deleteIfCreated: (userId: UserId, conversation: string) => Promise<boolean>;
   readonly audit: Pick<AuditLog, 'enqueue'>;
   /** Removes the user's data from stored webhook deliveries. */
   readonly redactWebhooks: (userId: string) => Promise<void>;
@@ -151,6 +153,11 @@ export class Eraser {
       }
       if (!isAgain && conversation <= walked) continue;
       try {
+        if (
+          step.row.isSpammer === true &&
+          (await this.#options.deleteIfCreated(userId, conversation))
+        )
+          step.add('channels and groups', 1);
         const { messages, isLeft } = await chats.leave(userId, conversation, deletes);
         step.add('messages', messages);
         step.add('conversations left', isLeft ? 1 : 0);

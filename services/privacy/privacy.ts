@@ -5,7 +5,7 @@ import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { COMMAND_KIND, NO_ID } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { parseId } from '../../core/ids.ts';
+import { decodeUuid, parseId, type UserId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { Commit } from '../../api/common/caller.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
@@ -15,11 +15,12 @@ import { PgStores } from '../identity/adapters/pg-stores.ts';
 import type { IdentityService } from '../identity/contract.ts';
 import type { KeyWrap } from '../identity/ports.ts';
 import type { MediaService } from '../media/contract.ts';
+import { CreatedGroups } from './created-groups.ts';
 import { Eraser } from './eraser.ts';
 import { HoldManager } from './hold-manager.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
 import { LoggedChats } from './personal-chats.ts';
-import type { PrivacyOperations } from './contract.ts';
+import type { GroupDeletion, PrivacyOperations, RemovalPreview } from './contract.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
 import type { WorkProbe } from '../database/work-probe.ts';
 
@@ -28,6 +29,7 @@ interface PrivacyOptions {
   readonly keyWrap: KeyWrap;
   readonly broker: BrokerQueries;
   readonly stores: Stores;
+  readonly deletion: GroupDeletion;
   readonly identity: IdentityService;
   readonly files: MediaService;
   readonly audit: Pick<AuditLog, 'enqueue'>;
@@ -43,6 +45,7 @@ export class Privacy implements PrivacyOperations {
   readonly #options: PrivacyOptions;
   readonly #database: PgStores;
   readonly #eraser: Eraser;
+  readonly #groups: CreatedGroups;
   readonly #holds: HoldManager;
   #prepared: Promise<void> | undefined;
 
@@ -60,7 +63,10 @@ export class Privacy implements PrivacyOperations {
       'select min(due_at) from erasures',
       (dueMs) => dueMs <= REAL_CLOCK.nowMs(),
     );
-    this.#eraser = new Eraser({ ...shared, store: erasures, holds, whenDue });
+    this.#groups = new CreatedGroups(options);
+    const deleteIfCreated = (userId: UserId, conversation: string): Promise<boolean> =>
+      this.#groups.deleteIfCreated(userId, decodeUuid(conversation) ?? NO_ID);
+    this.#eraser = new Eraser({ ...shared, store: erasures, holds, whenDue, deleteIfCreated });
     this.#holds = new HoldManager({
       ...shared,
       store: holds,
@@ -77,6 +83,10 @@ export class Privacy implements PrivacyOperations {
     const ended = Promise.all([this.#eraser.stop(), this.#holds.stop()]);
     await Promise.race([ended, sleep(STOP_MS, undefined, { ref: false })]);
     await Promise.race([this.#database.stop(), sleep(STOP_MS, undefined, { ref: false })]);
+  }
+
+  previewRemoval(userId: UserId): Promise<RemovalPreview> {
+    return this.#groups.preview(userId);
   }
 
   syncHolds(): Promise<boolean> {

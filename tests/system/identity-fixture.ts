@@ -26,6 +26,7 @@ import type {
   Tokens,
 } from '../../services/identity/contract.ts';
 import { Identity } from '../../services/identity/identity.ts';
+import type { Mailer } from '../../services/identity/sign-in/email.ts';
 import type { ProviderUser } from '../../services/identity/sign-in/provider.ts';
 
 export interface Node {
@@ -55,6 +56,9 @@ export class IdentityFixture {
   /** The user that the identity provider will return next. */
   providerPerson: ProviderUser | undefined;
 
+  /** The mail server of the nodes that are created from now on. */
+  mailer: Mailer | undefined;
+
   async start(): Promise<void> {
     // Every suite calls this, and PostgreSQL is usually already running.
     if (this.postgres.pid === undefined) this.#connection = await this.postgres.start();
@@ -80,7 +84,15 @@ export class IdentityFixture {
 
   /** Removes all accounts so that the next test starts empty. Keys are kept. */
   async clearAccounts(target: DatabaseTarget): Promise<void> {
-    const tables = ['users', 'service_tokens', 'signup_codes', 'reports', 'erasures', 'holds'];
+    const tables = [
+      'users',
+      'service_tokens',
+      'signup_codes',
+      'signup_requests',
+      'reports',
+      'erasures',
+      'holds',
+    ];
     await this.query(target, tables.map((table) => `delete from ${table};`).join(' '));
   }
 
@@ -134,6 +146,7 @@ export class IdentityFixture {
       settings: { ...identitySlice(defaultConfig()), ...settings },
       audit: { enqueue: (act) => void acts.push(act) },
       onRevoked: (each) => revoked.push(...each),
+      mailer: this.mailer,
       provider: {
         page: (returnUrl) => Promise.resolve(returnUrl),
         person: async () => this.providerPerson ?? assert.fail('set providerPerson first'),

@@ -35,11 +35,13 @@ describe('accounts from an identity provider', () => {
       roles: fresh.stores.administration,
       clock: fresh.node.clock,
       onRoleChanged: (_user, role) => void given.push(role),
+      approvals: { add: () => assert.fail() },
       onCreated: () => undefined,
       revokeSessions: () => Promise.resolve(),
       onSessionsRevoked: () => undefined,
       rules: {
         signup: 'open',
+        signupCheck: 'none',
         oidcLink: 'off',
         oidcUsernameDomain: '',
         oidcRequiredGroup: '',

@@ -12,6 +12,7 @@ import {
 } from 'react';
 import { useChatLink, useIsConsole } from './admin/route.ts';
 import { getDeviceName } from './account/device-name.ts';
+import { describeApproval } from './account/form-validation.ts';
 import { AuthGate } from './account/auth-gate.tsx';
 import { saveUsername, createSessionStore, readSession } from './account/session-store.ts';
 import { isProviderRedirect } from './account/provider-return.ts';
@@ -109,7 +110,9 @@ function useProviderRedirect(
 function getErrorText(error: unknown): string {
   const needsInvitation =
     getReason(error) === 'SIGNUP_CLOSED' && getInvalidField(error) === 'inviteCode';
-  return needsInvitation ? strings.linkNeeded : describeReason(getReason(error));
+  if (needsInvitation) return strings.linkNeeded;
+  if (getInvalidField(error) === 'email') return strings.providerEmailNeeded;
+  return describeApproval(error) ?? describeReason(getReason(error));
 }
 
 function getInitialAuthState(): AuthState {

@@ -27,6 +27,7 @@ import {
 import { withDeadline } from './deadline.ts';
 import { FileProbe } from './file-probe.ts';
 import { SharedResult } from './shared-result.ts';
+import { listSignupAdvice } from './signup-advice.ts';
 
 export interface StoredData {
   readonly database: Pick<Database, 'query'>;
@@ -99,7 +100,7 @@ export class NodeProbes {
         );
         return {
           ...(await reuse(this.#conversion)),
-          notes: isRoutine ? [] : await this.#listAdvice(),
+          notes: isRoutine ? [] : [...listSignupAdvice(config), ...(await this.#listAdvice())],
         };
       }),
       runProbe(backup.periodMs > 0, () => reuse(this.#destination)),

@@ -16,7 +16,7 @@ export const TABLES: Readonly<Record<string, Names>> = {
     exported:
       'users media media_uses custom_emoji scheduled_items user_data user_groups user_group_members',
     credentials: `bot_tokens devices factors identity_keys provider_accounts push_keys recovery_codes sealing_keys
-      service_tokens sessions setup_codes sign_in_steps signup_codes user_mails account_claims`,
+      service_tokens sessions setup_codes sign_in_steps signup_codes signup_requests user_mails account_claims`,
     preferences: 'contacts notification_settings',
     encryption: 'account_keys key_packages keyed_devices vault_entries',
     integrations: 'bot_urls',

@@ -23,7 +23,7 @@ import {
 import type { NameEncryption } from './name-encryption.ts';
 
 const COLUMNS =
-  'user_id, asked_by, asked_at, messages, stage, walked, parts, due_at, ends_at' as const;
+  'user_id, asked_by, asked_at, messages, stage, walked, parts, due_at, ends_at, is_spammer' as const;
 
 /** Also frees the external ID and revokes its JWTs, which would otherwise create the user again. */
 const BEGIN: Statement = {
@@ -35,7 +35,7 @@ const BEGIN: Statement = {
       select external_key, $3 from users join marked using (user_id) where external_key is not null
       on conflict (external_key) do update set revoked_at = greatest(r.revoked_at, excluded.revoked_at))
     insert into erasures (${COLUMNS})
-    select user_id, $2, $3, $4, $5, null, '[]', $6, $7 from marked returning user_id`,
+    select user_id, $2, $3, $4, $5, null, '[]', $6, $7, $8 from marked returning user_id`,
 };
 const FIND: Statement = {
   name: 'erasures_find',
@@ -46,6 +46,16 @@ const AGAIN: Statement = {
   name: 'erasures_again',
   text: `update erasures set stage = 'rest', messages = messages or $2, due_at = $3
     where user_id = $1 and stage = 'done' returning user_id`,
+};
+/** A worker that has claimed the erasure loses its claim. After the username's release, only the `rest` stage repeats. */
+const MARK_SPAMMER: Statement = {
+  name: 'erasures_mark_spammer',
+  text: `update erasures e set messages = true, is_spammer = true, walked = null, due_at = $2,
+      stage = case when is_released then 'rest' else 'chats' end,
+      parts = (select coalesce(jsonb_agg(p), '[]') from jsonb_array_elements(parts) p
+        where is_released or p ->> 'what' <> $3)
+    from (select username is null and username_key is null as is_released from users where user_id = $1) u
+    where e.user_id = $1`,
 };
 const LIST: Statement = {
   name: 'erasures_list',
@@ -157,6 +167,7 @@ export class PgErasures implements ErasureStore {
       messages,
       stage,
       ...times,
+      row.isSpammer === true,
     ];
     return (await this.#database.query(BEGIN, values)).length === 1;
   }
@@ -169,6 +180,14 @@ export class PgErasures implements ErasureStore {
   async restart(userId: UserId, messages: boolean, nowMs: number): Promise<boolean> {
     const values = [toUuid('usr', userId), messages, new Date(nowMs)];
     return (await this.#database.query(AGAIN, values)).length === 1;
+  }
+
+  async markSpammer(userId: UserId, nowMs: number): Promise<void> {
+    await this.#database.query(MARK_SPAMMER, [
+      toUuid('usr', userId),
+      new Date(nowMs),
+      PROFILE_PART,
+    ]);
   }
 
   async list(after: UserId | undefined, limit: number): Promise<readonly ErasureRow[]> {
@@ -378,6 +397,7 @@ function toErasure(row: Row): ErasureRow {
     askedBy: readText(row, 'asked_by'),
     askTimeMs: readTime(row, 'asked_at'),
     messages: row['messages'] === true,
+    isSpammer: row['is_spammer'] === true,
     stage: readEnum(row, 'stage', ['chats', 'account', 'rest', 'traces', 'done']),
     walked: row['walked'] === null ? '' : readText(row, 'walked'),
     parts: row['parts'] as readonly ErasedPart[],

@@ -71,10 +71,10 @@ const WITH_EMAIL: Statement = {
 };
 
 export class PgSignIn implements SignInStore {
-  readonly #database: Database;
+  readonly #database: Pick<Database, 'query' | 'shortSession'>;
   readonly #sealer: FieldCipher;
 
-  constructor(database: Database, sealer: FieldCipher) {
+  constructor(database: Pick<Database, 'query' | 'shortSession'>, sealer: FieldCipher) {
     this.#database = database;
     this.#sealer = sealer;
   }

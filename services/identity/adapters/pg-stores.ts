@@ -64,6 +64,8 @@ import { PgSessions } from './pg-sessions.ts';
 import { PgSignIn } from './pg-sign-in.ts';
 import { PgSettings } from './pg-settings.ts';
 import { PgSetup } from './pg-setup.ts';
+import { PgSignupRequests } from './pg-signup-requests.ts';
+import { SIGNUP_REQUESTS } from '../../database/migrations/0045-signup-requests.ts';
 import { PgVaults } from './pg-vaults.ts';
 import { beginPushEncryption } from './push-columns.ts';
 import { refoldNames } from './refold-names.ts';
@@ -109,6 +111,7 @@ export const MIGRATIONS: readonly Migration[] = [
   IMPORT_JOBS,
   ACCOUNT_CLAIMS,
   SPAM_COUNTS,
+  SIGNUP_REQUESTS,
 ];
 
 interface PgStoresOptions extends DatabaseOptions {
@@ -133,6 +136,7 @@ export class PgStores implements IdentityStores {
   readonly vaults: PgVaults;
   readonly audit: PgAuditStore;
   readonly signIn: PgSignIn;
+  readonly signupRequests: PgSignupRequests;
   readonly settings: PgSettings;
   readonly setup: PgSetup;
   readonly erasures: PgErasures;
@@ -169,6 +173,7 @@ export class PgStores implements IdentityStores {
     this.vaults = new PgVaults(database);
     this.audit = new PgAuditStore(database, sealer);
     this.signIn = new PgSignIn(database, sealer);
+    this.signupRequests = new PgSignupRequests(database, sealing);
     this.settings = new PgSettings(database);
     this.setup = new PgSetup(database, sealing);
     this.erasures = new PgErasures(database, sealing, MIGRATIONS);

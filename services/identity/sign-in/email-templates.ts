@@ -14,6 +14,7 @@ interface EmailTemplates {
   reset(links: readonly ResetLink[], host: string): EmailContent;
   addressChanged(username: string, host: string): EmailContent;
   invitation(url: string, host: string): EmailContent;
+  approved(link: ResetLink, host: string): EmailContent;
   /** `workspace` is empty if the workspace has no name. */
   claim(link: ResetLink, host: string, workspace: string): EmailContent;
 }
@@ -34,6 +35,10 @@ const en: EmailTemplates = {
   invitation: (url, host) => ({
     subject: `You are invited to ${host}`,
     text: `You have been invited to chat at ${host}. Create your account here:\n\n    ${url}\n\nThe link can be used to create one account.\n`,
+  }),
+  approved: ({ username, url }, host) => ({
+    subject: `Your account at ${host} was approved`,
+    text: `An admin approved your account ${username}. You can now sign in:\n\n    ${url}\n`,
   }),
   claim: ({ username, url }, host, workspace) => ({
     subject: `Your account at ${workspace || host} is ready`,
@@ -57,6 +62,10 @@ const de: EmailTemplates = {
   invitation: (url, host) => ({
     subject: `Einladung zu ${host}`,
     text: `Du wurdest zum Chat bei ${host} eingeladen. Erstelle hier dein Konto:\n\n    ${url}\n\nDer Link gilt für ein Konto.\n`,
+  }),
+  approved: ({ username, url }, host) => ({
+    subject: `Dein Konto bei ${host} wurde freigegeben`,
+    text: `Ein Admin hat dein Konto ${username} freigegeben. Du kannst dich jetzt anmelden:\n\n    ${url}\n`,
   }),
   claim: ({ username, url }, host, workspace) => ({
     subject: `Dein Konto bei ${workspace || host} ist bereit`,

@@ -7,16 +7,21 @@ import { ParleyError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
 import { truncate } from '../../../core/text-cleanup.ts';
 import { requireInviteHash, buildAccountRow, signupClosed } from '../accounts.ts';
-import type { SignupMode, UserRole } from '../contract.ts';
+import type { Origin, UserRole } from '../contract.ts';
 import type { AccountRow, AccountStore, RoleStore } from '../ports.ts';
 import { checkName } from '../text-rules.ts';
 import { isEmail, hasAllowedDomain } from './email.ts';
-import { wrongDomainError } from './signup-policy.ts';
+import { notApprovedError, type ApprovalQueue } from './approval-queue.ts';
+import {
+  emailRequiredError,
+  getRequirement,
+  wrongDomainError,
+  type AdmissionRules,
+} from './signup-policy.ts';
 import type { ProviderUser } from './provider.ts';
 import type { SignInStore } from './sign-in-store.ts';
 
-export interface ProviderRules {
-  readonly signup: SignupMode;
+export interface ProviderRules extends AdmissionRules {
   /** The claim used to link an existing account. */
   readonly oidcLink: 'off' | 'email' | 'username';
   /**
@@ -36,6 +41,7 @@ interface ProviderAccountsOptions {
   readonly accounts: AccountStore;
   readonly store: SignInStore;
   readonly roles: RoleStore;
+  readonly approvals: Pick<ApprovalQueue, 'add'>;
   readonly clock: Clock;
   /** Called when a user's role changes. */
   readonly onRoleChanged: (userId: UserId, role: UserRole) => void;
@@ -59,13 +65,17 @@ export class ProviderAccounts {
   }
 
   /** Rejects with NOT_ADMITTED or SIGNUP_CLOSED. */
-  async resolveAccount(user: ProviderUser, inviteCode: string): Promise<AccountRow> {
+  async resolveAccount(
+    user: ProviderUser,
+    inviteCode: string,
+    origin: Origin = { address: '' },
+  ): Promise<AccountRow> {
     const rejection = this.#findRejection(user);
     if (rejection !== undefined) throw rejection;
     const row =
       (await this.#findLinked(user)) ??
       (await this.#linkExisting(user)) ??
-      (await this.#createAccount(user, inviteCode));
+      (await this.#createAccount(user, inviteCode, origin));
     return this.#syncRole(row, user);
   }
 
@@ -153,18 +163,36 @@ export class ProviderAccounts {
     return userId === undefined || other !== undefined ? undefined : this.#findAccount(userId);
   }
 
-  async #createAccount(user: ProviderUser, inviteCode: string): Promise<AccountRow> {
-    const { signup, signupDomains } = this.#options.rules;
+  async #createAccount(
+    user: ProviderUser,
+    inviteCode: string,
+    origin: Origin,
+  ): Promise<AccountRow> {
+    const { signup, signupDomains, oidcAdminGroup } = this.#options.rules;
     if (signup === 'closed') throw signupClosed();
     const email = user.isEmailVerified ? user.email : '';
     if (signupDomains.length > 0 && !hasAllowedDomain(email, signupDomains))
       throw wrongDomainError(signupDomains);
-    const code = signup === 'invite' ? requireInviteHash(inviteCode) : undefined;
+    const needs = getRequirement(this.#options.rules, inviteCode);
+    if (needs === 'email' && !isEmail(email)) throw emailRequiredError();
+    const code = needs === 'invitation' ? requireInviteHash(inviteCode) : undefined;
     const { accounts, clock } = this.#options;
     const displayName = sanitizeDisplayName(user.displayName);
     const stem = deriveUsername(user);
-    for (let number = 1; number <= NAMES_MAX; number++) {
-      const username = appendNumber(stem, number);
+    // The provider's admins need no approval, because the server may have no other admin.
+    const isAdmin = oidcAdminGroup !== '' && user.groups?.includes(oidcAdminGroup) === true;
+    if (needs === 'approval' && !isAdmin) {
+      const applicant = {
+        username: stem,
+        displayName,
+        passwordHash: '',
+        email: isEmail(email) ? email : '',
+        language: '',
+        subject: user.subject,
+      };
+      throw notApprovedError(await this.#options.approvals.add(applicant, origin));
+    }
+    for (const username of listUsernameVariants(stem)) {
       const row = buildAccountRow({ username, displayName, passwordHash: '' }, clock.nowMs());
       const outcome = await accounts.insertAccount(row, code, user.subject);
       if (outcome === 'made') {
@@ -210,6 +238,10 @@ export function deriveUsername(user: ProviderUser): string {
       .slice(0, USERNAME_MAX),
   );
   return from.find(({ length }) => length >= USERNAME_MIN) ?? 'person';
+}
+
+export function listUsernameVariants(stem: string): string[] {
+  return Array.from({ length: NAMES_MAX }, (_, i) => appendNumber(stem, i + 1));
 }
 
 function appendNumber(stem: string, number: number): string {

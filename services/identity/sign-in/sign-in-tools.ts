@@ -1,7 +1,9 @@
 /** Dependencies shared by password sign-in and all other sign-in methods. */
 import type { Clock } from '../../../core/clock.ts';
+import type { AuditLog } from '../../audit/contract.ts';
 import type { LoginThrottle } from '../login-throttle.ts';
 import type { IdentityStores } from '../ports.ts';
+import { ApprovalQueue } from './approval-queue.ts';
 import { EmailCodes } from './email-codes.ts';
 import type { Mailer } from './email.ts';
 import { SignupPolicy, type SignupRules } from './signup-policy.ts';
@@ -14,6 +16,7 @@ export interface SignInTools {
   readonly steps: Steps;
   readonly codes: EmailCodes;
   readonly newcomers: SignupPolicy;
+  readonly approvals: ApprovalQueue;
   readonly passkeys: Passkeys;
   readonly factors: TwoFactorService;
   readonly clock: Clock;
@@ -24,7 +27,8 @@ export interface SignInTools {
 }
 
 interface SignInToolsOptions {
-  readonly stores: Pick<IdentityStores, 'signIn' | 'factors'>;
+  readonly stores: Pick<IdentityStores, 'signIn' | 'factors' | 'signupRequests'>;
+  readonly audit: Pick<AuditLog, 'enqueue'>;
   readonly clock: Clock;
   readonly throttle: LoginThrottle;
   readonly mailer?: Mailer | undefined;
@@ -38,8 +42,9 @@ export function createSignInTools(options: SignInToolsOptions): SignInTools {
   const steps = new Steps(stores.signIn, clock);
   const codes = new EmailCodes({ steps, mailer, clock, host });
   const newcomers = new SignupPolicy({ codes, clock, rules });
+  const approvals = new ApprovalQueue({ ...options, store: stores.signupRequests });
   const passkeys = new Passkeys(rules);
   const store = stores.factors;
   const factors = new TwoFactorService({ store, steps, passkeys, throttle, clock, host, rules });
-  return { steps, codes, newcomers, passkeys, factors, clock, background, host };
+  return { steps, codes, newcomers, approvals, passkeys, factors, clock, background, host };
 }

@@ -67,6 +67,7 @@ export class SignIn implements SignInService {
       accounts: accountStore,
       store,
       roles,
+      approvals: options.approvals,
       clock,
       onRoleChanged: (userId, role) => acts.recordRoleChange(userId, role),
       onCreated: (userId) => acts.recordSignUp(userId, { address: 'provider' }),
@@ -130,7 +131,7 @@ export class SignIn implements SignInService {
   ): Promise<Entered> {
     if (step.is === 'factor') return this.#completeFactor(step, request);
     const signedIn = await (step.is === 'provider'
-      ? this.#completeProvider(step, request)
+      ? this.#completeProvider(step, request, origin)
       : step.is === 'newcomer'
         ? this.#completeSignup(step, request, origin)
         : this.#completePasskey(step, request));
@@ -160,7 +161,11 @@ export class SignIn implements SignInService {
     return accounts.completeSignIn(await accounts.getAccount(userId), request.device);
   }
 
-  async #completeProvider(step: ProviderStep, request: ContinueRequest): Promise<SignInResult> {
+  async #completeProvider(
+    step: ProviderStep,
+    request: ContinueRequest,
+    origin: Origin,
+  ): Promise<SignInResult> {
     const { steps, accounts } = this.#options;
     // Consume the step before calling the provider, because the provider also only lets its response be redeemed once.
     await steps.complete(request.ticket);
@@ -169,7 +174,7 @@ export class SignIn implements SignInService {
     const user = await this.#requireProvider().person(returned.href, step.secrets);
     const rejectedUserId = await this.#providerAccounts.revokeIfRejected(user);
     if (rejectedUserId !== undefined) await this.#options.syncGroups?.(rejectedUserId, []);
-    const row = await this.#providerAccounts.resolveAccount(user, request.inviteCode);
+    const row = await this.#providerAccounts.resolveAccount(user, request.inviteCode, origin);
     // Sign in first, because that step rejects suspended accounts, which must not be added to any groups.
     const signedIn = await accounts.completeSignIn(row, request.device);
     if (user.groups !== undefined) await this.#options.syncGroups?.(row.userId, user.groups);

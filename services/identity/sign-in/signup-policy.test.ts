@@ -9,7 +9,12 @@ const ACCOUNT = { username: 'ann', displayName: '', passwordHash: 'hash' };
 describe('new accounts', () => {
   it('are limited per hour for each public address, without affecting other addresses or private networks', async () => {
     const clock = new VirtualTime();
-    const rules = { signupDomains: [], signupsPerHour: 2 };
+    const rules = {
+      signup: 'open',
+      signupCheck: 'none',
+      signupDomains: [],
+      signupsPerHour: 2,
+    } as const;
     const newcomers = new SignupPolicy({ codes: {} as EmailCodes, clock, rules });
     const from = (address: string): Promise<void> =>
       newcomers.admit(ACCOUNT, { username: 'ann', password: '' }, { address });

@@ -1,14 +1,19 @@
 /** Restrictions on sign-up with a username and password, in addition to PARLEY_SIGNUP. */
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import type { Origin, SignUpRequest } from '../contract.ts';
+import type { Origin, SignupCheck, SignupMode, SignUpRequest } from '../contract.ts';
 import { isPublic } from '../../outbound/public-address.ts';
 import type { EmailCodes } from './email-codes.ts';
 import { checkEmail, hasAllowedDomain } from './email.ts';
 import type { SignupStep } from './steps.ts';
 import { WindowLimiter } from './window-limiter.ts';
 
-export interface SignupRules {
+export interface AdmissionRules {
+  readonly signup: SignupMode;
+  readonly signupCheck: SignupCheck;
+}
+
+export interface SignupRules extends AdmissionRules {
   /** New accounts need an email address in one of these domains. If empty, no address is required. */
   readonly signupDomains: readonly string[];
   readonly signupsPerHour: number;
@@ -46,16 +51,14 @@ export class SignupPolicy {
     request: SignUpRequest,
     origin: Origin,
   ): Promise<void> {
-    // Private IP addresses are exempt, because they are used by tests, and by all users if the server is behind a proxy
-    // that has not been configured.
-    const address = origin.address.replace(/\/64$/, '');
-    if (address !== '' && isPublic(address)) this.#addressLimiter.take(address);
+    const address = getPublicAddress(origin);
+    if (address !== '') this.#addressLimiter.take(address);
     const email = this.#validateEmail(request);
     if (email === undefined) return;
     const { inviteCode = '', language = '' } = request;
     const ticket = await this.#options.codes.send(
       { email, language, by: origin.address },
-      (code) => ({ is: 'newcomer', account, inviteCode, email, code }),
+      (code) => ({ is: 'newcomer', account, inviteCode, email, language, code }),
     );
     throw new ParleyError(
       'EMAIL_CODE_REQUIRED',
@@ -64,15 +67,45 @@ export class SignupPolicy {
     );
   }
 
-  #validateEmail({ email: given = '' }: SignUpRequest): string | undefined {
+  #validateEmail({ email: given = '', inviteCode }: SignUpRequest): string | undefined {
     const { signupDomains: domains } = this.#options.rules;
-    if (given === '' && domains.length === 0) return undefined;
+    if (given === '' && domains.length === 0) {
+      if (getRequirement(this.#options.rules, inviteCode) === 'email') throw emailRequiredError();
+      return undefined;
+    }
     if (given !== '') {
       const email = checkEmail(given);
       if (hasAllowedDomain(email, domains)) return email;
     }
     throw wrongDomainError(domains);
   }
+}
+
+/** Returns what a new account needs, with a password or SSO. An invitation replaces the check, and must then be valid. */
+export function getRequirement(
+  { signup, signupCheck }: AdmissionRules,
+  inviteCode = '',
+): SignupCheck | 'invitation' {
+  return signup !== 'open' || (signupCheck !== 'none' && inviteCode !== '')
+    ? 'invitation'
+    : signupCheck;
+}
+
+/**
+ * Returns '' for a private IP address. These are exempt from limits, because they are used by tests, and by all users if
+ * the server is behind a proxy that has not been configured.
+ */
+export function getPublicAddress(origin: Origin): string {
+  const address = origin.address.replace(/\/64$/, '');
+  return address !== '' && isPublic(address) ? address : '';
+}
+
+export function emailRequiredError(): ParleyError {
+  return new ParleyError(
+    'NOT_ADMITTED',
+    'sign-up requires a verified email address or an invitation',
+    { field: 'email' },
+  );
 }
 
 export function wrongDomainError(domains: readonly string[]): ParleyError {

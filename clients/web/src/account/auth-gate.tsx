@@ -1,13 +1,13 @@
 /** Everything shown before sign-in: the form, an invitation, and additional sign-in steps. */
 import type { User } from '@parley/sdk';
-import type { Auth, SignUp, WantedStep } from '@parley/sdk/auth';
+import type { Auth, SignUp } from '@parley/sdk/auth';
 import { lazy, type ReactNode, Suspense, useState } from 'react';
 import { Splash } from '../art/splash.tsx';
 import { loadRareStrings, loadChatStrings } from '../i18n/strings.ts';
 import type { SignInValues } from './form-validation.ts';
 import { parseJoinCode, leaveJoinPage } from './join-link.ts';
 import { saveUsername, readUsername } from './session-store.ts';
-import { handleSignIn } from './sign-in-result.ts';
+import { handleSignIn, type SignInStep } from './sign-in-result.ts';
 import { leaveResetPage, parseResetTicket } from './reset-link.ts';
 import { SignIn, type SignInProps } from './sign-in.tsx';
 import { hasSignupParam, readInviteParam, readUsernameParam } from './signup-policy.ts';
@@ -48,7 +48,7 @@ interface AuthGateProps {
 type Screen =
   | { readonly is: 'form' | 'forgotten' | 'setup' }
   | { readonly is: 'invited'; readonly code: string }
-  | { readonly is: 'step'; readonly step: WantedStep }
+  | { readonly is: 'step'; readonly step: SignInStep }
   | { readonly is: 'new-password'; readonly ticket: string };
 
 export function AuthGate({ auth, notice, onSignedIn }: AuthGateProps): ReactNode {
@@ -65,7 +65,7 @@ export function AuthGate({ auth, notice, onSignedIn }: AuthGateProps): ReactNode
     if (user.username !== undefined) saveUsername(user.username);
     onSignedIn(user);
   };
-  const onNextStep = (step: WantedStep): void => {
+  const onNextStep = (step: SignInStep): void => {
     leaveResetPage();
     setScreen({ is: 'step', step });
   };
@@ -81,7 +81,12 @@ export function AuthGate({ auth, notice, onSignedIn }: AuthGateProps): ReactNode
     prefersSignUp: isInvited && readUsername() === undefined,
     onSignedIn: enter,
     forgotten: () => setScreen({ is: 'forgotten' }),
-    onSubmit: (entry) => handleSignIn(authenticate(auth, entry), enter, onNextStep),
+    onSubmit: (entry) =>
+      handleSignIn(authenticate(auth, entry), enter, (step) => {
+        // An applicant returns to the sign-in form, even on a page that would otherwise offer sign-up.
+        if (terms.check === 'approval') saveUsername(entry.username);
+        onNextStep(step);
+      }),
   };
   if (screen.is === 'form') return <SignIn {...form} />;
   return (

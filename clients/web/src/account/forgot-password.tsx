@@ -1,12 +1,12 @@
 /** The forgotten password flow: requests a reset link, then accepts the new password on the linked page. */
 import type { User } from '@parley/sdk';
-import type { Auth, WantedStep } from '@parley/sdk/auth';
+import type { Auth } from '@parley/sdk/auth';
 import { type ReactNode, useState } from 'react';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { Field } from '@parley/react/internal/account/field.tsx';
 import { AuthForm } from './auth-form.tsx';
-import { handleSignIn } from './sign-in-result.ts';
+import { handleSignIn, type SignInStep } from './sign-in-result.ts';
 
 interface ForgotPasswordProps {
   readonly auth: Auth;
@@ -55,7 +55,7 @@ export interface NewPasswordProps {
   readonly ticket: string;
   readonly onSignedIn: (user: User) => void;
   /** Called if the account has 2FA. */
-  readonly onNextStep: (step: WantedStep) => void;
+  readonly onNextStep: (step: SignInStep) => void;
   readonly onBack: () => void;
 }
 

@@ -2,6 +2,7 @@
 import { countCodePoints } from '@parley/react/internal/text/form-text.ts';
 import {
   getInvalidField,
+  getMetadata,
   formatOperatorHint,
   getSuggestedFix,
   describePasswordError,
@@ -50,18 +51,24 @@ export function validateForm({
   return undefined;
 }
 
+/** Returns undefined unless the error is about the approval of a sign-up. */
+export function describeApproval(error: unknown): string | undefined {
+  const { approval = '', limit = '' } = getMetadata(error);
+  return approval === 'full' ? strings.approvalsFull(limit) : strings.approvalStates[approval];
+}
+
 /** Returns the error to show when the server rejects the form. */
 export function toFormError(error: unknown, entry: SignInValues): FormError {
   const reason = getReason(error);
   const fix = getSuggestedFix(error);
   if (reason === 'ORIGIN_DENIED' && fix !== undefined)
     return { text: `${strings.originDenied} ${formatOperatorHint(fix)}` };
-  const text = describeReason(reason ?? 'BACKEND_UNAVAILABLE');
+  const text = describeApproval(error) ?? describeReason(reason ?? 'BACKEND_UNAVAILABLE');
   if (reason === 'USERNAME_TAKEN') return { field: 'username', text };
   if (getInvalidField(error) === 'email')
     return {
       field: 'email',
-      text: reason === 'NOT_ADMITTED' ? strings.wrongDomain : strings.badEmail,
+      text: 'domains' in getMetadata(error) ? strings.wrongDomain : strings.badEmail,
     };
   if (reason === 'WEAK_PASSWORD') return { field: 'password', text: describePasswordError(error) };
   if (reason === 'SIGNUP_CLOSED' && getInvalidField(error) === 'inviteCode') {

@@ -1,6 +1,6 @@
-/** The step that the server requires before the user is signed in: an emailed code or 2FA. */
+/** The step that the server requires before the user is signed in: an emailed code, approval or 2FA. */
 import type { User } from '@parley/sdk';
-import type { Auth, Entered, SecondFactorStep, WantedStep } from '@parley/sdk/auth';
+import type { Auth, Entered, SecondFactorStep } from '@parley/sdk/auth';
 import { type ReactNode, useState } from 'react';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
@@ -8,16 +8,16 @@ import { strings } from '../i18n/strings.ts';
 import { TotpSecret } from './totp-secret.tsx';
 import { Field } from '@parley/react/internal/account/field.tsx';
 import { AuthForm } from './auth-form.tsx';
-import { handleSignIn } from './sign-in-result.ts';
+import { handleSignIn, type SignInStep } from './sign-in-result.ts';
 import { requestPasskey } from './passkey.ts';
 import { RecoveryCodes } from './recovery-codes.tsx';
 
 export interface NextStepProps {
   readonly auth: Auth;
-  readonly step: WantedStep;
+  readonly step: SignInStep;
   readonly onSignedIn: (user: User) => void;
   /** Called if another step is required. */
-  readonly onNextStep: (step: WantedStep) => void;
+  readonly onNextStep: (step: SignInStep) => void;
   readonly onBack: () => void;
 }
 
@@ -32,6 +32,15 @@ export function NextStep({ auth, step, onSignedIn, onNextStep, onBack }: NextSte
       >
         <RecoveryCodes codes={made.recoveryCodes} />
       </AuthForm>
+    );
+  if (step.wants === 'approval')
+    return (
+      <AuthForm
+        title={strings.waitingForApproval}
+        text={strings.approvalStates['waiting']}
+        act={strings.backToSignIn}
+        submit={async () => onBack()}
+      />
     );
   const { ticket } = step;
   const enter = (user: Entered): void =>

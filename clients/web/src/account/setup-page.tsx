@@ -195,6 +195,7 @@ function WorkspaceTypeField({ fixed }: { readonly fixed: WorkspaceType | undefin
 }
 
 function SignupField({ fixed }: { readonly fixed: string | undefined }): ReactNode {
+  const [signup, setSignup] = useState(fixed ?? 'invite');
   return (
     <div className="field">
       <label htmlFor="signup">{strings.whoCanSignUp}</label>
@@ -202,7 +203,8 @@ function SignupField({ fixed }: { readonly fixed: string | undefined }): ReactNo
         id="signup"
         name="signup"
         className="input"
-        defaultValue={fixed ?? 'invite'}
+        value={signup}
+        onChange={(e) => setSignup(e.target.value)}
         disabled={fixed !== undefined}
       >
         {Object.entries(strings.signupChoices).map(([value, text]) => (
@@ -212,6 +214,7 @@ function SignupField({ fixed }: { readonly fixed: string | undefined }): ReactNo
         ))}
       </select>
       {fixed !== undefined && <p className="note">{strings.signupFixed}</p>}
+      {signup === 'open' && <p className="note">{strings.signupOpenNote}</p>}
     </div>
   );
 }

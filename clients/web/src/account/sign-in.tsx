@@ -104,7 +104,7 @@ function PasswordSignIn(props: SignInProps): ReactNode {
   const submit = async (e: SubmitEvent<HTMLFormElement>): Promise<void> => {
     e.preventDefault();
     if (isBusy) return;
-    const entry = readForm(e.currentTarget, mode);
+    const entry = readForm(e.currentTarget, mode, terms);
     const found = validateForm(entry) ?? (await trySubmit(props.onSubmit, entry, setBusy));
     // The code field must be rendered before it can be focused.
     flushSync(() => {
@@ -128,7 +128,11 @@ function PasswordSignIn(props: SignInProps): ReactNode {
         <form ref={form} className="gate-card" noValidate onSubmit={(e) => void submit(e)}>
           <Heading {...props} isNew={isNew} />
           <Fields
-            domains={isNew ? terms.signupDomains : []}
+            emailNote={
+              isNew
+                ? getEmailNote(terms, invite !== undefined && formError === undefined)
+                : undefined
+            }
             isNew={isNew}
             isAwaited={isAwaited}
             username={props.username}
@@ -179,8 +183,17 @@ function Heading(props: SignInProps & { readonly isNew: boolean }): ReactNode {
         {notice !== undefined && <p role="status">{notice}</p>}
       </div>
       {lacksCode && <p className="gate-notice">{strings.inviteOnlyNotice}</p>}
+      {isNew && terms.check === 'approval' && props.invite === undefined && (
+        <p className="gate-notice">{strings.approvalNotice}</p>
+      )}
     </>
   );
+}
+
+/** An invitation replaces the sign-up check, but not the rule about domains. */
+function getEmailNote(terms: SignupPolicy, isInvited: boolean): string | undefined {
+  if (terms.signupDomains.length > 0) return strings.emailOf(terms.signupDomains);
+  return isInvited || !terms.emails ? undefined : terms.check && strings.emailNotes[terms.check];
 }
 
 function getIntroText({ isFirst }: SignupPolicy): string {
@@ -213,8 +226,8 @@ function ModeSwitch({ isNew, isAwaited, isClosed, onSwitch }: ModeSwitchProps): 
 }
 
 interface FieldsProps {
-  /** New accounts must have an email address in one of these domains. If the list is empty, an address is not required. */
-  readonly domains: readonly string[];
+  /** Undefined if the form has no email field. */
+  readonly emailNote: string | undefined;
   readonly isNew: boolean;
   readonly isAwaited: boolean;
   /** The value of the invitation code field, or undefined if the field is not shown. */
@@ -224,7 +237,7 @@ interface FieldsProps {
 }
 
 function Fields(props: FieldsProps): ReactNode {
-  const { domains, isNew, isAwaited, invite, username, error: formError } = props;
+  const { emailNote, isNew, isAwaited, invite, username, error: formError } = props;
   const getError = (field: FormError['field']): string | undefined =>
     formError?.field === field ? formError?.text : undefined;
   const hidesCode = isAwaited && Boolean(invite) && formError === undefined;
@@ -250,13 +263,13 @@ function Fields(props: FieldsProps): ReactNode {
           isFirst={invite !== ''}
         />
       )}
-      {domains.length > 0 && !isAwaited && (
+      {emailNote !== undefined && !isAwaited && (
         <Field
           label={strings.emailAddress}
           name="email"
           type="email"
           autoComplete="email"
-          note={strings.emailOf(domains)}
+          note={emailNote}
           error={getError('email')}
         />
       )}
@@ -288,15 +301,22 @@ function getInitialMode({ terms, invite, prefersSignUp }: SignInProps): SignInVa
   return (terms.isFirst || prefersSignUp) && terms.mode !== 'closed' ? 'sign-up' : 'sign-in';
 }
 
-function readForm(form: HTMLFormElement, mode: SignInValues['mode']): SignInValues {
-  const hasCode = form.elements.namedItem('inviteCode') !== null;
+function readForm(
+  form: HTMLFormElement,
+  mode: SignInValues['mode'],
+  terms: SignupPolicy,
+): SignInValues {
+  // With a sign-up check, either field may stay empty, and the server reports what is missing.
+  const has = (name: string): boolean =>
+    form.elements.namedItem(name) !== null &&
+    (terms.check === undefined || readField(form, name).trim() !== '');
   return {
     mode,
     username: readField(form, 'username').trim().toLowerCase(),
     password: readField(form, 'password'),
     displayName: readField(form, 'displayName').trim(),
-    email: form.elements.namedItem('email') === null ? undefined : readField(form, 'email').trim(),
-    inviteCode: hasCode ? extractInviteCode(readField(form, 'inviteCode')) : undefined,
+    email: has('email') ? readField(form, 'email').trim() : undefined,
+    inviteCode: has('inviteCode') ? extractInviteCode(readField(form, 'inviteCode')) : undefined,
   };
 }
 

@@ -2,6 +2,8 @@
 
 export interface SignupPolicy {
   readonly mode: 'open' | 'invite' | 'closed';
+  /** What a sign-up without an invitation needs, if anything. */
+  readonly check?: 'email' | 'approval';
   /** True if the server does not have any accounts yet. */
   readonly isFirst: boolean;
   /** True if a group invite link is enough to join as a guest. */
@@ -51,6 +53,7 @@ export function parsePolicy(meta: unknown): SignupPolicy {
   const provider = signIn?.provider && (signIn.provider.name ?? '');
   return {
     mode,
+    ...(signup?.check && { check: signup.check }),
     isFirst: signup?.isFirst === true,
     hasGuests,
     passwords: signIn?.passwords !== false,

@@ -104,6 +104,7 @@ export interface UserReport {
   readonly createTimeMs?: number;
   readonly closeTimeMs?: number;
   readonly conversationId?: string;
+  readonly deletedUserId?: string;
   readonly inGroup?: boolean;
   readonly messages?: readonly {
     readonly sequence?: number;

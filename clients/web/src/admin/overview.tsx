@@ -2,13 +2,14 @@
 import type { ReactNode } from 'react';
 import { useSignupPolicy } from '../account/use-signup-policy.ts';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
-import type { BackupStatus, Cluster, ServerStatus, UserReport } from './contract.ts';
+import type { BackupStatus, Cluster, ServerStatus, Setting, UserReport } from './contract.ts';
 import { getNodeStatus } from './health.ts';
 import { HealthSummary } from './health-summary.tsx';
 import { ALWAYS, useQuery } from './admin-client.ts';
 import { DetailList, formatBytes, ErrorMessage } from './components.tsx';
 import { buildLink } from './route.ts';
 import { findSetupGaps, SetupWarnings } from './setup-warnings.tsx';
+import { SignupReminder } from './signups.tsx';
 import { Usage } from './usage.tsx';
 import { adminStrings } from './admin-strings.ts';
 
@@ -25,6 +26,7 @@ export function Overview(): ReactNode {
   const { answer: status, ...query } = useQuery<ServerStatus>('GetStatus', {}, () => false);
   const { answer: cluster, error, refetch } = useQuery<Cluster>('GetCluster', {}, ALWAYS);
   const { answer: backups } = useQuery<BackupStatus>('ListBackups');
+  const settings = useQuery<{ settings?: Setting[] }>('ListSettings').answer?.settings;
   const policy = useSignupPolicy();
   const reports = useQuery<OpenReports>('ListReports', { limit: REPORTS_SHOWN }).answer;
   if (error !== undefined) return <ErrorMessage text={error} onRetry={refetch} />;
@@ -35,11 +37,12 @@ export function Overview(): ReactNode {
   const { nodes = [] } = cluster;
   const states = nodes.flatMap(({ state }) => state ?? []);
   const connections = states.reduce((sum, state) => sum + (state.connections ?? 0), 0);
-  const gaps = findSetupGaps(status, backups, policy);
+  const gaps = findSetupGaps(status, backups, policy, settings);
   const machines = getMachineDetails(status, cluster, times);
   return (
     <>
       <HealthSummary cluster={cluster} isSetUp={gaps.length === 0} />
+      <SignupReminder />
       <SetupWarnings gaps={gaps} />
       <DetailList
         of={[

@@ -15,6 +15,7 @@ import {
   ErrorMessage,
 } from './components.tsx';
 import { RemoveMember } from './group-member.tsx';
+import { DeletedAccount, RemoveSpammer } from './remove-spammer.tsx';
 import { getDisplayName } from './user-row.tsx';
 import { buildLink, replaceRoute, useAdminRoute } from './route.ts';
 import { adminStrings } from './admin-strings.ts';
@@ -100,7 +101,14 @@ function ReportDetails({ reportId }: { reportId: string }): ReactNode {
       {report.user !== undefined && report.inGroup === true && (
         <GroupAction conversationId={conversationId} user={report.user} />
       )}
-      {report.user !== undefined && <AccountAction userId={report.user.userId} />}
+      {report.user !== undefined && (
+        <AccountAction userId={report.user.userId} onRemoved={refetch} />
+      )}
+      {report.deletedUserId !== undefined && (
+        <Section title={adminStrings.reportedAccount}>
+          <DeletedAccount userId={report.deletedUserId} />
+        </Section>
+      )}
       {closeTimeMs === undefined && (
         <div className="admin-form">
           <TextField label={adminStrings.note} value={note} onChange={setNote} />
@@ -197,8 +205,14 @@ function GroupAction({
   );
 }
 
-/** Disables or enables the reported account. A deleted account has no action. */
-function AccountAction({ userId }: { userId: string }): ReactNode {
+/** Disables, enables or removes the reported account. */
+function AccountAction({
+  userId,
+  onRemoved,
+}: {
+  userId: string;
+  onRemoved: () => void;
+}): ReactNode {
   const operator = useAdmin();
   const { answer: user, refetch } = useQuery<ManagedUser>('GetUser', { user: userId });
   if (user === undefined) return null;
@@ -220,6 +234,7 @@ function AccountAction({ userId }: { userId: string }): ReactNode {
           act={() => call('DisableUser')}
         />
       )}
+      {user.role !== 'admin' && <RemoveSpammer userId={userId} onRemoved={onRemoved} />}
     </Section>
   );
 }

@@ -234,6 +234,9 @@ function FeatureSwitches({
 }
 
 function formatValue({ name, type, unit }: Setting, value = ''): string {
+  if (name === 'PARLEY_SIGNUP_CHECK') return adminStrings.signupChecks[value] ?? value;
+  if (/^PARLEY_CHANNEL_(CREATORS|MENTIONS)$/.test(name))
+    return adminStrings.channelRoles[value] ?? value;
   if (type === 'choice') return adminStrings.settingChoices[value] ?? value;
   if (value === '0' && RETENTION.test(name)) return adminStrings.forever;
   return isBaseUnit(unit)

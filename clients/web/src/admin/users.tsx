@@ -18,6 +18,8 @@ import {
 import { getDisplayName, UserRow } from './user-row.tsx';
 import { buildLink, replaceRoute, useAdminRoute } from './route.ts';
 import { SearchField } from './search-field.tsx';
+import { DeletedAccount, RemoveSpammer } from './remove-spammer.tsx';
+import { Signups } from './signups.tsx';
 import { UserQuota } from './quota.tsx';
 import { adminStrings } from './admin-strings.ts';
 
@@ -41,6 +43,7 @@ function UserList(): ReactNode {
   });
   return (
     <>
+      <Signups onApproved={list.refetch} />
       <NewUser onChange={list.refetch} />
       <SearchField page="people" name="search" label={adminStrings.findPerson} />
       <Switch
@@ -67,7 +70,9 @@ function UserList(): ReactNode {
 function UserDetails({ named }: { named: string }): ReactNode {
   const times = useTimes();
   const { answer: user, error, refetch } = useQuery<ManagedUser>('GetUser', { user: named });
+  const [isRemoved, setRemoved] = useState(false);
   if (user === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
+  if (isRemoved) return <DeletedAccount userId={user.userId} />;
   const seen = user.lastSeenTimeMs;
   return (
     <>
@@ -108,6 +113,9 @@ function UserDetails({ named }: { named: string }): ReactNode {
         </p>
       )}
       <UserActions user={user} onChange={refetch} />
+      {user.role !== 'admin' && (
+        <RemoveSpammer userId={user.userId} onRemoved={() => setRemoved(true)} />
+      )}
       <Sessions user={user} />
       <UserQuota user={user} />
     </>

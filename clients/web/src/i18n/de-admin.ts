@@ -1,5 +1,6 @@
 /** German strings for the admin console. */
 import { deClaims } from './de-claims.ts';
+import { deSignups } from './de-signups.ts';
 import { deUserGroups } from './de-user-groups.ts';
 import { deImport } from './de-import.ts';
 import { deApplications } from './de-applications.ts';
@@ -47,6 +48,11 @@ export const deAdmin: typeof enAdmin = {
   isWell: 'Alles in Ordnung',
   setupIncomplete: 'Läuft, aber die Einrichtung ist unvollständig',
   setupGaps: {
+    spam: {
+      title: 'Der Spamschutz ist deaktiviert',
+      advice:
+        'Die Registrierung ist offen, sodass ein neues Konto alle anschreiben kann. Aktiviere ihn in den Einstellungen.',
+    },
     backups: {
       title: 'Automatische Backups sind deaktiviert',
       advice:
@@ -217,6 +223,7 @@ export const deAdmin: typeof enAdmin = {
   noReports: 'Keine offenen Meldungen.',
 
   ...deClaims,
+  ...deSignups,
   signupLinks: 'Links für neue Konten',
   inviteWhy:
     'Alle mit dem Link können ein Konto erstellen, auch wenn die Registrierung eine Einladung erfordert.',
@@ -349,6 +356,8 @@ export const deAdmin: typeof enAdmin = {
     team: 'Ein Team',
     friends: 'Freunde und Familie',
   },
+  signupChecks: { none: 'Keine', email: 'Bestätigte E-Mail', approval: 'Freigabe durch Admin' },
+  channelRoles: { everyone: 'Alle', established: 'Alle außer neuen Konten', admins: 'Nur Admins' },
   features: {
     edit: 'Nachrichten bearbeiten',
     delete: 'Für alle löschen',
@@ -399,6 +408,26 @@ export const deAdmin: typeof enAdmin = {
   },
   settingTexts: {
     SIGNUP: ['Wer sich registrieren kann', 'Admins können immer Konten erstellen.'],
+    SIGNUP_CHECK: [
+      'Prüfung bei der Registrierung',
+      'Gilt für Registrierungen ohne Einladung. Freigaben erteilst du unter Personen.',
+    ],
+    SPAM_PROTECTION: [
+      'Spamschutz',
+      'Begrenzt pro Konto neue Kontakte, hinzugefügte Mitglieder und neue Chats, bei neuen Konten strenger. Empfohlen, wenn sich alle registrieren können.',
+    ],
+    CHANNEL_CREATORS: [
+      'Wer Kanäle erstellen kann',
+      'Ein Konto gilt in den ersten drei Tagen als neu.',
+    ],
+    CHANNEL_MENTIONS: [
+      'Wer @channel verwenden kann',
+      'Wer einen Chat verwaltet, kann es dort immer verwenden.',
+    ],
+    MEDIA_TOTAL_BYTES_MAX: [
+      'Gesamter Dateispeicher',
+      'Für alle Personen zusammen. 0 bedeutet unbegrenzt.',
+    ],
     WORKSPACE_TYPE: [
       'Für wen dieser Workspace ist',
       'Bestimmt Layout und Benachrichtigungen bei der ersten Anmeldung. Ein Team hat das Workspace-Layout und wird über Direktnachrichten und Erwähnungen benachrichtigt. Bestehende Konten behalten ihre Einstellungen.',

@@ -32,6 +32,8 @@ export const deSetup: typeof enSetup = {
   },
   signupFixed:
     'Durch PARLEY_SIGNUP in der Serverkonfiguration festgelegt. Du kannst das später in der Verwaltung ändern.',
+  signupOpenNote:
+    'Der Spamschutz ist standardmäßig an. In der Verwaltung kannst du zusätzlich eine bestätigte E-Mail-Adresse oder deine Freigabe verlangen.',
   setupImport: 'Verlauf importieren',
   setupImportNote: 'Aus Slack oder Mattermost. Den Export lädst du im nächsten Schritt hoch.',
   setupProgress: {

@@ -67,6 +67,22 @@ export const de: Strings = {
   emailAddress: 'E-Mail-Adresse',
   emailOf: (domains) => `Verwende deine Adresse bei ${domains.join(' oder ')}.`,
   badEmail: 'Diese E-Mail-Adresse ist ungültig oder nicht erreichbar.',
+  emailNotes: {
+    email: 'Wir senden dir einen Bestätigungscode.',
+    approval: 'Optional. Nach der Freigabe erhältst du eine E-Mail.',
+  },
+  providerEmailNeeded:
+    'Dein Konto braucht eine bestätigte E-Mail-Adresse, die dieser Server zulässt.',
+  approvalNotice: 'Ein Admin gibt jedes neue Konto frei.',
+  waitingForApproval: 'Warten auf Freigabe',
+  approvalStates: {
+    waiting:
+      'Deine Anfrage wurde gesendet. Du kannst dich anmelden, sobald ein Admin sie freigibt.',
+    rejected:
+      'Ein Admin hat deine Registrierung abgelehnt. Bitte um eine Einladung, um beizutreten.',
+  },
+  approvalsFull: (limit) =>
+    `Das Limit von ${limit} nicht freigegebenen Registrierungen ist erreicht. Versuche es später oder bitte einen Admin um eine Einladung.`,
   wrongDomain: 'Verwende eine E-Mail-Adresse einer zugelassenen Domain.',
   yourName: 'Dein Name',
   username: 'Benutzername',

@@ -1,5 +1,6 @@
 /** English strings for the admin console. */
 import { enClaims } from './en-claims.ts';
+import { enSignups } from './en-signups.ts';
 import { enUserGroups } from './en-user-groups.ts';
 import { enImport } from './en-import.ts';
 import { enApplications } from './en-applications.ts';
@@ -47,6 +48,10 @@ export const enAdmin = {
   isWell: 'All systems operational',
   setupIncomplete: 'Running, but setup is incomplete',
   setupGaps: {
+    spam: {
+      title: 'Spam protection is off',
+      advice: 'Sign-up is open, so one new account can message everyone. Turn it on in Settings.',
+    },
     backups: {
       title: 'Automatic backups are off',
       advice: 'A disk failure could destroy your data. Set PARLEY_BACKUP_TO and restart.',
@@ -215,6 +220,7 @@ export const enAdmin = {
 
   // Invitations
   ...enClaims,
+  ...enSignups,
   signupLinks: 'Links for new accounts',
   inviteWhy: 'Anyone with the link can create an account, even if sign-up is invite-only.',
   uses: 'Maximum uses',
@@ -345,6 +351,15 @@ export const enAdmin = {
     team: 'A team',
     friends: 'Friends and family',
   } as Readonly<Record<string, string>>,
+  /** Labels for values that mean something else in other settings. */
+  signupChecks: { none: 'None', email: 'Verified email', approval: 'Admin approval' } as Readonly<
+    Record<string, string>
+  >,
+  channelRoles: {
+    everyone: 'Everyone',
+    established: 'All but new accounts',
+    admins: 'Admins only',
+  } as Readonly<Record<string, string>>,
   features: {
     edit: 'Edit messages',
     delete: 'Delete for everyone',
@@ -395,6 +410,17 @@ export const enAdmin = {
   },
   settingTexts: {
     SIGNUP: ['Who can sign up', 'Admins can always create accounts.'],
+    SIGNUP_CHECK: [
+      'Sign-up check',
+      'What people need to sign up without an invitation. Approve sign-ups under People.',
+    ],
+    SPAM_PROTECTION: [
+      'Spam protection',
+      'Limits each account’s new contacts, added members and new chats, more strictly for new accounts. Recommended if anyone can sign up.',
+    ],
+    CHANNEL_CREATORS: ['Who can create channels', 'An account is new for its first three days.'],
+    CHANNEL_MENTIONS: ['Who can use @channel', 'A chat’s owner and admins can always use it.'],
+    MEDIA_TOTAL_BYTES_MAX: ['Total file storage', 'For all users together. Enter 0 for no limit.'],
     WORKSPACE_TYPE: [
       'Who this workspace is for',
       'Sets the layout and notification level that people get when they first sign in. A team has the workspace layout and is notified of DMs and mentions. Existing users keep their settings.',

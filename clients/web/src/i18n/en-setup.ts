@@ -31,6 +31,8 @@ export const enSetup = {
   },
   signupFixed:
     'Set by PARLEY_SIGNUP in the server’s configuration. You can override it later in Administration.',
+  signupOpenNote:
+    'Spam protection is on by default. In Administration, you can also require a verified email address or your approval.',
   setupImport: 'Import history',
   setupImportNote: 'From Slack or Mattermost. You upload the export next.',
   setupProgress: {

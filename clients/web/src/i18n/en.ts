@@ -35,6 +35,19 @@ export const en = {
   emailAddress: 'Email address',
   emailOf: (domains: readonly string[]) => `Use your ${domains.join(' or ')} address.`,
   badEmail: 'This email address is invalid or can’t receive mail.',
+  emailNotes: {
+    email: 'We’ll send you a verification code.',
+    approval: 'Optional. We’ll email you when you’re approved.',
+  },
+  providerEmailNeeded: 'Your account needs a verified email address that this server allows.',
+  approvalNotice: 'An admin approves each new account.',
+  waitingForApproval: 'Waiting for approval',
+  approvalStates: {
+    waiting: 'Your request was sent. You can sign in once an admin approves it.',
+    rejected: 'An admin declined your sign-up. To join, ask for an invitation.',
+  } as Readonly<Record<string, string>>,
+  approvalsFull: (limit: string) =>
+    `The limit of ${limit} unapproved sign-ups is reached. Try again later, or ask an admin for an invitation.`,
   wrongDomain: 'Use an email address from an allowed domain.',
   yourName: 'Your name',
   username: 'Username',

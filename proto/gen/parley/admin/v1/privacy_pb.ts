@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/admin/v1/privacy.proto.
  */
 export const file_parley_admin_v1_privacy: GenFile = /*@__PURE__*/
-  fileDesc("Ch1wYXJsZXkvYWRtaW4vdjEvcHJpdmFjeS5wcm90bxIPcGFybGV5LmFkbWluLnYxIkQKEEVyYXNlVXNlclJlcXVlc3QSDAoEdXNlchgBIAEoCRIQCghtZXNzYWdlcxgCIAEoCBIQCghvcGVyYXRvchgDIAEoCSJnChFFcmFzZVVzZXJSZXNwb25zZRIpCgdlcmFzdXJlGAEgASgLMhgucGFybGV5LmFkbWluLnYxLkVyYXN1cmUSDwoHY2hhbmdlZBgCIAEoCBIWCg5zZXNzaW9uc19lbmRlZBgDIAEoBSIhChFHZXRFcmFzdXJlUmVxdWVzdBIMCgR1c2VyGAEgASgJIjMKE0xpc3RFcmFzdXJlc1JlcXVlc3QSDQoFYWZ0ZXIYASABKAkSDQoFbGltaXQYAiABKAUiVAoUTGlzdEVyYXN1cmVzUmVzcG9uc2USKgoIZXJhc3VyZXMYASADKAsyGC5wYXJsZXkuYWRtaW4udjEuRXJhc3VyZRIQCghoYXNfbW9yZRgCIAEoCCKjAQoHRXJhc3VyZRIPCgd1c2VyX2lkGAEgASgJEhAKCGFza2VkX2J5GAIgASgJEhMKC2Fza190aW1lX21zGAMgASgDEhAKCG1lc3NhZ2VzGAQgASgIEg0KBXN0YXRlGAUgASgJEioKBXBhcnRzGAYgAygLMhsucGFybGV5LmFkbWluLnYxLkVyYXNlZFBhcnQSEwoLZW5kX3RpbWVfbXMYByABKAMiOgoKRXJhc2VkUGFydBIMCgR3aGF0GAEgASgJEg0KBWNvdW50GAIgASgDEg8KB3RpbWVfbXMYAyABKAMiPwoTS2VlcE1lc3NhZ2VzUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSDwoHa2VlcF9tcxgCIAEoAyInChRLZWVwTWVzc2FnZXNSZXNwb25zZRIPCgdjaGFuZ2VkGAEgASgIIj4KDkFkZEhvbGRSZXF1ZXN0EgoKAm9mGAEgASgJEg4KBnJlYXNvbhgCIAEoCRIQCghvcGVyYXRvchgDIAEoCSJHCg9BZGRIb2xkUmVzcG9uc2USIwoEaG9sZBgBIAEoCzIVLnBhcmxleS5hZG1pbi52MS5Ib2xkEg8KB2NoYW5nZWQYAiABKAgiEgoQTGlzdEhvbGRzUmVxdWVzdCI5ChFMaXN0SG9sZHNSZXNwb25zZRIkCgVob2xkcxgBIAMoCzIVLnBhcmxleS5hZG1pbi52MS5Ib2xkIjEKEVJlbW92ZUhvbGRSZXF1ZXN0EgoKAm9mGAEgASgJEhAKCG9wZXJhdG9yGAIgASgJIjkKElJlbW92ZUhvbGRSZXNwb25zZRIjCgRob2xkGAEgASgLMhUucGFybGV5LmFkbWluLnYxLkhvbGQiWwoESG9sZBIKCgJvZhgBIAEoCRIOCgZyZWFzb24YAiABKAkSEAoIYWRkZWRfYnkYAyABKAkSEwoLYWRkX3RpbWVfbXMYBCABKAMSEAoIaW5fZm9yY2UYBSABKAhiBnByb3RvMw");
+  fileDesc("Ch1wYXJsZXkvYWRtaW4vdjEvcHJpdmFjeS5wcm90bxIPcGFybGV5LmFkbWluLnYxIkQKEEVyYXNlVXNlclJlcXVlc3QSDAoEdXNlchgBIAEoCRIQCghtZXNzYWdlcxgCIAEoCBIQCghvcGVyYXRvchgDIAEoCSJnChFFcmFzZVVzZXJSZXNwb25zZRIpCgdlcmFzdXJlGAEgASgLMhgucGFybGV5LmFkbWluLnYxLkVyYXN1cmUSDwoHY2hhbmdlZBgCIAEoCBIWCg5zZXNzaW9uc19lbmRlZBgDIAEoBSIsChxQcmV2aWV3U3BhbW1lclJlbW92YWxSZXF1ZXN0EgwKBHVzZXIYASABKAkiogEKHVByZXZpZXdTcGFtbWVyUmVtb3ZhbFJlc3BvbnNlEg8KB3VzZXJfaWQYASABKAkSLQoGZ3JvdXBzGAIgAygLMh0ucGFybGV5LmFkbWluLnYxLkNyZWF0ZWRHcm91cBITCgtncm91cF9jb3VudBgDIAEoBRITCgtvdGhlcl9jb3VudBgEIAEoBRIXCg91bmNoZWNrZWRfY291bnQYBSABKAUidwoMQ3JlYXRlZEdyb3VwEhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIMCgRuYW1lGAIgASgJEg8KB2NoYW5uZWwYAyABKAgSDwoHbWVtYmVycxgEIAEoBRIQCghtZXNzYWdlcxgFIAEoAxIMCgRoZWxkGAYgASgIIjYKFFJlbW92ZVNwYW1tZXJSZXF1ZXN0EgwKBHVzZXIYASABKAkSEAoIb3BlcmF0b3IYAiABKAkiQgoVUmVtb3ZlU3BhbW1lclJlc3BvbnNlEikKB2VyYXN1cmUYASABKAsyGC5wYXJsZXkuYWRtaW4udjEuRXJhc3VyZSIhChFHZXRFcmFzdXJlUmVxdWVzdBIMCgR1c2VyGAEgASgJIjMKE0xpc3RFcmFzdXJlc1JlcXVlc3QSDQoFYWZ0ZXIYASABKAkSDQoFbGltaXQYAiABKAUiVAoUTGlzdEVyYXN1cmVzUmVzcG9uc2USKgoIZXJhc3VyZXMYASADKAsyGC5wYXJsZXkuYWRtaW4udjEuRXJhc3VyZRIQCghoYXNfbW9yZRgCIAEoCCK0AQoHRXJhc3VyZRIPCgd1c2VyX2lkGAEgASgJEhAKCGFza2VkX2J5GAIgASgJEhMKC2Fza190aW1lX21zGAMgASgDEhAKCG1lc3NhZ2VzGAQgASgIEg0KBXN0YXRlGAUgASgJEioKBXBhcnRzGAYgAygLMhsucGFybGV5LmFkbWluLnYxLkVyYXNlZFBhcnQSEwoLZW5kX3RpbWVfbXMYByABKAMSDwoHc3BhbW1lchgIIAEoCCI6CgpFcmFzZWRQYXJ0EgwKBHdoYXQYASABKAkSDQoFY291bnQYAiABKAMSDwoHdGltZV9tcxgDIAEoAyI/ChNLZWVwTWVzc2FnZXNSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIPCgdrZWVwX21zGAIgASgDIicKFEtlZXBNZXNzYWdlc1Jlc3BvbnNlEg8KB2NoYW5nZWQYASABKAgiPgoOQWRkSG9sZFJlcXVlc3QSCgoCb2YYASABKAkSDgoGcmVhc29uGAIgASgJEhAKCG9wZXJhdG9yGAMgASgJIkcKD0FkZEhvbGRSZXNwb25zZRIjCgRob2xkGAEgASgLMhUucGFybGV5LmFkbWluLnYxLkhvbGQSDwoHY2hhbmdlZBgCIAEoCCISChBMaXN0SG9sZHNSZXF1ZXN0IjkKEUxpc3RIb2xkc1Jlc3BvbnNlEiQKBWhvbGRzGAEgAygLMhUucGFybGV5LmFkbWluLnYxLkhvbGQiMQoRUmVtb3ZlSG9sZFJlcXVlc3QSCgoCb2YYASABKAkSEAoIb3BlcmF0b3IYAiABKAkiOQoSUmVtb3ZlSG9sZFJlc3BvbnNlEiMKBGhvbGQYASABKAsyFS5wYXJsZXkuYWRtaW4udjEuSG9sZCJbCgRIb2xkEgoKAm9mGAEgASgJEg4KBnJlYXNvbhgCIAEoCRIQCghhZGRlZF9ieRgDIAEoCRITCgthZGRfdGltZV9tcxgEIAEoAxIQCghpbl9mb3JjZRgFIAEoCGIGcHJvdG8z");
 
 /**
  * @generated from message parley.admin.v1.EraseUserRequest
@@ -75,6 +75,153 @@ export const EraseUserResponseSchema: GenMessage<EraseUserResponse> = /*@__PURE_
   messageDesc(file_parley_admin_v1_privacy, 1);
 
 /**
+ * @generated from message parley.admin.v1.PreviewSpammerRemovalRequest
+ */
+export type PreviewSpammerRemovalRequest = Message<"parley.admin.v1.PreviewSpammerRemovalRequest"> & {
+  /**
+   * @generated from field: string user = 1;
+   */
+  user: string;
+};
+
+/**
+ * Describes the message parley.admin.v1.PreviewSpammerRemovalRequest.
+ * Use `create(PreviewSpammerRemovalRequestSchema)` to create a new message.
+ */
+export const PreviewSpammerRemovalRequestSchema: GenMessage<PreviewSpammerRemovalRequest> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_privacy, 2);
+
+/**
+ * @generated from message parley.admin.v1.PreviewSpammerRemovalResponse
+ */
+export type PreviewSpammerRemovalResponse = Message<"parley.admin.v1.PreviewSpammerRemovalResponse"> & {
+  /**
+   * @generated from field: string user_id = 1;
+   */
+  userId: string;
+
+  /**
+   * The channels and groups that would be deleted, with the most members first. At most 200 are listed.
+   *
+   * @generated from field: repeated parley.admin.v1.CreatedGroup groups = 2;
+   */
+  groups: CreatedGroup[];
+
+  /**
+   * @generated from field: int32 group_count = 3;
+   */
+  groupCount: number;
+
+  /**
+   * The number of other conversations, which would lose only the user's messages.
+   *
+   * @generated from field: int32 other_count = 4;
+   */
+  otherCount: number;
+
+  /**
+   * The number of quarantined conversations, which could not be checked. They are processed after their release.
+   *
+   * @generated from field: int32 unchecked_count = 5;
+   */
+  uncheckedCount: number;
+};
+
+/**
+ * Describes the message parley.admin.v1.PreviewSpammerRemovalResponse.
+ * Use `create(PreviewSpammerRemovalResponseSchema)` to create a new message.
+ */
+export const PreviewSpammerRemovalResponseSchema: GenMessage<PreviewSpammerRemovalResponse> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_privacy, 3);
+
+/**
+ * @generated from message parley.admin.v1.CreatedGroup
+ */
+export type CreatedGroup = Message<"parley.admin.v1.CreatedGroup"> & {
+  /**
+   * @generated from field: string conversation_id = 1;
+   */
+  conversationId: string;
+
+  /**
+   * Empty for an encrypted group.
+   *
+   * @generated from field: string name = 2;
+   */
+  name: string;
+
+  /**
+   * @generated from field: bool channel = 3;
+   */
+  channel: boolean;
+
+  /**
+   * @generated from field: int32 members = 4;
+   */
+  members: number;
+
+  /**
+   * @generated from field: int64 messages = 5;
+   */
+  messages: bigint;
+
+  /**
+   * True if a legal hold keeps the messages for export.
+   *
+   * @generated from field: bool held = 6;
+   */
+  held: boolean;
+};
+
+/**
+ * Describes the message parley.admin.v1.CreatedGroup.
+ * Use `create(CreatedGroupSchema)` to create a new message.
+ */
+export const CreatedGroupSchema: GenMessage<CreatedGroup> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_privacy, 4);
+
+/**
+ * @generated from message parley.admin.v1.RemoveSpammerRequest
+ */
+export type RemoveSpammerRequest = Message<"parley.admin.v1.RemoveSpammerRequest"> & {
+  /**
+   * Use the ID if the account is already deleted.
+   *
+   * @generated from field: string user = 1;
+   */
+  user: string;
+
+  /**
+   * @generated from field: string operator = 2;
+   */
+  operator: string;
+};
+
+/**
+ * Describes the message parley.admin.v1.RemoveSpammerRequest.
+ * Use `create(RemoveSpammerRequestSchema)` to create a new message.
+ */
+export const RemoveSpammerRequestSchema: GenMessage<RemoveSpammerRequest> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_privacy, 5);
+
+/**
+ * @generated from message parley.admin.v1.RemoveSpammerResponse
+ */
+export type RemoveSpammerResponse = Message<"parley.admin.v1.RemoveSpammerResponse"> & {
+  /**
+   * @generated from field: parley.admin.v1.Erasure erasure = 1;
+   */
+  erasure?: Erasure | undefined;
+};
+
+/**
+ * Describes the message parley.admin.v1.RemoveSpammerResponse.
+ * Use `create(RemoveSpammerResponseSchema)` to create a new message.
+ */
+export const RemoveSpammerResponseSchema: GenMessage<RemoveSpammerResponse> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_privacy, 6);
+
+/**
  * @generated from message parley.admin.v1.GetErasureRequest
  */
 export type GetErasureRequest = Message<"parley.admin.v1.GetErasureRequest"> & {
@@ -91,7 +238,7 @@ export type GetErasureRequest = Message<"parley.admin.v1.GetErasureRequest"> & {
  * Use `create(GetErasureRequestSchema)` to create a new message.
  */
 export const GetErasureRequestSchema: GenMessage<GetErasureRequest> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_privacy, 2);
+  messageDesc(file_parley_admin_v1_privacy, 7);
 
 /**
  * @generated from message parley.admin.v1.ListErasuresRequest
@@ -113,7 +260,7 @@ export type ListErasuresRequest = Message<"parley.admin.v1.ListErasuresRequest">
  * Use `create(ListErasuresRequestSchema)` to create a new message.
  */
 export const ListErasuresRequestSchema: GenMessage<ListErasuresRequest> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_privacy, 3);
+  messageDesc(file_parley_admin_v1_privacy, 8);
 
 /**
  * @generated from message parley.admin.v1.ListErasuresResponse
@@ -135,7 +282,7 @@ export type ListErasuresResponse = Message<"parley.admin.v1.ListErasuresResponse
  * Use `create(ListErasuresResponseSchema)` to create a new message.
  */
 export const ListErasuresResponseSchema: GenMessage<ListErasuresResponse> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_privacy, 4);
+  messageDesc(file_parley_admin_v1_privacy, 9);
 
 /**
  * @generated from message parley.admin.v1.Erasure
@@ -184,6 +331,13 @@ export type Erasure = Message<"parley.admin.v1.Erasure"> & {
    * @generated from field: int64 end_time_ms = 7;
    */
   endTimeMs: bigint;
+
+  /**
+   * True if the channels and groups that the user created are also deleted.
+   *
+   * @generated from field: bool spammer = 8;
+   */
+  spammer: boolean;
 };
 
 /**
@@ -191,7 +345,7 @@ export type Erasure = Message<"parley.admin.v1.Erasure"> & {
  * Use `create(ErasureSchema)` to create a new message.
  */
 export const ErasureSchema: GenMessage<Erasure> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_privacy, 5);
+  messageDesc(file_parley_admin_v1_privacy, 10);
 
 /**
  * @generated from message parley.admin.v1.ErasedPart
@@ -220,7 +374,7 @@ export type ErasedPart = Message<"parley.admin.v1.ErasedPart"> & {
  * Use `create(ErasedPartSchema)` to create a new message.
  */
 export const ErasedPartSchema: GenMessage<ErasedPart> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_privacy, 6);
+  messageDesc(file_parley_admin_v1_privacy, 11);
 
 /**
  * @generated from message parley.admin.v1.KeepMessagesRequest
@@ -244,7 +398,7 @@ export type KeepMessagesRequest = Message<"parley.admin.v1.KeepMessagesRequest">
  * Use `create(KeepMessagesRequestSchema)` to create a new message.
  */
 export const KeepMessagesRequestSchema: GenMessage<KeepMessagesRequest> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_privacy, 7);
+  messageDesc(file_parley_admin_v1_privacy, 12);
 
 /**
  * @generated from message parley.admin.v1.KeepMessagesResponse
@@ -261,7 +415,7 @@ export type KeepMessagesResponse = Message<"parley.admin.v1.KeepMessagesResponse
  * Use `create(KeepMessagesResponseSchema)` to create a new message.
  */
 export const KeepMessagesResponseSchema: GenMessage<KeepMessagesResponse> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_privacy, 8);
+  messageDesc(file_parley_admin_v1_privacy, 13);
 
 /**
  * @generated from message parley.admin.v1.AddHoldRequest
@@ -290,7 +444,7 @@ export type AddHoldRequest = Message<"parley.admin.v1.AddHoldRequest"> & {
  * Use `create(AddHoldRequestSchema)` to create a new message.
  */
 export const AddHoldRequestSchema: GenMessage<AddHoldRequest> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_privacy, 9);
+  messageDesc(file_parley_admin_v1_privacy, 14);
 
 /**
  * @generated from message parley.admin.v1.AddHoldResponse
@@ -314,7 +468,7 @@ export type AddHoldResponse = Message<"parley.admin.v1.AddHoldResponse"> & {
  * Use `create(AddHoldResponseSchema)` to create a new message.
  */
 export const AddHoldResponseSchema: GenMessage<AddHoldResponse> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_privacy, 10);
+  messageDesc(file_parley_admin_v1_privacy, 15);
 
 /**
  * @generated from message parley.admin.v1.ListHoldsRequest
@@ -327,7 +481,7 @@ export type ListHoldsRequest = Message<"parley.admin.v1.ListHoldsRequest"> & {
  * Use `create(ListHoldsRequestSchema)` to create a new message.
  */
 export const ListHoldsRequestSchema: GenMessage<ListHoldsRequest> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_privacy, 11);
+  messageDesc(file_parley_admin_v1_privacy, 16);
 
 /**
  * @generated from message parley.admin.v1.ListHoldsResponse
@@ -344,7 +498,7 @@ export type ListHoldsResponse = Message<"parley.admin.v1.ListHoldsResponse"> & {
  * Use `create(ListHoldsResponseSchema)` to create a new message.
  */
 export const ListHoldsResponseSchema: GenMessage<ListHoldsResponse> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_privacy, 12);
+  messageDesc(file_parley_admin_v1_privacy, 17);
 
 /**
  * @generated from message parley.admin.v1.RemoveHoldRequest
@@ -366,7 +520,7 @@ export type RemoveHoldRequest = Message<"parley.admin.v1.RemoveHoldRequest"> & {
  * Use `create(RemoveHoldRequestSchema)` to create a new message.
  */
 export const RemoveHoldRequestSchema: GenMessage<RemoveHoldRequest> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_privacy, 13);
+  messageDesc(file_parley_admin_v1_privacy, 18);
 
 /**
  * @generated from message parley.admin.v1.RemoveHoldResponse
@@ -383,7 +537,7 @@ export type RemoveHoldResponse = Message<"parley.admin.v1.RemoveHoldResponse"> &
  * Use `create(RemoveHoldResponseSchema)` to create a new message.
  */
 export const RemoveHoldResponseSchema: GenMessage<RemoveHoldResponse> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_privacy, 14);
+  messageDesc(file_parley_admin_v1_privacy, 19);
 
 /**
  * @generated from message parley.admin.v1.Hold
@@ -424,5 +578,5 @@ export type Hold = Message<"parley.admin.v1.Hold"> & {
  * Use `create(HoldSchema)` to create a new message.
  */
 export const HoldSchema: GenMessage<Hold> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_privacy, 15);
+  messageDesc(file_parley_admin_v1_privacy, 20);
 

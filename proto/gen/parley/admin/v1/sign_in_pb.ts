@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/admin/v1/sign_in.proto.
  */
 export const file_parley_admin_v1_sign_in: GenFile = /*@__PURE__*/
-  fileDesc("Ch1wYXJsZXkvYWRtaW4vdjEvc2lnbl9pbi5wcm90bxIPcGFybGV5LmFkbWluLnYxIiAKEEdldFNpZ25JblJlcXVlc3QSDAoEdXNlchgBIAEoCSJfChFHZXRTaWduSW5SZXNwb25zZRINCgVlbWFpbBgBIAEoCRIUCgxoYXNfcGFzc3dvcmQYAiABKAgSFAoMaGFzX3Byb3ZpZGVyGAMgASgIEg8KB2ZhY3RvcnMYBCADKAkiJAoUUmVtb3ZlRmFjdG9yc1JlcXVlc3QSDAoEdXNlchgBIAEoCSIoChVSZW1vdmVGYWN0b3JzUmVzcG9uc2USDwoHcmVtb3ZlZBgBIAEoBSIhChFVbmxpbmtVc2VyUmVxdWVzdBIMCgR1c2VyGAEgASgJIiUKElVubGlua1VzZXJSZXNwb25zZRIPCgdjaGFuZ2VkGAEgASgIIjYKEk1haWxJbnZpdGVzUmVxdWVzdBIOCgZlbWFpbHMYASADKAkSEAoIbGFuZ3VhZ2UYAiABKAkiRQoTTWFpbEludml0ZXNSZXNwb25zZRIuCgdpbnZpdGVzGAEgAygLMh0ucGFybGV5LmFkbWluLnYxLk1haWxlZEludml0ZSIuCgxNYWlsZWRJbnZpdGUSDQoFZW1haWwYASABKAkSDwoHdHJvdWJsZRgCIAEoCWIGcHJvdG8z");
+  fileDesc("Ch1wYXJsZXkvYWRtaW4vdjEvc2lnbl9pbi5wcm90bxIPcGFybGV5LmFkbWluLnYxIiAKEEdldFNpZ25JblJlcXVlc3QSDAoEdXNlchgBIAEoCSJfChFHZXRTaWduSW5SZXNwb25zZRINCgVlbWFpbBgBIAEoCRIUCgxoYXNfcGFzc3dvcmQYAiABKAgSFAoMaGFzX3Byb3ZpZGVyGAMgASgIEg8KB2ZhY3RvcnMYBCADKAkiJAoUUmVtb3ZlRmFjdG9yc1JlcXVlc3QSDAoEdXNlchgBIAEoCSIoChVSZW1vdmVGYWN0b3JzUmVzcG9uc2USDwoHcmVtb3ZlZBgBIAEoBSIhChFVbmxpbmtVc2VyUmVxdWVzdBIMCgR1c2VyGAEgASgJIiUKElVubGlua1VzZXJSZXNwb25zZRIPCgdjaGFuZ2VkGAEgASgIIjYKEk1haWxJbnZpdGVzUmVxdWVzdBIOCgZlbWFpbHMYASADKAkSEAoIbGFuZ3VhZ2UYAiABKAkiRQoTTWFpbEludml0ZXNSZXNwb25zZRIuCgdpbnZpdGVzGAEgAygLMh0ucGFybGV5LmFkbWluLnYxLk1haWxlZEludml0ZSIuCgxNYWlsZWRJbnZpdGUSDQoFZW1haWwYASABKAkSDwoHdHJvdWJsZRgCIAEoCSIyChJMaXN0U2lnbnVwc1JlcXVlc3QSDQoFYWZ0ZXIYASABKAkSDQoFbGltaXQYAiABKAUiZwoTTGlzdFNpZ251cHNSZXNwb25zZRIvCgdzaWdudXBzGAEgAygLMh4ucGFybGV5LmFkbWluLnYxLldhaXRpbmdTaWdudXASEAoIaGFzX21vcmUYAiABKAgSDQoFdG90YWwYAyABKAUifwoNV2FpdGluZ1NpZ251cBISCgpyZXF1ZXN0X2lkGAEgASgJEhAKCHVzZXJuYW1lGAIgASgJEhQKDGRpc3BsYXlfbmFtZRgDIAEoCRINCgVlbWFpbBgEIAEoCRILCgNzc28YBSABKAgSFgoOY3JlYXRlX3RpbWVfbXMYBiABKAMiKgoUQXBwcm92ZVNpZ251cFJlcXVlc3QSEgoKcmVxdWVzdF9pZBgBIAEoCSJeChVBcHByb3ZlU2lnbnVwUmVzcG9uc2USDwoHdXNlcl9pZBgBIAEoCRIQCgh1c2VybmFtZRgCIAEoCRIOCgZtYWlsZWQYAyABKAgSEgoKbWFpbF9lcnJvchgEIAEoCSIrChRSZWplY3RTaWdudXBzUmVxdWVzdBITCgtyZXF1ZXN0X2lkcxgBIAMoCSIpChVSZWplY3RTaWdudXBzUmVzcG9uc2USEAoIcmVqZWN0ZWQYASABKAViBnByb3RvMw");
 
 /**
  * @generated from message parley.admin.v1.GetSignInRequest
@@ -209,4 +209,194 @@ export type MailedInvite = Message<"parley.admin.v1.MailedInvite"> & {
  */
 export const MailedInviteSchema: GenMessage<MailedInvite> = /*@__PURE__*/
   messageDesc(file_parley_admin_v1_sign_in, 8);
+
+/**
+ * @generated from message parley.admin.v1.ListSignupsRequest
+ */
+export type ListSignupsRequest = Message<"parley.admin.v1.ListSignupsRequest"> & {
+  /**
+   * A request ID.
+   *
+   * @generated from field: string after = 1;
+   */
+  after: string;
+
+  /**
+   * @generated from field: int32 limit = 2;
+   */
+  limit: number;
+};
+
+/**
+ * Describes the message parley.admin.v1.ListSignupsRequest.
+ * Use `create(ListSignupsRequestSchema)` to create a new message.
+ */
+export const ListSignupsRequestSchema: GenMessage<ListSignupsRequest> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_sign_in, 9);
+
+/**
+ * @generated from message parley.admin.v1.ListSignupsResponse
+ */
+export type ListSignupsResponse = Message<"parley.admin.v1.ListSignupsResponse"> & {
+  /**
+   * @generated from field: repeated parley.admin.v1.WaitingSignup signups = 1;
+   */
+  signups: WaitingSignup[];
+
+  /**
+   * @generated from field: bool has_more = 2;
+   */
+  hasMore: boolean;
+
+  /**
+   * The number of waiting sign-ups on all pages.
+   *
+   * @generated from field: int32 total = 3;
+   */
+  total: number;
+};
+
+/**
+ * Describes the message parley.admin.v1.ListSignupsResponse.
+ * Use `create(ListSignupsResponseSchema)` to create a new message.
+ */
+export const ListSignupsResponseSchema: GenMessage<ListSignupsResponse> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_sign_in, 10);
+
+/**
+ * @generated from message parley.admin.v1.WaitingSignup
+ */
+export type WaitingSignup = Message<"parley.admin.v1.WaitingSignup"> & {
+  /**
+   * @generated from field: string request_id = 1;
+   */
+  requestId: string;
+
+  /**
+   * @generated from field: string username = 2;
+   */
+  username: string;
+
+  /**
+   * @generated from field: string display_name = 3;
+   */
+  displayName: string;
+
+  /**
+   * A verified address, if the applicant has one.
+   *
+   * @generated from field: string email = 4;
+   */
+  email: string;
+
+  /**
+   * True if the applicant used single sign-on. If the username is taken, a number is appended on approval.
+   *
+   * @generated from field: bool sso = 5;
+   */
+  sso: boolean;
+
+  /**
+   * @generated from field: int64 create_time_ms = 6;
+   */
+  createTimeMs: bigint;
+};
+
+/**
+ * Describes the message parley.admin.v1.WaitingSignup.
+ * Use `create(WaitingSignupSchema)` to create a new message.
+ */
+export const WaitingSignupSchema: GenMessage<WaitingSignup> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_sign_in, 11);
+
+/**
+ * @generated from message parley.admin.v1.ApproveSignupRequest
+ */
+export type ApproveSignupRequest = Message<"parley.admin.v1.ApproveSignupRequest"> & {
+  /**
+   * @generated from field: string request_id = 1;
+   */
+  requestId: string;
+};
+
+/**
+ * Describes the message parley.admin.v1.ApproveSignupRequest.
+ * Use `create(ApproveSignupRequestSchema)` to create a new message.
+ */
+export const ApproveSignupRequestSchema: GenMessage<ApproveSignupRequest> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_sign_in, 12);
+
+/**
+ * @generated from message parley.admin.v1.ApproveSignupResponse
+ */
+export type ApproveSignupResponse = Message<"parley.admin.v1.ApproveSignupResponse"> & {
+  /**
+   * @generated from field: string user_id = 1;
+   */
+  userId: string;
+
+  /**
+   * @generated from field: string username = 2;
+   */
+  username: string;
+
+  /**
+   * True if the applicant was notified by email.
+   *
+   * @generated from field: bool mailed = 3;
+   */
+  mailed: boolean;
+
+  /**
+   * Why the email failed. The account is created regardless.
+   *
+   * @generated from field: string mail_error = 4;
+   */
+  mailError: string;
+};
+
+/**
+ * Describes the message parley.admin.v1.ApproveSignupResponse.
+ * Use `create(ApproveSignupResponseSchema)` to create a new message.
+ */
+export const ApproveSignupResponseSchema: GenMessage<ApproveSignupResponse> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_sign_in, 13);
+
+/**
+ * @generated from message parley.admin.v1.RejectSignupsRequest
+ */
+export type RejectSignupsRequest = Message<"parley.admin.v1.RejectSignupsRequest"> & {
+  /**
+   * At most 1,000.
+   *
+   * @generated from field: repeated string request_ids = 1;
+   */
+  requestIds: string[];
+};
+
+/**
+ * Describes the message parley.admin.v1.RejectSignupsRequest.
+ * Use `create(RejectSignupsRequestSchema)` to create a new message.
+ */
+export const RejectSignupsRequestSchema: GenMessage<RejectSignupsRequest> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_sign_in, 14);
+
+/**
+ * @generated from message parley.admin.v1.RejectSignupsResponse
+ */
+export type RejectSignupsResponse = Message<"parley.admin.v1.RejectSignupsResponse"> & {
+  /**
+   * Excludes the requests that were no longer waiting.
+   *
+   * @generated from field: int32 rejected = 1;
+   */
+  rejected: number;
+};
+
+/**
+ * Describes the message parley.admin.v1.RejectSignupsResponse.
+ * Use `create(RejectSignupsResponseSchema)` to create a new message.
+ */
+export const RejectSignupsResponseSchema: GenMessage<RejectSignupsResponse> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_sign_in, 15);
 

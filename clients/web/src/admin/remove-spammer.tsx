@@ -1,0 +1,108 @@
+/** Removes a spammer after showing what will be deleted, and reports the progress. */
+import { type ReactNode, useState } from 'react';
+import { InlineConfirm } from '@parley/react/internal/chat/inline-confirm.tsx';
+import { getErrorText, useAdmin, useQuery } from './admin-client.ts';
+import { adminStrings } from './admin-strings.ts';
+import { ActionButton, ErrorMessage } from './components.tsx';
+import { buildLink } from './route.ts';
+
+interface Preview {
+  readonly groups?: readonly {
+    readonly conversationId: string;
+    readonly name?: string;
+    readonly channel?: boolean;
+    readonly members?: number;
+    readonly messages?: number;
+    readonly held?: boolean;
+  }[];
+  readonly groupCount?: number;
+  readonly otherCount?: number;
+  readonly uncheckedCount?: number;
+}
+
+interface Erasure {
+  readonly state: string;
+  readonly spammer?: boolean;
+}
+
+export function RemoveSpammer({
+  userId,
+  onRemoved,
+}: {
+  userId: string;
+  onRemoved: () => void;
+}): ReactNode {
+  const admin = useAdmin();
+  const [preview, setPreview] = useState<Preview | undefined>(undefined);
+  const [error, setError] = useState<string | undefined>(undefined);
+  const request = { user: userId };
+  if (preview === undefined)
+    return (
+      <ActionButton
+        label={adminStrings.removeSpammer}
+        isDestructive
+        act={() => admin.call<Preview>('PreviewSpammerRemoval', request).then(setPreview)}
+      />
+    );
+  const { groups = [], groupCount = 0, otherCount = 0, uncheckedCount = 0 } = preview;
+  const remove = (): void => {
+    setError(undefined);
+    admin
+      .call('RemoveSpammer', request)
+      .then(onRemoved, (thrown: unknown) => setError(getErrorText(thrown)));
+  };
+  return (
+    <InlineConfirm
+      question={adminStrings.askRemoveSpammer}
+      follows={adminStrings.askRemoveSpammerMore(otherCount)}
+      yes={adminStrings.removeSpammer}
+      onConfirm={remove}
+      onCancel={() => setPreview(undefined)}
+    >
+      {groupCount > 0 && <p>{adminStrings.spammerGroups}</p>}
+      <ul className="admin-rows admin-scroll">
+        {groups.map(({ conversationId, name, channel, members = 0, messages = 0, held }) => (
+          <li key={conversationId} className="admin-row">
+            <span className="stack grow">
+              <a className="name admin-wrap" dir="auto" href={buildLink('groups', conversationId)}>
+                {channel === true && '#'}
+                {name ?? adminStrings.unnamed}
+              </a>
+              <span className="under">
+                {adminStrings.members(members)} · {adminStrings.spammerGroupMessages(messages)}
+                {held === true && ` · ${adminStrings.spammerGroupHeld}`}
+              </span>
+            </span>
+          </li>
+        ))}
+      </ul>
+      {groupCount > groups.length && (
+        <p>{adminStrings.spammerMoreGroups(groupCount - groups.length)}</p>
+      )}
+      {uncheckedCount > 0 && <p>{adminStrings.spammerUnchecked(uncheckedCount)}</p>}
+      <ErrorMessage text={error} />
+    </InlineConfirm>
+  );
+}
+
+/** Still offers the removal if the account was deleted in another way, which leaves its channels. */
+export function DeletedAccount({ userId }: { userId: string }): ReactNode {
+  const { answer, error, refetch } = useQuery<Erasure>(
+    'GetErasure',
+    { user: userId },
+    ({ state }) => state === 'erasing',
+  );
+  if (answer === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
+  if (answer.spammer === true)
+    return (
+      <p role="status">
+        {answer.state === 'erasing' ? adminStrings.spammerRemoving : adminStrings.spammerRemoved}
+      </p>
+    );
+  return (
+    <>
+      <p className="note">{adminStrings.accountDeleted}</p>
+      <RemoveSpammer userId={userId} onRemoved={refetch} />
+    </>
+  );
+}
