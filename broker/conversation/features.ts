@@ -48,6 +48,8 @@ export const FEATURE_LEVEL = {
   scheduleOutbox: 9,
   /** Invitations that admit no guests. Older replicas cannot enforce this, so the proposer checks the level. */
   accountsOnlyInvites: 10,
+  /** An erasure can delete the groups that its user created, a step that older workers would skip. */
+  spammerRemoval: 10,
 } as const;
 
 /** The highest level that this version supports. */

@@ -56,7 +56,8 @@ export function privacyHandlers({
       return { userId, ...(await requireWorker().previewRemoval(userId)) };
     },
     removeSpammer: async ({ user, operator }) => {
-      if ((await (await acts()).listHolds()).length > 0 && !(await requireWorker().syncHolds()))
+      await requireWorker().requireRemovalSupport();
+      if ((await (await acts()).listHolds()).length > 0 && !(await settled()))
         throw new ParleyError(
           'BACKEND_UNAVAILABLE',
           'a legal hold is not active on every node yet: retry when "hold list" shows it as active',

@@ -188,7 +188,7 @@ export class AccountAudit {
 
 /** An applicant who learns the state of their sign-up has presented the right credentials. */
 function isFailedAttempt(error: unknown): error is ParleyError {
-  return error instanceof ParleyError && TRIED.has(error.reason) && !('approval' in error.metadata);
+  return error instanceof ParleyError && TRIED.has(error.reason) && !('approval' in error.details);
 }
 
 /** Records the device instead of the address. The address was already recorded when the device signed in. */

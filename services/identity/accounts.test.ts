@@ -140,7 +140,7 @@ describe('signing in', () => {
     const fixture = new Fixture();
     fixture.settings.signup = 'closed';
     const account = { username: 'bob', displayName: '', passwordHash: 'hash' };
-    const made = fixture.accounts.completeSignUp({ account, inviteCode: '' }, ORIGIN);
+    const made = fixture.accounts.completeSignUp({ account, inviteCode: '', email: '' }, ORIGIN);
     await assert.rejects(made, { reason: 'SIGNUP_CLOSED' });
   });
 

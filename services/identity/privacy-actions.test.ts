@@ -22,6 +22,7 @@ describe('operator privacy actions', () => {
         findHeldNames: unused,
       },
       find: async () => row,
+      markSpammer: () => assert.fail(),
       restart: async (_, messages, dueMs) => {
         if (row.stage !== 'done') return false;
         row = { ...row, messages, stage: 'rest', dueMs };
@@ -32,7 +33,7 @@ describe('operator privacy actions', () => {
       ...{ addHold: unused, removeHold: unused, listHolds: unused },
       ...{ getHeldIds: unused, syncShards: unused, holdFiles: unused },
     };
-    const stores = { erasures, holds };
+    const stores = { accounts: { findAccounts: () => assert.fail() }, erasures, holds };
     const clock = new VirtualTime();
     const acts = new PrivacyActions({ stores, clock, erasedMs: 1, user: unused, revoke: unused });
     const request = { operator: 'eve', messages: true };

@@ -128,6 +128,18 @@ describe('erasing an account', () => {
     assert.ok(done.includes('a') && done.includes('account'));
   });
 
+  it('resumes deleting a spammer’s groups after a kill', async () => {
+    row = { ...row, isSpammer: true };
+    diesAt = 'b';
+    newEraser();
+    await time.advance(MINUTE);
+    assert.deepEqual(done.splice(0), ['delete a', 'a', 'delete b']);
+    diesAt = '';
+    newEraser();
+    await time.advance(6 * MINUTE);
+    assert.deepEqual(done, ['delete b', 'b', 'delete c', 'c', 'account']);
+  });
+
   it('resumes after the last conversation following a kill, on any server', async () => {
     diesAt = 'b';
     newEraser();

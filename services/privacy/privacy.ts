@@ -85,6 +85,10 @@ export class Privacy implements PrivacyOperations {
     await Promise.race([this.#database.stop(), sleep(STOP_MS, undefined, { ref: false })]);
   }
 
+  requireRemovalSupport(): Promise<void> {
+    return this.#options.broker.requireLevel(getSettingsKey(0), FEATURE_LEVEL.spammerRemoval);
+  }
+
   previewRemoval(userId: UserId): Promise<RemovalPreview> {
     return this.#groups.preview(userId);
   }

@@ -23,7 +23,7 @@ describe('running a public server from the console', function () {
     await server.start();
     await waitFor(() => server.log.includes('/setup#'), 'a setup link');
     const code = /\/setup#([\w-]+)/.exec(server.log)?.[1];
-    await call(`${server.url}/v1/setup`, {
+    await call(`POST ${server.url}/v1/setup`, {
       code,
       username: 'ana',
       password: PASSWORD,
@@ -73,7 +73,9 @@ describe('running a public server from the console', function () {
     await page.getByRole('heading', { name: 'Waiting for approval' }).waitFor();
     await checkScreen(page, 'waiting for approval');
     for (const username of ['bot1', 'bot2'])
-      await assert.rejects(call(`${server.url}/v1/auth/signup`, { username, password: PASSWORD }));
+      await assert.rejects(
+        call(`POST ${server.url}/v1/auth/signup`, { username, password: PASSWORD }),
+      );
 
     await admin.goto('/#/admin');
     await admin.getByRole('link', { name: 'Waiting for approval' }).click();
@@ -97,12 +99,12 @@ describe('running a public server from the console', function () {
     const [ana, max] = [await logIn(server.url, 'ana'), await logIn(server.url, 'max')];
     for (const name of ['free-coins', 'cheap-pills'])
       await call(
-        `${server.url}/v1/conversations`,
-        { requestId: randomUUID(), name, channel: true, memberUserIds: [ana.userId] },
+        `POST ${server.url}/v1/conversations`,
+        { requestId: randomUUID(), name, channel: true, members: [ana.userId] },
         max.token,
       );
     await call(
-      `${server.url}/v1/reports`,
+      `POST ${server.url}/v1/reports`,
       { requestId: randomUUID(), userId: max.userId, text: 'Adds everyone to ads' },
       ana.token,
     );

@@ -27,13 +27,14 @@ export class FeatureRunner {
     const names = Object.keys(FEATURES).filter(
       (name) => !(name in this.#states) && (isUpgraded || !FEATURES[name]?.fillsAfterUpgrade),
     );
-    await this.#forEach(
-      'fill',
-      async (feature, _, name) => {
-        this.#states[name] = (await feature.fill(this.#world)) ?? null;
-      },
-      names,
-    );
+    for (const fillsLast of [undefined, true])
+      await this.#forEach(
+        'fill',
+        async (feature, _, name) => {
+          this.#states[name] = (await feature.fill(this.#world)) ?? null;
+        },
+        names.filter((name) => FEATURES[name]?.fillsLast === fillsLast),
+      );
   }
 
   write(): Promise<void> {

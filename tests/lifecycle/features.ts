@@ -34,6 +34,7 @@ import {
 } from './features/chat.ts';
 import { attachments, emojiAndLogo } from './features/files.ts';
 import { userGroups } from './features/user-groups.ts';
+import { signupRequests } from './features/signups.ts';
 import type { Feature } from './world.ts';
 
 export const FEATURES: Readonly<Record<string, Feature>> = {
@@ -47,6 +48,7 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
   adminConsole,
   reports,
   erasures,
+  signupRequests,
   legalHolds,
   claimAddresses,
   importedHistory,

@@ -13,6 +13,8 @@ import type { OutsideServices } from './outside-services.ts';
 export interface Feature<State = unknown> {
   /** Set if the release that the test starts from lacks the feature. */
   readonly fillsAfterUpgrade?: true;
+  /** Set if `fill` briefly changes a setting that would disturb the other features. It then runs after them. */
+  readonly fillsLast?: true;
   /** Set if the server builds the observed data in the background. `observe` is then retried until it matches. */
   readonly isDerived?: true;
   fill(world: World): Promise<State>;

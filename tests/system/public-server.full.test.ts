@@ -120,13 +120,13 @@ describe('a public server', () => {
 
   it('previews and removes only what a spammer created, and keeps held messages for export', async () => {
     const max = await new RestUser(server.url, 'max').signUp();
-    const withAna = { memberUserIds: [ana.userId] };
+    const withAna = { members: [ana.userId] };
     const deleted = [
       await create(max, 'held', withAna),
       await create(max, 'left', withAna),
       await create(max, 'private', { ...withAna, channel: false }),
     ] as const;
-    const withMax = { memberUserIds: [max.userId] };
+    const withMax = { members: [max.userId] };
     const kept = [
       await create(ana, 'inherited', withMax),
       await create(max, 'default', withAna),
@@ -140,7 +140,12 @@ describe('a public server', () => {
       assert.match(await read(id), /Buy now/);
     }
     await callAdmin('SetGroupRole', { conversationId: kept[0], userId: max.userId, role: 'owner' });
-    await call(ana, `PUT /v1/channels/${kept[1]}/default`, { isDefault: true });
+    await call(ana, `POST /v1/channels/${kept[1]}:setDefault`, { isDefault: true });
+    await callAdmin('SetGroupRole', {
+      conversationId: deleted[1],
+      userId: ana.userId,
+      role: 'owner',
+    });
     await call(max, `DELETE /v1/conversations/${deleted[1]}/members/${max.userId}`);
     await callAdmin('AddHold', { of: deleted[0] });
     await waitForPreview(max, 4, 4);
@@ -160,7 +165,7 @@ describe('a public server', () => {
     await create(ana, 'empty');
 
     const path = join(server.root, 'held.zip');
-    const output = await parley('export', '--conversation', deleted[0], '--held', '--out', path);
+    const output = await parley('export', '--conversation', deleted[0], '--held', '--output', path);
     const archive = await openArchive(path, (problem) => assert.fail(problem)).catch(() =>
       assert.fail(output),
     );

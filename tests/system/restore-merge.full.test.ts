@@ -282,6 +282,20 @@ describe('accounts and files in backups and restores', () => {
     assert.deepEqual(await Promise.all(stages), ['done', 'rest', 'chats']);
   });
 
+  it('a spammer who is erased again also loses their channels again', async () => {
+    const { userId } = await signUp('max');
+    const base = await backUp();
+    await erase(userId);
+    await live.stores.erasures.markSpammer(userId, markTime());
+    await backUp();
+    await loseEverything();
+    await restore(base, { eraseAgain: true });
+    assert.deepEqual(await sql('select is_spammer, due_at is not null from erasures'), [
+      true,
+      true,
+    ]);
+  });
+
   it('an unclaimed account returns with its invitation address, and without its links', async () => {
     const administer = (): Administration =>
       new Administration({

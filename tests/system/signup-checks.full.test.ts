@@ -22,7 +22,7 @@ function getOutcome(work: Promise<unknown>): Promise<string> {
     () => 'ok',
     (thrown: unknown) => {
       if (!(thrown instanceof ParleyError)) throw thrown;
-      return String(thrown.metadata['approval'] ?? thrown.reason);
+      return String(thrown.details['approval'] ?? thrown.reason);
     },
   );
 }
@@ -69,11 +69,11 @@ describe('sign-up checks on PostgreSQL', () => {
   const approveFirst = async () => admin.approve((await listIds())[0] ?? assert.fail());
 
   async function requestCode(): Promise<{ ticket: string; code: string }> {
-    const { metadata } = await request({ email: EMAIL, language: 'de' }).then(
+    const { details } = await request({ email: EMAIL, language: 'de' }).then(
       () => assert.fail(),
       toParleyError,
     );
-    return { ticket: String(metadata['ticket']), code: sent.at(-1)?.subject.split(' ')[0] ?? '' };
+    return { ticket: String(details['ticket']), code: sent.at(-1)?.subject.split(' ')[0] ?? '' };
   }
 
   async function useSso(user: Partial<ProviderUser> = {}, inviteCode = ''): Promise<string> {

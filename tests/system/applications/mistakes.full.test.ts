@@ -188,6 +188,6 @@ describe('common mistakes with applications', () => {
       [200, 200, 404],
     );
     for (const staff of [bob, eve]) assert.equal((await send(staff, own)).status, 403);
-    assert.match(await parley('doctor'), /but review the 3 warnings above/);
+    assert.match(await parley('doctor'), /but review the 4 warnings above/);
   });
 });

@@ -925,8 +925,9 @@ export const AuthService: GenService<{
    * ```
    *
    * Errors: `USERNAME_TAKEN`, `WEAK_PASSWORD`, `SIGNUP_CLOSED` (with `metadata.field: inviteCode` if a sign-up code is
-   * needed), `NOT_ADMITTED` (the server requires an `email` in an allowed domain), `EMAIL_CODE_REQUIRED` (call
-   * `SignIn.Continue` next).
+   * needed), `NOT_ADMITTED` (the server requires an `email`, or another domain), `EMAIL_CODE_REQUIRED` (call
+   * `SignIn.Continue` next). If the server requires an admin's approval, sign-up and sign-in fail with `NOT_ADMITTED`
+   * until then, and `metadata.approval` is `waiting` or `rejected`.
    *
    * @generated from rpc parley.client.v1.AuthService.SignUp
    */
