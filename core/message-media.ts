@@ -1,7 +1,7 @@
 /** The files that a message references. They are retained as long as the message and are visible to anyone who can read it. */
-interface MediaReferences {
-  readonly attachments: readonly { readonly mediaId: string }[];
-  readonly card?: { readonly picture?: { readonly mediaId: string } | undefined } | undefined;
+interface MediaReferences<File = { readonly mediaId: string }> {
+  readonly attachments: readonly File[];
+  readonly card?: { readonly picture?: File | undefined } | undefined;
 }
 
 interface MediaContent {
@@ -10,9 +10,27 @@ interface MediaContent {
   readonly sealed?: { readonly mediaIds: readonly string[] } | undefined;
 }
 
-export function getMessageMediaIds({ attachments, card }: MediaReferences): string[] {
-  const picture = card?.picture === undefined ? [] : [card.picture];
-  return [...attachments, ...picture].map(({ mediaId }) => mediaId);
+/** A file that is shared outside end-to-end encryption. `key` is empty if its readers use the stored bytes. */
+export interface FileKey {
+  readonly mediaId: string;
+  readonly key: Uint8Array;
+}
+
+function getMessageFiles<File>({ attachments, card }: MediaReferences<File>): File[] {
+  return card?.picture === undefined ? [...attachments] : [...attachments, card.picture];
+}
+
+/** Returns the keys that a message gives for a file. Returns none for end-to-end encrypted content. */
+export function getFileKeys(
+  content: { readonly message?: MediaReferences<FileKey> | undefined } | undefined,
+  mediaId: string,
+): Uint8Array[] {
+  const files = content?.message === undefined ? [] : getMessageFiles(content.message);
+  return files.filter((file) => file.mediaId === mediaId).map(({ key }) => new Uint8Array(key));
+}
+
+export function getMessageMediaIds(message: MediaReferences): string[] {
+  return getMessageFiles(message).map(({ mediaId }) => mediaId);
 }
 
 /** Accepts any kind of content, although only messages can reference files. */

@@ -178,7 +178,7 @@ export function* previewInvite(
 /** If the picture is unavailable, show the page without it. */
 function* getImageUrl(mediaId: string): Routine<string> {
   try {
-    const { url = '' } = yield* callMedia('showMedia', mediaId);
+    const { url = '' } = yield* callMedia('showMedia', mediaId, [new Uint8Array(0)]);
     return url;
   } catch {
     return '';

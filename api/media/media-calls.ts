@@ -3,15 +3,17 @@
  * the log, can currently read a message that references it. This means that users who lose access to the message also
  * lose access to the file.
  */
+import { EMPTY } from '../../core/bytes.ts';
 import type { Reason } from '../../core/errors.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { NO_ID } from '../../core/command.ts';
 import { SEQUENCE_MAX } from '../../core/ids.ts';
-import { getMediaIds } from '../../core/message-media.ts';
+import { getFileKeys, getMediaIds } from '../../core/message-media.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type * as pb from '../../proto/gen/parley/client/v1/media_pb.ts';
 import { parseAddress } from '../common/address.ts';
 import type { Caller } from '../common/caller.ts';
+import type { Content } from '../common/contract.ts';
 import { checkFields } from '../common/field-rule.ts';
 import { isGuest } from '../conversations/guests.ts';
 import type { MethodOf } from '../methods/method-names.ts';
@@ -21,7 +23,7 @@ import { badField } from '../common/field-errors.ts';
 import { REQUEST_RULES } from '../methods/request-rules.ts';
 import { callMedia, type Routine } from '../common/routine.ts';
 import { toReply, type Handlers } from '../common/handler.ts';
-import type { MessageLocation } from './media-operations.ts';
+import type { MediaReferences, MessageLocation } from './media-operations.ts';
 import type { Media } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { RoutineMethod } from '../methods/method-table.ts';
 
@@ -34,6 +36,8 @@ export interface MediaSend {
   readonly clientMessageId: Uint8Array;
   readonly mediaIds: readonly string[];
   readonly changes: number;
+  /** Absent for a group's picture. */
+  readonly content?: Content | undefined;
 }
 
 export const MEDIA_HANDLERS: Handlers<MethodOf<'Media'> & RoutineMethod> = {
@@ -61,43 +65,64 @@ function* getMedia(request: Plain<pb.GetMediaRequest>, caller: Caller): Routine<
     conversationId === ''
       ? undefined
       : { ...parseAddress(conversationId, caller.user, 'conversationId'), sequence };
-  if (place !== undefined && !(yield* isReferencedAt(mediaId, place, caller)))
-    throw unknownMediaError();
-  if (place === undefined && !(yield* canReadMedia(mediaId, caller))) throw unknownMediaError();
-  return yield* callMedia('showMedia', mediaId);
+  const keys = yield* place === undefined
+    ? findKeys(mediaId, caller)
+    : readKeysAt(mediaId, place, caller);
+  if (keys === undefined) throw unknownMediaError();
+  return yield* callMedia('showMedia', mediaId, keys);
 }
 
-/** Whether the caller uploaded the file or can read a message that references it, in the application of `target` if given. */
-function* canReadMedia(mediaId: string, caller: Caller, target?: Uint8Array): Routine<boolean> {
-  if (yield* callMedia('isMediaOf', caller.userId, mediaId)) return true;
+/**
+ * Returns undefined unless the caller uploaded the file or can read a message that references it, in the application of
+ * `target` if given. Otherwise, returns the keys that the message gives for the file.
+ */
+function* findKeys(
+  mediaId: string,
+  caller: Caller,
+  target?: Uint8Array,
+): Routine<Uint8Array[] | undefined> {
+  if (yield* callMedia('isMediaOf', caller.userId, mediaId)) return [];
   for (const place of yield* callMedia('placesOfMedia', mediaId)) {
-    if (!(yield* isReferencedAt(mediaId, place, caller))) continue;
+    const keys = yield* readKeysAt(mediaId, place, caller);
+    if (keys === undefined) continue;
     if (target === undefined || (yield* canCopyBetween(place.conversation, target, caller)))
-      return true;
+      return keys;
   }
-  return false;
+  return undefined;
 }
 
-function* isReferencedAt(
+function* readKeysAt(
   mediaId: string,
   { conversation, sequence }: MessageLocation,
   caller: Caller,
-): Routine<boolean> {
-  const message = yield* readMessageAt(conversation, sequence, caller);
-  return getMediaIds(message?.content).includes(mediaId);
+): Routine<Uint8Array[] | undefined> {
+  const content = (yield* readMessageAt(conversation, sequence, caller))?.content;
+  return getMediaIds(content).includes(mediaId) ? getFileKeys(content, mediaId) : undefined;
+}
+
+/** Only end-to-end encrypted content is exempt from the virus scan. The log rejects it in any other conversation. */
+export function toMediaReferences(send: MediaSend): Omit<MediaReferences, 'readable'> {
+  const { conversation, clientMessageId, mediaIds, content, changes: sequence } = send;
+  const keys = [...new Set(mediaIds)].flatMap((mediaId) => {
+    const given = content === undefined ? [EMPTY] : getFileKeys(content.edit ?? content, mediaId);
+    return given.map((key) => ({ mediaId, key }));
+  });
+  return { conversation, clientMessageId, mediaIds, keys, sequence };
 }
 
 /** Retains the files that the message references, or returns the reason that the message cannot be sent. */
 export function* retainMedia(send: MediaSend, caller: Caller): Routine<Reason | undefined> {
-  const { conversation, clientMessageId, mediaIds, changes: sequence } = send;
-  const naming = { conversation, clientMessageId, mediaIds, sequence };
+  const naming = toMediaReferences(send);
   const readable: string[] = [];
   let problems = yield* callMedia('nameMedia', caller.userId, {
     ...naming,
     readable,
   });
   for (const { mediaId, trouble: problem } of problems)
-    if (problem === 'foreign' && (yield* canReadMedia(mediaId, caller, conversation)))
+    if (
+      problem === 'foreign' &&
+      (yield* findKeys(mediaId, caller, send.conversation)) !== undefined
+    )
       readable.push(mediaId);
   if (readable.length > 0)
     problems = yield* callMedia('nameMedia', caller.userId, { ...naming, readable });

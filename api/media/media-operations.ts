@@ -1,4 +1,5 @@
 /** The operations of services/media that routines can call. */
+import type { FileKey } from '../../core/message-media.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type * as pb from '../../proto/gen/parley/client/v1/media_pb.ts';
 import type { Media } from '../../proto/gen/parley/v1/types_pb.ts';
@@ -6,6 +7,8 @@ import type { Media } from '../../proto/gen/parley/v1/types_pb.ts';
 /** A message with file references that is about to be sent. */
 export interface MediaReferences {
   readonly mediaIds: readonly string[];
+  /** The files that must pass the virus scan. Empty only for end-to-end encrypted content. */
+  readonly keys: readonly FileKey[];
   readonly conversation: Uint8Array;
   readonly clientMessageId: Uint8Array;
   /** For an edit, the sequence number of the message being edited. Otherwise 0. */
@@ -37,7 +40,7 @@ export interface MediaOperations {
     parts: readonly Plain<pb.PartHash>[],
   ): Promise<Fields<pb.Upload>>;
   completeMedia(owner: string, mediaId: string, sha256: Uint8Array): Promise<Fields<Media>>;
-  showMedia(mediaId: string): Promise<Fields<Media>>;
+  showMedia(mediaId: string, keys: readonly Uint8Array[]): Promise<Fields<Media>>;
   isMediaOf(owner: string, mediaId: string): Promise<boolean>;
   placesOfMedia(mediaId: string): Promise<readonly MessageLocation[]>;
   nameMedia(owner: string, naming: MediaReferences): Promise<readonly MediaProblem[]>;

@@ -100,10 +100,16 @@ function* applyRules(
 ): Routine<SendDecision> {
   if (send.commit !== undefined) yield* requireKeyUpdate(send.commit);
   let attributed: SendDecision = {};
-  const veto = yield* findVeto(send, caller, (source) => {
-    attributed = { changed: addForwardAuthor(send.content, source) };
-  });
-  if (veto !== undefined) return { ...attributed, veto };
+  try {
+    const veto = yield* findVeto(send, caller, (source) => {
+      attributed = { changed: addForwardAuthor(send.content, source) };
+    });
+    if (veto !== undefined) return { ...attributed, veto };
+  } catch (error) {
+    // A file did not pass the virus scan.
+    if (error instanceof ParleyError && error.reason === 'MESSAGE_REFUSED') return toVeto(error);
+    throw error;
+  }
   if (send.content?.pin !== undefined)
     return { isServerAdmin: yield* overridePinRole(send.conversation, caller) };
   const visible = send.content && isModerated(caller, context) && getVisibleContent(send.content);

@@ -212,6 +212,14 @@ export interface ListedMedia {
 /** The file operations of services/media. Access to a file is authorized here in the gateway, using the log. */
 export interface MediaPort extends MediaOperations {
   getImageUrl(mediaId: string): Promise<string>;
+  readPlaintext(
+    link: { readonly mediaId: string; readonly token: string },
+    number: number,
+  ): Promise<{
+    readonly bytes: Uint8Array;
+    readonly chunkCount: number;
+    readonly fileBytes: number;
+  }>;
   putMediaPart(owner: string, mediaId: string, number: number, bytes: Uint8Array): Promise<void>;
   setMediaSize(owner: string, mediaId: string, sizeBytes: number): Promise<void>;
   listMedia(owner: string, limit: number, after?: TimePosition): Promise<readonly ListedMedia[]>;

@@ -16,6 +16,7 @@ import type { Caller } from '../common/caller.ts';
 import type { Content, GatewayContext } from '../common/contract.ts';
 import type { Stores } from '../store-client/stores.ts';
 import type { DisabledSenders } from './disabled-senders.ts';
+import { toMediaReferences } from '../media/media-calls.ts';
 import type { MediaProblem } from '../media/media-operations.ts';
 
 const UNKNOWN: MediaProblem = { mediaId: '', trouble: 'unknown' };
@@ -120,12 +121,12 @@ function readMessage(
 
 /** A service can only reference files uploaded by the user it is sending as. */
 export async function referenceFiles(
-  { conversation, clientMessageId, mediaIds, changes: sequence }: PreparedSend,
+  send: PreparedSend,
   caller: Caller,
   media: PublishDependencies['media'],
 ): Promise<Reason | undefined> {
-  if (mediaIds.length === 0) return undefined;
-  const naming = { conversation, clientMessageId, mediaIds, sequence, readable: [] };
+  if (send.mediaIds.length === 0) return undefined;
+  const naming = { ...toMediaReferences(send), readable: [] };
   const problems = (await media?.nameMedia(caller.userId, naming)) ?? [UNKNOWN];
   if (problems.length === 0) return undefined;
   const isLate = problems.every(({ trouble: problem }) => problem === 'not-ready');

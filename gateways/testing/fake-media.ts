@@ -81,6 +81,10 @@ export class FakeMedia implements MediaPort {
     return Promise.resolve(`/picture/${mediaId}`);
   }
 
+  readPlaintext(): Promise<never> {
+    return Promise.reject(new Error('the fake stores no contents'));
+  }
+
   setMediaSize(): Promise<void> {
     return Promise.resolve();
   }

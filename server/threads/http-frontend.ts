@@ -50,6 +50,7 @@ import { ExportPages } from '../routes/export-pages.ts';
 import { FilePages } from '../routes/file-pages.ts';
 import { openDirectoryStore, type DirectorySlice } from '../../services/media/file-directory.ts';
 import { ImageLinks } from '../routes/image-links.ts';
+import { PlaintextFiles } from '../routes/plaintext-files.ts';
 import type { SetupCalls } from '../../services/workspace/setup/contract.ts';
 import { SetupRoutes } from '../routes/setup-routes.ts';
 import { OpsPages } from '../monitoring/ops-page.ts';
@@ -303,7 +304,9 @@ export class HttpFrontend {
       ...(files === undefined
         ? []
         : [new FilePages({ ...openDirectoryStore(files), admission, clock: REAL_CLOCK })]),
-      ...(media === undefined ? [] : [new ImageLinks(media)]),
+      ...(media === undefined
+        ? []
+        : [new ImageLinks(media), new PlaintextFiles({ media, admission })]),
     ];
   }
 

@@ -7,12 +7,14 @@ import type { Logger } from '../../core/observe.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
 import { Database } from '../../services/database/database.ts';
 import type { DatabaseTarget } from '../../services/database/database-target.ts';
+import { AttachmentScans } from '../../services/media/attachment-scans.ts';
 import type { MediaService } from '../../services/media/contract.ts';
 import { LinkPreviews } from '../../services/media/link-previews.ts';
 import { Media } from '../../services/media/media.ts';
 import { MediaTables } from '../../services/media/media-tables.ts';
 import { ReferenceTracker, type MessageReader } from '../../services/media/reference-tracker.ts';
 import { NameEncryption } from '../../services/media/name-encryption.ts';
+import { PlaintextLinks } from '../../services/media/plaintext-links.ts';
 import type { FileStore } from '../../services/media/ports.ts';
 import { MediaProcessing } from '../../services/media/processing.ts';
 import { findRunningDatabase } from '../accounts/accounts.ts';
@@ -67,6 +69,7 @@ export class MediaRuntime {
   readonly service: MediaService;
   readonly #uses: ReferenceTracker;
   readonly #processing: MediaProcessing;
+  readonly #scans: AttachmentScans | undefined;
   readonly #previewFetcher: PreviewFetcher;
   readonly #database: Database;
   readonly #names: NameEncryption;
@@ -87,7 +90,7 @@ export class MediaRuntime {
     const tables = new MediaTables(this.#database, this.#names);
     const shared = { tables, files, settings: config, clock: REAL_CLOCK };
     this.#uses = new ReferenceTracker({ ...shared, messages: createMessageReader(stores), log });
-    this.#processing = new MediaProcessing({
+    const processOptions = {
       tables,
       run: createProcessRunner(
         { store: describeStore(config, secret), scan: config.mediaScanCommand },
@@ -96,7 +99,10 @@ export class MediaRuntime {
       clock: REAL_CLOCK,
       timers: REAL_TIMERS,
       log,
-    });
+    };
+    this.#processing = new MediaProcessing(processOptions);
+    this.#scans = config.mediaScanCommand === '' ? undefined : new AttachmentScans(processOptions);
+    const readers = { scans: this.#scans, plaintext: new PlaintextLinks({ ...shared, secret }) };
     this.#processing.start();
     const [uses, processing, random] = [this.#uses, this.#processing, REAL_RANDOM];
     const cards = new LinkPreviews({
@@ -104,7 +110,7 @@ export class MediaRuntime {
       random,
       fetchPage: (url) => this.#previewFetcher.fetchPage(url),
     });
-    this.service = new Media({ ...shared, uses, processing, cards, random });
+    this.service = new Media({ ...shared, ...readers, uses, processing, cards, random });
     this.#timer = REAL_TIMERS.every(COLLECT_MS, () => {
       this.#collectGarbage();
       this.#encryptNames();
@@ -116,6 +122,7 @@ export class MediaRuntime {
     this.#timer?.cancel();
     this.#timer = undefined;
     this.#previewFetcher.stop();
+    this.#scans?.stop();
     this.#stopping.abort();
     await Promise.all([this.#collecting, this.#encrypting, this.#processing.stop()]);
     await this.#database.stop();

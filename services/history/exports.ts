@@ -11,7 +11,7 @@ import { ParleyError, toParleyError } from '../../core/errors.ts';
 import { encodeId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import { FORMAT_VERSION } from './native-format.ts';
-import { decryptFile } from './decrypt-file.ts';
+import { decryptFile } from '../media/decrypt-file.ts';
 import type { MediaReader } from '../media/contract.ts';
 import {
   exportConversation,

@@ -1,4 +1,5 @@
 /** The media service interface that gateways call. IDs are strings, and owners are signed-in users. */
+import type { FileKey } from '../../core/message-media.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type {
   CreateMediaRequest,
@@ -20,13 +21,15 @@ export interface MediaSettings {
   readonly mediaTypes: readonly string[];
   /** Files older than this are removed even if they are still referenced. 0 disables removal. */
   readonly mediaRetentionMs: number;
-  /** The command used to scan each unencrypted file before it can be downloaded. '' disables scanning. */
+  /** The command used to scan each file before it can be downloaded. '' disables scanning. */
   readonly mediaScanCommand: string;
 }
 
 /** A message that is about to reference files. */
 export interface MediaReferences {
   readonly mediaIds: readonly string[];
+  /** The files that must pass the virus scan. Empty only for end-to-end encrypted content. */
+  readonly keys: readonly FileKey[];
   /** Both IDs are raw bytes. */
   readonly conversation: Uint8Array;
   readonly clientMessageId: Uint8Array;
@@ -48,6 +51,18 @@ export interface ReferencingMessage {
   readonly sequence: number;
 }
 
+export interface PlaintextLink {
+  readonly mediaId: string;
+  readonly token: string;
+}
+
+export interface PlaintextChunk {
+  readonly bytes: Uint8Array;
+  readonly chunkCount: number;
+  /** The size of the whole decrypted file. */
+  readonly fileBytes: number;
+}
+
 /** Every method rejects with MEDIA_UNKNOWN if the file does not exist or the caller is not allowed to modify it. */
 export interface MediaService {
   /** Can reject with BAD_FIELD, MEDIA_TYPE, PAYLOAD_TOO_LARGE or QUOTA_EXCEEDED. */
@@ -63,12 +78,26 @@ export interface MediaService {
   ): Promise<Fields<Upload>>;
   /** Rejects with MEDIA_NOT_READY while parts are missing. Can also reject with CHECKSUM_MISMATCH. */
   completeMedia(owner: string, mediaId: string, sha256: Uint8Array): Promise<Fields<Media>>;
-  /** Does not check access. The caller must be authorized beforehand. */
-  showMedia(mediaId: string): Promise<Fields<Media>>;
+  /**
+   * Does not check access. The caller must be authorized beforehand. The file must pass the virus scan with each of
+   * `keys`, which come from the reader's message. Can reject with MEDIA_NOT_READY or BACKEND_UNAVAILABLE.
+   */
+  showMedia(mediaId: string, keys: readonly Uint8Array[]): Promise<Fields<Media>>;
+  /** Like `showMedia`, but adds `plaintextUrl` if one of the keys decrypts the file or is empty. */
+  showPlaintext(
+    reader: string,
+    mediaId: string,
+    keys: readonly Uint8Array[],
+  ): Promise<Fields<Media>>;
+  /** Reads a chunk of a `plaintextUrl`, counted from 0. Can reject with TOKEN_INVALID or TOKEN_EXPIRED. */
+  readPlaintext(link: PlaintextLink, number: number): Promise<PlaintextChunk>;
   isMediaOf(owner: string, mediaId: string): Promise<boolean>;
   /** Returns up to 50 messages that reference or used to reference the file, newest first. */
   placesOfMedia(mediaId: string): Promise<readonly ReferencingMessage[]>;
-  /** Retains these files for the message. If any file has a problem, none of the files are retained. */
+  /**
+   * Retains these files for the message. If any file has a problem, none of the files are retained. Rejects with
+   * MEDIA_NOT_READY during a virus scan, and with MESSAGE_REFUSED if a file does not pass it.
+   */
   nameMedia(owner: string, naming: MediaReferences): Promise<readonly MediaProblem[]>;
   /** Notifies the service that a message might have stopped referencing its files. Sequence 0 means every message. */
   mediaChanged(place: ReferencingMessage): Promise<void>;

@@ -1,7 +1,7 @@
 /** Builds the names under which files are stored. */
 import { ParleyError } from '../../core/errors.ts';
 import { decodeId, encodeUuid } from '../../core/ids.ts';
-import type { MediaRow } from './media-tables.ts';
+import { ORIGINAL, type MediaRow } from './media-tables.ts';
 import type { FileRef } from './ports.ts';
 
 export function toFileRef(row: Pick<MediaRow, 'mediaId' | 'uploadId' | 'sizeBytes'>): FileRef {
@@ -13,6 +13,12 @@ export function toRenditionRef(
   { name, sizeBytes }: { readonly name: string; readonly sizeBytes: number },
 ): FileRef {
   return { key: `${name}-${toStorageKey(mediaId)}`, uploadId: '', sizeBytes };
+}
+
+/** Returns the object that readers download, which can be a copy without location metadata. */
+export function toServedRef(row: MediaRow): FileRef {
+  const clean = row.renditions.find(({ name }) => name === ORIGINAL);
+  return clean === undefined ? toFileRef(row) : toRenditionRef(row, clean);
 }
 
 export function unknownMediaError(): ParleyError {

@@ -47,6 +47,13 @@ export interface MediaRow {
   readonly createTimeMs: number;
 }
 
+interface UploaderTurns {
+  /** Their files are skipped. */
+  readonly busy: Iterable<string>;
+  /** They come after all other uploaders, in this order. */
+  readonly served: Iterable<string>;
+}
+
 export interface ReferenceRow {
   readonly mediaId: string;
   readonly conversation: Uint8Array;
@@ -209,10 +216,11 @@ const SQL = {
     `update media set claimed_at = $1, worked_at = case when state = 'processing' then ${QUEUED} else $1 end
      where media_id = (
        select media_id from media
-       where not encrypted and state = $3
+       where not encrypted and state = $3 and uploader_id <> all($4::uuid[])
          and (worked_at is null or (worked_at = ${QUEUED} and claimed_at is null)
            or (state = 'processing' and coalesce(claimed_at, worked_at) < $2))
-       order by claimed_at nulls first, created_at limit 1 for update skip locked)
+       order by array_position($5::uuid[], uploader_id) nulls first, claimed_at nulls first, created_at
+       limit 1 for update skip locked)
      returning ${COLUMNS}`,
   ),
   worked: write(
@@ -238,6 +246,14 @@ const SQL = {
   release: write(
     'media_release',
     `update media set state = 'ready', claimed_at = null where media_id = $1 and state = 'processing'`,
+  ),
+  scanVerdict: read(
+    'media_scan_verdict',
+    `select coalesce(scan_verdict, '') as verdict from media where media_id = $1`,
+  ),
+  setScanVerdict: write(
+    'media_set_scan_verdict',
+    'update media set scan_verdict = $2 where media_id = $1 and coalesce(scan_verdict = $3, true)',
   ),
   remove: write('media_remove', 'delete from media where media_id = $1'),
 } as const;
@@ -329,9 +345,30 @@ export class MediaTables {
     return (await this.#database.query(SQL.isPicture, values)).length > 0;
   }
 
-  /** Claims the oldest file that is unclaimed, or whose claim has not been renewed since `beforeMs`. */
-  claim(state: MediaState, nowMs: number, beforeMs: number): Promise<MediaRow | undefined> {
-    return this.#queryOne(SQL.claim, [new Date(nowMs), new Date(beforeMs), state]);
+  /** Claims the next uploader's oldest file that is unclaimed, or whose claim has not been renewed since `beforeMs`. */
+  claim(
+    state: MediaState,
+    nowMs: number,
+    beforeMs: number,
+    { busy, served }: UploaderTurns,
+  ): Promise<MediaRow | undefined> {
+    const turns = [busy, served].map((users) => [...users].map((id) => toUuid('usr', id)));
+    return this.#queryOne(SQL.claim, [new Date(nowMs), new Date(beforeMs), state, ...turns]);
+  }
+
+  /** Returns '' if there is none. */
+  async getScanVerdict(mediaId: string): Promise<string> {
+    const [row] = await this.#database.query(SQL.scanVerdict, [toUuid('med', mediaId)]);
+    return row === undefined ? '' : readText(row, 'verdict');
+  }
+
+  /** If `replaces` is given, any other stored verdict is kept. */
+  async setScanVerdict(mediaId: string, verdict: string, replaces?: string): Promise<void> {
+    await this.#database.query(SQL.setScanVerdict, [
+      toUuid('med', mediaId),
+      verdict,
+      replaces ?? null,
+    ]);
   }
 
   async renewClaim(mediaId: string, nowMs: number): Promise<void> {

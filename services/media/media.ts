@@ -1,6 +1,6 @@
 /**
- * Manages files: multipart uploads, retention and deletion. File contents stay in the file store and never pass through
- * this module. Callers use the log to authorize access to a file.
+ * Manages files: multipart uploads, retention and deletion. Clients transfer file contents directly to and from
+ * the file store. Callers use the log to authorize access to a file.
  */
 import { createHash } from 'node:crypto';
 import type { Clock, Random } from '../../core/clock.ts';
@@ -19,6 +19,7 @@ import type {
   Upload,
 } from '../../proto/gen/parley/client/v1/media_pb.ts';
 import type { Media as MediaResource } from '../../proto/gen/parley/v1/types_pb.ts';
+import type { AttachmentScans, KeyedFile } from './attachment-scans.ts';
 import { createByteSource } from './byte-source.ts';
 import type {
   ListedMedia,
@@ -28,13 +29,22 @@ import type {
   MediaProblem,
   ReferencingMessage,
   MediaReferences,
+  PlaintextChunk,
+  PlaintextLink,
 } from './contract.ts';
-import { toFileRef, toStorageKey, toRenditionRef, unknownMediaError } from './file-names.ts';
+import {
+  toFileRef,
+  toStorageKey,
+  toRenditionRef,
+  toServedRef,
+  unknownMediaError,
+} from './file-names.ts';
 import type { LinkPreviews } from './link-previews.ts';
 import { getServedType, isAllowed, resolveKind, parseMimeType } from './media-types.ts';
 import { ORIGINAL, type MediaRow, type MediaTables } from './media-tables.ts';
 import type { ReferenceTracker } from './reference-tracker.ts';
 import { PartHashes } from './part-hashes.ts';
+import type { PlaintextLinks } from './plaintext-links.ts';
 import type { MediaProcessing } from './processing.ts';
 import { getDefaultQuota } from './quota.ts';
 import {
@@ -52,6 +62,9 @@ export interface MediaOptions {
   readonly files: FileStore;
   readonly uses: ReferenceTracker;
   readonly processing: Pick<MediaProcessing, 'poll' | 'waitFor'>;
+  /** Undefined if the server has no virus scanner. */
+  readonly scans: AttachmentScans | undefined;
+  readonly plaintext: PlaintextLinks;
   readonly cards: Pick<LinkPreviews, 'create'>;
   readonly settings: MediaSettings;
   readonly clock: Clock;
@@ -169,13 +182,45 @@ export class Media implements MediaService, MediaReader {
     return this.#toResourceWithLinks({ ...row, state, sha256: whole });
   }
 
-  async showMedia(mediaId: string): Promise<Fields<MediaResource>> {
-    return this.#toResourceWithLinks(await this.#getRow(mediaId));
+  async showMedia(mediaId: string, keys: readonly Uint8Array[]): Promise<Fields<MediaResource>> {
+    return this.#showScanned(await this.#getRow(mediaId), keys);
+  }
+
+  async showPlaintext(
+    reader: string,
+    mediaId: string,
+    keys: readonly Uint8Array[],
+  ): Promise<Fields<MediaResource>> {
+    const { plaintext } = this.#options;
+    const row = await this.#getRow(mediaId);
+    if (row.state !== 'ready') return toResource(row);
+    const key =
+      (await plaintext.findKey(reader, row, keys)) ?? keys.find(({ length }) => length === 0);
+    if (key === undefined) return this.#showScanned(row, keys.slice(0, 1));
+    const media = await this.#showScanned(row, [key]);
+    const { url = '', urlExpireTimeMs = 0 } = media;
+    const plaintextUrl =
+      key.length === 0 ? url : plaintext.createUrl(reader, row, key, urlExpireTimeMs);
+    return { ...media, plaintextUrl };
+  }
+
+  async readPlaintext({ mediaId, token }: PlaintextLink, number: number): Promise<PlaintextChunk> {
+    const { plaintext } = this.#options;
+    const grant = plaintext.verify(mediaId, token, number);
+    return plaintext.read(await this.#getRow(mediaId), grant, number);
+  }
+
+  /** A sent file has no verdict if an older version, or a server without a scanner, accepted its message. */
+  async #showScanned(row: MediaRow, keys: readonly Uint8Array[]): Promise<Fields<MediaResource>> {
+    const files = row.state === 'ready' ? keys.map((key) => ({ row, key })) : [];
+    await this.#options.scans?.requireClean(row.uploaderId, files, 'download');
+    return this.#toResourceWithLinks(row);
   }
 
   async readMedia(mediaId: string): Promise<AsyncIterable<Uint8Array>> {
     const row = await this.#getRow(mediaId);
-    if (row.state !== 'ready') throw unknownMediaError();
+    if (row.state !== 'ready' || (await this.#options.scans?.isInfected(mediaId)) === true)
+      throw unknownMediaError();
     return this.#read(row);
   }
 
@@ -186,10 +231,7 @@ export class Media implements MediaService, MediaReader {
   }
 
   #read(row: MediaRow): AsyncIterable<Uint8Array> {
-    const clean = row.renditions.find((one) => one.name === ORIGINAL);
-    return this.#options.files.read(
-      clean === undefined ? toFileRef(row) : toRenditionRef(row, clean),
-    );
+    return this.#options.files.read(toServedRef(row));
   }
 
   async getImageUrl(mediaId: string): Promise<string> {
@@ -209,7 +251,8 @@ export class Media implements MediaService, MediaReader {
   }
 
   async nameMedia(owner: string, naming: MediaReferences): Promise<readonly MediaProblem[]> {
-    const { tables, uses } = this.#options;
+    const { tables, uses, scans } = this.#options;
+    const files: KeyedFile[] = [];
     const problems: MediaProblem[] = [];
     for (const mediaId of new Set(naming.mediaIds)) {
       const row = await tables.find(mediaId);
@@ -219,9 +262,14 @@ export class Media implements MediaService, MediaReader {
       else if (row.uploaderId !== owner && !naming.readable.includes(mediaId))
         problems.push({ mediaId, trouble: 'foreign' });
       else if (row.state !== 'ready') problems.push({ mediaId, trouble: 'not-ready' });
+      else
+        for (const { key } of naming.keys.filter((file) => file.mediaId === mediaId))
+          files.push({ row, key });
     }
-    if (problems.length === 0) await uses.addReferences(naming);
-    return problems;
+    if (problems.length > 0) return problems;
+    await scans?.requireClean(owner, files, 'send');
+    await uses.addReferences(naming);
+    return [];
   }
 
   mediaChanged({ conversation, sequence }: ReferencingMessage): Promise<void> {
@@ -354,8 +402,7 @@ export class Media implements MediaService, MediaReader {
     const isViaCdn = this.#options.settings.mediaCdnUrl !== '';
     const delivered = getServedType({ ...row, mimeType: clean?.mimeType ?? row.mimeType });
     const shown = { ...delivered, name, expiresMs: urlExpireTimeMs, isViaCdn };
-    const file = clean === undefined ? toFileRef(row) : toRenditionRef(row, clean);
-    const url = this.#toCdnUrl(await files.createLink(file, shown));
+    const url = this.#toCdnUrl(await files.createLink(toServedRef(row), shown));
     const renditions = await Promise.all(
       row.renditions
         .filter((one) => one !== clean)

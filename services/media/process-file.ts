@@ -14,6 +14,7 @@ import {
   findVideoLocation,
 } from '../../core/location-metadata.ts';
 import { createByteSource } from './byte-source.ts';
+import { decryptFile } from './decrypt-file.ts';
 import { ORIGINAL } from './media-tables.ts';
 import { openStore } from './open-store.ts';
 import type { FileStore } from './ports.ts';
@@ -37,6 +38,7 @@ async function main(): Promise<Result> {
   if ('s3Url' in job.store) setOutboundProxy(job.store.proxy);
   const store = await openStore(job.store);
   const { file, kind, step } = job;
+  if (step === 'scan') return scanAttachment(store, job);
   const writer = new RenditionWriter(store, file.key, (rendition) => report({ rendition }));
   if (step === 'renditions') {
     await (kind === 'video' ? writeVideoRenditions : writeAudioRenditions)(
@@ -57,6 +59,21 @@ async function main(): Promise<Result> {
   if (kind === 'image' && job.mimeType !== 'image/svg+xml') return prepareImage(store, job, writer);
   if (kind === 'video') await removeLocation(store, job, writer);
   return DONE;
+}
+
+/** Readers can also download the stored bytes, and a sender can make any bytes the start of a valid ciphertext. */
+async function scanAttachment(store: FileStore, job: ProcessJob): Promise<Result> {
+  if (job.key !== '')
+    try {
+      const plaintext = decryptFile(store.read(job.file), Buffer.from(job.key, 'base64'));
+      const result = await scan(job.scan, plaintext);
+      if (result !== DONE) return result;
+    } catch (error) {
+      const reason = error instanceof ParleyError ? error.reason : '';
+      if (reason !== 'CORRUPT_ENTRY' && reason !== 'MEDIA_TYPE') throw error;
+      return { outcome: 'unreadable', cause: toErrorMessage(error) };
+    }
+  return scan(job.scan, store.read(job.file));
 }
 
 async function prepareImage(

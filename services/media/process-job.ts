@@ -16,6 +16,8 @@ export interface ProcessJob {
   /** A shell command that receives the file, or '' if there is none. */
   readonly scan: string;
   readonly step: ProcessStep;
+  /** For the `scan` step, the key from the message, or ''. */
+  readonly key: string;
 }
 
 /** Each result is printed as one line of JSON as soon as it is known. */

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { resolveThreadFile } from '../../core/thread-file.ts';
 import type { StoredRendition } from './media-tables.ts';
 import type { ProcessResult, ProcessPort } from './processing.ts';
-import { toFileRef } from './file-names.ts';
+import { toFileRef, toServedRef } from './file-names.ts';
 import { runProgram } from '../system/launcher-client.ts';
 import type { ProcessJob, ProcessOutput } from './process-job.ts';
 
@@ -23,10 +23,13 @@ export function createProcessRunner(
   configuredPriority: number,
 ): ProcessPort {
   const { PRIORITY_NORMAL } = constants.priority;
-  return async (row, step) => {
+  return async (row, step, keyBytes) => {
     const { kind, mimeType, sizeBytes } = row;
-    const job: ProcessJob = { ...to, file: toFileRef(row), kind, mimeType, step };
-    const priority = step === 'retry' || step === 'fallback' ? PRIORITY_NORMAL : configuredPriority;
+    const file = step === 'scan' ? toServedRef(row) : toFileRef(row);
+    const key = Buffer.from(keyBytes ?? []).toString('base64');
+    const job: ProcessJob = { ...to, file, kind, mimeType, step, key };
+    const priority =
+      step === 'first' || step === 'renditions' ? configuredPriority : PRIORITY_NORMAL;
     const baseMs = priority === PRIORITY_NORMAL ? PROCESS_MS : LOW_PRIORITY_MS;
     const msMax = step === 'renditions' ? PROCESS_MS : baseMs + sizeBytes / BYTES_PER_MS;
     const startMs = performance.now();

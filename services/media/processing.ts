@@ -1,7 +1,7 @@
 /**
  * Processes unencrypted files after upload, each in its own process (ProcessPort). A file in the `processing` state is
  * scanned and stripped of location metadata before it is served. Video and audio renditions are created once the file
- * is `ready`. Nodes share the work through the files table.
+ * is `ready`. Nodes share the work through the files table, and uploaders take turns.
  */
 import type { Clock, Timer, Timers } from '../../core/clock.ts';
 import { toErrorMessage, toParleyError } from '../../core/errors.ts';
@@ -13,24 +13,37 @@ import type { MediaTables, MediaRow, StoredRendition } from './media-tables.ts';
  * - `retry`: the same steps at normal priority.
  * - `fallback`: scan and strip location metadata without decoding the file.
  * - `renditions`: run ffmpeg.
+ * - `scan`: only scan, with the key from a message (attachment-scans.ts).
  */
-export type ProcessStep = 'first' | 'retry' | 'fallback' | 'renditions';
+export type ProcessStep = 'first' | 'retry' | 'fallback' | 'renditions' | 'scan';
 
 export interface ProcessResult {
   /**
    * - `unconverted`: the file can be delivered, but only as a plain file.
    * - `rejected`: the scanner flagged the file.
    * - `unscanned`: the scanner failed.
+   * - `unreadable`: the key does not decrypt the file.
    * - `interrupted`: the process timed out, hit the memory limit or crashed.
    * - `postponed`: the store failed or the server is stopping. The file itself is not the cause.
    */
-  readonly outcome: 'done' | 'unconverted' | 'rejected' | 'unscanned' | 'interrupted' | 'postponed';
+  readonly outcome:
+    | 'done'
+    | 'unconverted'
+    | 'rejected'
+    | 'unscanned'
+    | 'unreadable'
+    | 'interrupted'
+    | 'postponed';
   /** The cause to log, or '' if the outcome is `done`. */
   readonly cause: string;
   readonly renditions: readonly StoredRendition[];
 }
 
-export type ProcessPort = (row: MediaRow, step: ProcessStep) => Promise<ProcessResult>;
+export type ProcessPort = (
+  row: MediaRow,
+  step: ProcessStep,
+  key?: Uint8Array,
+) => Promise<ProcessResult>;
 
 interface ProcessingOptions {
   readonly tables: Pick<
@@ -47,6 +60,17 @@ interface ProcessingOptions {
 const STATES = ['processing', 'ready'] as const;
 type QueuedState = (typeof STATES)[number];
 
+/** An uploader gets one slot of a queue. A large file can take minutes to scan, but ffmpeg stops after one minute. */
+const SLOTS: Readonly<Record<QueuedState, number>> = { processing: 2, ready: 1 };
+const SERVED_MAX = 256;
+
+interface Queue {
+  /** The running jobs, by uploader. */
+  readonly jobs: Map<string, Promise<void>>;
+  /** The uploaders who had a turn, least recent first. */
+  readonly served: Set<string>;
+}
+
 /** Work left by another node or by a previous run is picked up within this time. */
 const POLL_MS = 30_000;
 /** A claim that has not been renewed for this long is considered abandoned. */
@@ -58,6 +82,10 @@ export class MediaProcessing {
   readonly #options: ProcessingOptions;
   readonly #waiters = new Map<string, Set<() => void>>();
   readonly #working = new Map<QueuedState, Promise<void>>();
+  readonly #queues: Readonly<Record<QueuedState, Queue>> = {
+    processing: { jobs: new Map(), served: new Set() },
+    ready: { jobs: new Map(), served: new Set() },
+  };
   /** Queues that may have received a file since they were last polled. */
   readonly #due = new Set<QueuedState>();
   #timer: Timer | undefined;
@@ -75,21 +103,12 @@ export class MediaProcessing {
     this.#isStopped = true;
     this.#timer?.cancel();
     await Promise.all(this.#working.values());
+    await Promise.all(STATES.flatMap((state) => [...this.#queues[state].jobs.values()]));
   }
 
   /** Checks the queues for new work. */
   poll(): void {
-    for (const state of STATES) {
-      this.#due.add(state);
-      if (this.#working.has(state)) continue;
-      const working = this.#drainQueue(state)
-        .catch((thrown: unknown) => {
-          const { reason } = toParleyError(thrown);
-          this.#options.log.warn('file processing is delayed', { reason });
-        })
-        .finally(() => this.#working.delete(state));
-      this.#working.set(state, working);
-    }
+    for (const state of STATES) this.#pollQueue(state);
   }
 
   /** Resolves when the file has been processed, or after `ms`. */
@@ -109,16 +128,41 @@ export class MediaProcessing {
     });
   }
 
-  async #drainQueue(state: QueuedState): Promise<void> {
+  #pollQueue(state: QueuedState): void {
+    if (this.#working.has(state)) return void this.#due.add(state);
+    const working = this.#fillSlots(state)
+      .catch((thrown: unknown) => this.#logDelay(thrown))
+      .finally(() => {
+        this.#working.delete(state);
+        if (this.#due.delete(state)) this.#pollQueue(state);
+      });
+    this.#working.set(state, working);
+  }
+
+  async #fillSlots(state: QueuedState): Promise<void> {
     const { tables, clock } = this.#options;
-    while (!this.#isStopped && this.#due.delete(state)) {
+    const { jobs, served } = this.#queues[state];
+    while (!this.#isStopped && jobs.size < SLOTS[state]) {
       const nowMs = clock.nowMs();
-      const row = await tables.claim(state, nowMs, nowMs - CLAIM_MS);
-      if (row === undefined) continue;
-      this.#due.add(state);
-      await (state === 'processing' ? this.#prepare(row) : this.#addRenditions(row));
-      for (const done of [...(this.#waiters.get(row.mediaId) ?? [])]) done();
+      const row = await tables.claim(state, nowMs, nowMs - CLAIM_MS, { busy: jobs.keys(), served });
+      if (row === undefined) return;
+      const { uploaderId, mediaId } = row;
+      served.delete(uploaderId);
+      served.add(uploaderId);
+      for (const oldest of served) if (served.size > SERVED_MAX) served.delete(oldest);
+      const job = (state === 'processing' ? this.#prepare(row) : this.#addRenditions(row))
+        .catch((thrown: unknown) => this.#logDelay(thrown))
+        .finally(() => {
+          jobs.delete(uploaderId);
+          for (const done of [...(this.#waiters.get(mediaId) ?? [])]) done();
+          this.#pollQueue(state);
+        });
+      jobs.set(uploaderId, job);
     }
+  }
+
+  #logDelay(thrown: unknown): void {
+    this.#options.log.warn('file processing is delayed', { reason: toParleyError(thrown).reason });
   }
 
   async #prepare(row: MediaRow): Promise<void> {

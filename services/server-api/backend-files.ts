@@ -1,17 +1,20 @@
 /** The files of an application's backend. Their uploader is the application's system user. */
 import { hash } from 'node:crypto';
-import { sameBytes } from '../../core/bytes.ts';
+import { EMPTY, sameBytes } from '../../core/bytes.ts';
 import { NO_ID } from '../../core/command.ts';
 import { ParleyError, toParleyError, type Reason } from '../../core/errors.ts';
 import { BACKEND_FILE_BYTES_MAX } from '../../core/field-limits.ts';
 import { encodeId, SEQUENCE_MAX } from '../../core/ids.ts';
-import { getMediaIds } from '../../core/message-media.ts';
+import { getFileKeys, getMediaIds } from '../../core/message-media.ts';
 import { getSystemUser } from '../../core/system-user.ts';
 import type { GatewayContext } from '../../api/common/contract.ts';
 import { badField } from '../../api/common/field-errors.ts';
-import type { MediaSend } from '../../api/media/media-calls.ts';
+import { toMediaReferences, type MediaSend } from '../../api/media/media-calls.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
-import type { UploadFileRequest } from '../../proto/gen/parley/server/v1/server_pb.ts';
+import type {
+  GetFileRequest,
+  UploadFileRequest,
+} from '../../proto/gen/parley/server/v1/server_pb.ts';
 import type { Media } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { MediaService } from '../media/contract.ts';
 import { unknownMediaError } from '../media/file-names.ts';
@@ -69,25 +72,43 @@ export class BackendFiles {
     return media.completeMedia(owner, file.mediaId, sha256);
   }
 
-  async get(mediaId: string, call: ServerCallContext): Promise<Fields<Media>> {
+  async get(request: Plain<GetFileRequest>, call: ServerCallContext): Promise<Fields<Media>> {
     const media = this.#requireMedia();
-    const isOwn = await media.isMediaOf(getOwner(call), mediaId);
-    if (!isOwn && !(await this.#isAttached(mediaId, call))) throw unknownMediaError();
-    call.addTarget(mediaId);
-    return media.showMedia(mediaId);
+    const keys = await this.#findKeys(request, call);
+    call.addTarget(request.mediaId);
+    return media.showPlaintext(getOwner(call), request.mediaId, keys);
+  }
+
+  /** Returns the keys that the application's messages give for the file. Rejects if the backend cannot access the file. */
+  async #findKeys(
+    { mediaId, conversation, sequence }: Plain<GetFileRequest>,
+    call: ServerCallContext,
+  ): Promise<readonly Uint8Array[]> {
+    const { store, access } = this.#options;
+    if (conversation !== '' || sequence !== 0) {
+      if (sequence < 1) throw badField('sequence', 'must be at least 1');
+      const message = await findMessage(store, await access.resolve(conversation, call), sequence);
+      if (!getMediaIds(message?.content).includes(mediaId)) throw unknownMediaError();
+      return getFileKeys(message?.content, mediaId);
+    }
+    if (await this.#requireMedia().isMediaOf(getOwner(call), mediaId)) return [EMPTY];
+    const found: Uint8Array[][] = [];
+    for await (const keys of this.#readKeys(mediaId, call)) found.unshift(keys);
+    if (found.length === 0) throw unknownMediaError();
+    return found.flat();
   }
 
   /** Retains the files of a send, or returns its veto. A backend can attach its own files and the sender's. */
   async retain(
-    { conversation, clientMessageId, mediaIds, changes: sequence }: MediaSend,
+    send: MediaSend,
     sender: ResolvedUser | undefined,
     call: ServerCallContext,
   ): Promise<Reason | undefined> {
     const { media } = this.#options;
-    if (mediaIds.length === 0) return undefined;
+    if (send.mediaIds.length === 0) return undefined;
     if (media === undefined) return 'MEDIA_UNKNOWN';
     const readable: string[] = [];
-    const references = { conversation, clientMessageId, mediaIds, sequence, readable };
+    const references = { ...toMediaReferences(send), readable };
     let problems = await media.nameMedia(getOwner(call), references);
     for (const { mediaId, trouble: problem } of problems)
       if (problem === 'foreign' && sender && (await this.#canAttachAs(sender, mediaId, call)))
@@ -148,14 +169,19 @@ export class BackendFiles {
   }
 
   /** Whether a message in one of the application's conversations currently refers to the file. */
-  async #isAttached(mediaId: string, { application }: Call): Promise<boolean> {
+  async #isAttached(mediaId: string, call: Call): Promise<boolean> {
+    return (await this.#readKeys(mediaId, call).next()).done !== true;
+  }
+
+  /** Yields the file's keys for each of the application's messages that refer to it, newest first. */
+  async *#readKeys(mediaId: string, { application }: Call): AsyncGenerator<Uint8Array[]> {
     const { store, access } = this.#options;
     for (const { conversation, sequence } of await this.#requireMedia().placesOfMedia(mediaId)) {
       if ((await access.find(conversation, application)) === undefined) continue;
       const message = await findMessage(store, conversation, sequence);
-      if (getMediaIds(message?.content).includes(mediaId)) return true;
+      if (getMediaIds(message?.content).includes(mediaId))
+        yield getFileKeys(message?.content, mediaId);
     }
-    return false;
   }
 
   #requireMedia(): MediaService {

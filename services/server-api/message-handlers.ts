@@ -87,7 +87,7 @@ export function createMessageHandlers(
       return { ...page, users: await formatUsers(users, named, call) };
     },
     uploadFile: (request, call) => files.upload(request, call),
-    getFile: ({ mediaId }, call) => files.get(mediaId, call),
+    getFile: (request, call) => files.get(request, call),
   };
 }
 

@@ -17,6 +17,7 @@ import { toUuid } from '../../services/database/rows.ts';
 import { DirectoryStore } from '../../services/media/adapters/directory-store.ts';
 import { toStorageKey } from '../../services/media/file-names.ts';
 import { Media } from '../../services/media/media.ts';
+import { PlaintextLinks } from '../../services/media/plaintext-links.ts';
 import { GROUP_IMAGE, MediaTables } from '../../services/media/media-tables.ts';
 import { ReferenceTracker } from '../../services/media/reference-tracker.ts';
 import { NameEncryption } from '../../services/media/name-encryption.ts';
@@ -89,7 +90,8 @@ describe('unreferenced files (R033)', () => {
     uses = new ReferenceTracker({ ...parts, messages: log, log: NOOP_LOGGER });
     const processing = { poll: () => undefined, waitFor: () => Promise.resolve() };
     const cards = { create: () => Promise.resolve(undefined) };
-    media = new Media({ ...parts, uses, processing, cards, random: REAL_RANDOM });
+    const readers = { scans: undefined, plaintext: new PlaintextLinks({ ...parts, secret: key }) };
+    media = new Media({ ...parts, ...readers, uses, processing, cards, random: REAL_RANDOM });
   });
 
   async function upload(
@@ -125,7 +127,7 @@ describe('unreferenced files (R033)', () => {
       clientMessageId,
       sequence: 0,
     };
-    assert.deepEqual(await media.nameMedia(ana, { ...naming, readable: [] }), []);
+    assert.deepEqual(await media.nameMedia(ana, { ...naming, keys: [], readable: [] }), []);
     if (!isSent) return;
     messages.push(
       getCodec(MessageSchema).fromJson({
@@ -140,7 +142,7 @@ describe('unreferenced files (R033)', () => {
   async function isThere(mediaId: string, laterMs: number): Promise<boolean> {
     nowMs += laterMs;
     await uses.collect();
-    return media.showMedia(mediaId).then(
+    return media.showMedia(mediaId, []).then(
       () => true,
       () => false,
     );
@@ -151,7 +153,7 @@ describe('unreferenced files (R033)', () => {
     await name(id);
     const clientMessageId = decodeUuid(messages[0]?.clientMessageId ?? '') ?? assert.fail();
     const naming = { mediaIds: [id], conversation: CONVERSATION, clientMessageId, sequence: 0 };
-    await media.nameMedia(ana, { ...naming, readable: [] });
+    await media.nameMedia(ana, { ...naming, keys: [], readable: [] });
     assert.deepEqual(
       (await uses.findMessages(id)).map(({ sequence }) => sequence),
       [1],
@@ -223,15 +225,15 @@ describe('unreferenced files (R033)', () => {
     assert.doesNotMatch(await stored(), /salaries/);
     assert.equal(await names.backfill(signal), false);
     assert.doesNotMatch(await stored(), /diagnosis/);
-    assert.equal((await media.showMedia(old)).name, 'diagnosis.pdf');
-    assert.equal((await media.showMedia(fresh)).name, 'salaries ü.xlsx');
+    assert.equal((await media.showMedia(old, [])).name, 'diagnosis.pdf');
+    assert.equal((await media.showMedia(fresh, [])).name, 'salaries ü.xlsx');
     const restarted = new NameEncryption(database, new Uint8Array(32), async () => false);
     const [plaintext] = await restarted.encode(toStorageKey(old), 'later.txt');
     assert.equal(plaintext, '', 'an unavailable node does not turn encryption off');
   });
 
   const claim = async (state: 'processing' | 'ready'): Promise<string | undefined> =>
-    (await tables.claim(state, nowMs, nowMs - HOUR))?.mediaId;
+    (await tables.claim(state, nowMs, nowMs - HOUR, { busy: [], served: [] }))?.mediaId;
 
   it('are never claimed by a node of aff3c3ec, which would restore the location of a video', async () => {
     const assertHidden = async (): Promise<void> => {
@@ -254,6 +256,21 @@ describe('unreferenced files (R033)', () => {
     assert.deepEqual([await claim('ready'), await claim('ready')], [video, undefined]);
     await tables.markProcessed(video, 'ready', []);
     await assertHidden();
+  });
+
+  it('are claimed in turns, so that one uploader does not delay the others', async () => {
+    const uploadVideo = (): Promise<string> => upload('', 'video/mp4', mp4WithLocation());
+    const flooder = ana;
+    const first = await uploadVideo();
+    nowMs += 1000;
+    ana = (await fixture.signUp('bob')).user.userId;
+    const later = await uploadVideo();
+    const claimNext = async (...busy: string[]): Promise<string | undefined> =>
+      (await tables.claim('processing', nowMs, nowMs - HOUR, { busy, served: [flooder] }))?.mediaId;
+    assert.deepEqual(
+      [await claimNext(), await claimNext(flooder), await claimNext()],
+      [later, undefined, first],
+    );
   });
 
   it('are taken over from a node of aff3c3ec, and count their interruptions', async () => {
@@ -334,7 +351,7 @@ describe('unreferenced files (R033)', () => {
     const setPicture = async (): Promise<void> => {
       picture = file;
       const naming = { conversation: CONVERSATION, clientMessageId: GROUP_IMAGE, sequence: 0 };
-      await media.nameMedia(ana, { ...naming, mediaIds: [file], readable: [] });
+      await media.nameMedia(ana, { ...naming, mediaIds: [file], keys: [], readable: [] });
     };
     isHeld = true;
     for (let round = 0; round < 2; round++) {

@@ -1,6 +1,7 @@
 import type { MessageShape } from '@bufbuild/protobuf';
 import { ServerService } from '../../../proto/gen/parley/server/v1/server_pb.ts';
 import { type ConsumeOptions, consumeEvents, type ParleyEvent } from './events.ts';
+import { downloadPlaintext } from './files.ts';
 import type { Input, Output } from './messages.ts';
 import { createPager, type Pager } from './paging.ts';
 import { type CallOptions, callWithRetries, type ParleyOptions } from './retries.ts';
@@ -24,6 +25,11 @@ type Iterate<Name extends keyof Methods, Field extends keyof ResponseOf<Name>> =
 
 /** Every method of the server-side API, plus iterators and an event consumer. */
 export interface Parley extends Calls {
+  /** Returns a file's decrypted contents. To stream a large file, fetch the `plaintextUrl` from `getFile`. */
+  readonly downloadFile: (
+    request: RequestOf<'getFile'>,
+    options?: CallOptions,
+  ) => Promise<Uint8Array>;
   readonly iterateUsers: Iterate<'listUsers', 'users'>;
   readonly iterateConversations: Iterate<'listConversations', 'conversations'>;
   readonly iterateMembers: Iterate<'listMembers', 'members'>;
@@ -52,6 +58,8 @@ export function createParley(client: ParleyOptions): Parley {
   ) as unknown as Calls;
   return {
     ...calls,
+    downloadFile: async (request, options) =>
+      downloadPlaintext(client, await calls.getFile(request, options), options),
     iterateUsers: iterate(calls.listUsers, (page) => page.users),
     iterateConversations: iterate(calls.listConversations, (page) => page.conversations),
     iterateMembers: iterate(calls.listMembers, (page) => page.members),

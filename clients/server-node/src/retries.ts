@@ -28,7 +28,7 @@ interface ItemResult {
   readonly error?: Output<ItemError>;
 }
 
-const TIMEOUT_MS = 30_000;
+export const TIMEOUT_MS = 30_000;
 /** The server remembers a message's key for ten minutes, so a much later retry could store a duplicate. */
 const TIMEOUT_MS_MAX = 300_000;
 const BACKOFF_MS_MIN = 100;

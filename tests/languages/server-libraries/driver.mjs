@@ -27,6 +27,7 @@ async function run() {
     });
   }
   if (method === 'uploadFile') request.data = Buffer.from(request.data);
+  if (method === 'downloadFile') return [...(await parley.downloadFile(request, options))];
   if (!method.startsWith('iterate')) return parley[method](request, options);
   const pager = parley[method](request, options);
   const items = [];

@@ -64,6 +64,8 @@ def run(method, request, options):
         return parley.consume_events(handle_event, **fields, from_earliest=from_earliest, stop=stop)
     if method == "upload_file":
         fields["data"] = bytes(fields["data"])
+    if method == "download_file":
+        return list(parley.download_file(**fields))
     result = getattr(parley, method)(**fields)
     return {"items": list(result), "incomplete": result.incomplete} if method.startswith("iterate") else result
 

@@ -19,6 +19,7 @@ import {
   ServerService,
 } from '../../../proto/gen/parley/server/v1/server_pb.ts';
 import { ROOT } from '../../manual/blocks.ts';
+import { createKey, encryptFile } from '../../system/encrypted-file.ts';
 import { Backend } from '../../system/server-api/backend.ts';
 import { ServerUnderTest } from '../../system/server-under-test.ts';
 import { type Command, type DriverEvent, DriverProcess } from './driver-process.ts';
@@ -141,6 +142,21 @@ export function describeServerLibrary(library: Library): void {
         assert.deepEqual((await upsert({ custom: replacement })).custom ?? {}, replacement);
       const file = { name: 'a.bin', mimeType: 'application/octet-stream', data: [0, 255, 128] };
       assert.equal((await start('uploadFile', file).result<{ sizeBytes: number }>()).sizeBytes, 3);
+    });
+
+    it('downloads a file decrypted, and reports a wrong key', async () => {
+      await createGroup('files');
+      const { bytes, key } = await encryptFile(Buffer.of(0, 255, 128));
+      const { mediaId } = await backend.call('POST files', { data: bytes.toString('base64') });
+      const download = async (attachment: object): Promise<DriverProcess> => {
+        const body = { message: { attachments: [attachment] } };
+        const { sequence } = await backend.call('POST messages', { conversation: 'files', body });
+        return start('downloadFile', { mediaId, conversation: 'files', sequence });
+      };
+      assert.deepEqual(await (await download({ mediaId, key })).result(), [0, 255, 128]);
+      assert.deepEqual(await (await download({ mediaId })).result(), [...bytes]);
+      const wrong = await download({ mediaId, key: createKey() });
+      assert.equal((await wrong.error()).reason, 'FILE_UNREADABLE');
     });
 
     it('iterates over every page, in one direction', async () => {

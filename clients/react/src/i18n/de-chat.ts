@@ -319,6 +319,12 @@ export const deChat: typeof enChat = {
   pause: 'Pause',
   playbackSpeed: 'Wiedergabetempo',
   uploading: 'Datei wird hochgeladen',
+  fileCauses: {
+    file_infected: 'Der Virenscanner hat diese Datei blockiert.',
+    file_unreadable: 'Die Datei ist beschädigt.',
+    file_rejected: 'Diese Datei hat die Prüfung des Servers nicht bestanden.',
+    scan_failed: 'Die Virenprüfung ist fehlgeschlagen. Versuch es später oder frag deinen Admin.',
+  },
   fileNotLoaded: 'Datei konnte nicht geladen werden.',
   saveFile: 'Speichern',
   photoBefore: 'Vorheriges Foto',

@@ -339,6 +339,13 @@ export const enChat = {
   pause: 'Pause',
   playbackSpeed: 'Playback speed',
   uploading: 'Uploading file',
+  /** Messages for the causes that the virus scan reports. */
+  fileCauses: {
+    file_infected: 'The virus scanner blocked this file.',
+    file_unreadable: 'The file is damaged.',
+    file_rejected: 'This file didn’t pass the server’s checks.',
+    scan_failed: 'The virus scan failed. Try again later, or contact your admin.',
+  } as Readonly<Record<string, string>>,
   fileNotLoaded: 'Couldn’t load this file.',
   saveFile: 'Save',
   photoBefore: 'Previous photo',

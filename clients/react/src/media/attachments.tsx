@@ -13,7 +13,7 @@ import {
 import { Icon } from '../art/icons.tsx';
 import { lazyScreen } from '../chat/lazy-screens.tsx';
 import { useToast } from '../status/toasts.tsx';
-import { getReason, describeReason } from '../text/reason-text.ts';
+import { describeFileError } from './file-error.ts';
 import { strings } from '../i18n/strings.ts';
 import { getFileKind, getPreviewKind, formatDuration, formatSize } from './file-kind.ts';
 import { type FileRef, useFiles, useOpenedFile, useConversationScope } from './files.tsx';
@@ -90,7 +90,7 @@ function AttachmentItem(given: ItemProps): ReactNode {
 function ImageAttachment(props: MediaProps): ReactNode {
   const { file, tabIndex, row, index } = props;
   const box = useRef<HTMLButtonElement>(null);
-  const { url, hasFailed } = useOpenedFile(props, useNearViewport(box));
+  const { url, failure } = useOpenedFile(props, useNearViewport(box));
   const [isOpen, setOpen] = useState(false);
   return (
     <>
@@ -107,7 +107,7 @@ function ImageAttachment(props: MediaProps): ReactNode {
         {url !== undefined && (
           <img src={url} alt="" decoding="async" draggable={false} onError={props.onUndecodable} />
         )}
-        {hasFailed && <span className="not-loaded">{strings.fileNotLoaded}</span>}
+        {failure && <span className="not-loaded">{failure}</span>}
       </button>
       {isOpen && <Viewer row={row} index={index} onClose={() => setOpen(false)} />}
     </>
@@ -131,7 +131,7 @@ function VideoAttachment(props: MediaProps): ReactNode {
     if (isHere) return;
     files
       .link(file, { conversationId, sequence: row.sequence ?? 0 })
-      .then(setLink, (error: unknown) => notify(describeReason(getReason(error))));
+      .then(setLink, (error: unknown) => notify(describeFileError(error)));
   };
   const url = isHere ? opened.url : link;
   const length = formatDuration(file.durationMs ?? 0);
@@ -180,7 +180,7 @@ function FileAttachment({ row, file, tabIndex }: ItemProps): ReactNode {
     load()
       .then(
         (blob) => saveBlob(blob, file.name || strings.file),
-        (error: unknown) => notify(describeReason(getReason(error))),
+        (error: unknown) => notify(describeFileError(error)),
       )
       .finally(() => setBusy(false));
   };

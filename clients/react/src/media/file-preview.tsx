@@ -3,7 +3,7 @@ import type { Attachment } from '@parley/sdk';
 import { type ReactNode, useEffect, useState } from 'react';
 import { Sheet } from '../chat/sheet.tsx';
 import { strings } from '../i18n/strings.ts';
-import { describeReason, getReason } from '../text/reason-text.ts';
+import { describeFileError } from './file-error.ts';
 import { decodeText } from './decode-text.ts';
 import { formatSize, getPreviewKind } from './file-kind.ts';
 import { useHost } from '../chat/host.ts';
@@ -33,7 +33,7 @@ export function FilePreview({ file, load, save, onClose }: FilePreviewProps): Re
   const fail = (message: string): void => setContent({ is: 'error', message });
   useEffect(() => {
     readContent(file, load).then(setContent, (error: unknown) =>
-      fail(`${strings.fileNotLoaded} ${describeReason(getReason(error))}`),
+      fail(`${strings.fileNotLoaded} ${describeFileError(error)}`),
     );
     // oxlint-disable-next-line react-hooks/exhaustive-deps -- the other fields of an existing file never change
   }, [file.mediaId]);

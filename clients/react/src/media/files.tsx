@@ -3,6 +3,8 @@ import type { Attachment, ConversationId, MessageRow, Timeline } from '@parley/s
 import { clientFiles, type MediaFiles } from '@parley/sdk/media';
 import { useClient } from '@parley/sdk/react';
 import { createContext, type ReactNode, useContext, useEffect, useMemo, useState } from 'react';
+import { strings } from '../i18n/strings.ts';
+import { describeFileError } from './file-error.ts';
 import { getFileKind } from './file-kind.ts';
 import { loadWithReconnects } from './load-with-reconnects.ts';
 
@@ -47,7 +49,8 @@ export const LINK_PREVIEW_INDEX = -1;
 export interface OpenedFile {
   /** A local object URL. Undefined until the file has been requested and loaded. */
   readonly url: string | undefined;
-  readonly hasFailed: boolean;
+  /** Explains why the file could not be loaded. */
+  readonly failure?: string | undefined;
 }
 
 /** Opens the file as soon as it is needed. While the user's own files are uploading, the local copies are shown. */
@@ -67,7 +70,7 @@ export function useFileUrl(
 ): OpenedFile {
   const files = useFiles();
   const { connection } = useClient();
-  const [opened, setOpened] = useState<OpenedFile>({ url: undefined, hasFailed: false });
+  const [opened, setOpened] = useState<OpenedFile>({ url: undefined });
   const mediaId = attachment?.mediaId;
   useEffect(() => {
     if (!isWanted || attachment === undefined) return undefined;
@@ -75,10 +78,13 @@ export function useFileUrl(
     let isOver = false;
     const place = { attachment, index, key, conversationId, sequence };
     const stop = loadWithReconnects(connection, async () => {
-      const file = await loadFile(files, place).catch(() => undefined);
+      let failure: string | undefined;
+      const file = await loadFile(files, place).catch((error: unknown): undefined => {
+        failure = describeFileError(error, strings.fileNotLoaded);
+      });
       if (isOver) return false;
       if (file !== undefined) made = URL.createObjectURL(file);
-      setOpened({ url: file && made, hasFailed: file === undefined });
+      setOpened({ url: file && made, failure });
       return file !== undefined;
     });
     return () => {

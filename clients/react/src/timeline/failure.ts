@@ -50,6 +50,10 @@ function toFailure(ref: MessageRef | undefined, isSend: boolean): Failure | unde
   }
   if (state.metadata?.['cause'] === 'history_unavailable')
     return { ...known, text: `${what} ${strings.olderUnavailable}` };
+  const cause = state.metadata?.['cause'] ?? '';
+  const fileText = strings.fileCauses[cause];
+  if (fileText !== undefined)
+    return { ...known, retryable: cause === 'scan_failed', text: `${what} ${fileText}` };
   // The operator's custom rules may provide a reason.
   const why = state.reason === 'MESSAGE_REFUSED' ? state.metadata?.['text'] : '';
   return {

@@ -3,7 +3,7 @@
  * messages. It is separate from the client so that applications without attachments do not load it.
  */
 import type { Attachment, ConversationId, LinkCard, Sequence } from '../protocol/contract.ts';
-import { ClientError } from '../protocol/errors.ts';
+import { ClientError, getReason, getRetryAfterMs } from '../protocol/errors.ts';
 import { fromBase64 } from './bytes.ts';
 import { type FileShelf, memoryFiles } from './file-store.ts';
 import type { MediaPort, MediaServer, MediaTransfers, OutgoingFile } from './media-interface.ts';
@@ -56,6 +56,8 @@ interface MediaUrls {
   readonly renditions?: readonly { readonly name: string; readonly url: string }[];
 }
 
+/** The server may have to scan a file before its first download. Each try waits for up to ten seconds. */
+const SCAN_TRIES_MAX = 30;
 const HELD_BYTES_MAX: number = 64 * 1024 * 1024;
 /**
  * `+` is not allowed in the subtype, because any type that ends in `+xml` is an XML type, and XML documents can contain
@@ -143,8 +145,17 @@ class LiveFiles implements MediaFiles {
     });
   }
 
-  #fetchUrls({ mediaId }: Attachment, place: FilePlace): Promise<MediaUrls> {
-    return this.#requireServer().call<MediaUrls>('Media.Get', { mediaId, ...place });
+  async #fetchUrls({ mediaId }: Attachment, place: FilePlace): Promise<MediaUrls> {
+    const server = this.#requireServer();
+    for (let tries = 1; ; tries++)
+      try {
+        return await server.call<MediaUrls>('Media.Get', { mediaId, ...place });
+      } catch (error) {
+        if (getReason(error) !== 'MEDIA_NOT_READY' || tries === SCAN_TRIES_MAX) throw error;
+        await new Promise<void>(
+          (resolve) => void server.host.after(getRetryAfterMs(error), resolve),
+        );
+      }
   }
 
   #resolveUrl(url: string): string {

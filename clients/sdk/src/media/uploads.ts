@@ -225,7 +225,14 @@ export class Uploads implements MediaTransfers {
     }
     const mediaId = media?.mediaId ?? '';
     const digest = toBase64(await hashBytes(concatBytes(hashes)));
-    await server.call('Media.Complete', { mediaId, sha256: digest });
+    const { state } = await server.call<UploadSession['media']>('Media.Complete', {
+      mediaId,
+      sha256: digest,
+    });
+    if (state === 'failed')
+      throw new ClientError('MEDIA_UNKNOWN', 'the server rejected the file', {
+        metadata: { cause: 'file_rejected' },
+      });
     onUploaded(mediaId, blob);
     const { width, height, preview, durationMs, waveform } = known;
     const shown = { width, height, preview, durationMs, waveform };

@@ -4,6 +4,7 @@ import threading
 from collections.abc import Callable
 from typing import TypedDict
 
+from ._errors import ParleyError
 from ._events import consume_events
 from ._methods import BaseClient, define_iterator, define_method
 from ._retries import Caller
@@ -62,6 +63,17 @@ class Parley(BaseClient):
             deviceId=tokens.device_id,
             sessionId=tokens.session_id,
         )
+
+    def download_file(self, *, media_id: str, conversation: str = "", sequence: int = 0) -> bytes:
+        """Returns a file's decrypted contents. To stream a large file, fetch the `plaintext_url` from `get_file`."""
+        url = self.get_file(media_id=media_id, conversation=conversation, sequence=sequence).plaintext_url
+        if not url:
+            raise ParleyError(
+                "FILE_UNREADABLE",
+                "the file is not ready, is end-to-end encrypted or has the wrong key, "
+                "or the server is older than 0.5.0",
+            )
+        return self._caller.transport.download(url, self._caller.timeout)
 
     def consume_events(
         self,

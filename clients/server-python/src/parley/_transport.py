@@ -48,14 +48,9 @@ class Transport:
             "idempotency-key": idempotency_key,
         }
         deadline = time.monotonic() + timeout
-        content = bytearray()
         try:
             with self._http.stream("POST", self._url + path, content=body, headers=headers, timeout=timeout) as reply:
-                # The timeout of httpx applies to each read, so a slow response could outlast it.
-                for chunk in reply.iter_bytes():
-                    if time.monotonic() > deadline:
-                        raise httpx.ReadTimeout("the response is too slow")
-                    content += chunk
+                content = _read_body(reply, deadline)
         except httpx.TimeoutException as error:
             message = f"{self._url} did not respond to {path} in time; check the server, or raise timeout"
             raise ParleyError("DEADLINE", message) from error
@@ -64,8 +59,31 @@ class Transport:
             is_tls_error = re.search("CERTIFICATE|WRONG_VERSION|RECORD_LAYER", str(error))
             raise ParleyError("UNREACHABLE", message, retryable=not is_tls_error) from error
         if reply.is_success and reply.headers.get("content-type") == "application/proto":
-            return bytes(content)
-        raise _parse_server_error(bytes(content)) or _to_http_error(self._url, reply)
+            return content
+        raise _parse_server_error(content) or _to_http_error(self._url, reply)
+
+    def download(self, url: str, timeout: float) -> bytes:
+        """The URL carries its own authorization, and can point to a bucket."""
+        deadline = time.monotonic() + timeout
+        try:
+            with self._http.stream("GET", self._url + url if url.startswith("/") else url, timeout=timeout) as reply:
+                if reply.is_success:
+                    return _read_body(reply, deadline)
+        except httpx.TimeoutException as error:
+            raise ParleyError("DEADLINE", "the download did not finish in time; raise timeout") from error
+        except httpx.RequestError as error:
+            raise ParleyError("UNREACHABLE", f"the download failed ({error}); try again", retryable=True) from error
+        raise ParleyError("UNREACHABLE", f"the download failed (HTTP {reply.status_code}); try again", retryable=True)
+
+
+def _read_body(reply: httpx.Response, deadline: float) -> bytes:
+    content = bytearray()
+    # The timeout of httpx applies to each read, so a slow response could outlast it.
+    for chunk in reply.iter_bytes():
+        if time.monotonic() > deadline:
+            raise httpx.ReadTimeout("the response is too slow")
+        content += chunk
+    return bytes(content)
 
 
 def _parse_server_error(content: bytes) -> ParleyError | None:

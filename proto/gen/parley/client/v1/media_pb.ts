@@ -418,7 +418,7 @@ export const MediaService: GenService<{
    * { "mediaId": "med_sails", "kind": "image", "state": "ready", "url": "/v1/files/…?…", … }
    * ```
    *
-   * Errors: `MEDIA_UNKNOWN`.
+   * Errors: `MEDIA_UNKNOWN`, `MEDIA_NOT_READY` (the file is waiting for its virus scan).
    *
    * @generated from rpc parley.client.v1.MediaService.Get
    */

@@ -3,8 +3,8 @@ import { createDecipheriv } from 'node:crypto';
 import { ParleyError } from '../../core/errors.ts';
 
 const CHUNK_LOG2 = 20;
-const TAG_BYTES = 16;
-const SEALED_BYTES: number = 2 ** CHUNK_LOG2 + TAG_BYTES;
+export const TAG_BYTES = 16;
+export const ENCRYPTED_CHUNK_BYTES: number = 2 ** CHUNK_LOG2 + TAG_BYTES;
 const HEAD_BYTES = 9;
 const KEY_BYTES = 32;
 
@@ -12,24 +12,27 @@ export async function* decryptFile(
   sealed: AsyncIterable<Uint8Array>,
   key: Uint8Array,
 ): AsyncGenerator<Uint8Array> {
-  if (key[0] !== 1 || key[1] !== CHUNK_LOG2 || key.length !== HEAD_BYTES + KEY_BYTES)
-    throw new ParleyError('MEDIA_TYPE', 'a file uses an unsupported encryption format');
   let held = Buffer.alloc(0);
   let number = 0;
   for await (const bytes of sealed) {
     held = Buffer.concat([held, bytes]);
     // The last chunk is flagged as final, so each chunk is held back until the next one arrives.
-    for (; held.length > SEALED_BYTES; held = held.subarray(SEALED_BYTES))
-      yield decryptChunk(held.subarray(0, SEALED_BYTES), key, { number: number++, isLast: false });
+    for (; held.length > ENCRYPTED_CHUNK_BYTES; held = held.subarray(ENCRYPTED_CHUNK_BYTES))
+      yield decryptChunk(held.subarray(0, ENCRYPTED_CHUNK_BYTES), key, {
+        number: number++,
+        isLast: false,
+      });
   }
   yield decryptChunk(held, key, { number, isLast: true });
 }
 
-function decryptChunk(
+export function decryptChunk(
   chunk: Uint8Array,
   key: Uint8Array,
   { number, isLast }: { readonly number: number; readonly isLast: boolean },
 ): Uint8Array {
+  if (key[0] !== 1 || key[1] !== CHUNK_LOG2 || key.length !== HEAD_BYTES + KEY_BYTES)
+    throw new ParleyError('MEDIA_TYPE', 'a file uses an unsupported encryption format');
   const nonce = Buffer.alloc(12);
   nonce.set(key.subarray(2, HEAD_BYTES));
   nonce.writeUInt32BE(number, HEAD_BYTES - 2);

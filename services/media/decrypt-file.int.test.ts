@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { createCipheriv, randomBytes } from 'node:crypto';
 import { describe, it } from 'mocha';
-import { toChunks } from './testing/memory-archive.ts';
 import { decryptFile } from './decrypt-file.ts';
 
 const MIB = 1024 * 1024;
@@ -10,8 +9,11 @@ const KEY = Buffer.from('ARQAAQIDBAUGBwgJCgsMDQ4PEBESExQVFhcYGRobHB0eHyAhIiMkJSY
 const HELLO = Buffer.from('Ot7f8gLFbRqgQSorW8alZQh92RUG', 'base64');
 
 async function decrypt(sealed: Uint8Array): Promise<Buffer> {
+  async function* read(): AsyncGenerator<Uint8Array> {
+    for (let at = 0; at < sealed.length; at += 300_000) yield sealed.subarray(at, at + 300_000);
+  }
   const chunks: Uint8Array[] = [];
-  for await (const chunk of decryptFile(toChunks(sealed, 300_000), KEY)) chunks.push(chunk);
+  for await (const chunk of decryptFile(read(), KEY)) chunks.push(chunk);
   return Buffer.concat(chunks);
 }
 
