@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ParleyError, type Reason } from '../../core/errors.ts';
-import { newId, newRawId } from '../../core/ids.ts';
+import { encodeId, groupConversationRaw, newId, newRawId } from '../../core/ids.ts';
 import { getInitialPolicy } from '../../core/permissions.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
@@ -12,7 +12,7 @@ import { resolveCaller } from '../runtime/service-send.ts';
 import type { SpamContext } from './outreach.ts';
 import { applySendLimits } from './send-limits.ts';
 
-const CHANNEL = newId('cnv', 1);
+const CHANNEL = encodeId('cnv', groupConversationRaw(newRawId(1), newRawId(1)));
 const PEER = newId('usr', 1);
 const MENTION = [{ type: 'mention', userId: PEER, length: 2 }];
 

@@ -1,5 +1,6 @@
 import { strings } from '../i18n/strings.ts';
 import { getReason } from '@parley/react/internal/text/reason-text.ts';
+import { describeLimit } from '@parley/react/internal/text/limit-text.ts';
 
 /** Describes an error from the server or from the browser's media devices. */
 export function describeCallError(error: unknown): string {
@@ -7,5 +8,5 @@ export function describeCallError(error: unknown): string {
   if (error instanceof DOMException)
     return error.name === 'NotAllowedError' ? text.permissionDenied : text.deviceFailed;
   const reasons: Readonly<Record<string, string>> = text.errors;
-  return reasons[getReason(error) ?? ''] ?? strings.callUnavailable;
+  return describeLimit(error) ?? reasons[getReason(error) ?? ''] ?? strings.callUnavailable;
 }
