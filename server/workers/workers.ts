@@ -117,6 +117,10 @@ export class Workers {
       broker,
       deletion: createGroupDeletion(options),
       redactWebhooks: async (userId) => this.webhooks?.redactErasedUser(userId),
+      eraseReferences: async (userId) => {
+        await this.#cleaner?.dismissErased(userId);
+        await this.workspace?.eraseUser(userId);
+      },
     });
     if (config.projections === 'on')
       this.projections = new Projections({ ...sources, holder: worker });

@@ -147,6 +147,10 @@ export class Workspace implements WorkspaceCalls {
     return fields;
   }
 
+  async eraseUser(userId: string): Promise<void> {
+    for (const service of this.#services) await service.eraseUser?.(userId);
+  }
+
   async stop(): Promise<void> {
     await Promise.all(this.#services.map(async (service) => service.stop?.()));
     await this.#groupDms.stop();

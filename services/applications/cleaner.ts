@@ -61,6 +61,34 @@ export class ApplicationCleaner {
     return this.#loops.stop();
   }
 
+  /** Moves an erased user, who has left every conversation, to the former staff. A restore can bring the account back. */
+  async dismissErased(userId: UserId): Promise<void> {
+    const table = this.#options.table();
+    for (const {
+      application: { id, staff },
+    } of await table.listChanges(0)) {
+      if (!staff.includes(userId)) continue;
+      await table.write(async (locked) => {
+        const current = await locked.find(id);
+        if (current === undefined) return;
+        const { application, formerStaff } = current;
+        const { epoch = this.#options.epoch, userIds = [] } = formerStaff ?? {};
+        await locked.save({
+          ...current,
+          application: {
+            ...application,
+            staff: application.staff.filter((each) => each !== userId),
+            version: application.version + 1,
+          },
+          formerStaff: {
+            epoch,
+            userIds: [...new Set([userId, ...userIds])].slice(0, FORMER_STAFF_MAX),
+          },
+        });
+      });
+    }
+  }
+
   async #processNext(isDeleted: boolean): Promise<number | WorkTrigger> {
     const { clock, timers, probe } = this.#options;
     const table = this.#options.table();

@@ -71,6 +71,7 @@ describe('erasing an account', () => {
       whenDue: (fire) => time.every(1_000, fire),
       redactWebhooks: async () => undefined,
       deleteIfCreated: async (_, conversation) => done.push(`delete ${conversation}`) > 0,
+      eraseReferences: async () => undefined,
       prepare: async () => undefined,
       store,
       holds: { listHolds: async () => held },

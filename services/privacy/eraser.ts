@@ -30,6 +30,8 @@ interface EraserOptions {
   readonly audit: Pick<AuditLog, 'enqueue'>;
   /** Removes the user's data from stored webhook deliveries. */
   readonly redactWebhooks: (userId: string) => Promise<void>;
+  /** Removes the user from other services' encrypted values, which SQL cannot search. */
+  readonly eraseReferences: (userId: UserId) => Promise<void>;
   /** Fires when an erasure is due. */
   readonly whenDue: WorkTrigger;
   readonly clock: Clock;
@@ -104,6 +106,7 @@ export class Eraser {
       // Someone who still had the user's name on screen may have added them to a conversation in the meantime.
       if (!(await this.#leaveConversations(step))) return;
       await chats.deleteDirectory(userId);
+      await this.#options.eraseReferences(userId);
       await store.eraseRemainder(userId);
       step.add('ended sessions, user name, list of conversations', 1);
       const dueMs = clock.nowMs() + Math.ceil((endTimeMs - requestTimeMs) * GATHERED_PART);
@@ -123,6 +126,7 @@ export class Eraser {
     const { userId, endTimeMs } = step.row;
     const keepsName = await this.#isInHeldConversation(userId);
     if (!isOnlyNameLeft(step.row)) {
+      await this.#options.eraseReferences(userId);
       const parts = await store.eraseAccount(userId, { keepsName });
       for (const { what, count } of parts) step.add(what, count);
     } else if (!keepsName) {

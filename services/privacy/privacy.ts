@@ -35,6 +35,7 @@ interface PrivacyOptions {
   readonly audit: Pick<AuditLog, 'enqueue'>;
   readonly cluster: { readonly shards: number; readonly epoch: number };
   readonly redactWebhooks: (userId: string) => Promise<void>;
+  readonly eraseReferences: (userId: UserId) => Promise<void>;
   readonly probe: WorkProbe;
   readonly log: Logger;
 }

@@ -87,4 +87,9 @@ export const MIGRATIONS: readonly Migration[] = [
       alter table ${SCHEMA}.changes alter states set storage main;
       alter table ${SCHEMA}.unread add column notified jsonb, add column revision bigint;`,
   },
+  {
+    number: 3,
+    name: 'notice-recipients',
+    sql: `alter table ${SCHEMA}.notices add column user_id uuid;`,
+  },
 ];

@@ -352,7 +352,9 @@ export class PushTables {
       if (Number(known?.['users']) === 0) return 'nobody';
       if (Number(known?.['waiting']) >= notice.waitingMax) return 'too many';
       const rows = await session.run(
-        `with notice as (insert into ${SCHEMA}.notices values ($2, $3, now()) on conflict do nothing returning 1)
+        `with notice as (insert into ${SCHEMA}.notices
+           select $2::uuid, $3::bytea, now(), user_id from users where user_id = $1 and kind <> 'deleted'
+           on conflict do nothing returning 1)
          insert into ${SCHEMA}.deliveries (${KEYS}, user_id, message_at, state, due_at, log)
          select d.device_id, $2, 0, 'notice', d.user_id, now(), 'waiting', now(), '[]'
          from devices d join users u using (user_id), notice where d.user_id = $1 and ${REACHED}

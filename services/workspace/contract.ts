@@ -22,6 +22,8 @@ export interface WorkspaceService {
   readonly handlers: Partial<WorkspaceHandlers>;
   /** Returns the fields that this service adds to the user's own data export. */
   exportUser?(userId: string): Promise<object>;
+  /** Removes an erased user from rows that do not reference `users` with a cascading delete. Must be idempotent. */
+  eraseUser?(userId: string): Promise<void>;
   stop?(): Promise<void>;
 }
 

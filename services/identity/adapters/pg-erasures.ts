@@ -1,5 +1,7 @@
 /** Erases accounts from PostgreSQL and keeps a record of each erasure. */
+import { getApplicationOfId } from '../../../core/application.ts';
 import { encodeUuid, type UserId } from '../../../core/ids.ts';
+import { getSystemUser } from '../../../core/system-user.ts';
 import {
   PROFILE_PART,
   type ErasedPart,
@@ -106,6 +108,7 @@ const BELONGINGS = `select c.conrelid::regclass::text as name, quote_ident(a.att
 /** Tables owned by other server components. Not every server has them. */
 const ELSEWHERE = [
   ['parley_push.deliveries', 'user_id'],
+  ['parley_push.notices', 'user_id'],
   ['parley_push.unread', 'user_id'],
   ['parley_push.counted', 'user_id'],
   ['parley_events.statuses', 'user_id'],
@@ -123,6 +126,17 @@ const SHARED_ROWS = {
       select coalesce(json_agg(s), '[]') from json_array_elements(states) s where s ->> 'user_id' <> $1)
     where strpos(states::text, $1::text) > 0`,
 };
+/** Version 0.4.0 and earlier record a notice's recipient only in its deliveries. */
+const DELETE_DELIVERED_NOTICES = `delete from parley_push.notices where notice_id in
+  (select conversation_id from parley_push.deliveries where user_id = $1 and kind = 'notice')`;
+/**
+ * Consumers must still learn that the files were deleted. An event's user determines who may read it, so an application's
+ * user becomes its system user, and any other user becomes an ID that has no account.
+ */
+const ANONYMIZE_FILE_EVENTS = `update parley_events.recorded set data = data || jsonb_build_object('userId',
+    case when (select was_app_user from users where user_id = $1::uuid) then $2::text
+      else '00000000-0000-7000-8000-000000000000' end)
+  where topic = 'media-events' and data ->> 'userId' = $1::uuid::text`;
 const BLANK = { username: '', displayName: '', pictureUrl: '', statusText: '' };
 
 /**
@@ -246,7 +260,7 @@ export class PgErasures implements ErasureStore {
         parts.push({ what: 'files', count: readNumber(files, 'count') });
         for (const { name, owner } of await session.run(BELONGINGS))
           parts.push(await deleteUserRows(session, { name, owner }, user));
-        parts.push(...(await eraseElsewhere(session, user)));
+        parts.push(...(await eraseElsewhere(session, userId)));
         return parts.filter(({ count }) => count > 0);
       }),
     );
@@ -257,7 +271,7 @@ export class PgErasures implements ErasureStore {
     await this.#database.session((session) =>
       inTransaction(session, async () => {
         // A worker that read the account just before `eraseAccount` may have written about it afterward.
-        await eraseElsewhere(session, user);
+        await eraseElsewhere(session, userId);
         await session.run('delete from sessions where user_id = $1', [user]);
         await session.run('update users set username_key = null where user_id = $1', [user]);
       }),
@@ -315,8 +329,9 @@ export class PgErasures implements ErasureStore {
 
 async function eraseElsewhere(
   session: DatabaseSession,
-  user: string,
+  userId: UserId,
 ): Promise<readonly Omit<ErasedPart, 'timeMs'>[]> {
+  const user = toUuid('usr', userId);
   const parts = [];
   // These come first, because push workers move data from them to the other tables.
   for (const [name, update] of Object.entries(SHARED_ROWS))
@@ -324,8 +339,15 @@ async function eraseElsewhere(
       const rows = await session.run(`update ${name} ${update} returning 1`, [user]);
       parts.push({ what: name.replace('parley_', '').replace('.', ' '), count: rows.length });
     }
+  if (await hasTable(session, 'parley_push.notices'))
+    await session.run(DELETE_DELIVERED_NOTICES, [user]);
+  if (await hasTable(session, 'parley_events.recorded'))
+    await session.run(ANONYMIZE_FILE_EVENTS, [
+      user,
+      encodeUuid(getSystemUser(getApplicationOfId(userId))),
+    ]);
   for (const [name, owner] of ELSEWHERE)
-    if (await hasTable(session, name))
+    if (await hasColumn(session, { name, owner }))
       parts.push(await deleteUserRows(session, { name, owner }, user));
   return parts;
 }
@@ -333,6 +355,15 @@ async function eraseElsewhere(
 async function hasTable(session: DatabaseSession, name: string): Promise<boolean> {
   const [row] = await session.run('select to_regclass($1) is not null as is_there', [name]);
   return row?.['is_there'] === true;
+}
+
+/** A disabled component does not migrate its tables. */
+async function hasColumn(
+  session: DatabaseSession,
+  { name, owner }: Record<'name' | 'owner', string>,
+): Promise<boolean> {
+  const text = 'select from pg_attribute where attrelid = to_regclass($1) and attname = $2';
+  return (await session.run(text, [name, owner])).length > 0;
 }
 
 async function deleteUserRows(

@@ -72,6 +72,11 @@ export class CallService implements WorkspaceService {
     'Calls.List': (_, caller) => this.#list(caller),
   };
 
+  /** The other participants learn of the change from their next heartbeat. */
+  eraseUser(userId: string): Promise<void> {
+    return this.#table.eraseUser(userId);
+  }
+
   start(): void {
     this.#trigger ??= this.#deps.probe.whenExists(EXPIRED_CALLS)(() => {
       // The probe fires again after a failure.

@@ -1,5 +1,6 @@
 /** A call's state and its transitions, as pure functions. */
 import { ParleyError } from '../../../core/errors.ts';
+import { SYSTEM_USER_ID } from '../../../core/system-user.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { CallState } from '../../../proto/gen/parley/client/v1/calls_pb.ts';
 
@@ -77,6 +78,18 @@ export function removeParticipants(call: Call, isRemoved: (each: Participant) =>
   const participants = call.participants.filter((each) => !isRemoved(each));
   if (!call.isDirect && participants.length > 0) return { ...call, participants };
   return { ...endCall(call, 'ended'), endedBy: removed.participantId };
+}
+
+/** Returns the same object if the call does not name the user. */
+export function removeErasedUser(call: Call, userId: string): Call {
+  const isCaller = call.callerUserId === userId;
+  if (!isCaller && !listAudience(call).includes(userId)) return call;
+  const left = removeParticipants(declineCall(call, userId), (each) => each.userId === userId);
+  return {
+    ...left,
+    invited: left.invited.filter((id) => id !== userId),
+    ...(isCaller && { callerUserId: SYSTEM_USER_ID, ringing: [] }),
+  };
 }
 
 /** If everyone is silent, the server may have been unavailable while media kept flowing, so nobody expires. */

@@ -5,7 +5,13 @@ import { ParleyError } from '../../../core/errors.ts';
 import type { Database, Row, Value } from '../../database/database.ts';
 import type { FieldCipher } from '../../database/field-cipher.ts';
 import { readBytes, readId, readText, toUuid } from '../../database/rows.ts';
-import { type Call, expireParticipants, LEASE_MS, listAudience } from './call-state.ts';
+import {
+  type Call,
+  expireParticipants,
+  LEASE_MS,
+  listAudience,
+  removeErasedUser,
+} from './call-state.ts';
 
 export interface TableDependencies {
   readonly database: Database;
@@ -33,6 +39,7 @@ const QUERIES = {
     on conflict (conversation_id) do update
     set revision = $2, user_ids = $3, encrypted = $4, expires_at = excluded.expires_at, is_silent = $7
     where calls.revision = $5 returning 1`,
+  page: `${SELECT} where $1::uuid is null or conversation_id > $1 order by conversation_id limit 200`,
   prune: `delete from ${EXPIRED_CALLS}`,
 };
 
@@ -85,6 +92,23 @@ export class CallTable {
     throw new ParleyError('OVERLOADED', 'the call is changing too often: try again');
   }
 
+  /** Reads every call, because `user_ids` omits ended calls and a caller who has left. */
+  async eraseUser(userId: string): Promise<void> {
+    for (let after: string | null = null; ; ) {
+      const rows = await this.#query('page', [after]);
+      if (rows.length === 0) return;
+      for (const row of rows) {
+        after = readText(row, 'conversation_id');
+        const stored = this.#decrypt(row);
+        if (removeErasedUser(stored, userId) === stored) continue;
+        // The copy forces a write even if the user's participation has expired.
+        await this.update(stored.conversationId, (call = stored) => ({
+          ...removeErasedUser(call, userId),
+        }));
+      }
+    }
+  }
+
   async prune(): Promise<void> {
     await this.#query('prune', []);
   }
@@ -95,12 +119,15 @@ export class CallTable {
   }
 
   #decode(row: Row): Call {
-    const { cipher, clock } = this.#deps;
-    const call = cipher.open(
+    return expireParticipants(this.#decrypt(row), this.#deps.clock.nowMs());
+  }
+
+  #decrypt(row: Row): Call {
+    const call = this.#deps.cipher.open(
       `call ${readText(row, 'conversation_id')}`,
       readBytes(row, 'encrypted'),
     );
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the cipher authenticates the value
-    return expireParticipants(call as Call, clock.nowMs());
+    return call as Call;
   }
 }

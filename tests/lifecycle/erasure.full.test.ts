@@ -1,0 +1,233 @@
+// @covers services/privacy services/inventory services/database/migrations services/identity/adapters/pg-erasures services/push/push-schema tests/lifecycle docs/administer/retention-and-privacy
+// @no-rerun
+/** Erases the users of a server that uses every feature, and scans every table for their IDs. */
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'mocha';
+import { findFreePort } from '../../core/testing/free-port.ts';
+import { waitForSuccess } from '../../core/testing/wait-for.ts';
+import { openKeyFile } from '../../storage-engine/key-file.ts';
+import { REAL_RANDOM } from '../../services/system/real-time.ts';
+import { readUserId } from '../../services/database/rows.ts';
+import type { Json } from '../system/rest-user.ts';
+import type { EventPage } from '../system/topic-reader.ts';
+import { CURRENT_VERSION } from '../upgrade/versions.ts';
+import { FeatureRunner } from './feature-runner.ts';
+import { upload } from './features/files.ts';
+import { Installation } from './installation.ts';
+import { SETTINGS } from './lifecycle.ts';
+import { OutsideServices } from './outside-services.ts';
+import { findUserIds } from './user-id-scan.ts';
+import { PASSWORD, WAIT, World, type Caller, type User } from './world.ts';
+
+const FILE_EVENTS = 'GET /v1/events/media-events?group=files';
+
+/** The manual's table is the only list of exceptions, so each has a published reason. */
+function readExceptions(): string[] {
+  const page = readFileSync(
+    new URL('../../docs/administer/retention-and-privacy.md', import.meta.url),
+    'utf8',
+  );
+  return [...page.matchAll(/`([\w.]+:[\w.]+)`(?=.*\|$)/gm)].map(([, place = '']) => place);
+}
+
+describe('erasing the users of a server that uses every feature', function () {
+  this.timeout(600_000);
+  const root = mkdtempSync(join(tmpdir(), 'parley-erasure-'));
+  const outside = new OutsideServices();
+  let world: World;
+  const files: { readonly backend: Caller; readonly mediaId: string }[] = [];
+
+  const select = (text: string) => world.installation.withDatabase((session) => session.run(text));
+
+  function scan(userIds: readonly string[]): Promise<readonly string[]> {
+    const keyFile = `${world.installation.getNode(0).dataDir}.key`;
+    const { secret } = openKeyFile(keyFile, { isDataDirectoryNew: false, random: REAL_RANDOM });
+    return world.installation.withDatabase((session) => findUserIds(session, secret, userIds));
+  }
+
+  async function eraseAndScan(userIds: readonly string[]): Promise<void> {
+    for (const user of userIds) await world.callAdmin('EraseUser', { user });
+    await waitForSuccess(async () => {
+      assert.deepEqual(await select(`select stage from erasures where stage <> 'rest'`), []);
+    }, WAIT);
+    const exceptions = readExceptions();
+    const isDeclared = (place: string) =>
+      exceptions.some((each) => `${place}.`.startsWith(`${each}.`));
+    // Projections and dismissals follow in the background.
+    await waitForSuccess(
+      async () => {
+        const undeclared = (await scan(userIds)).filter((place) => !isDeclared(place));
+        assert.ok(
+          undeclared.length === 0,
+          `erase or document these IDs:\n${undeclared.join('\n')}`,
+        );
+      },
+      { timeoutMs: 25_000, intervalMs: 2_000 },
+    );
+  }
+
+  /** Stores the short-lived data that the other lifecycle tests cannot compare, and references between users. */
+  async function fillTraces(): Promise<void> {
+    const { ana, bob, service } = world.shared;
+    await world.callAdmin('CreateApplication', { name: 'closed' });
+    for (const name of ['default', 'closed'])
+      await world.callAdmin('AdmitStaff', { name, user: 'bob' });
+    await world.callAdmin('DeleteApplication', { name: 'closed' });
+    for (const { userId } of [bob, await world.logIn('pia')])
+      await world.call(service, 'POST /v1/notifications', { userId, title: `For ${userId}` });
+    const conversationId = `direct:${bob.userId}`;
+    await world.call(ana, 'POST /v1/user-data', {
+      kind: 'draft',
+      key: conversationId,
+      value: 'Hi',
+    });
+    await world.call(ana, 'POST /v1/scheduled', {
+      requestId: randomUUID(),
+      conversationId,
+      message: { text: { body: bob.userId } },
+      dueTimeMs: Date.now() + 86_400_000,
+    });
+    await world.call(bob, 'PUT /v1/auth/email', {
+      email: 'bob@harbour.example',
+      password: PASSWORD,
+    });
+    for (const application of ['default', 'helpdesk']) {
+      const { text } = await world.callAdmin('CreateToken', {
+        name: `files-${application}`,
+        application,
+        scopes: ['server', 'events:read'],
+      });
+      const backend = { accessToken: String(text) };
+      if (application !== 'default')
+        await world.call(backend, 'PATCH /v1/server/application', {
+          policy: { grants: [{ role: '*', conversationType: '*', permissions: ['upload'] }] },
+        });
+      await world.call(backend, FILE_EVENTS);
+      const buyer = await world.call<User>(backend, 'POST /v1/server/users/buyer/tokens', {});
+      files.push({ backend, mediaId: await upload(world, buyer, Buffer.from(application)) });
+      await fetch(`${world.url}/v1/server/users/buyer`, {
+        method: 'PUT',
+        headers: {
+          authorization: `Bearer ${backend.accessToken}`,
+          'content-type': 'application/json',
+          'idempotency-key': '1',
+        },
+        body: JSON.stringify({ name: 'Zoë' }),
+      });
+    }
+    const group = await world.createGroup('Running call');
+    const callPath = `/v1/conversations/${group}/call`;
+    const { sequence } = await world.send(bob, group, 'Call');
+    const { call } = await world.call<{ call: Json }>(bob, `POST ${callPath}/join`, {
+      participantId: randomUUID(),
+      startSequence: sequence,
+    });
+    await world.call(ana, `POST ${callPath}/join`, {
+      participantId: randomUUID(),
+      callId: call['callId'],
+    });
+  }
+
+  before(async () => {
+    await outside.start(findFreePort);
+    const installation = new Installation({
+      root,
+      layout: {
+        version: CURRENT_VERSION,
+        members: [{ id: 1, address: '' }],
+        shards: 2,
+        isMigrated: false,
+      },
+      s3: undefined,
+      allocatePort: findFreePort,
+      settings: { ...SETTINGS, ...outside.settings, PARLEY_SHARDS: '2' },
+    });
+    world = new World(installation, outside);
+    await installation.start();
+    await world.setUp();
+    const { topics } = await world.call(world.shared.service, 'GET /v1/events');
+    await world.callAdmin('AddWebhook', { url: outside.receiverUrl, topics });
+    const states: Json = {};
+    const features = new FeatureRunner(world, states);
+    await features.fill(true);
+    await features.write();
+    await features.probe({});
+    await world.callAdmin('RemoveHold', { of: states['legalHolds'] });
+    await fillTraces();
+  });
+
+  after(async () => {
+    await Promise.all([outside.stop(), world.installation.close()]);
+    rmSync(root, { recursive: true, force: true, maxRetries: 5 });
+  });
+
+  it('starts with IDs that the scan finds in columns, arrays, JSON and every kind of ciphertext', async () => {
+    const places = await scan([world.shared.bob.userId]);
+    for (const place of [
+      'devices:user_id',
+      'calls:user_ids',
+      'calls:encrypted.callerUserId',
+      'parley_events.recorded:data.userId',
+      'applications:encrypted.staff',
+      'parley_push.notices:sealed',
+      'parley_webhooks.deliveries:body',
+    ])
+      assert.ok(places.includes(place), place);
+  });
+
+  it('leaves their IDs only in the documented places', async () => {
+    const users = await select(`select user_id from users where kind in ('person', 'guest')`);
+    // Ana stays for now, so that her data still refers to the others.
+    await eraseAndScan(
+      users.map((row) => readUserId(row)).filter((id) => id !== world.shared.ana.userId),
+    );
+  });
+
+  it('leaves no name and no group membership in the projections', () =>
+    waitForSuccess(async () => {
+      const rows =
+        await select(`select username from parley_tables.names join erasures using (user_id) where username <> ''
+        union all select name from parley_tables.members_1 join erasures using (user_id)
+          join parley_tables.conversations_1 using (conversation_id) where is_group`);
+      assert.deepEqual(rows, []);
+    }));
+
+  it('keeps a group call running for its other participant', async () => {
+    assert.ok(
+      (await scan([world.shared.ana.userId])).includes('calls:encrypted.participants.userId'),
+    );
+  });
+
+  it('still attributes each deleted file to its application', async () => {
+    for (const { backend, mediaId } of files) {
+      const { events = [] } = await world.call<EventPage>(backend, FILE_EVENTS);
+      const deleted = events
+        .filter(({ type, data }) => type === 'media_deleted' && data['application'])
+        .map(({ key }) => key);
+      assert.deepEqual(deleted, [mediaId]);
+    }
+  });
+
+  it('leaves the ID of an admin only in the documented places', async () => {
+    const { ana } = world.shared;
+    const { userId: user } = await world.signUp('successor');
+    const { reportId } = await world.call(ana, 'POST /v1/reports', {
+      requestId: randomUUID(),
+      userId: user,
+      text: 'Spam',
+    });
+    const { userId: spammer } = await world.signUp('spammer');
+    for (const [method, body] of Object.entries({
+      CloseReport: { reportId },
+      EraseUser: { user: spammer },
+      AddHold: { of: user, reason: 'Case 13' },
+      SetUserRole: { user, role: 'admin' },
+    }))
+      await world.call(ana, `POST /parley.admin.v1.AdminService/${method}`, body);
+    await eraseAndScan([ana.userId]);
+  });
+});
