@@ -7,6 +7,7 @@ import { runCapacity } from './capacity.ts';
 import { withCheckout } from './checkout.ts';
 import { runDecodeBudget } from './decode-budget.ts';
 import { fetchSearchLag, getServerRss, getWebSocketLibrary } from './fleet.ts';
+import { runFullDisk } from './full-disk.ts';
 import { GATEWAY_THREADS } from './gateway-threads.ts';
 import { DEFAULT_RATE_SETTINGS } from './heavy-account.ts';
 import { HEAVY_REQUESTS } from './heavy-requests.ts';
@@ -107,6 +108,7 @@ async function runScenario(
 
 async function runOnce(name: string, options: RunOptions): Promise<Report> {
   if (name === 'decode-budget') return runDecodeBudget(options);
+  if (name === 'full-disk') return runFullDisk(options);
   // These scenarios start several servers in sequence.
   if (name === 'versus') return runVersus(options);
   if (name === 'backup-scale') return runBackupScale(options);
@@ -199,6 +201,7 @@ const program: Command = new Command('bench')
       'backup-scale',
       'migrate',
       'regions',
+      'full-disk',
       'capacity',
       'k6',
     ].join(', '),

@@ -120,8 +120,9 @@ export function rejectCommand(): Promise<never> {
  */
 export async function startServer(
   env: Readonly<Record<string, string>> = {},
+  parent: string = tmpdir(),
 ): Promise<ServerUnderLoad> {
-  const root = mkdtempSync(join(tmpdir(), 'parley-bench-'));
+  const root = mkdtempSync(join(parent, 'parley-bench-'));
   const directory = join(root, 'data');
   let running = await spawnServer(directory, env);
   const end = async (signal: 'SIGTERM' | 'SIGKILL'): Promise<void> => {

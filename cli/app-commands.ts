@@ -21,11 +21,19 @@ import {
   withPagination,
 } from './command-support.ts';
 import type { JsonOption, ListOptions } from './command-support.ts';
-import { escapeControls, formatDate, formatTable, printMessage, printOutput } from './output.ts';
+import {
+  escapeControls,
+  formatDate,
+  formatStorage,
+  formatTable,
+  printMessage,
+  printOutput,
+} from './output.ts';
 
 interface UpdateOptions extends JsonOption {
   readonly settings?: string;
   readonly requestsPerMinute?: number;
+  readonly storage?: string;
 }
 
 type ConfirmOptions = JsonOption & { readonly yes?: boolean };
@@ -97,7 +105,7 @@ function showCommand(): Command {
 
 function updateCommand(): Command {
   const command = new Command('update')
-    .description('change an application’s policy, JWT settings, send hook or rate limit')
+    .description('change an application’s policy, JWT settings, send hook or limits')
     .argument('<name>', NAME)
     .option(
       '--settings <file>',
@@ -107,17 +115,18 @@ function updateCommand(): Command {
       '--requests-per-minute <count>',
       'rate limit for its tokens and, separately, its users, or 0 for none',
       (text) => (text === '0' ? 0 : parsePositiveInteger(text)),
-    );
+    )
+    .option('--storage <size>', 'total size of its files, such as 50GB, or 0 for no limit');
   return withJson(command).action(async (name: string, options: UpdateOptions) => {
-    const { settings: path, requestsPerMinute } = options;
-    if (path === undefined && requestsPerMinute === undefined)
+    const { settings: path, requestsPerMinute, storage } = options;
+    if (path === undefined && requestsPerMinute === undefined && storage === undefined)
       throw new ParleyError(
         'BAD_FIELD',
-        'nothing to change: add --settings or --requests-per-minute',
+        'nothing to change: add --settings, --requests-per-minute or --storage',
       );
     const settings = path === undefined ? undefined : await readSettings(path);
     const result = await callServer(command, (admin) =>
-      admin.updateApplication({ name, settings, requestsPerMinute }),
+      admin.updateApplication({ name, settings, requestsPerMinute, storage }),
     );
     printResult(options, result, () => printApplication(result));
   });
@@ -227,7 +236,8 @@ async function readSettings(path: string): Promise<Plain<UpdateApplicationReques
   }
 }
 
-function printApplication({ application, staff, removingStaff }: Plain<ApplicationResponse>): void {
+function printApplication(response: Plain<ApplicationResponse>): void {
+  const { application, staff, removingStaff } = response;
   if (application === undefined) return;
   const { name, confined, policy, jwt, sendHook: hook, requestsPerMinute } = application;
   const grants = (policy?.grants ?? []).map(
@@ -247,6 +257,7 @@ function printApplication({ application, staff, removingStaff }: Plain<Applicati
       : [],
     'Send hook': hook ? [`${hook.url} (${hook.timeoutMs} ms, ${hook.onFailure} on failure)`] : [],
     'Rate limit': requestsPerMinute === 0 ? [] : [`${requestsPerMinute} requests per minute`],
+    Files: [formatStorage(response)],
   };
   for (const [label, lines] of Object.entries(fields))
     for (const [i, line] of (lines.length === 0 ? ['none'] : lines).entries())

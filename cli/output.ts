@@ -104,3 +104,14 @@ const MB = 1e6;
 export function formatSize(bytes: number): string {
   return bytes >= GB ? `${(bytes / GB).toFixed(1)} GB` : `${Math.ceil(bytes / MB)} MB`;
 }
+
+export function formatStorage({
+  storageUsedBytes = 0,
+  storageBytesMax,
+}: {
+  readonly storageUsedBytes?: number | undefined;
+  readonly storageBytesMax: number;
+}): string {
+  const limit = storageBytesMax === 0 ? '' : ` of ${formatSize(storageBytesMax)}`;
+  return `${formatSize(storageUsedBytes)}${limit} used`;
+}

@@ -5,7 +5,7 @@ import { printResult, withJson } from './command-support.ts';
 import type { JsonOption } from './command-support.ts';
 import { describeNotRunning } from './findings.ts';
 import { formatNodeTable } from './node-commands.ts';
-import { formatUtcTime, printMessage, printOutput, formatSize } from './output.ts';
+import { formatUtcTime, printMessage, printOutput, formatSize, formatStorage } from './output.ts';
 
 /** The exit code that service managers expect for "not running" (see the LSB "status" action). */
 const EXIT_NOT_RUNNING = 3;
@@ -46,6 +46,8 @@ export function statusCommand(): Command {
       printOutput(
         `disk          ${formatSize(status.diskUsedBytes)} used, ${formatSize(status.diskFreeBytes)} free`,
       );
+      if (status.storageUsedBytes !== undefined)
+        printOutput(`files         ${formatStorage(status)}`);
       if (status.nodes.length > 0) printOutput(`\n${formatNodeTable(status.nodes)}`);
       if (status.nodes.some(({ state }) => state === undefined))
         printMessage(

@@ -313,6 +313,7 @@ export class ParleyNode {
     this.#gateway = gateway;
     this.#media = startMedia(config, {
       files: guard.getFileStore(),
+      applications: this.#options.applications,
       isDatabaseOpen: () => this.#accounts?.opened !== undefined,
       ...{ secret: this.#keyFile?.secret, stores: this.#grpc.stores, log },
       areNodesUpgraded: () => this.#clusterService.haveAllReached(FEATURE_LEVEL.hardening),

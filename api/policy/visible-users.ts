@@ -15,6 +15,11 @@ import { readDirectory } from '../sync/directory.ts';
 import { isConfined, isForeign } from './confinement.ts';
 import { findGrantedUsers } from './grants.ts';
 
+type VisibilityContext = Pick<
+  GatewayContext,
+  'getPolicy' | 'policyCache' | 'shardCount' | 'isShardUnavailable'
+>;
+
 /** The users who are not known to be visible yet, by ID. */
 type Strangers = Map<string, Uint8Array>;
 
@@ -25,7 +30,7 @@ export function* filterVisibleUsers(
   userIds: readonly string[],
   permissions: readonly Permission[],
   caller: Caller,
-  context: GatewayContext,
+  context: VisibilityContext,
 ): Routine<string[]> {
   const strangers: Strangers = new Map();
   const unreachable = new Set<string>();
@@ -54,7 +59,7 @@ export function* filterVisibleUsers(
 export function* requireVisibleUser(
   userId: string,
   caller: Caller,
-  context: GatewayContext,
+  context: VisibilityContext,
 ): Routine<void> {
   if ((yield* filterVisibleUsers([userId], ['view_profiles'], caller, context)).length === 0)
     throw new ParleyError('USER_UNKNOWN', 'there is no user with this id');
@@ -64,7 +69,7 @@ export function* requireVisibleUser(
 export function* filterDirectPeers(
   users: readonly Uint8Array[],
   caller: Caller,
-  context: GatewayContext,
+  context: VisibilityContext,
 ): Routine<readonly Uint8Array[]> {
   const strangers: Strangers = new Map(users.map((user) => [encodeId('usr', user), user]));
   const directs = users.map((user) => directConversationRaw(caller.user, user));
@@ -72,7 +77,11 @@ export function* filterDirectPeers(
   return users.filter((user) => !strangers.has(encodeId('usr', user)));
 }
 
-function canShareConversation(user: Uint8Array, caller: Caller, context: GatewayContext): boolean {
+function canShareConversation(
+  user: Uint8Array,
+  caller: Caller,
+  context: VisibilityContext,
+): boolean {
   const application = getApplication(user);
   if (application === BUILT_IN || !isForeign(user, caller)) return true;
   return context.getPolicy(application)?.staff.includes(caller.userId) === true;
@@ -82,7 +91,7 @@ function canShareConversation(user: Uint8Array, caller: Caller, context: Gateway
 function listRemembered(
   strangers: Strangers,
   caller: Caller,
-  { policyCache }: GatewayContext,
+  { policyCache }: VisibilityContext,
 ): Uint8Array[] {
   const ids = [...strangers.keys()].flatMap(
     (id) => policyCache.shared.get(caller.userId + id) ?? [],
@@ -94,7 +103,7 @@ function* removeShared(
   strangers: Strangers,
   conversations: readonly Uint8Array[],
   caller: Caller,
-  context: GatewayContext,
+  context: VisibilityContext,
 ): Routine<void> {
   for (let at = 0; at < conversations.length && strangers.size > 0; at += CONVERSATIONS_AT_ONCE) {
     const some = conversations.slice(at, at + CONVERSATIONS_AT_ONCE);

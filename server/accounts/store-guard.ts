@@ -60,7 +60,7 @@ export class StoreGuard {
     );
     const hasSnapshots = hasRole(config, 'broker') && !config.logUrl.isEmpty();
     if (hasSnapshots || hasRole(config, 'gateway'))
-      this.#files = await openFileStore(config, secret);
+      this.#files = await openFileStore(config, secret, config.diskFreePercentMin);
     if (hasSnapshots && this.#files)
       await this.#waitBriefly(this.#exitIfWrong(checkSnapshotStore(this.#options, this.#files)));
   }

@@ -20,6 +20,7 @@ import { formatSystemUser } from './operator-name.ts';
 import { OperatorAuthorizer } from './operator-authorizer.ts';
 import { SetupService } from './setup-service.ts';
 import { getRunningStatus, type NodeState } from './server-status.ts';
+import { sumFileBytes, type StorageScope } from '../../services/media/storage-usage.ts';
 
 interface AdminApiOptions extends Pick<AdminServiceOptions, 'members' | 'workers' | 'backups'> {
   readonly config: Config;
@@ -45,6 +46,8 @@ export class AdminApi implements OperatorPort {
     this.#options = options;
     const hasAccounts = hasRole(config, 'gateway') || hasRole(config, 'worker');
     const administration = (): Accounts['administration'] => this.#requireAccounts().administration;
+    const sumFiles = async (scope: StorageScope): Promise<number> =>
+      sumFileBytes(this.#requireAccounts().database, scope);
     this.setup = new SetupService({
       ...options,
       accounts: () => this.#requireAccounts(),
@@ -60,7 +63,9 @@ export class AdminApi implements OperatorPort {
           reload: () => options.settings.reload(),
           clock: REAL_CLOCK,
         },
-        status: async () => getRunningStatus(config, await options.state(), cluster),
+        status: async () =>
+          getRunningStatus(config, await options.state(), cluster, () => sumFiles('server')),
+        sumFileBytes: sumFiles,
         cluster,
         members,
         workers,

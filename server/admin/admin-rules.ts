@@ -122,7 +122,7 @@ const RULES: Rules = {
   createApplication: writeRule('name'),
   listApplications: readRule(),
   getApplication: readRule('name'),
-  updateApplication: sensitiveRule('name', ['requestsPerMinute']),
+  updateApplication: sensitiveRule('name', ['requestsPerMinute', 'storage']),
   admitStaff: sensitiveRule('user', ['name']),
   dismissStaff: writeRule('user', ['name']),
   tightenApplication: sensitiveRule(),

@@ -43,6 +43,7 @@ export interface AdminServiceOptions {
     Pick<SetupCalls, 'getWorkspaceProfile'>;
   /** Absent if no server is running. */
   readonly registry?: () => ApplicationRegistry;
+  readonly sumFileBytes?: (application: number) => Promise<number>;
   /** Absent if no server is running. */
   readonly userGroups?: () => UserGroupAccounts;
   /** Returns undefined if no workers run on this node. */
@@ -115,7 +116,11 @@ export function createAdminHandlers(options: AdminServiceOptions): AdminHandlers
     ...createUserHandlers(options),
     ...sessionHandlers(options),
     ...credentialHandlers(options),
-    ...applicationHandlers(() => requireGateway(options.registry)(), options.administration),
+    ...applicationHandlers(
+      () => requireGateway(options.registry)(),
+      options.administration,
+      options.sumFileBytes,
+    ),
     ...botHandlers(options),
     ...createUserGroupHandlers(() => requireGateway(options.userGroups)()),
     ...reportHandlers(options),

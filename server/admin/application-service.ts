@@ -1,6 +1,6 @@
 /** The admin.v1 handlers for applications. */
 import { badField } from '../../api/common/field-errors.ts';
-import { BUILT_IN, getApplicationOfId } from '../../core/application.ts';
+import { BUILT_IN, getApplicationOfId, type ApplicationId } from '../../core/application.ts';
 import type { UserId } from '../../core/ids.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type * as pb from '../../proto/gen/parley/admin/v1/applications_pb.ts';
@@ -9,6 +9,7 @@ import type { ApplicationRecord } from '../../services/applications/application-
 import type { ApplicationRegistry, ChangeResult } from '../../services/applications/registry.ts';
 import { formatApplication } from '../../services/server-api/application-handlers.ts';
 import type { Administration } from '../../services/identity/administration.ts';
+import { parseQuota } from '../../services/identity/account-admin.ts';
 
 type ApplicationHandlers = Pick<
   AdminHandlers,
@@ -27,6 +28,7 @@ const PAGE_MAX = 500;
 export function applicationHandlers(
   registry: () => ApplicationRegistry,
   administration: () => Promise<Administration>,
+  sumFileBytes: ((application: ApplicationId) => Promise<number>) | undefined,
 ): ApplicationHandlers {
   const respond = async (result: ChangeResult): Promise<Fields<pb.ApplicationResponse>> => {
     const { application, changed, cleanup } = result;
@@ -36,6 +38,8 @@ export function applicationHandlers(
       changed,
       staff: application.staff.map((userId) => ({ userId, username: names.get(userId) })),
       removingStaff: cleanup !== undefined,
+      storageUsedBytes: await sumFileBytes?.(application.id),
+      storageBytesMax: application.storageBytesMax,
     };
   };
   /** An erased account can no longer be looked up, but it can be dismissed by its ID. */
@@ -55,8 +59,10 @@ export function applicationHandlers(
     },
     getApplication: async ({ name }) =>
       respond({ ...(await registry().get(name)), changed: false }),
-    updateApplication: async ({ name, settings, requestsPerMinute }) =>
-      respond(await registry().update(name, settings ?? {}, requestsPerMinute)),
+    updateApplication: async ({ name, settings, requestsPerMinute, storage }) => {
+      const bytesMax = storage === undefined ? undefined : (parseQuota(storage, 'storage') ?? 0);
+      return respond(await registry().update(name, settings ?? {}, requestsPerMinute, bytesMax));
+    },
     admitStaff: async ({ name, user }) => {
       const applications = registry();
       const accounts = await administration();

@@ -29,13 +29,15 @@ export async function getRunningStatus(
   config: Config,
   { addresses, administration, ...state }: NodeState,
   { getCluster }: Pick<ClusterHandlers, 'getCluster'>,
+  sumFileBytes: () => Promise<number>,
 ): Promise<Fields<ServerStatus>> {
   const { dataDir } = config;
-  const [disk, users, { nodes }] = await Promise.all([
+  const [disk, users, { nodes }, storageUsedBytes] = await Promise.all([
     measureDiskUsage(dataDir),
     // If PostgreSQL is unavailable, just leave out the user count.
     administration?.countUsers().catch(() => undefined),
     config.clusterNodes.length === 0 ? { nodes: [] } : getCluster({}),
+    sumFileBytes().catch(() => undefined),
   ]);
   return {
     running: true,
@@ -48,6 +50,8 @@ export async function getRunningStatus(
     dataDir,
     diskUsedBytes: disk.usedBytes,
     diskFreeBytes: disk.freeBytes,
+    storageUsedBytes,
+    storageBytesMax: config.mediaTotalBytesMax,
     nodes,
   };
 }

@@ -4,6 +4,7 @@ import { hkdfSync } from 'node:crypto';
 import { join } from 'node:path';
 import type { DirectorySlice } from '../../services/media/file-directory.ts';
 import type { Config } from './config-table.ts';
+import { FileDisk } from '../../services/media/file-disk.ts';
 
 /** The scheduling priority of media processes, in the form that `os.setPriority` expects. */
 export function getMediaPriority({ mediaPriority }: Pick<Config, 'mediaPriority'>): number {
@@ -45,14 +46,24 @@ export function getFileOrigins({ mediaS3Url, mediaCdnUrl }: Config): readonly st
 /** Returns undefined if files are stored elsewhere or uploads are disabled. */
 export function getDirectorySlice(config: Config, secret: Uint8Array): DirectorySlice | undefined {
   if (!acceptsUploads(config) || !config.mediaS3Url.isEmpty()) return undefined;
-  return buildDirectorySlice(config, secret);
+  return { ...buildDirectorySlice(config, secret), freePercentMin: config.diskFreePercentMin };
+}
+
+/** Returns undefined if files are stored in a bucket. */
+export function openFileDisk(config: Config): FileDisk | undefined {
+  if (!config.mediaS3Url.isEmpty()) return undefined;
+  return new FileDisk(getFileDirectory(config), config.diskFreePercentMin);
+}
+
+function getFileDirectory(config: Config): string {
+  return config.mediaDir || join(config.dataDir, 'media');
 }
 
 export function buildDirectorySlice(config: Config, secret: Uint8Array): DirectorySlice {
   const derived = (what: string): Uint8Array =>
     new Uint8Array(hkdfSync('sha256', secret, '', `parley.media.${what}.v1`, 32));
   return {
-    directory: config.mediaDir || join(config.dataDir, 'media'),
+    directory: getFileDirectory(config),
     secret: derived('files'),
     linkKey: derived('links'),
   };

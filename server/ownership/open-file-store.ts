@@ -9,10 +9,11 @@ import { buildDirectorySlice, hasFileStore } from '../config/media-settings.ts';
 export async function openFileStore(
   config: Config,
   secret: Uint8Array,
+  freePercentMin?: number,
 ): Promise<FileStore | undefined> {
   if (!hasFileStore(config)) return undefined;
   if (config.mediaS3Url.isEmpty())
-    return openDirectoryStore(buildDirectorySlice(config, secret)).files;
+    return openDirectoryStore({ ...buildDirectorySlice(config, secret), freePercentMin }).files;
   // Load the S3 client lazily, because it is large and few servers need it.
   const { S3Store } = await import('../../services/media/adapters/s3-store.ts');
   return new S3Store(config.mediaS3Url.reveal(), () => REAL_CLOCK.nowMs());

@@ -16,6 +16,7 @@ describe('a user’s own export', () => {
           createExportLink: async ({ userId }) => `/v1/export?${userId}`,
           openExport: async () => '',
           readExportChunk: async () => new Uint8Array(0),
+          closeExport: async () => undefined,
         },
       );
       return (
@@ -28,11 +29,36 @@ describe('a user’s own export', () => {
       await assert.rejects(linkFor([scope, 'bot']), { reason: 'SCOPE_REQUIRED' });
   });
 
+  it('ends when its connection closes, even before the first chunk', async () => {
+    const closed: string[] = [];
+    const unused = (): never => assert.fail();
+    const pages = new ExportPages(
+      { admitUser: unused, admitSignedLink: (_, check) => check() },
+      {
+        createExportLink: unused,
+        openExport: async () => 'first',
+        readExportChunk: unused,
+        closeExport: async (id) => void closed.push(id),
+      },
+    );
+    const listeners: (() => void)[] = [];
+    const request = { query: '', onFinished: (done: () => void) => listeners.push(done) };
+    await pages.handle({ verb: 'GET', request } as unknown as HttpExchange);
+    assert.equal(closed.length, 0);
+    for (const done of listeners) done();
+    assert.deepEqual(closed, ['first']);
+  });
+
   it('is not started by a HEAD request', async () => {
     const unexpected = (): never => assert.fail('the link was used');
     const pages = new ExportPages(
       { admitUser: unexpected, admitSignedLink: unexpected },
-      { createExportLink: unexpected, openExport: unexpected, readExportChunk: unexpected },
+      {
+        createExportLink: unexpected,
+        openExport: unexpected,
+        readExportChunk: unexpected,
+        closeExport: unexpected,
+      },
     );
     const head = { verb: 'GET', request: { method: 'HEAD', query: '' } };
     assert.equal((await pages.handle(head as unknown as HttpExchange)).status, 200);

@@ -48,6 +48,8 @@ export class ExportPages implements HttpService {
     const id = await this.#admission.admitSignedLink(exchange, () =>
       this.#calls.openExport(exchange.request.query.toString()),
     );
+    // If this call fails, the export ends when it has been idle for a minute.
+    exchange.request.onFinished(() => void this.#calls.closeExport(id).catch(() => undefined));
     return {
       status: 200,
       headers: ZIP_HEADERS,

@@ -8,6 +8,7 @@ import type { Admission } from '../../api/admission/admission.ts';
 import {
   getHeader,
   type HttpExchange,
+  type HttpRequest,
   type HttpResponse,
   type HttpService,
 } from '../../gateways/http/exchange.ts';
@@ -28,6 +29,9 @@ const PART = new RegExp(`^${FILES_PATH}/([A-Za-z0-9-]+)/(\\d{1,5})$`);
 /** Displayed content must never be executed or interpreted as anything other than its declared type. */
 const NOTHING_RUNS = "default-src 'none'; style-src 'unsafe-inline'; sandbox";
 
+/** Each request writes its own temporary copy of a part, which no quota counts. */
+const REQUESTS_PER_PART_MAX = 2;
+
 interface Range {
   readonly from: number;
   /** The end offset, exclusive. */
@@ -36,6 +40,7 @@ interface Range {
 
 export class FilePages implements HttpService {
   readonly #options: FilePagesOptions;
+  readonly #uploads = new Map<string, Set<HttpRequest>>();
 
   constructor(options: FilePagesOptions) {
     this.#options = options;
@@ -73,12 +78,27 @@ export class FilePages implements HttpService {
       throw new ParleyError('BAD_FIELD', `this part must have ${sizeBytes} bytes`, {
         field: 'sizeBytes',
       });
+    this.#replaceOldest(request);
     await this.#options.files.storePart(
       key,
       { number: Number(number), sizeBytes, sha256 },
       request.body,
     );
     return { status: 204 };
+  }
+
+  /** The newest requests win, because a client retries when its previous connection is dead. */
+  #replaceOldest(request: HttpRequest): void {
+    const requests = this.#uploads.get(request.path) ?? new Set();
+    this.#uploads.set(request.path, requests.add(request));
+    const [oldest = request] = requests;
+    if (requests.size > REQUESTS_PER_PART_MAX) {
+      requests.delete(oldest);
+      oldest.abort();
+    }
+    request.onFinished(() => {
+      if (requests.delete(request) && requests.size === 0) this.#uploads.delete(request.path);
+    });
   }
 
   async #handleDownload({ request }: HttpExchange): Promise<HttpResponse> {

@@ -35,6 +35,7 @@ describe('invalid signed links', () => {
           openExport,
           createExportLink: unused,
           readExportChunk: unused,
+          closeExport: unused,
         }),
     },
   ];
@@ -56,7 +57,13 @@ describe('invalid signed links', () => {
 async function fetchStatus(service: HttpService, url: string, address: string): Promise<number> {
   const [path, query] = url.split('?');
   const headers = { 'if-none-match': '"key"' };
-  const request = { method: 'GET', path, query: new URLSearchParams(query), headers };
+  const request = {
+    onFinished: () => undefined,
+    method: 'GET',
+    path,
+    query: new URLSearchParams(query),
+    headers,
+  };
   try {
     const exchange = { verb: 'GET', request, address } as unknown as HttpExchange;
     return (await service.handle(exchange)).status;

@@ -13,7 +13,7 @@ import type { JobHost, JobProcess } from '../../services/history/jobs/contract.t
 import { ImportJobs, type ImportJobHandlers } from '../../services/history/jobs/import-jobs.ts';
 import { JobRunner } from '../../services/history/jobs/job-runner.ts';
 import { DUE_JOB, JobTable } from '../../services/history/jobs/job-table.ts';
-import { getDiskSpace } from '../../services/system/disk-usage.ts';
+import { FileDisk } from '../../services/media/file-disk.ts';
 import { inheritedEnvironment } from '../../services/system/launcher-client.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import type { BrokerReader } from '../broker-client/broker-reader.ts';
@@ -133,8 +133,8 @@ function forkJob({ config, log }: WorkersOptions, host: JobHost): JobProcess {
 }
 
 async function requireDiskSpace(config: Config, folder: string, bytes: number): Promise<void> {
-  const { freeBytes, totalBytes } = await getDiskSpace(folder);
-  const usable = Math.max(0, freeBytes - (totalBytes * config.diskFreePercentMin) / 100);
+  const { uploadBytes } = await new FileDisk(folder, config.diskFreePercentMin).measure();
+  const usable = Math.max(0, uploadBytes);
   if (bytes > usable)
     throw new ParleyError(
       'QUOTA_EXCEEDED',

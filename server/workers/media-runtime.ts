@@ -20,18 +20,26 @@ import { MediaProcessing } from '../../services/media/processing.ts';
 import { findRunningDatabase } from '../accounts/accounts.ts';
 import type { Config } from '../config/config-table.ts';
 import { BrokerReader } from '../broker-client/broker-reader.ts';
-import { getMediaPriority, acceptsUploads, getDirectorySlice } from '../config/media-settings.ts';
+import {
+  getMediaPriority,
+  acceptsUploads,
+  getDirectorySlice,
+  openFileDisk,
+} from '../config/media-settings.ts';
 import { PreviewFetcher } from '../../services/media/preview-fetcher.ts';
 import type { ProcessJob } from '../../services/media/process-job.ts';
 import { createProcessRunner } from '../../services/media/process-runner.ts';
 import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { getOutboundProxy } from '../../services/outbound/proxy.ts';
+import type { ApplicationDirectory } from '../../services/applications/contract.ts';
+import { StorageLimits } from '../../services/media/storage-limits.ts';
 
 interface MediaRuntimeOptions {
   /** The key file's secret. */
   readonly secret: Uint8Array;
   readonly files: FileStore;
   readonly stores: Stores;
+  readonly applications: Pick<ApplicationDirectory, 'get'>;
   /** Resolves to true when every node can read encrypted file names. */
   readonly areNodesUpgraded: () => Promise<boolean>;
   /** False until the database's owner has been checked, if the node started during an outage. */
@@ -87,7 +95,16 @@ export class MediaRuntime {
     this.#names = new NameEncryption(this.#database, secret, () =>
       Promise.race([options.areNodesUpgraded(), sleep(NODES_WAIT_MS, false, { ref: false })]),
     );
-    const tables = new MediaTables(this.#database, this.#names);
+    const limits = new StorageLimits({
+      database: this.#database,
+      disk: openFileDisk(config),
+      getBytesMax: (scope) =>
+        scope === 'server'
+          ? config.mediaTotalBytesMax
+          : (options.applications.get(scope)?.storageBytesMax ?? 0),
+      clock: REAL_CLOCK,
+    });
+    const tables = new MediaTables(this.#database, this.#names, limits);
     const shared = { tables, files, settings: config, clock: REAL_CLOCK };
     this.#uses = new ReferenceTracker({ ...shared, messages: createMessageReader(stores), log });
     const processOptions = {
@@ -167,8 +184,7 @@ export function describeStore(config: Config, secret: Uint8Array): ProcessJob['s
   const slice = getDirectorySlice(config, secret);
   if (slice === undefined) return { s3Url: config.mediaS3Url.reveal(), proxy: getOutboundProxy() };
   const toBase64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
-  const { directory } = slice;
-  return { directory, secret: toBase64(slice.secret), linkKey: toBase64(slice.linkKey) };
+  return { ...slice, secret: toBase64(slice.secret), linkKey: toBase64(slice.linkKey) };
 }
 
 function createMessageReader(stores: Stores): MessageReader {

@@ -214,6 +214,7 @@ export class Workers {
       createExportLink: async (...args) => history().createExportLink(...args),
       openExport: async (...args) => history().openExport(...args),
       readExportChunk: async (...args) => history().readExportChunk(...args),
+      closeExport: async (id) => history().closeExport(id),
       recordButtonPress: async (press) => topics().recordButtonPress(press),
       recordReport: async (reportId) => topics().recordReport(reportId),
       listTopics: async (...args) => topics().listTopics(...args),

@@ -31,6 +31,8 @@ import type { ChannelOperations } from '../../api/conversations/channel-operatio
 import { ChannelAuthority } from '../../services/workspace/channels/channel-authority.ts';
 import { PgSpamLedger } from '../../services/workspace/spam/pg-spam-ledger.ts';
 import { PolicyCache } from '../../api/policy/policy-cache.ts';
+import { FileDisk } from '../../services/media/file-disk.ts';
+import { listVisibleUsers } from '../../services/workspace/visible-users.ts';
 
 interface WorkspaceOptions extends WorkersOptions {
   readonly target: DatabaseTarget;
@@ -49,6 +51,10 @@ export class Workspace implements WorkspaceCalls {
   readonly channelCalls: ChannelOperations;
   readonly countOutreach: WorkspaceCalls['countOutreach'];
   readonly emoji: EmojiService;
+  readonly listVisibleUsers: (
+    viewerId: string,
+    ids: readonly string[],
+  ) => Promise<readonly string[]>;
   readonly getUserGroups: () => UserGroups;
   readonly #database: Database;
   readonly #services: readonly WorkspaceService[];
@@ -103,7 +109,10 @@ export class Workspace implements WorkspaceCalls {
       clock: REAL_CLOCK,
     });
     schedule.start();
-    const emoji = new EmojiService({ database, cipher });
+    this.listVisibleUsers = (...args) => listVisibleUsers({ ...options, getPolicy }, ...args);
+    const { postgresUrl, dataDir, diskFreePercentMin } = options.config;
+    const disk = postgresUrl.isEmpty() ? new FileDisk(dataDir, diskFreePercentMin) : undefined;
+    const emoji = new EmojiService({ database, cipher, disk });
     this.emoji = emoji;
     const notifications = new Notifications({
       ...options,

@@ -35,6 +35,8 @@ export interface Application {
   readonly sendHook?: ApplicationSendHook;
   /** Applies to the application's tokens and, separately, its users. 0 means unlimited. */
   readonly requestsPerMinute: number;
+  /** The total size of the files of its users and its backend. 0 or absent means unlimited. */
+  readonly storageBytesMax?: number;
   /** Increases with every change. */
   readonly version: number;
   readonly createTimeMs: number;

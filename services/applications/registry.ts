@@ -107,6 +107,7 @@ export class ApplicationRegistry {
     idOrName: ApplicationId | string,
     change: SettingsChange,
     requestsPerMinute?: number,
+    storageBytesMax?: number,
   ): Promise<ChangeResult> {
     checkCount(requestsPerMinute ?? 0, 'requestsPerMinute');
     return this.#change(idOrName, async ({ application: current }, table) => {
@@ -118,7 +119,11 @@ export class ApplicationRegistry {
       const next = applySettings(current, change, this.#options.allowsPrivateUrls);
       if (!isDeepStrictEqual(next.jwt, current.jwt)) await this.#checkJwt(next, table);
       return {
-        application: { ...next, requestsPerMinute: requestsPerMinute ?? next.requestsPerMinute },
+        application: {
+          ...next,
+          requestsPerMinute: requestsPerMinute ?? next.requestsPerMinute,
+          ...(storageBytesMax !== undefined && { storageBytesMax }),
+        },
       };
     });
   }

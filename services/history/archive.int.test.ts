@@ -36,6 +36,14 @@ describe('an archive', () => {
   const refusedWith = (reason: string) => (error: unknown) =>
     error instanceof ParleyError && error.reason === reason;
 
+  it('names the limit for a path with too many folders', async () => {
+    const nested = async (depth: number): Promise<Archive> =>
+      opened(await zip('deep.zip', { [`${'a/'.repeat(depth)}users.json`]: Buffer.from('[]') }));
+    for (const depth of [30_000, 65])
+      await assert.rejects(nested(depth), /more than 64 folders deep/);
+    (await nested(64)).close();
+  });
+
   it('can be a zip, a zip inside a folder, or a zip whose files are in a folder', async () => {
     const files = {
       'My export/users.json': Buffer.from('[]'),

@@ -36,6 +36,8 @@ export interface ArchiveSource {
 
 /** Limitation: the maximum number of files in an archive. */
 const FILES_MAX = 1_000_000;
+/** Limitation: the maximum number of nested folders in a zip. */
+const DEPTH_MAX = 64;
 /** Limitation: a zip is treated as a zip bomb if it expands beyond both this size and this ratio. */
 const UNPACKED_BYTES_MAX: number = 2 * 1024 ** 3;
 const UNPACKED_RATIO_MAX = 200;
@@ -191,6 +193,11 @@ async function openZip(
         leftOut('files with paths outside the archive', name);
         continue;
       }
+      if (name.split('/', DEPTH_MAX + 2).length > DEPTH_MAX + 1)
+        throw new ParleyError(
+          'BAD_FIELD',
+          `${path} has a file that is more than ${DEPTH_MAX} folders deep, so it is not a valid export: remove that file, or create the export again`,
+        );
       unpacked += uncompressedSize;
       if (unpacked > Math.max(UNPACKED_BYTES_MAX, zip.fileSize * UNPACKED_RATIO_MAX))
         throw new ParleyError(

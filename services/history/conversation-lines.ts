@@ -25,6 +25,8 @@ export interface ExportedFile {
 export interface ExportReferences {
   readonly people: Set<string>;
   readonly files: ExportedFile[];
+  /** The path of each file in the whole export, by its folder and its key. */
+  readonly paths: Map<string, Map<string, string>>;
 }
 
 export interface ExportedConversation {
@@ -91,8 +93,6 @@ export async function* exportConversation(
     members,
     ...(kind === 'group' && (await describeGroup(broker, { raw, reader, channel }, named))),
   });
-  // A user can mention any ID, which must not reveal a profile that the application's policy hides.
-  const listsMentioned = reader === undefined || owner?.isConfined !== true;
   const { pages } = broker;
   for (let after = 0; ; ) {
     const request = { conversationId, after, limit: PAGE };
@@ -126,10 +126,7 @@ export async function* exportConversation(
       const { origin } = content.message;
       yield formatLine({
         ...{ ...common, senderName: origin?.sender, timeMs: origin?.timeMs ?? timeMs },
-        ...toExportedContent(
-          content.message,
-          listsMentioned ? named : { ...named, people: new Set() },
-        ),
+        ...toExportedContent(content.message, named),
         ...{ editTimeMs: message.editTimeMs, pinned: pins.has(sequence), reactions, ...follows },
       });
     }
@@ -217,15 +214,35 @@ export function toExportedContent(message: TextMessage, named: ExportReferences)
 }
 
 function toExportedFile(attachment: Plain<Attachment>, named: ExportReferences): object {
-  const { mediaId, name, mimeType, width, height, durationMs, key } = attachment;
-  const path = `files/${mediaId}/${sanitizeFileName(name)}`;
-  named.files.push({ path, mediaId, key });
+  const { mimeType, width, height, durationMs } = attachment;
+  const path = referenceFile(attachment, named);
+  // Without a name, an import would use the path, which can have the name of another attachment.
+  const name = attachment.name || 'file';
   const [preview, waveform] = [attachment.preview, attachment.waveform].map(base64);
   return omitEmpty({ path, name, mimeType, width, height, durationMs, preview, waveform });
 }
 
+/**
+ * Returns the file's path in the export, which has the name of its first attachment. Each key gets its own path, so that
+ * an attachment with a wrong key cannot replace the file with an empty one.
+ */
+export function referenceFile(
+  { mediaId, name, key }: Pick<Plain<Attachment>, 'mediaId' | 'name' | 'key'>,
+  { files, paths }: ExportReferences,
+  isHeld = false,
+): string {
+  const folder = `${isHeld ? 'held/' : ''}files/${mediaId}`;
+  const byKey = paths.get(folder) ?? new Map<string, string>();
+  const known = byKey.get(base64(key));
+  if (known !== undefined) return known;
+  const path = `${folder}${byKey.size === 0 ? '' : `-${byKey.size}`}/${sanitizeFileName(name)}`;
+  paths.set(folder, byKey.set(base64(key), path));
+  files.push({ path, mediaId, key, isHeld });
+  return path;
+}
+
 /** Returns a file name that is safe to extract on any operating system. */
-export function sanitizeFileName(name: string): string {
+function sanitizeFileName(name: string): string {
   const plain = text(utf8(name)).replace(/[\p{Cc}\p{Cf}<>:"/\\|?*]+/gu, '_');
   const characters = Array.from(plain.replace(/^[. ]+|[. ]+$/g, '')).slice(-80);
   while (utf8(characters.join('')).length > FILE_NAME_BYTES_MAX) characters.shift();

@@ -14,4 +14,6 @@ export interface ExportCalls {
   openExport(query: string): Promise<string>;
   /** Returns an empty array at the end of the export. */
   readExportChunk(id: string): Promise<Uint8Array>;
+  /** Frees the export's slot. Idempotent. */
+  closeExport(id: string): Promise<void>;
 }

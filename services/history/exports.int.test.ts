@@ -166,7 +166,9 @@ describe('an export', () => {
 
   it('ends the same user’s previous export without displacing anyone else’s', async () => {
     const exports = createExports(new Uint8Array(0));
-    const ids = Array.from({ length: 20 }, () => exports.start(wanted, 'usr_a'));
+    const ids = Array.from({ length: 20 }, () =>
+      exports.start(wanted, { userId: 'usr_a', group: 'workspace' }),
+    );
     const other = exports.start(wanted);
     await assert.rejects(exports.read(ids[0] ?? ''), { reason: 'BAD_FIELD' });
     assert.match(await readAll(exports, ids.at(-1) ?? ''), /people\.jsonl/);

@@ -26,6 +26,8 @@ import { exportHeldRows } from './held-lines.ts';
 import type { AccountExport } from './account-export.ts';
 import { renderExportPage } from './export-html.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
+import { REAL_CLOCK } from '../system/real-time.ts';
+import { ExportSlots, type SlotOwner } from './export-slots.ts';
 
 export interface ExportedUser {
   readonly userId: string;
@@ -61,15 +63,12 @@ interface ExportsOptions extends OwnerSources {
 }
 
 interface RunningExport {
-  /** The user who requested the export, or '' for an operator. */
-  readonly by: string;
   readonly authorize: ExportSelection['authorize'];
   readonly chunks: AsyncIterator<Uint8Array>;
   readonly ending: AbortController;
   idle: NodeJS.Timeout;
 }
 
-const RUNNING_MAX = 8;
 const IDLE_MS = 60_000;
 const CHUNK_BYTES: number = 256 * 1024;
 const USERS_AT_ONCE = 200;
@@ -77,6 +76,7 @@ const USERS_AT_ONCE = 200;
 export class Exports {
   readonly #options: ExportsOptions;
   readonly #running = new Map<string, RunningExport>();
+  readonly #slots = new ExportSlots(REAL_CLOCK);
 
   constructor(options: ExportsOptions) {
     this.#options = options;
@@ -87,15 +87,9 @@ export class Exports {
    * Each user (`by`) can only run one export at a time, so starting a new one aborts the previous one. This limit does
    * not apply to operators.
    */
-  start(wanted: ExportSelection, by = ''): string {
-    for (const [id, running] of this.#running) if (by !== '' && running.by === by) this.end(id);
-    if (this.#running.size >= RUNNING_MAX)
-      throw new ParleyError(
-        'OVERLOADED',
-        'too many exports are in progress',
-        {},
-        { retryAfterMs: 10_000 },
-      );
+  start(wanted: ExportSelection, by?: SlotOwner): string {
+    const displaced = this.#slots.findDisplaced(by);
+    if (displaced !== undefined) this.end(displaced);
     const id = randomUUID();
     const ending = new AbortController();
     const zip = new ZipFile();
@@ -116,8 +110,14 @@ export class Exports {
     this.#writeZip(zip, wanted, ending.signal).catch(fail);
     const chunks = out[Symbol.asyncIterator]();
     const { authorize } = wanted;
-    this.#running.set(id, { by, authorize, chunks, ending, idle: this.#startIdleTimer(id) });
+    this.#slots.take(id, by);
+    this.#running.set(id, { authorize, chunks, ending, idle: this.#startIdleTimer(id) });
     return id;
+  }
+
+  /** Throws OVERLOADED if `start` would. */
+  requireSlot(by: SlotOwner): void {
+    this.#slots.findDisplaced(by);
   }
 
   /** Returns an empty array at the end of the export. */
@@ -128,24 +128,27 @@ export class Exports {
         field: 'exportId',
       });
     clearTimeout(running.idle);
+    this.#slots.recordRequest(id);
     try {
       const next = await running.chunks.next();
       if (next.done !== true) {
         await running.authorize?.();
         running.idle = this.#startIdleTimer(id);
+        this.#slots.recordChunk(id, next.value.length);
         return next.value;
       }
     } catch (thrown) {
       this.end(id);
       throw toParleyError(thrown);
     }
-    this.#running.delete(id);
+    this.end(id);
     return new Uint8Array(0);
   }
 
   end(id: string): void {
     const running = this.#running.get(id);
     this.#running.delete(id);
+    this.#slots.release(id);
     clearTimeout(running?.idle);
     running?.ending.abort();
   }
@@ -179,18 +182,18 @@ export class Exports {
       zip.addBuffer(Buffer.from(`${JSON.stringify(account, null, 2)}\n`), 'account.json');
     const users = new Set<string>(account?.contacts.map(({ userId }) => userId));
     const pageConversations: ExportedConversation[] = [];
+    const paths: ExportReferences['paths'] = new Map();
     const kept = new Set<string>();
     const addFiles = async ({ files }: ExportReferences): Promise<void> => {
-      for (const file of new Map(files.map((one) => [one.path, one])).values()) {
-        // A forwarded message shares its files with the original.
-        const bytes = kept.has(file.path) ? undefined : await this.#open(file);
+      for (const file of files) {
+        const bytes = await this.#open(file);
         if (bytes === undefined) continue;
         kept.add(file.path);
         await add(file.path, bytes);
       }
     };
     for await (const raw of wanted.conversations()) {
-      const named: ExportReferences = { people: users, files: [] };
+      const named: ExportReferences = { people: users, files: [], paths };
       const name = encodeId('cnv', raw);
       if (await broker.isQuarantined(raw)) {
         const note =
@@ -206,7 +209,7 @@ export class Exports {
         if (account !== undefined) pageConversations.push(conversation);
       }
       if (wanted.held !== true) continue;
-      const erased: ExportReferences = { people: users, files: [] };
+      const erased: ExportReferences = { people: users, files: [], paths };
       const lines = exportHeldRows(broker, raw, erased);
       const first = await lines.next();
       if (first.done === true) continue;
@@ -214,7 +217,7 @@ export class Exports {
       await addFiles(erased);
     }
     if (wanted.items !== undefined) {
-      const named: ExportReferences = { people: users, files: [] };
+      const named: ExportReferences = { people: users, files: [], paths };
       await add('workspace.jsonl', wanted.items(named));
       await addFiles(named);
     }
@@ -222,7 +225,7 @@ export class Exports {
     await add('people.jsonl', exportUsers(this.#options, wanted, [...users], names));
     if (account !== undefined) {
       // Read the lines again, because they are not kept in memory.
-      const lines = exportConversations(broker, pageConversations);
+      const lines = exportConversations(broker, pageConversations, paths);
       const getName = (id: string): string => names.get(id) ?? id;
       const hasFile = (path: string): boolean => kept.has(path);
       await add('index.html', renderExportPage({ account, lines, getName, hasFile }));
@@ -262,9 +265,10 @@ async function* prepend(first: string, rest: AsyncIterable<string>): AsyncGenera
 async function* exportConversations(
   broker: ExportsOptions['broker'],
   conversations: readonly ExportedConversation[],
+  paths: ExportReferences['paths'],
 ): AsyncGenerator<string> {
   for (const conversation of conversations)
-    yield* exportConversation(broker, conversation, { people: new Set(), files: [] });
+    yield* exportConversation(broker, conversation, { people: new Set(), files: [], paths });
 }
 
 async function* exportUsers(

@@ -3,7 +3,7 @@
  * format that cannot be imported. Only available to operators.
  */
 import { encodeId } from '../../core/ids.ts';
-import { sanitizeFileName, type ExportReferences } from './conversation-lines.ts';
+import { referenceFile, type ExportReferences } from './conversation-lines.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
 
 export async function* exportHeldRows(
@@ -15,11 +15,7 @@ export async function* exportHeldRows(
   for await (const { sequence, senderUserId: sender, timeMs, body } of broker.listHeldRows(raw)) {
     if (sender !== '') named.people.add(sender);
     const message = body?.message;
-    const files = (message?.attachments ?? []).map(({ mediaId, name, key }) => {
-      const path = `held/files/${mediaId}/${sanitizeFileName(name)}`;
-      named.files.push({ path, mediaId, key, isHeld: true });
-      return path;
-    });
+    const files = (message?.attachments ?? []).map((file) => referenceFile(file, named, true));
     const text = message?.text?.body;
     const record = { conversation, sequence, sender, timeMs, text, files, body };
     yield `${JSON.stringify(toJsonValue(record))}\n`;

@@ -15,7 +15,7 @@ import type { MediaReader, MediaService } from '../media/contract.ts';
 import { REAL_CLOCK } from '../system/real-time.ts';
 import type { ExportCalls, ExportOwner } from './export-calls.ts';
 import { ExportLinks } from './export-links.ts';
-import { findConversationOwner, type OwnerSources } from './export-owners.ts';
+import { findConversationOwner, findUserOwners, type OwnerSources } from './export-owners.ts';
 import { Exports, type ExportSelection } from './exports.ts';
 import { withHeldNames, type HeldNames } from './held-names.ts';
 import { Imports, type ImportHandlers } from './imports.ts';
@@ -27,6 +27,7 @@ import type { AdminHandlers } from '../admin/admin-calls.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
 import type { PublishDependencies } from '../../api/runtime/service-send.ts';
 import type { NameReservations } from '../../api/conversations/channel-names.ts';
+import type { SlotOwner } from './export-slots.ts';
 
 export interface HistoryHandlers
   extends ImportHandlers,
@@ -123,6 +124,8 @@ export class History implements HistoryHandlers, ExportCalls {
 
   async createExportLink(owner: ExportOwner): Promise<string> {
     const { userId } = owner;
+    // A client can show this error, but not the error of a browser's download.
+    this.#exports.requireSlot(await this.#findSlotOwner(userId));
     this.#options.audit.enqueue({
       ...{ act: 'export.own', by: userId, from: '', about: userId, outcome: 'done' },
     });
@@ -132,11 +135,23 @@ export class History implements HistoryHandlers, ExportCalls {
   async openExport(query: string): Promise<string> {
     const owner = await this.#links.redeem(query);
     const authorize = (): Promise<void> => this.#links.checkSession(owner);
-    return this.#exports.start({ ...this.#selectUserData(owner.userId), authorize }, owner.userId);
+    const by = await this.#findSlotOwner(owner.userId);
+    return this.#exports.start({ ...this.#selectUserData(owner.userId), authorize }, by);
   }
 
   readExportChunk(id: string): Promise<Uint8Array> {
     return this.#exports.read(id);
+  }
+
+  async closeExport(id: string): Promise<void> {
+    this.#exports.end(id);
+  }
+
+  async #findSlotOwner(userId: string): Promise<SlotOwner> {
+    const application = (await findUserOwners(this.#options, [userId])).get(userId);
+    if (application !== undefined) return { userId, group: `application ${application.name}` };
+    const [user] = await this.#options.identity.getUsers(ANONYMOUS_CALLER, [userId]);
+    return { userId, group: user?.kind === 'guest' ? 'guests' : 'workspace' };
   }
 
   get #workspace(): WorkspacePort {
@@ -164,7 +179,9 @@ export class History implements HistoryHandlers, ExportCalls {
         ...(await exportAccount(identity, audit, caller)),
         ...(await this.#workspace.exportUser(userId)),
       }),
-      getUsers: (ids) => identity.getUsers(caller, ids),
+      // A message can mention any ID, which must not reveal a profile that the API hides.
+      getUsers: async (ids) =>
+        identity.getUsers(caller, await this.#workspace.listVisibleUsers(userId, ids)),
     };
   }
 

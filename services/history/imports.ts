@@ -259,7 +259,13 @@ export class Imports implements ImportHandlers {
     const { media } = this.#options;
     const { ownerUserId: owner, requestId, name, mimeType, sizeBytes, part, data } = request;
     const upload = { requestId, name, mimeType, sizeBytes, kind: '', encrypted: false, parts: [] };
-    const opened = await media.createMedia(owner, { ...upload, sha256: new Uint8Array(0) });
+    const opened = await media
+      .createMedia(owner, { ...upload, sha256: new Uint8Array(0) })
+      .catch((thrown: unknown) => {
+        // When shared storage is full, the import must wait or stop instead of skipping all remaining files.
+        const isShared = thrown instanceof ParleyError && thrown.details['limit'] !== undefined;
+        throw isShared ? new ParleyError('OVERLOADED', thrown.message) : thrown;
+      });
     const row = opened.media;
     if (row === undefined || row instanceof Uint8Array) throw mediaRejectedError();
     const { mediaId = '', state, receivedParts = [] } = row;

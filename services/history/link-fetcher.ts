@@ -25,6 +25,8 @@ export interface LinkFetcherOptions {
   readonly slackUrl?: string;
   /** Holds up to four downloads at a time. Defaults to the system's temporary directory. */
   readonly directory?: string;
+  /** Rejects unless the directory has room for this many bytes. */
+  readonly requireSpace?: (bytes: number) => Promise<void>;
   readonly pause?: (ms: number) => Promise<void>;
 }
 
@@ -73,6 +75,7 @@ export class LinkFetcher {
   readonly #mock: string;
   readonly #fetcher: PublicFetch;
   readonly #stopping = new AbortController();
+  #downloadingBytes = 0;
 
   /** Throws BAD_FIELD if the token is malformed. */
   constructor(options: LinkFetcherOptions) {
@@ -96,7 +99,9 @@ export class LinkFetcher {
     const transferMs = (expected || bytesMax) / BYTES_PER_MS_MIN;
     const deadlineMs = Math.min(DEADLINE_MS_MAX, DEADLINE_MS_MIN + Math.round(transferMs));
     let download: Download | undefined;
+    this.#downloadingBytes += expected;
     try {
+      await this.#options.requireSpace?.(Math.max(1, this.#downloadingBytes));
       const answer = await this.#get({ url, bytesMax, deadlineMs, onData: file.write });
       file.throwIfFailed();
       if ('cause' in answer) return answer;
@@ -112,6 +117,7 @@ export class LinkFetcher {
       download = { sizeBytes, mimeType, open: () => file.read(sizeBytes), discard: file.close };
       return download;
     } finally {
+      this.#downloadingBytes -= expected;
       if (download === undefined) file.close();
     }
   }

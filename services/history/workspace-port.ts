@@ -11,6 +11,7 @@ export interface WorkspacePort extends WorkspaceCalls {
   readonly emoji: Pick<EmojiService, 'exportAll' | 'importOne'>;
   readonly getUserGroups: () => UserGroupStore;
   /** Returns additional fields for a user's own export. */
+  listVisibleUsers(viewerId: string, ids: readonly string[]): Promise<readonly string[]>;
   exportUser(userId: string): Promise<object>;
 }
 

@@ -82,7 +82,7 @@ export class AccountAdmin {
  * Returns undefined to use the server-wide default. A number without a unit is rejected, because someone who types `5`
  * almost certainly does not mean 5 bytes.
  */
-function parseQuota(size: string): number | undefined {
+export function parseQuota(size: string, field = 'size'): number | undefined {
   const text = size.trim().toLowerCase();
   if (text === 'default') return undefined;
   if (text === '0') return 0;
@@ -95,6 +95,6 @@ function parseQuota(size: string): number | undefined {
   throw new ParleyError(
     'BAD_FIELD',
     'a quota must be a size with a unit, such as 500 MB or 1.5 GB (up to 1000 TB), 0, or default',
-    { field: 'size' },
+    { field },
   );
 }

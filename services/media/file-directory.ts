@@ -7,12 +7,13 @@ export interface DirectorySlice {
   readonly directory: string;
   readonly secret: Uint8Array;
   readonly linkKey: Uint8Array;
+  readonly freePercentMin?: number | undefined;
 }
 
-export function openDirectoryStore({ directory, secret, linkKey }: DirectorySlice): {
+export function openDirectoryStore({ linkKey, ...options }: DirectorySlice): {
   readonly files: DirectoryStore;
   readonly links: SignedLinks;
 } {
   const links = new SignedLinks(linkKey);
-  return { files: new DirectoryStore({ directory, secret, links }), links };
+  return { files: new DirectoryStore({ ...options, links }), links };
 }

@@ -148,7 +148,7 @@ export class LinkPreviews {
     this.#cache.delete(url);
   }
 
-  /** Returns undefined if the user is over quota or the operator does not allow images. */
+  /** Returns undefined if a storage limit is reached or the operator does not allow images. */
   async #storeImage(owner: string, { bytes }: PreviewImage): Promise<string | undefined> {
     const { tables, files, settings, clock, random } = this.#options;
     if (!isAllowed(PICTURE_TYPE, settings.mediaTypes)) return undefined;
@@ -172,17 +172,17 @@ export class LinkPreviews {
     };
     const part = { number: 1, sizeBytes: bytes.length, sha256 };
     const file = toFileRef(row);
-    await files.put(file, part, bytes);
-    await files.finish(file, [part]);
-    // The file does not need processing, because this server generated it.
-    const isKept = await tables
-      .insert(row, settings.mediaUserBytesMax, nowMs)
-      .catch(async (thrown: unknown) => {
-        // Nothing else references the file.
-        await files.remove(file);
-        throw thrown;
-      });
-    if (isKept) return mediaId;
+    try {
+      await files.put(file, part, bytes);
+      await files.finish(file, [part]);
+      // The file does not need processing, because this server generated it.
+      if (await tables.insert(row, settings.mediaUserBytesMax, nowMs)) return mediaId;
+    } catch (thrown) {
+      // Nothing else references the file.
+      await files.remove(file);
+      if (thrown instanceof ParleyError && thrown.details['limit'] !== undefined) return undefined;
+      throw thrown;
+    }
     await files.remove(file);
     return undefined;
   }

@@ -15,6 +15,7 @@ import type { ListedMedia } from './contract.ts';
 import type { NameEncryption } from './name-encryption.ts';
 import type { Part } from './ports.ts';
 import type { TimePosition } from '../../core/time-pages.ts';
+import type { StorageLimits } from './storage-limits.ts';
 
 export type MediaState = 'uploading' | 'processing' | 'ready' | 'failed' | 'gone';
 
@@ -261,15 +262,18 @@ const SQL = {
 export class MediaTables {
   readonly #database: Database;
   readonly #names: NameEncryption;
+  readonly #limits: StorageLimits | undefined;
 
-  constructor(database: Database, names: NameEncryption) {
+  constructor(database: Database, names: NameEncryption, limits?: StorageLimits) {
+    this.#limits = limits;
     this.#database = database;
     this.#names = names;
   }
 
   /**
    * Returns false if the request is a duplicate or the user is over quota (their custom quota if they have one,
-   * otherwise `userBytesMax`). If `workedMs` is given, the file skips processing.
+   * otherwise `userBytesMax`). If `workedMs` is given, the file skips processing. Rejects with QUOTA_EXCEEDED if the
+   * shared storage has no room for this user.
    */
   async insert(
     row: Omit<MediaRow, 'renditions'>,
@@ -278,7 +282,7 @@ export class MediaTables {
   ): Promise<boolean> {
     const uuid = toUuid('med', row.mediaId);
     const [name, encryptedName] = await this.#names.encode(uuid, row.name);
-    const inserted = await this.#database.query(SQL.insert, [
+    const values = [
       uuid,
       toUuid('usr', row.uploaderId),
       row.requestId === '' ? null : row.requestId,
@@ -294,8 +298,11 @@ export class MediaTables {
       userBytesMax,
       workedMs === undefined ? null : new Date(workedMs),
       encryptedName,
-    ]);
-    return inserted.length > 0;
+    ];
+    const insert = async (): Promise<boolean> =>
+      (await this.#database.query(SQL.insert, values)).length > 0;
+    const remove = (): Promise<void> => this.remove(row.mediaId);
+    return this.#limits?.admit({ ...row, insert, remove }) ?? insert();
   }
 
   /** Returns undefined if the operator has not set a custom quota for this user. */

@@ -123,12 +123,18 @@ export class Media implements MediaService, MediaReader {
       createTimeMs: nowMs,
     };
     const bytesMax = getDefaultQuota(settings, isGuest);
-    if (await tables.insert(row, bytesMax))
-      return this.#buildUpload({ ...row, renditions: [] }, parts, true);
+    const outcome = await tables.insert(row, bytesMax).catch((thrown: unknown) => {
+      if (thrown instanceof ParleyError && thrown.details['limit'] !== undefined) return thrown;
+      throw thrown;
+    });
+    if (outcome === true) return this.#buildUpload({ ...row, renditions: [] }, parts, true);
     await files.remove(toFileRef(row));
     const first = requestId === '' ? undefined : await tables.findRequest(owner, requestId);
     if (first !== undefined) return this.#buildUpload(first, parts);
-    throw new ParleyError('QUOTA_EXCEEDED', 'this account’s storage quota is exceeded', {
+    if (outcome !== false) throw outcome;
+    const message =
+      'this account’s storage quota is exceeded: delete files, or ask your admin to raise it';
+    throw new ParleyError('QUOTA_EXCEEDED', message, {
       max: String((await tables.getCustomQuota(owner)) ?? bytesMax),
     });
   }

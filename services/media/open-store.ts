@@ -9,7 +9,7 @@ export async function openStore(store: ProcessJob['store']): Promise<FileStore> 
     const { S3Store } = await import('./adapters/s3-store.ts');
     return new S3Store(store.s3Url, () => Date.now(), { withoutChecksums: true });
   }
-  const { directory, secret, linkKey } = store;
+  const { secret, linkKey } = store;
   const links = new SignedLinks(Buffer.from(linkKey, 'base64'));
-  return new DirectoryStore({ directory, secret: Buffer.from(secret, 'base64'), links });
+  return new DirectoryStore({ ...store, secret: Buffer.from(secret, 'base64'), links });
 }

@@ -8,7 +8,12 @@ import type { ProxySettings } from '../outbound/proxy-settings.ts';
 export interface ProcessJob {
   /** A directory, or the URL of a bucket. */
   readonly store:
-    | { readonly directory: string; readonly secret: string; readonly linkKey: string }
+    | {
+        readonly directory: string;
+        readonly secret: string;
+        readonly linkKey: string;
+        readonly freePercentMin?: number | undefined;
+      }
     | { readonly s3Url: string; readonly proxy?: ProxySettings | undefined };
   readonly file: FileRef;
   readonly kind: string;

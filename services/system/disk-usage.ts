@@ -17,15 +17,21 @@ export async function measureDiskUsage(folder: string): Promise<DiskUsage> {
 }
 
 /** Returns the free and total space of the disk that holds a directory. If the directory does not exist yet, uses its parent. */
-export async function getDiskSpace(
-  folder: string,
-): Promise<{ readonly freeBytes: number; readonly totalBytes: number }> {
+export async function getDiskSpace(folder: string): Promise<{
+  readonly freeBytes: number;
+  readonly totalBytes: number;
+  readonly freeInodeShare: number;
+}> {
   try {
-    const { bavail, blocks, bsize } = await statfs(folder);
-    return { freeBytes: bavail * bsize, totalBytes: blocks * bsize };
+    const { bavail, blocks, bsize, ffree, files } = await statfs(folder);
+    // File systems without an inode limit report zeros.
+    const freeInodeShare = files > 0 && ffree > 0 ? ffree / files : 1;
+    return { freeBytes: bavail * bsize, totalBytes: blocks * bsize, freeInodeShare };
   } catch {
     const parent = dirname(folder);
-    return parent === folder ? { freeBytes: 0, totalBytes: 0 } : await getDiskSpace(parent);
+    return parent === folder
+      ? { freeBytes: 0, totalBytes: 0, freeInodeShare: 1 }
+      : await getDiskSpace(parent);
   }
 }
 

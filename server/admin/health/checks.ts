@@ -169,7 +169,9 @@ function checkFiles(facts: Facts): CheckResult {
     summary: `${formatCount(count, 'recorded file')} checked${scope}`,
     troubles: probes.flatMap(({ troubles }) => troubles),
     unchecked: listUnchecked(facts, 'files', 'attachments'),
-    notes: [...new Set(listProbes(facts, 'attachments').flatMap(({ notes }) => notes))],
+    notes: [
+      ...new Set([...probes, ...listProbes(facts, 'attachments')].flatMap(({ notes }) => notes)),
+    ],
     count,
     isOff: probes.length === 0,
   };

@@ -28,6 +28,7 @@ import { withDeadline } from './deadline.ts';
 import { FileProbe } from './file-probe.ts';
 import { SharedResult } from './shared-result.ts';
 import { listSignupAdvice } from './signup-advice.ts';
+import { probeStorage } from './storage-probe.ts';
 
 export interface StoredData {
   readonly database: Pick<Database, 'query'>;
@@ -104,7 +105,17 @@ export class NodeProbes {
         };
       }),
       runProbe(backup.periodMs > 0, () => reuse(this.#destination)),
-      runProbe(isGateway, () => reuse(this.#sample)),
+      runProbe(isGateway, async () => {
+        const sample = await reuse(this.#sample);
+        const data = this.#requireData();
+        const applications = isRoutine ? [] : data.applications.list();
+        const storage = await probeStorage(config, data.database, applications);
+        return {
+          ...sample,
+          notes: storage.notes,
+          troubles: [...(sample.troubles ?? []), ...storage.troubles],
+        };
+      }),
       runProbe(isGateway && !isRoutine, () => reuse(this.#attachments)),
       runProbe(hasAccounts, () => this.#probeConsumers()),
     ]);

@@ -67,7 +67,7 @@ class JobRun {
       const bytes = sumSizes(archive, () => true);
       await this.#host.requireSpace(historyBytes, bytes - historyBytes);
       await archive.verify?.(this.#beginStep('verifying', bytes));
-    }
+    } else await this.#host.requireSpace(historyBytes, 0);
     const counted = countReads(archive, this.#beginStep('reading', historyBytes));
     const { kind, history } = await readHistory(counted, undefined, report);
     if (history.people.size === 0 && history.conversations.size === 0) {
@@ -159,7 +159,12 @@ class JobRun {
       'directory' in store ? writePartsDirectly(this.#admin, this.#files) : this.#admin;
     const port = applyAccountChoices(server, input.history, choices, takenUsernames);
     const fetchLinks = choices.fetchLinks
-      ? new LinkFetcher({ token, slackUrl, fileBytesMax: limits.mediaFileBytesMax })
+      ? new LinkFetcher({
+          token,
+          slackUrl,
+          fileBytesMax: limits.mediaFileBytesMax,
+          requireSpace: (bytes) => this.#host.requireSpace(bytes, 0),
+        })
       : undefined;
     const options = { ...input, port, enableGuests, addAuthors, fetchLinks };
     // A wrong token must not leave the channels archived.

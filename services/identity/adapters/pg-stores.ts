@@ -46,6 +46,7 @@ import { PROFILE_DETAILS } from '../../database/migrations/0036-profile-details.
 import { SILENT_CALLS_AND_LAYOUTS } from '../../database/migrations/0037-silent-calls-and-layouts.ts';
 import { ACCOUNT_CLAIMS } from '../../database/migrations/0039-account-claims.ts';
 import { SCAN_VERDICTS } from '../../database/migrations/0041-scan-verdicts.ts';
+import { UNFINISHED_UPLOADS } from '../../database/migrations/0040-unfinished-uploads.ts';
 import { PgAccounts } from './pg-accounts.ts';
 import { SPAM_COUNTS } from '../../database/migrations/0044-spam-counts.ts';
 import { PgAdministration } from './pg-administration.ts';
@@ -111,6 +112,7 @@ export const MIGRATIONS: readonly Migration[] = [
   SILENT_CALLS_AND_LAYOUTS,
   IMPORT_JOBS,
   ACCOUNT_CLAIMS,
+  UNFINISHED_UPLOADS,
   SCAN_VERDICTS,
   SPAM_COUNTS,
   SIGNUP_REQUESTS,

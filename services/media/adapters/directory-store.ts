@@ -34,7 +34,8 @@ import {
   type ServeOptions,
 } from '../ports.ts';
 import type { SignedLinks } from '../signed-links.ts';
-import { readPartInfo, readPart, writePart } from './part-file.ts';
+import { readPartInfo, readPart, writePart, type PartTarget } from './part-file.ts';
+import { FileDisk } from '../file-disk.ts';
 
 /** The path at which the gateway serves the signed URLs. */
 export const FILES_PATH = '/v1/files';
@@ -45,17 +46,21 @@ interface DirectoryStoreOptions {
   /** The secret used to encrypt the files. */
   readonly secret: Uint8Array;
   readonly links: SignedLinks;
+  /** Writes stop well before the disk has only this much free space. Restores and migrations omit it. */
+  readonly freePercentMin?: number | undefined;
 }
 
 export class DirectoryStore implements FileStore {
   readonly #directory: string;
   readonly #secret: Uint8Array;
   readonly #links: SignedLinks;
+  readonly #disk: FileDisk | undefined;
 
-  constructor({ directory, secret, links }: DirectoryStoreOptions) {
+  constructor({ directory, secret, links, freePercentMin }: DirectoryStoreOptions) {
     this.#directory = directory;
     this.#secret = secret;
     this.#links = links;
+    this.#disk = freePercentMin === undefined ? undefined : new FileDisk(directory, freePercentMin);
   }
 
   async begin(key: string): Promise<string> {
@@ -104,7 +109,8 @@ export class DirectoryStore implements FileStore {
     const unfinished = `${path}.${randomBytes(6).toString('hex')}`;
     const file = await open(unfinished, 'wx', 0o600).catch(throwStorageError);
     try {
-      await writePart(file, this.#secret, part, toAsyncIterable(body)).catch(throwStorageError);
+      const target = this.#limitWrites(file);
+      await writePart(target, this.#secret, part, toAsyncIterable(body)).catch(throwStorageError);
       await file.close();
       await rename(unfinished, path);
       // The upload may have been deleted in the meantime, and that would only have removed the parts that existed at
@@ -208,6 +214,19 @@ export class DirectoryStore implements FileStore {
     const names = await readdir(dirname(path)).catch(() => []);
     for (const name of names)
       if (name.startsWith(prefix)) await rm(join(dirname(path), name), { force: true });
+  }
+
+  /** Checks each write instead of reserving the part's size, so that a stalled request holds no space that it has not used. */
+  #limitWrites(file: FileHandle): PartTarget {
+    const disk = this.#disk;
+    if (disk === undefined) return file;
+    return {
+      datasync: () => file.datasync(),
+      writev: (buffers) => {
+        const bytes = buffers.reduce((sum, { length }) => sum + length, 0);
+        return disk.write(bytes, () => file.writev(buffers));
+      },
+    };
   }
 
   #getPath(key: string, number: number): string {

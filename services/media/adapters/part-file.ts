@@ -32,6 +32,11 @@ const SEALED_BYTES = BLOCK_BYTES + TAG_BYTES;
 const READ_BLOCKS = 4;
 const WRITTEN_BYTES: number = 8 * SEALED_BYTES;
 
+export interface PartTarget {
+  writev(buffers: readonly Buffer[]): Promise<{ readonly bytesWritten: number }>;
+  datasync(): Promise<void>;
+}
+
 interface PartInfo {
   readonly sizeBytes: number;
   readonly sha256: Uint8Array;
@@ -39,7 +44,7 @@ interface PartInfo {
 
 /** Writes `body` to the file. Rejects with BAD_FIELD or CHECKSUM_MISMATCH if it does not match `content`. */
 export async function writePart(
-  file: FileHandle,
+  file: PartTarget,
   secret: Uint8Array,
   content: PartInfo,
   body: AsyncIterable<Uint8Array>,
@@ -107,7 +112,7 @@ export function* decodePart(secret: Uint8Array, file: Buffer): Generator<Uint8Ar
 }
 
 /** When the disk fills up, the write is only partially completed, and the error is not reported until the next write. */
-async function writeAll(file: FileHandle, buffers: readonly Buffer[]): Promise<void> {
+async function writeAll(file: PartTarget, buffers: readonly Buffer[]): Promise<void> {
   if (buffers.length === 0) return;
   const { bytesWritten } = await file.writev(buffers);
   const wanted = buffers.reduce((sum, { length }) => sum + length, 0);

@@ -11,6 +11,7 @@ import { inTransaction } from '../../database/migrate.ts';
 import { readBytes, readNumber, readTime, readUserId, toUuid } from '../../database/rows.ts';
 import { EmojiResizer } from '../../media/emoji-resizer.ts';
 import type { WorkspaceHandlers, WorkspaceService } from '../contract.ts';
+import type { FileDisk } from '../../media/file-disk.ts';
 
 interface Member {
   readonly uuid: string;
@@ -56,9 +57,16 @@ export class EmojiService implements WorkspaceService {
   };
   readonly #database: Database;
   readonly #cipher: FieldCipher;
+  /** The disk of the embedded database. */
+  readonly #disk: FileDisk | undefined;
   readonly #resizer = new EmojiResizer();
 
-  constructor(options: { readonly database: Database; readonly cipher: FieldCipher }) {
+  constructor(options: {
+    readonly database: Database;
+    readonly cipher: FieldCipher;
+    readonly disk?: FileDisk | undefined;
+  }) {
+    this.#disk = options.disk;
     this.#database = options.database;
     this.#cipher = options.cipher;
   }
@@ -117,9 +125,11 @@ export class EmojiService implements WorkspaceService {
     const { EmojiNames } = await import('../../../core/markup/emoji-names.ts');
     if (new EmojiNames().resolve(name) !== undefined) throw nameTaken();
     const image = await this.#resizer.resize(request.image);
-    const row = await this.#database.shortSession((session) =>
-      inTransaction(session, () => this.#insert(session, { name, image }, member)),
-    );
+    const insert = (): Promise<Row | undefined> =>
+      this.#database.shortSession((session) =>
+        inTransaction(session, () => this.#insert(session, { name, image }, member)),
+      );
+    const row = await (this.#disk?.write(image.length, insert) ?? insert());
     if (row === undefined)
       throw new ParleyError(
         'QUOTA_EXCEEDED',

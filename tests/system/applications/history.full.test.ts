@@ -15,6 +15,7 @@ import { Importer } from '../../../services/history/importer.ts';
 import { readHistory } from '../../../services/history/read-history.ts';
 import { createMemoryArchive } from '../../../services/history/testing/memory-archive.ts';
 import { ApplicationsFixture, type TestApplication, type TestUser } from './fixture.ts';
+import { MediaClient } from '../media-client.ts';
 
 type Files = Record<string, string>;
 type Line = Record<string, unknown>;
@@ -167,6 +168,44 @@ describe("exporting and importing applications' data", () => {
     assert.match(files['index.html'] ?? '', /<summary>agent<\/summary>.*System.*Ticket opened/s);
     assert.doesNotMatch(JSON.stringify(files), /Stranger|Lunch|Cancelled/);
     assert.equal((await importFiles(files)).counts.messages.imported, 0);
+  });
+
+  it('does not name a hidden customer whom staff mention in a note to self', async () => {
+    const { userId } = await shop.signIn('hidden', { name: 'Hal Hidden' });
+    const text = { body: 'Who?', entities: [{ type: 'mention', length: 3, userId }] };
+    await agent.call(`POST /v1/conversations/direct:${agent.userId}/messages`, {
+      body: { message: { text } },
+    });
+    assert.equal((await agent.request(`GET /v1/users/${userId}`)).status, 404);
+    const exported = JSON.stringify(await exportOwn(agent));
+    assert.ok(!exported.includes('Hal Hidden'));
+    assert.match(exported, /Zoe Buyer/);
+  });
+
+  it('stores a file once under many names, which an import keeps', async () => {
+    const client = new MediaClient(fixture.server, agent.accessToken, agent.userId);
+    const mediaId = await client.upload(Buffer.from('Same bytes'), { mimeType: 'text/plain' });
+    const { conversationId } = await agent.call<{ conversationId: string }>(
+      'POST /v1/conversations',
+      { requestId: randomUUID(), name: 'Copies' },
+    );
+    const names = ['one.txt', 'two.txt', 'three.txt'];
+    for (const name of names)
+      await agent.call(`POST /v1/conversations/${conversationId}/messages`, {
+        body: { message: { text: { body: 'Copy' }, attachments: [{ mediaId, name }] } },
+      });
+    const own = await exportOwn(agent);
+    assert.equal(Object.values(own).filter((text) => text === 'Same bytes').length, 1);
+    assert.match(own['index.html'] ?? '', /one\.txt"[^>]*>three\.txt/);
+    await importFiles(await exportAsAdmin({ conversationId }));
+    const all = await exportAsAdmin();
+    const imported = findLines(all, { text: 'Copy' })
+      .filter((line) => line['conversation'] !== conversationId)
+      .flatMap((line) => line['files'] as { name: string; path: string }[]);
+    assert.deepEqual(
+      imported.map(({ name, path }) => [name, all[path]]),
+      names.map((name) => [name, 'Same bytes']),
+    );
   });
 
   it('imports the built-in application with a warning until it is tightened', async () => {

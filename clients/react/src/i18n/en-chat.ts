@@ -92,7 +92,7 @@ export const enChat = {
   chatReasons: {
     BAD_TEXT: 'This text is empty, is too long or contains invalid characters.',
     PAYLOAD_TOO_LARGE: 'This is too large to send.',
-    QUOTA_EXCEEDED: 'Not enough storage space on the server.',
+    QUOTA_EXCEEDED: 'Not enough storage space on the server. Contact your admin.',
     MEDIA_TYPE: 'This file type isn’t allowed.',
     MEDIA_UNKNOWN: 'This file is no longer available.',
     CORRUPT_ENTRY: 'The file is damaged.',

@@ -16,6 +16,7 @@ import {
 import type { ApplicationResponse, ApplicationSummary } from './contract.ts';
 import { buildLink, useAdminRoute } from './route.ts';
 import { SearchField } from './search-field.tsx';
+import { ApplicationQuota } from './quota.tsx';
 
 const BUILT_IN = 'default';
 
@@ -100,6 +101,7 @@ function ApplicationDetails({ name }: { name: string }): ReactNode {
       )}
       <NewToken application={name} />
       <Staff name={name} staff={staff} onChange={refetch} />
+      <ApplicationQuota of={answer} onChange={refetch} />
       <ApplicationSettings application={application} onChange={refetch} />
       {name !== BUILT_IN && (
         <ActionButton

@@ -22,7 +22,12 @@ export interface Quota {
   readonly own?: boolean;
 }
 
-export interface ServerStatus {
+export interface StorageUsage {
+  readonly storageUsedBytes?: number;
+  readonly storageBytesMax?: number;
+}
+
+export interface ServerStatus extends StorageUsage {
   readonly startTimeMs?: number;
   readonly url?: string;
   readonly users?: { readonly total?: number; readonly disabled?: number };
@@ -179,7 +184,7 @@ export interface Application {
   readonly warnings?: readonly string[];
 }
 
-export interface ApplicationResponse {
+export interface ApplicationResponse extends StorageUsage {
   readonly application: Application;
   readonly staff?: readonly Pick<ManagedUser, 'userId' | 'username'>[];
 }

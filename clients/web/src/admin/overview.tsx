@@ -12,6 +12,7 @@ import { findSetupGaps, SetupWarnings } from './setup-warnings.tsx';
 import { SignupReminder } from './signups.tsx';
 import { Usage } from './usage.tsx';
 import { adminStrings } from './admin-strings.ts';
+import { describeStorage } from './quota.tsx';
 
 interface OpenReports {
   readonly reports?: readonly UserReport[];
@@ -58,6 +59,10 @@ export function Overview(): ReactNode {
             <a key="reports" href={buildLink('reports')}>
               {adminStrings.openReports(reports?.reports?.length ?? 0, reports?.hasMore === true)}
             </a>,
+          ],
+          [
+            adminStrings.files,
+            status.storageUsedBytes === undefined ? '' : describeStorage(status),
           ],
           ...machines,
           [adminStrings.version, [...new Set(states.map(({ version }) => version))].join(', ')],

@@ -1,6 +1,6 @@
-/** Shows a user's file storage usage and quota. */
+/** Shows the file storage usage and limit of a user or an application. */
 import { type ReactNode, useState } from 'react';
-import type { ManagedUser, Quota } from './contract.ts';
+import type { ApplicationResponse, ManagedUser, Quota, StorageUsage } from './contract.ts';
 import { useQuery, useAdmin } from './admin-client.ts';
 import { ActionButton, TextField, Section, formatBytes, ErrorMessage } from './components.tsx';
 import { adminStrings } from './admin-strings.ts';
@@ -34,4 +34,42 @@ export function UserQuota({ user: { userId: user } }: { user: ManagedUser }): Re
       </div>
     </Section>
   );
+}
+
+export function ApplicationQuota({
+  of,
+  onChange,
+}: {
+  of: ApplicationResponse;
+  onChange: () => void;
+}): ReactNode {
+  const operator = useAdmin();
+  const [typed, setTyped] = useState('');
+  const set = async (storage: string): Promise<void> => {
+    await operator.call('UpdateApplication', { name: of.application.name, storage });
+    setTyped('');
+    onChange();
+  };
+  return (
+    <Section title={adminStrings.files}>
+      <p>{describeStorage(of)}</p>
+      <div className="admin-form">
+        <TextField
+          label={adminStrings.storageTotal}
+          value={typed}
+          onChange={setTyped}
+          hint="50 GB"
+        />
+        <ActionButton label={adminStrings.setLimit} act={() => set(typed)} />
+        {Boolean(of.storageBytesMax) && (
+          <ActionButton label={adminStrings.removeLimit} act={() => set('0')} />
+        )}
+      </div>
+    </Section>
+  );
+}
+
+export function describeStorage({ storageUsedBytes, storageBytesMax }: StorageUsage): string {
+  const max = storageBytesMax ? formatBytes(storageBytesMax) : '';
+  return adminStrings.storageFacts(formatBytes(storageUsedBytes), max);
 }

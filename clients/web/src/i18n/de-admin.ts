@@ -144,6 +144,10 @@ export const deAdmin: typeof enAdmin = {
   signsInThere: (username) => `Konto erstellt. ${username} kann sich per Single Sign-on anmelden.`,
   files: 'Dateien',
   quota: 'Eigenes Kontingent',
+  storageFacts: (used, max) => (max ? `${used} von ${max} belegt` : `${used} belegt`),
+  storageTotal: 'Speicherlimit',
+  setLimit: 'Limit festlegen',
+  removeLimit: 'Limit entfernen',
   quotaFacts: (used, max, isOwn) =>
     `${used} von ${max} belegt (${isOwn ? 'eigenes Kontingent' : 'Standardkontingent'})`,
   whatWasDone: 'Aktivität',

@@ -144,6 +144,11 @@ export const enAdmin = {
     `Account created. ${username} can sign in with single sign-on.`,
   files: 'Files',
   quota: 'Custom quota',
+  storageFacts: (used: string, max: string): string =>
+    max ? `${used} of ${max} used` : `${used} used`,
+  storageTotal: 'Storage limit',
+  setLimit: 'Set limit',
+  removeLimit: 'Remove limit',
   quotaFacts: (used: string, max: string, isOwn: boolean) =>
     `${used} of ${max} used (${isOwn ? 'custom quota' : 'default quota'})`,
   whatWasDone: 'Activity',

@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/admin/v1/applications.proto.
  */
 export const file_parley_admin_v1_applications: GenFile = /*@__PURE__*/
-  fileDesc("CiJwYXJsZXkvYWRtaW4vdjEvYXBwbGljYXRpb25zLnByb3RvEg9wYXJsZXkuYWRtaW4udjEiIgoSQXBwbGljYXRpb25SZXF1ZXN0EgwKBG5hbWUYASABKAkinwEKE0FwcGxpY2F0aW9uUmVzcG9uc2USMgoLYXBwbGljYXRpb24YASABKAsyHS5wYXJsZXkuc2VydmVyLnYxLkFwcGxpY2F0aW9uEg8KB2NoYW5nZWQYAiABKAgSKwoFc3RhZmYYAyADKAsyHC5wYXJsZXkuYWRtaW4udjEuU3RhZmZNZW1iZXISFgoOcmVtb3Zpbmdfc3RhZmYYBCABKAgiMAoLU3RhZmZNZW1iZXISDwoHdXNlcl9pZBgBIAEoCRIQCgh1c2VybmFtZRgCIAEoCSJHChdMaXN0QXBwbGljYXRpb25zUmVxdWVzdBINCgVhZnRlchgBIAEoCRINCgVsaW1pdBgCIAEoBRIOCgZzZWFyY2gYAyABKAkiawoSQXBwbGljYXRpb25TdW1tYXJ5EgsKA2tleRgBIAEoCRIMCgRuYW1lGAIgASgJEg0KBXN0YXRlGAMgASgJEhMKC3N0YWZmX2NvdW50GAQgASgFEhYKDmNyZWF0ZV90aW1lX21zGAUgASgDImcKGExpc3RBcHBsaWNhdGlvbnNSZXNwb25zZRI5CgxhcHBsaWNhdGlvbnMYASADKAsyIy5wYXJsZXkuYWRtaW4udjEuQXBwbGljYXRpb25TdW1tYXJ5EhAKCGhhc19tb3JlGAIgASgIIqABChhVcGRhdGVBcHBsaWNhdGlvblJlcXVlc3QSDAoEbmFtZRgBIAEoCRI8CghzZXR0aW5ncxgCIAEoCzIqLnBhcmxleS5zZXJ2ZXIudjEuVXBkYXRlQXBwbGljYXRpb25SZXF1ZXN0EiAKE3JlcXVlc3RzX3Blcl9taW51dGUYAyABKAVIAIgBAUIWChRfcmVxdWVzdHNfcGVyX21pbnV0ZSIqCgxTdGFmZlJlcXVlc3QSDAoEbmFtZRgBIAEoCRIMCgR1c2VyGAIgASgJIhsKGVRpZ2h0ZW5BcHBsaWNhdGlvblJlcXVlc3QiLAoZRGVsZXRlQXBwbGljYXRpb25SZXNwb25zZRIPCgdjaGFuZ2VkGAEgASgIYgZwcm90bzM", [file_parley_server_v1_server]);
+  fileDesc("CiJwYXJsZXkvYWRtaW4vdjEvYXBwbGljYXRpb25zLnByb3RvEg9wYXJsZXkuYWRtaW4udjEiIgoSQXBwbGljYXRpb25SZXF1ZXN0EgwKBG5hbWUYASABKAki1gEKE0FwcGxpY2F0aW9uUmVzcG9uc2USMgoLYXBwbGljYXRpb24YASABKAsyHS5wYXJsZXkuc2VydmVyLnYxLkFwcGxpY2F0aW9uEg8KB2NoYW5nZWQYAiABKAgSKwoFc3RhZmYYAyADKAsyHC5wYXJsZXkuYWRtaW4udjEuU3RhZmZNZW1iZXISFgoOcmVtb3Zpbmdfc3RhZmYYBCABKAgSGgoSc3RvcmFnZV91c2VkX2J5dGVzGAUgASgDEhkKEXN0b3JhZ2VfYnl0ZXNfbWF4GAYgASgDIjAKC1N0YWZmTWVtYmVyEg8KB3VzZXJfaWQYASABKAkSEAoIdXNlcm5hbWUYAiABKAkiRwoXTGlzdEFwcGxpY2F0aW9uc1JlcXVlc3QSDQoFYWZ0ZXIYASABKAkSDQoFbGltaXQYAiABKAUSDgoGc2VhcmNoGAMgASgJImsKEkFwcGxpY2F0aW9uU3VtbWFyeRILCgNrZXkYASABKAkSDAoEbmFtZRgCIAEoCRINCgVzdGF0ZRgDIAEoCRITCgtzdGFmZl9jb3VudBgEIAEoBRIWCg5jcmVhdGVfdGltZV9tcxgFIAEoAyJnChhMaXN0QXBwbGljYXRpb25zUmVzcG9uc2USOQoMYXBwbGljYXRpb25zGAEgAygLMiMucGFybGV5LmFkbWluLnYxLkFwcGxpY2F0aW9uU3VtbWFyeRIQCghoYXNfbW9yZRgCIAEoCCLCAQoYVXBkYXRlQXBwbGljYXRpb25SZXF1ZXN0EgwKBG5hbWUYASABKAkSPAoIc2V0dGluZ3MYAiABKAsyKi5wYXJsZXkuc2VydmVyLnYxLlVwZGF0ZUFwcGxpY2F0aW9uUmVxdWVzdBIgChNyZXF1ZXN0c19wZXJfbWludXRlGAMgASgFSACIAQESFAoHc3RvcmFnZRgEIAEoCUgBiAEBQhYKFF9yZXF1ZXN0c19wZXJfbWludXRlQgoKCF9zdG9yYWdlIioKDFN0YWZmUmVxdWVzdBIMCgRuYW1lGAEgASgJEgwKBHVzZXIYAiABKAkiGwoZVGlnaHRlbkFwcGxpY2F0aW9uUmVxdWVzdCIsChlEZWxldGVBcHBsaWNhdGlvblJlc3BvbnNlEg8KB2NoYW5nZWQYASABKAhiBnByb3RvMw", [file_parley_server_v1_server]);
 
 /**
  * @generated from message parley.admin.v1.ApplicationRequest
@@ -62,6 +62,18 @@ export type ApplicationResponse = Message<"parley.admin.v1.ApplicationResponse">
    * @generated from field: bool removing_staff = 4;
    */
   removingStaff: boolean;
+
+  /**
+   * The size of the files of its users and its backend, and their limit, which is 0 if there is none.
+   *
+   * @generated from field: int64 storage_used_bytes = 5;
+   */
+  storageUsedBytes: bigint;
+
+  /**
+   * @generated from field: int64 storage_bytes_max = 6;
+   */
+  storageBytesMax: bigint;
 };
 
 /**
@@ -211,6 +223,13 @@ export type UpdateApplicationRequest = Message<"parley.admin.v1.UpdateApplicatio
    * @generated from field: optional int32 requests_per_minute = 3;
    */
   requestsPerMinute?: number | undefined;
+
+  /**
+   * The storage total with a unit, such as `50 GB`. `0` removes the limit.
+   *
+   * @generated from field: optional string storage = 4;
+   */
+  storage?: string | undefined;
 };
 
 /**

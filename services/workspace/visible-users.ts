@@ -1,0 +1,26 @@
+/** Applies the gateways' rule for profiles on the main thread, so that an export names the same users as the API. */
+import { perform } from '../../api/common/routine.ts';
+import { PolicyCache } from '../../api/policy/policy-cache.ts';
+import { filterVisibleUsers } from '../../api/policy/visible-users.ts';
+import { resolveCaller } from '../../api/runtime/service-send.ts';
+import { runRoutine, type RoutineDependencies } from './scheduling/send-routines.ts';
+import { countShards, type ShardCount } from '../../core/shard-count.ts';
+
+export async function listVisibleUsers(
+  deps: RoutineDependencies & { readonly shards: ShardCount },
+  viewerId: string,
+  userIds: readonly string[],
+): Promise<readonly string[]> {
+  const viewer = resolveCaller(viewerId, []);
+  const appRole = await runRoutine(perform({ ask: 'app-role', user: viewer.user }), deps);
+  const context = {
+    getPolicy: deps.getPolicy,
+    policyCache: new PolicyCache(),
+    isShardUnavailable: () => false,
+    get shardCount() {
+      return countShards(deps.shards);
+    },
+  };
+  const caller = { ...viewer, appRole };
+  return runRoutine(filterVisibleUsers(userIds, ['view_profiles'], caller, context), deps);
+}

@@ -1,0 +1,62 @@
+// @covers services/media/storage- server/admin/health/storage- server/admin/application-service
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'mocha';
+import { ApplicationsFixture, type TestUser } from './fixture.ts';
+
+const MB = 1e6;
+
+function reserve(user: TestUser, megabytes: number): Promise<{ media: { mediaId: string } }> {
+  return user.call('POST /v1/media', { mimeType: 'text/plain', sizeBytes: megabytes * MB });
+}
+
+describe('storage totals', () => {
+  let fixture: ApplicationsFixture;
+  before(async () => {
+    fixture = await ApplicationsFixture.start({ PARLEY_MEDIA_TOTAL_BYTES_MAX: String(100 * MB) });
+  });
+  after(() => fixture.stop());
+
+  for (const name of ['shop', 'default'])
+    it(`limit the users and the backend of application ${name}, and nobody else`, async () => {
+      const { admin } = fixture;
+      const app = await (name === 'shop' ? fixture.createApplication(name) : fixture.openBuiltIn());
+      await admin.updateApplication({ name, storage: '10 MB' });
+      await app.grant('upload');
+      await assert.rejects(app.backend.call('PATCH application', { storage: '1 GB' }));
+      const [ann, bob] = [await app.signIn('ann'), await app.signIn('bob')];
+      const { media } = await reserve(ann, 9);
+      await assert.rejects(reserve(bob, 2), /exceeds the application’s storage total/);
+      await assert.rejects(reserve(ann, 0.1), /reserved for accounts that store less/);
+      await reserve(bob, 0.1);
+      const file = { name: 'a.txt', mimeType: 'text/plain', data: btoa('x'.repeat(MB)) };
+      await assert.rejects(app.backend.call('POST files', file), /QUOTA_EXCEEDED/);
+      await reserve(await fixture.createStaff(`${name}_staff`), 12);
+      const { storageUsedBytes, storageBytesMax } = await admin.getApplication({ name });
+      assert.deepEqual([storageUsedBytes, storageBytesMax], [9_100_000, 10 * MB]);
+      await ann.call(`DELETE /v1/media/${media.mediaId}`);
+      await app.backend.call('POST files', file);
+      await admin.updateApplication({ name, storage: '0' });
+      await reserve(ann, 11);
+    });
+
+  it('hold for the server when many accounts upload at once', async () => {
+    const users: TestUser[] = [];
+    for (let i = 0; i < 8; i++) users.push(await fixture.createStaff(`user${i}`));
+    await Promise.allSettled(users.map((user) => reserve(user, 20)));
+    const { storageUsedBytes = NaN } = await fixture.admin.getStatus({});
+    assert.ok(storageUsedBytes <= 100 * MB, String(storageUsedBytes));
+    await assert.rejects(reserve(users[0] ?? assert.fail(), 60), /PARLEY_MEDIA_TOTAL_BYTES_MAX/);
+  });
+
+  it('appear in the health report, and make an import wait instead of skipping files', async () => {
+    const { admin } = fixture;
+    await admin.updateApplication({ name: 'shop', storage: '1 MB' });
+    await fixture.runSql('update media set size_bytes = size_bytes * 10');
+    const files = (await admin.checkHealth({})).checks.find(({ name }) => name === 'files');
+    assert.match(JSON.stringify(files?.troubles), /uploads are rejected: the server’s storage/);
+    assert.match(String(files?.notes), /Uploads are rejected: application shop/);
+    const { userId: ownerUserId } = await fixture.createStaff('imported');
+    const file = { ownerUserId, name: 'a.txt', mimeType: 'text/plain', sizeBytes: 60 * MB };
+    await assert.rejects(admin.importFile(file), /unavailable.*storage total/);
+  });
+});
