@@ -109,7 +109,8 @@ export class Workspace implements WorkspaceCalls {
       clock: REAL_CLOCK,
     });
     schedule.start();
-    this.listVisibleUsers = (...args) => listVisibleUsers({ ...options, getPolicy }, ...args);
+    this.listVisibleUsers = (...args) =>
+      listVisibleUsers({ ...options, getPolicy, ledger }, ...args);
     const { postgresUrl, dataDir, diskFreePercentMin } = options.config;
     const disk = postgresUrl.isEmpty() ? new FileDisk(dataDir, diskFreePercentMin) : undefined;
     const emoji = new EmojiService({ database, cipher, disk });

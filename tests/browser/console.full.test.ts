@@ -109,7 +109,12 @@ describe('the operator console', () => {
     await page.getByText('Saved.', { exact: true }).waitFor();
     const grants = [{ role: 'user', conversationType: '*', permissions: PERMISSIONS }];
     assert.deepEqual((await readSettings())['policy'], { grants });
+    await page.getByLabel('Storage limit').fill('5 GB');
+    await press('Set limit');
+    await page.getByText(/of 5.*GB used/).waitFor();
     await checkAccessibility(page, 'an application');
+    await press('Remove limit');
+    await page.getByText(/of 5.*GB used/).waitFor({ state: 'detached' });
     await confirm('Dismiss');
     await row(bo.username).waitFor({ state: 'detached' });
     await confirm('Delete application');
