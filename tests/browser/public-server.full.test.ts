@@ -2,7 +2,6 @@
 // @covers clients/web/src/admin/signups clients/web/src/admin/remove-spammer clients/web/src/account/sign-in
 /** An admin turns on approval, admits an applicant, and then removes that user as a spammer. */
 import assert from 'node:assert/strict';
-import { randomUUID } from 'node:crypto';
 import { after, afterEach, before, describe, it } from 'mocha';
 import type { Browser, Page } from 'playwright-core';
 import { waitFor } from '../../core/testing/wait-for.ts';
@@ -100,12 +99,12 @@ describe('running a public server from the console', function () {
     for (const name of ['free-coins', 'cheap-pills'])
       await call(
         `POST ${server.url}/v1/conversations`,
-        { requestId: randomUUID(), name, channel: true, members: [ana.userId] },
+        { name, channel: true, members: [ana.userId] },
         max.token,
       );
     await call(
       `POST ${server.url}/v1/reports`,
-      { requestId: randomUUID(), userId: max.userId, text: 'Adds everyone to ads' },
+      { userId: max.userId, text: 'Adds everyone to ads' },
       ana.token,
     );
     await admin.goto('/#/');
