@@ -31,6 +31,7 @@ import type { Mailer } from './sign-in/email.ts';
 import { buildSignupLink } from './sign-in/redirects.ts';
 import { SignInAdminService } from './sign-in/sign-in-admin.ts';
 import { SignupApprovals } from './sign-in/signup-approvals.ts';
+import type { SignupRequestStore } from './sign-in/signup-request-store.ts';
 import { parseSessionId, parseUserId } from './new-ids.ts';
 import { rejectCommonPassword } from './common-passwords.ts';
 import { removeKeyHolders } from './key-rotation.ts';
@@ -51,7 +52,6 @@ interface AdministrationOptions {
     | 'accounts'
     | 'claims'
     | 'signIn'
-    | 'signupRequests'
     | 'factors'
     | 'sessions'
     | 'devices'
@@ -64,6 +64,7 @@ interface AdministrationOptions {
     readonly administration: AdministrationStore;
     readonly applications: Pick<ApplicationTable, 'find' | 'findAll'>;
     readonly holds: HoldStore;
+    readonly signupRequests: SignupRequestStore;
   };
   readonly passwords: Pick<PasswordHasher, 'hash'>;
   readonly clock: Clock;

@@ -82,6 +82,7 @@ import type { Mailer } from './sign-in/email.ts';
 import type { SyncGroups, Provider } from './sign-in/provider.ts';
 import { SignIn, type SignInRules } from './sign-in/sign-in.ts';
 import { createSignInTools, type SignInTools } from './sign-in/sign-in-tools.ts';
+import type { SignupRequestStore } from './sign-in/signup-request-store.ts';
 import { loadOrCreateKeys, loadVerificationKeys } from './signing-keys.ts';
 import { Vaults } from './vaults.ts';
 import type { TimePosition } from '../../core/time-pages.ts';
@@ -96,7 +97,10 @@ interface IdentitySettings extends SessionLimits, ThrottleLimits, SignInRules {
 }
 
 interface IdentityOptions {
-  readonly stores: IdentityStores & { readonly appUsers: AppUserStore };
+  readonly stores: IdentityStores & {
+    readonly appUsers: AppUserStore;
+    readonly signupRequests: SignupRequestStore;
+  };
   readonly passwords: PasswordHasher;
   readonly keyWrap: KeyWrap;
   readonly clock: Clock;

@@ -9,7 +9,6 @@ import type { ErasureStore } from './erasure-store.ts';
 import type { PublicKeyStore, VaultStore } from './key-stores.ts';
 import type { ReportStore } from './report-store.ts';
 import type { FactorStore } from './sign-in/factor-store.ts';
-import type { SignupRequestStore } from './sign-in/signup-request-store.ts';
 import type { SignInStore } from './sign-in/sign-in-store.ts';
 import type {
   ContactChange,
@@ -347,7 +346,6 @@ export interface IdentityStores {
   readonly publicKeys: PublicKeyStore;
   readonly vaults: VaultStore;
   readonly signIn: SignInStore;
-  readonly signupRequests: SignupRequestStore;
   readonly factors: FactorStore;
   readonly administration: RoleStore;
   readonly erasures: ErasureStore;

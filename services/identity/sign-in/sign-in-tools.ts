@@ -7,6 +7,7 @@ import { ApprovalQueue } from './approval-queue.ts';
 import { EmailCodes } from './email-codes.ts';
 import type { Mailer } from './email.ts';
 import { SignupPolicy, type SignupRules } from './signup-policy.ts';
+import type { SignupRequestStore } from './signup-request-store.ts';
 import type { RedirectRules } from './redirects.ts';
 import { Passkeys } from './passkeys.ts';
 import { TwoFactorService, type FactorRules } from './two-factor.ts';
@@ -27,7 +28,9 @@ export interface SignInTools {
 }
 
 interface SignInToolsOptions {
-  readonly stores: Pick<IdentityStores, 'signIn' | 'factors' | 'signupRequests'>;
+  readonly stores: Pick<IdentityStores, 'signIn' | 'factors'> & {
+    readonly signupRequests: SignupRequestStore;
+  };
   readonly audit: Pick<AuditLog, 'enqueue'>;
   readonly clock: Clock;
   readonly throttle: LoginThrottle;
