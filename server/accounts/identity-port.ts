@@ -218,14 +218,17 @@ export class IdentityGateway implements IdentityPort {
           await identity.logIn({ username, password, ...toDeviceInput(device) }, { address }),
         );
       },
-      'Auth.CreateGuest': async (request) => {
+      'Auth.CreateGuest': async (request, { address }) => {
         const { displayName, requestId, device } = request;
         return toAuthResponse(
-          await identity.createGuest({
-            displayName,
-            ...omitEmpty({ requestId }),
-            ...toDeviceInput(device),
-          }),
+          await identity.createGuest(
+            {
+              displayName,
+              ...omitEmpty({ requestId }),
+              ...toDeviceInput(device),
+            },
+            { address },
+          ),
         );
       },
       'Auth.Refresh': async (request) =>

@@ -22,6 +22,7 @@ type SignInSlice = Pick<
   | 'signupCheck'
   | 'signupDomains'
   | 'signupsPerHour'
+  | 'spamProtection'
   | 'secondFactor'
 >;
 
@@ -116,6 +117,7 @@ export function identitySlice(config: Config): IdentitySlice {
     'signupCheck',
     'signupDomains',
     'signupsPerHour',
+    'spamProtection',
     'secondFactor',
   ]);
 }

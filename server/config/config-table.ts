@@ -1336,7 +1336,7 @@ export const CONFIG_TABLE: ConfigTable = {
     100,
     'accounts',
     { min: 1, max: 1_000_000 },
-    'Maximum sign-ups per hour from one public address, per node. Private network addresses are exempt. Behind a proxy, set `PARLEY_TRUSTED_PROXIES` so that clients can be distinguished.',
+    'Maximum sign-ups per hour from one public address, per node. Guests count while `PARLEY_SPAM_PROTECTION` is on. Private network addresses are exempt. Behind a proxy, set `PARLEY_TRUSTED_PROXIES` so that clients can be distinguished.',
   ),
   redisUrl: {
     type: 'secret',

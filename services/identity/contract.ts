@@ -453,7 +453,7 @@ export interface IdentityService {
   getSignupPolicy(): Promise<SignupTerms>;
   logIn(request: LogInRequest, origin: Origin): Promise<SignInResult>;
   /** Creates a guest and signs in. Other users cannot find, add or message a guest. */
-  createGuest(request: GuestRequest): Promise<SignInResult>;
+  createGuest(request: GuestRequest, origin: Origin): Promise<SignInResult>;
   /** Ends all sessions for any of these users who are guests. */
   revokeGuestSessions(userIds: readonly UserId[]): Promise<void>;
   /** Returns the users whose accounts an application manages. */

@@ -8,16 +8,18 @@ import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { decodeUuid, encodeId, type UserId } from '../../core/ids.ts';
 import { buildAccountRow } from './accounts.ts';
-import type { GuestRequest, SignInResult } from './contract.ts';
+import type { GuestRequest, Origin, SignInResult } from './contract.ts';
 import type { Devices } from './devices.ts';
 import { newUserId, parseUserId } from './new-ids.ts';
 import type { AccountRow, AccountStore } from './ports.ts';
 import { toUser } from './profiles.ts';
 import type { Sessions } from './sessions.ts';
+import type { SignupPolicy } from './sign-in/signup-policy.ts';
 import { checkName } from './text-rules.ts';
 
 interface GuestDependencies {
   readonly store: AccountStore;
+  readonly policy: SignupPolicy;
   readonly sessions: Sessions;
   readonly devices: Devices;
   readonly clock: Clock;
@@ -36,12 +38,14 @@ export class Guests {
     this.#deps = deps;
   }
 
-  async create(request: GuestRequest): Promise<SignInResult> {
-    const { store, sessions, devices, clock } = this.#deps;
+  async create(request: GuestRequest, origin: Origin): Promise<SignInResult> {
+    const { store, policy, sessions, devices, clock } = this.#deps;
     const displayName = checkName(request.displayName, 'displayName');
     const nowMs = clock.nowMs();
     const userId =
       request.requestId === undefined ? newUserId(nowMs) : deriveUserId(request.requestId);
+    // A retry does not count, so a guest whose response was lost can still get their tokens.
+    if ((await store.findAccounts([userId])).length === 0) policy.admitGuest(origin);
     const username = `guest.${userId.slice('usr_'.length)}`;
     const made = buildAccountRow({ username, displayName, passwordHash: '' }, nowMs);
     const row: AccountRow = { ...made, userId, kind: 'guest' };

@@ -214,6 +214,7 @@ export class Identity implements IdentityService {
       rules: settings,
     });
     this.#guests = new Guests({
+      policy: this.#tools.newcomers,
       store: stores.accounts,
       sessions: this.#sessions,
       devices: this.#devices,
@@ -280,8 +281,8 @@ export class Identity implements IdentityService {
     );
   }
 
-  async createGuest(request: GuestRequest): Promise<SignInResult> {
-    const signedIn = await this.#guests.create(request);
+  async createGuest(request: GuestRequest, origin: Origin): Promise<SignInResult> {
+    const signedIn = await this.#guests.create(request, origin);
     this.#actions.recordGuestSignUp(signedIn);
     return signedIn;
   }

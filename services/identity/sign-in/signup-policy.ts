@@ -17,6 +17,7 @@ export interface SignupRules extends AdmissionRules {
   /** New accounts need an email address in one of these domains. If empty, no address is required. */
   readonly signupDomains: readonly string[];
   readonly signupsPerHour: number;
+  readonly spamProtection?: 'off' | 'on';
 }
 
 interface SignupPolicyOptions {
@@ -65,6 +66,13 @@ export class SignupPolicy {
       'a verification code was sent to this address: submit it to create the account',
       { ticket, email },
     );
+  }
+
+  /** Counts a new guest as a sign-up. Without spam protection, a whole venue can join from one address. */
+  admitGuest(origin: Origin): void {
+    const address = getPublicAddress(origin);
+    if (address !== '' && this.#options.rules.spamProtection === 'on')
+      this.#addressLimiter.take(address);
   }
 
   #validateEmail({ email: given = '', inviteCode }: SignUpRequest): string | undefined {
