@@ -100,3 +100,18 @@ describe('notification rules', () => {
     );
   });
 });
+
+describe('a message with thousands of entities', () => {
+  it('is scanned once for all of its recipients', () => {
+    let reads = 0;
+    const entity = {
+      get type(): string {
+        reads++;
+        return 'bold';
+      },
+    };
+    const text = { body: 'a', entities: Array.from({ length: 5_000 }, () => entity) };
+    for (let i = 0; i < 100; i++) assert.equal(findMention(text, `usr_${i}`, []), undefined);
+    assert.equal(reads, 5_000);
+  });
+});

@@ -2,7 +2,12 @@
  * Decides which messages notify a user (docs/concepts/notifications.md). The push worker, the Activity list and the SDK
  * share these rules. The broker applies them to counts and follows (edited-mentions.ts and threads.ts).
  */
-import { countsAsMention, mentionsByName, type MentionText } from './mention-entities.ts';
+import {
+  countsAsMention,
+  hasMention,
+  mentionsByName,
+  type MentionText,
+} from './mention-entities.ts';
 import { getSpellings, JOINER } from './search-normalization.ts';
 
 export type NotifyLevel = 'all' | 'mentions' | 'none';
@@ -84,9 +89,9 @@ export function findMention(
 ): MentionKind | undefined {
   if (isThreadOnly) return mentionsByName(text, userId) ? 'mention' : undefined;
   if (countsAsMention(text, userId)) return 'mention';
-  const { body = '', entities = [] } = text;
+  const { body = '' } = text;
   if (keywords.some((keyword) => containsKeyword(body, keyword))) return 'keyword';
-  return entities.some(({ type }) => type === 'mention_here') ? 'here' : undefined;
+  return hasMention(text, 'mention_here') ? 'here' : undefined;
 }
 
 /** Normalizes text like search does. A hyphen or apostrophe between letters may join two words or separate them. */

@@ -84,7 +84,8 @@ function computeTtl({ content, timeMs }: Plain<Message>, nowMs: number): number 
 function buildPreview({ content }: Plain<Message>): string {
   const written = content?.message;
   const text = written?.text?.body || written?.fallback || (written?.attachments[0]?.name ?? '');
-  const line = text.replaceAll(/\s+/g, ' ').trim();
+  // This runs for each recipient, so it stops after more words than can fit.
+  const line = text.trim().split(/\s+/, PREVIEW_CODE_POINTS).join(' ');
   return truncate(line, PREVIEW_CODE_POINTS, '…');
 }
 

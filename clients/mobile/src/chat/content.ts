@@ -1,6 +1,8 @@
 /** Decides which parts of a message the app can show, and describes the others. */
 import type { Attachment, MessageRow, TextMessage } from '@parley/sdk';
 
+const SUMMARY_UNITS_MAX = 1_000;
+
 /** Photos are decrypted in JavaScript and held in memory. */
 const PHOTO_BYTES_MAX = 5 * 1024 * 1024;
 /** The first six bytes of "started" in base64. The other call messages offer nothing to join. */
@@ -37,7 +39,8 @@ export function summarize({
   file?: Attachment | undefined;
 }): string {
   if (deleted) return 'Message deleted';
-  return text || (file === undefined ? 'Message' : describeFile(file));
+  // The cut is far past the end of the visible lines.
+  return text?.slice(0, SUMMARY_UNITS_MAX) || (file === undefined ? 'Message' : describeFile(file));
 }
 
 export function summarizeRow({ deleted, content }: MessageRow): string {

@@ -3,6 +3,7 @@ import type { Entity, Text as MessageText } from '@parley/sdk';
 import { Platform, Text, type TextStyle } from 'react-native';
 import { Label, openLink } from '../ui/controls.tsx';
 import { useColors } from '../ui/theme.ts';
+import { splitRuns } from './text-runs.ts';
 
 const MONOSPACE = { fontFamily: Platform.OS === 'ios' ? 'Menlo' : 'monospace', fontSize: 14 };
 const STYLES = new Map<string, TextStyle>([
@@ -19,24 +20,20 @@ const STYLES = new Map<string, TextStyle>([
 
 export function FormattedText({ body, entities = [] }: MessageText) {
   const { accent } = useColors();
-  const edges = [...new Set([0, ...entities.flatMap(getRange)])].sort((a, b) => a - b);
   return (
     <Label style={{ flexShrink: 1 }}>
-      {edges.map((start, index) => {
-        const active = entities.filter(
-          ({ offset = 0, length = 0 }) => offset <= start && start < offset + length,
-        );
+      {splitRuns({ body, entities }, STYLES).map(({ text, entities: active }, index) => {
         const link = active.find(({ type }) => type === 'link');
         return (
           <Text
-            key={start}
+            key={index}
             style={[active.map(({ type }) => STYLES.get(type)), link && { color: accent }]}
             {...(link && {
               role: 'link',
               onPress: () => openLink(link.url || body.slice(...getRange(link))),
             })}
           >
-            {body.slice(start, edges[index + 1])}
+            {text}
           </Text>
         );
       })}

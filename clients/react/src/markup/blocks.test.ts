@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { deriveSeed } from '../../../sdk/test/test-seed.ts';
-import { type FormattedText, type Segment, toBlocks } from './blocks.ts';
+import { type FormattedText, toBlocks } from './blocks.ts';
 import { parseMarkup, toMarkup } from './markup.ts';
+import type { Segment } from './segments.ts';
 
 const join = (pieces: readonly Segment[]): string => pieces.map(({ text }) => text).join('');
 

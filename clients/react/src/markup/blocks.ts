@@ -1,24 +1,13 @@
 /**
  * Splits formatted text into blocks for display. Each block contains whole lines and is made up of pieces that each
- * have a single style.
+ * have a single style. The work is linear in the message's size, and a budget bounds the result.
  */
 import type { Entity } from '@parley/sdk';
-import { findLinks, type LinkFinder } from './links.ts';
-import { HEADING_MARKER, LINE_MARKERS } from './parser.ts';
-import { type Alignment, findTable, type Span } from './table.ts';
-
-export interface Segment {
-  readonly text: string;
-  /** The entity types that apply to this piece: bold, italic, strike or code. */
-  readonly styles: readonly string[];
-  readonly href?: string;
-  /** The ID of the linked channel. */
-  readonly channel?: string;
-  /** The mentioned user, or 'all' for everyone. */
-  readonly mentions?: string;
-  /** Set if the mention is of a user group. `mentions` is then 'all'. */
-  readonly userGroup?: Entity;
-}
+import { EntityIndex, type Layer, type Span } from './entity-index.ts';
+import type { LinkFinder } from './links.ts';
+import { LINE_MARKERS } from './parser.ts';
+import { COST, type Rendering, type Segment, splitSegments } from './segments.ts';
+import { type Alignment, findTable, type Table } from './table.ts';
 
 export interface Block {
   readonly is: 'text' | 'pre' | 'quote' | 'bullet' | 'number' | 'heading' | 'table';
@@ -26,6 +15,8 @@ export interface Block {
   /** For a numbered list item, the number that the author typed. */
   readonly mark?: string;
   readonly language?: string;
+  /** For code with a language, its fraction of all such code in the message. */
+  readonly share?: number;
   /** The level of a heading, or the indentation of a nested list item in spaces. */
   readonly level?: number;
   /** The cells of a table, starting with its header row. */
@@ -42,67 +33,78 @@ export interface FormattedText {
   readonly findShortLinks?: LinkFinder | undefined;
 }
 
-const BLOCKS: ReadonlySet<string> = new Set(['pre', 'quote', 'bullet', 'number']);
-const CARD = /^card(?:_|$)/;
+/** Enough for a table with 1,000 cells. See `COST` for the unit. */
+const MESSAGE_BUDGET = 2_500;
+/** In spaces. Items that are indented further do not nest deeper. */
+const INDENT_MAX = 32;
 const NESTED_ITEM = /^([ \t]+)([-*+•]|\d{1,9}[.)]) /;
 
-export function toBlocks(text: FormattedText): Block[] {
-  return splitAround(
+export function toBlocks(text: FormattedText, budget: number = MESSAGE_BUDGET): Block[] {
+  const rendering = { index: new EntityIndex(text), findShortLinks: text.findShortLinks, budget };
+  const blocks = splitAround(
+    rendering,
     { from: 0, to: text.body.length },
-    (text.entities ?? []).filter(({ type }) => CARD.test(type)),
-    (span) => splitBlocks(text, span),
-    (span, card) => splitBlocks(text, span).map((block) => ({ ...block, card })),
+    {
+      layer: 'card',
+      outside: (span) => splitBlocks(rendering, span),
+      inside: (span, card) => {
+        rendering.budget -= COST.box;
+        return splitBlocks(rendering, span).map((block) => ({ ...block, card }));
+      },
+    },
+  );
+  const measureCode = ({ language, pieces }: Block): number =>
+    language ? (pieces[0]?.text.length ?? 0) : 0;
+  const total = blocks.reduce((sum, block) => sum + measureCode(block), 0);
+  return blocks.map((block) =>
+    block.language ? { ...block, share: measureCode(block) / total } : block,
   );
 }
 
-/** Returns the bold entity that makes a heading of the line that starts at `from`. */
-export function findHeading(
-  { body, entities = [] }: FormattedText,
-  from: number,
-): Entity | undefined {
-  const [line = ''] = body.slice(from).split('\n', 1);
-  const mark = HEADING_MARKER.exec(line)?.[0].length;
-  if (mark === undefined) return undefined;
-  return entities.find(
-    ({ type, offset, length }) =>
-      type === 'bold' && offset === from + mark && length === line.length - mark,
-  );
+interface SplitOptions {
+  readonly layer: Layer;
+  readonly outside: (span: Span, previous?: Block) => Block[];
+  readonly inside: (span: Span, entity: Entity) => Block[];
 }
 
-/** Converts each entity in the span with `inside`, and the text between the entities with `outside`. */
+/** Converts each of the layer's entities in the span with `inside`, and the text between them with `outside`. */
 function splitAround(
+  rendering: Rendering,
   span: Span,
-  entities: readonly Entity[],
-  outside: (span: Span, previous?: Block) => Block[],
-  inside: (span: Span, entity: Entity) => Block[],
+  { layer, outside, inside }: SplitOptions,
 ): Block[] {
+  const { index } = rendering;
   const blocks: Block[] = [];
   let at = span.from;
-  for (const entity of entities) {
-    const { from, to } = toSpan(entity);
+  for (
+    let from = at;
+    from < span.to && rendering.budget > 0;
+    from = index.findEdge({ from, to: span.to })
+  ) {
+    const entity = index.find(layer, from);
     // Other clients may send overlapping blocks. The first one wins.
-    if (from < at || from >= span.to) continue;
+    if (entity === undefined || index.toSpan(entity).from !== from) continue;
     blocks.push(...outside({ from: at, to: from }, blocks.at(-1)));
-    at = Math.min(to, span.to);
+    at = Math.min(index.toSpan(entity).to, span.to);
     blocks.push(...inside({ from, to: at }, entity));
   }
   return [...blocks, ...outside({ from: at, to: span.to }, blocks.at(-1))];
 }
 
-function splitBlocks(text: FormattedText, span: Span): Block[] {
-  return splitAround(
-    span,
-    (text.entities ?? []).filter(({ type }) => BLOCKS.has(type)),
-    (between, previous) => splitPlain(text, between, previous),
-    (inside, entity) => entityToBlocks(text, inside, entity),
-  );
+function splitBlocks(rendering: Rendering, span: Span): Block[] {
+  return splitAround(rendering, span, {
+    layer: 'block',
+    outside: (between, previous) => splitPlain(rendering, between, previous),
+    inside: (inside, entity) => entityToBlocks(rendering, inside, entity),
+  });
 }
 
 /** Finds the blocks that have no entity type: headings, nested list items and tables. */
-function splitPlain(text: FormattedText, span: Span, previous: Block | undefined): Block[] {
-  const { body } = text;
+function splitPlain(rendering: Rendering, span: Span, previous: Block | undefined): Block[] {
+  const { index } = rendering;
+  const { body } = index;
   const blocks: Block[] = [];
-  const split = (part: Span): Segment[] => splitSegments(text, part);
+  const split = (part: Span): Segment[] => splitSegments(rendering, part);
   let at = span.from;
   const endText = (to: number): void => {
     // Line breaks directly before or after a block are treated as part of that block.
@@ -110,36 +112,36 @@ function splitPlain(text: FormattedText, span: Span, previous: Block | undefined
     const end = to < body.length && body.charAt(to - 1) === '\n' ? to - 1 : to;
     if (start < end) blocks.push({ is: 'text', pieces: split({ from: start, to: end }) });
   };
-  const add = ({ from, to }: Span, block: Block): void => {
+  const add = ({ from, to }: Span, textFrom: number, block: Omit<Block, 'pieces'>): void => {
     endText(from);
-    blocks.push(block);
+    rendering.budget -= COST.line;
+    blocks.push({ ...block, pieces: split({ from: textFrom, to }) });
     at = to;
   };
   const lines = splitLines(body, span);
   for (const [i, line] of lines.entries()) {
+    if (rendering.budget <= 0) break;
     const { from, to } = line;
     if (from < at || from === to || /[^\n]/.test(body.charAt(from - 1))) continue;
     const [prefix = '', indent = '', mark = ''] = NESTED_ITEM.exec(body.slice(from, to)) ?? [];
-    const heading = findHeading(text, from)?.offset;
+    const heading = index.findHeading(from)?.offset;
     if (heading !== undefined && heading < to) {
       const level = body.indexOf(' ', from) - from;
-      add(line, { is: 'heading', level, pieces: split({ from: heading, to }) });
+      add(line, heading, { is: 'heading', level });
     } else if (prefix !== '' && from === at + 1 && isListItem(blocks.at(-1) ?? previous)) {
-      add(line, {
+      add(line, from + prefix.length, {
         is: mark.length > 1 ? 'number' : 'bullet',
         mark,
-        level: indent.replaceAll('\t', '    ').length,
-        pieces: split({ from: from + prefix.length, to }),
+        level: Math.min(indent.replaceAll('\t', '    ').length, INDENT_MAX),
       });
     } else {
-      const table = findTable(text, lines, i);
+      const table = findTable(index, lines, i);
       if (table === undefined) continue;
-      const rows = table.rows.map((cells) => cells.map((cell) => split(cell).map(unescapePipes)));
-      const pieces = rows.flat().flatMap((cell) => [{ text: ' ', styles: [] }, ...cell]);
-      add(
-        { from, to: table.to },
-        { is: 'table', rows, align: table.align, pieces: pieces.slice(1) },
-      );
+      endText(from);
+      const block = tableToBlock(rendering, table);
+      blocks.push(block);
+      // The delimiter line follows the header, and is not a row.
+      at = lines[i + block.rows.length]?.to ?? span.to;
     }
   }
   endText(span.to);
@@ -150,26 +152,41 @@ export function isListItem(block: Block | undefined): boolean {
   return block?.is === 'bullet' || block?.is === 'number';
 }
 
+/** Omits the rows past the budget. */
+function tableToBlock(rendering: Rendering, table: Table): Block & Required<Pick<Block, 'rows'>> {
+  const rows: Segment[][][] = [];
+  rendering.budget -= COST.box;
+  for (const cells of table.rows) {
+    rendering.budget -= 1 + cells.length;
+    rows.push(cells.map((cell) => splitSegments(rendering, cell).map(unescapePipes)));
+    if (rendering.budget <= 0) break;
+  }
+  const pieces = rows.flat().flatMap((cell) => [{ text: ' ', styles: [] }, ...cell]);
+  return { is: 'table', rows, align: table.align, pieces: pieces.slice(1) };
+}
+
 function unescapePipes(piece: Segment): Segment {
   return { ...piece, text: piece.text.replaceAll('\\|', '|') };
 }
 
-function entityToBlocks(text: FormattedText, span: Span, entity: Entity): Block[] {
+function entityToBlocks(rendering: Rendering, span: Span, entity: Entity): Block[] {
   const is = entity.type as 'pre' | 'quote' | 'bullet' | 'number';
   const { language } = entity;
-  if (is === 'pre')
-    return [
-      {
-        is,
-        ...(language ? { language } : {}),
-        pieces: [{ text: text.body.slice(span.from, span.to), styles: [] }],
-      },
-    ];
-  const lines = splitLines(text.body, span).map((line) => {
-    const [mark = ''] = LINE_MARKERS[is].exec(text.body.slice(line.from, line.to)) ?? [];
-    const pieces = splitSegments(text, { from: line.from + mark.length, to: line.to });
-    return { is, pieces, mark: mark.trim() };
-  });
+  const { body } = rendering.index;
+  if (is === 'pre') {
+    rendering.budget -= COST.box;
+    const pieces = [{ text: body.slice(span.from, span.to), styles: [] }];
+    return [{ is, ...(language ? { language } : {}), pieces }];
+  }
+  const lines: Block[] = [];
+  for (const line of splitLines(body, span)) {
+    rendering.budget -= COST.line;
+    const [mark = ''] = LINE_MARKERS[is].exec(body.slice(line.from, line.to)) ?? [];
+    const to = rendering.budget > 0 ? line.to : span.to;
+    const pieces = splitSegments(rendering, { from: line.from + mark.length, to });
+    lines.push({ is, pieces, mark: mark.trim() });
+    if (to === span.to) break;
+  }
   if (is !== 'quote') return lines;
   const pieces = lines.flatMap((line, i) =>
     i === 0 ? line.pieces : [{ text: '\n', styles: [] }, ...line.pieces],
@@ -178,61 +195,13 @@ function entityToBlocks(text: FormattedText, span: Span, entity: Entity): Block[
 }
 
 function splitLines(body: string, { from, to }: Span): Span[] {
-  const lines: Span[] = [];
-  for (let at = from; at <= to; ) {
-    const end = body.indexOf('\n', at);
-    const stop = end === -1 || end > to ? to : end;
-    lines.push({ from: at, to: stop });
-    at = stop + 1;
-  }
-  return lines;
-}
-
-/** Splits the text at the start and end of every entity, so that entities can overlap in any way. */
-function splitSegments(text: FormattedText, { from, to }: Span): Segment[] {
-  const { body, entities = [] } = text;
-  const inside = entities.filter((entity) => {
-    const span = toSpan(entity);
-    return !BLOCKS.has(entity.type) && span.from < to && span.to > from;
-  });
-  const isTaken = (link: Span): boolean =>
-    inside.some((entity) => {
-      const span = toSpan(entity);
-      return ['code', 'link'].includes(entity.type) && span.from < link.to && span.to > link.from;
+  let at = from;
+  return body
+    .slice(from, to)
+    .split('\n')
+    .map(({ length }) => {
+      const line = { from: at, to: at + length };
+      at = line.to + 1;
+      return line;
     });
-  const links = findLinks(body.slice(from, to), text.findShortLinks)
-    .map((link) => ({ ...link, from: link.from + from, to: link.to + from }))
-    .filter((link) => !isTaken(link));
-  const cuts = new Set([from, to]);
-  for (const span of [...inside.map(toSpan), ...links])
-    for (const cut of [span.from, span.to]) if (cut > from && cut < to) cuts.add(cut);
-  const places = [...cuts].toSorted((a, b) => a - b);
-  return places.slice(1).map((end, i) => {
-    const start = places[i] ?? 0;
-    const covers = (span: Span): boolean => span.from <= start && span.to >= end;
-    const over = inside.filter((entity) => covers(toSpan(entity)));
-    const channel = over.find(({ type }) => type === 'channel')?.conversationId;
-    const link = over.find(({ type }) => type === 'link');
-    const mention = over.find(({ type }) => type.startsWith('mention'));
-    const href = sanitizeUrl(link?.url) ?? links.find(covers)?.href;
-    return {
-      text: body.slice(start, end),
-      styles: over.map(({ type }) => type).filter((type) => STYLES.has(type)),
-      ...(channel === undefined ? {} : { channel }),
-      ...(href === undefined ? {} : { href }),
-      ...(mention === undefined ? {} : { mentions: mention.userId ?? 'all' }),
-      ...(mention?.userGroupId === undefined ? {} : { userGroup: mention }),
-    };
-  });
-}
-
-const STYLES: ReadonlySet<string> = new Set(['bold', 'italic', 'strike', 'code']);
-
-/** Links can also come from other clients. The server already rejects URLs that a browser would execute. */
-function sanitizeUrl(url: string | undefined): string | undefined {
-  return url !== undefined && /^(https?|mailto):/i.test(url) && URL.canParse(url) ? url : undefined;
-}
-
-function toSpan({ offset = 0, length = 0 }: Entity): Span {
-  return { from: offset, to: offset + length };
 }

@@ -17,7 +17,7 @@ export type LinkFinder = (text: string) => LinkMatch[];
 const LINK =
   /\bhttps?:\/\/(?:[\p{L}\p{M}\p{N}._~%:@-]|\[[\da-f:.]+\])+(?:[/?#][^\s<>"“”„«»\u3000-\u3003\u3008-\u3011\u3014-\u301f\uff01-\uff0f\uff1a-\uff20\uff3b-\uff40\uff5b-\uff65]*)?/giu;
 /** Trailing punctuation that ends the sentence rather than the URL. */
-const TRAILING = /[.,;:!?'’…،؛؟।]+$/u;
+const TRAILING = /[.,;:!?'’…،؛؟।]/u;
 const CLOSING: Readonly<Record<string, string>> = { ')': '(', ']': '[', '}': '{' };
 /** Top-level domains never mix writing systems, so anything after the Latin letters is part of the surrounding sentence. */
 const HOST_AND_WORDS = /^(https?:\/\/[^/?#]*\.[a-z]{2,})[^\p{ASCII}][^./?#]*(?:[/?#]|$)/iu;
@@ -30,15 +30,20 @@ export function findLinks(text: string, findShort?: LinkFinder): LinkMatch[] {
     if (href !== undefined)
       links.push({ from: match.index, to: match.index + address.length, href });
   }
-  const isApart = (from: number, to: number): boolean =>
-    links.every((link) => to <= link.from || link.to <= from);
-  const short = findShort?.(text).filter(({ from, to }) => isApart(from, to)) ?? [];
+  // Both lists are in text order.
+  let next = 0;
+  const short = (findShort?.(text) ?? []).filter(({ from, to }) => {
+    while ((links[next]?.to ?? Infinity) <= from) next++;
+    return to <= (links[next]?.from ?? Infinity);
+  });
   return [...links, ...short].toSorted((a, b) => a.from - b.from);
 }
 
 function trimAddress(found: string): string {
   const address = HOST_AND_WORDS.exec(found)?.[1] ?? found;
-  return address.slice(0, findUnmatchedBracket(address)).replace(TRAILING, '');
+  let end = findUnmatchedBracket(address);
+  while (TRAILING.test(address.charAt(end - 1))) end--;
+  return address.slice(0, end);
 }
 
 /** An unmatched closing bracket belongs to an opening bracket that comes before the URL, so it marks the end of the URL. */

@@ -6,8 +6,8 @@
  * display them.
  */
 import type { Entity } from '@parley/sdk';
-import { findHeading } from './blocks.ts';
 import { EMOJI_NAME, EMOJI_RUN, type EmojiResolver } from './emoji-syntax.ts';
+import { EntityIndex } from './entity-index.ts';
 import {
   matchAt,
   type Output,
@@ -40,6 +40,8 @@ const LINK = /(\\?)\[([^[\]]{1,1000})\]\((https?:\/\/(?:[^\s()]|\([^\s()]*\))+)\
  */
 export const MENTION_START: RegExp = /(?<![\p{sc=Latn}\d_@])[@＠]/uy;
 const NAME_UNITS_MAX = 50;
+/** The average number of entities per character above which an edit starts from the plain text. */
+const OVERLAP_MAX = 8;
 /** Matches at positions in the middle of a word, where a name cannot end. */
 const NAME_CONTINUES = /[._-]*[\p{L}\p{N}]|\p{M}/uy;
 /**
@@ -79,6 +81,8 @@ export function toMarkup({
   body: string;
   entities?: readonly Entity[];
 }): string {
+  const covered = entities.reduce((sum, { length = 0 }) => sum + length, 0);
+  if (covered > OVERLAP_MAX * body.length) return toMarkup({ body });
   const ways = [
     serializeMarkup(body, entities, (text) => text),
     serializeMarkup(body, entities, (text) => text, { ...SIGNS, italic: '_' }),
@@ -225,20 +229,20 @@ function serializeMarkup(
     return held;
   };
   const hashLines = [...body.matchAll(/(?<![^\n])#{1,6} +\S/g)].map(({ index }) => index);
-  const headings = hashLines.map((place) => findHeading({ body, entities }, place));
+  const entityIndex = new EntityIndex({ body, entities });
+  const headings = hashLines.map((place) => entityIndex.findHeading(place));
+  const headingSet = new Set(headings);
+  const inCode = new Uint8Array(body.length);
   // Outer entities come first, so that their closing delimiters come last.
   for (const entity of entities) {
-    if (headings.includes(entity)) continue;
-    const { offset = 0, length = 0 } = entity;
+    if (headingSet.has(entity)) continue;
+    const { type, offset = 0, length = 0 } = entity;
+    if (type === 'code' || type === 'pre') inCode.fill(1, offset, offset + length);
     const [before, after] = getDelimiters(entity, body, delimiters);
     at(offset).starts += before;
     at(offset + length).ends = after + at(offset + length).ends;
   }
-  const isCode = (place: number): boolean =>
-    entities.some(
-      ({ type, offset = 0, length = 0 }) =>
-        (type === 'code' || type === 'pre') && offset <= place && place < offset + length,
-    );
+  const isCode = (place: number): boolean => inCode[place] === 1;
   for (const [i, place] of hashLines.entries())
     if (headings[i] === undefined && !isCode(place)) at(place).starts ||= '\\';
   let source = '';

@@ -5,6 +5,7 @@ import type { LinkMatch } from './links.ts';
 const SHORT = new LinkifyIt({ fuzzyLink: true, fuzzyEmail: true, maxLength: 2_048 });
 
 export function findShortLinks(text: string): LinkMatch[] {
+  if (!/[.@]/.test(text)) return [];
   return (SHORT.match(text) ?? [])
     .filter(
       ({ schema, index }) =>

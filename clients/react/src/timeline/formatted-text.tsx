@@ -1,7 +1,7 @@
 /** Renders a message's text with formatting, links and mentions. Text is never converted to HTML. */
 import type { Text } from '@parley/sdk';
 import { useMe } from '@parley/sdk/react';
-import { Fragment, type ReactNode, useMemo, useState } from 'react';
+import { Fragment, memo, type ReactNode, useMemo, useState } from 'react';
 import { createPortal } from 'react-dom';
 import { Icon } from '../art/icons.tsx';
 import { useLayout } from '../chat/layout.ts';
@@ -10,7 +10,8 @@ import { UserGroupSheet } from '../chat/lazy-screens.tsx';
 import { useHost, useRoot } from '../chat/host.ts';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { EmojiText } from '../emoji/lazy-emoji.tsx';
-import { type Block, isListItem, toBlocks, type Segment } from '../markup/blocks.ts';
+import { type Block, isListItem, toBlocks } from '../markup/blocks.ts';
+import type { Segment } from '../markup/segments.ts';
 import { ProfileButton } from '../people/profile-button.tsx';
 import { useCopy } from '../status/toasts.tsx';
 import { strings } from '../i18n/strings.ts';
@@ -24,7 +25,10 @@ interface FormattedTextProps {
   readonly isActive: boolean;
 }
 
-export function FormattedText({ text, isActive }: FormattedTextProps): ReactNode {
+export const FormattedText = memo(function FormattedText({
+  text,
+  isActive,
+}: FormattedTextProps): ReactNode {
   const findShortLinks = useShortLinks(text.body);
   const cards = useMemo(
     () =>
@@ -37,7 +41,7 @@ export function FormattedText({ text, isActive }: FormattedTextProps): ReactNode
       <BlockList blocks={blocks} isActive={isActive} />
     </Card>
   ));
-}
+});
 
 const CARD_ICONS = { red: 'close', yellow: 'info', green: 'check' } as const;
 
@@ -105,6 +109,7 @@ function BlockGroup({ group, isActive }: { group: Blocks; isActive: boolean }): 
         <CodeBlock
           text={first.pieces[0]?.text ?? ''}
           language={first.language ?? ''}
+          share={first.share ?? 0}
           isActive={isActive}
         />
       );
@@ -190,7 +195,7 @@ function StyledPiece({ piece, isActive }: PieceProps): ReactNode {
   let shown: ReactNode = piece.text;
   if (piece.userGroup !== undefined) shown = <GroupMention piece={piece} isActive={isActive} />;
   else if (piece.mentions !== undefined) shown = <Mention piece={piece} isActive={isActive} />;
-  else if (piece.href === undefined && !piece.styles.includes('code'))
+  else if (!piece.isLiteral && piece.href === undefined && !piece.styles.includes('code'))
     shown = <EmojiText text={piece.text} />;
   for (const style of piece.styles) {
     const Tag = TAGS[style as keyof typeof TAGS];
@@ -246,14 +251,15 @@ const useHighlighter = lazyModule(() => import('./highlight.tsx'));
 interface CodeBlockProps {
   readonly text: string;
   readonly language: string;
+  readonly share: number;
   readonly isActive: boolean;
 }
 
-function CodeBlock({ text, language, isActive }: CodeBlockProps): ReactNode {
+function CodeBlock({ text, language, share, isActive }: CodeBlockProps): ReactNode {
   const highlighter = useHighlighter(language !== '');
   const code = useMemo(
-    () => highlighter?.highlightCode({ text, language }) ?? text,
-    [highlighter, text, language],
+    () => highlighter?.highlightCode({ text, language, share }) ?? text,
+    [highlighter, text, language, share],
   );
   const copy = useCopy();
   return (

@@ -2,7 +2,7 @@
 import type { Entity, Quote } from '@parley/sdk';
 import { type ReactNode, useMemo } from 'react';
 import { useName } from '../chat/use-title.ts';
-import { toInlineSegments } from '../markup/inline.ts';
+import { toPreviewSegments } from '../markup/inline.ts';
 import { describeFile } from '../media/file-kind.ts';
 import { strings } from '../i18n/strings.ts';
 
@@ -11,8 +11,11 @@ interface InlineTextProps {
   readonly entities?: readonly Entity[] | undefined;
 }
 
-export function InlineText({ text, entities = [] }: InlineTextProps): ReactNode {
-  const pieces = useMemo(() => toInlineSegments({ body: text, entities }), [text, entities]);
+export function InlineText({ text, entities }: InlineTextProps): ReactNode {
+  const pieces = useMemo(
+    () => toPreviewSegments({ body: text, entities: entities ?? [] }),
+    [text, entities],
+  );
   return pieces.map((piece, i) =>
     piece.mentions === undefined ? (
       piece.text

@@ -18,6 +18,19 @@ describe('a decrypted message', () => {
     ]);
   });
 
+  it('loses the entities that would break a character or a batch of user lookups', () => {
+    const valid = { type: 'bold', offset: 0, length: 2 };
+    const entities = [
+      valid,
+      { ...valid, length: 1 },
+      { ...valid, offset: 1 },
+      { ...valid, length: 4 },
+      { ...valid, type: 'mention_all', userId: 'x' },
+    ];
+    const { message } = sanitizeBody({ message: { text: { body: '😀a', entities } } });
+    assert.deepEqual(message?.text?.entities, [valid]);
+  });
+
   it('has the shorter of its own lifetime and the envelope’s', () => {
     for (const [own, envelope] of [
       [0, 5000],

@@ -222,7 +222,10 @@ function sanitizeText(written: string, entities: unknown): NonNullable<TextMessa
     const entity = pickFields(each, ENTITY) as { type?: string; url?: string; userId?: string };
     const { offset = 0, length = 0 } = entity as { offset?: number; length?: number };
     if (entity.type === undefined || length < 1 || offset + length > body.length) return [];
-    if (entity.type === 'mention' && !isId('usr', entity.userId ?? '')) return [];
+    if ([offset, offset + length].some((at) => (body.codePointAt(at - 1) ?? 0) > 0xff_ff))
+      return [];
+    if ((entity.type === 'mention' || entity.userId) && !isId('usr', entity.userId ?? ''))
+      return [];
     if (entity.type === 'mention_group')
       return ++groups > GROUP_MENTIONS_MAX ? [] : sanitizeGroupMention(each, { offset, length });
     const { conversationId = '' } = entity as { conversationId?: string };

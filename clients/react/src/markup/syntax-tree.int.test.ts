@@ -1,0 +1,39 @@
+import assert from 'node:assert/strict';
+import fc from 'fast-check';
+import { describe, it } from 'mocha';
+import { deriveSeed } from '../../../sdk/test/test-seed.ts';
+import { parseCode, type SyntaxNode } from './syntax-tree.ts';
+
+function readText(node: SyntaxNode): string {
+  if (node.type === 'element') return node.children.map(readText).join('');
+  return node.type === 'text' ? node.value : '';
+}
+
+function listTokens(nodes: readonly SyntaxNode[]): string[] {
+  return nodes.flatMap((node) =>
+    node.type === 'element' ? [readText(node), ...listTokens(node.children)] : [],
+  );
+}
+
+describe('syntax highlighting', () => {
+  it('keeps strings whole that cross a window or are longer than one', () => {
+    const strings = [20, 20, 90, 20].map((lines) => `"""${'if it is a line\n'.repeat(lines)}"""`);
+    const text = strings.map((each) => `a = ${each}\n`).join('');
+    assert.deepEqual(listTokens(parseCode({ text, language: 'python', share: 1 })), strings);
+  });
+
+  it('keeps all text, and stays within its share of the elements', () => {
+    const unit = fc.constantFrom('1,', 'a ', '"', '/*', '*/', '(', '<a>', '`${', '#', '😀');
+    const line = fc.array(unit, { minLength: 1 }).map((units) => `${units.join('')}\n`);
+    const languages = fc.constantFrom('cpp', 'js', 'json', 'xml', 'ruby', 'yaml', 'unknown');
+    fc.assert(
+      fc.property(line, languages, fc.constantFrom(1, 0.1), (each, language, share) => {
+        const text = each.repeat((8_000 * share) / each.length);
+        const nodes = parseCode({ text, language, share });
+        assert.equal(nodes.map(readText).join(''), text);
+        assert.ok(listTokens(nodes).length <= 1_000 * share);
+      }),
+      { seed: deriveSeed(73), numRuns: 50 },
+    );
+  });
+});
