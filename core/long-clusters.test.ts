@@ -6,7 +6,10 @@ describe('long grapheme clusters', () => {
   it('are divided, and entities keep their text', () => {
     for (const unit of ['\u0301', '🏽', '\u200d👩', '\u200d👩🏽', 'ำ', 'ﾞ']) {
       const source = `👩${unit.repeat(500)} end.`;
-      const { body, entities } = divideFormattedClusters({ body: source, entities: [{ offset: source.length - 4, length: 3 }] });
+      const { body, entities } = divideFormattedClusters({
+        body: source,
+        entities: [{ offset: source.length - 4, length: 3 }],
+      });
       for (const { segment } of new Intl.Segmenter().segment(body)) assert.ok(segment.length < 100);
       assert.equal(body.replaceAll('\u200a', ''), source);
       assert.deepEqual(entities, [{ offset: body.length - 4, length: 3 }]);

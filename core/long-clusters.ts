@@ -25,9 +25,14 @@ export function divideFormattedClusters<T extends TextRange>(text: {
   const { entities = [] } = text;
   const body = divideClusters(text.body);
   if (body === text.body) return { body, entities };
-  const ends = new Set(Array.from(text.body.matchAll(LONG_RUN), (run) => run.index + run[0].length));
+  const ends = new Set(
+    Array.from(text.body.matchAll(LONG_RUN), (run) => run.index + run[0].length),
+  );
   let added = 0;
-  const moved = Array.from({ length: text.body.length }, (_, at) => at + (ends.has(at) ? ++added : added));
+  const moved = Array.from(
+    { length: text.body.length },
+    (_, at) => at + (ends.has(at) ? ++added : added),
+  );
   return {
     body,
     entities: entities.map((entity) => {

@@ -3,6 +3,7 @@
  * accompanying JSON files, in English or German.
  */
 import { createHash } from 'node:crypto';
+import { divideFormattedClusters } from '../../core/long-clusters.ts';
 import type { AccountExport } from './account-export.ts';
 
 interface ExportPageOptions {
@@ -232,7 +233,8 @@ function renderNotice(
 }
 
 /** Writes each link's URL after its label, so that the URL is not lost when the page is printed or copied. */
-function renderText(text: string, entities: readonly ExportedEntity[]): string {
+function renderText(body: string, original: readonly ExportedEntity[]): string {
+  const { body: text, entities } = divideFormattedClusters({ body, entities: original });
   const links = entities
     .filter(({ type }) => type === 'link')
     .map(({ offset = 0, length, url = '' }) => ({ offset, end: offset + length, url }))

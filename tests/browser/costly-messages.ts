@@ -66,9 +66,21 @@ export function createCostlyMessages(): Record<string, Text> {
       length: 100,
     })),
     emoji: { body: fill('😀🎉👍🚀') },
-    'mixed directions': format(fill('aא1ب'), 4_000, (i) => ({ type: 'bold', offset: 2 * i, length: 1 })),
+    'mixed directions': { body: fill('aא1ب') },
+    'styled mixed directions': format(fill('aא1ب'), 4_000, (i) => ({
+      type: 'bold',
+      offset: 2 * i,
+      length: 1,
+    })),
     'mixed scripts': { body: fill('a😀字कิب') },
     'combining marks': { body: 'a'.padEnd(LENGTH, '\u0301\u0316') },
+    'skin tones': { body: fill('🏽') },
+    'styled skin tones': format(fill('🏽'), 400, (i) => ({
+      type: 'strike',
+      offset: 40 * i,
+      length: 20,
+    })),
+    'joined emoji': { body: fill('👩🏽\u200d') },
     'code blocks': format(fill('a(1) '), 2_000, (i) => ({
       type: 'pre',
       offset: 4 * i,

@@ -3,6 +3,7 @@
  * have a single style. The work is linear in the message's size, and a budget bounds the result.
  */
 import type { Entity } from '@parley/sdk';
+import { divideFormattedClusters } from '../text/long-clusters.ts';
 import { EntityIndex, type Layer, type Span } from './entity-index.ts';
 import type { LinkFinder } from './links.ts';
 import { LINE_MARKERS } from './parser.ts';
@@ -40,10 +41,11 @@ const INDENT_MAX = 32;
 const NESTED_ITEM = /^([ \t]+)([-*+•]|\d{1,9}[.)]) /;
 
 export function toBlocks(text: FormattedText, budget: number = MESSAGE_BUDGET): Block[] {
-  const rendering = { index: new EntityIndex(text), findShortLinks: text.findShortLinks, budget };
+  const index = new EntityIndex(divideFormattedClusters(text));
+  const rendering = { index, findShortLinks: text.findShortLinks, budget };
   const blocks = splitAround(
     rendering,
-    { from: 0, to: text.body.length },
+    { from: 0, to: index.body.length },
     {
       layer: 'card',
       outside: (span) => splitBlocks(rendering, span),

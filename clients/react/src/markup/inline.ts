@@ -1,4 +1,5 @@
 /** Renders formatted text on one line without line prefixes, for previews, quotes and screen readers. */
+import { divideClusters } from '../text/long-clusters.ts';
 import { truncate } from '../text/text-cleanup.ts';
 import { type Block, toBlocks, type FormattedText } from './blocks.ts';
 
@@ -29,7 +30,8 @@ export function toPreviewSegments(text: FormattedText): readonly InlineSegment[]
 }
 
 function flattenBlocks(text: FormattedText, budget?: number): readonly InlineSegment[] {
-  if (text.entities === undefined || text.entities.length === 0) return [{ text: text.body }];
+  if (text.entities === undefined || text.entities.length === 0)
+    return [{ text: divideClusters(text.body) }];
   return toBlocks(text, budget).flatMap((block, i) => [
     { text: (i > 0 ? ' ' : '') + getListPrefix(block) },
     ...block.pieces,

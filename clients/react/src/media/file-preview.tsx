@@ -7,6 +7,7 @@ import { describeFileError } from './file-error.ts';
 import { decodeText } from './decode-text.ts';
 import { formatSize, getPreviewKind } from './file-kind.ts';
 import { useHost } from '../chat/host.ts';
+import { divideClusters } from '../text/long-clusters.ts';
 import './file-preview.css';
 
 interface FilePreviewProps {
@@ -58,7 +59,7 @@ export function FilePreview({ file, load, save, onClose }: FilePreviewProps): Re
           {content.is === 'text' && (
             // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- the arrow keys scroll the text
             <pre tabIndex={0} dir="ltr">
-              {content.text}
+              {divideClusters(content.text)}
             </pre>
           )}
         </div>

@@ -13,6 +13,7 @@ import { saveUrl } from './save.ts';
 import { type FileRef, useOpenedFile, useConversationScope } from './files.tsx';
 import { type PanZoom, usePanZoom } from './use-pan-zoom.ts';
 import { useRoot } from '../chat/host.ts';
+import { divideClusters } from '../text/long-clusters.ts';
 
 interface ViewerProps extends FileRef {
   readonly onClose: () => void;
@@ -39,7 +40,7 @@ export function Viewer({ row, index, onClose: close }: ViewerProps): ReactNode {
       setShown(next);
     };
   };
-  const caption = shown.row.content?.text?.body ?? '';
+  const caption = divideClusters(shown.row.content?.text?.body ?? '');
   return (
     <ViewerDialog {...{ name, close, gestures }} onKey={createKeyHandler(gestures, neighbour)}>
       <div className="viewer-bar">

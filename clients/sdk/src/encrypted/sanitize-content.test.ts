@@ -31,6 +31,17 @@ describe('a decrypted message', () => {
     assert.deepEqual(message?.text?.entities, [valid]);
   });
 
+  it('has a short fallback and link preview', () => {
+    const create = (text: string) => ({
+      fallback: text,
+      card: { url: 'https://a.example', title: text, description: text },
+    });
+    assert.deepEqual(
+      sanitizeBody({ message: create('a'.repeat(20_000)) }).message,
+      create('a'.repeat(1_000)),
+    );
+  });
+
   it('has the shorter of its own lifetime and the envelope’s', () => {
     for (const [own, envelope] of [
       [0, 5000],

@@ -15,10 +15,11 @@ import { parseVote } from '../protocol/poll.ts';
 export const NO_ROW: Body = { pin: { target: {} } };
 
 type Fields = Readonly<Record<string, unknown>>;
-type Kind = 'text' | 'count' | 'base64';
+/** A label is text that appears on screen. It is shortened to the length of a description. */
+type Kind = 'text' | 'label' | 'count' | 'base64';
 
 const ATTACHMENT: Readonly<Record<string, Kind>> = {
-  ...{ mediaId: 'text', name: 'text', preview: 'base64', key: 'text', digest: 'text' },
+  ...{ mediaId: 'text', name: 'label', preview: 'base64', key: 'text', digest: 'text' },
   ...{ mimeType: 'text', waveform: 'base64', width: 'count', height: 'count' },
   ...{ sizeBytes: 'count', durationMs: 'count' },
 };
@@ -182,13 +183,18 @@ function isCount(value: unknown): value is number {
 
 function hasKind(value: unknown, kind: Kind): boolean {
   if (kind === 'count') return isCount(value);
-  return typeof value === 'string' && (kind === 'text' || BASE64.test(value));
+  return typeof value === 'string' && (kind !== 'base64' || BASE64.test(value));
 }
 
 /** Returns the fields in `form` that have the expected type. */
 function pickFields(from: Fields, form: Readonly<Record<string, Kind>>): Fields {
   const found = Object.entries(form).filter(([name, kind]) => hasKind(from[name], kind));
-  return Object.fromEntries(found.map(([name]) => [name, from[name]]));
+  return Object.fromEntries(
+    found.map(([name, kind]) => [
+      name,
+      kind === 'label' ? limitUnits(String(from[name]), DESCRIPTION_UNITS_MAX) : from[name],
+    ]),
+  );
 }
 
 function sanitizeTarget(change: unknown): { readonly sequence: number } | undefined {
@@ -204,7 +210,7 @@ function sanitizeMessage(value: unknown): TextMessage {
   const { schema, data } = toFields(custom);
   const { forwardUserId } = message;
   return {
-    ...pickFields(message, { forwardOf: 'text', fallback: 'text', expireAfterMs: 'count' }),
+    ...pickFields(message, { forwardOf: 'text', fallback: 'label', expireAfterMs: 'count' }),
     ...(typeof body === 'string' ? { text: sanitizeText(body, toFields(text)['entities']) } : {}),
     ...(typeof forwardUserId === 'string' && isId('usr', forwardUserId) ? { forwardUserId } : {}),
     ...(attachments.length === 0 ? {} : { attachments }),
@@ -252,11 +258,11 @@ function sanitizeAttachment(file: Fields): { readonly mediaId: string }[] {
 }
 
 function sanitizeLinkPreview(card: Fields): Pick<TextMessage, 'card'> {
-  const { url, title, description } = card;
+  const { url, title } = card;
   if (typeof url !== 'string' || typeof title !== 'string' || !PAGE.test(url)) return {};
   const [picture] = sanitizeAttachment(toFields(card['picture']));
-  const descriptionField = typeof description === 'string' ? { description } : {};
+  const labels = pickFields(card, { title: 'label', description: 'label' });
   return {
-    card: { url, title, ...descriptionField, ...(picture === undefined ? {} : { picture }) },
+    card: { url, title, ...labels, ...(picture === undefined ? {} : { picture }) },
   };
 }

@@ -19,6 +19,7 @@ import { DeletedAccount, RemoveSpammer } from './remove-spammer.tsx';
 import { getDisplayName } from './user-row.tsx';
 import { buildLink, replaceRoute, useAdminRoute } from './route.ts';
 import { adminStrings } from './admin-strings.ts';
+import { divideClusters } from '@parley/react/internal/text/long-clusters.ts';
 
 export function Reports(): ReactNode {
   const { id } = useAdminRoute();
@@ -77,7 +78,7 @@ function ReportDetails({ reportId }: { reportId: string }): ReactNode {
     <>
       {report.text !== undefined && (
         <p className="admin-quote" dir="auto">
-          {report.text}
+          {divideClusters(report.text)}
         </p>
       )}
       <DetailList
@@ -156,7 +157,7 @@ function ReportedMessage({ conversationId, message }: ReportedMessageProps): Rea
   return (
     <div className="section">
       <p className="admin-quote" dir="auto">
-        {text} <span className="note">{times.formatDateTime(timeMs)}</span>
+        {divideClusters(text ?? '')} <span className="note">{times.formatDateTime(timeMs)}</span>
       </p>
       {proof !== '' && <p className="note">{adminStrings.reportProofs[proof] ?? proof}</p>}
       {isDeleted ? (

@@ -8,6 +8,7 @@ import { type ReactNode, useEffect, useMemo, useRef, useState } from 'react';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { useName, useTitle } from '@parley/react/internal/chat/use-title.ts';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
+import { divideClusters } from '@parley/react/internal/text/long-clusters.ts';
 import { getFirstName } from '@parley/react/internal/text/names.ts';
 import { strings } from '../i18n/strings.ts';
 import { MessageItem, PlaceName } from '../pages/message-item.tsx';
@@ -100,9 +101,9 @@ function WholeResult({ hit, onOpen }: ResultProps): ReactNode {
         onOpen={() => onOpen(conversationId, sequence)}
       >
         <div className="text" dir="auto">
-          {start !== -1 && text.slice(0, start)}
+          {start !== -1 && divideClusters(text.slice(0, start))}
           {quote?.deleted ? strings.messageDeleted : <HighlightedSnippet hit={hit} />}
-          {start !== -1 && text.slice(start + snippet.length)}
+          {start !== -1 && divideClusters(text.slice(start + snippet.length))}
         </div>
       </MessageItem>
     </div>
