@@ -1,6 +1,7 @@
-/** Validates and resizes custom emoji in a child process, one at a time. */
+/** Validates and resizes custom emoji in a child process, one at a time. Users take turns. */
 import { fileURLToPath } from 'node:url';
 import { ParleyError } from '../../core/errors.ts';
+import { FairPool } from '../../core/fair-pool.ts';
 import { resolveThreadFile } from '../../core/thread-file.ts';
 import { runProgram } from '../system/launcher-client.ts';
 
@@ -11,26 +12,25 @@ const QUEUED_MAX = 8;
 const SIGNATURE = /^(?:\x89PNG|\xff\xd8\xff|GIF8[79]a|RIFF.{4}WEBP)/s;
 
 export class EmojiResizer {
-  #queue: Promise<unknown> = Promise.resolve();
-  #queued = 0;
-
-  /** Returns a WebP file in Base64. */
-  async resize(input: Uint8Array): Promise<string> {
-    if (!SIGNATURE.test(String.fromCharCode(...input.subarray(0, 12)))) throw invalidImage();
-    if (this.#queued >= QUEUED_MAX)
-      throw new ParleyError(
+  readonly #pool = new FairPool({
+    slots: 1,
+    waitingMax: QUEUED_MAX - 1,
+    createFullError: () =>
+      new ParleyError(
         'RATE_LIMITED',
         'too many emoji are being processed: retry shortly',
         {},
         { retryAfterMs: 1000 },
-      );
-    this.#queued++;
+      ),
+  });
+
+  /** Returns a WebP file in Base64. */
+  async resize(owner: string, input: Uint8Array): Promise<string> {
+    if (!SIGNATURE.test(String.fromCharCode(...input.subarray(0, 12)))) throw invalidImage();
     // The caller is waiting, so the process runs at normal priority.
-    const run = this.#queue.then(() =>
+    const [output] = await this.#pool.run(owner, () =>
       runProgram({ path: PROGRAM, input, msMax: RESIZE_MS_MAX, priority: 0 }),
     );
-    this.#queue = run.catch(() => undefined).finally(() => this.#queued--);
-    const [output] = await run;
     if (output === 'invalid') throw invalidImage();
     if (output === undefined || output === 'too-large')
       throw new ParleyError(

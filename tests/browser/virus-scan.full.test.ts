@@ -35,16 +35,8 @@ describe('the virus scanner in a browser', () => {
     await ana.locator('.row', { hasText: 'invoice.pdf' }).getByText(BLOCKED).waitFor();
     await send({ name: 'notes.pdf', mimeType: 'application/pdf', buffer: Buffer.from('DOWN') });
     await ana.locator('.row').getByText('The virus scan failed.').waitFor();
-    assert.equal(
-      await ana
-        .locator('.row')
-        .getByRole('button', { name: /Retry|Try again/ })
-        .count(),
-      1,
-    );
+    assert.equal(await ana.locator('.row').getByRole('button', { name: 'Send again' }).count(), 1);
     await openFromList(bob, 'Ana Ruiz');
     await bob.locator('.picture').getByText(BLOCKED).waitFor();
-    await ana.screenshot({ path: '/tmp/scan-a.png' });
-    await bob.screenshot({ path: '/tmp/scan-b.png' });
   });
 });

@@ -46,7 +46,7 @@ const client = createClient({ url, credential: auth.credential, store: memorySto
 await client.start();
 const report = async (ref) => console.log(await ref.accepted.then(() => 'sent', () => ref.state.get().metadata.text));
 const send = (chat, text) => chat.send({}, { files: [{ blob: new Blob([text]) }] });
-const chat = client.direct(peer);
+const chat = client.createGroup({ name: 'Plain', members: [peer] });
 await report(send(chat, 'STALL'));
 await report(send(chat, 'VIRUS'));
 await until(() => e2ee.state.get().phase === 'ready');
@@ -61,7 +61,7 @@ await client.stop();
 
 describe('attachments that a client encrypted', () => {
   const server = new ServerUnderTest({
-    env: { PARLEY_RATE_LIMITS: 'off', PARLEY_LOG_LEVEL: 'debug' },
+    env: { PARLEY_RATE_LIMITS: 'off', PARLEY_ENCRYPTION: 'on', PARLEY_LOG_LEVEL: 'debug' },
   });
   const toPath = (name: string): string => join(server.root, name);
   const keys: string[] = [];

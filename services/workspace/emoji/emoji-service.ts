@@ -124,7 +124,7 @@ export class EmojiService implements WorkspaceService {
     // The table of standard names is large, so it is loaded on first use.
     const { EmojiNames } = await import('../../../core/markup/emoji-names.ts');
     if (new EmojiNames().resolve(name) !== undefined) throw nameTaken();
-    const image = await this.#resizer.resize(request.image);
+    const image = await this.#resizer.resize(member.uuid, request.image);
     const insert = (): Promise<Row | undefined> =>
       this.#database.shortSession((session) =>
         inTransaction(session, () => this.#insert(session, { name, image }, member)),

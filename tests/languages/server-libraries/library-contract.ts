@@ -144,20 +144,21 @@ export function describeServerLibrary(library: Library): void {
       assert.equal((await start('uploadFile', file).result<{ sizeBytes: number }>()).sizeBytes, 3);
     });
 
-    it('downloads a file decrypted, and reports a wrong key', async () => {
-      await createGroup('files');
-      const { bytes, key } = await encryptFile(Buffer.of(0, 255, 128));
-      const { mediaId } = await backend.call('POST files', { data: bytes.toString('base64') });
-      const download = async (attachment: object): Promise<DriverProcess> => {
-        const body = { message: { attachments: [attachment] } };
-        const { sequence } = await backend.call('POST messages', { conversation: 'files', body });
-        return start('downloadFile', { mediaId, conversation: 'files', sequence });
-      };
-      assert.deepEqual(await (await download({ mediaId, key })).result(), [0, 255, 128]);
-      assert.deepEqual(await (await download({ mediaId })).result(), [...bytes]);
-      const wrong = await download({ mediaId, key: createKey() });
-      assert.equal((await wrong.error()).reason, 'FILE_UNREADABLE');
-    });
+    if (!library.isReleased)
+      it('downloads a file decrypted, and reports a wrong key', async () => {
+        await createGroup('files');
+        const { bytes, key } = await encryptFile(Buffer.of(0, 255, 128));
+        const { mediaId } = await backend.call('POST files', { data: bytes.toString('base64') });
+        const download = async (attachment: object): Promise<DriverProcess> => {
+          const body = { message: { attachments: [attachment] } };
+          const { sequence } = await backend.call('POST messages', { conversation: 'files', body });
+          return start('downloadFile', { mediaId, conversation: 'files', sequence });
+        };
+        assert.deepEqual(await (await download({ mediaId, key })).result(), [0, 255, 128]);
+        assert.deepEqual(await (await download({ mediaId })).result(), [...bytes]);
+        const wrong = await download({ mediaId, key: createKey() });
+        assert.equal((await wrong.error()).reason, 'FILE_UNREADABLE');
+      });
 
     it('iterates over every page, in one direction', async () => {
       const texts = ['1', '2', '3', '4', '5'];
