@@ -17,7 +17,7 @@ export function createSend(to: string, text: Fields<Text>): object {
   return { send: { to, body: { message: { text } } } };
 }
 
-function generateText(first: number, count: number): string {
+export function generateText(first: number, count: number): string {
   return String.fromCodePoint(
     ...Array.from({ length: CODE_POINTS }, () => first + randomInt(count)),
   );

@@ -10,6 +10,7 @@ import { fetchSearchLag, getServerRss, getWebSocketLibrary } from './fleet.ts';
 import { runFullDisk } from './full-disk.ts';
 import { GATEWAY_THREADS } from './gateway-threads.ts';
 import { DEFAULT_RATE_SETTINGS } from './heavy-account.ts';
+import { HEAVY_CALLS } from './heavy-calls.ts';
 import { HEAVY_REQUESTS } from './heavy-requests.ts';
 import { countDiskFlushes } from './machine.ts';
 import { K6_SCRIPTS, runK6 } from './k6-scripts.ts';
@@ -39,6 +40,7 @@ const PUSH_WARM = 10;
 const SCENARIO_DEFAULTS: Readonly<Record<string, Partial<BenchOptions>>> = {
   rate: { seconds: RATE_SECONDS },
   'heavy-account': { seconds: HEAVY_SECONDS },
+  'heavy-application': { seconds: HEAVY_SECONDS },
   push: { rate: PUSH_RATE, seconds: PUSH_SECONDS, warm: PUSH_WARM },
   team: { rate: TEAM_RATE },
   'conversation-query': { conversations: 100_000, seconds: 30 },
@@ -147,6 +149,7 @@ function prepareServer(
     push: { PARLEY_PUSH_PRIVATE: 'on' },
     team: { PARLEY_PUSH_PRIVATE: 'on' },
     'heavy-account': DEFAULT_RATE_SETTINGS,
+    'heavy-application': { PARLEY_PASSWORD_MEMORY_KIB: '19456' },
     online: ONLINE_SETTINGS,
     'gateway-threads': { PARLEY_GATEWAY_THREADS: String(GATEWAY_THREADS.length) },
     'conversation-query': { PARLEY_RATE_LIMITS: 'off' },
@@ -231,7 +234,7 @@ const program: Command = new Command('bench')
     createNumberOption(
       'seconds',
       SECONDS,
-      `measurement duration in seconds (rate: ${RATE_SECONDS}; push: ${PUSH_SECONDS}; heavy-account: ${HEAVY_SECONDS})`,
+      `measurement duration in seconds (rate: ${RATE_SECONDS}; push: ${PUSH_SECONDS}; heavy-account, heavy-application: ${HEAVY_SECONDS})`,
     ),
   )
   .addOption(createNumberOption('warm', 4, `warm-up duration in seconds (push: ${PUSH_WARM})`))
@@ -324,9 +327,10 @@ const program: Command = new Command('bench')
   )
   .addOption(createNumberOption('pictures', 50, 'images sent per minute (pictures)'))
   .addOption(
-    new Option('--requests <kinds...>', 'requests to send (heavy-account; default: all)').choices(
-      Object.keys(HEAVY_REQUESTS),
-    ),
+    new Option(
+      '--requests <kinds...>',
+      'requests to send (heavy-account, heavy-application; default: all)',
+    ).choices(Object.keys({ ...HEAVY_REQUESTS, ...HEAVY_CALLS })),
   )
   .addOption(createNumberOption('processes', 1, 'load generator processes'))
   .addOption(createNumberOption('bytes', 1024, 'message size in bytes'))

@@ -48,7 +48,7 @@ export interface BenchOptions {
   readonly turns: number;
   /** The number of images sent per minute. */
   readonly pictures: number;
-  /** The kinds of requests that the `heavy-account` scenario sends. All of them, if omitted. */
+  /** The kinds of requests that the `heavy-account` and `heavy-application` scenarios send. All of them, if omitted. */
   readonly requests?: readonly string[];
   readonly processes: number;
   readonly bytes: number;

@@ -18,6 +18,7 @@ import { runFindable } from './findable.ts';
 import { sumMetric, round, runLoads, type Measurements } from './fleet.ts';
 import { withThreadShares } from './gateway-threads.ts';
 import { runHeavyAccount } from './heavy-account.ts';
+import { runHeavyApplication } from './heavy-application.ts';
 import { runMissingScope } from './missing-scope.ts';
 import { runImport } from './imports.ts';
 import type { SendLoad } from './load.ts';
@@ -365,6 +366,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   console: runConsole,
   'channel-directory': runChannelDirectory,
   'heavy-account': runHeavyAccount,
+  'heavy-application': runHeavyApplication,
   'missing-scope': runMissingScope,
   'upsert-users': runUpsertUsers,
   'conversation-query': runConversationQuery,

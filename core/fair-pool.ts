@@ -2,6 +2,7 @@
  * Shares a fixed number of slots between owners, such as accounts, addresses or applications. Owners take turns, so a
  * job waits behind at most one queued job of each other owner. A full queue rejects the owner with the most jobs.
  */
+import type { Timers } from './clock.ts';
 
 interface FairPoolOptions {
   readonly slots: number;
@@ -10,6 +11,12 @@ interface FairPoolOptions {
   readonly waitingMax: number;
   /** Creates the error for a job that does not fit in the queue. */
   readonly createFullError: () => Error;
+  /** Rejects a job that has waited for `ms`, by default with the error of a full queue. */
+  readonly timeout?: {
+    readonly ms: number;
+    readonly timers: Timers;
+    readonly createError?: () => Error;
+  };
 }
 
 interface Waiter {
@@ -51,7 +58,12 @@ export class FairPool {
     if (this.#waitingCount >= this.#options.waitingMax) this.#evictLongerThan(queue.length + 1);
     return new Promise((resolve, reject) => {
       const abort = (): void => waiter.reject(signal?.reason);
+      const { timeout, createFullError } = this.#options;
+      const timer = timeout?.timers.after(timeout.ms, () =>
+        waiter.reject((timeout.createError ?? createFullError)()),
+      );
       const leave = (): void => {
+        timer?.cancel();
         signal?.removeEventListener('abort', abort);
         queue.splice(queue.indexOf(waiter), 1);
         if (queue.length === 0) this.#queues.delete(owner);

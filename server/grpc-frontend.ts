@@ -37,6 +37,7 @@ import { ConversationStore } from '../services/server-api/conversation-store.ts'
 import type { GatewayCalls } from './threads/gateway-thread.ts';
 import type { ApplicationId } from '../core/application.ts';
 import type { NameReservations } from '../api/conversations/channel-names.ts';
+import { ApplicationWork } from '../api/admission/application-work.ts';
 
 interface GrpcFrontendOptions extends MainStoresOptions {
   readonly config: Config;
@@ -60,6 +61,7 @@ export interface GrpcFrontend {
   /** Also used by the main thread to append rows. */
   readonly stores: Stores;
   readonly serverApi: ServerApiPort;
+  readonly work: ApplicationWork;
   metrics(): readonly MetricSample[];
   stop(): Promise<void>;
 }
@@ -75,7 +77,8 @@ export async function startGrpcFrontend(options: GrpcFrontendOptions): Promise<G
     onResync: () => subscriptions.resync(),
   });
   const access = createBrokerAccess({ ...options, stores });
-  const readRows = createRowReader(stores, access);
+  const work = new ApplicationWork({ limits: config, clock: REAL_CLOCK, timers: REAL_TIMERS });
+  const readRows = createRowReader(stores, access, work);
   const subscriptions: Subscriptions = new Subscriptions(stores, readRows);
   const senders = new DisabledSenders({
     findDisabled: async (users) =>
@@ -84,7 +87,7 @@ export async function startGrpcFrontend(options: GrpcFrontendOptions): Promise<G
     clock: REAL_CLOCK,
     timers: REAL_TIMERS,
   });
-  const serverApi = createServerApi({ ...options, stores });
+  const serverApi = createServerApi({ ...options, stores, work });
   const verifyToken: TokenLookup = (token) => options.backends.verifyServiceToken(token);
   const rates = new RateLimits(config, REAL_CLOCK);
   const countApplication = createApplicationCounter(options);
@@ -93,6 +96,7 @@ export async function startGrpcFrontend(options: GrpcFrontendOptions): Promise<G
     verifyToken,
     serverApi,
     rates,
+    applicationWork: work,
     clock: REAL_CLOCK,
   });
   const connectEdge = async (port: MessagePort): Promise<void> =>
@@ -100,7 +104,7 @@ export async function startGrpcFrontend(options: GrpcFrontendOptions): Promise<G
   const sessions = new SessionsService({ connectEdge, admission, timers: REAL_TIMERS });
   const broker = new BrokerCalls({
     countApplication,
-    ...{ stores, subscriptions, access, readRows },
+    ...{ stores, subscriptions, access, readRows, work },
     users: new KnownUsers(new IdentityGateway(identity, REAL_CLOCK), REAL_TIMERS),
     senders,
     surroundings: createSendContext(config, cluster),
@@ -140,6 +144,7 @@ export async function startGrpcFrontend(options: GrpcFrontendOptions): Promise<G
     port,
     stores,
     serverApi,
+    work,
     metrics: () => [...broker.metrics(), ...(certificate?.metrics() ?? [])],
     stop: async () => {
       await server.stop();

@@ -466,6 +466,8 @@ export class ParleyNode {
       authorizeServerCall: (call) => grpc.serverApi.authorizeServerCall(call),
       handleOperatorCall: (call) => admin.handleOperatorCall(call),
       handleServerCall: (call) => grpc.serverApi.handleServerCall(call),
+      waitForApplication: (id) => grpc.work.waitForApplication(id),
+      chargeApplication: (id, cost) => grpc.work.chargeApplication(id, cost),
       ...Workers.createCalls(() => this.#workers),
     };
     return GatewayThreads.create({

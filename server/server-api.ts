@@ -37,6 +37,8 @@ import { createSendContext } from './broker-client/send-context.ts';
 import type { Config } from './config/config-table.ts';
 import type { Cluster } from './storage/cluster.ts';
 import type { NameReservations } from '../api/conversations/channel-names.ts';
+import type { ApplicationWork } from '../api/admission/application-work.ts';
+import { CodecThreads } from './threads/codec-threads.ts';
 
 interface ServerApiOptions {
   readonly config: Config;
@@ -49,6 +51,7 @@ interface ServerApiOptions {
   readonly search: SearchPort;
   readonly channelNames: NameReservations;
   readonly stores: Stores;
+  readonly work: ApplicationWork;
   readonly media: MediaService | undefined;
 }
 
@@ -120,6 +123,8 @@ export function createServerApi(options: ServerApiOptions): ServerApiPort {
   };
   return new ServerApiDispatcher({
     handlers,
+    work: options.work,
+    codecs: new CodecThreads(config),
     identity: backends,
     applications: accounts.applications,
     keyedRequests: {

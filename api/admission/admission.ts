@@ -3,7 +3,7 @@
  * decode the body. The method's handler validates and runs the request. A denied request counts toward the rate limit
  * too, so a caller who is over the limit gets RATE_LIMITED instead of the denial.
  */
-import type { ApplicationId } from '../../core/application.ts';
+import { BUILT_IN, type ApplicationId } from '../../core/application.ts';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';
@@ -34,6 +34,8 @@ import {
 } from './work-budget.ts';
 import type { GatewayContext } from '../common/contract.ts';
 import { getCallerApplication, isConfined, workspaceOnlyError } from '../policy/confinement.ts';
+import type { ApplicationWorkPort } from './application-work.ts';
+import { EventReaders } from './event-readers.ts';
 
 /** The facts that a transport has before it reads the body. */
 export interface Peer {
@@ -44,6 +46,8 @@ export interface Peer {
   readonly bytes?: number | undefined;
   /** Receives the RateLimit response headers. */
   readonly headers?: Map<string, string>;
+  /** Calls back once the request has ended or its client has disconnected. */
+  readonly onFinished?: (done: () => void) => void;
 }
 
 /** A row of the method table, or the equivalent for an endpoint that has none. */
@@ -58,6 +62,8 @@ export interface Admitted extends CallerContext {
   readonly scopes?: readonly string[];
   /** The application of a service token. */
   readonly application?: ApplicationId;
+  /** Set if the transport charges the application's work budget. The server-side API charges its own calls. */
+  readonly isCharged?: boolean;
   /** Set for a poll of undeclared size, which has its own work budget. gRPC clients never declare a size. */
   readonly isUnsizedPoll?: boolean;
 }
@@ -69,6 +75,7 @@ export interface AdmissionOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>;
   /** Fails with RATE_LIMITED if the application is over its limit. */
   readonly countApplication: (application: ApplicationId, userId?: string) => void | Promise<void>;
+  readonly applicationWork: ApplicationWorkPort;
   /** Absent on the gRPC port, which serves only backends. */
   readonly users?: {
     readonly verifier: TokenVerifier & HookVerifier;
@@ -87,6 +94,7 @@ export const SIGNED_IN: Policy = { callers: 'signed-in', rate: 'requests' };
 export class Admission {
   readonly #options: AdmissionOptions;
   readonly #services: ServiceTokens;
+  readonly #readers = new EventReaders();
 
   constructor(options: AdmissionOptions) {
     this.#options = options;
@@ -207,6 +215,9 @@ export class Admission {
   /** One backend acts for all of an application's users, so only its denied calls count toward the token's own limit. */
   async #admitService(policy: Policy, peer: Peer): Promise<Admitted> {
     const rule = policy.name && METHOD_RULES[policy.name];
+    const isReader = policy.name === 'Topics.Read' || policy.name === 'Topics.Subscribe';
+    const admitReader =
+      isReader && peer.onFinished ? this.#readers.watch(peer.onFinished) : undefined;
     const { scopes, application } = await this.#services.authenticate(rule, peer);
     const admitted = {
       caller: undefined,
@@ -214,6 +225,7 @@ export class Admission {
       serviceToken: peer.token,
       scopes,
       application,
+      isCharged: application !== BUILT_IN && rule?.handler !== 'server-api',
     };
     if (policy.rate !== 'none') this.count(peer, toRateKey(peer.token));
     try {
@@ -227,6 +239,10 @@ export class Admission {
       throw error;
     }
     if (rule?.applications === 'allowed') await this.#options.countApplication(application);
+    admitReader?.(application);
+    // A small call of the server-side API waits in the dispatcher, which saves a call between threads.
+    if (application !== BUILT_IN && (admitted.isCharged || !isSmall(peer)))
+      await this.#options.applicationWork.waitForApplication(application);
     return admitted;
   }
 
@@ -255,8 +271,12 @@ export class Admission {
     return this.#options.rates.tokens.verify(peer, (token) => this.#users.verifier.verify(token));
   }
 
-  #charge(context: CallerContext, cost: number): void {
+  #charge(context: Admitted, cost: number): void {
     if (context.serviceToken === undefined) this.#users.work.charge(toAccount(context), cost);
+    else if (context.isCharged === true && cost > 0)
+      this.#options.applicationWork
+        .chargeApplication(context.application ?? BUILT_IN, cost)
+        ?.catch(() => undefined);
   }
 
   get #users(): NonNullable<AdmissionOptions['users']> {

@@ -12,9 +12,15 @@ import type { ConnectionLimits } from '../common/limits.ts';
 
 type Limits = Pick<ConnectionLimits, 'rateLimits' | 'frameRate' | 'requestRate'>;
 
+interface BudgetRule {
+  readonly getCostPerSecond: () => number;
+  /** The message of RATE_LIMITED. */
+  readonly message: string;
+}
+
 const COST_PER_SECOND = 512 * KIB;
 /** An idle account saves up this many seconds of budget. */
-const BURST_MS = ((16 * MIB) / COST_PER_SECOND) * 1000;
+export const BURST_MS: number = ((16 * MIB) / COST_PER_SECOND) * 1000;
 /** Spending all savings at once would stall the thread for a second, so expensive work runs at this multiple of the rate. */
 const PEAK_FACTOR = 4;
 const PEAK_BURST_MS = 125;
@@ -75,6 +81,7 @@ export class WorkBudget {
   readonly #queues = new Map<string, Set<() => void>>();
   /** The debts on all of the node's gateway threads. A thread learns an account's total whenever it charges the account. */
   readonly #nodeDebts: SharedTable | undefined;
+  #rule: BudgetRule | undefined;
 
   constructor(limits: Limits, clock: Clock, timers: Timers, nodeDebts?: SharedTable) {
     this.#nodeDebts = nodeDebts;
@@ -83,18 +90,23 @@ export class WorkBudget {
     this.#timers = timers;
   }
 
+  /** Replaces the rate that applies to users. */
+  withRule(rule: BudgetRule): this {
+    this.#rule = rule;
+    return this;
+  }
+
   charge(account: string, cost: number, nowMs: number = this.#clock.monotonicMs()): void {
     const { rateLimits, frameRate, requestRate } = this.#limits;
     if (rateLimits === 'off' || (cost < ANONYMOUS_FREE_COST && account.startsWith('@'))) return;
-    const scale = Math.max(
-      1,
-      frameRate / BASE_RATES.frameRate,
-      requestRate / BASE_RATES.requestRate,
-    );
+    const costPerSecond =
+      this.#rule?.getCostPerSecond() ??
+      COST_PER_SECOND *
+        Math.max(1, frameRate / BASE_RATES.frameRate, requestRate / BASE_RATES.requestRate);
     let state = this.#accounts.get(account);
     if (state === undefined)
       this.#accounts.set(account, (state = { paidMs: -Infinity, pacedMs: -Infinity }));
-    const costMs = (cost * 1000) / (COST_PER_SECOND * scale);
+    const costMs = (cost * 1000) / costPerSecond;
     state.paidMs =
       this.#nodeDebts === undefined
         ? addDebt(state.paidMs, costMs, nowMs)
@@ -125,12 +137,12 @@ export class WorkBudget {
   async waitForTurn(account: string): Promise<void> {
     const queue = this.#queues.get(account);
     if (queue === undefined) return;
-    if (queue.size >= WAITING_REQUESTS_MAX || this.#getDebtMs(account) > REQUEST_WAIT_MS_MAX)
-      throw this.#exhaustedError(account);
+    if (queue.size >= WAITING_REQUESTS_MAX || this.getDebtMs(account) > REQUEST_WAIT_MS_MAX)
+      throw this.createError(account);
     await new Promise<void>((resolve, reject) => {
       const deadline = this.#timers.after(REQUEST_WAIT_MS_MAX, () => {
         cancel();
-        reject(this.#exhaustedError(account));
+        reject(this.createError(account));
       });
       const cancel = this.enqueue(account, () => resolve(deadline.cancel()));
     });
@@ -141,37 +153,37 @@ export class WorkBudget {
    * only afterwards, so pipelined requests would otherwise escape the budget.
    */
   checkPage(account: string): ParleyError | undefined {
-    const isOverdrawn = this.isThrottled(account) && this.#getDebtMs(account) > REQUEST_WAIT_MS_MAX;
-    return isOverdrawn ? this.#exhaustedError(account) : undefined;
+    const isOverdrawn = this.isThrottled(account) && this.getDebtMs(account) > REQUEST_WAIT_MS_MAX;
+    return isOverdrawn ? this.createError(account) : undefined;
   }
 
   /** Resumes one waiter per timer, so that other accounts run in between, or several if the budget is going unused. */
   #scheduleTurn(account: string, queue: Set<() => void>): void {
     // A long debt is rechecked every second, because the operator may turn the limits off.
-    this.#timers.after(Math.min(1000, Math.max(1, this.#getDebtMs(account))), () => {
-      for (let i = 0; i < CATCH_UP_WAITERS_MAX && this.#getDebtMs(account) <= 0; i++) {
+    this.#timers.after(Math.min(1000, Math.max(1, this.getDebtMs(account))), () => {
+      for (let i = 0; i < CATCH_UP_WAITERS_MAX && this.getDebtMs(account) <= 0; i++) {
         const [resume] = queue;
         if (resume === undefined) return void this.#queues.delete(account);
         queue.delete(resume);
         resume();
-        if (this.#getDebtMs(account) > -CATCH_UP_SAVED_MS) break;
+        if (this.getDebtMs(account) > -CATCH_UP_SAVED_MS) break;
       }
       this.#scheduleTurn(account, queue);
     });
   }
 
-  #getDebtMs(account: string): number {
+  getDebtMs(account: string): number {
     const state = this.#accounts.get(account);
     if (state === undefined || this.#limits.rateLimits === 'off') return -BURST_MS;
     return Math.ceil(Math.max(state.paidMs, state.pacedMs) - this.#clock.monotonicMs());
   }
 
-  #exhaustedError(account: string): ParleyError {
+  createError(account: string): ParleyError {
     return new ParleyError(
       'RATE_LIMITED',
-      'the work budget is used up: send fewer or smaller requests',
+      this.#rule?.message ?? 'the work budget is used up: send fewer or smaller requests',
       {},
-      { retryAfterMs: Math.max(1000, this.#getDebtMs(account)) },
+      { retryAfterMs: Math.max(1000, this.getDebtMs(account)) },
     );
   }
 }

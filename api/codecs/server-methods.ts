@@ -16,6 +16,9 @@ export interface ServerMethod {
   readonly scope: string;
 }
 
+/** A larger body is converted on a codec thread, because it would delay the other callers of a shared thread. */
+export const INLINE_BYTES_MAX: number = 32 * 1024;
+
 export const SERVER_METHODS: readonly ServerMethod[] = ServerService.methods.map((descriptor) => ({
   descriptor,
   rule: getRule(descriptor),

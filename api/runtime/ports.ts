@@ -70,10 +70,22 @@ export interface ServerApiCall extends SafetyHeaders {
   readonly request: Uint8Array;
   readonly address: string;
   readonly serviceToken: string;
+  /** Set if `request` is a large JSON body that the transport has neither checked nor converted. */
+  readonly json?: 'connect' | RestParams;
+  /** Lets a large response be returned as JSON text. */
+  readonly acceptsJson?: boolean;
+}
+
+/** The fields of a REST call that are outside its body. */
+export interface RestParams {
+  readonly query: Readonly<Record<string, unknown>>;
+  readonly path: Readonly<Record<string, string>>;
+  readonly idempotencyKey: string;
 }
 
 export interface ServerApiResult {
   readonly response: Uint8Array;
+  readonly isJson?: boolean;
   /** The response headers, which every transport sends. */
   readonly headers: Readonly<Record<string, string>>;
 }
@@ -230,7 +242,8 @@ export interface MediaPort extends MediaOperations {
  * messages actually match and who can read them.
  */
 export interface SearchPort {
-  findParts(wanted: IndexQuery): Promise<Candidates>;
+  /** Users take turns at the index's database connections. */
+  findParts(wanted: IndexQuery, userId?: string): Promise<Candidates>;
 }
 
 export interface IdentityPort extends SpamLedger {

@@ -236,7 +236,7 @@ export class RoutineRunner {
       case 'media':
         return this.#callMedia(request, done);
       case 'search':
-        return this.#search(request, done);
+        return this.#search(request, context, done);
       case 'search-turn':
         return this.#resumeSearch(request, done);
       case 'mls-forms':
@@ -334,11 +334,15 @@ export class RoutineRunner {
     );
   }
 
-  #search({ wanted }: Extract<RoutineRequest, { ask: 'search' }>, done: OutcomeCallback): void {
+  #search(
+    { wanted }: Extract<RoutineRequest, { ask: 'search' }>,
+    { caller }: RunContext,
+    done: OutcomeCallback,
+  ): void {
     const { search } = this.#options;
     if (search === undefined)
       return done(new ParleyError('FEATURE_DISABLED', 'search is disabled on this server'));
-    search.findParts(wanted).then(done, (error: unknown) => done(this.#toError(error)));
+    search.findParts(wanted, caller).then(done, (error: unknown) => done(this.#toError(error)));
   }
 
   #parseMlsForms(

@@ -12,6 +12,8 @@ import { getHeader } from '../http/exchange.ts';
 import { JSON_TEXT, PROTOBUF, type Encoding } from './message-encoding.ts';
 import type { RequestState } from './request-state.ts';
 import type { ServedMethod } from './served-method.ts';
+import { INLINE_BYTES_MAX } from '../../api/codecs/server-methods.ts';
+import { tooLargeError } from '../http/request-body.ts';
 
 const COMPRESSED = 1;
 
@@ -25,15 +27,34 @@ export async function* guardBody(
     const chunks: Uint8Array[] = [];
     for await (const chunk of body) chunks.push(chunk);
     const message = chunks.length === 1 ? (chunks[0] as Uint8Array) : Buffer.concat(chunks);
-    if (!/^gzip$/i.test(getHeader(state.exchange.request, 'content-encoding')))
-      checkMessage(message, state, method);
-    yield message;
+    const isCompressed = /^gzip$/i.test(getHeader(state.exchange.request, 'content-encoding'));
+    yield await guardMessage(message, isCompressed, state, method);
     return;
   }
-  for await (const { flags, data } of transformSplitEnvelope(state.bytesMax)(body)) {
-    if ((flags & COMPRESSED) === 0) checkMessage(data, state, method);
-    yield encodeEnvelope(flags, data);
+  for await (const { flags, data } of transformSplitEnvelope(state.bytesMax)(body))
+    yield encodeEnvelope(
+      flags,
+      await guardMessage(data, (flags & COMPRESSED) !== 0, state, method),
+    );
+}
+
+/** Returns the bytes to pass to the library. */
+async function guardMessage(
+  bytes: Uint8Array,
+  isCompressed: boolean,
+  state: RequestState,
+  method: ServedMethod,
+): Promise<Uint8Array> {
+  if (method.takesLargeMessage === true) {
+    const message = isCompressed ? await compressionGzip.decompress(bytes, state.bytesMax) : bytes;
+    if (message.length > state.bytesMax) throw state.reject(tooLargeError(state.bytesMax));
+    if (message.length > INLINE_BYTES_MAX) {
+      state.largeMessage = message;
+      return isCompressed ? compressionGzip.compress(new Uint8Array()) : new Uint8Array();
+    }
   }
+  if (!isCompressed) checkMessage(bytes, state, method);
+  return bytes;
 }
 
 /** Checks the uncompressed message of a GET request. */

@@ -15,6 +15,7 @@ import { tooLargeError } from '../http/request-body.ts';
 import type { CallerContext } from '../../api/runtime/unary-calls.ts';
 import type { Admission } from '../../api/admission/admission.ts';
 import { toConnectError } from './connect-error.ts';
+import { reserveBody } from '../http/body-memory.ts';
 
 /**
  * The size of the prefix on each message: one byte of flags and a four-byte length. Unary Connect calls do not have
@@ -37,6 +38,8 @@ export class RequestState {
   /** Set if the request's message is charged to the caller's work budget. */
   admission: Admission | undefined;
   isMetered = false;
+  /** A message that bypasses the library, which receives an empty message instead. */
+  largeMessage: Uint8Array | undefined;
   #rejection: ParleyError | undefined;
   readonly #chunks: Uint8Array[] = [];
   readonly bytesMax: number;
@@ -78,6 +81,8 @@ export class RequestState {
     for await (const chunk of request.body) {
       size += chunk.length;
       if (size > this.bytesMax + ENVELOPE_BYTES) throw this.reject(tooLargeError(this.bytesMax));
+      const exhausted = reserveBody(request, size);
+      if (exhausted !== undefined) throw this.reject(exhausted);
       this.#chunks.push(chunk);
       yield chunk;
     }
@@ -92,6 +97,7 @@ export class RequestState {
 
   /** Works out why the library could not parse a message. Returns undefined if it does not find a problem. */
   diagnose(codec: Codec<Message>): ParleyError | undefined {
+    if (this.largeMessage !== undefined) return undefined;
     try {
       const bytes = this.#extractMessage();
       if (bytes === undefined) return undefined;

@@ -19,6 +19,8 @@ interface MethodSpec {
   readonly descriptor: DescMethod;
   /** Only for a method that has no row in the method table. */
   readonly policy?: ServedPolicy;
+  /** If true, the handler receives a large message in `RequestState.largeMessage`, and must check it. */
+  readonly takesLargeMessage?: boolean;
 }
 
 type UnaryHandler = (request: Message, call: ServedCall) => Promise<Message>;

@@ -11,10 +11,11 @@ export function createServerApiMethods(
   return SERVER_METHODS.map(({ descriptor, input, output }) => ({
     kind: 'unary',
     descriptor,
+    takesLargeMessage: true,
     handle: async (wrapped, { encoding, passage: state, responseHeader }) => {
       let request: Uint8Array;
       try {
-        request = input.encode(encoding.read(input, wrapped));
+        request = state.largeMessage ?? input.encode(encoding.read(input, wrapped));
       } catch (error) {
         throw toDecodeError(error);
       }
@@ -22,10 +23,14 @@ export function createServerApiMethods(
       const call = { method: descriptor.name, request, address, serviceToken };
       const result = await api.handleServerCall({
         ...call,
+        acceptsJson: state.isJson,
+        ...(state.isJson && state.largeMessage !== undefined && { json: 'connect' }),
         ...readSafetyHeaders(state.exchange.request.headers),
       });
       for (const [name, value] of Object.entries(result.headers)) responseHeader.set(name, value);
-      return encoding.write(output, result.response);
+      return result.isJson === true
+        ? encoding.wrap(Buffer.from(result.response))
+        : encoding.write(output, result.response);
     },
   }));
 }

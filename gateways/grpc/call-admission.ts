@@ -58,6 +58,7 @@ export function createAdmissionInterceptor(
       const { scopes = [], application = BUILT_IN } = await admission.admit(rule, {
         token: readToken(metadata),
         address,
+        onFinished: (done) => (stream.destroyed ? done() : void stream.once('close', done)),
       });
       admittedTokens.set(metadata, { scopes, application });
     };

@@ -21,13 +21,14 @@ import {
 } from './grpc-calls.ts';
 import type { TokenAccess } from '../../api/methods/authorize.ts';
 import type { BackendAccess, SendNames } from '../../api/runtime/backend-access.ts';
-import type { PublishResult } from './publish-codec.ts';
+import { getPublishCost, type PublishResult } from './publish-codec.ts';
 import {
   buildCommand,
   resolveCaller,
   type PublishDependencies,
 } from '../../api/runtime/service-send.ts';
-import type { ApplicationId } from '../../core/application.ts';
+import { BUILT_IN, type ApplicationId } from '../../core/application.ts';
+import type { ApplicationWork } from '../../api/admission/application-work.ts';
 
 const PUBLISH_IN_FLIGHT = 1024;
 /** Sends that wait for a lookup keep their decoded content in memory, so their limit is lower. */
@@ -39,6 +40,7 @@ type PublishStream = ServerDuplexStream<Received<PublishRequest>, PublishResult>
 
 export interface PublishOptions extends PublishDependencies {
   readonly access: Pick<BackendAccess, 'allowsSend' | 'allowsFiles' | 'resolveSend'>;
+  readonly work?: ApplicationWork;
   /** Returns undefined if the application has no rate limit. */
   readonly countApplication?: (application: ApplicationId) => Promise<void> | undefined;
 }
@@ -79,6 +81,8 @@ class PublishCall {
   readonly #unproposed: PendingSend[] = [];
   /** Each sender's latest route. Deriving the ID of a direct conversation takes a hash. */
   readonly #routes = new Map<string, Route>();
+  /** Set while the stream is paused for the application's work budget. */
+  #cancelWait: (() => void) | undefined;
   #hasEnded = false;
   #hasFailed = false;
 
@@ -94,8 +98,10 @@ class PublishCall {
     stream.on('data', (request: Received<PublishRequest>) => {
       if (this.#hasFailed) return;
       this.#accept(request, new PendingSend(startSpan(SPAN_NAME, traceparent, RPC_ATTRIBUTES)));
+      if (this.#token.application !== BUILT_IN) this.#charge(request);
       if (this.#isFull()) stream.pause();
     });
+    stream.on('close', () => this.#cancelWait?.());
     stream.on('drain', () => this.#writeResponses());
     stream.on('end', () => {
       this.#hasEnded = true;
@@ -104,6 +110,17 @@ class PublishCall {
     // The caller has disconnected or its token was revoked. In-flight sends may still commit.
     stream.on('error', () => {
       this.#hasFailed = true;
+    });
+  }
+
+  #charge(request: Received<PublishRequest>): void {
+    const { work } = this.#deps;
+    const { application } = this.#token;
+    work?.chargeApplication(application, getPublishCost(request));
+    if (work?.isInDebt(application) !== true) return;
+    this.#cancelWait ??= work.enqueue(application, () => {
+      this.#cancelWait = undefined;
+      this.#writeResponses();
     });
   }
 
@@ -228,7 +245,9 @@ class PublishCall {
 
   #isFull(): boolean {
     return (
-      this.#unanswered.length >= PUBLISH_IN_FLIGHT || this.#unproposed.length >= UNPROPOSED_MAX
+      this.#cancelWait !== undefined ||
+      this.#unanswered.length >= PUBLISH_IN_FLIGHT ||
+      this.#unproposed.length >= UNPROPOSED_MAX
     );
   }
 }

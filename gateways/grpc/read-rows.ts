@@ -1,4 +1,5 @@
 /** Reads a page of rows for Broker.Read and Broker.Subscribe. Access is checked for every page. */
+import { setImmediate } from 'node:timers/promises';
 import { badField } from '../../api/common/field-errors.ts';
 import type { BackendAccess, ReadTarget } from '../../api/runtime/backend-access.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
@@ -15,8 +16,16 @@ import {
   type ListRowsRequest,
 } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { toRejection } from './grpc-calls.ts';
+import type { ApplicationWork } from '../../api/admission/application-work.ts';
+import { computeResponseCost } from '../../api/admission/work-budget.ts';
+import { countDecodedElements } from '../../api/codecs/decode-request.ts';
+import { FairPool } from '../../core/fair-pool.ts';
+import { CursorSchema, RowSchema } from '../../proto/gen/parley/v1/types_pb.ts';
 
-export type RowPage = Plain<ReadResponse>;
+/** The rows stay encoded, because the response has the same encoding. */
+export type RowPage = Omit<Plain<ReadResponse>, 'rows'> & {
+  readonly rows: NonNullable<Fields<ReadResponse>['rows']>;
+};
 type Range = Pick<Fields<ListRowsRequest>, 'cursor' | 'limit'>;
 
 export type RowReader = (
@@ -25,7 +34,17 @@ export type RowReader = (
   done: (outcome: RowPage | ParleyError) => void,
 ) => void;
 
-export function createRowReader(stores: Stores, access: BackendAccess): RowReader {
+const READ_COST = 256;
+/** The cost of a page is known only afterwards, so more reads in flight would escape an application's budget. */
+const READS_AT_ONCE = 32;
+const WAITING_MAX = 100_000;
+const SLICE_ELEMENTS = 8192;
+
+export function createRowReader(
+  stores: Stores,
+  access: BackendAccess,
+  work: ApplicationWork,
+): RowReader {
   const read = async (target: ReadTarget, range: Range): Promise<RowPage> => {
     const { raw: key, conversationId, application, withIds } = target;
     const conversationKey = await access
@@ -42,16 +61,54 @@ export function createRowReader(stores: Stores, access: BackendAccess): RowReade
         (outcome) => (outcome instanceof ParleyError ? reject(outcome) : resolve(outcome.bytes)),
       ),
     );
-    const page = getCodec(ListRowsResponseSchema).decode(bytes);
+    const opened = getCodec(ListRowsResponseSchema).open(bytes);
+    const page = {
+      ...opened,
+      cursor: opened.cursor && getCodec(CursorSchema).decode(opened.cursor),
+    };
+    const { userIds, elements } = await listUsers(withIds ? page.rows : []);
+    work.chargeApplication(application, READ_COST + computeResponseCost(bytes.length, elements));
     if (!withIds) return { ...page, conversationKey: '', users: {} };
-    const userIds = page.rows.flatMap(({ senderUserId, body }) =>
-      listMessageUsers({ senderUserId, content: body?.edit ?? body }),
-    );
     return { ...page, conversationKey, users: await access.formatUsers(application, userIds) };
   };
+  const turns = new FairPool({
+    slots: Infinity,
+    slotsPerOwner: READS_AT_ONCE,
+    waitingMax: WAITING_MAX,
+    createFullError: () =>
+      new ParleyError(
+        'OVERLOADED',
+        'too many reads are waiting: read fewer conversations at once',
+        {},
+        { retryAfterMs: 1000 },
+      ),
+  });
+  const readInTurn: typeof read = (target, range) =>
+    turns.run(String(target.application), async () => {
+      await new Promise<void>((resolve) => void work.enqueue(target.application, resolve));
+      return read(target, range);
+    });
   return (target, range, done) => {
-    read(target, range).then(done, (thrown: unknown) => done(toRejection(thrown)));
+    const page = (work.isLimited(target.application) ? readInTurn : read)(target, range);
+    page.then(done, (thrown: unknown) => done(toRejection(thrown)));
   };
+}
+
+async function listUsers(
+  rows: readonly Uint8Array[],
+): Promise<{ userIds: string[]; elements: number }> {
+  const found = { userIds: [] as string[], elements: 0 };
+  let sliceEnd = SLICE_ELEMENTS;
+  for (const row of rows) {
+    const before = countDecodedElements();
+    const { senderUserId, body } = getCodec(RowSchema).decode(row);
+    found.userIds.push(...listMessageUsers({ senderUserId, content: body?.edit ?? body }));
+    found.elements += countDecodedElements() - before;
+    if (found.elements < sliceEnd) continue;
+    sliceEnd = found.elements + SLICE_ELEMENTS;
+    await setImmediate();
+  }
+  return found;
 }
 
 /** A subscription would otherwise wait forever for a key that is a Parley ID without its prefix. */

@@ -18,6 +18,7 @@ import {
   type HttpService,
 } from './exchange.ts';
 import { API_HEADERS, HttpError, errorResponse } from './http-error.ts';
+import { BodyMemory } from './body-memory.ts';
 
 /** The interactive API documentation, which is the only page under the API's paths. */
 export const API_PAGE = '/v1/docs';
@@ -50,6 +51,7 @@ const REQUEST_ID = /^[A-Za-z0-9_.:-]{1,128}$/;
 
 export class HttpRouter implements Metered {
   readonly #options: HttpRouterOptions;
+  readonly #bodies = new BodyMemory();
   readonly #responseCounts = new Map<number, number>();
 
   constructor(options: HttpRouterOptions) {
@@ -59,6 +61,7 @@ export class HttpRouter implements Metered {
   /** Responds to every request. Never rejects. */
   async handle(request: HttpRequest): Promise<HttpResponse> {
     const exchange = this.#createExchange(request);
+    const freeBody = this.#bodies.open(exchange);
     const response = await this.#respond(exchange).catch((thrown: unknown) => {
       const error = toParleyError(thrown);
       const { requestId } = exchange;
@@ -67,6 +70,7 @@ export class HttpRouter implements Metered {
         this.#options.log.error('a request failed', { requestId, cause: String(error.cause) });
       return errorResponse(error, requestId);
     });
+    freeBody();
     const { status } = response;
     this.#responseCounts.set(status, (this.#responseCounts.get(status) ?? 0) + 1);
     return {

@@ -5,7 +5,13 @@ import { getHeader, type HttpExchange, type HttpRequest } from './exchange.ts';
 const COMPRESSION_HEADERS = ['content-encoding', 'connect-content-encoding', 'grpc-encoding'];
 
 export function toPeer({ request, address, headers }: HttpExchange): Peer {
-  return { token: readBearer(request), address, headers, bytes: getDeclaredBytes(request) };
+  return {
+    token: readBearer(request),
+    address,
+    headers,
+    bytes: getDeclaredBytes(request),
+    onFinished: (done) => request.onFinished(done),
+  };
 }
 
 /** A GET request carries its message in the query. */

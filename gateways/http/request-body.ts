@@ -3,8 +3,9 @@ import { ParleyError } from '../../core/errors.ts';
 import { FRAME_BYTES_MAX } from '../../api/common/limits.ts';
 import { getHeader, type HttpRequest } from './exchange.ts';
 import { HttpError } from './http-error.ts';
+import { reserveBody } from './body-memory.ts';
 
-/** Rejects with PAYLOAD_TOO_LARGE, MEDIA_TYPE or CANCELED. */
+/** Rejects with PAYLOAD_TOO_LARGE, MEDIA_TYPE, OVERLOADED or CANCELED. */
 export async function readBytes(
   request: HttpRequest,
   bytesMax: number = FRAME_BYTES_MAX,
@@ -22,14 +23,16 @@ export async function readBytes(
   if (Number(request.headers['content-length'] ?? 0) > bytesMax) throw tooLarge;
   const chunks: Uint8Array[] = [];
   let size = 0;
+  let rejection: ParleyError | undefined;
   try {
     for await (const chunk of request.body) {
       size += chunk.length;
-      if (size > bytesMax) throw tooLarge;
+      rejection = size > bytesMax ? tooLarge : reserveBody(request, size);
+      if (rejection !== undefined) throw rejection;
       chunks.push(chunk);
     }
   } catch (error) {
-    if (error === tooLarge) throw error;
+    if (error === rejection) throw error;
     throw new ParleyError('CANCELED', 'the request body is incomplete', {}, { cause: error });
   }
   return Buffer.concat(chunks);

@@ -364,8 +364,11 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
       nowMs,
     });
     const connection = new Connection(protocol, socket, this);
-    const isFull = this.#connections.nodeSize >= this.#options.limits.connectionsMax;
+    const { connectionsMax } = this.#options.limits;
     this.#connections.add(connection);
+    const isFull =
+      this.#connections.nodeSize > connectionsMax ||
+      !this.#connections.assign(connection, socket.address, connectionsMax);
     const reason =
       rejection ?? (this.#isDraining ? 'DRAINING' : isFull ? 'TOO_MANY_CONNECTIONS' : undefined);
     if (reason !== undefined) protocol.close(reason);
@@ -443,6 +446,9 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
     connection.admittedMs = this.nowMs();
     this.quality.recordConnect(connection.admittedMs);
     this.#arrivals.onAdmitted(connection);
+    const owner = isGuest(caller) ? 'guests' : caller.userId;
+    if (!this.#connections.assign(connection, owner, this.#options.limits.connectionsMax))
+      connection.protocol.close('TOO_MANY_CONNECTIONS');
   }
 
   metrics(): readonly MetricSample[] {

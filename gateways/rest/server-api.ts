@@ -8,14 +8,14 @@ import {
   type HttpService,
 } from '../http/exchange.ts';
 import { jsonResponse } from '../http/http-error.ts';
-import { SERVER_METHODS } from '../../api/codecs/server-methods.ts';
-import { requestFromJson } from '../../api/codecs/decode-request.ts';
+import { INLINE_BYTES_MAX, SERVER_METHODS } from '../../api/codecs/server-methods.ts';
 import { badField } from '../../api/common/field-errors.ts';
 import { toPeer } from '../http/peer.ts';
 import { readBytes } from '../http/request-body.ts';
-import { addParams, parseBody, readQuery, withJsonNames } from './request-input.ts';
+import { readQuery } from './request-input.ts';
 import { compilePattern, matchPatterns } from './routes.ts';
 import { readSafetyHeaders } from '../../api/codecs/server-headers.ts';
+import { encodeRestRequest } from './server-request.ts';
 
 const PATTERNS = SERVER_METHODS.map((method) =>
   compilePattern(method.http.path, { ...method, verb: method.http.verb }),
@@ -41,7 +41,7 @@ export class ServerRestService implements HttpService {
     const { verb, request, address } = exchange;
     const match = matchPatterns(PATTERNS, verb, request.path);
     invariant(match !== undefined, 'rest.server-method-announced', { verb });
-    const { descriptor, input, output, http, rule } = match.route;
+    const { descriptor, output, http, rule } = match.route;
     const { serviceToken = '' } = await this.#admission.admit(rule, toPeer(exchange));
     // Ignoring the condition would overwrite the resource that it protects (RFC 9110 §13.1.2).
     if (verb !== 'GET' && getHeader(request, 'if-none-match') === '*')
@@ -50,18 +50,24 @@ export class ServerRestService implements HttpService {
         'is not supported on writes: remove it, and use If-Match for a conditional update',
       );
     const query = verb === 'GET' || verb === 'DELETE' ? readQuery(request.query) : {};
-    const body = verb === 'GET' ? {} : parseBody(await readBytes(request, rule.bytesMax), input);
-    const idempotencyKey = getHeader(request, 'idempotency-key');
-    const hasKey = idempotencyKey !== '' && 'idempotencyKey' in descriptor.input.field;
-    const merged = withJsonNames({ ...query, ...body }, descriptor.input);
-    const given = addParams(merged, match.path, 'path');
-    const fields = hasKey ? addParams(given, { idempotencyKey }, 'Idempotency-Key header') : given;
-    const encoded = input.encode(requestFromJson(input, fields));
-    const call = { method: descriptor.name, request: encoded, address, serviceToken };
-    const result = await this.#admission.handleServerCall({
-      ...call,
+    const body = verb === 'GET' ? new Uint8Array() : await readBytes(request, rule.bytesMax);
+    const params = {
+      query,
+      path: match.path,
+      idempotencyKey: getHeader(request, 'idempotency-key'),
+    };
+    const { response, headers, isJson } = await this.#admission.handleServerCall({
+      method: descriptor.name,
+      address,
+      serviceToken,
+      acceptsJson: true,
+      ...(body.length > INLINE_BYTES_MAX
+        ? { request: body, json: params }
+        : { request: encodeRestRequest(match.route, body, params) }),
       ...readSafetyHeaders(request.headers),
     });
-    return jsonResponse(http.status, output.toJson(result.response), result.headers);
+    return isJson === true
+      ? { ...jsonResponse(http.status, {}, headers), body: response }
+      : jsonResponse(http.status, output.toJson(response), headers);
   }
 }

@@ -1,12 +1,18 @@
 /** Test helper: admission for a running gateway, or for a gRPC port. */
 import { Admission, type AdmissionOptions } from '../../api/admission/admission.ts';
 import { RateLimits } from '../../api/admission/rate-limits.ts';
-import { REAL_CLOCK } from '../../services/system/real-time.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { DEFAULT_LIMITS } from './default-limits.ts';
 import type { RunningGateway } from './running-gateway.ts';
+import { ApplicationWork } from '../../api/admission/application-work.ts';
 
 export const unavailable = (): Promise<never> =>
   Promise.reject(new Error('not part of this fixture'));
+
+export function createApplicationWork(): ApplicationWork {
+  const limits = { ...DEFAULT_LIMITS, rateLimits: 'off', applicationWorkRate: 1 } as const;
+  return new ApplicationWork({ limits, clock: REAL_CLOCK, timers: REAL_TIMERS });
+}
 
 export function createBackendAdmission(
   options: Partial<AdmissionOptions> = {},
@@ -17,6 +23,7 @@ export function createBackendAdmission(
     serverApi: { authorizeServerCall: unavailable, handleServerCall: unavailable },
     rates: new RateLimits({ ...DEFAULT_LIMITS, requestRate }, REAL_CLOCK),
     countApplication: () => undefined,
+    applicationWork: createApplicationWork(),
     clock: REAL_CLOCK,
     ...options,
   });

@@ -13,6 +13,7 @@ export function webSocketSuite(name: string, start: StartTransport): void {
       afterEach(() => fixture.close());
       liveProtocolSuite(fixture);
       closeSuite(fixture);
+      shareSuite(fixture);
       handshakeSuite(fixture);
       abuseSuite(fixture);
     });
@@ -64,6 +65,27 @@ function closeSuite(fixture: TransportFixture): void {
       code: 4009,
       reason: 'TOO_MANY_CONNECTIONS',
     });
+  });
+}
+
+function shareSuite(fixture: TransportFixture): void {
+  it('lets an address hold only half of the connections without a hello', async () => {
+    await fixture.open({ connectionsMax: 32 });
+    const first = await fixture.createClient().waitForOpen();
+    for (let i = 1; i < 16; i++) await fixture.createClient().waitForOpen();
+    assert.equal((await fixture.createClient().ended).reason, 'TOO_MANY_CONNECTIONS');
+    await first.hello(fixture.running.identity.person('ann').token);
+    await fixture.createClient().hello(fixture.running.identity.person('bob').token);
+  });
+  it('lets an account hold only half of the connections', async () => {
+    await fixture.open({ connectionsMax: 32 });
+    const { identity } = fixture.running;
+    const { user } = identity.person('ann');
+    for (let i = 0; i < 16; i++) await fixture.createClient().hello(identity.addDevice(user).token);
+    const extra = await fixture.createClient().waitForOpen();
+    extra.sendFrame({ id: 1, hello: { token: identity.addDevice(user).token } });
+    assert.equal((await extra.ended).reason, 'TOO_MANY_CONNECTIONS');
+    await fixture.createClient().hello(identity.person('bob').token);
   });
 }
 

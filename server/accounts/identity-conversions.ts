@@ -10,7 +10,8 @@ import type { Caller, SignInResult, User } from '../../services/identity/contrac
 
 /** Converts the caller to the identity service's type. */
 export function toIdentityCaller(
-  caller: Pick<SessionCaller, 'userId' | 'deviceId' | 'sessionId'>,
+  caller: Pick<SessionCaller, 'userId' | 'deviceId' | 'sessionId'> &
+    Partial<Pick<SessionCaller, 'scopes'>>,
 ): Caller {
   // The session's IDs were already parsed when its token was verified.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
@@ -18,6 +19,8 @@ export function toIdentityCaller(
     userId: caller.userId as UserId,
     deviceId: caller.deviceId as DeviceId,
     sessionId: caller.sessionId as SessionId,
+    // The main thread recognizes a guest by its scopes, and all guests share one turn at the database.
+    ...(caller.scopes?.includes('guest') === true && { scopes: caller.scopes }),
   };
 }
 

@@ -48,6 +48,7 @@ import {
   TailQuerySchema,
 } from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
 import { ignoreQuarantined } from '../../core/quarantine-error.ts';
+import { decodeInSlices } from '../../services/server-api/time-slices.ts';
 
 export class BrokerReader implements BrokerQueries {
   readonly #stores: Stores;
@@ -394,7 +395,7 @@ export class BrokerReader implements BrokerQueries {
       );
       // Decode outside the callback: data written by a newer node may be unreadable here, and that is not a Link
       // failure.
-      return getCodec(output).decodeResponse(await answer);
+      return decodeInSlices(getCodec(output), await answer);
     };
   }
 }

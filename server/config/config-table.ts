@@ -217,6 +217,7 @@ export interface Config {
   readonly frameRate: number;
   readonly frameBurst: number;
   readonly requestRate: number;
+  readonly applicationWorkRate: number;
   readonly rateLimits: 'on' | 'off';
   readonly redisUrl: Secret;
   readonly inflightRequestsMax: number;
@@ -1302,6 +1303,14 @@ export const CONFIG_TABLE: ConfigTable = {
       'requests/min',
       { min: 1, max: 10_000_000 },
       'Rate limit for HTTP requests per minute, across all protocols. It applies per user, or per address (IPv6: /64 network) for unauthenticated requests. Further requests fail with RATE_LIMITED. Sign-ins over live connections also count. The same limit applies to invalid tokens per address.',
+    ),
+  ),
+  applicationWorkRate: reloadable(
+    integer(
+      4 * MIB,
+      'bytes/s',
+      { min: 64 * KIB, max: 1024 * MIB },
+      "The rate at which the [work budget](limits.md#work-budget-of-an-application) of each named application's backend refills on a node. Raise it if an import or a busy backend gets RATE_LIMITED.",
     ),
   ),
   frameRate: integer(

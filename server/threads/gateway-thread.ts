@@ -67,6 +67,7 @@ import { SendHookUsers, type ServerHookContent } from './send-hook-users.ts';
 import { THREAD_LOOP } from './thread-loop.ts';
 import { countApplicationRequest } from '../../api/admission/application-rate.ts';
 import type { SpamSettings } from '../../api/spam/spam-limits.ts';
+import type { ApplicationWorkPort } from '../../api/admission/application-work.ts';
 
 export interface GatewayThreadOptions extends CommonGatewayOptions {
   readonly name: `gateway${string}`;
@@ -111,6 +112,7 @@ export type NodeCalls = Omit<
 /** Calls from a gateway to the main thread, for accounts and the metrics page. */
 interface MainCalls
   extends IdentityService,
+    ApplicationWorkPort,
     SignInService,
     MediaService,
     PushCalls,

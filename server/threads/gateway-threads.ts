@@ -12,6 +12,7 @@ import type { CommonGatewayOptions, GatewayCalls, GatewayThreadOptions } from '.
 import type { GatewayPorts } from './http-frontend.ts';
 import { RevocationBarrier } from './revocation-barrier.ts';
 import type { Thread } from './spawn.ts';
+import { attributeCalls } from './call-owners.ts';
 
 interface GatewayThreadsOptions {
   readonly config: Config;
@@ -47,7 +48,9 @@ export class GatewayThreads {
     if (count > 1) log.info('serving clients on several gateway threads', { threads: count });
     const nodeLimits = count > 1 ? allocateNodeLimits(REAL_RANDOM) : undefined;
     const barrier = new RevocationBarrier();
-    const targets = count > 1 ? services.map((service) => barrier.guard(service)) : services;
+    const targets = services.map((service) =>
+      attributeCalls(count > 1 ? barrier.guard(service) : service),
+    );
     const siblings: Pick<NodeGateway, 'onUserWrite'> = {
       onUserWrite: (write) => this.calls.onUserWrite(write),
     };

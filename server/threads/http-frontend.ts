@@ -58,6 +58,7 @@ import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { getHttpUrl, getWebSocketUrl } from './web-socket-url.ts';
 import { openFastPort, type FastPort } from './fast-port.ts';
 import { countApplicationRequest } from '../../api/admission/application-rate.ts';
+import type { ApplicationWorkPort } from '../../api/admission/application-work.ts';
 
 export interface HttpFrontendSettings {
   readonly host: string;
@@ -105,7 +106,7 @@ interface HttpFrontendOptions {
   readonly exports: ExportCalls;
   readonly setup: SetupCalls;
   readonly operators: OperatorPort;
-  readonly serverApi: ServerApiPort;
+  readonly serverApi: ServerApiPort & ApplicationWorkPort;
   /** Returns the gateways on other nodes. */
   readonly getRemoteGateways: () => readonly GatewayAddress[];
   /** Provides access to sessions on other gateways. */
@@ -225,6 +226,7 @@ export class HttpFrontend {
       countApplication: (id, userId) => countApplicationRequest(id, gateway, userId),
       verifyToken: this.#options.verifyServiceToken,
       serverApi,
+      applicationWork: serverApi,
       rates: gateway.rates,
       clock: REAL_CLOCK,
       users: {

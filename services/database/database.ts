@@ -8,6 +8,9 @@ import { getErrorCode, ParleyError } from '../../core/errors.ts';
 import { isConnectionLoss, toDatabaseError } from './database-errors.ts';
 import { buildClientConfig, splitTarget, type DatabaseTarget } from './database-target.ts';
 import { FailoverPool } from './failover-pool.ts';
+import { FairPool } from '../../core/fair-pool.ts';
+import { REAL_TIMERS } from '../system/real-time.ts';
+import { getWorkContext } from '../system/work-context.ts';
 
 export interface DatabaseOptions {
   readonly target: DatabaseTarget;
@@ -40,7 +43,7 @@ export interface DatabaseSession {
   run(statement: string | Statement, values?: readonly Value[]): Promise<readonly Row[]>;
 }
 
-type Pool = Pick<FailoverPool, 'ending' | 'waitingCount' | 'connect' | 'query' | 'end'>;
+type Pool = Pick<FailoverPool, 'ending' | 'connect' | 'query' | 'end'>;
 
 const CONNECT_DEADLINE_MS = 5_000;
 const QUERY_DEADLINE_MS = 10_000;
@@ -51,9 +54,17 @@ const SHORT_SESSION_FACTOR = 3;
 const IDLE_MS = 10_000;
 /** The maximum number of queries waiting for a connection. Further queries are rejected, because the database cannot keep up. */
 const WAITING_MAX = 1_000;
+/** The costs to a work budget. */
+const QUERY_COST = 1024;
+const BYTE_COST = 4;
+/** Content is stored as encrypted bytes, so a long text is a list of index terms, each of which was hashed. */
+const LONG_TEXT = 512;
+const LONG_TEXT_FACTOR = 8;
 
 export class Database {
   readonly #pool: Pool;
+  /** The library's own queue is first come, first served, so queries wait here instead. */
+  readonly #turns: FairPool;
   readonly #target: DatabaseTarget;
   readonly #queryDeadlineMs: number;
 
@@ -61,6 +72,22 @@ export class Database {
     const { target, poolMax } = options;
     this.#target = target;
     this.#queryDeadlineMs = options.queryDeadlineMs ?? QUERY_DEADLINE_MS;
+    this.#turns = new FairPool({
+      slots: poolMax,
+      waitingMax: WAITING_MAX,
+      createFullError: () =>
+        new ParleyError(
+          'OVERLOADED',
+          'too many pending database requests',
+          {},
+          { retryAfterMs: 1_000 },
+        ),
+      timeout: {
+        ms: options.connectDeadlineMs ?? CONNECT_DEADLINE_MS,
+        timers: REAL_TIMERS,
+        createError: () => toDatabaseError(new Error('timeout exceeded when trying to connect')),
+      },
+    });
     this.#pool = createPool(target, {
       max: poolMax,
       idleTimeoutMillis: options.idleMs ?? IDLE_MS,
@@ -80,20 +107,16 @@ export class Database {
     // Some work, such as recording last-seen times, can still arrive while the server is shutting down.
     if (this.#pool.ending) throw new ParleyError('DRAINING', 'the server is stopping');
     this.#assertReady();
-    if (this.#pool.waitingCount >= WAITING_MAX)
-      throw new ParleyError(
-        'OVERLOADED',
-        'too many pending database requests',
-        {},
-        {
-          retryAfterMs: 1_000,
-        },
-      );
+    return this.#turns.run(getWorkContext().owner, () => this.#query(statement, values));
+  }
+
+  async #query(statement: Statement, values: readonly Value[]): Promise<readonly Row[]> {
+    if (this.#pool.ending) throw new ParleyError('DRAINING', 'the server is stopping');
     const { text } = statement;
     const name = statement.isReplanned === true ? '' : statement.name;
     const run = async (): Promise<readonly Row[]> => {
       const result = await this.#pool.query<Row>({ name, text, values: [...values] });
-      return result.rows;
+      return chargeFor(values, result.rows);
     };
     try {
       return await run();
@@ -110,12 +133,16 @@ export class Database {
    * the session mid-query, and uncommitted work is rolled back.
    */
   session<T>(work: (session: DatabaseSession) => Promise<T>, signal?: AbortSignal): Promise<T> {
-    return this.#withConnection(work, UNLIMITED_MS, signal);
+    return this.#turns.run(getWorkContext().owner, () =>
+      this.#withConnection(work, UNLIMITED_MS, signal),
+    );
   }
 
   /** Reserves a connection with a deadline on each statement. Use this unless the running time depends on the amount of data. */
   shortSession<T>(work: (session: DatabaseSession) => Promise<T>): Promise<T> {
-    return this.#withConnection(work, SHORT_SESSION_FACTOR * this.#queryDeadlineMs);
+    return this.#turns.run(getWorkContext().owner, () =>
+      this.#withConnection(work, SHORT_SESSION_FACTOR * this.#queryDeadlineMs),
+    );
   }
 
   async #withConnection<T>(
@@ -142,7 +169,7 @@ export class Database {
           const query = typeof statement === 'string' ? { text: statement } : statement;
           const config = { ...query, values: [...values], query_timeout: statementDeadlineMs };
           const result = await client.query<Row>(config);
-          return result.rows;
+          return chargeFor(values, result.rows);
         },
       });
     } catch (cause) {
@@ -178,6 +205,21 @@ export class UniqueViolation extends Error {
     super('unique constraint violation', { cause });
     this.name = 'UniqueViolation';
   }
+}
+
+/** A text with several statements has no `rows`. */
+function chargeFor(values: readonly Value[], rows: readonly Row[] = []): readonly Row[] {
+  getWorkContext().charge?.(
+    QUERY_COST + BYTE_COST * countBytes([values, rows.map((row) => Object.values(row))]),
+  );
+  return rows;
+}
+
+function countBytes(value: unknown): number {
+  if (Array.isArray(value)) return value.reduce((sum: number, item) => sum + countBytes(item), 0);
+  if (typeof value === 'string')
+    return value.length * (value.length > LONG_TEXT ? LONG_TEXT_FACTOR : 1);
+  return value instanceof Uint8Array ? value.length : 1;
 }
 
 function createPool(target: DatabaseTarget, options: pg.PoolConfig): Pool {

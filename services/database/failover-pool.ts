@@ -28,7 +28,6 @@ export class FailoverPool {
   #host = 0;
   #needsSearch = true;
   #search: Promise<void> | undefined;
-  #searchWaiters = 0;
 
   constructor(hosts: readonly pg.ClientConfig[], options: pg.PoolConfig) {
     this.#hosts = hosts.map((host) => ({ ...options, ...host }));
@@ -62,19 +61,15 @@ export class FailoverPool {
     return this.#pool.ending;
   }
 
-  get waitingCount(): number {
-    return this.#pool.waitingCount + this.#searchWaiters;
-  }
-
   async connect(): Promise<pg.PoolClient> {
-    if (this.#needsSearch) await this.#waitForPrimary();
+    if (this.#needsSearch) await this.#joinSearch();
     try {
       return await this.#pool.connect();
     } catch (cause) {
       // A full pool says nothing about the server, and its busy connections already trigger searches.
       if (cause instanceof Error && cause.message === QUEUE_TIMEOUT) throw cause;
     }
-    await this.#waitForPrimary();
+    await this.#joinSearch();
     return this.#pool.connect();
   }
 
@@ -93,15 +88,6 @@ export class FailoverPool {
   end(): Promise<void> {
     for (const probe of this.#probes) this.#dropProbe(probe);
     return this.#pool.end();
-  }
-
-  async #waitForPrimary(): Promise<void> {
-    this.#searchWaiters++;
-    try {
-      await this.#joinSearch();
-    } finally {
-      this.#searchWaiters--;
-    }
   }
 
   /** Concurrent callers share one search. */

@@ -159,9 +159,17 @@ describe('link previews (R060)', () => {
     assert.ok((await cards.create(ANA, PAGE)) !== undefined);
   });
 
+  it('stay available while one user fetches many pages', async () => {
+    const flood = Promise.allSettled(
+      Array.from({ length: 8 }, (_, i) => cards.create(ANA, `https://a.example/${i}`)),
+    );
+    assert.ok((await cards.create(BO, PAGE)) !== undefined);
+    await flood;
+  });
+
   it('limit the number of concurrent page fetches', async () => {
     const waiting = Array.from({ length: 8 }, (_, i) =>
-      cards.create(ANA, `https://a.example/${i}`),
+      cards.create(`usr_${i}`, `https://a.example/${i}`),
     );
     await assert.rejects(cards.create(BO, 'https://a.example/9'), { reason: 'OVERLOADED' });
     await Promise.all(waiting);

@@ -13,6 +13,8 @@ import type { MediaTables } from './media-tables.ts';
 import { isAllowed } from './media-types.ts';
 import type { PreviewImage, FetchedPage } from './fetch-page.ts';
 import type { FileStore } from './ports.ts';
+import { SharedCapacity } from '../../core/shared-capacity.ts';
+import { getWorkContext } from '../system/work-context.ts';
 
 interface LinkPreviewOptions {
   readonly fetchPage: (url: string) => Promise<FetchedPage | undefined>;
@@ -67,6 +69,7 @@ export class LinkPreviews {
   readonly #cache = new Map<string, CachedPage>();
   #cacheBytes = 0;
   readonly #inFlight = new Map<string, Promise<FetchedPage | undefined>>();
+  readonly #fetches = new SharedCapacity<string>(AT_ONCE_MAX);
   /** Ordered by end time. */
   readonly #windows = new Map<string, RateWindow>();
 
@@ -84,7 +87,7 @@ export class LinkPreviews {
     const address = new URL(url);
     // The fragment identifies a position in the page and is not sent to the site.
     address.hash = '';
-    const page = await this.#getPage(address.href);
+    const page = await this.#getPage(address, owner);
     if (page === undefined) return undefined;
     const { title, description, picture } = page;
     const mediaId = picture === undefined ? undefined : await this.#storeImage(owner, picture);
@@ -112,19 +115,25 @@ export class LinkPreviews {
     );
   }
 
-  async #getPage(url: string): Promise<FetchedPage | undefined> {
+  async #getPage({ href: url }: URL, user: string): Promise<FetchedPage | undefined> {
     const seen = this.#cache.get(url);
     if (seen !== undefined && seen.untilMs > this.#options.clock.monotonicMs()) return seen.page;
     const looking = this.#inFlight.get(url);
     if (looking !== undefined) return looking;
-    if (this.#inFlight.size >= AT_ONCE_MAX)
+    // An application's users are one owner.
+    const owner = getWorkContext().owner || user;
+    if (!this.#fetches.canTake(owner))
       throw new ParleyError(
         'OVERLOADED',
         'too many pages are being fetched',
         {},
         { retryAfterMs: 1000 },
       );
-    const pending = this.#options.fetchPage(url).finally(() => this.#inFlight.delete(url));
+    this.#fetches.take(owner);
+    const pending = this.#options.fetchPage(url).finally(() => {
+      this.#inFlight.delete(url);
+      this.#fetches.release(owner);
+    });
     this.#inFlight.set(url, pending);
     const page = await pending;
     this.#addToCache(url, page);

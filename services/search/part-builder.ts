@@ -1,5 +1,5 @@
 /** Builds index parts from messages. */
-import { setImmediate } from 'node:timers/promises';
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { buildFilter } from './bloom-filter.ts';
 import { BLOCK_ROWS, type IndexedBlock, type IndexedPart } from './contract.ts';
 import { HashSet } from './hash-set.ts';
@@ -15,6 +15,9 @@ type Message = ConversationState['messages'][number];
  * without containing the word itself.
  */
 const PART_TOKENS = 1_200;
+/** A part with this many tokens holds the thread for milliseconds, so waiting calls get time to finish after it. */
+const HEAVY_PART_TOKENS = 6_000;
+const HEAVY_PAUSE_MS = 25;
 /** Passed as `changesThrough` so that the response does not include any row changes. */
 const ALL_CHANGES = 2 ** 40;
 
@@ -47,7 +50,8 @@ export class PartBuilder {
     const parts: IndexedPart[] = [];
     for (const part of this.#generateParts(conversation, messages)) {
       parts.push(part);
-      if (part.last !== messages.at(-1)?.sequence) await setImmediate();
+      if (part.last === messages.at(-1)?.sequence) continue;
+      await (this.#partHashes.size > HEAVY_PART_TOKENS ? sleep(HEAVY_PAUSE_MS) : setImmediate());
     }
     return parts;
   }

@@ -7,6 +7,7 @@ import type { ServerService } from '../../proto/gen/parley/server/v1/server_pb.t
 import type { Application } from '../applications/contract.ts';
 import type { ApplicationScope } from '../identity/app-users/app-user-rules.ts';
 import type { ServiceScope } from '../identity/contract.ts';
+import type { ServerApiCall } from '../../api/runtime/ports.ts';
 
 type Methods = typeof ServerService.method;
 
@@ -34,6 +35,29 @@ export interface HandlerResponse {
   readonly etag?: string;
   readonly replayed?: boolean;
   readonly results?: readonly { readonly error?: { readonly code: string } }[];
+}
+
+/** Converts large bodies on another thread. */
+export interface BodyCodec {
+  checkRequest(call: ServerApiCall): Promise<CheckedRequest>;
+  /** Converts a response to JSON text. */
+  formatResponse(method: string, response: Uint8Array): Promise<Uint8Array>;
+}
+
+export interface CheckedRequest {
+  /** The cost to the work budget, which an invalid request also has. */
+  readonly cost: number;
+  /** An encoded ParleyError, if the request is invalid. */
+  readonly error?: Uint8Array;
+  /** The protobuf encoding of a JSON request. */
+  readonly converted?: Uint8Array;
+  /** Set if the response will be stored under an idempotency key. */
+  readonly fingerprint?: string;
+}
+
+export interface BodyCodecPool {
+  /** Runs `work` on its owner's turn. Rejects with OVERLOADED. */
+  use<T>(work: (codec: BodyCodec) => Promise<T>): Promise<T>;
 }
 
 export type UserHandlers = Pick<

@@ -10,7 +10,6 @@ import type {
   ConversationResult,
   UpsertConversationRequest,
 } from '../../proto/gen/parley/server/v1/server_pb.ts';
-import { splitIntoChunks } from '../../core/chunks.ts';
 import type { ServerCallContext, ServerHandlers, UserReferences } from './contract.ts';
 import { unknownConversationError, type ConversationStore } from './conversation-store.ts';
 import { parseGroupFields } from './group-fields.ts';
@@ -35,6 +34,7 @@ import {
   type ListingChange,
 } from '../../api/conversations/channel-operations.ts';
 import type { DetailsAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import { mapChunks } from './time-slices.ts';
 
 interface ConversationDependencies {
   readonly access: ConversationAccess;
@@ -49,8 +49,6 @@ interface ConversationDependencies {
 }
 
 type Details = Plain<DetailsAnswer> | undefined;
-
-const UPSERTS_AT_ONCE = 32;
 
 export function createConversationHandlers(
   deps: ConversationDependencies,
@@ -73,10 +71,13 @@ export function createConversationHandlers(
       checkBatch(conversations, 'conversations');
       for (const [i, { members }] of conversations.entries())
         checkBatch(members, `conversations[${i}].members`);
-      const results: Fields<ConversationResult>[] = [];
-      for (const chunk of splitIntoChunks(conversations, UPSERTS_AT_ONCE))
-        results.push(...(await upsertGroups(deps, chunk, call)));
-      return { results };
+      return {
+        results: await mapChunks(
+          conversations,
+          (chunk) => upsertGroups(deps, chunk, call),
+          toFailedItem,
+        ),
+      };
     },
     async getConversation(request, call) {
       return toServerConversation((await access.open(request.conversation, call)).details);

@@ -24,6 +24,8 @@ import type * as threads from '../../proto/gen/parley/client/v1/threads_pb.ts';
 import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
 import { splitIntoChunks } from '../../core/chunks.ts';
 import { versionConflictError } from './request-rules.ts';
+import { getWorkContext } from '../system/work-context.ts';
+import { decodeInSlices } from './time-slices.ts';
 
 interface Queries {
   'Conversations.Get': [conversations.GetConversationRequest, Conversation];
@@ -46,6 +48,11 @@ type WithoutHeader<C> = C extends unknown ? Omit<C, 'timeMs' | 'key' | 'caller'>
 type Change = WithoutHeader<SystemCommand | CloseConversationCommand>;
 
 const UNREAD_AT_ONCE = 256;
+/** The cost of a command or query to a work budget. */
+const REQUEST_COST = 512;
+/** A long command has a long text to index, or many members to notify. */
+const LONG_BYTES = 2048;
+const LONG_BYTE_COST = 32;
 
 export class ConversationStore {
   readonly #stores: Pick<Stores, 'command' | 'query'>;
@@ -66,6 +73,9 @@ export class ConversationStore {
 
   /** Proposes the command before it returns, so commands for one conversation commit in call order. */
   propose(command: Uint8Array): Promise<Commit> {
+    getWorkContext().charge?.(
+      REQUEST_COST + command.length + LONG_BYTE_COST * Math.max(0, command.length - LONG_BYTES),
+    );
     return new Promise((resolve, reject) => {
       this.#stores.command(command, (outcome) =>
         outcome instanceof ParleyError ? reject(explainError(outcome)) : resolve(outcome),
@@ -122,8 +132,9 @@ export class ConversationStore {
         outcome instanceof ParleyError ? reject(explainError(outcome)) : resolve(outcome.bytes),
       );
     });
+    const charge = (cost: number): void => getWorkContext().charge?.(REQUEST_COST + cost);
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the codec belongs to the method
-    return output.decodeResponse(bytes) as Plain<Queries[M][1]>;
+    return (await decodeInSlices(output, bytes, charge)) as Plain<Queries[M][1]>;
   }
 
   readDetails(

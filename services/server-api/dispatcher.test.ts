@@ -8,6 +8,7 @@ import { SERVICE_SCOPES, type ServiceScope } from '../identity/contract.ts';
 import type { ServerCallContext, ServerHandlers } from './contract.ts';
 import { UNCHANGED_BUILT_IN } from '../applications/application-table.ts';
 import { ServerApiDispatcher } from './dispatcher.ts';
+import { createApplicationWork, unavailable } from '../../gateways/testing/test-admission.ts';
 
 /** A token is its list of scopes, then `@` and its application unless that is 1. Every method has the same handler. */
 function createFixture(handle: (call: ServerCallContext) => unknown = () => undefined) {
@@ -51,6 +52,10 @@ function createFixture(handle: (call: ServerCallContext) => unknown = () => unde
       },
     },
     keyedRequests: { claim: () => assert.fail('no call has a key') },
+    work: createApplicationWork(),
+    codecs: {
+      use: (work) => work({ checkRequest: async () => ({ cost: 0 }), formatResponse: unavailable }),
+    },
     timers,
     clock: { nowMs: () => state.nowMs, monotonicMs: () => state.nowMs },
   });

@@ -7,25 +7,43 @@ import { invariant } from '../../core/invariant.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { toDecodeError } from '../../api/codecs/methods.ts';
 import type { ServerApiCall, ServerApiPort, ServerApiResult } from '../../api/runtime/ports.ts';
-import { SERVER_METHODS, type ServerMethod } from '../../api/codecs/server-methods.ts';
+import {
+  INLINE_BYTES_MAX,
+  SERVER_METHODS,
+  type ServerMethod,
+} from '../../api/codecs/server-methods.ts';
 import type { ApplicationDirectory } from '../applications/contract.ts';
 import type { AuditLog } from '../audit/contract.ts';
 import type { IdentityService, ServiceToken } from '../identity/contract.ts';
 import { CallAuditor } from './call-auditor.ts';
-import type { HandlerResponse, ServerCallContext, ServerHandlers } from './contract.ts';
+import type {
+  BodyCodecPool,
+  CheckedRequest,
+  HandlerResponse,
+  ServerCallContext,
+  ServerHandlers,
+} from './contract.ts';
 import { matchesEtag } from '../../api/common/etags.ts';
 import { applySafetyHeaders, getHeaderRule } from '../../api/codecs/server-headers.ts';
 import type { KeyedRequestStore } from '../identity/keyed-request-store.ts';
 import { versionConflictError } from './request-rules.ts';
 import { StoredResponses } from './stored-responses.ts';
-import { decodeRequest } from '../../api/codecs/decode-request.ts';
+import { countDecodedElements, decodeRequest } from '../../api/codecs/decode-request.ts';
 import { missingScopeError } from '../../api/methods/authorize.ts';
+import type { ApplicationWork } from '../../api/admission/application-work.ts';
+import { computeRequestCost, computeResponseCost } from '../../api/admission/work-budget.ts';
+import { decodeError } from '../../core/link-payload.ts';
+import { getWorkContext } from '../system/work-context.ts';
+import { CallScheduler } from './call-scheduler.ts';
+import { decodeInSlices, encodeInSlices } from './time-slices.ts';
 
 interface DispatcherOptions {
   readonly handlers: ServerHandlers;
   readonly identity: Pick<IdentityService, 'verifyServiceToken'>;
   readonly applications: Pick<ApplicationDirectory, 'find'>;
   readonly keyedRequests: KeyedRequestStore;
+  readonly work: ApplicationWork;
+  readonly codecs: BodyCodecPool;
   readonly audit: AuditLog;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -40,6 +58,8 @@ const CALLS_MAX = 1024;
 const BYTES_MAX = 64 * 1024 * 1024;
 /** Short enough that a revoked token stops working within two seconds. */
 const TOKEN_CACHE_MS = 1000;
+/** A large call does not start this close to its deadline. */
+const START_MARGIN_MS = 8000;
 const METHODS = new Map(SERVER_METHODS.map((method) => [method.descriptor.name, method]));
 /** The scopes that `server` grants. It grants nothing outside this API. */
 const SERVER_SCOPES = new Set(['act_as', ...SERVER_METHODS.map(({ scope }) => scope)]);
@@ -47,6 +67,7 @@ const SERVER_SCOPES = new Set(['act_as', ...SERVER_METHODS.map(({ scope }) => sc
 export class ServerApiDispatcher implements ServerApiPort {
   readonly #options: DispatcherOptions;
   readonly #auditor: CallAuditor;
+  readonly #scheduler: CallScheduler;
   readonly #responses: StoredResponses;
   /** Lookups that started since `#cachedMs` and have not failed, by the token's hash. */
   readonly #tokens = new Map<string, Promise<ServiceToken>>();
@@ -56,6 +77,7 @@ export class ServerApiDispatcher implements ServerApiPort {
 
   constructor(options: DispatcherOptions) {
     this.#options = options;
+    this.#scheduler = new CallScheduler(options.work);
     this.#responses = new StoredResponses(options.keyedRequests, options.timers);
     this.#auditor = new CallAuditor(options.audit, options.clock, options.timers);
   }
@@ -68,7 +90,9 @@ export class ServerApiDispatcher implements ServerApiPort {
     const token = await this.#runLimited(Symbol('unverified'), bytes, () =>
       this.#verifyToken(call.serviceToken),
     );
-    return this.#runLimited(token.application, bytes, () => this.#dispatch(method, call, token));
+    return this.#runLimited(token.application, bytes, () =>
+      this.#scheduler.run(token.application, method, () => this.#dispatch(method, call, token)),
+    );
   }
 
   async #runLimited<T>(owner: CallOwner, bytes: number, work: () => Promise<T>): Promise<T> {
@@ -99,9 +123,13 @@ export class ServerApiDispatcher implements ServerApiPort {
       throw new ParleyError('TOKEN_INVALID', 'this service token is unknown or revoked');
     const audited = { method, tokenId: token.tokenId, address: call.address };
     let request: object;
+    let checked: CheckedRequest | undefined;
     try {
       requireScope(token, method.scope);
-      request = decodeRequest(method.input, call.request);
+      if (call.request.length > INLINE_BYTES_MAX) {
+        checked = await this.#checkLargeRequest(call, application.id);
+        request = await decodeInSlices(method.input, checked.converted ?? call.request);
+      } else request = this.#decodeSmallRequest(method, call, application.id);
       request = applySafetyHeaders(method.descriptor, request, call);
     } catch (thrown) {
       const error = toDecodeError(thrown);
@@ -123,7 +151,10 @@ export class ServerApiDispatcher implements ServerApiPort {
     const { idempotencyKey: key = '', ifMatch } = call;
     const { response, replayed } =
       rule.key === 'stored' && key !== ''
-        ? await this.#responses.runOnce({ method, tokenId: token.tokenId, key, request }, run)
+        ? await this.#responses.runOnce(
+            { method, tokenId: token.tokenId, key, request, fingerprint: checked?.fingerprint },
+            run,
+          )
         : { response: await run(), replayed: false };
     const { etag = '' } = response;
     if (rule.condition === 'response' && ifMatch !== undefined && !matchesEtag(ifMatch, etag))
@@ -131,7 +162,56 @@ export class ServerApiDispatcher implements ServerApiPort {
     const headers: Record<string, string> = {};
     if (etag !== '') headers['etag'] = `"${etag}"`;
     if (replayed || response.replayed === true) headers['idempotent-replayed'] = 'true';
-    return { response: method.output.encode(response), headers };
+    const encoded = await encodeInSlices(method.output, response);
+    return { ...(await this.#formatResponse(call, encoded, application.id)), headers };
+  }
+
+  #decodeSmallRequest(
+    { input }: ServerMethod,
+    { request }: ServerApiCall,
+    id: ApplicationId,
+  ): object {
+    const before = countDecodedElements();
+    try {
+      return decodeRequest(input, request);
+    } finally {
+      const cost = computeRequestCost(request.length, countDecodedElements() - before, 1);
+      this.#options.work.chargeApplication(id, cost);
+    }
+  }
+
+  /** Requests that arrive together all pass admission, so each checks the budget again after the previous one is charged. */
+  async #checkLargeRequest(call: ServerApiCall, id: ApplicationId): Promise<CheckedRequest> {
+    const { codecs, work } = this.#options;
+    for (;;) {
+      const checked = await codecs.use(async (codec) => {
+        if (work.isInDebt(id)) return undefined;
+        const result = await codec.checkRequest(call);
+        work.chargeApplication(id, result.cost);
+        return result;
+      });
+      if (checked?.error !== undefined) throw decodeError(checked.error);
+      if (checked !== undefined) return checked;
+      await work.waitForApplication(id);
+      if (getWorkContext().pacer?.checkDeadline(START_MARGIN_MS)) throw work.createError(id);
+    }
+  }
+
+  async #formatResponse(
+    call: ServerApiCall,
+    response: Uint8Array,
+    id: ApplicationId,
+  ): Promise<Omit<ServerApiResult, 'headers'>> {
+    const { codecs, work } = this.#options;
+    work.chargeApplication(id, computeResponseCost(response.length, 0));
+    if (call.acceptsJson !== true || response.length <= INLINE_BYTES_MAX) return { response };
+    // The call has taken effect, so the transport converts the response if no thread is available.
+    return codecs
+      .use((codec) => codec.formatResponse(call.method, response))
+      .then(
+        (json) => ({ response: json, isJson: true }),
+        () => ({ response }),
+      );
   }
 
   async authorizeServerCall(call: Omit<ServerApiCall, 'request'>): Promise<void> {

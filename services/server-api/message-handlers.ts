@@ -5,7 +5,6 @@ import { badField } from '../../api/common/field-errors.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type { SendMessageRequest, SendResult } from '../../proto/gen/parley/server/v1/server_pb.ts';
 import type { BackendFiles } from './backend-files.ts';
-import { splitIntoChunks } from '../../core/chunks.ts';
 import type { ServerCallContext, ServerHandlers, UserReferences } from './contract.ts';
 import type { ConversationAccess } from './conversation-access.ts';
 import type { ConversationStore } from './conversation-store.ts';
@@ -14,6 +13,7 @@ import { findMessage, readHistoryPage, readThreadPage } from './pages.ts';
 import { checkBatch, toFailedItem } from './request-rules.ts';
 import { formatUsers, loadUsers, type UserLookup } from './request-targets.ts';
 import { listSendUsers, resolveSend } from './send-request.ts';
+import { mapChunks, mapInSlices } from './time-slices.ts';
 
 interface MessageDependencies {
   readonly access: ConversationAccess;
@@ -22,8 +22,6 @@ interface MessageDependencies {
   readonly sender: MessageSender;
   readonly users: UserReferences;
 }
-
-const SENDS_AT_ONCE = 64;
 
 export function createMessageHandlers(
   deps: MessageDependencies,
@@ -47,21 +45,24 @@ export function createMessageHandlers(
     },
     async batchSendMessages({ messages }, call) {
       checkBatch(messages, 'messages');
-      const references = messages.flatMap((request) => listSendUsers(request, call));
-      const lookUp = await loadUsers(parties, references, call);
-      const results: Fields<SendResult>[] = [];
-      for (const chunk of splitIntoChunks(messages, SENDS_AT_ONCE)) {
-        // Validation can finish in any order, so nothing is proposed until the whole chunk is ready.
-        const prepared = await Promise.allSettled(
-          chunk.map((request) => prepareMessage(deps, request, lookUp, call)),
-        );
-        const sent = prepared.map(async (item) =>
-          item.status === 'rejected'
-            ? toFailedItem(item.reason)
-            : item.value().then((commit) => ({ commit }), toFailedItem),
-        );
-        results.push(...(await Promise.all(sent)));
-      }
+      const references = await mapInSlices(messages, (request) => listSendUsers(request, call));
+      const lookUp = await loadUsers(parties, references.flat(), call);
+      const results = await mapChunks(
+        messages,
+        async (chunk): Promise<Fields<SendResult>[]> => {
+          // Validation can finish in any order, so nothing is proposed until the whole chunk is ready.
+          const prepared = await Promise.allSettled(
+            chunk.map((request) => prepareMessage(deps, request, lookUp, call)),
+          );
+          const sent = prepared.map(async (item) =>
+            item.status === 'rejected'
+              ? toFailedItem(item.reason)
+              : item.value().then((commit) => ({ commit }), toFailedItem),
+          );
+          return Promise.all(sent);
+        },
+        toFailedItem,
+      );
       return { results };
     },
     async listMessages(request, call) {

@@ -21,6 +21,7 @@ import type { ConversationAccess } from './conversation-access.ts';
 import { toServerConversation } from './conversation-resource.ts';
 import type { ConversationStore } from './conversation-store.ts';
 import { loadUser } from './request-targets.ts';
+import { mapChunks } from './time-slices.ts';
 
 export interface QueryDependencies {
   readonly store: ConversationStore;
@@ -43,7 +44,9 @@ export function createQueryHandlers(
       const after = pageToken === '' ? undefined : decodePosition(pageToken, scope);
       const among = member === '' ? undefined : await listJoined(deps, member, call);
       const { candidates, next, incomplete } = await deps.index.find({ ...query, after, among });
-      const matches = await Promise.all(candidates.map((id) => readMatch(deps, id, query, call)));
+      const matches = await mapChunks(candidates, (ids) =>
+        Promise.all(ids.map((id) => readMatch(deps, id, query, call))),
+      );
       return {
         conversations: matches.filter((match) => match !== undefined),
         nextPageToken: next === undefined ? '' : encodePosition(next, scope),

@@ -1,5 +1,4 @@
 /** Implements SearchMessages by running the clients' search over the conversations that a backend can reach. */
-import { setImmediate } from 'node:timers/promises';
 import { decodeContent } from '../../api/codecs/request-codecs.ts';
 import type { Caller } from '../../api/common/caller.ts';
 import { checkFields } from '../../api/common/field-rule.ts';
@@ -22,6 +21,8 @@ import { isReminderGroup } from '../queries/conversation-source.ts';
 import type { ServerCallContext, ServerHandlers } from './contract.ts';
 import type { QueryDependencies } from './query-handlers.ts';
 import { formatConversation, formatUsers, loadUser } from './request-targets.ts';
+import { getWorkContext } from '../system/work-context.ts';
+import { pauseAfter } from './time-slices.ts';
 
 interface SearchDependencies extends QueryDependencies {
   readonly search: SearchPort;
@@ -35,6 +36,10 @@ interface SearchScope {
 
 const CONVERSATIONS_MAX = 10_000;
 const SEARCHES_PER_APPLICATION_MAX = 8;
+/** The costs of matching to the work budget. */
+const SLICE_COST = 32_768;
+const ENTITY_COST = 128;
+const SLICES_EXPECTED = 16;
 
 export function createSearchHandlers(
   deps: SearchDependencies,
@@ -122,7 +127,10 @@ async function runSearch<T>(
   { store, search }: SearchDependencies,
 ): Promise<T> {
   const execute = async (step: RoutineRequest): Promise<unknown> => {
-    if (step.ask === 'search-turn') return setImmediate();
+    if (step.ask === 'search-turn') {
+      getWorkContext().charge?.(SLICE_COST + step.entitiesRead * ENTITY_COST);
+      return pauseAfter(SLICE_COST, SLICES_EXPECTED);
+    }
     if (step.ask === 'search') return search.findParts(step.wanted);
     invariant(
       step.ask === 'query' &&

@@ -6,12 +6,15 @@ import { ParleyError, type Code } from '../../core/errors.ts';
 import type { KeyClaim, KeyedRequest, KeyedRequestStore } from '../identity/keyed-request-store.ts';
 import type { HandlerResponse } from './contract.ts';
 import { stringifySorted } from '../../core/custom-data.ts';
+import { encodeInSlices } from './time-slices.ts';
 
 interface KeyedCall {
   readonly method: ServerMethod;
   readonly tokenId: string;
   readonly key: string;
   readonly request: object;
+  /** Set if a codec thread has computed it. */
+  readonly fingerprint?: string | undefined;
 }
 
 /** A retry waits for an attempt that is still running, with these pauses between its checks. */
@@ -46,7 +49,7 @@ export class StoredResponses {
       const response = await run();
       const { results = [] } = response;
       if (!results.some(({ error }) => TRANSIENT_CODES.has(error?.code ?? '')))
-        final = output.encode(response);
+        final = await encodeInSlices(output, response);
       return { response, replayed: false };
     } finally {
       // The caller needs the write's outcome even if the database fails now. The claim then expires.
@@ -77,16 +80,19 @@ export class StoredResponses {
 }
 
 /** A key belongs to the resource in the method's REST path, so one job can use its key for calls on several resources. */
-function toKeyedRequest({ method, tokenId, key, request }: KeyedCall): KeyedRequest {
+function toKeyedRequest({ method, tokenId, key, request, fingerprint }: KeyedCall): KeyedRequest {
   const resource = Array.from(method.http.path.matchAll(/\{(\w+)\}/g), ([, field = '']): unknown =>
     Reflect.get(request, field),
   );
-  // Unlike the decoded request, its JSON omits unset fields, so it stays the same when an upgrade adds a field.
-  const json = method.input.toJson(method.input.encode(request));
   return {
     caller: tokenId,
     method: method.descriptor.name,
     key: JSON.stringify([key, ...resource]),
-    fingerprint: hash('sha256', stringifySorted(json)),
+    fingerprint: fingerprint ?? computeFingerprint(method, request),
   };
+}
+
+/** Unlike the decoded request, its JSON omits unset fields, so it stays the same when an upgrade adds a field. */
+export function computeFingerprint({ input }: ServerMethod, request: object): string {
+  return hash('sha256', stringifySorted(input.toJson(input.encode(request))));
 }

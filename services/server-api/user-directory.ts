@@ -13,6 +13,7 @@ import type { AppUsers } from '../identity/app-users/app-users.ts';
 import type { AccountRow } from '../identity/ports.ts';
 import type { ResolvedUser, UserFallback, UserReferences } from './contract.ts';
 import { PARLEY_PREFIX } from './request-rules.ts';
+import { mapChunks, mapInSlices } from './time-slices.ts';
 
 export class UserDirectory implements UserReferences {
   readonly #appUsers: AppUsers;
@@ -40,12 +41,14 @@ export class UserDirectory implements UserReferences {
         found.set(reference, toParleyError(error));
       }
     }
-    for (const user of await this.#appUsers.find(application.id, externalIds))
+    for (const user of await mapChunks(externalIds, (ids) =>
+      this.#appUsers.find(application.id, ids),
+    ))
       found.set(user.external.id, user);
-    for (const account of await this.#appUsers.findAccounts(userIds))
+    for (const account of await mapChunks(userIds, (ids) => this.#appUsers.findAccounts(ids)))
       if (isInScope(application, account.userId, isAppUser(account)))
         found.set(PARLEY_PREFIX + account.userId, account);
-    return references.map((reference) => {
+    return mapInSlices(references, (reference) => {
       const user = found.get(reference) ?? unknownUserError(reference);
       this.remember(reference, application, user instanceof ParleyError ? undefined : user);
       return user;
@@ -89,7 +92,7 @@ export class UserDirectory implements UserReferences {
     application: ApplicationScope,
   ): Promise<readonly string[]> {
     const own = [...new Set(userIds)].filter((id) => getApplicationOfId(id) === application.id);
-    const accounts = await this.#appUsers.findAccounts(own);
+    const accounts = await mapChunks(own, (ids) => this.#appUsers.findAccounts(ids));
     const externalIds = new Map(accounts.map(({ userId, external }) => [userId, external?.id]));
     return userIds.map((userId) => externalIds.get(userId) ?? PARLEY_PREFIX + userId);
   }

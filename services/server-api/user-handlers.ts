@@ -28,11 +28,14 @@ import { readCustomChange } from './custom-patch.ts';
 import { checkBatch, PARLEY_PREFIX, toFailedItem, versionConflictError } from './request-rules.ts';
 import type { UserDirectory } from './user-directory.ts';
 import { readUserPage } from './user-query.ts';
+import { mapChunks, mapInSlices, pauseAfter } from './time-slices.ts';
 
 type Outcomes<T> = readonly (T | ParleyError)[];
 
 /** Half of the default connection pool, so that a batch does not delay other users' sign-ins. */
 const CONCURRENCY = 2;
+const ITEMS_PER_PAUSE = 4;
+const PAUSE_COST = 64 * 1024;
 
 export function createUserHandlers(
   appUsers: AppUsers,
@@ -64,7 +67,7 @@ export function createUserHandlers(
       toResults(await batches.find(users, call), (user) => ({ user: toApiUser(user) })),
     listUsers: async (request, { application }) => {
       const { users, nextPageToken } = await readUserPage(appUsers, application.id, request);
-      return { users: users.map(toApiUser), nextPageToken };
+      return { users: await mapInSlices(users, toApiUser), nextPageToken };
     },
     deleteUser: async ({ user, deleteMessages, ifMatch }, call) => {
       if (deleteMessages) call.requireScope('moderate');
@@ -113,7 +116,7 @@ class UserBatches {
       requests.map(({ id }) => id),
       call,
     );
-    const ids = requests.map((request) => {
+    const ids = await mapInSlices(requests, (request) => {
       try {
         const id = toExternalId(request.id);
         // An upsert by Parley's ID must not recreate a user who is deleted in the meantime.
@@ -134,9 +137,22 @@ class UserBatches {
         return toParleyError(error);
       }
     });
-    const users = await this.#appUsers.upsert(call.application.id, patches);
-    const matched = await this.#appUsers.updateIf(call.application.id, conditional, (user) =>
-      matchesEtag(conditions.get(user.external.id) ?? '', computeEtag(user)),
+    const { id: application } = call.application;
+    const users = new Map(
+      await mapChunks(
+        [...patches],
+        (chunk) => this.#appUsers.upsert(application, new Map(chunk)),
+        rejectUser,
+      ),
+    );
+    const matches = (user: AppUser): boolean =>
+      matchesEtag(conditions.get(user.external.id) ?? '', computeEtag(user));
+    const matched = new Map(
+      await mapChunks(
+        [...conditional],
+        (chunk) => this.#appUsers.updateIf(application, new Map(chunk), matches),
+        rejectUser,
+      ),
     );
     return ids.map((id) => {
       if (id instanceof ParleyError) return id;
@@ -227,6 +243,13 @@ class UserBatches {
   }
 }
 
+function rejectUser(
+  error: ParleyError,
+  [id]: [string, AppUserPatch],
+): [string, AppUser | ParleyError] {
+  return [id, error];
+}
+
 function isUnknown(found: AccountRow | ParleyError): boolean {
   return found instanceof ParleyError && found.reason === 'USER_UNKNOWN';
 }
@@ -280,12 +303,12 @@ function unwrap<T>([outcome]: Outcomes<T>): T {
   return outcome;
 }
 
-function toResults<T, R>(
+async function toResults<T, R>(
   outcomes: Outcomes<T>,
   toResult: (value: T) => R,
-): { results: (R | ReturnType<typeof toFailedItem>)[] } {
+): Promise<{ results: (R | ReturnType<typeof toFailedItem>)[] }> {
   return {
-    results: outcomes.map((each) =>
+    results: await mapInSlices(outcomes, (each) =>
       each instanceof ParleyError ? toFailedItem(each) : toResult(each),
     ),
   };
@@ -301,6 +324,8 @@ async function settleEach<T, R>(
   let outage: ParleyError | undefined;
   const work = async (): Promise<void> => {
     for (const [i, item] of pending) {
+      if (i % ITEMS_PER_PAUSE === ITEMS_PER_PAUSE - 1)
+        await pauseAfter(PAUSE_COST, (items.length - i) / ITEMS_PER_PAUSE + 1);
       try {
         outcomes[i] = outage ?? (await run(item, i));
       } catch (thrown) {

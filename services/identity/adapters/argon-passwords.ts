@@ -3,16 +3,17 @@
  * can trigger one. Threads are started on demand and exit when idle, so they do not use any memory between sign-ins.
  */
 import { Worker } from 'node:worker_threads';
-import { BoundedQueue } from '../../../core/bounded-queue.ts';
+import { FairPool } from '../../../core/fair-pool.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { resolveThreadFile, SMALL_HEAP } from '../../../core/thread-file.ts';
 import type { PasswordHasher } from '../ports.ts';
 import type { ArgonResult, ArgonJob, ArgonThreadOptions } from './argon-worker.ts';
+import { getWorkContext } from '../../system/work-context.ts';
 
 interface ArgonOptions {
   /** One thread for every two cores. Any more would slow down message acknowledgments. */
   readonly threads: number;
-  /** The maximum number of queued jobs. Further jobs are rejected with OVERLOADED. */
+  /** The maximum number of queued jobs. Above it, the address or account with the most jobs gets OVERLOADED. */
   readonly passwordQueueMax: number;
   /** The amount of memory to use per hash. Hashes that were created with a different setting can still be verified. */
   readonly memoryKib?: number;
@@ -20,7 +21,6 @@ interface ArgonOptions {
 }
 
 interface Job {
-  readonly job: ArgonJob;
   readonly resolve: (answer: ArgonResult) => void;
   readonly reject: (error: Error) => void;
 }
@@ -38,14 +38,18 @@ const JOB_MS = 15;
 
 export class ArgonPasswords implements PasswordHasher {
   readonly #options: ArgonOptions;
-  readonly #queue: BoundedQueue<Job>;
+  readonly #pool: FairPool;
   readonly #threads = new Set<Thread>();
   #lastId = 0;
   #isStopped = false;
 
   constructor(options: ArgonOptions) {
     this.#options = options;
-    this.#queue = new BoundedQueue(options.passwordQueueMax);
+    this.#pool = new FairPool({
+      slots: options.threads,
+      waitingMax: options.passwordQueueMax,
+      createFullError: () => this.#overloadedError(),
+    });
   }
 
   async hash(password: string): Promise<string> {
@@ -61,36 +65,28 @@ export class ArgonPasswords implements PasswordHasher {
   /** Terminates the threads and rejects the queued jobs. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    for (let job = this.#queue.shift(); job !== undefined; job = this.#queue.shift())
-      job.reject(drainingError());
     await Promise.all([...this.#threads].map((thread) => this.#stopThread(thread)));
   }
 
   async #run(password: string, passwordHash: string): Promise<ArgonResult> {
     if (this.#isStopped) throw drainingError();
-    const id = ++this.#lastId;
-    const answer = await new Promise<ArgonResult>((resolve, reject) => {
-      const isTaken = this.#queue.push({ job: { id, password, passwordHash }, resolve, reject });
-      if (isTaken) this.#dispatch();
-      else reject(this.#overloadedError());
-    });
+    const job = { id: ++this.#lastId, password, passwordHash };
+    const answer = await this.#pool.run(getWorkContext().owner, () => this.#dispatch(job));
     if (answer.failure === '') return answer;
     throw new ParleyError('INVARIANT', `a password hash could not be used (${answer.failure})`);
   }
 
-  /** Assigns queued jobs to idle threads, starting a thread if there are too few. */
-  #dispatch(): void {
-    while (this.#queue.size > 0) {
-      let thread = [...this.#threads].find((each) => each.running === undefined);
-      if (thread === undefined && this.#threads.size < this.#options.threads)
-        thread = this.#startThread();
-      const job = thread === undefined ? undefined : this.#queue.shift();
-      if (thread === undefined || job === undefined) return;
-      clearTimeout(thread.idle);
-      thread.running = job;
+  /** Runs the job on an idle thread, or on a new one. */
+  async #dispatch(job: ArgonJob): Promise<ArgonResult> {
+    if (this.#isStopped) throw drainingError();
+    const thread =
+      [...this.#threads].find((each) => each.running === undefined) ?? this.#startThread();
+    clearTimeout(thread.idle);
+    return new Promise((resolve, reject) => {
+      thread.running = { resolve, reject };
       thread.worker.ref();
-      thread.worker.postMessage(job.job);
-    }
+      thread.worker.postMessage(job);
+    });
   }
 
   #startThread(): Thread {
@@ -115,7 +111,6 @@ export class ArgonPasswords implements PasswordHasher {
     const idleMs = this.#options.idleMs ?? IDLE_MS;
     thread.idle = setTimeout(() => void this.#stopThread(thread), idleMs).unref();
     running?.resolve(answer);
-    this.#dispatch();
   }
 
   /** If a thread exits unexpectedly, its current job fails. The remaining jobs are picked up by another thread. */
@@ -130,7 +125,6 @@ export class ArgonPasswords implements PasswordHasher {
         { cause, retryAfterMs: 1_000 },
       ),
     );
-    if (!this.#isStopped) this.#dispatch();
   }
 
   async #stopThread(thread: Thread): Promise<void> {
@@ -141,7 +135,7 @@ export class ArgonPasswords implements PasswordHasher {
   }
 
   #overloadedError(): ParleyError {
-    const retryAfterMs = Math.ceil((this.#queue.size * JOB_MS) / this.#options.threads);
+    const retryAfterMs = Math.ceil((this.#pool.waitingCount * JOB_MS) / this.#options.threads);
     return new ParleyError('OVERLOADED', 'too many concurrent sign-ins', {}, { retryAfterMs });
   }
 }

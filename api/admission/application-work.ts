@@ -1,0 +1,71 @@
+/**
+ * The work budgets of the named applications' backends. They are kept on the main thread, which every transport
+ * reaches. The built-in application belongs to the operator, and has no budget.
+ */
+import { BUILT_IN, type ApplicationId } from '../../core/application.ts';
+import type { Clock, Timers } from '../../core/clock.ts';
+import type { ConnectionLimits } from '../common/limits.ts';
+import { WorkBudget } from './work-budget.ts';
+import type { ParleyError } from '../../core/errors.ts';
+
+interface ApplicationWorkOptions {
+  /** The operator can change these while the node runs. */
+  readonly limits: Pick<ConnectionLimits, 'rateLimits' | 'frameRate' | 'requestRate'> & {
+    readonly applicationWorkRate: number;
+  };
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
+
+/** The budgets as a gateway thread sees them. */
+export interface ApplicationWorkPort {
+  /** Resolves once the application is out of debt. Rejects with RATE_LIMITED if that would take too long. */
+  waitForApplication(application: ApplicationId): Promise<void>;
+  chargeApplication(application: ApplicationId, cost: number): Promise<void> | undefined;
+}
+
+/** Lets a stream send several messages per turn, and keeps small calls from starving a large one. */
+const TOLERATED_DEBT_MS = 20;
+
+export class ApplicationWork implements ApplicationWorkPort {
+  readonly #limits: ApplicationWorkOptions['limits'];
+  readonly #budget: WorkBudget;
+
+  constructor({ limits, clock, timers }: ApplicationWorkOptions) {
+    this.#limits = limits;
+    this.#budget = new WorkBudget(limits, clock, timers).withRule({
+      getCostPerSecond: () => limits.applicationWorkRate,
+      message:
+        "the application's work budget is used up: retry later, send fewer or smaller requests, or have the operator raise PARLEY_APPLICATION_WORK_RATE",
+    });
+  }
+
+  get costPerMs(): number {
+    return this.#limits.applicationWorkRate / 1000;
+  }
+
+  isLimited(application: ApplicationId): boolean {
+    return application !== BUILT_IN && this.#limits.rateLimits !== 'off';
+  }
+
+  chargeApplication(application: ApplicationId, cost: number): undefined {
+    if (application !== BUILT_IN) this.#budget.charge(String(application), cost);
+  }
+
+  waitForApplication(application: ApplicationId): Promise<void> {
+    return this.#budget.waitForTurn(String(application));
+  }
+
+  isInDebt(application: ApplicationId): boolean {
+    return this.#budget.getDebtMs(String(application)) > TOLERATED_DEBT_MS;
+  }
+
+  createError(application: ApplicationId): ParleyError {
+    return this.#budget.createError(String(application));
+  }
+
+  /** Calls `resume` once the application is out of debt, however long that takes. Returns a function that cancels. */
+  enqueue(application: ApplicationId, resume: () => void): () => void {
+    return this.#budget.enqueue(String(application), resume);
+  }
+}

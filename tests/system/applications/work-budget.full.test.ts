@@ -1,0 +1,239 @@
+// @covers api/admission services/server-api server/threads/codec- server/threads/call-owners gateways/grpc services/database/database.ts
+import assert from 'node:assert/strict';
+import { createClient, type Transport } from '@connectrpc/connect';
+import {
+  compressionGzip,
+  createConnectTransport,
+  createGrpcTransport,
+  createGrpcWebTransport,
+} from '@connectrpc/connect-node';
+import { after, before, describe, it } from 'mocha';
+import { waitFor } from '../../../core/testing/wait-for.ts';
+import { ServerService } from '../../../proto/gen/parley/server/v1/server_pb.ts';
+import { findRunningPostgres } from '../../../server/postgres/embedded-postgres.ts';
+import { Database } from '../../../services/database/database.ts';
+import { runInWorkContext } from '../../../services/system/work-context.ts';
+import { BrokerClient } from './broker-client.ts';
+import { ApplicationsFixture, type TestApplication } from './fixture.ts';
+
+const LOWEST_RATE = 'PARLEY_APPLICATION_WORK_RATE=65536';
+const HIGHEST_RATE = 'PARLEY_APPLICATION_WORK_RATE=1073741824';
+const TEXT = {
+  body: 'x',
+  entities: Array.from({ length: 7000 }, () => ({ type: 'pre', length: 1 })),
+};
+/** Costs more than a minute of the lowest rate. */
+const BATCH = {
+  messages: [1, 2, 3].map(() => ({ conversation: 'room', body: { message: { text: TEXT } } })),
+};
+
+let fixture: ApplicationsFixture;
+let grpcPort = 0;
+let count = 0;
+
+const connect = (options: object) => (): Transport =>
+  createConnectTransport({ baseUrl: fixture.server.url, httpVersion: '1.1', ...options });
+const TRANSPORTS: Readonly<Record<string, () => Transport>> = {
+  'Connect with protobuf': connect({}),
+  'Connect with JSON': connect({ useBinaryFormat: false }),
+  'Connect with gzip': connect({ useBinaryFormat: false, sendCompression: compressionGzip }),
+  'gRPC-Web with gzip': () =>
+    createGrpcWebTransport({
+      baseUrl: fixture.server.url,
+      httpVersion: '1.1',
+      sendCompression: compressionGzip,
+    }),
+  gRPC: () => createGrpcTransport({ baseUrl: `http://127.0.0.1:${grpcPort}` }),
+};
+
+async function createRoom(given?: TestApplication): Promise<TestApplication> {
+  const application = given ?? (await fixture.createApplication(`app-${count++}`));
+  await application.backend.call('PUT users/ada', {});
+  await application.backend.call('PUT conversations/room', {
+    name: 'Room',
+    members: [{ user: 'ada' }],
+  });
+  return application;
+}
+
+async function assertLimited({ backend }: TestApplication): Promise<void> {
+  const { status, json } = await backend.request<{ message: string; retryAfterMs: number }>(
+    'GET users/ada',
+  );
+  assert.equal(status, 429);
+  assert.match(json.message, /work budget.*PARLEY_APPLICATION_WORK_RATE/);
+  assert.ok(json.retryAfterMs > 0);
+}
+
+describe('fair shares of a node', () => {
+  before(async () => {
+    fixture = await ApplicationsFixture.start({
+      PARLEY_RATE_LIMITS: 'on',
+      PARLEY_PASSWORD_QUEUE_MAX: '4',
+      PARLEY_PASSWORD_MEMORY_KIB: '19456',
+      PARLEY_TRUSTED_PROXIES: '127.0.0.1',
+    });
+    grpcPort = Number((await fixture.admin.getStatus({})).grpc.split(':').at(-1));
+  });
+  after(() => fixture.stop());
+  describe("an application's work budget", budgetSuite);
+  describe('large calls within a raised budget', largeCallSuite);
+  describe('pools', poolSuite);
+});
+
+function budgetSuite(): void {
+  before(() => fixture.admin.setSettings({ set: [LOWEST_RATE] }));
+
+  it('counts the work of one REST call, and leaves other applications alone', async () => {
+    const [heavy, calm] = [await createRoom(), await createRoom()];
+    await heavy.backend.call('POST messages:batchSend', BATCH);
+    await assertLimited(heavy);
+    await calm.backend.call('GET users/ada');
+  });
+
+  for (const [name, open] of Object.entries(TRANSPORTS))
+    it(`counts the work of one call over ${name}`, async () => {
+      const options = { headers: { authorization: `Bearer ${(await createRoom()).token}` } };
+      const client = createClient(ServerService, open());
+      const { results } = await client.batchSendMessages(BATCH, options);
+      assert.deepEqual(
+        results.map(({ commit }) => commit?.sequence),
+        [2n, 3n, 4n],
+      );
+      await assert.rejects(client.batchSendMessages(BATCH, options), /work budget/);
+    });
+
+  it('counts an invalid call', async () => {
+    const heavy = await createRoom();
+    const { json } = await heavy.backend.request('POST messages:batchSend', { ...BATCH, extra: 1 });
+    assert.equal(json.reason, 'UNKNOWN_FIELD');
+    await assertLimited(heavy);
+  });
+
+  it('counts the messages of a Publish stream', async () => {
+    const heavy = await createRoom();
+    const broker = new BrokerClient(grpcPort, heavy.token);
+    const entities = Array.from({ length: 7200 }, () => ({ type: 'pre', offset: 1, length: 1 }));
+    await broker.publish({ sender: 'ada', conversation: 'room' }, '', {
+      text: { body: 'xx', entities },
+    });
+    await assertLimited(heavy);
+  });
+
+  it('does not apply to the built-in application', async () => {
+    const { backend } = await createRoom(await fixture.openBuiltIn());
+    await backend.call('POST messages:batchSend', BATCH);
+    await backend.call('GET users/ada');
+  });
+}
+
+function largeCallSuite(): void {
+  before(() => fixture.admin.setSettings({ set: [HIGHEST_RATE] }));
+
+  it('runs a batch once per idempotency key', async () => {
+    const { backend } = await createRoom();
+    const upsert = (note: string): ReturnType<typeof backend.request> => {
+      const users = Array.from({ length: 100 }, (_, i) => ({
+        id: `u${i}`,
+        custom: { note: note.repeat(500) },
+      }));
+      return backend.request('POST users:batchUpsert', { users }, { 'idempotency-key': 'job' });
+    };
+    const first = await upsert('a');
+    assert.equal(first.status, 200);
+    assert.deepEqual(await upsert('a'), first);
+    assert.match(JSON.stringify(await upsert('b')), /IDEMPOTENCY_CONFLICT/);
+  });
+
+  it('returns a page unchanged on every transport, and counts its work', async () => {
+    const heavy = await createRoom();
+    await heavy.backend.call('POST messages:batchSend', BATCH);
+    const options = { headers: { authorization: `Bearer ${heavy.token}` } };
+    for (const open of Object.values(TRANSPORTS)) {
+      const client = createClient(ServerService, open());
+      const { messages } = await client.listMessages({ conversation: 'room', limit: 1 }, options);
+      assert.equal(messages[0]?.content?.message?.text?.entities.length, TEXT.entities.length);
+    }
+    await fixture.admin.setSettings({ set: [LOWEST_RATE] });
+    const page = await heavy.backend.call<{ messages: { content: object }[] }>(
+      'GET conversations/room/messages',
+    );
+    assert.deepEqual(page.messages.at(-1)?.content, { message: { text: TEXT } });
+    await assertLimited(heavy);
+  });
+}
+
+function poolSuite(): void {
+  it('hashes a password while another address fills the queue', async () => {
+    const signUp = async (address: string): Promise<number> => {
+      const response = await fetch(`${fixture.server.url}/v1/auth/signup`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json', 'x-forwarded-for': address },
+        body: JSON.stringify({ username: `user${count++}`, password: 'correct horse battery' }),
+      });
+      await response.arrayBuffer();
+      return response.status;
+    };
+    const statuses = await Promise.all(
+      Array.from({ length: 80 }, (_, i) => signUp(i < 78 ? '192.0.2.1' : `192.0.2.${i}`)),
+    );
+    assert.ok(statuses.includes(503), 'the queue was full');
+    assert.ok(
+      statuses.slice(78).every((status) => status < 300),
+      statuses.join(),
+    );
+  });
+
+  it("runs a query while another owner's queries fill the database's queue", async () => {
+    const connection = findRunningPostgres(fixture.server.dataDir) ?? assert.fail();
+    const target = { ...connection, password: connection.password.reveal() };
+    const database = new Database({ target, poolMax: 1 });
+    let finished = 0;
+    const query = (owner: string): Promise<number> =>
+      runInWorkContext({ owner }, async () => {
+        await database.query({ name: 'one', text: 'select 1' }, []);
+        return finished++;
+      });
+    const flood = Promise.allSettled(Array.from({ length: 1100 }, () => query('heavy')));
+    try {
+      assert.equal(await query('calm'), 2);
+    } finally {
+      await database.stop();
+    }
+    await flood;
+  });
+
+  it("limits an application's event readers, and frees a slot when its connection closes", async () => {
+    await fixture.admin.setSettings({ set: [HIGHEST_RATE] });
+    const [heavy, calm] = [await createRoom(), await createRoom()];
+    const closed = new AbortController();
+    const read = async (
+      { token }: TestApplication,
+      signal: AbortSignal | null = null,
+    ): Promise<string> => {
+      const response = await fetch(`${fixture.server.url}/parley.events.v1.TopicsService/Read`, {
+        method: 'POST',
+        headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
+        // A body that never ends keeps the call open.
+        body:
+          signal === null
+            ? '{}'
+            : new ReadableStream({ start: (body) => body.enqueue(Buffer.from('{')) }),
+        duplex: 'half',
+        signal,
+      } as RequestInit);
+      return response.text();
+    };
+    const refusal = /256 event reads/;
+    try {
+      assert.match(
+        await Promise.race(Array.from({ length: 257 }, () => read(heavy, closed.signal))),
+        refusal,
+      );
+      assert.doesNotMatch(await read(calm), refusal);
+    } finally {
+      closed.abort();
+    }
+    await waitFor(async () => !/OVERLOADED|RATE_LIMITED/.test(await read(heavy)), 'a free slot');
+  });
+}
