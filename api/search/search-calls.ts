@@ -74,6 +74,7 @@ const PAGE_DEFAULT = 20;
 const PAGE_MAX = 100;
 /** A search lets other work run after matching about this much normalized text. */
 const SLICE_UNITS = 2 ** 13;
+const SLICE_ENTITIES = 1024;
 /** A request stops and returns a page token after scanning this much normalized text. */
 const TEXT_UNITS_MAX = 2 ** 20;
 /** In the worst case, matching compares the whole query at every offset, so longer queries scan proportionally less text. */
@@ -208,7 +209,7 @@ class PageScan {
     const units = Math.max(countUnits(texts), candidate.bytes * READ_COST);
     if (candidate.isTail) this.#tailUnits += units;
     this.#entitiesRead += message.content.message?.text?.entities?.length ?? 0;
-    if (units > this.#unitsLeft % SLICE_UNITS) {
+    if (units > this.#unitsLeft % SLICE_UNITS || this.#entitiesRead >= SLICE_ENTITIES) {
       yield [{ ask: 'search-turn', userId: this.#caller.userId, entitiesRead: this.#entitiesRead }];
       this.#entitiesRead = 0;
     }

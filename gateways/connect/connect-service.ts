@@ -329,9 +329,13 @@ function toUniversalRequest(
 
 async function toHttpResponse(
   { status, header, body, trailer }: UniversalServerResponse,
-  { isPlain }: RequestState,
+  { isPlain, largeResponse }: RequestState,
 ): Promise<HttpResponse> {
   const headers = Object.fromEntries(header ?? []);
+  if (largeResponse !== undefined && status === 200) {
+    headers['content-length'] = String(largeResponse.length);
+    return { status, headers, body: largeResponse };
+  }
   if (body === undefined) return { status, headers };
   if (isPlain) {
     const chunks: Uint8Array[] = [];

@@ -40,6 +40,8 @@ export class RequestState {
   isMetered = false;
   /** A message that bypasses the library, which receives an empty message instead. */
   largeMessage: Uint8Array | undefined;
+  /** Replaces the body of a successful unary Connect response, because the library would copy it several times. */
+  largeResponse: Uint8Array | undefined;
   #rejection: ParleyError | undefined;
   readonly #chunks: Uint8Array[] = [];
   readonly bytesMax: number;

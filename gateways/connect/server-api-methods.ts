@@ -28,9 +28,10 @@ export function createServerApiMethods(
         ...readSafetyHeaders(state.exchange.request.headers),
       });
       for (const [name, value] of Object.entries(result.headers)) responseHeader.set(name, value);
-      return result.isJson === true
-        ? encoding.wrap(Buffer.from(result.response))
-        : encoding.write(output, result.response);
+      if (result.isJson !== true) return encoding.write(output, result.response);
+      if (!state.isPlain) return encoding.wrap(Buffer.from(result.response));
+      state.largeResponse = result.response;
+      return encoding.write(output, {});
     },
   }));
 }

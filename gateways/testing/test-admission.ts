@@ -9,7 +9,7 @@ import { ApplicationWork } from '../../api/admission/application-work.ts';
 export const unavailable = (): Promise<never> =>
   Promise.reject(new Error('not part of this fixture'));
 
-export function createApplicationWork(): ApplicationWork {
+function createApplicationWork(): ApplicationWork {
   const limits = { ...DEFAULT_LIMITS, rateLimits: 'off', applicationWorkRate: 1 } as const;
   return new ApplicationWork({ limits, clock: REAL_CLOCK, timers: REAL_TIMERS });
 }

@@ -8,7 +8,7 @@ import { SERVICE_SCOPES, type ServiceScope } from '../identity/contract.ts';
 import type { ServerCallContext, ServerHandlers } from './contract.ts';
 import { UNCHANGED_BUILT_IN } from '../applications/application-table.ts';
 import { ServerApiDispatcher } from './dispatcher.ts';
-import { createApplicationWork, unavailable } from '../../gateways/testing/test-admission.ts';
+import { ApplicationWork } from '../../api/admission/application-work.ts';
 
 /** A token is its list of scopes, then `@` and its application unless that is 1. Every method has the same handler. */
 function createFixture(handle: (call: ServerCallContext) => unknown = () => undefined) {
@@ -52,9 +52,17 @@ function createFixture(handle: (call: ServerCallContext) => unknown = () => unde
       },
     },
     keyedRequests: { claim: () => assert.fail('no call has a key') },
-    work: createApplicationWork(),
+    work: new ApplicationWork({
+      limits: { rateLimits: 'off', frameRate: 1, requestRate: 1, applicationWorkRate: 1 },
+      clock: timers,
+      timers,
+    }),
     codecs: {
-      use: (work) => work({ checkRequest: async () => ({ cost: 0 }), formatResponse: unavailable }),
+      use: (work) =>
+        work({
+          checkRequest: async () => ({ cost: 0 }),
+          formatResponse: () => assert.fail('no call accepts JSON'),
+        }),
     },
     timers,
     clock: { nowMs: () => state.nowMs, monotonicMs: () => state.nowMs },

@@ -38,8 +38,8 @@ const CONVERSATIONS_MAX = 10_000;
 const SEARCHES_PER_APPLICATION_MAX = 8;
 /** The costs of matching to the work budget. */
 const SLICE_COST = 32_768;
-const ENTITY_COST = 128;
-const SLICES_EXPECTED = 16;
+const ENTITY_COST = 256;
+const SLICES_EXPECTED = 4;
 
 export function createSearchHandlers(
   deps: SearchDependencies,
@@ -128,8 +128,9 @@ async function runSearch<T>(
 ): Promise<T> {
   const execute = async (step: RoutineRequest): Promise<unknown> => {
     if (step.ask === 'search-turn') {
-      getWorkContext().charge?.(SLICE_COST + step.entitiesRead * ENTITY_COST);
-      return pauseAfter(SLICE_COST, SLICES_EXPECTED);
+      const cost = SLICE_COST + step.entitiesRead * ENTITY_COST;
+      getWorkContext().charge?.(cost);
+      return pauseAfter(cost, SLICES_EXPECTED);
     }
     if (step.ask === 'search') return search.findParts(step.wanted);
     invariant(

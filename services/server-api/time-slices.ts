@@ -19,8 +19,10 @@ const SLICE_MS_MAX = 25;
 /** With the default budget, a pause is four times as long as its slice. */
 const COST_PER_MS = 32 * KIB;
 /** A call has several steps, so one step's pauses take only part of its remaining time. */
-const STEP_SHARE = 0.25;
+const STEP_SHARE = 0.5;
 const CHUNK_COST = 96 * KIB;
+/** A batch that a full budget does not cover runs at the budget's own rate. */
+const OVERSIZED_FACTOR = 2;
 const FIRST_CHUNK_ITEMS = 4;
 const CHUNK_ITEMS_MAX = 64;
 
@@ -38,8 +40,8 @@ export async function mapInSlices<T, R>(items: readonly T[], map: (item: T) => R
   for (const [i, item] of items.entries()) {
     results.push(map(item));
     const sliceMs = Math.min(performance.now() - startMs, SLICE_MS_MAX);
-    if (sliceMs < SLICE_MS || i === items.length - 1) continue;
-    if (getWorkContext().pacer === undefined && sliceMs > LONG_SLICE_MS) await sleep(sliceMs);
+    if (sliceMs < SLICE_MS || (i === items.length - 1 && sliceMs < LONG_SLICE_MS)) continue;
+    if (getWorkContext().pacer === undefined && sliceMs > LONG_SLICE_MS) await sleep(2 * sliceMs);
     else await pauseAfter(sliceMs * COST_PER_MS, (items.length - first) / (i + 1 - first));
     [startMs, first] = [performance.now(), i + 1];
   }
@@ -74,7 +76,8 @@ export async function mapChunks<T, R>(
     size = Math.min(CHUNK_ITEMS_MAX, 4 * size, Math.ceil((chunk.length * CHUNK_COST) / cost));
     const isOversized = reject !== undefined && (total / at) * items.length > pacer.capacity;
     const share = Math.min(STEP_SHARE, chunk.length / (items.length - at));
-    await pacer.pause(cost, isOversized ? 1 : share * (reject === undefined ? STEP_SHARE : 1));
+    if (isOversized) await pacer.pause(OVERSIZED_FACTOR * cost, 1);
+    else await pacer.pause(cost, share * (reject === undefined ? STEP_SHARE : 1));
     const error = isOversized ? pacer.checkDeadline() : undefined;
     if (error && reject) return [...results, ...items.slice(at).map((item) => reject(error, item))];
   }
@@ -97,6 +100,8 @@ export async function decodeInSlices<T>(
     return decoded;
   };
   const isSmall = bytes.length <= INLINE_BYTES_MAX;
+  // Pages that arrive together would otherwise run their first slices without a pause between them.
+  if (!isSmall) await pauseAfter(Math.min(bytes.length, SLICE_MS_MAX * COST_PER_MS), 1);
   const message = isSmall ? decode(codec.descriptor, bytes) : codec.openResponse(bytes);
   for (const { jsonName, message: type } of isSmall ? [] : codec.descriptor.fields) {
     if (type === undefined) continue;
