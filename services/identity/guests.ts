@@ -19,7 +19,7 @@ import { checkName } from './text-rules.ts';
 
 interface GuestDependencies {
   readonly store: AccountStore;
-  readonly policy: SignupPolicy;
+  readonly policy: Pick<SignupPolicy, 'admitGuest'>;
   readonly sessions: Sessions;
   readonly devices: Devices;
   readonly clock: Clock;

@@ -144,7 +144,12 @@ describe('erasing the users of a server that uses every feature', function () {
       },
       s3: undefined,
       allocatePort: findFreePort,
-      settings: { ...SETTINGS, ...outside.settings, PARLEY_SHARDS: '2' },
+      settings: {
+        ...SETTINGS,
+        ...outside.settings,
+        PARLEY_SHARDS: '2',
+        PARLEY_SPAM_PROTECTION: 'on',
+      },
     });
     world = new World(installation, outside);
     await installation.start();
@@ -169,6 +174,7 @@ describe('erasing the users of a server that uses every feature', function () {
     const places = await scan([world.shared.bob.userId]);
     for (const place of [
       'devices:user_id',
+      'spam_counts:user_id',
       'calls:user_ids',
       'calls:encrypted.callerUserId',
       'parley_events.recorded:data.userId',
