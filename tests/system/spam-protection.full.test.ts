@@ -46,7 +46,11 @@ describe('spam protection', () => {
     const url = formatPostgresUrl(findRunningPostgres(fixture.server.dataDir) ?? assert.fail());
     const database = new Database({ target: { url }, poolMax: 1 });
     const values = user === undefined ? [] : [toUuid('usr', user.userId)];
-    await database.query({ name: '', text }, values).finally(() => database.stop());
+    try {
+      await database.query({ name: '', text }, values);
+    } finally {
+      await database.stop();
+    }
   }
 
   function passDay(user: { userId: string }): Promise<void> {

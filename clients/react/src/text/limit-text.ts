@@ -8,7 +8,7 @@ const MINUTE_MS = 60_000;
 /** Returns undefined for any other error. */
 export function describeLimit(error: unknown): string | undefined {
   const { limit, max = '', days, retryTimeMs } = getMetadata(error);
-  const { limits } = strings;
+  const limits = strings.limits;
   if (limit === 'channel-creators') return days ? limits.newCreator(days) : limits.adminsCreate;
   if (limit === 'channel-mentions') return days ? limits.newMention(days) : limits.adminsMention;
   if (limit !== 'spam-contacts' && limit !== 'spam-members' && limit !== 'spam-conversations')
