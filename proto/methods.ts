@@ -113,6 +113,7 @@ export interface ClientMethods {
   'Auth.CreateGuest': { request: client_users.CreateGuestRequest; response: client_users.AuthResponse };
   'Auth.Refresh': { request: client_users.RefreshRequest; response: client_users.AuthResponse };
   'Auth.ExchangeToken': { request: client_users.ExchangeTokenRequest; response: types.Tokens };
+  'Auth.CheckSession': { request: client_users.CheckSessionRequest; response: client_users.CheckSessionResponse };
   'Auth.ChangePassword': { request: client_users.ChangePasswordRequest; response: client_users.AuthResponse };
   'Auth.ListSessions': { request: client_users.ListSessionsRequest; response: client_users.ListSessionsResponse };
   'Auth.RevokeSession': { request: client_users.RevokeSessionRequest; response: client_users.RevokeSessionResponse };

@@ -111,6 +111,7 @@ const TABLE = {
   'Auth.CreateGuest': { handler: 'gateway+identity', callers: 'all', feature: 'guests', rate: 'requests' },
   'Auth.Refresh': { handler: 'identity', callers: 'all', feature: 'none', rate: 'requests' },
   'Auth.ExchangeToken': { handler: 'identity', callers: 'all', feature: 'none', rate: 'requests' },
+  'Auth.CheckSession': { handler: 'identity', callers: 'all', feature: 'none', rate: 'requests' },
   'Auth.ChangePassword': { handler: 'identity', callers: 'signed-in', feature: 'none', outage: 'renew', rate: 'requests' },
   'Auth.ListSessions': { handler: 'identity', callers: 'signed-in', feature: 'none', outage: 'renew', guests: true, rate: 'requests', applications: 'allowed' },
   'Auth.RevokeSession': { handler: 'identity', callers: 'signed-in', feature: 'none', outage: 'renew', guests: true, rate: 'requests', applications: 'allowed' },

@@ -301,6 +301,8 @@ export interface ConversationView {
   readonly buckets: readonly BucketView[];
   /** Returns undefined if the user was never a member, or `left` for a former member, who has no read access. */
   getMembership(user: Uint8Array): 'member' | 'left' | undefined;
+  /** Whether the conversation that this former member knew was deleted, even if its ID has been reused since. */
+  wasDeletedFor(user: Uint8Array): boolean;
   me(user: Uint8Array): MyView | undefined;
   /** Returns the permanent number that identifies a user in reactions, or -1 if the user was never a member. */
   findSlot(user: Uint8Array): number;

@@ -192,6 +192,16 @@ export class ResidentView implements ConversationView {
     return this.#live.member.isPresent ? 'member' : 'left';
   }
 
+  wasDeletedFor(user: Uint8Array): boolean {
+    if (!this.#live.seekUser(user)) return false;
+    const { header, member } = this.#live;
+    // Retention also raises `firstKept`, but it does not change the creation time.
+    return (
+      header.isDeleted ||
+      (member.leftSequence < header.firstKept && member.joinTimeMs < header.createTimeMs)
+    );
+  }
+
   me(user: Uint8Array): MyView | undefined {
     const live = this.#live;
     if (!this.#seekPresentMember(user)) return undefined;

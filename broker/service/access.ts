@@ -63,6 +63,8 @@ function getVisibility(
   const membership = view.getMembership(user);
   const me = membership === 'member' ? view.me(user) : undefined;
   if (me !== undefined) return me;
+  if (membership === 'left' && view.wasDeletedFor(user))
+    throw new ParleyError('NOT_A_MEMBER', 'this conversation was deleted', { deleted: 'true' });
   if (membership === 'left')
     throw new ParleyError('NOT_A_MEMBER', 'you are no longer a member of this conversation');
   throw unknownConversationError();

@@ -234,6 +234,7 @@ export class IdentityGateway implements IdentityPort {
       'Auth.Refresh': async (request) =>
         toAuthResponse(await identity.refresh(request.refreshToken)),
       'Auth.ExchangeToken': (request, { address }) => identity.exchangeToken(request, { address }),
+      'Auth.CheckSession': (request) => identity.checkSession(request),
       'Auth.ChangePassword': async (request, context) =>
         toAuthResponse(await identity.changePassword(requireCaller(context), request)),
       'Auth.ListSessions': async ({ pageToken }, context) => {

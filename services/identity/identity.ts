@@ -14,6 +14,7 @@ import type { AppUserStore } from './app-users/app-user-store.ts';
 import { AppUsers } from './app-users/app-users.ts';
 import type { ApplicationVerifiers } from './app-users/application-verifiers.ts';
 import { JWT_AGE_MS_MAX } from './app-users/jwt-verifier.ts';
+import { checkSession } from './session-check.ts';
 import { exchangeToken } from './app-users/token-exchange.ts';
 import { UserBoundary } from './app-users/user-boundary.ts';
 import { Bots } from './bots.ts';
@@ -300,6 +301,10 @@ export class Identity implements IdentityService {
     )
       throw new ParleyError('SESSION_REVOKED', 'the application was deleted: contact its operator');
     return result;
+  }
+
+  checkSession(request: Parameters<typeof checkSession>[1]): ReturnType<typeof checkSession> {
+    return checkSession(this.#options.stores, request);
   }
 
   exchangeToken(request: ExchangeRequest, origin: Origin): Promise<Tokens> {

@@ -63,6 +63,7 @@ const ACCESS: Readonly<Record<string, Access>> = {
   'Auth.CreateGuest': { serves: 'all' },
   'Auth.Refresh': { serves: 'all' },
   'Auth.ExchangeToken': { serves: 'all' },
+  'Auth.CheckSession': { serves: 'all' },
   'Auth.ChangePassword': { serves: 'signed-in' },
   'Auth.ListSessions': { serves: 'signed-in' },
   // The response is the same whether or not the session exists. Another user's session is not revoked.

@@ -1,3 +1,4 @@
+export { signOutBrowser } from '@parley/sdk';
 export type { MessageAction } from './chat/host.ts';
 export { Chat, type ChatProps } from './components/chat.tsx';
 export { ChatProvider, type ChatProviderProps, useChat } from './components/chat-provider.tsx';

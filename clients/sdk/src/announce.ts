@@ -40,6 +40,7 @@ export function emitSyncEvents(
   isLive: boolean,
 ): void {
   for (const conversationId of outcome.removed) events.emit('removed', { conversationId });
+  for (const conversationId of outcome.deleted ?? []) events.emit('deleted', { conversationId });
   if (isLive) for (const arrived of outcome.arrived) announce(client, events, arrived);
   for (const conversationId of outcome.touched) events.emit('changed', { conversationId });
 }

@@ -79,6 +79,14 @@ export interface Events {
     readonly metadata?: Readonly<Record<string, string>>;
   };
   removed: { readonly conversationId: ConversationId };
+  /** A conversation was deleted, and its messages have been removed from this device. Follows `removed`. */
+  deleted: { readonly conversationId: ConversationId };
+  /**
+   * This tab removed the `cache` after a revocation, or `all` data after an erasure or `signOut(true)`. `isComplete` is
+   * false if storage failed.
+   */
+  wiped: { readonly scope: 'cache' | 'all'; readonly isComplete: boolean };
+  /** The session has ended. `stop()` waits for the removal of a revoked or erased user's data. */
   signedOut: { readonly reason: Reason };
   replaced: Record<string, never>;
   /** Some of this user's data has changed on the server. See `watchHints`. */

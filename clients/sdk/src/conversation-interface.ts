@@ -47,6 +47,8 @@ export interface Info {
   readonly memberCount: number;
   readonly settings: ConversationSettings;
   readonly closed: boolean;
+  /** Set if the conversation was deleted for everyone. It then has no messages. */
+  readonly deleted?: true;
   /** True if every user of the server can find, preview and join this group. */
   readonly channel: boolean;
   readonly topic: string;

@@ -11,6 +11,8 @@ export class Emitter {
     failed: new Set(),
     changed: new Set(),
     removed: new Set(),
+    deleted: new Set(),
+    wiped: new Set(),
     signedOut: new Set(),
     replaced: new Set(),
     hint: new Set(),

@@ -22,6 +22,9 @@ import type { ViewContext, OpenTimeline } from './views/view-context.ts';
 import { LocalDirects } from './local/local-directs.ts';
 import { SavedDraft } from './local/draft.ts';
 import { Emitter } from './emitter.ts';
+import { checkSession, isRevocation, type WipeScope } from './erasure/check-session.ts';
+import { deletePhotoCache } from './erasure/photo-cache.ts';
+import { dropUnsentData } from './erasure/unsent-data.ts';
 import { ClientError } from './protocol/errors.ts';
 import { Focus } from './local/focus.ts';
 import { GroupCreator } from './local/group-creator.ts';
@@ -52,6 +55,9 @@ import { createTransmitter } from './outbox/transmit.ts';
 import { resolveTransports } from './connection/transports.ts';
 import type { TabGroup } from './tabs/tabs-port.ts';
 import { type UnreadCounts, Views } from './views/views.ts';
+
+/** A connection can look ready long after the network is gone, which must not delay a sign-out. */
+const REVOKE_MS_MAX = 2_000;
 
 /** The engine's private components, which leading and following tabs need. */
 export interface EngineInternals {
@@ -100,6 +106,9 @@ export class Engine implements ViewContext {
   readonly #cache: FirstScreenCache;
   readonly #lifecycle: Lifecycle;
   #sync: Sync;
+  /** Set while the data of an ended session is being removed. Never rejects. */
+  #cleanup: Promise<void> | undefined;
+  #isSigningOut = false;
 
   constructor(options: ClientOptions) {
     this.#options = options;
@@ -174,6 +183,11 @@ export class Engine implements ViewContext {
     this.tabs = options.locks?.tryTake && options.tabs?.(this.#getInternals() as never);
     this.#lifecycle = this.#createLifecycle();
     this.connection.state.subscribe(() => this.#views.refreshLists());
+    this.on('deleted', ({ conversationId }) => this.#onDeleted(conversationId));
+    // A send that was in flight during a deletion can be canceled only after it has failed.
+    this.on('failed', ({ conversationId }) =>
+      queueMicrotask(() => this.#dropUnsent(conversationId)),
+    );
   }
 
   #createConnection(): Connection {
@@ -196,7 +210,7 @@ export class Engine implements ViewContext {
           }
         },
         lost: () => this.#onDisconnect(),
-        signedOut: (reason) => this.#events.emit('signedOut', { reason }),
+        signedOut: (reason) => this.#onSessionEnd(reason),
         replaced: () => this.#lifecycle.becomePassive(),
       },
     );
@@ -227,12 +241,12 @@ export class Engine implements ViewContext {
   }
 
   start(): Promise<void> {
-    return this.#lifecycle.start();
+    return this.#cleanup?.then(() => this.start()) ?? this.#lifecycle.start();
   }
 
   stop(): Promise<void> {
     this.#views.stop();
-    return this.#lifecycle.stop();
+    return this.#cleanup?.then(() => this.stop()) ?? this.#lifecycle.stop();
   }
 
   async takeOver(): Promise<void> {
@@ -241,13 +255,88 @@ export class Engine implements ViewContext {
 
   async signOut(wipe: boolean): Promise<void> {
     const announceSignOut = this.tabs?.session?.beginSignOut();
-    if (this.isReady())
-      await this.call('Auth.RevokeSession', { sessionId: 'current' }).catch(() => undefined);
+    this.#isSigningOut = true;
+    if (this.isReady()) await this.#revokeSession();
     announceSignOut?.();
+    if (this.#cleanup) await this.#cleanup;
+    await (wipe ? this.#wipe('all') : this.stop()).finally(() => (this.#isSigningOut = false));
+  }
+
+  /** Used for a sign-out that did not start at this client, whose application must therefore be notified. */
+  signOutAndNotify(): Promise<void> {
+    return this.signOut(true).finally(() => this.#onRemoteSignOut());
+  }
+
+  eraseMemory(): void {
+    this.#views.eraseAll();
+    this.people.erase();
+    this.media?.clearCache?.();
+  }
+
+  #revokeSession(): Promise<void> {
+    return new Promise((resolve) => {
+      const cancel = this.host.after(REVOKE_MS_MAX, resolve);
+      this.call('Auth.RevokeSession', { sessionId: 'current' })
+        .finally(cancel)
+        .then(
+          () => resolve(),
+          () => resolve(),
+        );
+    });
+  }
+
+  #onSessionEnd(reason: Reason): void {
+    if (!this.#isSigningOut)
+      this.#cleanup ??= this.#cleanUpSession(reason).finally(() => (this.#cleanup = undefined));
+    this.#events.emit('signedOut', { reason });
+  }
+
+  /** A revocation keeps the keys, because a password reset can revoke the only device that has them. */
+  async #cleanUpSession(reason: Reason): Promise<void> {
+    // The `wiped` event reports a failure.
+    if (isRevocation(reason)) await this.#wipe('cache').catch(() => undefined);
+    if ((await checkSession(this.host, { url: this.url, userId: this.me() })) !== 'all') return;
+    await this.#wipe('all').catch(() => undefined);
+    this.connection.stop(reason);
+  }
+
+  async #wipe(scope: WipeScope): Promise<void> {
+    let isComplete = false;
+    try {
+      this.eraseMemory();
+      await (scope === 'all' ? this.#wipeAll() : this.#wipeCache());
+      isComplete = true;
+    } finally {
+      await deletePhotoCache();
+      this.#views.refreshAll();
+      this.#events.emit('wiped', { scope, isComplete });
+    }
+  }
+
+  async #wipeAll(): Promise<void> {
     this.#views.stop();
-    await (wipe ? this.#lifecycle.stopAndWipe(this.me()) : this.#lifecycle.stop());
-    if (wipe) await this.#options.media?.wipe();
-    if (wipe) this.#views.refreshAll();
+    await this.#lifecycle.stopAndWipe(this.me()).finally(() => this.media?.wipe());
+  }
+
+  /** The outbox keeps running, so that a message that is written before the next sign-in is stored. */
+  async #wipeCache(): Promise<void> {
+    await this.sealed?.stop();
+    await this.#sync.stop();
+    await this.#cache.flush();
+    this.#sync = this.#createSync();
+    // The last batch may have added rows.
+    await this.#store.wipe('cache').finally(() => this.eraseMemory());
+  }
+
+  #onDeleted(id: ConversationId): void {
+    this.#dropUnsent(id);
+    // Files are not cached by conversation. The others are downloaded again when they are shown.
+    this.media?.clearCache?.();
+    void deletePhotoCache();
+  }
+
+  #dropUnsent(id: ConversationId): void {
+    if (!this.#lifecycle.isPassive) dropUnsentData(this, this.getLog(id));
   }
 
   #createLifecycle(): Lifecycle {
@@ -314,6 +403,7 @@ export class Engine implements ViewContext {
     this.#views.refreshAll();
     this.connection.restore(loaded.transports);
     if (!this.mayWrite()) return;
+    for (const log of this.#sync.machine.logs.values()) dropUnsentData(this, log);
     this.connection.start();
     this.tabs?.lead();
   }
@@ -330,6 +420,7 @@ export class Engine implements ViewContext {
   #onRemoteSignOut(): void {
     this.connection.stop('SESSION_REVOKED');
     this.connection.patchState({ readOnly: false, passive: false });
+    this.eraseMemory();
     this.#views.refreshAll();
     this.#events.emit('signedOut', { reason: 'SESSION_REVOKED' });
   }
@@ -562,6 +653,11 @@ export class Engine implements ViewContext {
   }
 
   #onSyncStored(outcome: SyncOutcome): void {
+    // An erased user leaves every group.
+    for (const { message } of outcome.arrived) {
+      const { change, userIds = [] } = message.content?.member ?? {};
+      if (change === 'left' || change === 'removed') this.people.checkLater(userIds);
+    }
     this.#lostMessages.take(outcome.begunAnew);
     for (const { row } of outcome.own) this.outbox.appeared(row);
     for (const id of outcome.touched) this.#markers.onStored(id, this.#own.reads.get(id));
@@ -633,5 +729,6 @@ export class Engine implements ViewContext {
     if (this.me() !== '') this.#views.onNameChange(directConversationId(this.me(), userId));
     for (const { id } of this.#listGroupDms(userId)) this.#views.onNameChange(id);
     if (userId === this.me()) this.myself.changed();
+    if (this.isReady() && this.people.known(userId)?.kind === 'deleted') this.#cache.changed();
   }
 }

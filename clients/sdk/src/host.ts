@@ -27,6 +27,8 @@ export interface HostPort {
    * first send after each startup, so that the user is not prompted until there is data worth keeping.
    */
   keepStorage?(): void;
+  /** Used to check for an erasure after a session has ended. Without it, an erased account keeps its drafts, outbox and keys. */
+  readonly fetch?: typeof fetch;
 }
 
 export type HostSignal = 'online' | 'offline' | 'wake';
@@ -87,6 +89,7 @@ export function platformHost(): HostPort {
       const timer = setTimeout(fn, ms);
       return () => clearTimeout(timer);
     },
+    fetch: (input, init) => fetch(input, init),
     random: () => Math.random(),
     randomBytes: (count) => crypto.getRandomValues(new Uint8Array(count)),
     onSignal(fn) {

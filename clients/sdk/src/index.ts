@@ -1,5 +1,6 @@
 export { createClient } from './client.ts';
 export { connectUser, type ConnectUserOptions } from './app-login/connect-user.ts';
+export { signOutBrowser } from './erasure/browser-data.ts';
 export type { TokenProvider } from './app-login/token-provider.ts';
 export {
   clientPermissions,

@@ -9,3 +9,4 @@ export {
   mediaFiles,
 } from './media/media-files.ts';
 export { type PutPart, putPart } from './media/put-part.ts';
+export { PHOTO_CACHE } from './erasure/photo-cache.ts';

@@ -30,6 +30,8 @@ import type {
   Timeline,
   TimelineState,
 } from './conversation-interface.ts';
+import { wipeEndedSessions } from './erasure/browser-sessions.ts';
+import { platformHost } from './host.ts';
 import type { MessageRef, MessageRow, SendState } from './message-interface.ts';
 import { ManagedStore } from './managed-store.ts';
 import type { Presence } from './local/presence.ts';
@@ -70,7 +72,10 @@ export function useConnectUser(
     latest.current = options;
   });
   useEffect(() => {
-    if (attempt.user === undefined) return undefined;
+    if (attempt.user === undefined) {
+      void wipeEndedSessions(latest.current.host ?? platformHost(), attempt.url);
+      return undefined;
+    }
     const abort = new AbortController();
     const { signal } = abort;
     const report = (result: Omit<UserConnection, 'retry'>): void => {
@@ -92,7 +97,7 @@ export function useConnectUser(
           client.stop().catch(() => undefined);
         }),
       );
-      // A client emits no event for its own sign-out, and its open timelines keep their rows.
+      // A client does not emit `signedOut` for its own sign-out.
       const signOut = client.signOut.bind(client);
       client.signOut = (wipe) =>
         signOut(wipe).finally(() => report({ error: explainSignOut('SESSION_REVOKED') }));

@@ -106,6 +106,9 @@ export class Account {
     });
     await client.start();
     const push = createPush(client);
+    client.on('deleted', ({ conversationId }) => {
+      push.dismiss(conversationId).catch(() => undefined);
+    });
     this.#stopReminder = watchUnsent(FOREGROUND, this.#store, push);
     return { url, auth, client, media, push };
   }

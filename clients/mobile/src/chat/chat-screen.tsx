@@ -136,7 +136,8 @@ function useSubtitle(conversation: Conversation): string {
   return memberCount === 1 ? '1 member' : `${memberCount} members`;
 }
 
-function describeReadOnly({ blocked, closed, archivedForAll, role }: Info): string {
+function describeReadOnly({ blocked, closed, deleted, archivedForAll, role }: Info): string {
+  if (deleted) return 'This conversation was deleted.';
   if (blocked) return 'You blocked this person. Unblock them in your browser to send messages.';
   if (closed || archivedForAll) return 'This conversation is read-only.';
   return role === undefined

@@ -390,6 +390,7 @@ function getDisabledReason(info: Info): string | undefined {
   if (info.failed !== undefined)
     return `${strings.groupNotMade} ${describeLimitOrReason({ reason: info.failed, metadata: info.failedMetadata })}`;
   if (info.canSend) return undefined;
+  if (info.deleted) return strings.conversationDeleted;
   if (info.blocked) return strings.youBlock;
   if (info.role === undefined) return strings.notAMember;
   if (info.closed) return info.kind === 'group' ? strings.groupClosed : strings.accountDeleted;

@@ -1,8 +1,8 @@
 /**
  * Defines `<parley-chat>`, which the server serves as /parley-chat.js. Every page view loads this file, so it imports
- * neither React nor the SDK until the chat opens. docs/build/chat-element.md describes the API.
+ * neither React nor the SDK's client until the chat opens. docs/build/chat-element.md describes the API.
  */
-import type { Client } from '@parley/sdk';
+import { type Client, signOutBrowser } from '@parley/sdk';
 import { Frame } from './frame.ts';
 import { loadChat, OutdatedError } from './load-chat.ts';
 import type { ChatProperties, MountedChat } from './mount-chat.tsx';
@@ -75,6 +75,11 @@ class ParleyChat extends HTMLElement {
   /** The SDK's client, while a user is connected. */
   get client(): Client | undefined {
     return this.#client;
+  }
+
+  /** Signs out every tab and deletes the chat's data from this browser, even offline or before the chat has opened. */
+  signOut(): Promise<void> {
+    return signOutBrowser();
   }
 
   connectedCallback(): void {

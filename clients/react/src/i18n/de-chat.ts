@@ -297,6 +297,7 @@ export const deChat: typeof enChat = {
   keptToCopy: 'Du kannst deinen Entwurf noch kopieren.',
   groupNotMade: 'Die Gruppe konnte nicht erstellt werden.',
   notAMember: 'Du bist nicht mehr Mitglied dieses Chats.',
+  conversationDeleted: 'Dieser Chat wurde gelöscht.',
   groupClosed: 'Diese Gruppe ist geschlossen.',
   onlyAdminsWrite: 'Nur Admins können Nachrichten senden.',
 

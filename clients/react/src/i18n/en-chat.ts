@@ -317,6 +317,7 @@ export const enChat = {
   keptToCopy: 'You can still copy your draft.',
   groupNotMade: 'Couldn’t create this group.',
   notAMember: 'You are no longer in this conversation.',
+  conversationDeleted: 'This conversation was deleted.',
   groupClosed: 'This group is closed.',
   onlyAdminsWrite: 'Only admins can send messages.',
   addFiles: 'Add files',

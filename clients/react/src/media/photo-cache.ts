@@ -3,7 +3,7 @@
  * so the stored copy is unreadable after its message is deleted or expires.
  */
 import type { Attachment } from '@parley/sdk';
-import { PHOTO_CACHE } from './cache-names.ts';
+import { PHOTO_CACHE } from '@parley/sdk/media';
 
 interface CacheSlot {
   readonly cache: Cache;

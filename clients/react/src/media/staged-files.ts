@@ -76,17 +76,28 @@ export class StagedFiles implements Store<readonly StagedFile[]> {
 }
 
 const stagedByConversation = new Map<string, StagedFiles>();
+const watchedClients = new WeakSet<Client>();
 
 /** The files belong to the user, so they outlive a client that is replaced, and other users never get them. */
 export function getStagedFiles(
-  { me }: Client,
+  client: Client,
   conversationId: ConversationId,
   threadRoot = 0,
 ): StagedFiles {
-  const id = `${me.get().userId}/${conversationId}/${threadRoot}`;
+  const { userId } = client.me.get();
+  if (!watchedClients.has(client)) {
+    watchedClients.add(client);
+    client.on('deleted', (event) => dropFiles(`${userId}/${event.conversationId}/`));
+    client.on('wiped', ({ scope }) => scope === 'all' && dropFiles(`${userId}/`));
+  }
+  const id = `${userId}/${conversationId}/${threadRoot}`;
   const found = stagedByConversation.get(id) ?? new StagedFiles();
   stagedByConversation.set(id, found);
   return found;
+}
+
+function dropFiles(prefix: string): void {
+  for (const [id, files] of stagedByConversation) if (id.startsWith(prefix)) files.take();
 }
 
 export function clearStagedFiles(): void {

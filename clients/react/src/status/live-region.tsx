@@ -20,7 +20,12 @@ export function LiveRegion({ conversationId }: { conversationId: string | undefi
         `${getDisplayName(user) || strings.someone}: ${getSpokenText(row, client)}`,
       );
     });
+    const offDeleted = client.on('deleted', () => {
+      announcer.stop();
+      setAnnouncement({ text: '', count: 0 });
+    });
     return () => {
+      offDeleted();
       off();
       announcer.stop();
     };

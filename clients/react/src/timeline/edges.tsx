@@ -24,7 +24,7 @@ interface EdgeProps {
 /** Shown above the oldest row. Renders an error with a Retry button, a loading indicator, or the start of the conversation. */
 export function OlderEdge(props: EdgeProps): ReactNode {
   const { state, timeline } = props;
-  if (!props.isTop) return null;
+  if (!props.isTop || props.info.deleted) return null;
   if (state.failed !== undefined) {
     // A feed may contain only articles.
     return (

@@ -1,7 +1,9 @@
 /** Starts a client for the user who is signed in to an application that embeds Parley. */
 import type { Client, ClientOptions } from '../client-interface.ts';
 import { createClient } from '../client.ts';
-import { explainStartError } from '../connection/connection-problem.ts';
+import { explainSignOut, explainStartError } from '../connection/connection-problem.ts';
+import { readSignOutMarker, recordSession } from '../erasure/browser-data.ts';
+import { followSignOut, wipeEndedSessions } from '../erasure/browser-sessions.ts';
 import { type HostPort, platformHost } from '../host.ts';
 import type { MediaPort } from '../media/media-interface.ts';
 import type { UserId } from '../protocol/contract.ts';
@@ -39,12 +41,21 @@ export async function connectUser(options: ConnectUserOptions): Promise<Client> 
   const host = options.host ?? platformHost();
   const storedDevice = page && loadDeviceName(host);
   const device = options.device ?? storedDevice ?? newUuid(host);
-  const credential = createProviderCredential({ ...options, device, host });
+  const marker = page && readSignOutMarker();
+  const isSignedOut = (): boolean => (page && (readSignOutMarker() ?? marker)) !== marker;
+  const credential = createProviderCredential({
+    ...options,
+    device,
+    host,
+    onSession: (session) => page && !isSignedOut() && recordSession(session),
+  });
   // No cached data is read until the backend has identified the user.
   const { userId } = await credential('start').catch(async (error: unknown) => {
+    if (page) void wipeEndedSessions(host, options.url);
     throw await explainStartError(error, options.url);
   });
   options.signal?.throwIfAborted();
+  if (page) void wipeEndedSessions(host, options.url, userId);
   const locks = storedDevice === undefined ? undefined : webLocks();
   const { tabs, media, ...others } = options;
   const client = createClient({
@@ -57,6 +68,11 @@ export async function connectUser(options: ConnectUserOptions): Promise<Client> 
   });
   if (page !== undefined) followFocus(client, page, host);
   await client.start();
+  if (isSignedOut()) {
+    await client.signOut(true);
+    throw explainSignOut('SESSION_REVOKED');
+  }
+  if (page) followSignOut(client, userId);
   return client;
 }
 

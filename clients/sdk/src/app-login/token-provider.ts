@@ -4,12 +4,14 @@
  */
 import type { Credential, CredentialWhy } from '../account-interface.ts';
 import { ConnectionError, SIGNED_OUT } from '../connection/connection-error.ts';
+import { checkSession, isRevocation, type SessionRef } from '../erasure/check-session.ts';
 import type { HostPort } from '../host.ts';
 import type { Tokens } from '../protocol/contract.ts';
-import { ClientError } from '../protocol/errors.ts';
+import { ClientError, getReason } from '../protocol/errors.ts';
 import { REQUEST_MS, requestJson } from '../protocol/rest-request.ts';
 
-type AccessTokens = Pick<Tokens, 'accessToken' | 'expiresInMs' | 'userId' | 'deviceId'>;
+type AccessTokens = Pick<Tokens, 'accessToken' | 'expiresInMs' | 'userId' | 'deviceId'> &
+  Partial<Pick<Tokens, 'sessionId'>>;
 
 /**
  * Calls your backend at startup and before each access token expires. Return the response of `IssueTokens` for `device`,
@@ -27,6 +29,7 @@ interface ProviderOptions {
   readonly tokenProvider: TokenProvider;
   readonly application?: string | undefined;
   readonly host: HostPort;
+  readonly onSession: (session: SessionRef) => void;
 }
 
 const STALE_JWT_REASONS: readonly string[] = ['TOKEN_EXPIRED', 'SESSION_REVOKED'];
@@ -37,10 +40,19 @@ export function createProviderCredential(
   const { host } = options;
   let tokens: AccessTokens | undefined;
   let expireTimeMs = 0;
+  let session: SessionRef | undefined;
+  /** The backend's response does not show whether the session was revoked while this device was offline. */
+  const explainFailure = async (error: unknown): Promise<never> => {
+    if (session && !isRevocation(getReason(error)) && (await checkSession(host, session)))
+      throw new ClientError('SESSION_REVOKED', 'the session was revoked', { cause: error });
+    throw error;
+  };
   return async (why, url = options.url) => {
     // Startup requests the credential several times, and one call to the backend is enough.
     if (tokens === undefined || why !== 'start' || expireTimeMs <= host.nowMs()) {
-      tokens = await fetchTokens({ ...options, url }, why === 'refused');
+      tokens = await fetchTokens({ ...options, url }, why === 'refused').catch(explainFailure);
+      session = { url: options.url, userId: tokens.userId, sessionId: tokens.sessionId };
+      options.onSession(session);
       // Protobuf's JSON mapping writes 64-bit integers as strings.
       expireTimeMs = host.nowMs() + Number(tokens.expiresInMs);
     }

@@ -3,7 +3,7 @@
  * keys. Content that cannot be decrypted yet stays encrypted until its keys arrive.
  */
 import type { SealedRow, EncryptionPort } from '../e2ee/e2ee-interface.ts';
-import type { Span } from '../log/ranges.ts';
+import { ALL_ROWS, type Span } from '../log/ranges.ts';
 import type { Body, ConversationId, Message, Sequence } from '../protocol/contract.ts';
 import { type CacheTable, type StorePut, under } from '../storage/store-port.ts';
 import type { SyncEvent } from '../sync/sync-machine.ts';
@@ -56,7 +56,7 @@ export class Decryptor {
         if (resource !== undefined) this.#restoreFlag(resource);
         if (resource?.encryption === 'mls' || this.#isEncrypted(id)) ids.add(id);
       }
-      const isLoss = event.is === 'hidden' || event.is === 'truncated';
+      const isLoss = event.is === 'hidden' || event.is === 'truncated' || isDeletion(event);
       if (isLoss && this.#isEncrypted(event.conversationId)) ids.add(event.conversationId);
     }
     for (const id of ids) this.#hooks.getPort()?.markEncrypted(id);
@@ -172,6 +172,7 @@ export class Decryptor {
     for (const event of batch) {
       for (const item of iterateItems(event)) openings.get(item.id)?.items.push(item);
       for (const counted of iterateCounted(event)) openings.get(counted.id)?.counted.push(counted);
+      if (isDeletion(event)) openings.get(event.conversationId)?.hidden.push(ALL_ROWS);
       if (event.is === 'hidden') {
         const { hide = [], clearedThrough = 0 } = event.hiding;
         const gone = hide.map((sequence) => ({ from: sequence, through: sequence }));
@@ -181,6 +182,12 @@ export class Decryptor {
     }
     const written = await Promise.all([...openings.values()].map((opening) => opening.run()));
     for (const event of batch) removeEmptyRows(event);
+    for (const { conversationId } of batch.filter(isDeletion)) {
+      // The rest of the record has no content, and keeps a server from presenting the conversation as unencrypted.
+      const record = this.#records.peek(conversationId);
+      delete record?.name;
+      delete record?.description;
+    }
     for (const [id, opening] of openings) {
       this.#announce(id, opening);
       batch.push(...opening.events);
@@ -273,6 +280,10 @@ export class Decryptor {
     while (this.#arrivals.size > ARRIVALS_MAX)
       this.#arrivals.delete(this.#arrivals.keys().next().value ?? '');
   }
+}
+
+function isDeletion(event: SyncEvent): event is SyncEvent & { is: 'gone'; checked: object } {
+  return event.is === 'gone' && event.checked?.isDeleted === true;
 }
 
 /**

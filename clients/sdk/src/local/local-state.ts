@@ -79,6 +79,7 @@ export class LocalState {
   /** Called when all data has been removed from this device. */
   clear(): void {
     this.identity = undefined;
+    for (const id of this.drafts.keys()) this.setDraft(id, { text: '' });
     this.directs.clear();
   }
 

@@ -86,7 +86,7 @@ export class ConversationLog {
   unread: Unread;
   /**
    * True if this conversation was missing from the full conversation list and the server has not yet confirmed whether
-   * the user has left it.
+   * the user has left it. Also true after a removal, until the server has reported whether it was a deletion.
    */
   isDoubtful: boolean;
   readonly receipts: ConversationReceipts = new ConversationReceipts();
@@ -188,6 +188,11 @@ export class ConversationLog {
 
   recordPush(number: number, { head = 0 }: ConversationResource): void {
     this.#lastPush = { number, head };
+  }
+
+  /** Whether a resource was pushed after a request that was sent at `pushCount`. */
+  wasPushedSince(pushCount: number): boolean {
+    return this.#lastPush.number > pushCount;
   }
 
   applyHead(item: Head): void {
@@ -500,6 +505,22 @@ export class ConversationLog {
     this.resource = { ...rest, me: { role: '' } };
     this.head = this.cursor;
     this.unread = NOTHING_UNREAD;
+  }
+
+  /** Returns the empty log that replaces this one after a deletion. Its head stands for the row of the deletion. */
+  toDeleted(): ConversationLog {
+    const { kind = 'group', peerUserId, encryption, head: listedHead = 0 } = this.resource;
+    const head = Math.max(this.head, listedHead, this.ranges.at(-1)?.through ?? 0) + 1;
+    return ConversationLog.of({
+      conversationId: this.id,
+      kind,
+      ...(peerUserId && { peerUserId }),
+      ...(encryption && { encryption }),
+      epoch: this.epoch,
+      head,
+      deleted: true,
+      me: { role: '', historyFrom: head + 1 },
+    });
   }
 
   #skipTo(through: Sequence): void {

@@ -91,3 +91,5 @@ function limitSpans(ranges: Ranges, added: number): Ranges {
 function isWithin(outer: Span | undefined, inner: Span): boolean {
   return outer !== undefined && outer.from <= inner.from && inner.through <= outer.through;
 }
+
+export const ALL_ROWS: Span = { from: 1, through: Number.MAX_SAFE_INTEGER };

@@ -90,9 +90,13 @@ class LiveFiles implements MediaFiles {
     return this.#createUploads(server);
   }
 
-  async wipe(): Promise<void> {
+  clearCache(): void {
     this.#cache.clear();
     this.#cachedBytes = 0;
+  }
+
+  async wipe(): Promise<void> {
+    this.clearCache();
     await this.#store.clear();
   }
 

@@ -25,6 +25,8 @@ export interface MediaPort {
   connect(server: MediaServer): MediaTransfers;
   /** Removes every file from the device. */
   wipe(): Promise<void>;
+  /** Drops the downloaded files, and keeps those that are waiting to be uploaded. */
+  clearCache?(): void;
 }
 
 export interface MediaServer {

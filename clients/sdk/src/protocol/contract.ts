@@ -302,6 +302,8 @@ export interface ConversationSettings {
 /** The conversation resource, as seen by the current user. */
 export interface ConversationResource {
   readonly conversationId: ConversationId;
+  /** Set by this device on the empty record that replaces a deleted conversation. */
+  readonly deleted?: true;
   readonly kind?: 'direct' | 'group';
   readonly groupDm?: boolean;
   readonly memberUserIds?: readonly UserId[];

@@ -8,6 +8,7 @@ interface RequestOptions {
   readonly url: string;
   readonly body?: unknown;
   readonly token?: string;
+  readonly timeoutMs?: number;
   readonly fetch?: typeof fetch | undefined;
 }
 
@@ -16,11 +17,11 @@ export async function requestJson(
   path: string,
   o: RequestOptions,
 ): Promise<unknown> {
-  const { url, fetch: call = fetch } = o;
+  const { url, fetch: call = fetch, timeoutMs = REQUEST_MS } = o;
   const headers: Record<string, string> = {};
   if (o.body !== undefined) headers['content-type'] = 'application/json';
   if (o.token !== undefined) headers['authorization'] = `Bearer ${o.token}`;
-  const init: RequestInit = { method, headers, signal: AbortSignal.timeout(REQUEST_MS) };
+  const init: RequestInit = { method, headers, signal: AbortSignal.timeout(timeoutMs) };
   if (o.body !== undefined) init.body = JSON.stringify(o.body);
   let response: Response;
   let text: string;

@@ -24,19 +24,22 @@ export interface ResilientStoreEvents {
 
 export class ResilientStore {
   readonly #events: ResilientStoreEvents;
+  readonly #persistent: StorePort;
   #port: StorePort;
   #fence = 0;
   #isSaved = true;
   #isFenced = false;
+  #wasOpened = false;
   #fallback: Promise<void> | undefined;
 
   constructor(port: StorePort, events: ResilientStoreEvents) {
-    this.#port = port;
+    this.#persistent = this.#port = port;
     this.#events = events;
   }
 
   async open(): Promise<void> {
     await this.#attempt(async (port) => port.open());
+    this.#wasOpened ||= this.#isSaved;
   }
 
   async close(): Promise<void> {
@@ -68,8 +71,13 @@ export class ResilientStore {
     await this.#attempt(async (port) => port.writeCache(puts, this.#fence));
   }
 
+  /** Rejects if data may have been left on the device. */
   async wipe(database: DatabaseName): Promise<void> {
     await this.#attempt(async (port) => port.wipe(database));
+    if (this.#isSaved || !this.#wasOpened) return;
+    // The store that failed, for example on a full disk, still has the earlier data.
+    await this.#persistent.open();
+    await this.#persistent.wipe(database).finally(() => this.#persistent.close());
   }
 
   get fence(): number {

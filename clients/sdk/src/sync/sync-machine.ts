@@ -23,7 +23,7 @@ import { collectRemoved, applyHide, type PendingHide } from '../log/hidden-messa
 import { ConversationLog, type RowContext, type RowsOutcome } from '../log/conversation-log.ts';
 import type { MessageBatch } from './message-batch.ts';
 import { notifyLevel } from '../views/notify-level.ts';
-import { type Span, findSpan } from '../log/ranges.ts';
+import { ALL_ROWS, type Span, findSpan } from '../log/ranges.ts';
 import { unreadCount } from '../log/unread.ts';
 
 /** The maximum number of cursors that the server accepts in one hello. */
@@ -66,7 +66,12 @@ export type SyncEvent =
     }
   | { readonly is: 'resource'; readonly resource: ConversationResource; readonly pushCount: number }
   | { readonly is: 'read'; readonly conversationId: ConversationId; readonly sequence: Sequence }
-  | { readonly is: 'gone'; readonly conversationId: ConversationId }
+  | {
+      readonly is: 'gone';
+      readonly conversationId: ConversationId;
+      /** Set if `Conversations.Get` reported the removal. Only its error distinguishes a deletion. */
+      readonly checked?: { readonly isDeleted: boolean; readonly pushCount: number };
+    }
   | { readonly is: 'hidden'; readonly conversationId: ConversationId; readonly hiding: PendingHide }
   | {
       readonly is: 'truncated';
@@ -87,6 +92,8 @@ export interface SyncOutcome {
   readonly begunAnew: { readonly conversationId: ConversationId; own: readonly Message[] }[];
   readonly trimmed: { readonly conversationId: ConversationId; readonly span: Span }[];
   readonly removed: ConversationId[];
+  /** Optional, because the leading tab may run an earlier version. */
+  deleted?: ConversationId[];
   /** Conversations that must be synced now. */
   readonly syncs: Set<ConversationId>;
   /** Large groups that need a sync but are not being viewed. For these groups, the server only pushes the head. */
@@ -94,7 +101,7 @@ export interface SyncOutcome {
   readonly resources: Set<ConversationId>;
   /**
    * Conversations that were missing from the full list. This user has either left them or joined too recently for them
-   * to be listed, so we have to check with the server.
+   * to be listed, so we have to check with the server. Also includes removals, which may be deletions.
    */
   readonly absent: Set<ConversationId>;
   readonly typing: {
@@ -183,7 +190,9 @@ export class SyncMachine {
    */
   resume(open: ReadonlySet<ConversationId>): Resume | undefined {
     if (this.#syncToken === '') return undefined;
-    const known = [...this.logs.values()].filter((log) => log.isOnServer && log.cursor > 0);
+    const known = [...this.logs.values()].filter(
+      (log) => log.isOnServer && log.cursor > 0 && !log.resource.deleted,
+    );
     known.sort((a, b) => {
       if (open.has(a.id) !== open.has(b.id)) return open.has(a.id) ? -1 : 1;
       return (b.resource.lastMessage?.timeMs ?? 0) - (a.resource.lastMessage?.timeMs ?? 0);
@@ -285,7 +294,7 @@ export class SyncMachine {
         outcome.touched.add(event.conversationId);
         return;
       case 'gone':
-        return this.#onGone(event.conversationId, outcome);
+        return this.#onChecked(event, messages, outcome);
       case 'hidden':
         return this.#onHidden(event, outcome);
       case 'truncated':
@@ -331,7 +340,7 @@ export class SyncMachine {
 
   #onFrame(frame: ServerFrame, messages: MessageBatch, outcome: SyncOutcome): void {
     for (const item of frame.rows?.items ?? []) {
-      const log = this.logs.get(item.conversationId);
+      const log = this.#getUndeleted(item.conversationId);
       if (log === undefined) outcome.resources.add(item.conversationId);
       else {
         const taken = log.applyRows(item, this.#getRowContext(log, messages));
@@ -339,7 +348,7 @@ export class SyncMachine {
       }
     }
     for (const item of frame.heads?.items ?? []) {
-      const log = this.logs.get(item.conversationId);
+      const log = this.#getUndeleted(item.conversationId);
       if (log === undefined) outcome.resources.add(item.conversationId);
       else {
         log.applyHead(item);
@@ -404,6 +413,13 @@ export class SyncMachine {
   ): void {
     this.#listed?.add(resource.conversationId);
     const known = this.logs.get(resource.conversationId);
+    // A response from before the deletion must not restore the conversation.
+    if (
+      known?.resource.deleted &&
+      !known.isOlderEpoch(resource) &&
+      (resource.head ?? 0) <= known.head
+    )
+      return;
     const log = known ?? ConversationLog.of(resource);
     if (known === undefined) this.logs.set(log.id, log);
     else {
@@ -454,7 +470,7 @@ export class SyncMachine {
     messages: MessageBatch,
     outcome: SyncOutcome,
   ): void {
-    const log = this.logs.get(event.conversationId);
+    const log = this.#getUndeleted(event.conversationId);
     if (log === undefined) return;
     const isLast = (event.answer.nextPageToken ?? '') === '';
     const o = { asked: event.asked, isLast, pushCount: event.pushCount };
@@ -472,7 +488,7 @@ export class SyncMachine {
     messages: MessageBatch,
     outcome: SyncOutcome,
   ): void {
-    const log = this.logs.get(event.conversationId);
+    const log = this.#getUndeleted(event.conversationId);
     if (log === undefined) {
       outcome.afterwards.push(() => event.done(true));
       return;
@@ -491,19 +507,43 @@ export class SyncMachine {
     messages: MessageBatch,
     outcome: SyncOutcome,
   ): void {
-    const log = this.logs.get(event.conversationId);
+    const log = this.#getUndeleted(event.conversationId);
     if (log !== undefined && event.message !== undefined)
       log.applyCommit(event.message, this.#getRowContext(log, messages));
     outcome.touched.add(event.conversationId);
     outcome.afterwards.push(() => event.done());
   }
 
-  #onGone(id: ConversationId, outcome: SyncOutcome): void {
+  #getUndeleted(id: ConversationId): ConversationLog | undefined {
     const log = this.logs.get(id);
+    return log?.resource.deleted ? undefined : log;
+  }
+
+  #onGone(id: ConversationId, outcome: SyncOutcome, isChecked = false): void {
+    const log = this.#getUndeleted(id);
     if (log === undefined) return;
+    if (log.resource.me?.role !== '') outcome.removed.push(id);
     log.leave();
     outcome.touched.add(id);
-    outcome.removed.push(id);
+    // The flag is stored with the sync token, so that the check survives a restart.
+    log.isDoubtful = !isChecked && log.isOnServer;
+    if (log.isDoubtful) outcome.absent.add(id);
+  }
+
+  #onChecked(
+    { conversationId, checked }: Extract<SyncEvent, { is: 'gone' }>,
+    messages: MessageBatch,
+    outcome: SyncOutcome,
+  ): void {
+    const log = this.#getUndeleted(conversationId);
+    // The user may have been added again during the request. If not, another removal follows the push.
+    if (log === undefined || (checked && log.wasPushedSince(checked.pushCount))) return;
+    this.#onGone(conversationId, outcome, checked !== undefined);
+    if (checked?.isDeleted !== true) return;
+    this.logs.set(conversationId, log.toDeleted());
+    messages.drop(conversationId);
+    outcome.trimmed.push({ conversationId, span: ALL_ROWS });
+    (outcome.deleted ??= []).push(conversationId);
   }
 
   #onHidden(event: Extract<SyncEvent, { is: 'hidden' }>, outcome: SyncOutcome): void {

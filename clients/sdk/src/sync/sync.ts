@@ -13,6 +13,7 @@ import type {
   SyncConversationAnswer,
 } from '../protocol/contract.ts';
 import { ClientError, isPermanentError, getReason, getRetryAfterMs } from '../protocol/errors.ts';
+import { pickChecks } from '../erasure/pick-checks.ts';
 import type { HostPort } from '../host.ts';
 import { MessageBatch, type MessageSizeDelta } from './message-batch.ts';
 import { readPages } from './read-pages.ts';
@@ -93,6 +94,7 @@ export class Sync {
   #cancelRelist: (() => void) | undefined;
   #isCaughtUp = false;
   #isStopped = false;
+  #hasCheckedLeft = false;
   /** Incremented on each connection, so that work started on an earlier connection stops making requests. */
   #generation = 0;
 
@@ -312,11 +314,21 @@ export class Sync {
     if (outcome.isCaughtUp) {
       for (const log of this.machine.logs.values()) if (log.isDoubtful) this.#refresh(log.id);
       for (const id of this.#staleResources) this.#refresh(id);
+      if (!this.#hasCheckedLeft) this.#checkLeft();
     }
     if (outcome.isCaughtUp) for (const id of outcome.syncs) this.#pending.add(id);
     else for (const id of outcome.syncs) this.#delaySync(GRACE_MS, id);
     for (const id of outcome.lateSyncs) this.#delaySync(LATE_MS, id);
     this.#pumpSyncs();
+  }
+
+  /** The server does not notify a former member when the conversation is deleted later. */
+  #checkLeft(): void {
+    this.#hasCheckedLeft = true;
+    const left = [...this.machine.logs.values()].filter(
+      ({ resource }) => resource.me?.role === '' && !resource.deleted,
+    );
+    for (const { id } of pickChecks(left, this.#host.nowMs())) this.#refresh(id);
   }
 
   #delaySync(ms: number, id: ConversationId): void {
@@ -498,15 +510,19 @@ export class Sync {
       const { pushCount } = this.machine;
       this.#hooks.client.call<ConversationResource>('Conversations.Get', { conversationId }).then(
         (resource) => this.#finishRefresh({ is: 'resource', resource, pushCount }, conversationId),
-        (error: unknown) => this.#onRefreshFailed(conversationId, error),
+        (error: unknown) => this.#onRefreshFailed(conversationId, error, pushCount),
       );
     });
   }
 
-  #onRefreshFailed(conversationId: ConversationId, error: unknown): void {
+  #onRefreshFailed(conversationId: ConversationId, error: unknown, pushCount: number): void {
+    const isDeleted = error instanceof ClientError && error.metadata['deleted'] === 'true';
     const reason = getReason(error);
     if (reason === 'NOT_A_MEMBER' || reason === 'CONVERSATION_UNKNOWN')
-      this.#finishRefresh({ is: 'gone', conversationId }, conversationId);
+      this.#finishRefresh(
+        { is: 'gone', conversationId, checked: { isDeleted, pushCount } },
+        conversationId,
+      );
     else if (isPermanentError(error)) this.#staleResources.delete(conversationId);
     else if (this.#hooks.client.isReady()) this.#refresh(conversationId, getRetryDelay(error));
   }

@@ -3,6 +3,7 @@ import type { Outbox } from '../outbox/outbox.ts';
 import type { Reason } from '../protocol/reasons.ts';
 import { newUuid } from '../protocol/uuid.ts';
 import type { ChannelLike } from './channel-locks.ts';
+import { isRevocation } from '../erasure/check-session.ts';
 import type { EngineInternals } from '../engine.ts';
 import { Follower } from './follower.ts';
 import { LeaderLink } from './leader-link.ts';
@@ -240,6 +241,7 @@ export class TabSession {
     if (this.#port.isStale(header)) return this.#takeOver();
     // Closed first, so that a follower stores nothing after the other tab has wiped the data.
     this.close();
+    if (isRevocation(reason)) engine.eraseMemory();
     await engine.stop().catch(() => undefined);
     engine.connection.stop(reason);
     engine.connection.patchState({ readOnly: false, passive: false });

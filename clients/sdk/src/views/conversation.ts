@@ -42,7 +42,7 @@ import { createCompletedRef } from '../outbox/completed-ref.ts';
 import type { OutboxEntry, RowRef } from '../outbox/outbox-entry.ts';
 import type { SettledRef } from '../outbox/outbox.ts';
 import { Quotes } from './quotes.ts';
-import type { Span } from '../log/ranges.ts';
+import { ALL_ROWS, type Span } from '../log/ranges.ts';
 import { Cell, Derived, isShallowEqual, type Store, type Watch } from '../store.ts';
 import { SendStates } from './send-states.ts';
 import { type TimelineOwner, WindowTimeline } from './timeline.ts';
@@ -350,6 +350,14 @@ export class LiveConversation implements Conversation, TimelineOwner {
 
   onErased(span: Span): void {
     for (const timeline of this.#timelines) timeline.erase(span);
+  }
+
+  /** Drops every copy of the conversation's content from memory. */
+  erase(): void {
+    this.#accepted.clear();
+    this.#quotes.erase();
+    this.members.erase();
+    this.onErased(ALL_ROWS);
   }
 
   beginAnew(): void {

@@ -78,6 +78,7 @@ export function buildInfo(
     memberCount: resource?.memberCount ?? (kind === 'direct' ? 2 : 0),
     settings,
     closed,
+    ...(resource?.deleted && { deleted: true }),
     channel: resource?.channel === true,
     topic: resource?.topic ?? '',
     ...(resource?.membersCanPin && { membersCanPin: true }),

@@ -123,6 +123,7 @@ export class LiveListWindow implements ListWindow {
   }
 
   #isShown(log: ConversationLog, hasPending: boolean): boolean {
+    if (log.resource.deleted && !hasPending) return false;
     // Like a DM, a group DM appears with its first message.
     const isUnused = log.resource.groupDm === true && log.head <= 1;
     const isKept = (log.isOnServer && !isUnused) || hasPending || this.#source.shouldList(log.id);

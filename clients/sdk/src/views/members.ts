@@ -66,6 +66,11 @@ export class LiveMembers implements Members {
     if (this.#isLoaded || this.#state.isWatched) this.load().catch(() => undefined);
   }
 
+  erase(): void {
+    this.#listed = { items: [], complete: false };
+    this.#state.set(this.#listed);
+  }
+
   /** Called on reconnect. */
   onOnline(): void {
     if (this.#isStale && this.#state.isWatched) this.load().catch(() => undefined);

@@ -103,6 +103,12 @@ export class Quotes {
     this.#refresh();
   }
 
+  erase(): void {
+    this.#waiting.clear();
+    for (const [sequence, store] of this.#stores) store.set({ sequence });
+    this.#quotes.clear();
+  }
+
   stop(): void {
     this.#cancelBackoff?.();
     this.#cancelBackoff = undefined;

@@ -67,6 +67,8 @@ export class UserStore implements People {
   readonly #fresh = new Set<UserId>();
   /** The remaining refresh count for each user that `get` returned. */
   readonly #refreshesLeft = new Map<UserId, number>();
+  /** Cached users who may have been erased. Users who are not displayed are otherwise never fetched again. */
+  readonly #unchecked = new Set<UserId>();
   readonly #contacts: Contacts;
   #cancel: (() => void) | undefined;
   #cancelRefresh: (() => void) | undefined;
@@ -114,6 +116,33 @@ export class UserStore implements People {
   load(pairs: readonly StoredPair[], contacts: StoredPair | undefined): void {
     this.#contacts.load(contacts);
     this.restore(pairs.slice(0, CACHED_MAX).map(({ value }) => value as User));
+    this.checkLater(this.#cells.keys());
+  }
+
+  checkLater(ids: Iterable<UserId>): void {
+    for (const id of ids) {
+      const user = this.#cells.get(id)?.get();
+      if (user !== undefined && user.kind !== 'deleted') this.#unchecked.add(id);
+    }
+  }
+
+  #checkForErasures(): void {
+    const ids = [...this.#unchecked].slice(0, IDS_MAX);
+    if (ids.length === 0) return;
+    this.#server
+      .call<{ users?: readonly User[] }>('Users.Search', { ids })
+      .then(({ users = [] }) => {
+        for (const id of ids) this.#unchecked.delete(id);
+        return this.upsert(users.filter(({ kind }) => kind === 'deleted'));
+      })
+      // The next round repeats the request.
+      .catch(() => undefined);
+  }
+
+  /** Drops the cached users from memory. */
+  erase(): void {
+    this.stop();
+    for (const cell of this.#cells.values()) cell.set(undefined);
   }
 
   /** Restores users from storage. */
@@ -178,6 +207,7 @@ export class UserStore implements People {
     const updated: User[] = [];
     for (const user of users.map((each) => this.dropExpiredStatus(each))) {
       this.#fresh.add(user.userId);
+      this.#unchecked.delete(user.userId);
       const cell = this.#getCell(user.userId);
       const held = cell.get();
       const isSame = held !== undefined && SHOWN.every((field) => held[field] === user[field]);
@@ -211,6 +241,7 @@ export class UserStore implements People {
     this.#cancelRefresh?.();
     this.#cancelRefresh = this.#host.after(REFRESH_MS, () => {
       if (this.#server.isReady() && this.#host.isHidden?.() !== true) this.#refresh();
+      if (this.#server.isReady()) this.#checkForErasures();
       this.#scheduleRefresh();
     });
   }

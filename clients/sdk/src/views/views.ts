@@ -10,7 +10,7 @@ import type { OpenTimeline } from './view-context.ts';
 import { LiveListWindow, type ListSource } from './list-window.ts';
 import type { MessageBatch } from '../sync/message-batch.ts';
 import type { SettledRef } from '../outbox/outbox.ts';
-import type { Span } from '../log/ranges.ts';
+import { ALL_ROWS, type Span } from '../log/ranges.ts';
 import { Derived } from '../store.ts';
 import type { SyncOutcome } from '../sync/sync-machine.ts';
 
@@ -82,6 +82,11 @@ export class Views {
     this.unread.invalidate();
   }
 
+  /** Call this before `stop`, because a closed timeline keeps its rows. */
+  eraseAll(): void {
+    for (const conversation of this.#getAll()) conversation.erase();
+  }
+
   /** Applies the outcome of a batch of pushes, pages and responses. */
   onSynced(outcome: SyncOutcome, messages: MessageBatch): void {
     const changed = messages.changed();
@@ -89,7 +94,8 @@ export class Views {
     for (const { conversationId, span } of outcome.trimmed)
       this.#find(conversationId)?.onErased(span);
     for (const { conversationId } of outcome.begunAnew)
-      this.#find(conversationId)?.onErased({ from: 1, through: Number.MAX_SAFE_INTEGER });
+      this.#find(conversationId)?.onErased(ALL_ROWS);
+    for (const id of outcome.deleted ?? []) this.#find(id)?.erase();
     for (const id of outcome.resources) this.#find(id)?.members.changed();
     for (const each of outcome.typing)
       this.#find(each.conversationId)?.onTyping(each.userId, each.isTyping);

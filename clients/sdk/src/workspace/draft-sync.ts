@@ -58,6 +58,8 @@ export class DraftSync {
   async #reconcile(key: string): Promise<void> {
     const base = this.#bases.entries.get(key) ?? NO_BASE;
     const { value = '', revision = 0 } = this.#records.getConfirmed({ kind: 'draft', key }) ?? {};
+    if (this.#engine.getLog(getConversationId(key))?.resource.deleted && this.#engine.mayWrite())
+      return value === '' ? this.#setBase(key, NO_BASE) : this.#upload(key, NO_BASE, revision);
     const text = revision === base.revision ? base.text : await this.#decode(key, value);
     // An unreadable record counts as unchanged, so it is read again when this device has the keys.
     const remote = text === undefined ? base : { text, revision };

@@ -7,12 +7,6 @@ describe('ending a session', () => {
   let steps: string[];
   const step = (name: string) => async (): Promise<void> => void steps.push(name);
   const fail = (): Promise<void> => Promise.reject(new Error('storage is broken'));
-  const client = { stop: step('stop') };
-  const store = {
-    open: step('open'),
-    wipe: (database: string) => step(`wipe ${database}`)(),
-    close: step('close'),
-  };
   beforeEach(() => {
     steps = [];
     const close = (): void => void steps.push('close notification');
@@ -25,16 +19,21 @@ describe('ending a session', () => {
     assert.deepEqual(steps, ['remove tokens', 'close notification']);
   });
 
-  it('wipes only the cache of a revoked session, after the client has stopped', async () => {
-    assert.equal(await cleanUpEndedSession('SESSION_REVOKED', client, store), undefined);
-    assert.deepEqual(steps, ['close notification', 'stop', 'open', 'wipe cache', 'close']);
-    const broken = { ...store, wipe: fail };
-    assert.equal(await cleanUpEndedSession('DEVICE_UNKNOWN', client, broken), 'WIPE_FAILED');
-  });
-
-  it('wipes nothing when a session expires', async () => {
-    for (const reason of ['TOKEN_EXPIRED', 'TOKEN_INVALID'])
-      await cleanUpEndedSession(reason, client, store);
-    assert.deepEqual(steps, ['close notification']);
-  });
+  for (const [scope, isComplete, expected] of [
+    ['cache', true, [undefined]],
+    ['cache', false, ['WIPE_FAILED']],
+    ['all', true, ['erased', undefined]],
+  ] as const)
+    it(`reports a ${isComplete ? 'complete' : 'failed'} wipe with the scope ${scope}`, async () => {
+      let emit: (event: never) => void;
+      const client: Parameters<typeof cleanUpEndedSession>[0] = {
+        on: (_name, fn) => {
+          emit = fn;
+          return () => undefined;
+        },
+        stop: async () => emit({ scope, isComplete } as never),
+      };
+      const problem = await cleanUpEndedSession(client, () => steps.push('erased'));
+      assert.deepEqual([...steps, problem], ['close notification', ...expected]);
+    });
 });

@@ -1,12 +1,5 @@
 /** A signed-in session, which owns the client. It is loaded after sign-in to keep the sign-in page small. */
-import {
-  type Client,
-  createClient,
-  type EndToEnd,
-  sharedTabs,
-  type StorePort,
-  webLocks,
-} from '@parley/sdk';
+import { type Client, createClient, type EndToEnd, sharedTabs, webLocks } from '@parley/sdk';
 import type { Auth } from '@parley/sdk/auth';
 import { indexedDbStore } from '@parley/sdk/indexeddb';
 import { indexedDbFiles, type MediaFiles, mediaFiles } from '@parley/sdk/media';
@@ -17,11 +10,14 @@ import { loadEncryption, onceSupported } from '../encryption/load-encryption.ts'
 import { clearDismissals } from '../encryption/dismissed-prompts.ts';
 import { EncryptionContext } from '@parley/react/internal/encryption/use-encryption.ts';
 import { showSidebarView } from '../list/sidebar-view.ts';
+import { clearSnapshot } from '../list/snapshot.ts';
 import { SHARE_CACHE } from '@parley/react/internal/media/cache-names.ts';
 import { clearStagedFiles } from '@parley/react/internal/media/staged-files.ts';
 import { readLayout } from '../settings/layout-cache.ts';
 import { ErrorBoundary, RenderError } from '@parley/react/internal/status/error-boundary.tsx';
+import { closeNotifications } from '../status/shown-notifications.ts';
 import { cleanUpEndedSession, signOutAndWipe } from './end-session.ts';
+import { saveUsername } from './session-store.ts';
 
 export interface SessionProps {
   readonly auth: Auth;
@@ -65,9 +61,13 @@ export function Session({ auth, userId, onOpen, onEnd }: SessionProps): ReactNod
         if (isLeaving.current) return;
         // Show the sign-in form only after the cleanup has finished, so that the cleanup cannot affect the next
         // session.
-        void cleanUpEndedSession(reason, client, createStore(userId)).then((problem) =>
+        void cleanUpEndedSession(client, () => saveUsername(undefined)).then((problem) =>
           onEnd(problem ?? reason),
         );
+      });
+      client.on('deleted', ({ conversationId }) => {
+        clearSnapshot();
+        void closeNotifications(conversationId);
       });
       const restart = (): void => setTurn((now) => now + 1);
       const noLonger = endToEnd === undefined ? onceSupported(client, restart) : undefined;
@@ -122,16 +122,12 @@ function openClient(auth: Auth, userId: string, { media, endToEnd }: ClientDepen
   return createClient({
     url: location.origin,
     credential: (why, url) => auth.credential(why, url),
-    store: createStore(userId),
+    store: indexedDbStore(`parley-${userId}`),
     media,
     tabs: sharedTabs(),
     ...(endToEnd === undefined ? {} : { e2ee: endToEnd }),
     ...(locks === undefined ? {} : { locks }),
   });
-}
-
-function createStore(userId: string): StorePort {
-  return indexedDbStore(`parley-${userId}`);
 }
 
 function getErrorReason(error: unknown): string {

@@ -87,6 +87,7 @@ export function listCases(target: Ids, own: Own): Cases {
     'Auth.CreateGuest': [withRequestId({ inviteCode: target.guessedCode, displayName: name })],
     'Auth.Refresh': [{ refreshToken: own.refreshToken }],
     'Auth.ExchangeToken': [{ token: own.jwt, application: target.application }],
+    'Auth.CheckSession': [{ userId: target.userId }, { userId: own.userId, sessionId: target.sessionId }],
     'Auth.ChangePassword': [{}],
     'Auth.ListSessions': [{}],
     'SignIn.BeginProvider': [{}],
