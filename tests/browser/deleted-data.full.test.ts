@@ -10,14 +10,26 @@ import { after, afterEach, before, beforeEach, describe, it } from 'mocha';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import type { Backend } from '../system/server-api/backend.ts';
+import { logIn, signUpClient } from './api.ts';
 import { openBrowser } from './browser.ts';
 import { GuideFixture } from './guide-fixture.ts';
 import { dumpStorage, waitForRemoval, waitForStored } from './stored-data.ts';
 import { chooseFiles, createPhoto, sendStaged } from './test-files.ts';
-import { getComposer, send, WAIT_MS } from './user-actions.ts';
+import {
+  closeDevice,
+  getComposer,
+  goOnline,
+  LIGHT_DEVICE,
+  openDevice,
+  openDirect,
+  openFromList,
+  send,
+  signUp,
+  WAIT_MS,
+} from './user-actions.ts';
 
 const CHAT = "document.querySelector('parley-chat')";
-const guide = new GuideFixture();
+const guide = new GuideFixture({ PARLEY_SIGNUP: 'open' });
 let browser: Browser;
 let context: BrowserContext;
 let backend: Backend;
@@ -116,9 +128,6 @@ describe('deleted data in a browser', () => {
       await tab.getByText('This conversation was deleted.').waitFor();
       await waitForClearScreen(tab);
     }
-    await tabs[0].screenshot({ path: '.git/desk.png' });
-    await tabs[0].setViewportSize({ width: 390, height: 700 });
-    await tabs[0].screenshot({ path: '.git/phone.png' });
     await createConversation('Second visit', user, doctor);
     await post('Welcome back');
     await send(tabs[1], 'Thanks');
@@ -242,5 +251,39 @@ describe('deleted data in a browser', () => {
     await waitFor(async () => !(await fetch(`${guide.server.url}/v1/users/me`, { headers })).ok);
     await page.evaluate(`${CHAT}.user = 'again'`);
     await waitForStored(page, 'secret diagnosis');
+  });
+
+  it('removes a spammer’s group, its notification and an erased account from the web client', async () => {
+    const { url } = guide.server;
+    const device = await openDevice(browser, () => url, LIGHT_DEVICE);
+    const spammer = await signUpClient(url, 'spammer', 'Maya Lind');
+    try {
+      await device.context.grantPermissions(['notifications']);
+      const page = await signUp(device, 'reader', 'Alice');
+      await page.evaluate(`window.shown = new Set();
+        window.Notification = class { static permission = 'granted'; close() { shown.delete(this.tag); }
+          addEventListener() {} constructor(title, { tag }) { shown.add(this.tag = tag); } }; 0`);
+      const { userId } = await logIn(url, 'reader');
+      const group = spammer.client.createGroup({ name: 'secret offers', members: [userId] });
+      await openFromList(page, 'secret offers');
+      await getComposer(page).fill('secret draft');
+      await waitForStored(page, '{"text":"secret draft","revision"');
+      await openDirect(page, spammer.username);
+      await getComposer(page).fill('private note');
+      await group.send({ text: { body: 'secret offer' } }).accepted;
+      await waitFor(() => page.evaluate('shown.size === 1'), 'the notification');
+      await guide.run(`node tools/parley.ts user remove-spammer ${spammer.userId} --yes`);
+      await waitForRemoval(page, /secret|Maya/);
+      await waitForClearScreen(page);
+      assert.equal(await page.evaluate('shown.size'), 0);
+      await waitForStored(page, 'private note');
+      device.proxy.disconnect();
+      await guide.run('node tools/parley.ts user erase reader --yes');
+      await goOnline(device);
+      await page.getByLabel('Username').waitFor();
+      assert.doesNotMatch(await dumpStorage(page), /private note|Alice|"reader"/);
+    } finally {
+      await Promise.all([closeDevice(device), spammer.client.stop()]);
+    }
   });
 });

@@ -80,6 +80,7 @@ function Subtitle({ conversation, presence }: SubtitleProps): ReactNode {
   const typing = useStore(conversation.typing);
   const name = useName(typing[0]);
   const layout = useLayout();
+  if (info.deleted) return null;
   if (typing.length > 0) {
     const isNamed = info.kind === 'group' && typing.length === 1;
     return (

@@ -62,7 +62,8 @@ export function findWindowHoles(
   log: { readonly ranges: Ranges; readonly first: number },
   { from, through }: Span,
 ): readonly Span[] {
-  const inside = findHoles(log.ranges, { from, through });
+  // A deletion can move the first row past the start of an open window.
+  const inside = findHoles(log.ranges, { from: Math.max(from, log.first), through });
   if (from <= log.first || findSpan(log.ranges, from - 1) !== undefined) return inside;
   const below = log.ranges.filter((span) => span.through < from).at(-1);
   const top = { from: (below?.through ?? log.first - 1) + 1, through: from - 1 };
