@@ -126,6 +126,7 @@ Auth.LogIn: Signs in with a username and password. If you omit \`device.deviceId
 Auth.CreateGuest: Joins a group as a guest, without an account, using an invitation code. A guest can read and send messages only in that group. Other calls fail with \`SCOPE_REQUIRED\`. \`requestId\` must be a secret UUID, because repeating the call returns the same guest until that guest is signed out (\`SESSION_REVOKED\`). A guest's access ends when the guest is removed or the invitation is revoked.
 Auth.Refresh: Exchanges a refresh token for new tokens.
 Auth.ExchangeToken: Exchanges a JWT that your application signed for Parley's tokens. The JWT needs \`iss\`, \`aud\`, \`exp\`, an \`iat\` within the last 7 days, and your ID for the user as \`sub\`. If the user does not exist, Parley creates one from the \`name\` and \`picture\` claims. The response has no refresh token, so exchange a valid JWT again before the access token expires. Requires an application's \`jwt\` settings, or \`PARLEY_APP_JWT_ISSUER\` for the built-in application.
+Auth.CheckSession: Reports whether a device must remove the data that it stored for a user. The call needs no token, because a revoked or erased user cannot get one.
 Auth.ChangePassword: Changes your password, revokes all your other sessions and returns new tokens. The call is safe to retry.
 Auth.ListSessions: Lists your active sessions.
 Auth.RevokeSession: Revokes one of your sessions. Pass a session ID or \`current\`.
@@ -774,6 +775,9 @@ CreateGuestRequest.requestId: A UUID chosen by the caller, which must be kept se
 ExchangeTokenRequest.token: The JWT that your application signed.
 ExchangeTokenRequest.device: Your name for the browser or app installation, of at most 255 characters. Requests with the same name share one device and session.
 ExchangeTokenRequest.application: The name of your application. If empty, the user signs in to the built-in application.
+CheckSessionRequest.sessionId: Omit this field to check only for an erasure.
+CheckSessionResponse.revoked: The session was revoked, or this user has no such session. Remove the cached messages.
+CheckSessionResponse.erased: The account was erased. Also remove its drafts, unsent messages and keys. False for an unknown user.
 AuthResponse.recoveryCodes: The recovery codes, if this sign-in set up two-factor authentication. They are returned only once.
 ListSessionsResponse.nextPageToken: A page has up to 200 entries, most recently used first. The token is empty on the last page.
 RevokeSessionRequest.sessionId: A session ID or \`current\`.

@@ -15,7 +15,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/client/v1/users.proto.
  */
 export const file_parley_client_v1_users: GenFile = /*@__PURE__*/
-  fileDesc("ChxwYXJsZXkvY2xpZW50L3YxL3VzZXJzLnByb3RvEhBwYXJsZXkuY2xpZW50LnYxIkAKC0RldmljZUlucHV0EhEKCWRldmljZV9pZBgBIAEoCRIMCgRuYW1lGAIgASgJEhAKCHBsYXRmb3JtGAMgASgJIq4BCg1TaWduVXBSZXF1ZXN0EhAKCHVzZXJuYW1lGAEgASgJEhAKCHBhc3N3b3JkGAIgASgJEhQKDGRpc3BsYXlfbmFtZRgDIAEoCRItCgZkZXZpY2UYBCABKAsyHS5wYXJsZXkuY2xpZW50LnYxLkRldmljZUlucHV0EhMKC2ludml0ZV9jb2RlGAUgASgJEg0KBWVtYWlsGAYgASgJEhAKCGxhbmd1YWdlGAcgASgJImEKDExvZ0luUmVxdWVzdBIQCgh1c2VybmFtZRgBIAEoCRIQCghwYXNzd29yZBgCIAEoCRItCgZkZXZpY2UYAyABKAsyHS5wYXJsZXkuY2xpZW50LnYxLkRldmljZUlucHV0IoIBChJDcmVhdGVHdWVzdFJlcXVlc3QSEwoLaW52aXRlX2NvZGUYASABKAkSFAoMZGlzcGxheV9uYW1lGAIgASgJEi0KBmRldmljZRgDIAEoCzIdLnBhcmxleS5jbGllbnQudjEuRGV2aWNlSW5wdXQSEgoKcmVxdWVzdF9pZBgEIAEoCSInCg5SZWZyZXNoUmVxdWVzdBIVCg1yZWZyZXNoX3Rva2VuGAEgASgJIkoKFEV4Y2hhbmdlVG9rZW5SZXF1ZXN0Eg0KBXRva2VuGAEgASgJEg4KBmRldmljZRgCIAEoCRITCgthcHBsaWNhdGlvbhgDIAEoCSJDChVDaGFuZ2VQYXNzd29yZFJlcXVlc3QSFAoMb2xkX3Bhc3N3b3JkGAEgASgJEhQKDG5ld19wYXNzd29yZBgCIAEoCSJoCgxBdXRoUmVzcG9uc2USIQoGdG9rZW5zGAEgASgLMhEucGFybGV5LnYxLlRva2VucxIdCgR1c2VyGAIgASgLMg8ucGFybGV5LnYxLlVzZXISFgoOcmVjb3ZlcnlfY29kZXMYAyADKAkiKQoTTGlzdFNlc3Npb25zUmVxdWVzdBISCgpwYWdlX3Rva2VuGAEgASgJIlUKFExpc3RTZXNzaW9uc1Jlc3BvbnNlEiQKCHNlc3Npb25zGAEgAygLMhIucGFybGV5LnYxLlNlc3Npb24SFwoPbmV4dF9wYWdlX3Rva2VuGAIgASgJIioKFFJldm9rZVNlc3Npb25SZXF1ZXN0EhIKCnNlc3Npb25faWQYASABKAkiFwoVUmV2b2tlU2Vzc2lvblJlc3BvbnNlIiEKDkdldFVzZXJSZXF1ZXN0Eg8KB3VzZXJfaWQYASABKAkiQwoSU2VhcmNoVXNlcnNSZXF1ZXN0Eg0KBXF1ZXJ5GAEgASgJEgsKA2lkcxgCIAMoCRIRCglwYWdlX3NpemUYAyABKAUiSAoTU2VhcmNoVXNlcnNSZXNwb25zZRIeCgV1c2VycxgBIAMoCzIPLnBhcmxleS52MS5Vc2VyEhEKCXRydW5jYXRlZBgCIAEoCCJXCg9VcGRhdGVNZVJlcXVlc3QSHQoEdXNlchgBIAEoCzIPLnBhcmxleS52MS5Vc2VyEhMKC3VwZGF0ZV9tYXNrGAIgAygJEhAKCGlmX21hdGNoGAMgASgJIjUKD0RlbGV0ZU1lUmVxdWVzdBIQCghwYXNzd29yZBgBIAEoCRIQCghtZXNzYWdlcxgCIAEoCSISChBEZWxldGVNZVJlc3BvbnNlIhcKFUdldFBlcm1pc3Npb25zUmVxdWVzdCKOAQoWR2V0UGVybWlzc2lvbnNSZXNwb25zZRIQCghjb25maW5lZBgBIAEoCBIxCgZncmFudHMYAiADKAsyIS5wYXJsZXkuY2xpZW50LnYxLlBlcm1pc3Npb25HcmFudBIOCgZkZW5pZWQYAyADKAkSHwoXbWVudGlvbl9hbGxfbWVtYmVyc19tYXgYBCABKAUiQQoPUGVybWlzc2lvbkdyYW50EhkKEWNvbnZlcnNhdGlvbl90eXBlGAEgASgJEhMKC3Blcm1pc3Npb25zGAIgAygJIjMKEVNldENvbnRhY3RSZXF1ZXN0Eg8KB3VzZXJfaWQYASABKAkSDQoFc3RhdGUYAiABKAkiSwoTTGlzdENvbnRhY3RzUmVxdWVzdBINCgVzaW5jZRgBIAEoCRIRCglwYWdlX3NpemUYAiABKAUSEgoKcGFnZV90b2tlbhgDIAEoCSJ4ChRMaXN0Q29udGFjdHNSZXNwb25zZRIkCghjb250YWN0cxgBIAMoCzISLnBhcmxleS52MS5Db250YWN0EhcKD25leHRfcGFnZV90b2tlbhgCIAEoCRISCgpzeW5jX3Rva2VuGAMgASgJEg0KBXdob2xlGAQgASgIIqMBChNDcmVhdGVSZXBvcnRSZXF1ZXN0EhIKCnJlcXVlc3RfaWQYASABKAkSDwoHdXNlcl9pZBgCIAEoCRIXCg9jb252ZXJzYXRpb25faWQYAyABKAkSEQoJc2VxdWVuY2VzGAQgAygDEgwKBHRleHQYBSABKAkSLQoFc2hvd24YBiADKAsyHi5wYXJsZXkuY2xpZW50LnYxLlNob3duTWVzc2FnZSJRCgxTaG93bk1lc3NhZ2USEAoIc2VxdWVuY2UYASABKAMSCwoDcm93GAIgASgDEg8KB2NvbnRlbnQYAyABKAwSEQoJc2lnbmF0dXJlGAQgASgMIkEKFENyZWF0ZVJlcG9ydFJlc3BvbnNlEhEKCXJlcG9ydF9pZBgBIAEoCRIWCg5jcmVhdGVfdGltZV9tcxgCIAEoAyIoChJMaXN0RGV2aWNlc1JlcXVlc3QSEgoKcGFnZV90b2tlbhgBIAEoCSJSChNMaXN0RGV2aWNlc1Jlc3BvbnNlEiIKB2RldmljZXMYASADKAsyES5wYXJsZXkudjEuRGV2aWNlEhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSJyChNVcGRhdGVEZXZpY2VSZXF1ZXN0EhEKCWRldmljZV9pZBgBIAEoCRIhCgZkZXZpY2UYAiABKAsyES5wYXJsZXkudjEuRGV2aWNlEhMKC3VwZGF0ZV9tYXNrGAMgAygJEhAKCGlmX21hdGNoGAQgASgJIigKE1JlbW92ZURldmljZVJlcXVlc3QSEQoJZGV2aWNlX2lkGAEgASgJIhYKFFJlbW92ZURldmljZVJlc3BvbnNlIiQKD1Rlc3RQdXNoUmVxdWVzdBIRCglkZXZpY2VfaWQYASABKAkiMQoQVGVzdFB1c2hSZXNwb25zZRINCgV0YWtlbhgBIAEoCBIOCgZhbnN3ZXIYAiABKAkytQcKC0F1dGhTZXJ2aWNlEmkKBlNpZ25VcBIfLnBhcmxleS5jbGllbnQudjEuU2lnblVwUmVxdWVzdBoeLnBhcmxleS5jbGllbnQudjEuQXV0aFJlc3BvbnNlIh6StRgaCgRQT1NUEg8vdjEvYXV0aC9zaWdudXAYyQESYwoFTG9nSW4SHi5wYXJsZXkuY2xpZW50LnYxLkxvZ0luUmVxdWVzdBoeLnBhcmxleS5jbGllbnQudjEuQXV0aFJlc3BvbnNlIhqStRgWCgRQT1NUEg4vdjEvYXV0aC9sb2dpbhJyCgtDcmVhdGVHdWVzdBIkLnBhcmxleS5jbGllbnQudjEuQ3JlYXRlR3Vlc3RSZXF1ZXN0Gh4ucGFybGV5LmNsaWVudC52MS5BdXRoUmVzcG9uc2UiHZK1GBkKBFBPU1QSDi92MS9hdXRoL2d1ZXN0GMkBEmkKB1JlZnJlc2gSIC5wYXJsZXkuY2xpZW50LnYxLlJlZnJlc2hSZXF1ZXN0Gh4ucGFybGV5LmNsaWVudC52MS5BdXRoUmVzcG9uc2UiHJK1GBgKBFBPU1QSEC92MS9hdXRoL3JlZnJlc2gSaQoNRXhjaGFuZ2VUb2tlbhImLnBhcmxleS5jbGllbnQudjEuRXhjaGFuZ2VUb2tlblJlcXVlc3QaES5wYXJsZXkudjEuVG9rZW5zIh2StRgZCgRQT1NUEhEvdjEvYXV0aC9leGNoYW5nZRJ4Cg5DaGFuZ2VQYXNzd29yZBInLnBhcmxleS5jbGllbnQudjEuQ2hhbmdlUGFzc3dvcmRSZXF1ZXN0Gh4ucGFybGV5LmNsaWVudC52MS5BdXRoUmVzcG9uc2UiHZK1GBkKBFBPU1QSES92MS9hdXRoL3Bhc3N3b3JkEn4KDExpc3RTZXNzaW9ucxIlLnBhcmxleS5jbGllbnQudjEuTGlzdFNlc3Npb25zUmVxdWVzdBomLnBhcmxleS5jbGllbnQudjEuTGlzdFNlc3Npb25zUmVzcG9uc2UiH5ACAZK1GBgKA0dFVBIRL3YxL2F1dGgvc2Vzc2lvbnMSkQEKDVJldm9rZVNlc3Npb24SJi5wYXJsZXkuY2xpZW50LnYxLlJldm9rZVNlc3Npb25SZXF1ZXN0GicucGFybGV5LmNsaWVudC52MS5SZXZva2VTZXNzaW9uUmVzcG9uc2UiL5K1GCsKBkRFTEVURRIeL3YxL2F1dGgvc2Vzc2lvbnMve3Nlc3Npb25faWR9GMwBMpIGCgxVc2Vyc1NlcnZpY2USWwoDR2V0EiAucGFybGV5LmNsaWVudC52MS5HZXRVc2VyUmVxdWVzdBoPLnBhcmxleS52MS5Vc2VyIiGQAgGStRgaCgNHRVQSEy92MS91c2Vycy97dXNlcl9pZH0SbgoGU2VhcmNoEiQucGFybGV5LmNsaWVudC52MS5TZWFyY2hVc2Vyc1JlcXVlc3QaJS5wYXJsZXkuY2xpZW50LnYxLlNlYXJjaFVzZXJzUmVzcG9uc2UiF5ACAZK1GBAKA0dFVBIJL3YxL3VzZXJzElkKCFVwZGF0ZU1lEiEucGFybGV5LmNsaWVudC52MS5VcGRhdGVNZVJlcXVlc3QaDy5wYXJsZXkudjEuVXNlciIZkrUYFQoFUEFUQ0gSDC92MS91c2Vycy9tZRJwCghEZWxldGVNZRIhLnBhcmxleS5jbGllbnQudjEuRGVsZXRlTWVSZXF1ZXN0GiIucGFybGV5LmNsaWVudC52MS5EZWxldGVNZVJlc3BvbnNlIh2StRgZCgZERUxFVEUSDC92MS91c2Vycy9tZRjMARJoCgpTZXRDb250YWN0EiMucGFybGV5LmNsaWVudC52MS5TZXRDb250YWN0UmVxdWVzdBoSLnBhcmxleS52MS5Db250YWN0IiGStRgdCgNQVVQSFi92MS9jb250YWN0cy97dXNlcl9pZH0SeQoMTGlzdENvbnRhY3RzEiUucGFybGV5LmNsaWVudC52MS5MaXN0Q29udGFjdHNSZXF1ZXN0GiYucGFybGV5LmNsaWVudC52MS5MaXN0Q29udGFjdHNSZXNwb25zZSIakAIBkrUYEwoDR0VUEgwvdjEvY29udGFjdHMSggEKDkdldFBlcm1pc3Npb25zEicucGFybGV5LmNsaWVudC52MS5HZXRQZXJtaXNzaW9uc1JlcXVlc3QaKC5wYXJsZXkuY2xpZW50LnYxLkdldFBlcm1pc3Npb25zUmVzcG9uc2UiHZACAZK1GBYKA0dFVBIPL3YxL3Blcm1pc3Npb25zMoUBCg5SZXBvcnRzU2VydmljZRJzCgZDcmVhdGUSJS5wYXJsZXkuY2xpZW50LnYxLkNyZWF0ZVJlcG9ydFJlcXVlc3QaJi5wYXJsZXkuY2xpZW50LnYxLkNyZWF0ZVJlcG9ydFJlc3BvbnNlIhqStRgWCgRQT1NUEgsvdjEvcmVwb3J0cxjJATLrAwoORGV2aWNlc1NlcnZpY2USbgoETGlzdBIkLnBhcmxleS5jbGllbnQudjEuTGlzdERldmljZXNSZXF1ZXN0GiUucGFybGV5LmNsaWVudC52MS5MaXN0RGV2aWNlc1Jlc3BvbnNlIhmQAgGStRgSCgNHRVQSCy92MS9kZXZpY2VzEmgKBlVwZGF0ZRIlLnBhcmxleS5jbGllbnQudjEuVXBkYXRlRGV2aWNlUmVxdWVzdBoRLnBhcmxleS52MS5EZXZpY2UiJJK1GCAKBVBBVENIEhcvdjEvZGV2aWNlcy97ZGV2aWNlX2lkfRKBAQoGUmVtb3ZlEiUucGFybGV5LmNsaWVudC52MS5SZW1vdmVEZXZpY2VSZXF1ZXN0GiYucGFybGV5LmNsaWVudC52MS5SZW1vdmVEZXZpY2VSZXNwb25zZSIokrUYJAoGREVMRVRFEhcvdjEvZGV2aWNlcy97ZGV2aWNlX2lkfRjMARJ7CghUZXN0UHVzaBIhLnBhcmxleS5jbGllbnQudjEuVGVzdFB1c2hSZXF1ZXN0GiIucGFybGV5LmNsaWVudC52MS5UZXN0UHVzaFJlc3BvbnNlIiiStRgkCgRQT1NUEhwvdjEvZGV2aWNlcy97ZGV2aWNlX2lkfTp0ZXN0YgZwcm90bzM", [file_parley_v1_options, file_parley_v1_types]);
+  fileDesc("ChxwYXJsZXkvY2xpZW50L3YxL3VzZXJzLnByb3RvEhBwYXJsZXkuY2xpZW50LnYxIkAKC0RldmljZUlucHV0EhEKCWRldmljZV9pZBgBIAEoCRIMCgRuYW1lGAIgASgJEhAKCHBsYXRmb3JtGAMgASgJIq4BCg1TaWduVXBSZXF1ZXN0EhAKCHVzZXJuYW1lGAEgASgJEhAKCHBhc3N3b3JkGAIgASgJEhQKDGRpc3BsYXlfbmFtZRgDIAEoCRItCgZkZXZpY2UYBCABKAsyHS5wYXJsZXkuY2xpZW50LnYxLkRldmljZUlucHV0EhMKC2ludml0ZV9jb2RlGAUgASgJEg0KBWVtYWlsGAYgASgJEhAKCGxhbmd1YWdlGAcgASgJImEKDExvZ0luUmVxdWVzdBIQCgh1c2VybmFtZRgBIAEoCRIQCghwYXNzd29yZBgCIAEoCRItCgZkZXZpY2UYAyABKAsyHS5wYXJsZXkuY2xpZW50LnYxLkRldmljZUlucHV0IoIBChJDcmVhdGVHdWVzdFJlcXVlc3QSEwoLaW52aXRlX2NvZGUYASABKAkSFAoMZGlzcGxheV9uYW1lGAIgASgJEi0KBmRldmljZRgDIAEoCzIdLnBhcmxleS5jbGllbnQudjEuRGV2aWNlSW5wdXQSEgoKcmVxdWVzdF9pZBgEIAEoCSInCg5SZWZyZXNoUmVxdWVzdBIVCg1yZWZyZXNoX3Rva2VuGAEgASgJIkoKFEV4Y2hhbmdlVG9rZW5SZXF1ZXN0Eg0KBXRva2VuGAEgASgJEg4KBmRldmljZRgCIAEoCRITCgthcHBsaWNhdGlvbhgDIAEoCSI6ChNDaGVja1Nlc3Npb25SZXF1ZXN0Eg8KB3VzZXJfaWQYASABKAkSEgoKc2Vzc2lvbl9pZBgCIAEoCSI3ChRDaGVja1Nlc3Npb25SZXNwb25zZRIPCgdyZXZva2VkGAEgASgIEg4KBmVyYXNlZBgCIAEoCCJDChVDaGFuZ2VQYXNzd29yZFJlcXVlc3QSFAoMb2xkX3Bhc3N3b3JkGAEgASgJEhQKDG5ld19wYXNzd29yZBgCIAEoCSJoCgxBdXRoUmVzcG9uc2USIQoGdG9rZW5zGAEgASgLMhEucGFybGV5LnYxLlRva2VucxIdCgR1c2VyGAIgASgLMg8ucGFybGV5LnYxLlVzZXISFgoOcmVjb3ZlcnlfY29kZXMYAyADKAkiKQoTTGlzdFNlc3Npb25zUmVxdWVzdBISCgpwYWdlX3Rva2VuGAEgASgJIlUKFExpc3RTZXNzaW9uc1Jlc3BvbnNlEiQKCHNlc3Npb25zGAEgAygLMhIucGFybGV5LnYxLlNlc3Npb24SFwoPbmV4dF9wYWdlX3Rva2VuGAIgASgJIioKFFJldm9rZVNlc3Npb25SZXF1ZXN0EhIKCnNlc3Npb25faWQYASABKAkiFwoVUmV2b2tlU2Vzc2lvblJlc3BvbnNlIiEKDkdldFVzZXJSZXF1ZXN0Eg8KB3VzZXJfaWQYASABKAkiQwoSU2VhcmNoVXNlcnNSZXF1ZXN0Eg0KBXF1ZXJ5GAEgASgJEgsKA2lkcxgCIAMoCRIRCglwYWdlX3NpemUYAyABKAUiSAoTU2VhcmNoVXNlcnNSZXNwb25zZRIeCgV1c2VycxgBIAMoCzIPLnBhcmxleS52MS5Vc2VyEhEKCXRydW5jYXRlZBgCIAEoCCJXCg9VcGRhdGVNZVJlcXVlc3QSHQoEdXNlchgBIAEoCzIPLnBhcmxleS52MS5Vc2VyEhMKC3VwZGF0ZV9tYXNrGAIgAygJEhAKCGlmX21hdGNoGAMgASgJIjUKD0RlbGV0ZU1lUmVxdWVzdBIQCghwYXNzd29yZBgBIAEoCRIQCghtZXNzYWdlcxgCIAEoCSISChBEZWxldGVNZVJlc3BvbnNlIhcKFUdldFBlcm1pc3Npb25zUmVxdWVzdCKOAQoWR2V0UGVybWlzc2lvbnNSZXNwb25zZRIQCghjb25maW5lZBgBIAEoCBIxCgZncmFudHMYAiADKAsyIS5wYXJsZXkuY2xpZW50LnYxLlBlcm1pc3Npb25HcmFudBIOCgZkZW5pZWQYAyADKAkSHwoXbWVudGlvbl9hbGxfbWVtYmVyc19tYXgYBCABKAUiQQoPUGVybWlzc2lvbkdyYW50EhkKEWNvbnZlcnNhdGlvbl90eXBlGAEgASgJEhMKC3Blcm1pc3Npb25zGAIgAygJIjMKEVNldENvbnRhY3RSZXF1ZXN0Eg8KB3VzZXJfaWQYASABKAkSDQoFc3RhdGUYAiABKAkiSwoTTGlzdENvbnRhY3RzUmVxdWVzdBINCgVzaW5jZRgBIAEoCRIRCglwYWdlX3NpemUYAiABKAUSEgoKcGFnZV90b2tlbhgDIAEoCSJ4ChRMaXN0Q29udGFjdHNSZXNwb25zZRIkCghjb250YWN0cxgBIAMoCzISLnBhcmxleS52MS5Db250YWN0EhcKD25leHRfcGFnZV90b2tlbhgCIAEoCRISCgpzeW5jX3Rva2VuGAMgASgJEg0KBXdob2xlGAQgASgIIqMBChNDcmVhdGVSZXBvcnRSZXF1ZXN0EhIKCnJlcXVlc3RfaWQYASABKAkSDwoHdXNlcl9pZBgCIAEoCRIXCg9jb252ZXJzYXRpb25faWQYAyABKAkSEQoJc2VxdWVuY2VzGAQgAygDEgwKBHRleHQYBSABKAkSLQoFc2hvd24YBiADKAsyHi5wYXJsZXkuY2xpZW50LnYxLlNob3duTWVzc2FnZSJRCgxTaG93bk1lc3NhZ2USEAoIc2VxdWVuY2UYASABKAMSCwoDcm93GAIgASgDEg8KB2NvbnRlbnQYAyABKAwSEQoJc2lnbmF0dXJlGAQgASgMIkEKFENyZWF0ZVJlcG9ydFJlc3BvbnNlEhEKCXJlcG9ydF9pZBgBIAEoCRIWCg5jcmVhdGVfdGltZV9tcxgCIAEoAyIoChJMaXN0RGV2aWNlc1JlcXVlc3QSEgoKcGFnZV90b2tlbhgBIAEoCSJSChNMaXN0RGV2aWNlc1Jlc3BvbnNlEiIKB2RldmljZXMYASADKAsyES5wYXJsZXkudjEuRGV2aWNlEhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSJyChNVcGRhdGVEZXZpY2VSZXF1ZXN0EhEKCWRldmljZV9pZBgBIAEoCRIhCgZkZXZpY2UYAiABKAsyES5wYXJsZXkudjEuRGV2aWNlEhMKC3VwZGF0ZV9tYXNrGAMgAygJEhAKCGlmX21hdGNoGAQgASgJIigKE1JlbW92ZURldmljZVJlcXVlc3QSEQoJZGV2aWNlX2lkGAEgASgJIhYKFFJlbW92ZURldmljZVJlc3BvbnNlIiQKD1Rlc3RQdXNoUmVxdWVzdBIRCglkZXZpY2VfaWQYASABKAkiMQoQVGVzdFB1c2hSZXNwb25zZRINCgV0YWtlbhgBIAEoCBIOCgZhbnN3ZXIYAiABKAkysAgKC0F1dGhTZXJ2aWNlEmkKBlNpZ25VcBIfLnBhcmxleS5jbGllbnQudjEuU2lnblVwUmVxdWVzdBoeLnBhcmxleS5jbGllbnQudjEuQXV0aFJlc3BvbnNlIh6StRgaCgRQT1NUEg8vdjEvYXV0aC9zaWdudXAYyQESYwoFTG9nSW4SHi5wYXJsZXkuY2xpZW50LnYxLkxvZ0luUmVxdWVzdBoeLnBhcmxleS5jbGllbnQudjEuQXV0aFJlc3BvbnNlIhqStRgWCgRQT1NUEg4vdjEvYXV0aC9sb2dpbhJyCgtDcmVhdGVHdWVzdBIkLnBhcmxleS5jbGllbnQudjEuQ3JlYXRlR3Vlc3RSZXF1ZXN0Gh4ucGFybGV5LmNsaWVudC52MS5BdXRoUmVzcG9uc2UiHZK1GBkKBFBPU1QSDi92MS9hdXRoL2d1ZXN0GMkBEmkKB1JlZnJlc2gSIC5wYXJsZXkuY2xpZW50LnYxLlJlZnJlc2hSZXF1ZXN0Gh4ucGFybGV5LmNsaWVudC52MS5BdXRoUmVzcG9uc2UiHJK1GBgKBFBPU1QSEC92MS9hdXRoL3JlZnJlc2gSaQoNRXhjaGFuZ2VUb2tlbhImLnBhcmxleS5jbGllbnQudjEuRXhjaGFuZ2VUb2tlblJlcXVlc3QaES5wYXJsZXkudjEuVG9rZW5zIh2StRgZCgRQT1NUEhEvdjEvYXV0aC9leGNoYW5nZRJ5CgxDaGVja1Nlc3Npb24SJS5wYXJsZXkuY2xpZW50LnYxLkNoZWNrU2Vzc2lvblJlcXVlc3QaJi5wYXJsZXkuY2xpZW50LnYxLkNoZWNrU2Vzc2lvblJlc3BvbnNlIhqStRgWCgRQT1NUEg4vdjEvYXV0aC9jaGVjaxJ4Cg5DaGFuZ2VQYXNzd29yZBInLnBhcmxleS5jbGllbnQudjEuQ2hhbmdlUGFzc3dvcmRSZXF1ZXN0Gh4ucGFybGV5LmNsaWVudC52MS5BdXRoUmVzcG9uc2UiHZK1GBkKBFBPU1QSES92MS9hdXRoL3Bhc3N3b3JkEn4KDExpc3RTZXNzaW9ucxIlLnBhcmxleS5jbGllbnQudjEuTGlzdFNlc3Npb25zUmVxdWVzdBomLnBhcmxleS5jbGllbnQudjEuTGlzdFNlc3Npb25zUmVzcG9uc2UiH5ACAZK1GBgKA0dFVBIRL3YxL2F1dGgvc2Vzc2lvbnMSkQEKDVJldm9rZVNlc3Npb24SJi5wYXJsZXkuY2xpZW50LnYxLlJldm9rZVNlc3Npb25SZXF1ZXN0GicucGFybGV5LmNsaWVudC52MS5SZXZva2VTZXNzaW9uUmVzcG9uc2UiL5K1GCsKBkRFTEVURRIeL3YxL2F1dGgvc2Vzc2lvbnMve3Nlc3Npb25faWR9GMwBMpIGCgxVc2Vyc1NlcnZpY2USWwoDR2V0EiAucGFybGV5LmNsaWVudC52MS5HZXRVc2VyUmVxdWVzdBoPLnBhcmxleS52MS5Vc2VyIiGQAgGStRgaCgNHRVQSEy92MS91c2Vycy97dXNlcl9pZH0SbgoGU2VhcmNoEiQucGFybGV5LmNsaWVudC52MS5TZWFyY2hVc2Vyc1JlcXVlc3QaJS5wYXJsZXkuY2xpZW50LnYxLlNlYXJjaFVzZXJzUmVzcG9uc2UiF5ACAZK1GBAKA0dFVBIJL3YxL3VzZXJzElkKCFVwZGF0ZU1lEiEucGFybGV5LmNsaWVudC52MS5VcGRhdGVNZVJlcXVlc3QaDy5wYXJsZXkudjEuVXNlciIZkrUYFQoFUEFUQ0gSDC92MS91c2Vycy9tZRJwCghEZWxldGVNZRIhLnBhcmxleS5jbGllbnQudjEuRGVsZXRlTWVSZXF1ZXN0GiIucGFybGV5LmNsaWVudC52MS5EZWxldGVNZVJlc3BvbnNlIh2StRgZCgZERUxFVEUSDC92MS91c2Vycy9tZRjMARJoCgpTZXRDb250YWN0EiMucGFybGV5LmNsaWVudC52MS5TZXRDb250YWN0UmVxdWVzdBoSLnBhcmxleS52MS5Db250YWN0IiGStRgdCgNQVVQSFi92MS9jb250YWN0cy97dXNlcl9pZH0SeQoMTGlzdENvbnRhY3RzEiUucGFybGV5LmNsaWVudC52MS5MaXN0Q29udGFjdHNSZXF1ZXN0GiYucGFybGV5LmNsaWVudC52MS5MaXN0Q29udGFjdHNSZXNwb25zZSIakAIBkrUYEwoDR0VUEgwvdjEvY29udGFjdHMSggEKDkdldFBlcm1pc3Npb25zEicucGFybGV5LmNsaWVudC52MS5HZXRQZXJtaXNzaW9uc1JlcXVlc3QaKC5wYXJsZXkuY2xpZW50LnYxLkdldFBlcm1pc3Npb25zUmVzcG9uc2UiHZACAZK1GBYKA0dFVBIPL3YxL3Blcm1pc3Npb25zMoUBCg5SZXBvcnRzU2VydmljZRJzCgZDcmVhdGUSJS5wYXJsZXkuY2xpZW50LnYxLkNyZWF0ZVJlcG9ydFJlcXVlc3QaJi5wYXJsZXkuY2xpZW50LnYxLkNyZWF0ZVJlcG9ydFJlc3BvbnNlIhqStRgWCgRQT1NUEgsvdjEvcmVwb3J0cxjJATLrAwoORGV2aWNlc1NlcnZpY2USbgoETGlzdBIkLnBhcmxleS5jbGllbnQudjEuTGlzdERldmljZXNSZXF1ZXN0GiUucGFybGV5LmNsaWVudC52MS5MaXN0RGV2aWNlc1Jlc3BvbnNlIhmQAgGStRgSCgNHRVQSCy92MS9kZXZpY2VzEmgKBlVwZGF0ZRIlLnBhcmxleS5jbGllbnQudjEuVXBkYXRlRGV2aWNlUmVxdWVzdBoRLnBhcmxleS52MS5EZXZpY2UiJJK1GCAKBVBBVENIEhcvdjEvZGV2aWNlcy97ZGV2aWNlX2lkfRKBAQoGUmVtb3ZlEiUucGFybGV5LmNsaWVudC52MS5SZW1vdmVEZXZpY2VSZXF1ZXN0GiYucGFybGV5LmNsaWVudC52MS5SZW1vdmVEZXZpY2VSZXNwb25zZSIokrUYJAoGREVMRVRFEhcvdjEvZGV2aWNlcy97ZGV2aWNlX2lkfRjMARJ7CghUZXN0UHVzaBIhLnBhcmxleS5jbGllbnQudjEuVGVzdFB1c2hSZXF1ZXN0GiIucGFybGV5LmNsaWVudC52MS5UZXN0UHVzaFJlc3BvbnNlIiiStRgkCgRQT1NUEhwvdjEvZGV2aWNlcy97ZGV2aWNlX2lkfTp0ZXN0YgZwcm90bzM", [file_parley_v1_options, file_parley_v1_types]);
 
 /**
  * @generated from message parley.client.v1.DeviceInput
@@ -211,6 +211,56 @@ export const ExchangeTokenRequestSchema: GenMessage<ExchangeTokenRequest> = /*@_
   messageDesc(file_parley_client_v1_users, 5);
 
 /**
+ * @generated from message parley.client.v1.CheckSessionRequest
+ */
+export type CheckSessionRequest = Message<"parley.client.v1.CheckSessionRequest"> & {
+  /**
+   * @generated from field: string user_id = 1;
+   */
+  userId: string;
+
+  /**
+   * Omit this field to check only for an erasure.
+   *
+   * @generated from field: string session_id = 2;
+   */
+  sessionId: string;
+};
+
+/**
+ * Describes the message parley.client.v1.CheckSessionRequest.
+ * Use `create(CheckSessionRequestSchema)` to create a new message.
+ */
+export const CheckSessionRequestSchema: GenMessage<CheckSessionRequest> = /*@__PURE__*/
+  messageDesc(file_parley_client_v1_users, 6);
+
+/**
+ * @generated from message parley.client.v1.CheckSessionResponse
+ */
+export type CheckSessionResponse = Message<"parley.client.v1.CheckSessionResponse"> & {
+  /**
+   * The session was revoked, or this user has no such session. Remove the cached messages.
+   *
+   * @generated from field: bool revoked = 1;
+   */
+  revoked: boolean;
+
+  /**
+   * The account was erased. Also remove its drafts, unsent messages and keys. False for an unknown user.
+   *
+   * @generated from field: bool erased = 2;
+   */
+  erased: boolean;
+};
+
+/**
+ * Describes the message parley.client.v1.CheckSessionResponse.
+ * Use `create(CheckSessionResponseSchema)` to create a new message.
+ */
+export const CheckSessionResponseSchema: GenMessage<CheckSessionResponse> = /*@__PURE__*/
+  messageDesc(file_parley_client_v1_users, 7);
+
+/**
  * @generated from message parley.client.v1.ChangePasswordRequest
  */
 export type ChangePasswordRequest = Message<"parley.client.v1.ChangePasswordRequest"> & {
@@ -230,7 +280,7 @@ export type ChangePasswordRequest = Message<"parley.client.v1.ChangePasswordRequ
  * Use `create(ChangePasswordRequestSchema)` to create a new message.
  */
 export const ChangePasswordRequestSchema: GenMessage<ChangePasswordRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 6);
+  messageDesc(file_parley_client_v1_users, 8);
 
 /**
  * @generated from message parley.client.v1.AuthResponse
@@ -259,7 +309,7 @@ export type AuthResponse = Message<"parley.client.v1.AuthResponse"> & {
  * Use `create(AuthResponseSchema)` to create a new message.
  */
 export const AuthResponseSchema: GenMessage<AuthResponse> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 7);
+  messageDesc(file_parley_client_v1_users, 9);
 
 /**
  * @generated from message parley.client.v1.ListSessionsRequest
@@ -276,7 +326,7 @@ export type ListSessionsRequest = Message<"parley.client.v1.ListSessionsRequest"
  * Use `create(ListSessionsRequestSchema)` to create a new message.
  */
 export const ListSessionsRequestSchema: GenMessage<ListSessionsRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 8);
+  messageDesc(file_parley_client_v1_users, 10);
 
 /**
  * @generated from message parley.client.v1.ListSessionsResponse
@@ -300,7 +350,7 @@ export type ListSessionsResponse = Message<"parley.client.v1.ListSessionsRespons
  * Use `create(ListSessionsResponseSchema)` to create a new message.
  */
 export const ListSessionsResponseSchema: GenMessage<ListSessionsResponse> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 9);
+  messageDesc(file_parley_client_v1_users, 11);
 
 /**
  * @generated from message parley.client.v1.RevokeSessionRequest
@@ -319,7 +369,7 @@ export type RevokeSessionRequest = Message<"parley.client.v1.RevokeSessionReques
  * Use `create(RevokeSessionRequestSchema)` to create a new message.
  */
 export const RevokeSessionRequestSchema: GenMessage<RevokeSessionRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 10);
+  messageDesc(file_parley_client_v1_users, 12);
 
 /**
  * @generated from message parley.client.v1.RevokeSessionResponse
@@ -332,7 +382,7 @@ export type RevokeSessionResponse = Message<"parley.client.v1.RevokeSessionRespo
  * Use `create(RevokeSessionResponseSchema)` to create a new message.
  */
 export const RevokeSessionResponseSchema: GenMessage<RevokeSessionResponse> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 11);
+  messageDesc(file_parley_client_v1_users, 13);
 
 /**
  * @generated from message parley.client.v1.GetUserRequest
@@ -351,7 +401,7 @@ export type GetUserRequest = Message<"parley.client.v1.GetUserRequest"> & {
  * Use `create(GetUserRequestSchema)` to create a new message.
  */
 export const GetUserRequestSchema: GenMessage<GetUserRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 12);
+  messageDesc(file_parley_client_v1_users, 14);
 
 /**
  * @generated from message parley.client.v1.SearchUsersRequest
@@ -380,7 +430,7 @@ export type SearchUsersRequest = Message<"parley.client.v1.SearchUsersRequest"> 
  * Use `create(SearchUsersRequestSchema)` to create a new message.
  */
 export const SearchUsersRequestSchema: GenMessage<SearchUsersRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 13);
+  messageDesc(file_parley_client_v1_users, 15);
 
 /**
  * @generated from message parley.client.v1.SearchUsersResponse
@@ -404,7 +454,7 @@ export type SearchUsersResponse = Message<"parley.client.v1.SearchUsersResponse"
  * Use `create(SearchUsersResponseSchema)` to create a new message.
  */
 export const SearchUsersResponseSchema: GenMessage<SearchUsersResponse> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 14);
+  messageDesc(file_parley_client_v1_users, 16);
 
 /**
  * @generated from message parley.client.v1.UpdateMeRequest
@@ -431,7 +481,7 @@ export type UpdateMeRequest = Message<"parley.client.v1.UpdateMeRequest"> & {
  * Use `create(UpdateMeRequestSchema)` to create a new message.
  */
 export const UpdateMeRequestSchema: GenMessage<UpdateMeRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 15);
+  messageDesc(file_parley_client_v1_users, 17);
 
 /**
  * @generated from message parley.client.v1.DeleteMeRequest
@@ -457,7 +507,7 @@ export type DeleteMeRequest = Message<"parley.client.v1.DeleteMeRequest"> & {
  * Use `create(DeleteMeRequestSchema)` to create a new message.
  */
 export const DeleteMeRequestSchema: GenMessage<DeleteMeRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 16);
+  messageDesc(file_parley_client_v1_users, 18);
 
 /**
  * @generated from message parley.client.v1.DeleteMeResponse
@@ -470,7 +520,7 @@ export type DeleteMeResponse = Message<"parley.client.v1.DeleteMeResponse"> & {
  * Use `create(DeleteMeResponseSchema)` to create a new message.
  */
 export const DeleteMeResponseSchema: GenMessage<DeleteMeResponse> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 17);
+  messageDesc(file_parley_client_v1_users, 19);
 
 /**
  * @generated from message parley.client.v1.GetPermissionsRequest
@@ -483,7 +533,7 @@ export type GetPermissionsRequest = Message<"parley.client.v1.GetPermissionsRequ
  * Use `create(GetPermissionsRequestSchema)` to create a new message.
  */
 export const GetPermissionsRequestSchema: GenMessage<GetPermissionsRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 18);
+  messageDesc(file_parley_client_v1_users, 20);
 
 /**
  * @generated from message parley.client.v1.GetPermissionsResponse
@@ -524,7 +574,7 @@ export type GetPermissionsResponse = Message<"parley.client.v1.GetPermissionsRes
  * Use `create(GetPermissionsResponseSchema)` to create a new message.
  */
 export const GetPermissionsResponseSchema: GenMessage<GetPermissionsResponse> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 19);
+  messageDesc(file_parley_client_v1_users, 21);
 
 /**
  * @generated from message parley.client.v1.PermissionGrant
@@ -550,7 +600,7 @@ export type PermissionGrant = Message<"parley.client.v1.PermissionGrant"> & {
  * Use `create(PermissionGrantSchema)` to create a new message.
  */
 export const PermissionGrantSchema: GenMessage<PermissionGrant> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 20);
+  messageDesc(file_parley_client_v1_users, 22);
 
 /**
  * @generated from message parley.client.v1.SetContactRequest
@@ -574,7 +624,7 @@ export type SetContactRequest = Message<"parley.client.v1.SetContactRequest"> & 
  * Use `create(SetContactRequestSchema)` to create a new message.
  */
 export const SetContactRequestSchema: GenMessage<SetContactRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 21);
+  messageDesc(file_parley_client_v1_users, 23);
 
 /**
  * @generated from message parley.client.v1.ListContactsRequest
@@ -603,7 +653,7 @@ export type ListContactsRequest = Message<"parley.client.v1.ListContactsRequest"
  * Use `create(ListContactsRequestSchema)` to create a new message.
  */
 export const ListContactsRequestSchema: GenMessage<ListContactsRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 22);
+  messageDesc(file_parley_client_v1_users, 24);
 
 /**
  * @generated from message parley.client.v1.ListContactsResponse
@@ -642,7 +692,7 @@ export type ListContactsResponse = Message<"parley.client.v1.ListContactsRespons
  * Use `create(ListContactsResponseSchema)` to create a new message.
  */
 export const ListContactsResponseSchema: GenMessage<ListContactsResponse> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 23);
+  messageDesc(file_parley_client_v1_users, 25);
 
 /**
  * @generated from message parley.client.v1.CreateReportRequest
@@ -698,7 +748,7 @@ export type CreateReportRequest = Message<"parley.client.v1.CreateReportRequest"
  * Use `create(CreateReportRequestSchema)` to create a new message.
  */
 export const CreateReportRequestSchema: GenMessage<CreateReportRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 24);
+  messageDesc(file_parley_client_v1_users, 26);
 
 /**
  * The content of an encrypted message, as signed by its sender.
@@ -738,7 +788,7 @@ export type ShownMessage = Message<"parley.client.v1.ShownMessage"> & {
  * Use `create(ShownMessageSchema)` to create a new message.
  */
 export const ShownMessageSchema: GenMessage<ShownMessage> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 25);
+  messageDesc(file_parley_client_v1_users, 27);
 
 /**
  * @generated from message parley.client.v1.CreateReportResponse
@@ -760,7 +810,7 @@ export type CreateReportResponse = Message<"parley.client.v1.CreateReportRespons
  * Use `create(CreateReportResponseSchema)` to create a new message.
  */
 export const CreateReportResponseSchema: GenMessage<CreateReportResponse> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 26);
+  messageDesc(file_parley_client_v1_users, 28);
 
 /**
  * @generated from message parley.client.v1.ListDevicesRequest
@@ -777,7 +827,7 @@ export type ListDevicesRequest = Message<"parley.client.v1.ListDevicesRequest"> 
  * Use `create(ListDevicesRequestSchema)` to create a new message.
  */
 export const ListDevicesRequestSchema: GenMessage<ListDevicesRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 27);
+  messageDesc(file_parley_client_v1_users, 29);
 
 /**
  * @generated from message parley.client.v1.ListDevicesResponse
@@ -801,7 +851,7 @@ export type ListDevicesResponse = Message<"parley.client.v1.ListDevicesResponse"
  * Use `create(ListDevicesResponseSchema)` to create a new message.
  */
 export const ListDevicesResponseSchema: GenMessage<ListDevicesResponse> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 28);
+  messageDesc(file_parley_client_v1_users, 30);
 
 /**
  * @generated from message parley.client.v1.UpdateDeviceRequest
@@ -833,7 +883,7 @@ export type UpdateDeviceRequest = Message<"parley.client.v1.UpdateDeviceRequest"
  * Use `create(UpdateDeviceRequestSchema)` to create a new message.
  */
 export const UpdateDeviceRequestSchema: GenMessage<UpdateDeviceRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 29);
+  messageDesc(file_parley_client_v1_users, 31);
 
 /**
  * @generated from message parley.client.v1.RemoveDeviceRequest
@@ -850,7 +900,7 @@ export type RemoveDeviceRequest = Message<"parley.client.v1.RemoveDeviceRequest"
  * Use `create(RemoveDeviceRequestSchema)` to create a new message.
  */
 export const RemoveDeviceRequestSchema: GenMessage<RemoveDeviceRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 30);
+  messageDesc(file_parley_client_v1_users, 32);
 
 /**
  * @generated from message parley.client.v1.RemoveDeviceResponse
@@ -863,7 +913,7 @@ export type RemoveDeviceResponse = Message<"parley.client.v1.RemoveDeviceRespons
  * Use `create(RemoveDeviceResponseSchema)` to create a new message.
  */
 export const RemoveDeviceResponseSchema: GenMessage<RemoveDeviceResponse> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 31);
+  messageDesc(file_parley_client_v1_users, 33);
 
 /**
  * @generated from message parley.client.v1.TestPushRequest
@@ -880,7 +930,7 @@ export type TestPushRequest = Message<"parley.client.v1.TestPushRequest"> & {
  * Use `create(TestPushRequestSchema)` to create a new message.
  */
 export const TestPushRequestSchema: GenMessage<TestPushRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 32);
+  messageDesc(file_parley_client_v1_users, 34);
 
 /**
  * @generated from message parley.client.v1.TestPushResponse
@@ -906,7 +956,7 @@ export type TestPushResponse = Message<"parley.client.v1.TestPushResponse"> & {
  * Use `create(TestPushResponseSchema)` to create a new message.
  */
 export const TestPushResponseSchema: GenMessage<TestPushResponse> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_users, 33);
+  messageDesc(file_parley_client_v1_users, 35);
 
 /**
  * Handles sign-up, password sign-in, tokens and sessions.
@@ -1049,6 +1099,17 @@ export const AuthService: GenService<{
     methodKind: "unary";
     input: typeof ExchangeTokenRequestSchema;
     output: typeof TokensSchema;
+  },
+  /**
+   * Reports whether a device must remove the data that it stored for a user. The call needs no token, because a revoked
+   * or erased user cannot get one.
+   *
+   * @generated from rpc parley.client.v1.AuthService.CheckSession
+   */
+  checkSession: {
+    methodKind: "unary";
+    input: typeof CheckSessionRequestSchema;
+    output: typeof CheckSessionResponseSchema;
   },
   /**
    * Changes your password, revokes all your other sessions and returns new tokens. The call is safe to retry.
