@@ -21,7 +21,11 @@ export async function runFullDisk({ seconds }: BenchOptions): Promise<Report> {
   execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${GIB}`, 'parley-bench', disk]);
   try {
     const server = await startServer({}, disk);
-    return await measure(server.url, disk, seconds).finally(() => server.stop());
+    try {
+      return await measure(server.url, disk, seconds);
+    } finally {
+      await server.stop();
+    }
   } finally {
     execFileSync('umount', ['-l', disk]);
     rmdirSync(disk);

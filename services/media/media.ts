@@ -307,6 +307,10 @@ export class Media implements MediaService, MediaReader {
   async setMediaSize(owner: string, mediaId: string, sizeBytes: number): Promise<void> {
     const row = await this.#getOwnedRow(owner, mediaId);
     if (sizeBytes > row.sizeBytes) throw badField('sizeBytes', 'exceeds the declared size');
+    // Parts beyond the new size would stay in the store without counting toward any limit.
+    const parts = sizeBytes < row.sizeBytes ? await this.#hashes.listParts(row) : [];
+    if (parts.some(({ number }) => number > countParts(sizeBytes)))
+      throw badField('sizeBytes', 'is less than the parts that were already uploaded');
     await this.#options.tables.setSize(mediaId, sizeBytes);
   }
 

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { ApplicationsFixture, type TestUser } from './fixture.ts';
+import { MediaClient } from '../media-client.ts';
 
 const MB = 1e6;
 
@@ -38,6 +39,18 @@ describe('storage totals', () => {
       await admin.updateApplication({ name, storage: '0' });
       await reserve(ann, 11);
     });
+
+  it('keep counting uploaded parts when a shorter body follows', async () => {
+    const user = await fixture.createStaff('shrinker');
+    const client = new MediaClient(fixture.server, user.accessToken, user.userId);
+    const bytes = Buffer.alloc(9 * MB);
+    const { mediaId, parts, partBytes } = await client.create(bytes, {}, [2]);
+    await client.putPart(parts[0] ?? assert.fail(), bytes, partBytes);
+    const headers = { authorization: `Bearer ${user.accessToken}` };
+    const url = `${fixture.server.url}/media/${mediaId}`;
+    const response = await fetch(url, { method: 'PUT', headers, body: Buffer.alloc(1) });
+    assert.match(await response.text(), /already uploaded/);
+  });
 
   it('hold for the server when many accounts upload at once', async () => {
     const users: TestUser[] = [];
