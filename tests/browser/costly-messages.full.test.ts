@@ -33,7 +33,8 @@ describe('expensive messages', () => {
       const count = await shown.evaluate((element) => element.querySelectorAll('*').length);
       assert.ok(count <= 2_500, `${shape}: ${count} elements`);
       const preview = (await page.locator('.list-row .preview').first().textContent()) ?? '';
-      assert.ok(preview.length <= 1_000, `${shape}: a preview of ${preview.length} characters`);
+      const { length } = Array.from(preview);
+      assert.ok(length <= 700, `${shape}: a preview of ${length} characters`);
     }
   });
 });

@@ -1,8 +1,7 @@
 /** Valid messages of the maximum size that are expensive to render. */
 import type { Entity, Text } from '@parley/sdk';
+import { encodeContent } from '../../api/codecs/request-codecs.ts';
 import { BODY_CODE_POINTS_MAX as LENGTH, CONTENT_BYTES_MAX } from '../../api/common/limits.ts';
-import { getCodec } from '../../proto/codec.ts';
-import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 
 const LANGUAGES =
   'bash cpp csharp css diff go java js json kotlin php python ruby rust sql ts xml yaml'.split(' ');
@@ -101,7 +100,8 @@ function fill(unit: string, length = LENGTH): string {
 /** Adds as many of the `count` entities as fit in a message. */
 function format(body: string, count: number, create: (i: number) => Entity): Text {
   const text = { body, entities: Array.from({ length: count }, (_, i) => create(i)) };
-  while (getCodec(ContentSchema).encode({ message: { text } }).length > CONTENT_BYTES_MAX)
+  // The encoder accepts omitted fields.
+  while (encodeContent({ message: { text } } as never).length > CONTENT_BYTES_MAX)
     text.entities.length -= 20;
   return text;
 }
