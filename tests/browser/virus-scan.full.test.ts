@@ -27,7 +27,7 @@ describe('the virus scanner in a browser', () => {
     };
     await openDirect(ana, 'bob');
     await send(await createPhoto(ana, 'old.jpg'));
-    await bob.getByText('Ana Ruiz').first().waitFor();
+    await bob.locator('.list-row', { hasText: 'Ana Ruiz' }).waitFor();
     await server.kill();
     scanner = 'w=$(grep -aoE \'WEBP|VIRUS|DOWN\'); [ "$w" = DOWN ] && exit 2; [ -z "$w" ]';
     await server.start();
