@@ -289,6 +289,8 @@ describe('accounts and files in backups and restores', () => {
     await live.stores.erasures.markSpammer(userId, markTime());
     await backUp();
     await loseEverything();
+    await restore(base);
+    assert.deepEqual(await sql('select 1 from erasures'), []);
     await restore(base, { eraseAgain: true });
     assert.deepEqual(await sql('select is_spammer, due_at is not null from erasures'), [
       true,

@@ -126,7 +126,7 @@ describe('sign-up checks on PostgreSQL', () => {
   });
 
   it('shows the state only for the right password, and throttles guesses', async () => {
-    await signUp();
+    assert.equal(await signUp(), 'waiting');
     const password = 'another long password';
     assert.deepEqual(
       [
