@@ -26,6 +26,8 @@ const TEXT = {
 const BATCH = {
   messages: [1, 2, 3].map(() => ({ conversation: 'room', body: { message: { text: TEXT } } })),
 };
+/** Also uses up the lowest budget, but has no further items for the server to delay and reject. */
+const SINGLE = { messages: BATCH.messages.slice(0, 1) };
 
 let fixture: ApplicationsFixture;
 let grpcPort = 0;
@@ -86,7 +88,7 @@ function budgetSuite(): void {
 
   it('counts the work of one REST call, and leaves other applications alone', async () => {
     const [heavy, calm] = [await createRoom(), await createRoom()];
-    await heavy.backend.call('POST messages:batchSend', BATCH);
+    await heavy.backend.call('POST messages:batchSend', SINGLE);
     await assertLimited(heavy);
     await calm.backend.call('GET users/ada');
   });
@@ -95,12 +97,12 @@ function budgetSuite(): void {
     it(`counts the work of one call over ${name}`, async () => {
       const options = { headers: { authorization: `Bearer ${(await createRoom()).token}` } };
       const client = createClient(ServerService, open());
-      const { results } = await client.batchSendMessages(BATCH, options);
+      const { results } = await client.batchSendMessages(SINGLE, options);
       assert.deepEqual(
         results.map(({ commit }) => commit?.sequence),
-        [2n, 3n, 4n],
+        [2n],
       );
-      await assert.rejects(client.batchSendMessages(BATCH, options), /work budget/);
+      await assert.rejects(client.batchSendMessages(SINGLE, options), /work budget/);
     });
 
   it('counts an invalid call', async () => {
