@@ -15,7 +15,7 @@ export const SECRETS_BY_ROW: Readonly<Record<string, string>> = {
   'Live connection': 'Hello.token AuthAnswer.token',
   'Push subscription': 'DevicePush.token',
   'Export link': 'services/history/export-links.ts#1',
-  'Download link': 'Media.url Rendition.url services/media/file-directory.ts#1',
+  'Download link': 'Media.url Media.plaintext_url Rendition.url services/media/file-directory.ts#1',
   'Upload link': 'PartLink.url',
   'Device keys': 'VaultEntry.sealed PutVaultRequest.sealed',
   Password: `SignUpRequest.password LogInRequest.password ChangePasswordRequest.old_password

@@ -315,7 +315,11 @@ export class Engine implements ViewContext {
 
   async #wipeAll(): Promise<void> {
     this.#views.stop();
-    await this.#lifecycle.stopAndWipe(this.me()).finally(() => this.media?.wipe());
+    try {
+      await this.#lifecycle.stopAndWipe(this.me());
+    } finally {
+      await this.media?.wipe();
+    }
   }
 
   /** The outbox keeps running, so that a message that is written before the next sign-in is stored. */

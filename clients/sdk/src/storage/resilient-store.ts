@@ -77,7 +77,11 @@ export class ResilientStore {
     if (this.#isSaved || !this.#wasOpened) return;
     // The store that failed, for example on a full disk, still has the earlier data.
     await this.#persistent.open();
-    await this.#persistent.wipe(database).finally(() => this.#persistent.close());
+    try {
+      await this.#persistent.wipe(database);
+    } finally {
+      await this.#persistent.close();
+    }
   }
 
   get fence(): number {
