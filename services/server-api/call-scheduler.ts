@@ -15,11 +15,20 @@ import { REAL_TIMERS } from '../system/real-time.ts';
 
 /** Calls in progress spend the budget at up to this multiple of its rate. */
 const PEAK_FACTOR = 2;
-/** An older call no longer pauses, because its client waits for 30 seconds. */
+/** A call that would be late shortens its pauses by up to this factor. It never skips them, however many calls are late. */
+const HURRY_FACTOR = 2;
+/** One pause delays all of the application's long calls. Its work budget still pays the full cost. */
+const PAUSE_MS_MAX = 1000;
+/** Calls try to finish within this time, because their clients wait for 30 seconds. */
 const LATE_MS = 20_000;
 /** The cost of a batch or a page is known only afterwards, so more calls in flight would escape the budget. */
 const LISTS_AT_ONCE = 8;
 const LIST_WAIT_MS_MAX = 10_000;
+
+/** Such a call can be abandoned at any point. */
+export function isReadOnly({ scope }: ServerMethod): boolean {
+  return scope.endsWith(':read');
+}
 
 export class CallScheduler {
   readonly #work: ApplicationWork;
@@ -37,8 +46,12 @@ export class CallScheduler {
         { retryAfterMs: 1000 },
       ),
   });
-  /** The end of each application's pause, which its concurrent calls share. */
-  readonly #resumeMs = new Map<ApplicationId, number>();
+  readonly #pauses = new FairPool({
+    slots: Infinity,
+    slotsPerOwner: 1,
+    waitingMax: Infinity,
+    createFullError: () => new ParleyError('OVERLOADED', 'too many calls are in flight'),
+  });
 
   constructor(work: ApplicationWork) {
     this.#work = work;
@@ -48,7 +61,7 @@ export class CallScheduler {
     const lateMs = performance.now() + LATE_MS;
     const start = async (): Promise<T> => {
       await this.#work.waitForApplication(application);
-      return runInWorkContext(this.#createContext(application, lateMs), call);
+      return runInWorkContext(this.#createContext(application, method, lateMs), call);
     };
     const { name, output } = method.descriptor;
     const returnsList = output.fields.some((one) => one.fieldKind === 'list' && one.message);
@@ -57,15 +70,18 @@ export class CallScheduler {
       : start();
   }
 
-  #createContext(application: ApplicationId, lateMs: number): WorkContext {
+  #createContext(application: ApplicationId, method: ServerMethod, lateMs: number): WorkContext {
     const work = this.#work;
     const owner = `backend of ${application}`;
     if (!work.isLimited(application)) return { owner };
     const pacer = {
       spent: 0,
       capacity: BURST_MS * work.costPerMs,
-      pause: (cost: number, shareMax: number) =>
-        this.#pause(application, cost, (lateMs - performance.now()) * shareMax),
+      pause: async (cost: number, shareMax: number) => {
+        const leftMs = lateMs - performance.now();
+        if (leftMs < 0 && isReadOnly(method)) throw work.createError(application);
+        await this.#pause(application, cost, leftMs * shareMax);
+      },
       checkDeadline: (marginMs = 0) =>
         performance.now() + marginMs < lateMs ? undefined : work.createError(application),
     };
@@ -76,15 +92,21 @@ export class CallScheduler {
     return { owner, charge, pacer };
   }
 
+  /**
+   * An application's pauses run one after another. Independent timers would expire together on a busy thread, and the
+   * slices of all its calls would then run without a gap.
+   */
   async #pause(application: ApplicationId, cost: number, waitMsMax: number): Promise<void> {
-    const nowMs = performance.now();
-    const fromMs = Math.max(nowMs, this.#resumeMs.get(application) ?? 0);
-    const resumeMs = Math.min(
-      fromMs + cost / this.#work.costPerMs / PEAK_FACTOR,
-      nowMs + waitMsMax,
-    );
-    if (resumeMs > fromMs) this.#resumeMs.set(application, resumeMs);
-    await (resumeMs - nowMs < 1 ? setImmediate() : sleep(resumeMs - nowMs));
-    if (this.#resumeMs.get(application) === resumeMs) this.#resumeMs.delete(application);
+    const fullMs = cost / this.#work.costPerMs / PEAK_FACTOR;
+    const untilMs = performance.now() + waitMsMax;
+    await this.#pauses.run(String(application), async () => {
+      // The slice that the previous pause released runs first.
+      await setImmediate();
+      const pauseMs = Math.max(
+        fullMs / HURRY_FACTOR,
+        Math.min(fullMs, untilMs - performance.now()),
+      );
+      await sleep(Math.min(pauseMs, PAUSE_MS_MAX));
+    });
   }
 }

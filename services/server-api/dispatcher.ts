@@ -34,7 +34,7 @@ import type { ApplicationWork } from '../../api/admission/application-work.ts';
 import { computeRequestCost, computeResponseCost } from '../../api/admission/work-budget.ts';
 import { decodeError } from '../../core/link-payload.ts';
 import { getWorkContext } from '../system/work-context.ts';
-import { CallScheduler } from './call-scheduler.ts';
+import { CallScheduler, isReadOnly } from './call-scheduler.ts';
 import { decodeInSlices, encodeInSlices } from './time-slices.ts';
 
 interface DispatcherOptions {
@@ -90,6 +90,9 @@ export class ServerApiDispatcher implements ServerApiPort {
     const token = await this.#runLimited(Symbol('unverified'), bytes, () =>
       this.#verifyToken(call.serviceToken),
     );
+    // Receiving a body is work too, and an application in debt waits before its next body is read.
+    if (!this.#bytes.canTake(token.application, bytes))
+      this.#options.work.chargeApplication(token.application, bytes);
     return this.#runLimited(token.application, bytes, () =>
       this.#scheduler.run(token.application, method, () => this.#dispatch(method, call, token)),
     );
@@ -163,7 +166,7 @@ export class ServerApiDispatcher implements ServerApiPort {
     if (etag !== '') headers['etag'] = `"${etag}"`;
     if (replayed || response.replayed === true) headers['idempotent-replayed'] = 'true';
     const encoded = await encodeInSlices(method.output, response);
-    return { ...(await this.#formatResponse(call, encoded, application.id)), headers };
+    return { ...(await this.#formatResponse(method, call, encoded, application.id)), headers };
   }
 
   #decodeSmallRequest(
@@ -198,6 +201,7 @@ export class ServerApiDispatcher implements ServerApiPort {
   }
 
   async #formatResponse(
+    method: ServerMethod,
     call: ServerApiCall,
     response: Uint8Array,
     id: ApplicationId,
@@ -205,12 +209,15 @@ export class ServerApiDispatcher implements ServerApiPort {
     const { codecs, work } = this.#options;
     work.chargeApplication(id, computeResponseCost(response.length, 0));
     if (call.acceptsJson !== true || response.length <= INLINE_BYTES_MAX) return { response };
-    // The call has taken effect, so the transport converts the response if no thread is available.
     return codecs
       .use((codec) => codec.formatResponse(call.method, response))
       .then(
         (json) => ({ response: json, isJson: true }),
-        () => ({ response }),
+        (error: unknown) => {
+          if (isReadOnly(method)) throw error;
+          // The call has taken effect, so the transport converts the response if no thread is available.
+          return { response };
+        },
       );
   }
 

@@ -14,8 +14,8 @@ async function runBatch(capacity: number): Promise<{ results: unknown[]; sizes: 
     spent: 0,
     capacity,
     pause: async () => undefined,
-    checkDeadline: () =>
-      pacer.spent < 10 * MIB ? undefined : new ParleyError('RATE_LIMITED', 'late'),
+    checkDeadline: (marginMs = 0) =>
+      pacer.spent < 10 * MIB || marginMs < 0 ? undefined : new ParleyError('RATE_LIMITED', 'late'),
   };
   const map = async (chunk: readonly number[]): Promise<readonly unknown[]> => {
     sizes.push(chunk.length);

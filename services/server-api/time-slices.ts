@@ -23,6 +23,8 @@ const STEP_SHARE = 0.5;
 const CHUNK_COST = 96 * KIB;
 /** A batch that a full budget does not cover runs at the budget's own rate. */
 const OVERSIZED_FACTOR = 2;
+/** Any other batch continues past its deadline, but still reports its results before the client gives up. */
+const GRACE_MS = 7000;
 const FIRST_CHUNK_ITEMS = 4;
 const CHUNK_ITEMS_MAX = 64;
 
@@ -50,7 +52,7 @@ export async function mapInSlices<T, R>(items: readonly T[], map: (item: T) => R
 
 /**
  * Processes one chunk at a time. The cost of an item can depend on stored data, so the chunk size adapts to it. A batch
- * speeds up to meet its deadline, unless it costs more than a full budget. `reject` then receives the items that remain.
+ * speeds up to meet its deadline, unless it costs more than a full budget. `reject` receives the items that come too late.
  */
 export async function mapChunks<T, R>(
   items: readonly T[],
@@ -78,7 +80,7 @@ export async function mapChunks<T, R>(
     const share = Math.min(STEP_SHARE, chunk.length / (items.length - at));
     if (isOversized) await pacer.pause(OVERSIZED_FACTOR * cost, 1);
     else await pacer.pause(cost, share * (reject === undefined ? STEP_SHARE : 1));
-    const error = isOversized ? pacer.checkDeadline() : undefined;
+    const error = pacer.checkDeadline(isOversized ? 0 : -GRACE_MS);
     if (error && reject) return [...results, ...items.slice(at).map((item) => reject(error, item))];
   }
   return results;

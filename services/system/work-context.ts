@@ -19,7 +19,10 @@ export interface Pacer {
   readonly spent: number;
   /** The cost that a full budget covers. */
   readonly capacity: number;
-  /** Waits after work of this cost, but for at most this share of the time until the call's deadline. */
+  /**
+   * Waits after work of this cost. The wait is shortened if it exceeds this share of the time until the call's deadline.
+   * Rejects with RATE_LIMITED if a read-only call has passed its deadline.
+   */
   pause(cost: number, shareMax: number): Promise<void>;
   /** Returns RATE_LIMITED once the deadline is less than `marginMs` away. */
   checkDeadline(marginMs?: number): ParleyError | undefined;
