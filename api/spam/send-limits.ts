@@ -69,10 +69,12 @@ function* countMentions(
 ): Routine<void> {
   for (const id of userIds)
     if (id === caller.userId || counted.has(caller.userId + id)) userIds.delete(id);
-  // A reply can always mention the author whom it answers.
-  for (const sequence of [content?.message?.replyTo, content?.message?.threadRoot])
-    if (sequence && userIds.size > 0)
-      userIds.delete((yield* readMessageAt(conversation, sequence, caller))?.senderUserId ?? '');
+  // A reply can always mention the author whom it answers. Events do not qualify, because every join creates one.
+  for (const sequence of [content?.message?.replyTo, content?.message?.threadRoot]) {
+    if (!sequence || userIds.size === 0) continue;
+    const original = yield* readMessageAt(conversation, sequence, caller);
+    if (original?.content?.message !== undefined) userIds.delete(original.senderUserId);
+  }
   const users = [...userIds].map((id) => parseId('usr', id, 'userId'));
   try {
     yield* countContacts(users, caller);

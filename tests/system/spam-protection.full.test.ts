@@ -119,6 +119,11 @@ describe('spam protection', () => {
       userGroup: () =>
         user.send(fixture.general, buildMessage({ type: 'mention_group', userGroupId })),
       smallChannel: () => user.send(small, HERE),
+      replyToJoin: async () => {
+        const joined = await fixture.signUp();
+        const { head } = await user.call('Conversations.Get', { conversationId: fixture.general });
+        return user.send(fixture.general, { ...mention(joined.userId), replyTo: head });
+      },
     };
     for (const [name, route] of Object.entries(routes)) await assert.rejects(route, CONTACTS, name);
     await assert.rejects(user.send(fixture.general, EVERYONE), /under 3 days old/);
