@@ -27,6 +27,7 @@ import { setOutboundProxy } from '../outbound/proxy.ts';
 type Result = Omit<ProcessResult, 'renditions'>;
 
 const DONE: Result = { outcome: 'done', cause: '' };
+const UNREAD_EXIT_CODE = 123;
 
 function report(line: ProcessOutput): void {
   process.stdout.write(`${JSON.stringify(line)}\n`);
@@ -118,9 +119,13 @@ async function removeLocation(
 
 /** Uses the scanner's exit code, following the convention of clamdscan and others: 0 means that nothing was found. */
 async function scan(command: string, content: AsyncIterable<Uint8Array>): Promise<Result> {
-  const scanner = spawn('/bin/sh', ['-c', command], { stdio: ['pipe', 'ignore', 'ignore'] });
+  // clamdscan stops reading at its size limit, and reports the part that it has read as clean.
+  const script = `(eval "$1") || exit; [ $(wc -c) -eq 0 ] || exit ${UNREAD_EXIT_CODE}`;
+  const scanner = spawn('/bin/sh', ['-c', script, 'sh', command], {
+    stdio: ['pipe', 'ignore', 'ignore'],
+  });
   const exited = once(scanner, 'exit');
-  // A scanner may stop reading once it has seen enough.
+  // A scanner may stop reading once it has found a threat.
   scanner.stdin.on('error', () => undefined);
   for await (const chunk of content) {
     if (scanner.stdin.destroyed) break;
@@ -131,6 +136,12 @@ async function scan(command: string, content: AsyncIterable<Uint8Array>): Promis
   const [code] = (await exited) as [number | null];
   if (code === 0) return DONE;
   if (code === 1) return { outcome: 'rejected', cause: 'the virus scanner found a threat' };
+  if (code === UNREAD_EXIT_CODE)
+    return {
+      outcome: 'unscanned',
+      cause:
+        'the virus scanner did not read the whole file: raise its size limits (StreamMaxLength, MaxFileSize and MaxScanSize in ClamAV)',
+    };
   return { outcome: 'unscanned', cause: `the virus scanner failed with exit code ${String(code)}` };
 }
 

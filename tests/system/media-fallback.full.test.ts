@@ -75,6 +75,13 @@ describe('the process that prepares an image', () => {
     assert.equal(outcome, 'rejected');
   });
 
+  it('accepts a file only if the scanner has read all of it', async () => {
+    const scanBytes = (count: number) => runner(`dd bs=1 count=${count} # comment`)(row, 'scan');
+    const { outcome, cause } = await scanBytes(photo.length - 1);
+    assert.match(`${outcome}: ${cause}`, /^unscanned: .*StreamMaxLength/);
+    assert.equal((await scanBytes(photo.length)).outcome, 'done');
+  });
+
   it('removes the location in the last attempt too', async () => {
     const { outcome, renditions } = await runner('')(row, 'fallback');
     const [copy] = renditions;
