@@ -73,6 +73,14 @@ describe('settings of a running node', () => {
     assert.deepEqual([live.config.signup, live.config.groupMembersMax], ['closed', 800]);
   });
 
+  it('require approval if the saved sign-up check is unknown or has lost its mail server', () => {
+    for (const check of ['email', 'captcha']) {
+      const live = newSettings({ signup: 'open' });
+      live.apply([createSetting('PARLEY_SIGNUP_CHECK', check)]);
+      assert.equal(identitySlice(live.config).signupCheck, 'approval');
+    }
+  });
+
   it('accept names as users type them, and report all problems at once', () => {
     const typed = ['group-members-max=800', '--signup = invite', 'PARLEY_HISTORY_MS=0'];
     assert.deepEqual(

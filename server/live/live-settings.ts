@@ -73,7 +73,13 @@ export class LiveSettings {
       const more = new Map([...texts, [name, value] as const]);
       const [cause] = this.#validate(more);
       if (cause === undefined) texts = more;
-      else this.#options.log.warn('ignoring a setting that this version cannot use', { cause });
+      else if (name === 'signupCheck') {
+        // The startup value could admit everyone.
+        texts = new Map([...texts, [name, 'approval']]);
+        this.#options.log.warn('the saved sign-up check is unusable, so sign-ups need approval', {
+          cause,
+        });
+      } else this.#options.log.warn('ignoring a setting that this version cannot use', { cause });
     }
     this.#current = applyConfigChanges(this.#options.config, texts).config;
   }

@@ -36,6 +36,7 @@ describe('accounts from an identity provider', () => {
       clock: fresh.node.clock,
       onRoleChanged: (_user, role) => void given.push(role),
       approvals: { add: () => assert.fail() },
+      policy: { admitVerifiedEmail: () => undefined },
       onCreated: () => undefined,
       revokeSessions: () => Promise.resolve(),
       onSessionsRevoked: () => undefined,

@@ -68,8 +68,8 @@ describe('sign-up checks on PostgreSQL', () => {
   const listIds = async () => (await admin.list('', 0)).signups.map(({ requestId }) => requestId);
   const approveFirst = async () => admin.approve((await listIds())[0] ?? assert.fail());
 
-  async function requestCode(): Promise<{ ticket: string; code: string }> {
-    const { details } = await request({ email: EMAIL, language: 'de' }).then(
+  async function requestCode(more = {}): Promise<{ ticket: string; code: string }> {
+    const { details } = await request({ email: EMAIL, language: 'de', ...more }).then(
       () => assert.fail(),
       toParleyError,
     );
@@ -96,6 +96,24 @@ describe('sign-up checks on PostgreSQL', () => {
     const step = await requestCode();
     assert.equal(await logIn(), 'LOGIN_FAILED');
     assert.deepEqual([await proceed(step), await useSso({ isEmailVerified: true })], ['ok', 'ok']);
+  });
+
+  it('limits the accounts that one mailbox verifies in a day, including its aliases', async () => {
+    await useCheck('email');
+    let count = 0;
+    const verify = async (email: string, inviteCode = '') =>
+      proceed(await requestCode({ username: `ann${count++}`, email, inviteCode }));
+    // Someone who cannot read the mailbox must not use up its limit.
+    for (let i = 0; i < 3; i++)
+      await proceed({ ...(await requestCode({ email: 'ann@gmail.com' })), code: 'wrong' });
+    for (const email of ['ann@gmail.com', 'Ann+1@Gmail.com', 'a.nn@googlemail.com'])
+      assert.equal(await verify(email), 'ok');
+    assert.equal(await verify('an.n+2@ｇmail.com'), 'RATE_LIMITED');
+    assert.equal(await useSso({ email: 'ann@gmail.com', isEmailVerified: true }), 'RATE_LIMITED');
+    assert.equal(await verify('bob@gmail.com'), 'ok');
+    assert.equal(await verify('ann@gmail.com', await node.identity.createSignupCode(1)), 'ok');
+    node.clock.skip(DAY_MS);
+    assert.equal(await verify('ann@gmail.com'), 'ok');
   });
 
   for (const check of ['email', 'approval'] as const)

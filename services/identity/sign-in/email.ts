@@ -1,4 +1,5 @@
 /** Email support: address handling and the mailer interface. */
+import { domainToASCII } from 'node:url';
 import { ParleyError } from '../../../core/errors.ts';
 import { normalizeUnicode } from '../../../core/normalize-unicode.ts';
 
@@ -36,6 +37,16 @@ export function isEmail(text: string): boolean {
  */
 export function normalizeEmail(address: string): string {
   return normalizeUnicode(address, 'NFC').toLowerCase();
+}
+
+/** Returns the same key for a mailbox's common aliases. Use it only for limits, because two mailboxes can share a key. */
+export function toMailboxKey(address: string): string {
+  const [local = '', typedDomain = ''] = normalizeEmail(address).split('@');
+  const name = local.replace(/\+.*/, '');
+  const domain = domainToASCII(typedDomain);
+  return domain === 'gmail.com' || domain === 'googlemail.com'
+    ? `${name.replaceAll('.', '')}@gmail.com`
+    : `${name}@${domain}`;
 }
 
 /** An empty `domains` list allows any domain. */

@@ -17,6 +17,7 @@ import {
   getRequirement,
   wrongDomainError,
   type AdmissionRules,
+  type SignupPolicy,
 } from './signup-policy.ts';
 import type { ProviderUser } from './provider.ts';
 import type { SignInStore } from './sign-in-store.ts';
@@ -42,6 +43,7 @@ interface ProviderAccountsOptions {
   readonly store: SignInStore;
   readonly roles: RoleStore;
   readonly approvals: Pick<ApprovalQueue, 'add'>;
+  readonly policy: Pick<SignupPolicy, 'admitVerifiedEmail'>;
   readonly clock: Clock;
   /** Called when a user's role changes. */
   readonly onRoleChanged: (userId: UserId, role: UserRole) => void;
@@ -175,6 +177,7 @@ export class ProviderAccounts {
       throw wrongDomainError(signupDomains);
     const needs = getRequirement(this.#options.rules, inviteCode);
     if (needs === 'email' && !isEmail(email)) throw emailRequiredError();
+    this.#options.policy.admitVerifiedEmail(email, inviteCode);
     const code = needs === 'invitation' ? requireInviteHash(inviteCode) : undefined;
     const { accounts, clock } = this.#options;
     const displayName = sanitizeDisplayName(user.displayName);

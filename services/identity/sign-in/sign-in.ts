@@ -68,6 +68,7 @@ export class SignIn implements SignInService {
       store,
       roles,
       approvals: options.approvals,
+      policy: options.newcomers,
       clock,
       onRoleChanged: (userId, role) => acts.recordRoleChange(userId, role),
       onCreated: (userId) => acts.recordSignUp(userId, { address: 'provider' }),
@@ -189,6 +190,7 @@ export class SignIn implements SignInService {
     const { steps, accounts, stores } = this.#options;
     verifyCode(code, step.code);
     await steps.complete(ticket);
+    this.#options.newcomers.admitVerifiedEmail(step.email, step.inviteCode);
     const row = await accounts.completeSignUp(step, origin);
     await stores.signIn.setEmail(row.userId, step.email);
     return accounts.signInWithPassword(row, device);

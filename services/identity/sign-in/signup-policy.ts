@@ -4,7 +4,7 @@ import { ParleyError } from '../../../core/errors.ts';
 import type { Origin, SignupCheck, SignupMode, SignUpRequest } from '../contract.ts';
 import { isPublic } from '../../outbound/public-address.ts';
 import type { EmailCodes } from './email-codes.ts';
-import { checkEmail, hasAllowedDomain } from './email.ts';
+import { checkEmail, hasAllowedDomain, toMailboxKey } from './email.ts';
 import type { SignupStep } from './steps.ts';
 import { WindowLimiter } from './window-limiter.ts';
 
@@ -27,10 +27,12 @@ interface SignupPolicyOptions {
 }
 
 const HOUR_MS = 60 * 60_000;
+const PER_MAILBOX_MAX = 3;
 
 export class SignupPolicy {
   readonly #options: SignupPolicyOptions;
   readonly #addressLimiter: WindowLimiter;
+  readonly #mailboxLimiter: WindowLimiter;
 
   constructor(options: SignupPolicyOptions) {
     this.#options = options;
@@ -40,6 +42,11 @@ export class SignupPolicy {
       max: rules.signupsPerHour,
       windowMs: HOUR_MS,
       what,
+    });
+    this.#mailboxLimiter = new WindowLimiter(clock, {
+      max: PER_MAILBOX_MAX,
+      windowMs: 24 * HOUR_MS,
+      what: `sign-ups with this email address: the limit is ${PER_MAILBOX_MAX} a day`,
     });
   }
 
@@ -66,6 +73,12 @@ export class SignupPolicy {
       'a verification code was sent to this address: submit it to create the account',
       { ticket, email },
     );
+  }
+
+  /** Throws RATE_LIMITED. Call this only after verification, so that nobody can use up another person's limit. */
+  admitVerifiedEmail(email: string, inviteCode: string): void {
+    if (getRequirement(this.#options.rules, inviteCode) === 'email')
+      this.#mailboxLimiter.take(toMailboxKey(email));
   }
 
   /** Counts a new guest as a sign-up. Without spam protection, a whole venue can join from one address. */
