@@ -4,6 +4,7 @@
  */
 import fs from 'node:fs';
 import path from 'node:path';
+import { toDiskSpace } from '../core/disk-space.ts';
 import { invariant } from '../core/invariant.ts';
 import type { Disk, DiskFile, DiskSpace } from './contract.ts';
 import { diskError, getErrno } from './storage-error.ts';
@@ -121,8 +122,7 @@ export class NodeDisk implements Disk {
 
   getSpace(): DiskSpace {
     try {
-      const { bavail, blocks, bsize } = fs.statfsSync(this.#root);
-      return { freeBytes: bavail * bsize, totalBytes: blocks * bsize };
+      return toDiskSpace(fs.statfsSync(this.#root));
     } catch (thrown) {
       throw diskError('statfs', this.#root, thrown);
     }

@@ -4,6 +4,7 @@
  */
 import { readFileSync, statfsSync } from 'node:fs';
 import { availableParallelism, totalmem } from 'node:os';
+import { toDiskSpace } from '../../core/disk-space.ts';
 import { describeMachine } from './calibration.ts';
 import { roundSignificant } from './fit.ts';
 import {
@@ -76,13 +77,13 @@ export async function measureMachine(
   { habits, connectionsMax, stepsMax }: MeasureOptions,
   onStep: (tried: StepResult) => void,
 ): Promise<MachineCapacity> {
-  const { bavail, bsize } = statfsSync(context.directory);
+  const { freeBytes } = toDiskSpace(statfsSync(context.directory));
   const [, files] = /^Max open files +(\d+)/m.exec(readProcessLimits()) ?? [];
   const machine = {
     name: describeMachine(),
     cores: availableParallelism(),
     memoryBytes: Math.min(totalmem(), process.constrainedMemory() || Infinity),
-    diskFreeBytes: bavail * bsize,
+    diskFreeBytes: freeBytes,
     connectionsMax,
     openFilesMax: Number(files ?? Number.MAX_SAFE_INTEGER),
   };

@@ -1,6 +1,7 @@
 /** Releases the write-ahead log's reserve file, so that a node can start on a full disk. */
 import { rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
+import { toDiskSpace } from '../../core/disk-space.ts';
 import type { Logger } from '../../core/observe.ts';
 import { RESERVE } from '../../storage-engine/wal/segment-files.ts';
 import { findOwnerPid } from './data-directory.ts';
@@ -15,8 +16,7 @@ const STARTUP_BYTES: number = 64 << 20;
 export function releaseReserveIfFull(dataDir: string, log: Logger): void {
   const file = join(dataDir, 'store-0', RESERVE);
   try {
-    const { bavail, bsize } = statfsSync(file);
-    const freeBytes = bavail * bsize;
+    const { freeBytes } = toDiskSpace(statfsSync(file));
     if (freeBytes >= STARTUP_BYTES || findOwnerPid(dataDir) !== undefined) return;
     rmSync(file);
     log.warn('the disk is full: released the reserve in order to start; free up disk space', {

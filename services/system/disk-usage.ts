@@ -1,6 +1,7 @@
 /** Measures a directory's disk usage and the free space on its disk. */
 import { lstat, readdir, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { toDiskSpace } from '../../core/disk-space.ts';
 
 /** The unit of `st_blocks`, which is the same on every system. */
 const BLOCK_BYTES = 512;
@@ -23,10 +24,10 @@ export async function getDiskSpace(folder: string): Promise<{
   readonly freeInodeShare: number;
 }> {
   try {
-    const { bavail, blocks, bsize, ffree, files } = await statfs(folder);
+    const { ffree, files, ...counts } = await statfs(folder);
     // File systems without an inode limit report zeros.
     const freeInodeShare = files > 0 && ffree > 0 ? ffree / files : 1;
-    return { freeBytes: bavail * bsize, totalBytes: blocks * bsize, freeInodeShare };
+    return { ...toDiskSpace(counts), freeInodeShare };
   } catch {
     const parent = dirname(folder);
     return parent === folder
