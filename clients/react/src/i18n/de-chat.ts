@@ -238,6 +238,15 @@ export const deChat: typeof enChat = {
   sendAgain: 'Erneut senden',
   tryAgain: 'Erneut versuchen',
   limits: {
+    account: (size) =>
+      `Nicht genug Platz in deinem Speicher (${size}). Dein Admin kann das Limit erhöhen.`,
+    server: (size) =>
+      `Nicht genug Platz im Speicher des Servers (${size}). Dein Admin kann das Limit erhöhen.`,
+    application: (size) =>
+      `Nicht genug Platz im Speicher dieser App (${size}). Dein Admin kann das Limit erhöhen.`,
+    disk: 'Nicht genug Platz auf der Festplatte des Servers. Dein Admin kann Platz schaffen.',
+    fileSize: (size) =>
+      `Dateien dürfen bis zu ${size} groß sein. Dein Admin kann das Limit erhöhen.`,
     'spam-contacts': (max) =>
       `Zum Schutz vor Spam kannst du pro Tag ${max} neue Personen anschreiben, hinzufügen oder erwähnen.`,
     'spam-members': (max) => `Zum Schutz vor Spam kannst du pro Tag ${max} Mitglieder hinzufügen.`,

@@ -40,7 +40,7 @@ export const de: Strings = {
     BAD_FIELD: 'Eine der Eingaben ist ungültig.',
     BAD_TEXT: 'Der Text ist leer, zu lang oder enthält ungültige Zeichen.',
     PAYLOAD_TOO_LARGE: 'Das ist zu groß zum Senden.',
-    QUOTA_EXCEEDED: 'Nicht genug Speicherplatz auf dem Server. Wende dich an deinen Admin.',
+    QUOTA_EXCEEDED: 'Ein Limit ist erreicht. Entferne zuerst etwas oder frage deinen Admin.',
     MEDIA_TYPE: 'Dieser Dateityp ist nicht erlaubt.',
     MEDIA_UNKNOWN: 'Diese Datei ist nicht mehr verfügbar.',
     CORRUPT_ENTRY: 'Die Datei ist beschädigt.',

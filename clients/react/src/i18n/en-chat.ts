@@ -92,7 +92,7 @@ export const enChat = {
   chatReasons: {
     BAD_TEXT: 'This text is empty, is too long or contains invalid characters.',
     PAYLOAD_TOO_LARGE: 'This is too large to send.',
-    QUOTA_EXCEEDED: 'Not enough storage space on the server. Contact your admin.',
+    QUOTA_EXCEEDED: 'A limit has been reached. Remove something first, or ask your admin.',
     MEDIA_TYPE: 'This file type isn’t allowed.',
     MEDIA_UNKNOWN: 'This file is no longer available.',
     CORRUPT_ENTRY: 'The file is damaged.',
@@ -253,6 +253,14 @@ export const enChat = {
   sendAgain: 'Send again',
   tryAgain: 'Try again',
   limits: {
+    account: (size: string) =>
+      `Not enough space in your storage quota (${size}). Ask your admin to raise the limit.`,
+    server: (size: string) =>
+      `Not enough space in the server’s storage (${size}). Ask your admin to raise the limit.`,
+    application: (size: string) =>
+      `Not enough space in this app’s storage (${size}). Ask your admin to raise the limit.`,
+    disk: 'Not enough space on the server’s disk. Ask your admin to free up space.',
+    fileSize: (size: string) => `Files can be up to ${size}. Ask your admin to raise the limit.`,
     'spam-contacts': (max: string) =>
       `To prevent spam, you can message, add or mention ${max} new people per day.`,
     'spam-members': (max: string) => `To prevent spam, you can add ${max} members per day.`,

@@ -1,5 +1,6 @@
-/** Explains a rejection by spam protection or by a channel restriction. */
+/** Explains a rejection by spam protection, a channel restriction or an upload limit. */
 import { getLocale, strings } from '../i18n/strings.ts';
+import { formatSize } from '../media/file-kind.ts';
 import { describeReason, getMetadata, getReason } from './reason-text.ts';
 import { createTimeFormatter } from './times.ts';
 
@@ -12,7 +13,7 @@ export function describeLimit(error: unknown): string | undefined {
   if (limit === 'channel-creators') return days ? limits.newCreator(days) : limits.adminsCreate;
   if (limit === 'channel-mentions') return days ? limits.newMention(days) : limits.adminsMention;
   if (limit !== 'spam-contacts' && limit !== 'spam-members' && limit !== 'spam-conversations')
-    return undefined;
+    return describeUploadLimit(error);
   // The time is shown without seconds, so it is rounded up.
   const retryMs = Math.ceil(Number(retryTimeMs) / MINUTE_MS) * MINUTE_MS;
   const advice = retryMs
@@ -21,7 +22,21 @@ export function describeLimit(error: unknown): string | undefined {
   return `${limits[limit](max)} ${advice}`;
 }
 
-/** Use this for any request that can create a conversation or add a member. */
+/** Use this for any request that can create a conversation, add a member or upload a file. */
 export function describeLimitOrReason(error: unknown): string {
   return describeLimit(error) ?? describeReason(getReason(error));
+}
+
+function describeUploadLimit(error: unknown): string | undefined {
+  const { limit, max, field } = getMetadata(error);
+  const reason = getReason(error);
+  const limits = strings.limits;
+  if (reason === 'QUOTA_EXCEEDED' && limit === 'disk') return limits.disk;
+  if (max === undefined) return undefined;
+  const size = formatSize(Number(max));
+  if (reason === 'PAYLOAD_TOO_LARGE' && field === 'sizeBytes') return limits.fileSize(size);
+  if (reason !== 'QUOTA_EXCEEDED') return undefined;
+  if (limit === 'server' || limit === 'application') return limits[limit](size);
+  // Only shared storage has a `limit`.
+  return limit === undefined ? limits.account(size) : undefined;
 }

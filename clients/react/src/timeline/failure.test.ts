@@ -28,6 +28,19 @@ describe('row failures', () => {
     );
   });
 
+  for (const [reason, metadata, expected] of [
+    ['QUOTA_EXCEEDED', { max: '2000000' }, /your storage quota \(2 MB\).*admin/],
+    ['QUOTA_EXCEEDED', { limit: 'server', max: '5000000000' }, /server’s storage \(5 GB\).*admin/],
+    ['QUOTA_EXCEEDED', { limit: 'application', max: '1000000' }, /app’s storage \(1 MB\).*admin/],
+    ['QUOTA_EXCEEDED', { limit: 'disk' }, /disk.*admin/],
+    ['QUOTA_EXCEEDED', { kindsMax: '20' }, /^Not sent. A limit has been reached/],
+    ['PAYLOAD_TOO_LARGE', { field: 'sizeBytes', max: '3000000' }, /up to 3 MB.*admin/],
+  ] as const)
+    it(`explain ${reason} with ${JSON.stringify(metadata)}`, () => {
+      const pending = createMessageRef({ is: 'FAILED', reason, metadata, retryable: true });
+      assert.match(getFailure({ ...ROW, pending })?.text ?? '', expected);
+    });
+
   it('report a rejected change and whether it can be retried', () => {
     const change = createMessageRef({
       is: 'FAILED',

@@ -1,6 +1,6 @@
 /** A picker for a profile or group photo. The photo is cropped to a square, uploaded unencrypted and visible to everyone. */
 import { type ReactNode, useRef, useState } from 'react';
-import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
+import { describeLimitOrReason } from '@parley/react/internal/text/limit-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { CropSheet } from './crop-sheet.tsx';
 import { useFiles } from '@parley/react/internal/media/files.tsx';
@@ -20,7 +20,7 @@ export function PhotoButton({ hasPicture, onChange, note: hint }: PhotoButtonPro
     setNote(strings.savingPicture);
     work.then(
       () => setNote(undefined),
-      (error: unknown) => setNote(describeReason(getReason(error))),
+      (error: unknown) => setNote(describeLimitOrReason(error)),
     );
   };
   const [photo, setPhoto] = useState<ImageBitmap>();
