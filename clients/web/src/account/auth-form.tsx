@@ -8,7 +8,7 @@ import {
   describeReason,
 } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
-import { describeApproval } from './form-validation.ts';
+import { describeApproval, describeLongWait } from './form-validation.ts';
 
 interface AuthFormProps {
   readonly title: string;
@@ -38,7 +38,11 @@ export function AuthForm(props: AuthFormProps): ReactNode {
       const isUsedUp = reason === 'SIGNUP_CLOSED' && getInvalidField(error) === 'inviteCode';
       const text =
         reason === 'WEAK_PASSWORD' ? describePasswordError(error) : describeReason(reason);
-      setError(isUsedUp ? strings.codeUnknown : (describeApproval(error) ?? text));
+      setError(
+        isUsedUp
+          ? strings.codeUnknown
+          : (describeApproval(error) ?? describeLongWait(error) ?? text),
+      );
       form.querySelector('input')?.select();
     } finally {
       isBusy.current = false;

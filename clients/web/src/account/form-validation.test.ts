@@ -16,6 +16,15 @@ const ENTRY: SignInValues = {
   displayName: '',
 };
 
+describe('a rate-limited sign-up', () => {
+  it('shows how long to wait', () => {
+    const getText = (retryAfterMs: number): string =>
+      toFormError({ reason: 'RATE_LIMITED', retryAfterMs }, ENTRY).text;
+    assert.match(getText(3_471_965), /Try again in 58 minutes/);
+    assert.match(getText(500), /Try again in a minute/);
+  });
+});
+
 describe('signing up by invitation', () => {
   it('shows a code field on an invite-only server', () => {
     const signup = { mode: 'invite', isFirst: false };

@@ -57,13 +57,23 @@ export function describeApproval(error: unknown): string | undefined {
   return approval === 'full' ? strings.approvalsFull(limit) : strings.approvalStates[approval];
 }
 
+/** Returns undefined unless the error is a rate limit that lasts longer than a minute. */
+export function describeLongWait(error: unknown): string | undefined {
+  if (getReason(error) !== 'RATE_LIMITED') return undefined;
+  const minutes = Math.ceil(((error as { retryAfterMs?: number }).retryAfterMs ?? 0) / 60_000);
+  return minutes > 1 ? strings.tooManyAttempts(minutes) : undefined;
+}
+
 /** Returns the error to show when the server rejects the form. */
 export function toFormError(error: unknown, entry: SignInValues): FormError {
   const reason = getReason(error);
   const fix = getSuggestedFix(error);
   if (reason === 'ORIGIN_DENIED' && fix !== undefined)
     return { text: `${strings.originDenied} ${formatOperatorHint(fix)}` };
-  const text = describeApproval(error) ?? describeReason(reason ?? 'BACKEND_UNAVAILABLE');
+  const text =
+    describeApproval(error) ??
+    describeLongWait(error) ??
+    describeReason(reason ?? 'BACKEND_UNAVAILABLE');
   if (reason === 'USERNAME_TAKEN') return { field: 'username', text };
   if (getInvalidField(error) === 'email')
     return {

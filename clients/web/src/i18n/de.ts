@@ -81,6 +81,7 @@ export const de: Strings = {
     rejected:
       'Ein Admin hat deine Registrierung abgelehnt. Bitte um eine Einladung, um beizutreten.',
   },
+  tooManyAttempts: (minutes) => `Zu viele Versuche. Versuche es in ${minutes} Minuten erneut.`,
   approvalsFull: (limit) =>
     `Das Limit von ${limit} nicht freigegebenen Registrierungen ist erreicht. Versuche es später oder bitte einen Admin um eine Einladung.`,
   wrongDomain: 'Verwende eine E-Mail-Adresse einer zugelassenen Domain.',

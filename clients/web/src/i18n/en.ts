@@ -46,6 +46,7 @@ export const en = {
     waiting: 'Your request was sent. You can sign in once an admin approves it.',
     rejected: 'An admin declined your sign-up. To join, ask for an invitation.',
   } as Readonly<Record<string, string>>,
+  tooManyAttempts: (minutes: number) => `Too many attempts. Try again in ${minutes} minutes.`,
   approvalsFull: (limit: string) =>
     `The limit of ${limit} unapproved sign-ups is reached. Try again later, or ask an admin for an invitation.`,
   wrongDomain: 'Use an email address from an allowed domain.',
