@@ -1294,7 +1294,7 @@ export const CONFIG_TABLE: ConfigTable = {
   rateLimits: reloadable(
     choice(
       ['on', 'off'],
-      'Whether to enforce the [work budget](limits.md#work-budget) and the per-minute rate limits for each user and address across all connections and protocols. Per-connection burst limits and failed sign-in limits always apply.',
+      'Whether to enforce the [work budget](work-budgets.md#work-budget) and the per-minute rate limits for each user and address across all connections and protocols. Per-connection burst limits and failed sign-in limits always apply.',
     ),
   ),
   requestRate: reloadable(
@@ -1310,7 +1310,7 @@ export const CONFIG_TABLE: ConfigTable = {
       4 * MIB,
       'bytes/s',
       { min: 64 * KIB, max: 1024 * MIB },
-      "The rate at which the [work budget](limits.md#work-budget-of-an-application) of each named application's backend refills on a node. Raise it if an import or a busy backend gets RATE_LIMITED.",
+      "The rate at which the [work budget](work-budgets.md#work-budget-of-an-application) of each named application's backend refills on a node. Raise it if an import or a busy backend gets RATE_LIMITED.",
     ),
   ),
   frameRate: integer(
