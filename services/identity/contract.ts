@@ -469,11 +469,11 @@ export interface IdentityService {
    * successor.
    */
   refresh(refreshToken: string): Promise<SignInResult>;
-  /** Signs in with an application's JWT, and creates the user if necessary. */
   checkSession(request: {
     readonly userId: string;
     readonly sessionId: string;
   }): Promise<{ revoked: boolean; erased: boolean }>;
+  /** Signs in with an application's JWT, and creates the user if necessary. */
   exchangeToken(request: ExchangeRequest, origin: Origin): Promise<Tokens>;
   /** Returns the application's ID for the caller, or undefined if no application manages the account. */
   getExternalId(caller: Caller): Promise<string | undefined>;

@@ -24,7 +24,7 @@ import { SavedDraft } from './local/draft.ts';
 import { Emitter } from './emitter.ts';
 import { checkSession, isRevocation, type WipeScope } from './erasure/check-session.ts';
 import { deletePhotoCache } from './erasure/photo-cache.ts';
-import { dropUnsentData } from './erasure/unsent-data.ts';
+import { checkUncachedConversations, dropUnsentData } from './erasure/unsent-data.ts';
 import { ClientError } from './protocol/errors.ts';
 import { Focus } from './local/focus.ts';
 import { GroupCreator } from './local/group-creator.ts';
@@ -108,6 +108,8 @@ export class Engine implements ViewContext {
   #sync: Sync;
   /** Set while the data of an ended session is being removed. Never rejects. */
   #cleanup: Promise<void> | undefined;
+  /** The last of the wipes and stops during a cleanup, which run one at a time. Never rejects. */
+  #cleanupStep: Promise<void> = Promise.resolve();
   #isSigningOut = false;
 
   constructor(options: ClientOptions) {
@@ -246,7 +248,9 @@ export class Engine implements ViewContext {
 
   stop(): Promise<void> {
     this.#views.stop();
-    return this.#cleanup?.then(() => this.stop()) ?? this.#lifecycle.stop();
+    if (!this.#cleanup) return this.#lifecycle.stop();
+    // The store closes without waiting for the network, because the application may soon give it to another client.
+    return this.#queueStep(() => this.#lifecycle.stop()).finally(() => this.#cleanup);
   }
 
   async takeOver(): Promise<void> {
@@ -294,10 +298,18 @@ export class Engine implements ViewContext {
   /** A revocation keeps the keys, because a password reset can revoke the only device that has them. */
   async #cleanUpSession(reason: Reason): Promise<void> {
     // The `wiped` event reports a failure.
-    if (isRevocation(reason)) await this.#wipe('cache').catch(() => undefined);
-    if ((await checkSession(this.host, { url: this.url, userId: this.me() })) !== 'all') return;
-    await this.#wipe('all').catch(() => undefined);
-    this.connection.stop(reason);
+    if (isRevocation(reason)) this.#cleanupStep = this.#wipe('cache').catch(() => undefined);
+    if ((await checkSession(this.host, { url: this.url, userId: this.me() })) === 'all') {
+      await this.#queueStep(() => this.#wipe('all')).catch(() => undefined);
+      this.connection.stop(reason);
+    }
+    await this.#cleanupStep;
+  }
+
+  #queueStep(run: () => Promise<void>): Promise<void> {
+    const step = this.#cleanupStep.then(run);
+    this.#cleanupStep = step.catch(() => undefined);
+    return step;
   }
 
   async #wipe(scope: WipeScope): Promise<void> {
@@ -673,6 +685,7 @@ export class Engine implements ViewContext {
   #onLive(): void {
     this.connection.caughtUp();
     this.outbox.listed();
+    checkUncachedConversations(this, this.#sync);
     this.#markers.live(this.#own.reads);
     this.#lostMessages.compare().catch(() => undefined);
     this.#views.onOnline();

@@ -14,6 +14,7 @@ import { FakeEncryption, FakeKeys } from '../../test/fake-encryption.ts';
 import { FakeHost } from '../../test/fake-host.ts';
 import { connectUser } from '../app-login/connect-user.ts';
 import { getEngine } from '../client.ts';
+import { memoryStore } from '../storage/memory.ts';
 import { type StorePort, TABLES, under } from '../storage/store-port.ts';
 
 async function dump(store: StorePort): Promise<string> {
@@ -86,6 +87,22 @@ describe('a deleted conversation (S22)', () => {
     assert.match(await dump(store), /private key/);
   });
 
+  it('loses its unsent data even if a revocation removed it from the cache', async () => {
+    const { fixture, client, store, group, remove, revoke } = await createFixture();
+    revoke();
+    group.send(textContent('secret unsent'), { keepDraft: true });
+    await fixture.advance(500);
+    const restart = async (metadata: object): Promise<string> => {
+      await client.stop();
+      remove('NOT_A_MEMBER', metadata);
+      await client.start();
+      await fixture.advance(3_000);
+      return dump(store);
+    };
+    assert.match(await restart({}), /secret unsent.*secret draft/);
+    assert.doesNotMatch(await restart({ deleted: 'true' }), /secret/);
+  });
+
   for (const reason of ['NOT_A_MEMBER', 'CONVERSATION_UNKNOWN', 'BACKEND_UNAVAILABLE'])
     it(`is not assumed after a plain ${reason}`, async () => {
       const { fixture, store, timeline, remove } = await createFixture();
@@ -122,6 +139,36 @@ describe('an ended session (S22)', () => {
     revoke();
     await stopped;
     assert.doesNotMatch(await dump(store), /\w/);
+  });
+
+  it('does not close the store under the next client after a slow check', async () => {
+    const check = Promise.withResolvers<Response>();
+    const fixture = new ClientFixture();
+    const store = memoryStore();
+    let isOpen = false;
+    store.open = async () => void (isOpen = true);
+    store.close = async () => void (isOpen = false);
+    const host = Object.assign(new FakeHost(1), { fetch: () => check.promise });
+    const { client } = await fixture.startDevice(ANA, { host, store });
+    client.on('signedOut', () => void client.stop());
+    for (const each of [...fixture.server.connections]) each.disconnect(4502, 'SESSION_REVOKED');
+    await fixture.advance(500);
+    await fixture.startDevice(ANA, { store });
+    check.resolve(Response.json({}));
+    await fixture.advance(500);
+    assert.ok(isOpen);
+  });
+
+  it('loads a watched member list again after the next sign-in', async () => {
+    const { fixture, client, group, revoke } = await createFixture();
+    group.members.subscribe(() => undefined);
+    await fixture.advance(500);
+    revoke();
+    await fixture.advance(500);
+    await client.stop();
+    await client.start();
+    await fixture.advance(1_000);
+    assert.equal(group.members.get().items.length, 2);
   });
 
   it('is detected after an offline period, although the token provider only fails', async () => {

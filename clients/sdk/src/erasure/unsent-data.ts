@@ -1,11 +1,42 @@
 /** Removes what the user wrote for a conversation that has been deleted. */
+import type { Connection } from '../connection/connection.ts';
+import type { HostPort } from '../host.ts';
 import type { LocalState } from '../local/local-state.ts';
-import type { ConversationLog } from '../log/conversation-log.ts';
+import { ConversationLog } from '../log/conversation-log.ts';
 import type { Outbox } from '../outbox/outbox.ts';
+import { ClientError } from '../protocol/errors.ts';
+import type { Sync } from '../sync/sync.ts';
+import { pickChecks } from './pick-checks.ts';
+
+interface UnsentData {
+  readonly own: LocalState;
+  readonly outbox: Outbox;
+}
+
+/** Drafts and unsent messages outlive the cache, so sync alone does not notice the deletion of their conversations. */
+export function checkUncachedConversations(
+  client: UnsentData & Pick<Connection, 'call'> & { readonly host: HostPort },
+  sync: Sync,
+): void {
+  const { own, outbox, host } = client;
+  const { logs, pushCount } = sync.machine;
+  const keys = [...own.drafts.keys(), ...outbox.machine.conversations()];
+  const ids = keys.flatMap((key) => key.split('/', 1)).filter((id) => !logs.has(id));
+  for (const conversationId of new Set(pickChecks(ids, host.nowMs())))
+    client.call('Conversations.Get', { conversationId }).catch((error: unknown) => {
+      const isDeleted = error instanceof ClientError && error.metadata['deleted'] === 'true';
+      if (!isDeleted || logs.has(conversationId)) return;
+      const entries = outbox.machine.getEntries(conversationId);
+      const head = Math.max(0, ...entries.map(({ above }) => above?.sequence ?? 0));
+      const epoch = entries[0]?.above?.epoch ?? 0;
+      sync.machine.adopt(ConversationLog.of({ conversationId, epoch, head }));
+      sync.push({ is: 'gone', conversationId, checked: { isDeleted, pushCount } });
+    });
+}
 
 /** This is idempotent. It also runs at startup, because the cache and this data cannot share a transaction. */
 export function dropUnsentData(
-  { own, outbox }: { readonly own: LocalState; readonly outbox: Outbox },
+  { own, outbox }: UnsentData,
   log: ConversationLog | undefined,
 ): void {
   if (log?.resource.deleted !== true) return;

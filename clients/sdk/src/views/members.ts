@@ -67,6 +67,7 @@ export class LiveMembers implements Members {
   }
 
   erase(): void {
+    this.#isStale = true;
     this.#listed = { items: [], complete: false };
     this.#state.set(this.#listed);
   }
