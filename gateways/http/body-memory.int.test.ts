@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'mocha';
+import { ParleyError } from '../../core/errors.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { HttpFixture } from '../testing/http-fixture.ts';
 import { buildRequest } from '../testing/http-request.ts';
@@ -10,6 +11,26 @@ const SHARE = 512;
 describe('the memory for request bodies', () => {
   const fixture = new HttpFixture();
   afterEach(() => fixture.end());
+
+  it("reads 16 of an account's uploads at once, and the next one after a disconnect", async () => {
+    const [ann = assert.fail(), bob = assert.fail()] = await fixture.createUsers(2);
+    const disconnects: (() => void)[] = [];
+    async function* readBody(): AsyncIterable<Uint8Array> {
+      yield Buffer.from('--cut');
+      await new Promise<void>((resolve) => void disconnects.push(resolve));
+      throw new ParleyError('CANCELED', 'disconnected');
+    }
+    const headers = { 'content-type': 'multipart/form-data; boundary=cut', 'content-length': '9' };
+    for (let i = 0; i < 17; i++) {
+      const request = buildRequest('POST /upload', { token: ann.token, headers });
+      void fixture.router.handle({ ...request, body: readBody() });
+    }
+    await waitFor(() => disconnects.length >= 16, 'the bodies');
+    await fixture.request('POST /upload', { token: bob.token, headers, body: '--cut--\r\n' });
+    assert.equal(disconnects.length, 16);
+    disconnects[0]?.();
+    await waitFor(() => disconnects.length === 17, 'the waiting upload');
+  });
 
   for (const path of ['/v1/auth/login', '/parley.client.v1.AuthService/LogIn'])
     it(`gives one address half, and frees it on a disconnect (${path})`, async () => {

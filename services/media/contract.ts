@@ -106,7 +106,7 @@ export interface MediaService {
   getImageUrl(mediaId: string): Promise<string>;
   /** Stores a part uploaded through a gateway. The last part may be smaller than its declared size. */
   putMediaPart(owner: string, mediaId: string, number: number, bytes: Uint8Array): Promise<void>;
-  /** Reduces the file's declared size to its actual size. */
+  /** Completes a file that is smaller than its declared size, and records its actual size. */
   setMediaSize(owner: string, mediaId: string, sizeBytes: number): Promise<void>;
   /** Lists the owner's files, newest first. */
   listMedia(owner: string, limit: number, after?: TimePosition): Promise<readonly ListedMedia[]>;

@@ -152,13 +152,22 @@ export class Media implements MediaService, MediaReader {
     mediaId: string,
     sha256: Uint8Array,
   ): Promise<Fields<MediaResource>> {
-    const { tables, files } = this.#options;
     const row = await this.#getOwnedRow(owner, mediaId);
+    return this.#complete(row, sha256, row.sizeBytes);
+  }
+
+  async #complete(
+    declared: MediaRow,
+    sha256: Uint8Array,
+    actualBytes: number,
+  ): Promise<Fields<MediaResource>> {
+    const { tables, files } = this.#options;
+    const row = { ...declared, sizeBytes: actualBytes };
+    const { mediaId } = row;
     if (row.state !== 'uploading') {
       if (row.sha256 !== undefined) checkFileHash(sha256, row.sha256);
       return this.#toResourceWithLinks(row);
     }
-    const file = toFileRef(row);
     const received = await this.#hashes.listParts(row);
     const missing = findMissingParts(row.sizeBytes, new Set(received.map(({ number }) => number)));
     if (missing.length > 0)
@@ -174,8 +183,14 @@ export class Media implements MediaService, MediaReader {
     const whole = Uint8Array.from(hash.digest());
     checkFileHash(sha256, whole);
     if (row.sha256 !== undefined) checkFileHash(row.sha256, whole);
-    await files.finish(file, received);
+    await files.finish(toFileRef(declared), received);
     await this.#hashes.verify(row, received);
+    // Part URLs accept the declared size until the upload is finished, so quotas count that size until now.
+    if (actualBytes < declared.sizeBytes) {
+      if (!(await files.has(toFileRef(row))))
+        throw badField('sizeBytes', 'does not match the uploaded parts');
+      await tables.setSize(mediaId, actualBytes);
+    }
     const state = (await this.#needsProcessing(row)) ? 'processing' : 'ready';
     await tables.markUploaded(mediaId, state, whole);
     if (state === 'processing') {
@@ -307,11 +322,11 @@ export class Media implements MediaService, MediaReader {
   async setMediaSize(owner: string, mediaId: string, sizeBytes: number): Promise<void> {
     const row = await this.#getOwnedRow(owner, mediaId);
     if (sizeBytes > row.sizeBytes) throw badField('sizeBytes', 'exceeds the declared size');
-    // Parts beyond the new size would stay in the store without counting toward any limit.
-    const parts = sizeBytes < row.sizeBytes ? await this.#hashes.listParts(row) : [];
+    if (sizeBytes === row.sizeBytes) return;
+    const parts = await this.#hashes.listParts(row);
     if (parts.some(({ number }) => number > countParts(sizeBytes)))
       throw badField('sizeBytes', 'is less than the parts that were already uploaded');
-    await this.#options.tables.setSize(mediaId, sizeBytes);
+    await this.#complete(row, new Uint8Array(0), sizeBytes);
   }
 
   listMedia(owner: string, limit: number, after?: TimePosition): Promise<readonly ListedMedia[]> {

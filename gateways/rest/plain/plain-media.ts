@@ -4,6 +4,7 @@
  */
 import { Busboy, type BusboyFileStream } from '@fastify/busboy';
 import { ParleyError } from '../../../core/errors.ts';
+import { FairPool } from '../../../core/fair-pool.ts';
 import { decodeUuid, encodeId } from '../../../core/ids.ts';
 import { getHeader, type HttpRequest } from '../../http/exchange.ts';
 import type { MediaPort } from '../../../api/runtime/ports.ts';
@@ -31,10 +32,25 @@ interface Upload {
 }
 
 const LIST_MAX = 200;
+/** Each upload buffers a part. The bodies of further uploads stay unread until their turn. */
+const UPLOADS_PER_ACCOUNT_MAX = 16;
+const WAITING_UPLOADS_MAX = 4096;
 
 export class PlainMedia {
   readonly #calls: JsonCalls;
   readonly #media: MediaPort | undefined;
+  readonly #uploads = new FairPool({
+    slots: Infinity,
+    slotsPerOwner: UPLOADS_PER_ACCOUNT_MAX,
+    waitingMax: WAITING_UPLOADS_MAX,
+    createFullError: () =>
+      new ParleyError(
+        'OVERLOADED',
+        `too many uploads are waiting: retry with at most ${UPLOADS_PER_ACCOUNT_MAX} at a time`,
+        { limit: 'uploads' },
+        { retryAfterMs: 1000 },
+      ),
+  });
 
   constructor(calls: JsonCalls, media: MediaPort | undefined) {
     this.#calls = calls;
@@ -101,10 +117,12 @@ export class PlainMedia {
     const mediaId = readTextField(fields, 'media_id');
     const length = Number(getHeader(request, 'content-length') || Number.NaN);
     if (!(length > 0)) throw badField('Content-Length', 'is required');
-    if (mediaId === '') return this.#uploadForm(request, length, context);
-    const { json } = await this.#calls.call('Media.OpenParts', { mediaId }, context);
-    const partBytes = asNumber(json['partBytes']);
-    return this.#receive({ mediaId, partBytes, body: request.body }, context);
+    return this.#uploads.run(requireCaller(context).userId, async () => {
+      if (mediaId === '') return this.#uploadForm(request, length, context);
+      const { json } = await this.#calls.call('Media.OpenParts', { mediaId }, context);
+      const partBytes = asNumber(json['partBytes']);
+      return this.#receive({ mediaId, partBytes, body: request.body }, context);
+    });
   }
 
   async #uploadForm(
@@ -119,11 +137,13 @@ export class PlainMedia {
       headers: { 'content-type': type },
       limits: { files: 1, fields: 10, fieldSize: 1024 },
     });
+    let file: BusboyFileStream | undefined;
     const answered = new Promise<PlainResponse>((done, fail) => {
       let stored: Promise<PlainResponse> | undefined;
       // oxlint-disable-next-line max-params -- the library defines this signature
       form.on('file', (_field, body, name, _encoding, mimeType) => {
         const about = { name: decodeFileName(name), mimeType, sizeBytes };
+        file = body;
         stored = this.#uploadFormFile(body, about, context);
         stored.catch((error: Error) => {
           body.resume();
@@ -140,8 +160,11 @@ export class PlainMedia {
       });
       form.on('error', () => fail(new ParleyError('MALFORMED', 'the form cannot be parsed')));
     });
+    const piped = pipeToForm(request.body, form);
+    // After a disconnect, the file's reader would wait forever.
+    piped.catch(() => file?.destroy());
     // On an error, respond immediately and discard the rest of the body.
-    await Promise.race([pipeToForm(request.body, form), answered]);
+    await Promise.race([piped, answered]);
     return answered;
   }
 
@@ -151,7 +174,13 @@ export class PlainMedia {
     context: CallerContext,
   ): Promise<PlainResponse> {
     const begun = await this.#beginUpload(about, context);
-    return this.#receive({ ...begun, body }, context);
+    return this.#receive({ ...begun, body }, context).catch((error: unknown) => {
+      // The client cannot resume a form, whose size would otherwise count until the upload expires.
+      this.#requireMedia()
+        .deleteMedia(requireCaller(context).userId, begun.mediaId)
+        .catch(() => undefined);
+      throw error;
+    });
   }
 
   async #beginUpload(about: FileInfo, context: CallerContext): Promise<Omit<Upload, 'body'>> {

@@ -140,12 +140,15 @@ export class DirectoryStore implements FileStore {
   }
 
   /** Once renamed, the parts can no longer change, even if upload URLs are still valid. */
-  async finish({ key }: FileRef, parts: readonly Part[]): Promise<void> {
+  async finish({ key, sizeBytes }: FileRef, parts: readonly Part[]): Promise<void> {
     await rm(this.#getUploadPath(key, 0), { force: true });
     for (const { number } of parts)
       await rename(this.#getUploadPath(key, number), this.#getPath(key, number)).catch(
         ignoreMissing,
       );
+    // A file can be shorter than declared, and no quota would count a part beyond its end.
+    for (let number = parts.length + 1; number <= countParts(sizeBytes); number++)
+      await rm(this.#getUploadPath(key, number), { force: true });
     await syncDirectory(dirname(this.#getPath(key, 1)));
   }
 

@@ -1,14 +1,59 @@
 // @covers services/media/storage- server/admin/health/storage- server/admin/application-service
 import assert from 'node:assert/strict';
+import { request } from 'node:http';
 import { after, before, describe, it } from 'mocha';
 import { ApplicationsFixture, type TestUser } from './fixture.ts';
 import { MediaClient } from '../media-client.ts';
+import { waitFor } from '../../../core/testing/wait-for.ts';
 
 const MB = 1e6;
 
 function reserve(user: TestUser, megabytes: number): Promise<{ media: { mediaId: string } }> {
   return user.call('POST /v1/media', { mimeType: 'text/plain', sizeBytes: megabytes * MB });
 }
+
+describe('the counted size of an upload in one request', () => {
+  let fixture: ApplicationsFixture;
+  before(async () => {
+    fixture = await ApplicationsFixture.start({});
+  });
+  after(() => fixture.stop());
+  const readUsage = async (): Promise<number> =>
+    (await fixture.admin.getStatus({})).storageUsedBytes ?? 0;
+
+  it('is freed when the connection of a form closes', async () => {
+    const { accessToken } = await fixture.createStaff('ann');
+    const headers = {
+      authorization: `Bearer ${accessToken}`,
+      'content-type': 'multipart/form-data; boundary=cut',
+      'content-length': 9 * MB,
+    };
+    const upload = request(`${fixture.server.url}/upload`, { method: 'POST', headers });
+    upload.on('error', () => undefined);
+    upload.write(
+      '--cut\r\ncontent-disposition: form-data; name="file"; filename="a"\r\n\r\nhigh at noon',
+    );
+    await waitFor(async () => (await readUsage()) === 9 * MB, 'the upload');
+    upload.destroy();
+    await waitFor(async () => (await readUsage()) === 0, 'the freed space');
+  });
+
+  it('shrinks only when the part URLs stop working', async () => {
+    const user = await fixture.createStaff('bob');
+    const client = new MediaClient(fixture.server, user.accessToken, user.userId);
+    const bytes = Buffer.alloc(9 * MB);
+    const shorten = async (declared: Record<string, string>): Promise<number[]> => {
+      const usedBytes = await readUsage();
+      const { mediaId, parts, partBytes } = await client.create(bytes, declared, [2]);
+      const headers = { authorization: `Bearer ${user.accessToken}` };
+      await fetch(`${fixture.server.url}/media/${mediaId}`, { method: 'PUT', headers, body: 'x' });
+      const status = await client.putPart(parts[0] ?? assert.fail(), bytes, partBytes);
+      return [status, (await readUsage()) - usedBytes];
+    };
+    assert.deepEqual(await shorten({}), [404, 1]);
+    assert.deepEqual(await shorten({ sha256: Buffer.alloc(32).toString('base64') }), [204, 9 * MB]);
+  });
+});
 
 describe('storage totals', () => {
   let fixture: ApplicationsFixture;
