@@ -40,6 +40,10 @@ export class FairPool {
     return this.#waitingCount;
   }
 
+  isRunning(owner: string): boolean {
+    return this.#running.has(owner);
+  }
+
   /** Runs `work` in a slot. `signal` cancels only the wait, and the call then rejects with the signal's reason. */
   async run<T>(owner: string, work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     signal?.throwIfAborted();

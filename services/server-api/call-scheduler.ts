@@ -13,7 +13,7 @@ import { runInWorkContext, type WorkContext } from '../system/work-context.ts';
 import { BURST_MS } from '../../api/admission/work-budget.ts';
 import { REAL_TIMERS } from '../system/real-time.ts';
 
-/** Calls in progress spend the budget at up to this multiple of its rate. */
+/** Calls in progress spend the budget at up to this multiple of its rate, unless the application is in debt. */
 const PEAK_FACTOR = 2;
 /** A call that would be late shortens its pauses by up to this factor. It never skips them, however many calls are late. */
 const HURRY_FACTOR = 2;
@@ -23,6 +23,7 @@ const PAUSE_MS_MAX = 1000;
 const LATE_MS = 20_000;
 /** The cost of a batch or a page is known only afterwards, so more calls in flight would escape the budget. */
 const LISTS_AT_ONCE = 8;
+const START_COST = 256 * 1024;
 const LIST_WAIT_MS_MAX = 10_000;
 
 /** Such a call can be abandoned at any point. */
@@ -66,7 +67,12 @@ export class CallScheduler {
     const { name, output } = method.descriptor;
     const returnsList = output.fields.some((one) => one.fieldKind === 'list' && one.message);
     return returnsList && this.#work.isLimited(application)
-      ? this.#lists.run(`${application} ${name}`, start)
+      ? this.#lists.run(`${application} ${name}`, async () => {
+          // Calls that start together would run their first slices without a pause between them.
+          if (this.#pauses.isRunning(String(application)))
+            await this.#pause(application, START_COST, 0);
+          return start();
+        })
       : start();
   }
 
@@ -102,10 +108,9 @@ export class CallScheduler {
     await this.#pauses.run(String(application), async () => {
       // The slice that the previous pause released runs first.
       await setImmediate();
-      const pauseMs = Math.max(
-        fullMs / HURRY_FACTOR,
-        Math.min(fullMs, untilMs - performance.now()),
-      );
+      const pauseMs = this.#work.isInDebt(application)
+        ? fullMs * PEAK_FACTOR
+        : Math.max(fullMs / HURRY_FACTOR, Math.min(fullMs, untilMs - performance.now()));
       await sleep(Math.min(pauseMs, PAUSE_MS_MAX));
     });
   }

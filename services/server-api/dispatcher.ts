@@ -132,6 +132,8 @@ export class ServerApiDispatcher implements ServerApiPort {
       if (call.request.length > INLINE_BYTES_MAX) {
         checked = await this.#checkLargeRequest(call, application.id);
         request = await decodeInSlices(method.input, checked.converted ?? call.request);
+        const lateError = getWorkContext().pacer?.checkDeadline();
+        if (lateError !== undefined) throw lateError;
       } else request = this.#decodeSmallRequest(method, call, application.id);
       request = applySafetyHeaders(method.descriptor, request, call);
     } catch (thrown) {
