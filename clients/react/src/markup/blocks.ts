@@ -36,6 +36,8 @@ export interface FormattedText {
 
 /** Enough for a table with 1,000 cells. See `COST` for the unit. */
 const MESSAGE_BUDGET = 2_500;
+/** The browser lays out a separate box wherever right-to-left text ends, as it does for an element. */
+const DIRECTION_CHANGE = /[\u0590-\u08ff]\s?[\w\u00c0-\u058f]/g;
 /** In spaces. Items that are indented further do not nest deeper. */
 const INDENT_MAX = 32;
 const NESTED_ITEM = /^([ \t]+)([-*+•]|\d{1,9}[.)]) /;
@@ -43,6 +45,7 @@ const NESTED_ITEM = /^([ \t]+)([-*+•]|\d{1,9}[.)]) /;
 export function toBlocks(text: FormattedText, budget: number = MESSAGE_BUDGET): Block[] {
   const index = new EntityIndex(divideFormattedClusters(text));
   const rendering = { index, findShortLinks: text.findShortLinks, budget };
+  rendering.budget -= index.body.match(DIRECTION_CHANGE)?.length ?? 0;
   const blocks = splitAround(
     rendering,
     { from: 0, to: index.body.length },

@@ -120,4 +120,13 @@ describe('the cost of rendering', () => {
     for (const source of [table, list])
       assert.deepEqual(listPieces(parseMarkup(`${source}\n*end*`)).at(-1)?.styles, ['italic']);
   });
+
+  it('changes of text direction use up the budget only if there are thousands', () => {
+    const readLastStyles = (text: string): unknown =>
+      listPieces(parseMarkup(`${text} *end*`)).at(-1)?.styles;
+    assert.deepEqual(readLastStyles('שלום לכולם, גרסה 12 של Parley מוכנה. '.repeat(200)), [
+      'italic',
+    ]);
+    assert.deepEqual(readLastStyles('aא'.repeat(3000)), []);
+  });
 });
