@@ -32,6 +32,28 @@ describe('the memory for request bodies', () => {
     await waitFor(() => disconnects.length === 17, 'the waiting upload');
   });
 
+  it('cancels a waiting upload when its client disconnects', async () => {
+    const [{ token } = assert.fail()] = await fixture.createUsers(1);
+    let running = 0;
+    async function* readBody(): AsyncIterable<Uint8Array> {
+      yield Buffer.from('--cut');
+      await new Promise(() => void running++);
+    }
+    const headers = { 'content-type': 'multipart/form-data; boundary=cut', 'content-length': '9' };
+    const closed = new AbortController();
+    const statuses: number[] = [];
+    for (let i = 0; i < 17; i++) {
+      const request = buildRequest('POST /upload', { token, headers, signal: closed.signal });
+      void fixture.router
+        .handle({ ...request, body: readBody() })
+        .then(({ status }) => statuses.push(status));
+    }
+    await waitFor(() => running === 16, 'the bodies');
+    closed.abort();
+    await waitFor(() => statuses.length > 0, 'the cancellation');
+    assert.deepEqual(statuses, [499]);
+  });
+
   for (const path of ['/v1/auth/login', '/parley.client.v1.AuthService/LogIn'])
     it(`gives one address half, and frees it on a disconnect (${path})`, async () => {
       await fixture.open({ rateLimits: 'off' });

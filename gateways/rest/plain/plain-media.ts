@@ -117,11 +117,18 @@ export class PlainMedia {
     const mediaId = readTextField(fields, 'media_id');
     const length = Number(getHeader(request, 'content-length') || Number.NaN);
     if (!(length > 0)) throw badField('Content-Length', 'is required');
-    return this.#uploads.run(requireCaller(context).userId, async () => {
+    const store = async (): Promise<PlainResponse> => {
       if (mediaId === '') return this.#uploadForm(request, length, context);
       const { json } = await this.#calls.call('Media.OpenParts', { mediaId }, context);
       const partBytes = asNumber(json['partBytes']);
       return this.#receive({ mediaId, partBytes, body: request.body }, context);
+    };
+    const { userId } = requireCaller(context);
+    const { signal } = request;
+    return this.#uploads.run(userId, store, signal).catch((error: unknown) => {
+      throw error === signal.reason
+        ? new ParleyError('CANCELED', 'the client disconnected')
+        : error;
     });
   }
 
