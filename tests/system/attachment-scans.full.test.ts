@@ -1,4 +1,4 @@
-// @covers services/media api/media services/server-api/backend-files.ts server/routes/plaintext-files.ts clients/sdk/src/media
+// @covers services/media api/media services/server-api/backend-files.ts server/routes/plaintext-files.ts clients/sdk/src/media clients/sdk/src/workspace/schedule.ts
 /** Tests that files outside end-to-end encrypted conversations are scanned, and that backends can read them. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -56,6 +56,34 @@ const original = send(secret, 'VIRUS');
 await report(original);
 await until(() => timeline.get().rows.some((row) => row.key === original.key && row.sequence));
 await report(secret.forward(original.key, chat));
+await client.stop();
+`;
+const SCHEDULE_SCRIPT = `
+import { rmSync, writeFileSync } from 'node:fs';
+import { createClient, createScheduled, listScheduled, updateScheduled } from '@parley/sdk';
+import { createAuth } from '@parley/sdk/auth';
+import { mediaFiles } from '@parley/sdk/media';
+const [, url, slow, files] = process.argv;
+const auth = createAuth({ url });
+await auth.logIn({ username: 'ana', password: 'correct horse battery' });
+const media = mediaFiles();
+const client = createClient({ url, credential: auth.credential, media });
+await client.start();
+const chat = client.createGroup({ name: 'Plans', members: [] });
+await chat.send({ text: { body: 'hello' } }).accepted;
+// A scan finishes only after the server has stopped waiting for it.
+const call = client.call.bind(client);
+client.call = (...args) => call(...args).catch((error) => { rmSync(slow, { force: true }); throw error; });
+const [stalled, infected] = JSON.parse(files);
+const attach = async (file) => {
+  writeFileSync(slow, '');
+  return { message: { attachments: [file ?? (await media.upload({ blob: new Blob(['STALL']) }))] } };
+};
+const request = { conversationId: chat.id, dueTimeMs: Date.now() + 1e7 };
+const item = await createScheduled(client, { ...request, ...(await attach(stalled)) });
+await updateScheduled(client, item, await attach());
+const { reason } = await createScheduled(client, { ...request, ...(await attach(infected)) }).catch((error) => error);
+console.log((await listScheduled(client)).length + ' ' + reason);
 await client.stop();
 `;
 
@@ -152,6 +180,14 @@ describe('attachments that a client encrypted', () => {
       const blocked = 'The virus scanner blocked this file.';
       assert.deepEqual((await run).stdout.trim().split('\n'), ['sent', blocked, 'sent', blocked]);
     });
+
+  it('can be scheduled with the SDK during a slow scan', async () => {
+    const files = JSON.stringify([await upload('STALL'), await upload('VIRUS')]);
+    const args = ['--input-type=module', '-e', SCHEDULE_SCRIPT, server.url, toPath('slow'), files];
+    const options = { cwd: ROOT, timeout: WAIT.timeoutMs };
+    const { stdout } = await promisify(execFile)(process.execPath, args, options);
+    assert.equal(stdout.trim(), '1 MESSAGE_REFUSED');
+  });
 
   it('are scanned whatever the client declares', async () => {
     const raw = async (bytes: Buffer): Promise<File> => ({

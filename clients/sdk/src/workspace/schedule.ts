@@ -3,7 +3,7 @@ import type { Client } from '../client-interface.ts';
 import { getEngine } from '../client.ts';
 import type { Content } from '../message-interface.ts';
 import type { ConversationId, Sequence, TextMessage } from '../protocol/contract.ts';
-import { ClientError } from '../protocol/errors.ts';
+import { ClientError, getReason } from '../protocol/errors.ts';
 import { newUuid } from '../protocol/uuid.ts';
 
 export interface ScheduledItem {
@@ -27,6 +27,9 @@ export interface ScheduleRequest
   readonly requestId?: string;
 }
 
+const SCAN_RETRY_MS = 1000;
+const SCAN_TRIES_MAX = 300;
+
 /** Returns a new UUID. Unlike `crypto.randomUUID`, this also works on pages served without TLS. */
 export function createRequestId(client: Client): string {
   return newUuid(getEngine(client).host);
@@ -37,7 +40,10 @@ export async function createScheduled(
   request: ScheduleRequest,
 ): Promise<ScheduledItem> {
   if (request.message !== undefined) requireUnencrypted(client, request.conversationId);
-  return client.call('Schedule.Create', { requestId: createRequestId(client), ...request });
+  return callAfterScan(client, 'Schedule.Create', {
+    requestId: createRequestId(client),
+    ...request,
+  });
 }
 
 /** A time in the past sends the item now. Rejects with VERSION_CONFLICT if the item has changed or was sent. */
@@ -47,7 +53,7 @@ export async function updateScheduled(
   change: { readonly message?: TextMessage; readonly dueTimeMs?: number },
 ): Promise<ScheduledItem> {
   if (change.message !== undefined) requireUnencrypted(client, conversationId);
-  return client.call('Schedule.Update', { itemId, version, ...change });
+  return callAfterScan(client, 'Schedule.Update', { itemId, version, ...change });
 }
 
 /** Rejects with VERSION_CONFLICT if the item is being sent or was sent. */
@@ -82,6 +88,23 @@ export function parseReminder({
   } catch {
     return undefined;
   }
+}
+
+/** Retries while the server scans or processes an attached file. */
+async function callAfterScan(
+  client: Client,
+  method: string,
+  request: object,
+): Promise<ScheduledItem> {
+  for (let tries = 1; ; tries++)
+    try {
+      return await client.call(method, request);
+    } catch (error) {
+      if (getReason(error) !== 'MEDIA_NOT_READY' || tries === SCAN_TRIES_MAX) throw error;
+      await new Promise<void>(
+        (resolve) => void getEngine(client).host.after(SCAN_RETRY_MS, resolve),
+      );
+    }
 }
 
 /** The server would also reject the request, but only after it has seen the text. */
