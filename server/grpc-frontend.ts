@@ -9,7 +9,9 @@ import { createServerService } from '../gateways/grpc/server-service.ts';
 import { SessionsService } from '../gateways/grpc/sessions-service.ts';
 import { createRowReader } from '../gateways/grpc/read-rows.ts';
 import { Subscriptions } from '../gateways/grpc/subscribe.ts';
-import { createTopicsService, type TopicsPort } from '../gateways/grpc/topics-service.ts';
+import { createTopicsService } from '../gateways/grpc/topics-service.ts';
+import { readUntilCanceled } from '../services/events/cancelable-read.ts';
+import type { TopicCalls } from '../services/events/contract.ts';
 import { TlsCertificate } from '../gateways/http/tls-certificate.ts';
 import { KnownUsers } from '../api/runtime/known-users.ts';
 import type { SearchPort, ServerApiPort } from '../api/runtime/ports.ts';
@@ -52,7 +54,7 @@ interface GrpcFrontendOptions extends MainStoresOptions {
   readonly gateway: () =>
     | Pick<GatewayCalls, 'getState' | 'connectEdge' | 'countApplication'>
     | undefined;
-  readonly topics: TopicsPort;
+  readonly topics: TopicCalls;
   readonly media: MediaService | undefined;
 }
 
@@ -121,7 +123,11 @@ export async function startGrpcFrontend(options: GrpcFrontendOptions): Promise<G
       broker,
       sessions,
       createServerService(admission),
-      createTopicsService(options.topics),
+      createTopicsService({
+        listTopics: (token) => options.topics.listTopics(token),
+        readTopic: (...args) => readUntilCanceled(options.topics, ...args),
+        commitTopic: (...args) => options.topics.commitTopic(...args),
+      }),
     ],
     admission,
     isReady: async () => (await options.gateway()?.getState())?.notReady.length === 0,

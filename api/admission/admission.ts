@@ -216,8 +216,7 @@ export class Admission {
   async #admitService(policy: Policy, peer: Peer): Promise<Admitted> {
     const rule = policy.name && METHOD_RULES[policy.name];
     const isReader = policy.name === 'Topics.Read' || policy.name === 'Topics.Subscribe';
-    const admitReader =
-      isReader && peer.onFinished ? this.#readers.watch(peer.onFinished) : undefined;
+    const signal = isReader ? createFinishedSignal(peer) : undefined;
     const { scopes, application } = await this.#services.authenticate(rule, peer);
     const admitted = {
       caller: undefined,
@@ -226,6 +225,7 @@ export class Admission {
       scopes,
       application,
       isCharged: application !== BUILT_IN && rule?.handler !== 'server-api',
+      ...(signal && { signal }),
     };
     if (policy.rate !== 'none') this.count(peer, toRateKey(peer.token));
     try {
@@ -239,7 +239,7 @@ export class Admission {
       throw error;
     }
     if (rule?.applications === 'allowed') await this.#options.countApplication(application);
-    admitReader?.(application);
+    if (signal !== undefined) this.#readers.admit(application, signal);
     // A small call of the server-side API waits in the dispatcher, which saves a call between threads.
     if (application !== BUILT_IN && (admitted.isCharged || !isSmall(peer)))
       await this.#options.applicationWork.waitForApplication(application);
@@ -283,6 +283,13 @@ export class Admission {
     invariant(this.#options.users !== undefined, 'admission.port-serves-users');
     return this.#options.users;
   }
+}
+
+function createFinishedSignal({ onFinished }: Peer): AbortSignal | undefined {
+  if (onFinished === undefined) return undefined;
+  const finished = new AbortController();
+  onFinished(() => finished.abort());
+  return finished.signal;
 }
 
 function toAccount({ caller, address, isUnsizedPoll }: Admitted): string {

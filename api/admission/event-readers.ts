@@ -7,21 +7,16 @@ const READERS_MAX = 256;
 export class EventReaders {
   readonly #counts = new Map<ApplicationId, number>();
 
-  /**
-   * Call this before the token lookup, during which the client can disconnect. Returns a function that admits the
-   * reader or throws OVERLOADED.
-   */
-  watch(onFinished: (done: () => void) => void): (application: ApplicationId) => void {
-    const finished = new Promise<void>((resolve) => onFinished(resolve));
-    return (application) => {
-      if (application === BUILT_IN) return;
-      if ((this.#counts.get(application) ?? 0) >= READERS_MAX) {
-        const message = `the application has ${READERS_MAX} event reads and subscriptions open, which is the limit: close some, and retry`;
-        throw new ParleyError('OVERLOADED', message, {}, { retryAfterMs: 1000 });
-      }
-      this.#count(application, 1);
-      void finished.then(() => this.#count(application, -1));
-    };
+  /** Counts a reader until `finished` is aborted. Throws OVERLOADED. */
+  admit(application: ApplicationId, finished: AbortSignal): void {
+    // The client can disconnect during the token lookup.
+    if (application === BUILT_IN || finished.aborted) return;
+    if ((this.#counts.get(application) ?? 0) >= READERS_MAX) {
+      const message = `the application has ${READERS_MAX} event reads and subscriptions open, which is the limit: close some, and retry`;
+      throw new ParleyError('OVERLOADED', message, {}, { retryAfterMs: 1000 });
+    }
+    this.#count(application, 1);
+    finished.addEventListener('abort', () => this.#count(application, -1));
   }
 
   #count(application: ApplicationId, change: number): void {

@@ -108,6 +108,8 @@ export interface IdentityContext {
   readonly address: string;
   /** The token presented by another service that is calling a service method. It has not been verified yet. */
   readonly serviceToken?: string | undefined;
+  /** Set for event reads. Aborted once the request has ended or its client has disconnected. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** The amount that a node has counted for one caller since its last report. */

@@ -69,6 +69,8 @@ interface RunContext {
   readonly caller: string;
   /** Set if the caller is a service. */
   readonly serviceToken?: string | undefined;
+  /** Set for event reads. Aborted once the request has ended or its client has disconnected. */
+  readonly signal?: AbortSignal | undefined;
   /** Called when the routine starts waiting for responses, so that the frames it has pushed so far can be sent. */
   readonly onStep?: () => void;
   /**
@@ -201,7 +203,7 @@ export class RoutineRunner {
   }
 
   #execute(request: RoutineRequest, context: RunContext, done: OutcomeCallback): void {
-    const { address, serviceToken } = context;
+    const { address, serviceToken, signal } = context;
     const { users, identity, readsPrivacy, presence } = this.#options;
     switch (request.ask) {
       case 'query':
@@ -219,7 +221,7 @@ export class RoutineRunner {
         return this.#settle(identity.revokeGuests(request.users), done);
       case 'identity': {
         const { method, caller } = request;
-        identity.call(method, request.request, { caller, address, serviceToken }).then(
+        identity.call(method, request.request, { caller, address, serviceToken, signal }).then(
           (answer) => {
             if (method === 'Users.UpdateMe' && caller !== undefined) {
               readsPrivacy.update(caller.user, hidesReadReceipts(answer));

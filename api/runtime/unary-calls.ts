@@ -14,6 +14,8 @@ export interface CallerContext {
   readonly address: string;
   /** The calling service's token, for service-only methods. */
   readonly serviceToken?: string | undefined;
+  /** Set for event reads. Aborted once the request has ended or its client has disconnected. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 export class UnaryCalls {
@@ -32,7 +34,7 @@ export class UnaryCalls {
   }
 
   runRoutine<T>(routine: Routine<T>, context: CallerContext): Promise<T> {
-    const { caller, address, serviceToken } = context;
+    const { caller, address, serviceToken, signal } = context;
     return new Promise((resolve, reject) => {
       this.#runner.run(
         routine,
@@ -41,7 +43,7 @@ export class UnaryCalls {
           // The runner passes the routine's result through unchanged.
           else resolve(outcome as T);
         },
-        { address, caller: caller?.userId ?? '', serviceToken },
+        { address, caller: caller?.userId ?? '', serviceToken, signal },
       );
     });
   }

@@ -19,11 +19,12 @@ import {
 } from './grpc-calls.ts';
 
 /** Every call verifies its token, so a revocation also ends open streams. */
-export interface TopicsPort {
+interface TopicsPort {
   listTopics(token: string): Promise<readonly string[]>;
   readTopic(
     token: string,
     request: Plain<ReadTopicRequest>,
+    signal: AbortSignal,
   ): Promise<{ readonly events: readonly Plain<TopicEvent>[]; readonly position: string }>;
   commitTopic(token: string, request: Plain<CommitTopicRequest>): Promise<void>;
 }
@@ -38,9 +39,12 @@ export function createTopicsService(topics: TopicsPort): GrpcService {
       decodeRequest(getCodec(list.input), request);
       return getCodec(list.output).encode({ topics: await topics.listTopics(readToken(metadata)) });
     }),
-    Read: createUnaryHandler(async ({ metadata, request }) => {
-      const decoded = decodeRequest(getCodec(read.input), request);
-      return getCodec(read.output).encode(await topics.readTopic(readToken(metadata), decoded));
+    Read: createUnaryHandler(async (call) => {
+      const decoded = decodeRequest(getCodec(read.input), call.request);
+      const ended = new AbortController();
+      call.once('cancelled', () => ended.abort());
+      const page = await topics.readTopic(readToken(call.metadata), decoded, ended.signal);
+      return getCodec(read.output).encode(page);
     }),
     Commit: createUnaryHandler(async ({ metadata, request }) => {
       await topics.commitTopic(readToken(metadata), decodeRequest(getCodec(commit.input), request));
@@ -61,7 +65,10 @@ async function writePages(topics: TopicsPort, stream: EventStream): Promise<void
   const ended = new AbortController();
   const { signal } = ended;
   stream.once('cancelled', () => ended.abort());
-  const pages = streamTopic((from) => topics.readTopic(token, { ...request, ...from }), signal);
+  const pages = streamTopic(
+    (from) => topics.readTopic(token, { ...request, ...from }, signal),
+    signal,
+  );
   for await (const page of pages) {
     // The stream would buffer 16 pages before it reported backpressure, so wait for each write.
     stream.write(getCodec(subscribe.output).encode(page), () => stream.emit('written'));

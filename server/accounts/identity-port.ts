@@ -34,6 +34,7 @@ import type {
   UserPatch,
 } from '../../services/identity/contract.ts';
 import type { WorkspaceCalls } from '../../services/workspace/contract.ts';
+import { readUntilCanceled } from '../../services/events/cancelable-read.ts';
 import type { TopicCalls } from '../../services/events/contract.ts';
 import type { SignInService, SignInMethods } from '../../services/identity/sign-in/contract.ts';
 import type { PushCalls } from '../../services/push/contract.ts';
@@ -325,7 +326,12 @@ export class IdentityGateway implements IdentityPort {
         topics: await this.#requireExtraServices().listTopics(requireServiceToken(context)),
       }),
       'Topics.Read': async (request, context) =>
-        this.#requireExtraServices().readTopic(requireServiceToken(context), request),
+        readUntilCanceled(
+          this.#requireExtraServices(),
+          requireServiceToken(context),
+          request,
+          context.signal,
+        ),
       'Topics.Commit': async (request, context) => {
         await this.#requireExtraServices().commitTopic(requireServiceToken(context), request);
         return {};

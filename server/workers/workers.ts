@@ -219,6 +219,7 @@ export class Workers {
       recordReport: async (reportId) => topics().recordReport(reportId),
       listTopics: async (...args) => topics().listTopics(...args),
       readTopic: async (...args) => topics().readTopic(...args),
+      cancelTopicRead: async (readId) => topics().cancelTopicRead(readId),
       commitTopic: async (...args) => topics().commitTopic(...args),
       findParts: async (wanted) => {
         const started = workers();

@@ -55,6 +55,8 @@ export interface ReadOptions {
   readonly from?: string;
   /** The reader's name, if several readers share the group's shards. Use '' to read all shards. */
   readonly member?: string;
+  /** Ends the wait for events early. */
+  readonly signal?: AbortSignal;
 }
 
 /** A group's progress in one shard of a topic. */
@@ -109,12 +111,15 @@ export interface TopicCalls {
   listTopics(serviceToken: string): Promise<readonly string[]>;
   readTopic(
     serviceToken: string,
-    request: ReadOptions & {
+    request: Omit<ReadOptions, 'signal'> & {
       readonly topic: string;
       readonly group: string;
       readonly waitMs: number;
     },
+    readId: string,
   ): Promise<TopicPage>;
+  /** Ends the wait of a read, unless the read has already returned. */
+  cancelTopicRead(readId: string): Promise<void>;
   commitTopic(
     serviceToken: string,
     done: { readonly topic: string; readonly group: string; readonly position: string },

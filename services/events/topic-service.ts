@@ -49,6 +49,7 @@ export class ServiceTopics implements TopicCalls {
   readonly #groups: ApplicationGroups;
   readonly #tables: EventTables;
   readonly #recorder: StatusRecorder;
+  readonly #reads = new Map<string, AbortController>();
   /** For internal server components, which do not need a token. */
   readonly topics: Topics;
 
@@ -115,10 +116,20 @@ export class ServiceTopics implements TopicCalls {
   listTopics: TopicCalls['listTopics'] = async (serviceToken) =>
     (await this.#authorize(serviceToken, '')).list();
 
-  readTopic: TopicCalls['readTopic'] = async (serviceToken, request) => {
+  readTopic: TopicCalls['readTopic'] = async (serviceToken, request, readId) => {
     const { topic, group, waitMs, ...options } = request;
-    return (await this.#authorize(serviceToken, group)).read(topic, group, waitMs, options);
+    const canceled = new AbortController();
+    this.#reads.set(readId, canceled);
+    try {
+      const topics = await this.#authorize(serviceToken, group);
+      return await topics.read(topic, group, waitMs, { ...options, signal: canceled.signal });
+    } finally {
+      this.#reads.delete(readId);
+    }
   };
+
+  cancelTopicRead: TopicCalls['cancelTopicRead'] = async (readId) =>
+    this.#reads.get(readId)?.abort();
 
   commitTopic: TopicCalls['commitTopic'] = async (serviceToken, { topic, group, position }) =>
     (await this.#authorize(serviceToken, group)).commit(topic, group, position);

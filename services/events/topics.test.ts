@@ -130,6 +130,14 @@ describe('topics', () => {
     assert.equal(new Set([first, second].flatMap(getContents)).size, 4 * PAGE);
   });
 
+  it('stop waiting when a read is canceled', async () => {
+    const canceled = new AbortController();
+    const beganMs = clock.nowAtMs;
+    const page = createTopics([0]).read(TOPIC, 'gone', 25_000, { signal: canceled.signal });
+    canceled.abort();
+    assert.deepEqual([getContents(await page), clock.nowAtMs - beganMs], [[], 0]);
+  });
+
   it('start a deleted group from scratch', async () => {
     const counts = [2];
     const topics = createTopics(counts);

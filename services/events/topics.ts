@@ -124,7 +124,7 @@ export class Topics {
       // After a split, a parent's position must not advance until its child has taken over that position.
       if (source.shards !== shards)
         return this.read(topic, group, untilMs - clock.monotonicMs(), options);
-      if (reading.events.length > 0) break;
+      if (reading.events.length > 0 || options.signal?.aborted === true) break;
       const isLate = clock.monotonicMs() >= untilMs;
       if (due.length > 0 && (!isLate || clock.monotonicMs() < beganMs + SCAN_MS)) continue;
       if (isLate) break;

@@ -1,4 +1,4 @@
-// @covers api/admission services/server-api server/threads/codec- server/threads/call-owners gateways/grpc services/database/database.ts
+// @covers api/admission services/server-api server/threads/codec- server/threads/call-owners gateways/grpc services/events/cancelable-read.ts services/database/database.ts
 import assert from 'node:assert/strict';
 import { createClient, type Transport } from '@connectrpc/connect';
 import {
@@ -81,6 +81,7 @@ describe('fair shares of a node', () => {
   describe("an application's work budget", budgetSuite);
   describe('large calls within a raised budget', largeCallSuite);
   describe('pools', poolSuite);
+  describe('waiting event reads', eventReadSuite);
 });
 
 function budgetSuite(): void {
@@ -238,4 +239,32 @@ function poolSuite(): void {
     }
     await waitFor(async () => !/OVERLOADED|RATE_LIMITED/.test(await read(heavy)), 'a free slot');
   });
+}
+
+function eventReadSuite(): void {
+  before(() => fixture.admin.setSettings({ set: [HIGHEST_RATE] }));
+  const countCalls = async (): Promise<number> => {
+    const page = await (await fetch(`${fixture.server.url}/metrics`)).text();
+    const samples = [...page.matchAll(/^parley_gateway_routines\b.* (\d+)$/gm)];
+    return samples.reduce((sum, [, value]) => sum + Number(value), 0);
+  };
+  const body = JSON.stringify({ topic: 'message-events', group: 'idle', waitMs: 25_000 });
+
+  for (const [name, path, init] of [
+    ['REST', '/v1/events/message-events?group=idle&waitMs=25000', {}],
+    ['Connect', '/parley.events.v1.TopicsService/Read', { method: 'POST', body }],
+  ] as const)
+    it(`free their call slots on a disconnect (${name})`, async () => {
+      const { token } = await fixture.createApplication(`app-${count++}`);
+      const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
+      const closed = new AbortController();
+      for (let i = 0; i < 8; i++)
+        fetch(fixture.server.url + path, { ...init, headers, signal: closed.signal }).catch(
+          () => undefined,
+        );
+      await waitFor(async () => (await countCalls()) >= 8, 'the reads');
+      closed.abort();
+      // The reads would end by themselves after 25 seconds.
+      await waitFor(async () => (await countCalls()) === 0, 'free slots', { timeoutMs: 12_000 });
+    });
 }
