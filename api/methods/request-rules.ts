@@ -354,6 +354,7 @@ const PARSED_RULES: RuleTable = {
     after: COUNT,
     limit: { minimum: 0, maximum: limits.PAGE_MAX },
   },
+  ServerGetFileRequest: { conversation: KEY, sequence: COUNT },
   ServerGetMessageRequest: { sequence: POSITIVE },
   ServerGetThreadRequest: { root: POSITIVE, limit: { minimum: 0, maximum: limits.PAGE_MAX } },
   ServerMarkReadRequest: { sequence: COUNT },

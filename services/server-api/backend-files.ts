@@ -86,7 +86,9 @@ export class BackendFiles {
   ): Promise<readonly Uint8Array[]> {
     const { store, access } = this.#options;
     if (conversation !== '' || sequence !== 0) {
-      if (sequence < 1) throw badField('sequence', 'must be at least 1');
+      if (sequence < 0) throw badField('sequence', 'must not be negative');
+      if (conversation === '' || sequence === 0)
+        throw badField('sequence', 'and conversation must be set together');
       const message = await findMessage(store, await access.resolve(conversation, call), sequence);
       if (!getMediaIds(message?.content).includes(mediaId)) throw unknownMediaError();
       return getFileKeys(message?.content, mediaId);
