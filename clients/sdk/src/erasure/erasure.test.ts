@@ -142,19 +142,20 @@ describe('an ended session (S22)', () => {
   });
 
   it('does not close the store under the next client after a slow check', async () => {
-    const check = Promise.withResolvers<Response>();
+    let respond!: (response: Response) => void;
+    const check = new Promise<Response>((resolve) => (respond = resolve));
     const fixture = new ClientFixture();
     const store = memoryStore();
     let isOpen = false;
     store.open = async () => void (isOpen = true);
     store.close = async () => void (isOpen = false);
-    const host = Object.assign(new FakeHost(1), { fetch: () => check.promise });
+    const host = Object.assign(new FakeHost(1), { fetch: () => check });
     const { client } = await fixture.startDevice(ANA, { host, store });
     client.on('signedOut', () => void client.stop());
     for (const each of [...fixture.server.connections]) each.disconnect(4502, 'SESSION_REVOKED');
     await fixture.advance(500);
     await fixture.startDevice(ANA, { store });
-    check.resolve(Response.json({}));
+    respond(Response.json({}));
     await fixture.advance(500);
     assert.ok(isOpen);
   });
