@@ -243,7 +243,7 @@ export function listCases(target: Ids, own: Own): Cases {
     'Server.GetThread': [{ conversation, root: sequence }],
     'Server.MarkRead': serverMembers,
     'Server.UploadFile': [{ mimeType: 'text/plain', data: BYTES, idempotencyKey: 'file' }],
-    'Server.GetFile': [{ mediaId }, { mediaId, conversation, sequence }, { mediaId: target.fileId }, { mediaId: target.agentFileId }],
+    'Server.GetFile': [{ mediaId }, { mediaId, conversation, sequence: FILE_MESSAGE }, { mediaId: target.fileId }, { mediaId: target.agentFileId }],
     'Server.CreateWebhook': [{ url: own.webhookUrl, topics: [topic] }],
     'Server.ListWebhooks': [{}],
     'Server.TestWebhook': [{ webhookId }],
