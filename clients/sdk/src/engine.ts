@@ -246,11 +246,15 @@ export class Engine implements ViewContext {
     return this.#cleanup?.then(() => this.start()) ?? this.#lifecycle.start();
   }
 
-  stop(): Promise<void> {
+  async stop(): Promise<void> {
     this.#views.stop();
     if (!this.#cleanup) return this.#lifecycle.stop();
     // The store closes without waiting for the network, because the application may soon give it to another client.
-    return this.#queueStep(() => this.#lifecycle.stop()).finally(() => this.#cleanup);
+    try {
+      await this.#queueStep(() => this.#lifecycle.stop());
+    } finally {
+      await this.#cleanup;
+    }
   }
 
   async takeOver(): Promise<void> {
