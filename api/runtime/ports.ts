@@ -197,7 +197,7 @@ export interface LastSeenUpdate {
 /** The information that a sign-up page needs before anyone has signed in. */
 export interface SignupPolicy {
   readonly mode: 'open' | 'invite' | 'closed';
-  /** What a sign-up without an invitation needs, if anything. */
+  /** The check for a sign-up without an invitation, if any. */
   readonly check?: 'email' | 'approval';
   /** True if the server has no accounts yet. */
   readonly isFirst: boolean;

@@ -312,7 +312,7 @@ export interface GuestRequest {
 }
 
 export type SignupMode = 'open' | 'invite' | 'closed';
-/** What an open sign-up without an invitation needs. */
+/** The check for an open sign-up without an invitation. */
 export type SignupCheck = 'none' | 'email' | 'approval';
 
 /** The information that a sign-up page needs before the first sign-in. */

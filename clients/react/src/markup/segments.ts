@@ -27,7 +27,7 @@ export interface Rendering {
   budget: number;
 }
 
-/** What each part takes from the budget. A text node or a simple element costs 1. */
+/** The cost of each part. A text node or a simple element costs 1. */
 export const COST = { link: 3, line: 3, emoji: 8, mention: 10, box: 30 } as const;
 /** The browser parses a link's URL again for each of its pieces. */
 const URL_UNITS_PER_COST = 100;

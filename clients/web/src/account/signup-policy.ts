@@ -2,7 +2,7 @@
 
 export interface SignupPolicy {
   readonly mode: 'open' | 'invite' | 'closed';
-  /** What a sign-up without an invitation needs, if anything. */
+  /** The check for a sign-up without an invitation, if any. */
   readonly check?: 'email' | 'approval';
   /** True if the server does not have any accounts yet. */
   readonly isFirst: boolean;
