@@ -1,19 +1,15 @@
-/** `parley backup …` and `parley restore`. */
-import { constants, setPriority } from 'node:os';
+/** `parley backup …`. */
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Command, InvalidArgumentError } from 'commander';
+import { Command } from 'commander';
 import { ParleyError } from '../core/errors.ts';
 import { getCodec, type Plain } from '../proto/codec.ts';
 import type * as pb from '../proto/gen/parley/admin/v1/backup_pb.ts';
 import { BackupSchema } from '../proto/gen/parley/admin/v1/backup_pb.ts';
-import type { BackupStore } from '../services/backup/backup-store.ts';
 import type { Backup, BackupTest } from '../services/backup/contract.ts';
 import { embedCredentials } from '../services/backup/backup-location.ts';
-import type { RestoreResult } from '../services/backup/restore.ts';
-import { parseNodeAddresses, type Config } from '../server/config/config.ts';
-import { formatNodeList } from '../server/config/node-lists.ts';
 import { createLogger } from '../server/monitoring/log.ts';
+import { formatTimestamp, openBackupStore, PLACE, ProgressBar } from './backup-support.ts';
 import {
   callServer,
   loadSettings,
@@ -29,16 +25,9 @@ import {
   formatSize,
   formatTable,
 } from './output.ts';
-import { Progress } from './progress.ts';
-import { formatRestoreReport } from './restore-report.ts';
-import type { BackupNode } from '../services/backup/backup-node.ts';
 
 const EXIT_FAILED = 1;
-const NODE_ID_MAX = 255;
-const MB = 1e6;
 const POLL_MS = 300;
-const PLACE =
-  'a directory or a bucket URL such as https://KEY:SECRET@host/bucket/folder (default: PARLEY_BACKUP_TO)';
 
 export function backupCommand(): Command {
   const backup = new Command('backup').description(
@@ -206,183 +195,6 @@ async function fetchBackups(
   return { place: backups.label, backups: await Promise.all(shapes) };
 }
 
-interface RestoreOptions extends JsonOption {
-  readonly historyOnly?: boolean;
-  readonly at?: number;
-  readonly nodes?: readonly string[];
-  readonly eraseAgain?: boolean;
-  readonly ignoreLater?: boolean;
-  readonly ignoreEpoch?: readonly number[];
-}
-
-export function restoreCommand(): Command {
-  const command = new Command('restore')
-    .description('restore the latest backup, or a point in time, into an empty data directory')
-    .argument('[location]', PLACE, '')
-    .option(
-      '--at <time>',
-      'point in time, such as 2026-12-23T14:05, or 14:05 for today; append Z for UTC',
-      parseTimestamp,
-    )
-    .option(
-      '--nodes <list>',
-      'members of the restored cluster, such as 1=10.0.0.1:8082,2=10.0.0.2:8082 (default: the members in the backup)',
-      parseNodes,
-    )
-    .option(
-      '--erase-again',
-      'keep accounts and applications erased that were erased after the restored time',
-    )
-    .option(
-      '--ignore-later',
-      'do not apply revocations and erasures from later backups, for example after a break-in',
-    )
-    .option(
-      '--ignore-epoch <list>',
-      'exclude the backups of another copy of the installation, such as a practice restore',
-      parseEpochs,
-    )
-    .option(
-      '--history-only',
-      'only restore the history that is missing from Cassandra; servers can keep running',
-    );
-  return withJson(command).action(async (place: string, options: RestoreOptions) => {
-    if (options.historyOnly === true) return restoreHistory(command, place, options);
-    const { config, node, backups } = await openBackupStore(command, place);
-    const { restoreBackup } = await import('../services/backup/restore.ts');
-    const bar = new ProgressBar();
-    const log = createLogger(config.logLevel, 'restore');
-    const restored = await restoreBackup({
-      ...{ ...options, node, log },
-      backups: backups.withoutEpochs(options.ignoreEpoch ?? []),
-      atMs: options.at,
-      onProgress: bar.update,
-    });
-    bar.end();
-    const { backup, untilMs, ...details } = restored;
-    const { describeMissingSegments } = await import('../services/backup/archived-history.ts');
-    printResult(options, { backupId: backup.id, untilTimeMs: untilMs, ...details }, () => {
-      printMessage(`Restored ${config.dataDir} to its state at ${formatTimestamp(untilMs)}.`);
-      if (untilMs < backup.timeMs)
-        printMessage(
-          `Some shards come from newer backups, up to ${formatTimestamp(backup.timeMs)}.`,
-        );
-      else if (untilMs < (options.at ?? 0))
-        printMessage(
-          'This is earlier than you requested, because the next backup comes from a node that had stopped. For later messages, back up the other nodes and repeat the restore.',
-        );
-      for (const line of formatRestoreReport(restored)) printMessage(line);
-      if (restored.isWithoutAccounts)
-        printMessage(
-          'Accounts and files were not restored. If they were lost too, repeat the command with PARLEY_POSTGRES_URL and a backup that contains them (parley backup list).',
-        );
-      else if (
-        options.at === undefined &&
-        !restored.hadAccounts &&
-        restored.accountsTimeMs < untilMs
-      )
-        printMessage(
-          `The newest backup has no accounts or files, so they come from ${formatTimestamp(restored.accountsTimeMs)}. Repeat any revocations and erasures since then.`,
-        );
-      if (restored.missingSegments > 0)
-        printMessage(describeMissingSegments(restored.missingSegments));
-      for (const line of describeNextSteps(restored, config)) printMessage(line);
-    });
-  });
-}
-
-function describeNextSteps({ isPart, members }: RestoreResult, { nodeId }: Config): string[] {
-  if (isPart)
-    return [
-      'This node stores only some of the conversations. Restore the other nodes too, then run "parley recover --force --survivors <node IDs>" on one node, and repeat it on every node with the --epoch that it proposes.',
-      'Alternatively, put the node-<number> folders of all nodes in one directory, and restore only this node from there.',
-    ];
-  if (members.length <= 1)
-    return ['Start the server. Devices will resync and offer to resend lost messages.'];
-  return [
-    `The members are ${members.map(({ id, address }) => `${id}=${address}`).join()}.`,
-    'Start this node, then the others with their settings, the key file and empty data directories.',
-    `If a node's list does not name node ${nodeId}, first give it PARLEY_CLUSTER_NODES=${formatNodeList(members, 'broker').join()}`,
-    'This node has the only copy of the data until "parley doctor" passes. If a member will not return, run "parley node remove".',
-  ];
-}
-
-function parseEpochs(text: string, previous: readonly number[] = []): readonly number[] {
-  if (!/^\d+([\s,]+\d+)*$/.test(text.trim()))
-    throw new InvalidArgumentError('Expected epoch numbers, as "parley restore" reports them.');
-  return [
-    ...previous,
-    ...text
-      .trim()
-      .split(/[\s,]+/)
-      .map(Number),
-  ];
-}
-
-function parseNodes(text: string): readonly string[] {
-  const entries = text
-    .replaceAll(/\s*=\s*/g, '=')
-    .split(/[\s,]+/)
-    .filter(Boolean);
-  const nodes = parseNodeAddresses(entries);
-  if (nodes.size === 0 || [...nodes.keys()].some((id) => id < 1 || id > NODE_ID_MAX))
-    throw new InvalidArgumentError(
-      `Expected node IDs from 1 to ${NODE_ID_MAX} with their addresses, such as 1=10.0.0.1:8082,2=10.0.0.2:8082.`,
-    );
-  if (new Set(nodes.values()).size < entries.length)
-    throw new InvalidArgumentError('Each node ID and each address may appear only once.');
-  return entries;
-}
-
-async function restoreHistory(
-  command: Command,
-  place: string,
-  options: RestoreOptions,
-): Promise<void> {
-  const { node, backups: all } = await openBackupStore(command, place);
-  const backups = all.withoutEpochs(options.ignoreEpoch ?? []);
-  const { assertNoFork } = await import('../services/backup/forks.ts');
-  assertNoFork((await backups.list()).backups, options.at);
-  const { prepareRestore } = await import('../services/backup/restore.ts');
-  const { listAllFiles } = await import('../services/backup/restored-data.ts');
-  const { describeMissingSegments, restoreArchive } = await import(
-    '../services/backup/archived-history.ts'
-  );
-  const { base, stores } = await prepareRestore({ node, backups, atMs: options.at });
-  const files = listAllFiles(
-    backups,
-    stores.map(({ backup }) => backup),
-  );
-  const { written, missing } = await restoreArchive({ node, backups }, files, {
-    keepsRedirects: true,
-  });
-  printResult(options, { backupId: base.id, segments: written, missingSegments: missing }, () => {
-    printMessage(
-      `Restored ${pluralize(written, 'history segment')} to Cassandra. Segments archived or rewritten since this backup need a full restore. To count them, create a backup and run parley backup test.`,
-    );
-    if (missing > 0) printMessage(describeMissingSegments(missing));
-  });
-}
-
-async function openBackupStore(
-  command: Command,
-  place: string,
-  isForWriting = false,
-): Promise<{ readonly config: Config; readonly node: BackupNode; readonly backups: BackupStore }> {
-  const config = loadSettings(command);
-  const { getOwnFolder, openBackups, openDestination } = await import(
-    '../services/backup/open-backups.ts'
-  );
-  // Lower the priority so that user traffic comes first.
-  setPriority(constants.priority.PRIORITY_BELOW_NORMAL);
-  const context = { config, env: process.env };
-  const backups = await (isForWriting
-    ? openDestination(context, place, getOwnFolder(config))
-    : openBackups(context, place));
-  const { createBackupNode } = await import('../server/workers/backup-node.ts');
-  return { config, node: createBackupNode(config), backups };
-}
-
 function describeTest(tested: Plain<pb.BackupTest> | undefined): string {
   if (tested === undefined) return 'not tested';
   const { fault, timeMs, conversations, compared, skippedShards } = tested;
@@ -390,42 +202,4 @@ function describeTest(tested: Plain<pb.BackupTest> | undefined): string {
   const passed = `passed on ${formatUtcTime(timeMs)}: ${pluralize(conversations, 'conversation')}, ${compared} compared`;
   if (skippedShards === 0) return passed;
   return `${passed}; not in this backup: ${pluralize(skippedShards, 'shard')} that only other nodes store`;
-}
-
-/** Formats a time in a form that `--at` accepts. */
-function formatTimestamp(timeMs: number): string {
-  return `${new Date(timeMs).toISOString().slice(0, 19)}Z`;
-}
-
-function parseTimestamp(text: string): number {
-  const given = text.trim().replace(' ', 'T');
-  const isToday = /^\d{1,2}:\d\d(:\d\d)?Z?$/i.test(given);
-  const today = new Date();
-  const day = [today.getFullYear(), today.getMonth() + 1, today.getDate()];
-  const date = day.map((part) => String(part).padStart(2, '0')).join('-');
-  const time = Date.parse(isToday ? `${date}T${given.padStart(5, '0')}` : given);
-  if (/^\d/.test(given) && !Number.isNaN(time)) return time;
-  throw new InvalidArgumentError(
-    'Expected a time such as 2026-12-23T14:05, 2026-12-23T13:05Z or 14:05.',
-  );
-}
-
-/** A progress bar that shows progress in MB. */
-class ProgressBar {
-  #progress: Progress | undefined;
-  #doneMb = 0;
-
-  readonly update = (doneBytes: number, allBytes: number): void => {
-    if (allBytes === 0) return;
-    this.#progress ??= new Progress('MB', Math.ceil(allBytes / MB));
-    const doneMb = Math.floor(doneBytes / MB);
-    if (doneMb === this.#doneMb) return;
-    this.#progress.add(doneMb - this.#doneMb, Math.ceil(allBytes / MB));
-    this.#doneMb = doneMb;
-  };
-
-  end(isComplete = true): void {
-    if (isComplete) this.#progress?.complete();
-    this.#progress?.end();
-  }
 }
