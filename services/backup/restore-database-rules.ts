@@ -147,6 +147,12 @@ export const MERGE_RULES: Readonly<Record<DurableTable, MergeRule>> = {
   reports: keepNewest(),
   report_acts: keepNewest(),
   usage_samples: keepNewest(),
+  write_counters: keepNewest(),
+  lost_files: keepNewest(),
+  // This restore checks every file again, and replaces the result of an earlier attempt.
+  losses: keepNewest(({ endAt }) => [
+    `delete from losses where accepted_at is null and (kind = 'files' or (kind = 'restore' and recorded_at > ${endAt}))`,
+  ]),
   // Each row names an earlier epoch, so the server sends the holds to its shard again.
   hold_shards: keepNewest(),
   holds: merge((merged) => [

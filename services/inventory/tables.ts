@@ -44,6 +44,8 @@ const ACCOUNT_TABLES = {
   keyed_devices: 'durable',
   keyed_requests: 'durable',
   live_settings: 'durable',
+  losses: 'durable',
+  lost_files: 'durable',
   media: 'durable',
   media_quotas: 'durable',
   media_uses: 'durable',
@@ -71,6 +73,7 @@ const ACCOUNT_TABLES = {
   users: 'durable',
   vault_entries: 'durable',
   workspace_profile: 'durable',
+  write_counters: 'durable',
 } as const;
 const EVENT_TABLES = { groups: 'durable', recorded: 'durable', statuses: 'durable' } as const;
 const WEBHOOK_TABLES = { webhooks: 'durable', deliveries: 'durable' } as const;

@@ -13,6 +13,9 @@ const EXEMPT_TABLES: Readonly<Record<string, string>> = {
   user_words: 'Only names that are not yet encrypted, as in 0.1.0, are indexed here.',
   sign_in_steps: 'A restore discards sign-ins in progress. The 2FA probe checks every other step.',
   setup_codes: 'Setting up the workspace deletes the codes.',
+  losses: 'Only a fault records a loss.',
+  lost_files: 'Only a fault loses a file.',
+  write_counters: 'Released versions do not count their writes.',
 };
 
 export async function assertInventoryCovered(installation: Installation): Promise<void> {

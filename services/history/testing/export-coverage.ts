@@ -22,7 +22,7 @@ export const TABLES: Readonly<Record<string, Names>> = {
     integrations: 'bot_urls',
     applications: 'app_revocations applications',
     administration: `audit_head audit_log erasures hold_shards holds live_settings media_quotas report_acts reports
-      usage_samples workspace_profile`,
+      usage_samples workspace_profile losses lost_files write_counters`,
     recreated:
       'backfills calls channel_name_claims import_jobs keyed_requests spam_counts user_words',
   },

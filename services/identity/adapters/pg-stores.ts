@@ -68,6 +68,7 @@ import { PgSettings } from './pg-settings.ts';
 import { PgSetup } from './pg-setup.ts';
 import { PgSignupRequests } from './pg-signup-requests.ts';
 import { SIGNUP_REQUESTS } from '../../database/migrations/0045-signup-requests.ts';
+import { LOSSES } from '../../database/migrations/0046-losses.ts';
 import { PgVaults } from './pg-vaults.ts';
 import { beginPushEncryption } from './push-columns.ts';
 import { refoldNames } from './refold-names.ts';
@@ -116,6 +117,7 @@ export const MIGRATIONS: readonly Migration[] = [
   SCAN_VERDICTS,
   SPAM_COUNTS,
   SIGNUP_REQUESTS,
+  LOSSES,
 ];
 
 interface PgStoresOptions extends DatabaseOptions {
