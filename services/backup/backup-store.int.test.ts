@@ -268,7 +268,8 @@ function createBackup(of: Partial<Backup>): Backup {
   return {
     ...{
       format: 1,
-      id: '',
+      id: '19700101T000000.000Z',
+      number: 0,
       timeMs: 0,
       endTimeMs: 0,
       version: '',

@@ -1,8 +1,15 @@
 /** Manages the backups at a single location, which are stored as deduplicated parts plus one manifest per backup. */
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
-import { ParleyError, toParleyError } from '../../core/errors.ts';
+import { getErrorCode, ParleyError, toParleyError } from '../../core/errors.ts';
 import type { BackupKey } from './backup-key.ts';
+import {
+  compareBackups,
+  findUnnumberedUntil,
+  orderFolder,
+  toBackupId,
+  toBackupNumber,
+} from './backup-order.ts';
 import type { Backup, BackupFile, BackupStorage, BackupTest } from './contract.ts';
 import { HashIndex } from './hash-index.ts';
 import { selectRetained } from './retention.ts';
@@ -11,7 +18,6 @@ import { readLines } from './line-chunker.ts';
 const OWNER = 'backups.json';
 const FOLDER = 'backups';
 const PARTS = 'parts';
-const ID = /^\d{8}T\d{6}\.\d{3}Z$/;
 const HASH = /^[0-9a-f]{64}$/;
 /** The maximum number of concurrent writes. Each holds a part in memory. */
 const WRITES_MAX = 8;
@@ -22,10 +28,23 @@ interface PruneOptions {
   readonly isSuperseded?: boolean;
 }
 
+/** A part is missing or corrupt. An unavailable destination causes BACKEND_UNAVAILABLE instead. */
+export class DamagedPartError extends ParleyError {
+  readonly part: string;
+
+  constructor(part: string, message: string) {
+    super('CORRUPT_ENTRY', message);
+    this.part = part;
+  }
+}
+
+type BackupPosition = Pick<Backup, 'id' | 'number' | 'unnumberedUntilMs'>;
+
 export class BackupStore {
   readonly storage: BackupStorage;
   readonly key: BackupKey;
   readonly #folders: readonly BackupStorage[];
+  readonly #openLocation: (() => Promise<BackupStore>) | undefined;
   readonly #folderOf = new WeakMap<Backup, BackupStorage>();
   /** The folder that had the last part, and probably has the next. */
   #recent: BackupStorage;
@@ -38,8 +57,17 @@ export class BackupStore {
   #newBytes = 0;
   #ignoredEpochs: readonly number[] = [];
 
-  /** `others` are more folders to read backups from. Do not create or prune backups with such a store. */
-  constructor(storage: BackupStorage, key: BackupKey, others: readonly BackupStorage[] = []) {
+  /**
+   * `others` are more folders to read backups from. Do not create or prune backups with such a store.
+   * `openLocation` opens all folders of the location, so that a new backup is numbered after theirs too.
+   */
+  constructor(
+    storage: BackupStorage,
+    key: BackupKey,
+    others: readonly BackupStorage[] = [],
+    openLocation?: () => Promise<BackupStore>,
+  ) {
+    this.#openLocation = openLocation;
     this.#folders = [storage, ...others];
     this.#recent = storage;
     this.storage = storage;
@@ -101,19 +129,53 @@ export class BackupStore {
   }> {
     const backups: Backup[] = [];
     const damaged: string[] = [];
-    for (const storage of this.#folders)
+    for (const storage of this.#folders) {
+      const intact: Backup[] = [];
       for (const name of await listNames(storage, '.json')) {
-        const bytes = await storage.read(name);
+        const bytes = await readFile(storage, name);
         if (bytes === undefined) continue;
         const backup = this.#parseManifest(bytes);
         if (backup === undefined)
           damaged.push(posix.relative(this.label, `${storage.label}/${name}`));
-        else if (!this.#ignoredEpochs.includes(backup.epoch)) {
-          backups.push(backup);
-          this.#folderOf.set(backup, storage);
-        }
+        else intact.push(backup);
       }
-    return { backups: backups.sort((a, b) => a.timeMs - b.timeMs), damaged };
+      for (const backup of orderFolder(intact)) {
+        if (!this.#ignoredEpochs.includes(backup.epoch)) backups.push(backup);
+        this.#folderOf.set(backup, storage);
+      }
+    }
+    return { backups: backups.sort(compareBackups), damaged };
+  }
+
+  /** Returns the IDs of the unreadable manifests that were written after `backup`, oldest first. */
+  async listDamagedAfter(backup: Pick<Backup, 'number'>): Promise<readonly string[]> {
+    const ids = (await this.list()).damaged.map(getManifestId);
+    return ids.filter((id) => toBackupNumber(id) > backup.number).sort();
+  }
+
+  /**
+   * Call this before pinning the data, and call the result right before `finish`. A slow backup then does not overtake
+   * one that began later.
+   */
+  async beginNumbering(nodeId: number): Promise<(timeMs: number) => Promise<BackupPosition>> {
+    const own = await this.list();
+    // The credentials may be limited to this folder.
+    const all = await this.#openLocation?.()
+      .then((one) => one.list())
+      .catch(() => undefined);
+    const numbers = [own, all ?? own].flatMap(({ backups, damaged }) => [
+      backups.at(-1)?.number ?? 0,
+      ...damaged.map((path) => toBackupNumber(getManifestId(path))),
+    ]);
+    return async (timeMs) => {
+      const taken = new Set((await listNames(this.storage, '.json')).map(getManifestId));
+      const highest = Math.max(...numbers);
+      // Nodes that finish at the same moment must not choose the same number.
+      let number = timeMs > highest ? timeMs : highest + 1 + nodeId;
+      while (taken.has(toBackupId(number))) number++;
+      const unnumberedUntilMs = findUnnumberedUntil(own.backups) ?? timeMs;
+      return { id: toBackupId(number), number, unnumberedUntilMs };
+    };
   }
 
   /** Returns the newest intact backup in the main folder, without reading the older ones. */
@@ -123,7 +185,7 @@ export class BackupStore {
 
   async #findNewest(ending: string, epoch: number | undefined): Promise<Backup | undefined> {
     for (const name of (await listNames(this.storage, ending)).toReversed()) {
-      const bytes = await this.storage.read(name.replace(ending, '.json'));
+      const bytes = await readFile(this.storage, name.replace(ending, '.json'));
       const backup = bytes && this.#parseManifest(bytes);
       if (backup !== undefined && (epoch === undefined || backup.epoch === epoch)) return backup;
     }
@@ -202,16 +264,17 @@ export class BackupStore {
   async read(part: string, of: string): Promise<Uint8Array> {
     let corrupt: BackupStorage | undefined;
     for (const storage of new Set([this.#recent, ...this.#folders])) {
-      const bytes = await storage.read(getPartPath(part));
+      const bytes = await readFile(storage, getPartPath(part));
       if (bytes === undefined) continue;
       this.#recent = storage;
       if (sha256Hex(bytes) === part) return bytes;
       corrupt = storage;
     }
+    if (corrupt === undefined) await assertMounted(this.#folders);
     this.#damaged.add(part);
-    throw new ParleyError(
-      'CORRUPT_ENTRY',
-      `${corrupt?.label ?? this.label}/${getPartPath(part)}, a part of ${of}, ${corrupt === undefined ? 'is missing' : 'is corrupt'}: restore another backup (parley backup list)`,
+    throw new DamagedPartError(
+      part,
+      `${corrupt?.label ?? this.label}/${getPartPath(part)}, a part of ${of}, ${corrupt === undefined ? 'is missing' : 'is corrupt'}`,
     );
   }
 
@@ -280,10 +343,13 @@ export class BackupStore {
       /^\{"signature":"([0-9a-f]{64})","backup":(\{.*\})\}\n$/s.exec(text) ?? [];
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     const found = tryParseJson(Buffer.from(backup)) as Backup | undefined;
-    // A backup made with a different key file cannot be verified. The mismatch is reported if someone tries to restore
-    // it.
-    if (found === undefined || found.key !== this.key.name) return found;
-    return this.key.verify(backup, Buffer.from(signature, 'hex')) ? found : undefined;
+    const number = toBackupNumber(found?.id ?? '');
+    if (typeof found?.key !== 'string' || Number.isNaN(number)) return undefined;
+    // A backup made with a different key file cannot be verified, and a restore reports the mismatch. If the signature
+    // fits this key after all, the key's name is damaged.
+    const withOwnKey = backup.replace(/"key":"[^"]*"/, `"key":"${this.key.name}"`);
+    const isSigned = this.key.verify(withOwnKey, Buffer.from(signature, 'hex'));
+    return isSigned === (found.key === this.key.name) ? { ...found, number } : undefined;
   }
 
   #throwIfFailed(): void {
@@ -295,8 +361,37 @@ export class BackupStore {
 async function listNames(storage: BackupStorage, ending: string): Promise<readonly string[]> {
   const names: string[] = [];
   for await (const { name } of storage.list(FOLDER))
-    if (name.endsWith(ending) && ID.test(posix.basename(name, ending))) names.push(name);
+    if (name.endsWith(ending) && toBackupNumber(posix.basename(name, ending)) >= 0)
+      names.push(name);
   return names.sort();
+}
+
+function getManifestId(path: string): string {
+  return posix.basename(path, '.json');
+}
+
+/** Returns no bytes for a file on a bad sector, which callers treat like any other corrupt content. */
+async function readFile(storage: BackupStorage, name: string): Promise<Uint8Array | undefined> {
+  for (let isRetry = false; ; isRetry = true)
+    try {
+      return await storage.read(name);
+    } catch (error) {
+      if (getErrorCode(toParleyError(error).cause) !== 'EIO') throw error;
+      // A network drive reports an outage with the same code, but for every file.
+      if ((await storage.read(OWNER)) === undefined) throw error;
+      if (isRetry) return new Uint8Array(0);
+    }
+}
+
+/** Every file of an unmounted disk appears to be missing. */
+async function assertMounted(folders: readonly BackupStorage[]): Promise<void> {
+  for (const name of [FOLDER, PARTS])
+    for (const storage of folders)
+      if ((await storage.list(name)[Symbol.asyncIterator]().next()).done !== true) return;
+  throw new ParleyError(
+    'BACKEND_UNAVAILABLE',
+    `${folders[0]?.label} held backups but is now empty: check that the right disk is mounted`,
+  );
 }
 
 async function readTestFile(storage: BackupStorage, name: string): Promise<BackupTest | undefined> {

@@ -4,7 +4,7 @@
  *
  *   backups.json            the owner of these backups
  *   parts/<1 digit>/<64>    bytes; the name is their SHA-256
- *   backups/<id>.json       one backup, written when all its parts are durable; <id> is its UTC timestamp
+ *   backups/<id>.json       one backup, written when all its parts are durable; <id> encodes its number
  *   backups/<id>.test.json  the result of its last test
  *   leases/<node>-<epoch>   exists while that node backs up or prunes
  *   node-<node>/            the same layout, with backups of one cluster node alone
@@ -53,8 +53,12 @@ export interface BackupFile {
 export interface Backup {
   /** Versions up to 0.3.0 restore only format 1. They prune both formats correctly, because `list` and `accounts` name every part. */
   readonly format: 1 | 2;
-  /** The backup's timestamp, such as `20261223T074500.123Z`. */
+  /** The number in the form of a timestamp, such as `20261223T074500.123Z`. */
   readonly id: string;
+  /** Exceeds the numbers of all earlier backups. Manifests of versions up to 0.4.0 get theirs when they are listed. */
+  readonly number: number;
+  /** Any unnumbered backup in this folder with a later time was written after this backup. Absent up to 0.4.0. */
+  readonly unnumberedUntilMs?: number;
   /** The backup contains everything acknowledged before this time. */
   readonly timeMs: number;
   readonly endTimeMs: number;

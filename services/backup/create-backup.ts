@@ -31,12 +31,14 @@ export async function createBackup(
     await backups.claim(`${hex(cluster.clusterId)} ${nodeId}`, isKnown);
     const lease = new DestinationLease(backups.storage, { nodeId, epoch: cluster.epoch });
     const backup = await lease.backUp(async () => {
+      const choosePosition = await backups.beginNumbering(nodeId);
       const contents = summarize(await collect());
+      const position = await choosePosition(contents.timeMs);
       return backups.finish(() => {
         lease.assertValid();
         return {
           ...contents,
-          id: new Date(contents.timeMs).toISOString().replaceAll(/[-:]/g, ''),
+          ...position,
           endTimeMs: REAL_CLOCK.nowMs(),
           version: node.version,
           nodeId,
@@ -83,7 +85,10 @@ function summarize({
   stores,
   gaps = [],
   origin = 'running',
-}: BackupContents): Omit<Backup, 'id' | 'endTimeMs' | 'version' | 'nodeId' | 'epoch' | 'key'> {
+}: BackupContents): Omit<
+  Backup,
+  'id' | 'number' | 'endTimeMs' | 'version' | 'nodeId' | 'epoch' | 'key'
+> {
   const sum = (field: 'files' | 'bytes' | 'newBytes'): number =>
     shares.reduce((total, share) => total + share[field], 0);
   const pinned = shares.flatMap(({ store }) => store ?? []);

@@ -4,15 +4,14 @@
  */
 import { ParleyError } from '../../core/errors.ts';
 import type { Backup } from './contract.ts';
-import { formatTime } from './restore-plan.ts';
+import { findClosestBefore, formatTime } from './restore-plan.ts';
 
 /** Throws if a restore would read from a forked epoch. It also reads the accounts of all later backups. */
-export function assertNoFork(backups: readonly Backup[], atMs: number = Infinity): void {
+export function assertNoFork(backups: readonly Backup[], atMs?: number): void {
   // A stopped node's backup can be the newest without being the one that is restored.
-  const base = backups.findLastIndex(
-    ({ timeMs, origin }) => timeMs <= atMs && origin !== 'stoppedNode',
-  );
-  const read = new Set(backups.slice(Math.max(0, base)).map(({ epoch }) => epoch));
+  const candidates = backups.filter(({ origin }) => origin !== 'stoppedNode');
+  const base = atMs === undefined ? candidates.at(-1) : findClosestBefore(candidates, atMs);
+  const read = new Set(backups.slice(base ? backups.indexOf(base) : 0).map(({ epoch }) => epoch));
   const forked = new Set(
     findForks(backups)
       .filter((pair) => pair.some((epoch) => read.has(epoch)))
@@ -33,16 +32,23 @@ export function assertNoFork(backups: readonly Backup[], atMs: number = Infinity
 
 /** Returns the newest backup that another running copy has made, from the view of a server that runs in epoch `own`. */
 export function findRivalBackup(backups: readonly Backup[], own: number): Backup | undefined {
-  return backups.findLast((one) => one.epoch > own || outlives(one, own));
+  const first = backups.findIndex(({ epoch }) => epoch === own);
+  return backups
+    .slice(first + 1)
+    .findLast(
+      ({ epoch, origin }) => epoch > own || (first >= 0 && epoch < own && origin === 'running'),
+    );
 }
 
+/** Returns each pair of epochs in which the earlier one was still running after the later one's first backup. */
 function findForks(backups: readonly Backup[]): readonly (readonly number[])[] {
-  return [...new Set(backups.map(({ epoch }) => epoch))].flatMap((newer) =>
-    backups.filter((one) => outlives(one, newer)).map(({ epoch }) => [epoch, newer]),
-  );
-}
-
-/** The epoch of a restore is the second in which it began (server/cluster/recovery-epoch.ts). */
-function outlives({ epoch, origin, timeMs }: Backup, newer: number): boolean {
-  return origin === 'running' && epoch < newer && Math.floor(timeMs / 1000) > newer;
+  const epochs: number[] = [];
+  return backups.flatMap(({ epoch, origin }) => {
+    if (!epochs.includes(epoch)) epochs.push(epoch);
+    const later = origin === 'running' ? epochs.slice(epochs.indexOf(epoch) + 1) : [];
+    // A node that missed a recovery can add the only backup of a past epoch.
+    const hasRun = (other: number): boolean =>
+      other > epoch || backups.some((one) => one.epoch === other && one.origin === 'running');
+    return later.filter(hasRun).map((other) => [epoch, other]);
+  });
 }

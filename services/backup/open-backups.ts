@@ -27,7 +27,9 @@ export async function openDestination(
   folder = '',
 ): Promise<BackupStore> {
   const storage = await parseBackupLocation(resolvePlace(config, given), env, folder);
-  return new BackupStore(storage, loadBackupKey(config));
+  return new BackupStore(storage, loadBackupKey(config), [], () =>
+    openBackups({ config, env }, given),
+  );
 }
 
 /** Returns the folder for a backup of this node alone. In a cluster, such a backup may be behind or lack shards. */

@@ -36,7 +36,10 @@ export function planRestore(backups: readonly Backup[], atMs: number | undefined
   const end = related.indexOf(base) + 1;
   const [first, ...others] = collectStores(related.slice(0, end).reverse());
   invariant(first !== undefined, 'restore.backup-has-store');
-  const laterStores = next === undefined ? [] : collectStores(related.slice(end));
+  const laterStores =
+    next === undefined
+      ? []
+      : collectStores(related.slice(end).filter(({ timeMs }) => timeMs > point.untilMs));
   const lastWithAccounts = related
     .slice(0, end)
     .findLast(({ stores, accounts }) => stores !== undefined && accounts.length > 0);
@@ -44,14 +47,12 @@ export function planRestore(backups: readonly Backup[], atMs: number | undefined
 }
 
 /** A stopped node can still be backed up after the cluster has moved on to a new epoch. */
-function hasMissedRecovery(
-  { stores, timeMs, epoch, key }: Backup,
-  backups: readonly Backup[],
-): boolean {
-  const whole = backups.findLast(
-    (one) => one.stores !== undefined && one.key === key && one.timeMs < timeMs,
-  );
-  return stores === undefined && whole !== undefined && whole.epoch > epoch;
+function hasMissedRecovery(backup: Backup, backups: readonly Backup[]): boolean {
+  const { stores, epoch, key } = backup;
+  if (stores !== undefined) return false;
+  const earlier = backups.slice(0, backups.indexOf(backup));
+  const whole = earlier.findLast((one) => one.stores !== undefined && one.key === key);
+  return whole !== undefined && whole.epoch > epoch;
 }
 
 /** Users identify a backup by the timestamp in the list, which has one-second precision. */
@@ -89,20 +90,26 @@ export function planAccounts({
   };
 }
 
+/** A newer backup with an earlier time may come from a clock that was behind, and contain data from after `atMs`. */
+export function findClosestBefore(backups: readonly Backup[], atMs: number): Backup | undefined {
+  const closestMs = Math.max(...backups.map(({ timeMs }) => timeMs).filter((ms) => ms <= atMs));
+  return backups.findLast(({ timeMs }) => timeMs === closestMs);
+}
+
 function findRestorePoint(backups: readonly Backup[], atMs: number | undefined): RestorePoint {
   const newest = backups.at(-1);
   if (newest === undefined) throw new ParleyError('BAD_FIELD', 'no backup found');
   if (atMs === undefined) return { base: newest, next: undefined, untilMs: newest.timeMs };
   const named = backups.findLast((one) => isNamed(one, atMs));
   if (named !== undefined) return { base: named, next: undefined, untilMs: named.timeMs };
-  const base = backups.findLast(({ timeMs }) => timeMs <= atMs);
+  const base = findClosestBefore(backups, atMs);
   if (base === undefined)
     throw new ParleyError(
       'BAD_FIELD',
-      `the oldest backup is from ${formatTime(backups[0]?.timeMs ?? 0)}, which is after the requested time`,
+      `the oldest backup is from ${formatTime(Math.min(...backups.map(({ timeMs }) => timeMs)))}, which is after the requested time`,
     );
   if (base.timeMs === atMs) return { base, next: undefined, untilMs: atMs };
-  const next = backups.find(({ timeMs }) => timeMs >= atMs);
+  const next = backups.slice(backups.indexOf(base)).find(({ timeMs }) => timeMs >= atMs);
   if (next === undefined)
     throw new ParleyError(
       'BAD_FIELD',

@@ -140,6 +140,7 @@ describe('accounts and files in backups and restores', () => {
     });
     const list = await lines.end();
     return backups.finish(() => ({
+      number: timeMs,
       format: 1,
       id: new Date(timeMs).toISOString().replaceAll(/[-:]/g, ''),
       ...{ timeMs, endTimeMs: timeMs, version: '', nodeId: 1, epoch: 1, key: 'key', list },
