@@ -48,6 +48,7 @@ async function redeemCode(code: string, flags: readonly string[]): Promise<void>
   printMessage(
     `  ${settingsFile}  the settings that parley start reads; environment variables override them`,
   );
+  printMessage('Keep a copy of both elsewhere: a restore needs them, and backups contain neither.');
   const files = Object.entries(settings).filter(([name]) => name.endsWith('_FILE'));
   const missing = files.filter(([, file]) => !existsSync(file));
   if (missing.length > 0) {

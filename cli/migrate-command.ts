@@ -91,6 +91,10 @@ function printReport(
     );
   if (dryRun)
     return printMessage('Nothing was changed. To migrate, repeat the command without --dry-run.');
+  if (settings.length > 0)
+    printMessage(
+      `Keep a copy of ${settingsFile} with your key file: a restore needs both, and backups contain neither.`,
+    );
   printMessage(
     `Start the server${isNewCluster ? ', then add nodes with "parley node add <host:port>"' : ''}.`,
   );

@@ -1,17 +1,22 @@
 /** `parley restore`. */
-import { Command, InvalidArgumentError } from 'commander';
+import { Command, InvalidArgumentError, Option } from 'commander';
+import { ParleyError } from '../core/errors.ts';
 import { parseNodeAddresses, type Config } from '../server/config/config.ts';
 import { formatNodeList } from '../server/config/node-lists.ts';
+import { getSettingsPath } from '../server/config/settings-file.ts';
 import { createLogger } from '../server/monitoring/log.ts';
 import type { RestoreResult } from '../services/backup/restore.ts';
 import { formatTimestamp, openBackupStore, PLACE, ProgressBar } from './backup-support.ts';
 import { printResult, withJson, type JsonOption } from './command-support.ts';
+import { confirm } from './confirm.ts';
 import { pluralize, printMessage } from './output.ts';
 import { formatRestoreReport } from './restore-report.ts';
 
 const NODE_ID_MAX = 255;
 
 interface RestoreOptions extends JsonOption {
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
   readonly historyOnly?: boolean;
   readonly at?: number;
   readonly nodes?: readonly string[];
@@ -47,26 +52,25 @@ export function restoreCommand(): Command {
       'exclude the backups of another copy of the installation, such as a practice restore',
       parseEpochs,
     )
+    .addOption(
+      new Option(
+        '--dry-run',
+        'restore into a temporary folder and report the result; servers can keep running',
+      ).conflicts('historyOnly'),
+    )
+    .option('--yes', 'do not ask before changing the members or replacing an external store')
     .option(
       '--history-only',
       'only restore the history that is missing from Cassandra; servers can keep running',
     );
   return withJson(command).action(async (place: string, options: RestoreOptions) => {
     if (options.historyOnly === true) return restoreHistory(command, place, options);
-    const { config, node, backups } = await openBackupStore(command, place);
-    const { restoreBackup } = await import('../services/backup/restore.ts');
-    const bar = new ProgressBar();
-    const log = createLogger(config.logLevel, 'restore');
-    const restored = await restoreBackup({
-      ...{ ...options, node, log },
-      backups: backups.withoutEpochs(options.ignoreEpoch ?? []),
-      atMs: options.at,
-      onProgress: bar.update,
-    });
-    bar.end();
+    const { dryRun = false } = options;
+    const { config, restored } = await runRestore(command, place, options);
     const { backup, untilMs, ...details } = restored;
     const { describeMissingSegments } = await import('../services/backup/archived-history.ts');
-    printResult(options, { backupId: backup.id, untilTimeMs: untilMs, ...details }, () => {
+    printResult(options, { backupId: backup.id, untilTimeMs: untilMs, dryRun, ...details }, () => {
+      if (dryRun) printMessage('Dry run: the restore would report the following.');
       printMessage(`Restored ${config.dataDir} to its state at ${formatTimestamp(untilMs)}.`);
       if (untilMs < backup.timeMs)
         printMessage(
@@ -92,8 +96,65 @@ export function restoreCommand(): Command {
       if (restored.missingSegments > 0)
         printMessage(describeMissingSegments(restored.missingSegments));
       for (const line of describeNextSteps(restored, config)) printMessage(line);
+      if (dryRun)
+        printMessage(
+          'Dry run: nothing was changed. To restore, stop every node, move the data directories aside, and repeat the command without --dry-run.',
+        );
     });
   });
+}
+
+async function runRestore(
+  command: Command,
+  place: string,
+  options: RestoreOptions,
+): Promise<{ readonly config: Config; readonly restored: RestoreResult }> {
+  const { config, node, backups } = await openBackupStore(command, place);
+  const restore =
+    options.dryRun === true
+      ? (await import('../services/backup/dry-run.ts')).dryRunRestore
+      : (await import('../services/backup/restore.ts')).restoreBackup;
+  let bar: ProgressBar | undefined;
+  const restored = await restore({
+    ...{ ...options, node, log: createLogger(config.logLevel, 'restore') },
+    backups: backups.withoutEpochs(options.ignoreEpoch ?? []),
+    atMs: options.at,
+    confirmShape: (changes) => confirmShape(changes, config, options),
+    startStage: (name) => {
+      bar?.end();
+      bar = new ProgressBar();
+      printMessage(`${name} ...`);
+    },
+    onProgress: (doneBytes, allBytes) => bar?.update(doneBytes, allBytes),
+    onDiskLow: ({ message, reason }) => {
+      bar?.end(false);
+      printMessage(`parley: ${message} (${reason})`);
+      process.exit(1);
+    },
+  }).catch((error: unknown) => {
+    bar?.end(false);
+    throw error;
+  });
+  bar?.end();
+  return { config, restored };
+}
+
+async function confirmShape(
+  changes: readonly string[],
+  { dataDir }: Config,
+  { yes, dryRun, json }: RestoreOptions,
+): Promise<void> {
+  printMessage('Warning: this restore changes the shape of the installation.');
+  for (const change of changes) printMessage(`  ${change}`);
+  printMessage(
+    `If this is unintended, put your copy of data.env at ${getSettingsPath(dataDir)}. "parley migrate" and "parley join" save their settings there, and backups do not contain that file.`,
+  );
+  const isInteractive = process.stdin.isTTY && process.stdout.isTTY && process.stderr.isTTY;
+  if (!isInteractive || yes || dryRun || json || (await confirm('Restore anyway?'))) return;
+  throw new ParleyError(
+    'BAD_FIELD',
+    'nothing was restored: supply the settings and repeat the command, or add --yes',
+  );
 }
 
 function describeNextSteps({ isPart, members }: RestoreResult, { nodeId }: Config): string[] {

@@ -28,10 +28,17 @@ const NODE_FILES = [
 
 export function createRestoreAccess(
   config: Config,
-): Pick<BackupNode, 'assembleStore' | 'chooseMembers' | 'recover' | 'recordUsedParts'> {
+): Pick<
+  BackupNode,
+  'assembleStore' | 'readMembers' | 'chooseMembers' | 'recover' | 'recordUsedParts'
+> {
   const { dataDir } = config;
   return {
     assembleStore: (log) => new AssembledStore(config, log),
+    readMembers: () =>
+      readCurrentMap(config)?.members.filter(
+        ({ state, address }) => state === 'active' && address !== '',
+      ) ?? [],
     chooseMembers: (nodes) =>
       chooseMembers(config, readCurrentMap(config), nodes) ?? getConfiguredList(config).nodes,
     recover: async ({ nodes, log }) => {

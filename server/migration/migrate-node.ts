@@ -1,6 +1,8 @@
 /** `parley migrate`: copies and verifies the database and the files, and then switches the node to the copies. */
 import { rmSync } from 'node:fs';
 import { ParleyError } from '../../core/errors.ts';
+import type { Database } from '../../services/database/database.ts';
+import { readAnyRow } from '../../services/inventory/store-contents.ts';
 import { updateDatabaseOwner } from '../../services/inventory/ownership.ts';
 import { EXTERNAL_STORES } from '../../services/inventory/files.ts';
 import type { StartStage } from '../../services/migration/contract.ts';
@@ -60,6 +62,7 @@ export async function migrateNode(
       let totals = files && (await surveyFiles(files));
       if (files?.mode !== 'finish') assertNoneMissing(totals, options);
       const counts = database.handover && (await countRows(database.from));
+      const imports = await describeWaitingImport(database.from, files !== undefined);
       if (options.dryRun !== true) {
         totals = await copyStores(database, files, totals, options);
         await assertOthersStopped(config);
@@ -76,7 +79,11 @@ export async function migrateNode(
         files: totals && { location: getFileLocation(next), ...totals },
         settingsFile: getSettingsPath(config.dataDir),
         settings: Object.keys(saved).filter((name) => saved[name] !== ''),
-        warnings: [...warnings, ...listUnmoved(config, counts !== undefined, totals !== undefined)],
+        warnings: [
+          ...warnings,
+          ...imports,
+          ...listUnmoved(config, counts !== undefined, totals !== undefined),
+        ],
       };
     });
   });
@@ -143,6 +150,16 @@ function assertNoneMissing(
     'BAD_FIELD',
     `the source lacks an intact copy of ${totals.missing} of ${totals.files + totals.missing} recorded files, including ${totals.missingIds.join(', ')}: check that the old file store is mounted and that the settings still name it, or add --allow-missing-files to migrate without them`,
   );
+}
+
+async function describeWaitingImport(database: Database, movesFiles: boolean): Promise<string[]> {
+  const job = await readAnyRow(database, 'import_jobs');
+  if (job === undefined || ['done', 'failed', 'canceled'].includes(String(job['state']))) return [];
+  return [
+    movesFiles
+      ? 'An import is waiting, and its uploaded export does not move with the files. Finish the import before you migrate, or cancel it afterwards and upload the export again.'
+      : 'An import is waiting. You can continue it after the server starts.',
+  ];
 }
 
 function listUnmoved(config: Config, movesDatabase: boolean, movesFiles: boolean): string[] {

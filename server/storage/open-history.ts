@@ -9,12 +9,13 @@ import { parseCassandraUrl } from '../../storage-engine/archive/cassandra-url.ts
 export async function openHistoryTable(
   url: string,
   isReplicated = (): boolean => false,
+  options?: { readonly createsSchema: boolean },
 ): Promise<CassandraTable | undefined> {
   if (url === '') return undefined;
   const target = parseCassandraUrl(url);
   invariant(target !== undefined, 'history.url-validated');
   const { CassandraTable } = await import('../../storage-engine/archive/cassandra-table.ts');
-  return new CassandraTable(target, isReplicated);
+  return new CassandraTable(target, isReplicated, options);
 }
 
 /** `isReplicated` means that the brokers keep several copies of each message. */

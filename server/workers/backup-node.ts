@@ -8,7 +8,7 @@ import { createRestoreAccess } from '../cluster/restored-node.ts';
 import type { Config } from '../config/config-table.ts';
 import { hasRole } from '../config/config.ts';
 import { readProgramVersion } from '../monitoring/version.ts';
-import { EmbeddedPostgres } from '../postgres/embedded-postgres.ts';
+import { EmbeddedPostgres, formatPostgresUrl } from '../postgres/embedded-postgres.ts';
 import { CLUSTER_FILE, readCluster } from '../storage/cluster.ts';
 import { isUnused, lockDataDirectory } from '../storage/data-directory.ts';
 import { createSecretWrap } from '../storage/key-wrap.ts';
@@ -41,8 +41,13 @@ export function createBackupNode(config: Config): BackupNode {
     readCluster: (secret) => readCluster(config.dataDir, createSecretWrap(secret)),
     openAccountsDatabase: (options) =>
       options?.checksOwner === true ? openOwnDatabase(config) : openAccountsDatabase(config),
+    startTemporaryDatabase: async (dataDir) => {
+      const postgres = new EmbeddedPostgres({ dataDir, orphanLingerMs: 0 });
+      const url = formatPostgresUrl(await postgres.start());
+      return { target: { url }, close: () => postgres.stop() };
+    },
     ...createAccountsAccess(config),
-    openHistory: () => openHistoryTable(config.historyUrl.reveal()),
+    openHistory: (options) => openHistoryTable(config.historyUrl.reveal(), undefined, options),
     openStubs: (directory) => openStubs(directory, config.keyFile),
     mustNameNoEngine: () => assertNoLogEngine(config),
     stopOrphanedDatabase: () => new EmbeddedPostgres({ dataDir: config.dataDir }).stopOrphan(),

@@ -42,5 +42,5 @@ export type BackupOutcome =
 
 /** Omits the backup's lists, which can be long. */
 export function withoutLists(backup: Backup): Backup {
-  return { ...backup, list: [], accounts: [] };
+  return { ...backup, list: [], accounts: [], logSpans: [] };
 }

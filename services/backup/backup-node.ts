@@ -121,19 +121,23 @@ export interface BackupNode {
     readonly target: DatabaseTarget;
     readonly close: () => Promise<void>;
   }>;
+  /** Starts an empty embedded PostgreSQL in the folder. It stops as soon as this process ends. */
+  startTemporaryDatabase(folder: string): ReturnType<BackupNode['openAccountsDatabase']>;
   /** Returns the wrapper of the keys that are stored in the accounts database. */
   openKeyWrap(): KeyWrap;
   openFiles(): Promise<OpenedFiles>;
   /** No server may be running. */
   readBegunEpoch(log: Logger): Promise<BegunEpoch>;
   /** Returns undefined if no history archive is configured. */
-  openHistory(): Promise<SegmentTable | undefined>;
+  openHistory(options?: { readonly createsSchema: boolean }): Promise<SegmentTable | undefined>;
   /** Opens the archive stubs in a pinned or restored data directory. */
   openStubs(directory: string): Promise<OpenedStubs>;
   /** Throws if the settings specify a log engine, because restored logs are local. */
   mustNameNoEngine(): void;
   /** The data directory must hold a restored store. */
   assembleStore(log: Logger): StoreAssembly;
+  /** Returns the active members in the data directory's cluster map. */
+  readMembers(): readonly RestoredMember[];
   /** Returns the members that `recover` will record. Throws if this node is not one of the brokers. */
   chooseMembers(nodes: readonly string[] | undefined): readonly RestoredMember[];
   /** Makes the restored data this node's own, and starts a new epoch on the shards that it holds. */

@@ -36,6 +36,9 @@ export interface StoredFile {
   readonly bytes: number;
 }
 
+/** A shard's log holds the entries up to `last` that follow both the `trimmed` entries and the state `copied` from a peer. */
+export type LogSpan = readonly [shard: number, trimmed: number, copied: number, last: number];
+
 /** A data directory file as recorded in a backup. */
 export interface BackupFile {
   /** The path relative to the data directory, with `/` as the separator. */
@@ -92,6 +95,10 @@ export interface Backup {
   readonly accounts: readonly string[];
   /** The number of files that the database records and the file store lacked. */
   readonly missingFiles?: number;
+  /** The names of the settings that placed the database and files outside the data directory. Absent up to 0.4.0. */
+  readonly storageSettings?: readonly string[];
+  /** Absent up to 0.4.0. A node with that version contributes no spans. */
+  readonly logSpans?: readonly LogSpan[];
   /** True if the settings exclude uploaded files. */
   readonly omitsFiles?: boolean;
   /** Describes each kind of data that the backup should contain but lacks. */

@@ -96,6 +96,7 @@ function summarize({
     format: stores !== undefined || shares.some(({ hasArchive }) => hasArchive) ? 2 : 1,
     timeMs: Math.min(...pinned.map(({ timeMs }) => timeMs)),
     origin,
+    logSpans: pinned.flatMap(({ logSpans = [] }) => logSpans),
     logEnd: pinned[0]?.logEnd ?? { segment: 0, offset: 0 },
     ...{ files: sum('files'), bytes: sum('bytes'), newBytes: sum('newBytes') },
     ...{ users: -1, accounts: [], mediaBytes: 0 },

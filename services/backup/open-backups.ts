@@ -7,6 +7,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { BackupKey } from './backup-key.ts';
 import { BackupStore } from './backup-store.ts';
 import { parseBackupLocation } from './backup-location.ts';
+import { removeAbandonedDryRuns } from './dry-run-folder.ts';
 import { computeFingerprint, openKeyFile } from '../../storage-engine/key-file.ts';
 import { lockFile } from '../../storage-engine/rocks-database.ts';
 import { REAL_RANDOM } from '../system/real-time.ts';
@@ -143,6 +144,7 @@ export function acquireBackupLock(dataDir: string): () => void {
  * server has since replaced. Does nothing while a backup or test is in progress.
  */
 export async function removeLeftovers(dataDir: string): Promise<void> {
+  await removeAbandonedDryRuns(dataDir).catch(() => undefined);
   const folder = join(dataDir, BACKUP_FOLDER);
   const unlock = existsSync(folder) ? lockFile(join(folder, LOCK)) : undefined;
   if (unlock === undefined) return;

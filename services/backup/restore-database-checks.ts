@@ -175,7 +175,7 @@ function select(database: Database, table: string, columns: string): Promise<rea
 }
 
 /** A server runs without this privilege, so nothing reveals its absence before a restore. */
-async function assertTemporaryTables(database: Database): Promise<void> {
+export async function assertTemporaryTables(database: Database): Promise<void> {
   const granted = await database.shortSession((session) =>
     session.run("select where has_database_privilege(current_database(), 'temporary')"),
   );

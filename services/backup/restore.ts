@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { hex } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
+import { ARCHIVE_MARKER } from '../../storage-engine/contract.ts';
 import { syncDirectory } from '../../storage-engine/exclusive-file.ts';
 import { writeFileAtomic } from '../system/atomic-write.ts';
 import { getDiskSpace } from '../system/disk-usage.ts';
@@ -15,15 +16,17 @@ import { restoreArchive } from './archived-history.ts';
 import type { BackupNode, RestoredMember } from './backup-node.ts';
 import type { BackupStore } from './backup-store.ts';
 import type { Backup } from './contract.ts';
+import { removeAbandonedDryRuns } from './dry-run-folder.ts';
 import { assertNoFork } from './forks.ts';
 import { readIdentity } from './open-backups.ts';
 import { assertDatabaseUnused, checkRestoreTargets } from './restore-database-checks.ts';
 import { restoreAccountsAndFiles } from './restore-database.ts';
 import { formatTime, planAccounts, planRestore, type RestorePlan } from './restore-plan.ts';
 import type { RestoreReport } from './restore-report.ts';
+import { describeShapeChanges } from './restore-shape.ts';
 import { estimateBytes, listAllFiles, missingShardsError, restoreStores } from './restored-data.ts';
 
-interface RestoreOptions {
+export interface RestoreOptions {
   readonly node: BackupNode;
   readonly backups: BackupStore;
   /** If undefined, the newest backup is restored as is. */
@@ -33,6 +36,10 @@ interface RestoreOptions {
   readonly eraseAgain?: boolean | undefined;
   readonly ignoreLater?: boolean | undefined;
   readonly log: Logger;
+  /** Called before any store is changed. Rejects to cancel the restore. */
+  readonly confirmShape?: (changes: readonly string[]) => Promise<void>;
+  /** `onProgress` counts from zero in each stage. */
+  readonly startStage?: (name: string) => void;
   readonly onProgress?: ((doneBytes: number, allBytes: number) => void) | undefined;
 }
 
@@ -44,6 +51,7 @@ export interface RestoreResult extends RestoreReport {
   readonly isPart: boolean;
   /** Empty on a standalone server. */
   readonly members: readonly RestoredMember[];
+  readonly shapeChanges: readonly string[];
   readonly isWithoutAccounts: boolean;
   /** The time of the last backup with accounts, up to `backup`. */
   readonly accountsTimeMs: number;
@@ -59,18 +67,12 @@ export async function restoreBackup(options: RestoreOptions): Promise<RestoreRes
   const { node } = options;
   const { dataDir } = node.config;
   const folder = join(dataDir, FOLDER);
-  node.mustNameNoEngine();
-  assertNoFork((await options.backups.list()).backups, options.atMs);
-  const plan = await prepareRestore(options);
-  if (!node.hasAccounts && plan.lastWithAccounts !== undefined)
-    throw new ParleyError(
-      'BAD_FIELD',
-      'the backup contains accounts and files, but this node has no database: run the command with PARLEY_POSTGRES_URL and the file storage settings of the gateways',
-    );
+  const plan = await checkAndPlan(options);
   const data = node.takeDataDirectory();
   try {
     if (existsSync(folder)) await node.at(folder).stopOrphanedDatabase();
     removeUnfinished(node);
+    await removeAbandonedDryRuns(dataDir);
     if (!node.isUnused(readdirSync(dataDir)))
       throw new ParleyError(
         'BAD_FIELD',
@@ -90,26 +92,46 @@ export async function restoreBackup(options: RestoreOptions): Promise<RestoreRes
   }
 }
 
+/** Checks this node's settings against the backups. */
+export async function checkAndPlan(options: RestoreOptions): Promise<RestorePlan> {
+  const { node } = options;
+  node.mustNameNoEngine();
+  assertNoFork((await options.backups.list()).backups, options.atMs);
+  const plan = await prepareRestore(options);
+  if (!node.hasAccounts && plan.lastWithAccounts !== undefined)
+    throw new ParleyError(
+      'BAD_FIELD',
+      'the backup contains accounts and files, but this node has no database: run the command with PARLEY_POSTGRES_URL and the file storage settings of the gateways',
+    );
+  return plan;
+}
+
 /** Writes to Cassandra, the file store and the database only after all shards have been assembled. */
-async function restoreEverything(
+export async function restoreEverything(
   options: RestoreOptions,
   plan: RestorePlan,
 ): Promise<RestoreResult> {
   const { node, backups, nodes, log, eraseAgain = false, ignoreLater = false } = options;
   const { nodeId, clusterNodes } = node.config;
   let members: readonly RestoredMember[] = [];
+  let shapeChanges: readonly string[] | undefined;
   const onIdentity = async (): Promise<void> => {
     members = node.chooseMembers(nodes);
     await checkRestoreTargets({ node, clusterId: hex(readIdentity(node).clusterId) });
     await assertDatabaseUnused(node);
+    shapeChanges ??= await checkShape(options, plan, members);
+    options.startStage?.('Restoring conversations');
   };
   const { missing, used, untilMs } = await restoreStores({ ...options, plan, onIdentity });
   const isPart = missing.length > 0;
   if (isPart && (plan.base.nodeId !== nodeId || clusterNodes.length === 0 || nodes !== undefined))
     throw missingShardsError(backups, missing);
   if (!isPart) await node.recover({ nodes, log });
+  if (existsSync(join(node.config.dataDir, ARCHIVE_MARKER)))
+    options.startStage?.('Restoring archived history');
   const archive = await restoreArchive(options, listAllFiles(backups, used));
   const accounts = planAccounts(plan);
+  if (node.hasAccounts) options.startStage?.('Restoring accounts and files');
   const report = node.hasAccounts
     ? await restoreAccountsAndFiles({
         ...{ ...options, eraseAgain, ignoreLater, plan: accounts, oldestShardMs: untilMs },
@@ -119,10 +141,27 @@ async function restoreEverything(
   node.recordUsedParts();
   return {
     ...{ ...report, backup: plan.base, untilMs, isPart, members, missingSegments: archive.missing },
+    shapeChanges: shapeChanges ?? [],
     isWithoutAccounts:
       !node.hasAccounts || [accounts.base, accounts.next].every((one) => !one?.accounts.length),
     accountsTimeMs: accounts.base.timeMs,
   };
+}
+
+async function checkShape(
+  { node, backups, confirmShape }: RestoreOptions,
+  { base }: RestorePlan,
+  after: readonly RestoredMember[],
+): Promise<readonly string[]> {
+  const newest = (await backups.list()).backups.findLast(({ key }) => key === base.key) ?? base;
+  const changes = describeShapeChanges({
+    config: node.config,
+    newest,
+    before: node.readMembers(),
+    after,
+  });
+  if (changes.length > 0) await confirmShape?.(changes);
+  return changes;
 }
 
 /** Checks that the backup can be restored before anything is modified, and throws a descriptive error if it can't. */
@@ -155,15 +194,16 @@ export async function prepareRestore({
   return plan;
 }
 
-async function assertDiskSpace(
+/** Returns the bytes that the conversations need. */
+export async function assertDiskSpace(
   { node, backups }: RestoreOptions,
   plan: RestorePlan,
-): Promise<void> {
+): Promise<number> {
   const { dataDir, mediaDir, mediaS3Url } = node.config;
   const { freeBytes } = await getDiskSpace(dataDir);
   const mediaBytes = mediaDir === '' && mediaS3Url.isEmpty() ? plan.base.mediaBytes : 0;
   const bytes = mediaBytes + (await estimateBytes(backups, plan));
-  if (freeBytes > bytes) return;
+  if (freeBytes > bytes) return bytes - mediaBytes;
   throw new ParleyError(
     'BACKEND_UNAVAILABLE',
     `the backup needs ${Math.ceil(bytes / 1e6)} MB, but ${dataDir} has only ${Math.floor(freeBytes / 1e6)} MB free: use a disk that can hold all shards`,

@@ -10,6 +10,7 @@ import { getStorePrefix, PART_BYTES, type Backup, type BackupFile } from './cont
 import type { DataFile } from './data-files.ts';
 import { FileIndex } from './file-index.ts';
 import { LineChunker } from './line-chunker.ts';
+import { readLogSpans } from './log-spans.ts';
 import type { PinnedStore } from './pinned-data.ts';
 import { storeAccountsAndFiles } from './stored-accounts.ts';
 import { createThrottle, type Throttle } from './throttle.ts';
@@ -31,9 +32,12 @@ interface ShareContents {
 }
 
 export interface StoredShare extends Pick<Backup, 'files' | 'bytes' | 'newBytes' | 'list'> {
-  readonly store: Pick<Backup, 'timeMs' | 'logEnd'> | undefined;
+  readonly store: Pick<Backup, 'timeMs' | 'logEnd' | 'logSpans'> | undefined;
   readonly accounts:
-    | Pick<Backup, 'users' | 'accounts' | 'mediaBytes' | 'missingFiles' | 'omitsFiles'>
+    | Pick<
+        Backup,
+        'users' | 'accounts' | 'mediaBytes' | 'missingFiles' | 'omitsFiles' | 'storageSettings'
+      >
     | undefined;
   readonly hasArchive: boolean;
   readonly gaps: readonly string[];
@@ -83,7 +87,11 @@ export async function storeShare(
     gaps.push(`recorded files are missing from the file store (${accounts.missingFiles})`);
   return {
     ...{ files, bytes, list, accounts, gaps, newBytes: backups.newBytes },
-    store: pinned && { timeMs: pinned.timeMs, logEnd: pinned.logEnd },
+    store: pinned && {
+      timeMs: pinned.timeMs,
+      logEnd: pinned.logEnd,
+      logSpans: readLogSpans(pinned, node.config.keyFile, shards),
+    },
     hasArchive: archive !== undefined && archive.files.length > 0,
   };
 }

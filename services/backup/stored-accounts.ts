@@ -20,6 +20,7 @@ import type { BackupStore } from './backup-store.ts';
 import type { Backup } from './contract.ts';
 import { FileIndex } from './file-index.ts';
 import { LineChunker, readLines } from './line-chunker.ts';
+import { listStorageSettings } from './restore-shape.ts';
 import {
   findStoredFile,
   hasAllParts,
@@ -29,7 +30,9 @@ import {
   toDeletedPath,
 } from './stored-files.ts';
 
-interface StoredAccounts extends StoredFiles, Pick<Backup, 'users' | 'accounts'> {
+interface StoredAccounts
+  extends StoredFiles,
+    Pick<Backup, 'users' | 'accounts' | 'storageSettings'> {
   readonly omitsFiles: boolean;
 }
 
@@ -55,6 +58,7 @@ export function storeAccountsAndFiles(options: StoreFilesOptions): Promise<Store
       users,
       accounts,
       omitsFiles,
+      storageSettings: listStorageSettings(node.config),
       ...(await storeFiles(options, database, recorded.read())),
     };
   });

@@ -38,14 +38,19 @@ export class CassandraTable implements SegmentTable {
   #reads = 0;
   #lastCheck: { readonly timeMs: number; readonly done: Promise<void> } | undefined;
   #isClosed = false;
+  #isAbsent = false;
 
-  /** `isReplicated` returns whether the brokers keep several copies of each message. */
-  constructor(target: CassandraTarget, isReplicated: () => boolean) {
+  /** `isReplicated` returns whether the brokers keep several copies of each message. Without `createsSchema`, a missing table reads as empty. */
+  constructor(
+    target: CassandraTarget,
+    isReplicated: () => boolean,
+    { createsSchema = true }: { readonly createsSchema?: boolean } = {},
+  ) {
     this.#target = target;
     this.#isReplicated = isReplicated;
     this.#name = `"${target.keyspace}".segments`;
     this.#session = new CassandraSession(target, {
-      prepare: (client) => this.#createSchema(client),
+      prepare: (client) => this.#prepareSchema(client, createsSchema),
       onNodeChange: () => (this.#lastCheck = undefined),
     });
   }
@@ -54,7 +59,10 @@ export class CassandraTable implements SegmentTable {
     id: Uint8Array,
     accepts?: (record: Uint8Array) => boolean,
   ): Promise<Uint8Array | undefined> {
-    if (accepts === undefined) return this.#select(id, 'quorum');
+    if (accepts === undefined)
+      return this.#select(id, 'quorum').catch((error: unknown): undefined => {
+        if (!this.#isAbsent) throw error;
+      });
     if (this.#outage !== undefined) throw this.#outage;
     if (this.#reads >= READS_MAX) throw toCassandraError('too many reads are in flight');
     this.#reads++;
@@ -173,10 +181,10 @@ export class CassandraTable implements SegmentTable {
     setTimeout(probe, PROBE_MS).unref();
   }
 
-  async #createSchema(client: cassandra.Client): Promise<void> {
+  async #prepareSchema(client: cassandra.Client, createsSchema: boolean): Promise<void> {
     const { keyspace, replication } = this.#target;
     const execute = (query: string): Promise<unknown> =>
-      client.execute(query, [], { isIdempotent: true });
+      createsSchema ? client.execute(query, [], { isIdempotent: true }) : Promise.resolve();
     if (!Object.hasOwn(client.metadata.keyspaces, keyspace)) {
       if (replication === undefined)
         throw toCassandraError(
@@ -190,6 +198,7 @@ export class CassandraTable implements SegmentTable {
     // Version 0.3.0 created the table with the default. Reads also work if the role may not change it.
     if (table?.speculativeRetry === '99p')
       execute(`ALTER TABLE ${this.#name} WITH ${SPECULATION}`).catch(() => undefined);
+    this.#isAbsent = !table && !createsSchema;
     if (table !== null) return;
     // Brokers may create the table concurrently. With random table IDs, Cassandra would discard all tables but one.
     const hash = createHash('sha256').update(this.#name).digest();
