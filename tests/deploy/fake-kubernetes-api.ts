@@ -15,6 +15,7 @@ interface UpgradeOptions {
   readonly started: readonly boolean[];
   /** The pod template of the installed StatefulSet. */
   readonly template?: object;
+  readonly volumeClaimTemplates?: readonly object[];
 }
 
 /** Rejects with helm's output. Only rendering is supported, so helm fails later even if the chart accepts the values. */
@@ -23,8 +24,9 @@ export async function renderUpgrade({
   values,
   started,
   template = {},
+  volumeClaimTemplates = [],
 }: UpgradeOptions): Promise<void> {
-  const objects = createObjects(started, template);
+  const objects = createObjects(started, { template, volumeClaimTemplates });
   const server = createServer(({ url = '' }, response) => {
     const object = objects.get(url.replace(/\?.*/, ''));
     response.writeHead(object === undefined ? 404 : 200, { 'content-type': 'application/json' });
@@ -47,7 +49,7 @@ export async function renderUpgrade({
   }
 }
 
-function createObjects(started: readonly boolean[], template: object): ReadonlyMap<string, object> {
+function createObjects(started: readonly boolean[], spec: object): ReadonlyMap<string, object> {
   const listResource = (groupVersion: string, name: string, kind: string): object => ({
     groupVersion,
     resources: [{ name, kind, namespaced: true }],
@@ -63,7 +65,7 @@ function createObjects(started: readonly boolean[], template: object): ReadonlyM
     ['/apis/apps/v1', listResource('apps/v1', 'statefulsets', 'StatefulSet')],
     [
       '/apis/apps/v1/namespaces/chat/statefulsets/parley',
-      { apiVersion: 'apps/v1', kind: 'StatefulSet', spec: { replicas: started.length, template } },
+      { apiVersion: 'apps/v1', kind: 'StatefulSet', spec: { replicas: started.length, ...spec } },
     ],
     ...started.map((isStarted, i): [string, object] => [
       `/api/v1/namespaces/chat/pods/parley-${i + 1}`,

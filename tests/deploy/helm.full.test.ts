@@ -163,6 +163,43 @@ describe('the Helm chart', () => {
   });
 });
 
+describe('storage in the Helm chart', () => {
+  it('explains a changed size or class, and accepts the same size in another unit', async () => {
+    const upgrade = (storage: string, wanted: string): Promise<void> =>
+      renderUpgrade({
+        chart: CHART,
+        values: `${ONE.replace(/keyFile.*/, '')}storage: { ${wanted} }`,
+        started: [true],
+        volumeClaimTemplates: [{ spec: { resources: { requests: { storage } } } }],
+      });
+    await assert.rejects(upgrade('20Gi', 'size: 50Gi'), /is 50Gi, .* has 20Gi.*#grow-the-volumes/);
+    await assert.rejects(upgrade('20Gi', 'className: fast'), /className .* set it back to ""/);
+    const noOtherProblem = /not valid:\n- keyFile[^\n]*(?!\n- )$/m;
+    await assert.rejects(upgrade('1536Mi', 'size: 1.5Gi'), noOtherProblem);
+    await assert.rejects(upgrade('1181116006400m', 'size: 1.1Gi'), noOtherProblem);
+  });
+
+  it('gives the nodes a service account for S3, but not the edges', () => {
+    const render = (account: string): string => {
+      const { stdout, stderr } = runHelm(
+        ['template', 'parley', CHART],
+        `${THREE}${EDGES}serviceAccount: ${account}`,
+      );
+      return (
+        stderr || String(stdout.match(/kind: ServiceAccount|serviceAccountName.*|role-arn.*/g))
+      );
+    };
+    const annotations = 'annotations: { eks.amazonaws.com/role-arn: chat }';
+    assert.equal(
+      render(`{ create: true, ${annotations} }`),
+      'kind: ServiceAccount,role-arn: chat,serviceAccountName: "parley"',
+    );
+    assert.equal(render('{ name: own }'), 'serviceAccountName: "own"');
+    assert.equal(render('null'), 'null');
+    assert.match(render(`{ ${annotations} }`), /annotations has no effect/);
+  });
+});
+
 describe('zones and edges in the Helm chart', () => {
   it('schedules the nodes in three locations, and passes each its region and zone', () => {
     const { stdout } = runHelm(['template', 'parley', CHART], `${THREE}topology: region`);

@@ -39,7 +39,15 @@ settings: {}
 # Secrets whose keys are settings, such as PARLEY_OIDC_CLIENT_SECRET, PARLEY_BACKUP_TO or PARLEY_MEDIA_S3_URL.
 secretSettings: []
 
+# The service account of the nodes. Bind it to an IAM role to use S3 without keys: docs/install/kubernetes.md#s3-without-keys.
+serviceAccount:
+  create: false
+  # Defaults to the StatefulSet's name with `create`, and otherwise to the namespace's default account.
+  name: ""
+  annotations: {}
+
 storage:
+  # To change this after installation, see docs/install/kubernetes.md#grow-the-volumes.
   size: 20Gi
   # Defaults to the cluster's default storage class. Every message waits for an fsync on this disk.
   className: ""

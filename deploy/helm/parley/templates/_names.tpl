@@ -14,6 +14,13 @@ app.kubernetes.io/name: parley-edge
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end -}}
 
+{{/* Empty for the namespace's default account. */}}
+{{- define "parley.serviceAccount" -}}
+{{- with .Values.serviceAccount -}}
+{{- if .name }}{{ .name }}{{ else if .create }}{{ include "parley.name" $ }}{{ end -}}
+{{- end -}}
+{{- end -}}
+
 {{- define "parley.image" -}}
 {{ printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | quote }}
 {{- end -}}

@@ -23,6 +23,21 @@
 {{- if and (gt $nodes 1) (not .Values.postgres.secret) -}}
 {{- $problems = append $problems "postgres.secret is empty, but a cluster requires a shared PostgreSQL database for accounts" -}}
 {{- end -}}
+{{- if and $nodes .Release.IsUpgrade -}}
+{{- range dig "spec" "volumeClaimTemplates" list (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "parley.name" .)) -}}
+{{- $size := .spec.resources.requests.storage -}}
+{{- if ne (include "parley.bytes" $size) (include "parley.bytes" $.Values.storage.size) -}}
+{{- $problems = append $problems (printf "storage.size is %s, but the StatefulSet has %s, which Kubernetes cannot change: set it back, or see docs/install/kubernetes.md#grow-the-volumes" $.Values.storage.size $size) -}}
+{{- end -}}
+{{- $class := default "" .spec.storageClassName -}}
+{{- if ne $class (default "" $.Values.storage.className) -}}
+{{- $problems = append $problems (printf "storage.className has changed, but volumes keep their class: set it back to %q" $class) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- if and (.Values.serviceAccount).annotations (not .Values.serviceAccount.create) -}}
+{{- $problems = append $problems "serviceAccount.annotations has no effect: set serviceAccount.create, or annotate your own account" -}}
+{{- end -}}
 {{- if and .Values.ingress.enabled (not .Values.ingress.host) -}}
 {{- $problems = append $problems "ingress.host is empty: set it to the host name that users open" -}}
 {{- end -}}
@@ -113,6 +128,12 @@ A removed node never passes its startup probe. Readiness is not sufficient, beca
 {{- if and (eq .name "parley") (has "start" .command) (not (contains "PARLEY_CLUSTER_NODES" (toJson .env))) }}true{{ end -}}
 {{- end -}}
 {{- end -}}
+{{- end -}}
+
+{{/* Converts a quantity to bytes, because Kubernetes stores 1.5Gi as 1536Mi. */}}
+{{- define "parley.bytes" -}}
+{{- $units := dict "" 1 "m" 0.001 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 -}}
+{{- mulf (regexFind "^[0-9.]+" .) (get $units (regexFind "[A-Za-z]*$" .)) | int64 -}}
 {{- end -}}
 
 {{/* Restores a setting's original text, because YAML parses `on` as true and Helm renders 3600000 as 3.6e+06. */}}

@@ -27,6 +27,9 @@ spec:
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
+      {{- with include "parley.serviceAccount" . }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       automountServiceAccountToken: false
       # A Service called parley-grpc would set PARLEY_GRPC_PORT to a URL.
       enableServiceLinks: false
