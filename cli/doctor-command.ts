@@ -70,7 +70,13 @@ async function checkOlderServer(admin: AdminCalls): Promise<Report> {
     health: new Map(),
     unchecked,
     reported: reported?.troubles ?? [],
-    services: { troubles: [], services: [], ...services, unchecked: services ? [] : unchecked },
+    services: {
+      troubles: [],
+      services: [],
+      notes: [],
+      ...services,
+      unchecked: services ? [] : unchecked,
+    },
   });
 }
 

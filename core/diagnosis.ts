@@ -7,6 +7,8 @@ export interface Diagnosis {
   readonly fix: string;
   /** True if the service works despite the problem. */
   readonly isUsable?: boolean;
+  /** True if the setup may be intended, so that `parley doctor` prints a note and passes. */
+  readonly isAdvice?: boolean;
 }
 
 /** The outbound proxy did not open a tunnel. Any HTTP client can fail with this error as a cause. */

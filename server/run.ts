@@ -4,7 +4,7 @@
  * fails, prints the cause and the fix on one line.
  */
 import { flushCompileCache } from 'node:module';
-import { networkInterfaces, totalmem } from 'node:os';
+import { networkInterfaces } from 'node:os';
 import { readFileSync } from 'node:fs';
 import { ParleyError } from '../core/errors.ts';
 import { InvariantViolation } from '../core/invariant.ts';
@@ -22,6 +22,8 @@ import { clearMainHeapFlag, limitHeapGrowth } from './threads/heap-flags.ts';
 import { createLogger } from './monitoring/log.ts';
 import { readSettingsFile } from './config/settings-file.ts';
 import { applyProxySettings, getProxyWarnings } from './config/proxy-settings.ts';
+import { readMachineResources } from '../services/system/machine-resources.ts';
+import { getPoolSizes } from '../services/system/pool-sizes.ts';
 
 /** The service that the process runs. */
 export interface Service {
@@ -190,7 +192,7 @@ export async function runService(options: RunOptions): Promise<void> {
   applyProxySettings(config);
   for (const warning of [...warnings, ...getProxyWarnings(config, process.env)]) log.warn(warning);
   const cleartextWarnings = await getCleartextWarnings(config);
-  const availableBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity);
+  const availableBytes = readMachineResources().memoryBytes;
   for (const warning of getMemoryWarnings(config.memoryBytes, availableBytes)) log.warn(warning);
   process.on('uncaughtException', (error) => {
     const rule = error instanceof InvariantViolation ? error.rule : undefined;
@@ -262,13 +264,16 @@ function stopOnSignals(service: Service, stopMs: number, log: Logger): AbortSign
 
 function readConfig({ flags, defaults }: RunOptions): ReturnType<typeof loadConfig> {
   try {
-    return loadConfig({
+    const loaded = loadConfig({
       flags,
       env: { ...defaults, ...process.env },
       workingDir: process.cwd(),
       readText: (path) => readFileSync(path, 'utf8'),
       readSettingsFile,
     });
+    if (loaded.origins.memoryBytes !== 'default') return loaded;
+    const memoryBytes = getPoolSizes().memoryBudgetBytes;
+    return { ...loaded, config: Object.freeze({ ...loaded.config, memoryBytes }) };
   } catch (error) {
     printStartFailure(error);
     exitProcess(EXIT_BAD_CONFIG);

@@ -10,6 +10,7 @@ export interface RocksOptions {
   /** The size of the block cache, which all databases in the process share. */
   readonly cacheBytes: number;
   readonly writeBufferBytes?: number | undefined;
+  readonly compactionThreads?: number | undefined;
 }
 
 type OpenDatabase = (path: string, options: RocksOptions) => Binding.RocksDatabase;
@@ -22,7 +23,7 @@ const INFO_LOG_BYTES: number = 2 << 20;
 /** Loads the binding in this thread. */
 export function loadBinding(): OpenDatabase {
   const { RocksDatabase } = load();
-  return (path, { cacheBytes, writeBufferBytes = WRITE_BUFFER_BYTES }) => {
+  return (path, { cacheBytes, writeBufferBytes = WRITE_BUFFER_BYTES, compactionThreads = 1 }) => {
     RocksDatabase.config({
       blockCacheSize: cacheBytes,
       // A single owner writes batches one at a time, so there are no conflicts to guard against.
@@ -38,6 +39,8 @@ export function loadBinding(): OpenDatabase {
       // Ciphertext does not compress.
       compression: 'none',
       writeBufferSize: writeBufferBytes,
+      // The binding's default is half of the host's cores, whatever the container's limit.
+      parallelismThreads: compactionThreads,
       maxWriteBufferNumber: 2,
       // The in-memory history of written keys is used only by transactions that can conflict.
       maxWriteBufferSizeToMaintain: 1,

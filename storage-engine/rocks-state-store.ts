@@ -49,6 +49,7 @@ interface RocksStateStoreOptions {
   readonly createDataKey: () => DataKey;
   readonly cacheBytes: number;
   readonly writeBufferBytes?: number | undefined;
+  readonly compactionThreads?: number | undefined;
   /**
    * Called before migrating files written by an older server version. The migration takes as long as reading all of the
    * files.
@@ -189,8 +190,8 @@ export class RocksStateStore implements StateStore {
     const isNew = !fs.existsSync(path.join(this.#path, 'CURRENT'));
     // Read this first, because opening the database replays the logs and then removes them.
     const logged = lastLoggedBatch(this.#path);
-    const { cacheBytes, writeBufferBytes } = this.#options;
-    this.#handle.open({ cacheBytes, writeBufferBytes });
+    const { cacheBytes, writeBufferBytes, compactionThreads } = this.#options;
+    this.#handle.open({ cacheBytes, writeBufferBytes, compactionThreads });
     this.#checkValueFiles();
     const ring = await this.#readEntries({ ...ringRange(), limit: RING_SLOTS }, true);
     this.#lastBatch = verifyRing(ring, this.#path, logged);

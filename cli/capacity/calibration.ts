@@ -1,5 +1,5 @@
 /** Runs real load tests on one and three nodes. The costs are derived from the results. */
-import { availableParallelism, cpus } from 'node:os';
+import { cpus } from 'node:os';
 import { CONFIG_TABLE } from '../../server/config/config-table.ts';
 import { computeUtilization, type Run, type Runs } from './fit.ts';
 import { measureLinks } from './link-trial.ts';
@@ -8,6 +8,7 @@ import { DEFAULT_USAGE } from './usage-profile.ts';
 import { withTrial, type Step, type TrialOptions, type TrialRun } from './trial.ts';
 import { trialError } from './trial-device.ts';
 import type { TrialContext } from './trial-nodes.ts';
+import { readMachineResources } from '../../services/system/machine-resources.ts';
 
 const SECONDS = 2;
 /** A saturated node is expected to use at least this fraction of a thread or of the CPU. */
@@ -42,7 +43,7 @@ const SEARCHED: readonly Step[] = [0, 150, 300].map((messagesPerSecond) => ({
 const RESTING: Step = { messagesPerSecond: 0, groupShare: 0, marks: 0, seconds: 15 };
 
 export function describeMachine(): string {
-  return `${cpus()[0]?.model.trim() ?? 'unknown processor'}, ${availableParallelism()} cores`;
+  return `${cpus()[0]?.model.trim() ?? 'unknown processor'}, ${readMachineResources().cores} cores`;
 }
 
 export async function calibrate(

@@ -3,7 +3,6 @@
  * increasing rate, and reports the highest rate that the server sustained with headroom to spare.
  */
 import { readFileSync, statfsSync } from 'node:fs';
-import { availableParallelism, totalmem } from 'node:os';
 import { toDiskSpace } from '../../core/disk-space.ts';
 import { describeMachine } from './calibration.ts';
 import { roundSignificant } from './fit.ts';
@@ -19,6 +18,7 @@ import type { Limit } from './plan.ts';
 import { withTrial, type TrialRun } from './trial.ts';
 import type { TrialContext } from './trial-nodes.ts';
 import { PARTS, sumBy } from './work.ts';
+import { readMachineResources } from '../../services/system/machine-resources.ts';
 
 /** `delay`: messages were late or rejected. `trial`: the trial ended before reaching a limit. */
 export type MachineLimit = Limit | 'files' | 'delay' | 'trial';
@@ -81,8 +81,8 @@ export async function measureMachine(
   const [, files] = /^Max open files +(\d+)/m.exec(readProcessLimits()) ?? [];
   const machine = {
     name: describeMachine(),
-    cores: availableParallelism(),
-    memoryBytes: Math.min(totalmem(), process.constrainedMemory() || Infinity),
+    cores: Math.ceil(readMachineResources().cores),
+    memoryBytes: readMachineResources().memoryBytes,
     diskFreeBytes: freeBytes,
     connectionsMax,
     openFilesMax: Number(files ?? Number.MAX_SAFE_INTEGER),

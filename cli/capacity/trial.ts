@@ -1,5 +1,4 @@
 /** Simulates users messaging each other on the trial nodes, and measures the resources used. */
-import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { roundSignificant, type Run } from './fit.ts';
 import { TRIAL_MESSAGE_BYTES, type MessageMix } from './usage-profile.ts';
@@ -12,6 +11,7 @@ import {
   type TrialContext,
 } from './trial-nodes.ts';
 import { mapParts, type Part } from './work.ts';
+import { readMachineResources } from '../../services/system/machine-resources.ts';
 
 export interface TrialOptions extends TrialNodesOptions {
   readonly groupMembers: number;
@@ -178,7 +178,9 @@ export class Trial {
           Math.max(0, after.cpu[part] - before.cpu[part]) / tookSeconds / shape.nodes,
         ),
       ),
-      coresLeft: roundSignificant(availableParallelism() - (after.own - before.own) / tookSeconds),
+      coresLeft: roundSignificant(
+        readMachineResources().cores - (after.own - before.own) / tookSeconds,
+      ),
       p99Ms: roundSignificant(delaysMs[Math.floor(delaysMs.length * 0.99)] ?? 0),
       syncsPerSecond: roundSignificant((after.syncs - before.syncs) / tookSeconds / shape.nodes),
       refusal: this.#rejection,

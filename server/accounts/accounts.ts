@@ -3,7 +3,6 @@
  * threads and the identity service. They are started and stopped together.
  */
 import { existsSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
@@ -47,6 +46,7 @@ import { assertDatabaseSetting, checkDatabase, withDatabase } from './database-g
 import { ProviderGroups } from './provider-groups.ts';
 import { REAL_CLOCK, REAL_RANDOM } from '../../services/system/real-time.ts';
 import { createJwtVerifiers, loadMailer, loadOidcProvider } from './sign-in-adapters.ts';
+import { getPoolSizes } from '../../services/system/pool-sizes.ts';
 
 export interface AccountsOptions {
   readonly config: Config;
@@ -139,7 +139,10 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
     tasks.run('migrating existing accounts', () =>
       migrateAccounts(opened, { ...options, isSealed }, stopping.signal),
     );
-    passwords = createPasswordHasher(config, Math.max(1, Math.floor(availableParallelism() / 2)));
+    passwords = createPasswordHasher(
+      config,
+      getPoolSizes().passwordThreads(config.passwordMemoryKib),
+    );
     userGroups = await startUserGroups(options, opened);
     const mailer = await loadMailer(config, log);
     const provider = await loadOidcProvider(config, log, options.clock);

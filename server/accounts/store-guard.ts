@@ -82,6 +82,7 @@ export class StoreGuard {
         begin: (key) => this.#checkFiles().then(() => files.begin(key)),
         remove: (file) => this.#checkFiles().then(() => files.remove(file)),
         verifiesHashes: files.verifiesHashes.bind(files),
+        limitLinkExpiry: files.limitLinkExpiry.bind(files),
         createPartLink: files.createPartLink.bind(files),
         put: files.put.bind(files),
         listParts: files.listParts.bind(files),

@@ -33,6 +33,7 @@ type NodeProblem = Problem & { readonly node: number };
 interface CheckResults {
   readonly troubles: readonly NodeProblem[];
   readonly services: readonly string[];
+  readonly notes: readonly string[];
 }
 
 /** Longer than the service clients' own deadlines, but shorter than the deadline for a CheckServices call between nodes. */
@@ -58,6 +59,7 @@ export class ServiceChecks {
     return {
       troubles: responses.flatMap(({ troubles }) => troubles),
       services: [...new Set(responses.flatMap(({ services }) => services))],
+      notes: [...new Set(responses.flatMap(({ notes }) => notes))],
     };
   }
 
@@ -67,8 +69,11 @@ export class ServiceChecks {
     const checks = buildChecks(this.#config, isReplicated);
     this.#running ??= Promise.all(checks.map(runCheck))
       .then((found) => ({
-        troubles: found.flatMap((problem) => (problem ? { node, ...problem } : [])),
+        troubles: found.flatMap((problem) =>
+          typeof problem === 'object' ? { node, ...problem } : [],
+        ),
         services: checks.map(({ service }) => service),
+        notes: found.filter((note) => typeof note === 'string'),
       }))
       .finally(() => (this.#running = undefined));
     return this.#running;
@@ -155,12 +160,16 @@ function listProxyDestinations(config: Config): (readonly [string, ProxyDestinat
     .map(([, service, url, allowsPrivate]) => [service, { url, allowsPrivate }]);
 }
 
-async function runCheck({ service, run }: ServiceCheck): Promise<Problem | undefined> {
+/** Returns a string for advice that does not fail the check. */
+async function runCheck({ service, run }: ServiceCheck): Promise<Problem | string | undefined> {
   const late = sleep(CHECK_MS_MAX, diagnoseTimeout(CHECK_MS_MAX), { ref: false });
-  const diagnosis = await Promise.race([run(), late]).catch((thrown: unknown) => ({
-    cause: toParleyError(thrown).message,
-    fix: 'correct the setting',
-  }));
+  const diagnosis = await Promise.race([run(), late]).catch(
+    (thrown: unknown): Diagnosis => ({
+      cause: toParleyError(thrown).message,
+      fix: 'correct the setting',
+    }),
+  );
+  if (diagnosis?.isAdvice === true) return `In ${service}, ${diagnosis.cause}: ${diagnosis.fix}.`;
   return diagnosis && describeProblem(service, diagnosis);
 }
 

@@ -588,7 +588,7 @@ export const CONFIG_TABLE: ConfigTable = {
     512 * MIB,
     'bytes',
     { min: 256 * MIB, max: 1024 * GIB },
-    'Memory budget from which the node sizes its caches, buffers and heaps. It is not a hard limit. Raise it if more than about 10,000 conversations are active at once.',
+    'Memory budget from which the node sizes its caches, buffers and heaps. It is not a hard limit. With less than 1 GiB of memory, the default is half of the memory, and at least 256 MiB. Raise it if more than about 10,000 conversations are active at once.',
   ),
   flushBytesMax: integer(
     0,
@@ -773,10 +773,12 @@ export const CONFIG_TABLE: ConfigTable = {
     type: 'secret',
     default: '',
     unit: 'URL',
-    pattern: /^$|^https?:\/\/[^\s:/@]+:[^\s@]+@[^\s/@]+\/[^\s/?]+\/?(\?region=[\w-]+)?$/,
-    expected: 'a URL of the form https://KEY:SECRET@s3.example.org/bucket',
+    pattern:
+      /^$|^https?:\/\/[^\s:/@]+:[^\s@]+@[^\s/@]+\/[^\s/?]+\/?(\?(region=[\w-]+(&session=[^\s&#@]+)?|session=[^\s&#@]+(&region=[\w-]+)?))?$|^https?:\/\/[^\s/@]+\/[^\s/?@]+\/?\?(region=[\w-]+&credentials=aws|credentials=aws(&region=[\w-]+)?)$/,
+    expected:
+      'a URL of the form https://KEY:SECRET@s3.example.org/bucket or https://s3.example.org/bucket?credentials=aws',
     reloadable: false,
-    doc: 'URL of an S3-compatible bucket for uploaded files: `https://KEY:SECRET@s3.example.org/bucket?region=eu-central-1`. Clients access the bucket directly, so it must be reachable from them. Its CORS rules must allow `GET` and `PUT` with the `x-amz-checksum-sha256` header from the web client’s origin. If empty, files are stored in a directory.',
+    doc: 'URL of an S3-compatible bucket for uploaded files: `https://KEY:SECRET@s3.example.org/bucket?region=eu-central-1`. To use the AWS credential chain, omit the keys and add `&credentials=aws`. Clients access the bucket directly, so it must be reachable from them. Its CORS rules must allow `GET` and `PUT` with the `x-amz-checksum-sha256` header from the web client’s origin. If empty, files are stored in a directory.',
   },
   mediaCdnUrl: siteUrl(
     'URL of a CDN in front of this server or the bucket, used for downloads. The CDN must forward paths and query strings unchanged and include both in its cache key. If empty, files are downloaded directly.',

@@ -1,15 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { availableParallelism, tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { describe, it } from 'mocha';
 import { GIB } from '../../core/units.ts';
 import type { Config } from './config-table.ts';
-import {
-  countGatewayThreads,
-  readMachineResources,
-  type MachineResources,
-} from './gateway-thread-count.ts';
+import { countGatewayThreads } from './gateway-thread-count.ts';
+import type { MachineResources } from '../../services/system/machine-resources.ts';
 
 function count(machine: Partial<MachineResources>, config: Partial<Config> = {}): number {
   return countGatewayThreads(
@@ -46,23 +40,5 @@ describe('the number of gateway threads', () => {
   it('follows the setting wherever threads can share a port', () => {
     assert.equal(count({ cores: 1 }, { gatewayThreads: 5 }), 5);
     assert.equal(count({ platform: 'darwin' }, { gatewayThreads: 5 }), 1);
-  });
-
-  it('sees a container limit of less than one core, with either cgroup version', () => {
-    const dir = mkdtempSync(join(tmpdir(), 'parley-cgroup-'));
-    const readCores = (file: string, content: string): number => {
-      writeFileSync(join(dir, file), `${content}\n`);
-      return readMachineResources(dir).cores;
-    };
-    try {
-      mkdirSync(join(dir, 'cpu'));
-      assert.equal(readCores('cpu/cpu.cfs_period_us', '100000'), availableParallelism());
-      assert.equal(readCores('cpu/cpu.cfs_quota_us', '-1'), availableParallelism());
-      assert.equal(readCores('cpu/cpu.cfs_quota_us', '25000'), 0.25);
-      assert.equal(readCores('cpu.max', 'max 100000'), availableParallelism());
-      assert.equal(readCores('cpu.max', '50000 100000'), 0.5);
-    } finally {
-      rmSync(dir, { recursive: true });
-    }
   });
 });

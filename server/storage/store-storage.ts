@@ -11,6 +11,7 @@ import { loadRocks } from '../../storage-engine/rocks.ts';
 import { DiskLog } from '../../storage-engine/wal/disk-log.ts';
 import { recoverWal } from '../../storage-engine/wal/recovery.ts';
 import { REAL_CLOCK, REAL_RANDOM } from '../../services/system/real-time.ts';
+import { getPoolSizes } from '../../services/system/pool-sizes.ts';
 
 interface StoreFiles extends Pick<StoreStorage, 'recover' | 'openLog'> {
   readonly state: RocksStateStore;
@@ -44,6 +45,7 @@ export function createStoreFiles(options: StoreFilesOptions): StoreFiles {
     },
     cacheBytes: stateCacheBytes,
     writeBufferBytes: options.writeBufferBytes,
+    compactionThreads: getPoolSizes().compactionThreads,
     onMigrate: () => {
       if (upgrade === 'hold')
         throw new ParleyError(

@@ -8,6 +8,7 @@ import { getWorkContext } from '../../services/system/work-context.ts';
 import type { Config } from '../config/config-table.ts';
 import { createRpcClient } from '../links/rpc.ts';
 import { REAL_TIMERS } from '../../services/system/real-time.ts';
+import { getPoolSizes } from '../../services/system/pool-sizes.ts';
 
 interface CodecThread {
   readonly worker: Worker;
@@ -16,7 +17,6 @@ interface CodecThread {
   onExit?: (() => void) | undefined;
 }
 
-const THREADS = 2;
 const IDLE_MS = 120_000;
 const WAIT_MS_MAX = 10_000;
 
@@ -25,7 +25,7 @@ export class CodecThreads implements BodyCodecPool {
   readonly #idle = new Set<CodecThread>();
   /** The dispatcher limits the calls that can wait. */
   readonly #pool = new FairPool({
-    slots: THREADS,
+    slots: getPoolSizes().codecThreads,
     slotsPerOwner: 1,
     waitingMax: Infinity,
     timeout: { ms: WAIT_MS_MAX, timers: REAL_TIMERS },

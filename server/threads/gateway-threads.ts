@@ -5,7 +5,7 @@ import type { Logger } from '../../core/observe.ts';
 import { findFreePorts, HTTP_LISTENER, WEBSOCKET_LISTENER } from '../../gateways/http/listen.ts';
 import { REAL_RANDOM } from '../../services/system/real-time.ts';
 import type { Config } from '../config/config-table.ts';
-import { countGatewayThreads, readMachineResources } from '../config/gateway-thread-count.ts';
+import { countGatewayThreads } from '../config/gateway-thread-count.ts';
 import { createRpcClient, serveCalls } from '../links/rpc.ts';
 import { combineGateways, type NodeGateway } from './gateway-fanout.ts';
 import type { CommonGatewayOptions, GatewayCalls, GatewayThreadOptions } from './gateway-thread.ts';
@@ -13,6 +13,7 @@ import type { GatewayPorts } from './http-frontend.ts';
 import { RevocationBarrier } from './revocation-barrier.ts';
 import type { Thread } from './spawn.ts';
 import { attributeCalls } from './call-owners.ts';
+import { readMachineResources } from '../../services/system/machine-resources.ts';
 
 interface GatewayThreadsOptions {
   readonly config: Config;

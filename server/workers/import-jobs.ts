@@ -24,14 +24,14 @@ import { serveCalls } from '../links/rpc.ts';
 import { describeStore } from './media-runtime.ts';
 import type { WorkersOptions } from './workers-options.ts';
 import { getOutboundProxy } from '../../services/outbound/proxy.ts';
+import { checkExpectedMemory } from '../../services/history/jobs/expected-memory.ts';
+import { pickChainVariables, usesCredentialChain } from '../../services/outbound/s3-access.ts';
+import { findContainerLimit, findMemoryLimit } from '../../services/system/machine-resources.ts';
+import { MemoryGuard } from '../../services/system/memory-guard.ts';
+import { getPoolSizes } from '../../services/system/pool-sizes.ts';
 
 const PROGRAM = fileURLToPath(resolveThreadFile('./import-process', import.meta.url));
-const HEAP_FLAGS = [
-  '--max-old-space-size=1024',
-  '--max-semi-space-size=2',
-  '--heap-growing-percent=30',
-  '--expose-gc',
-];
+const HEAP_FLAGS = ['--max-semi-space-size=2', '--heap-growing-percent=30', '--expose-gc'];
 
 export interface RunningImportJobs {
   readonly handlers: ImportJobHandlers;
@@ -64,6 +64,7 @@ export function startImportJobs(
     startProcess: ({ jobId, file, details }, host) =>
       forkJob(options, {
         ...host,
+        finish: (outcome) => host.finish(checkExpectedMemory(outcome, findMemoryLimit())),
         requireSpace,
         getWork: async () => ({
           file,
@@ -104,10 +105,13 @@ export function startImportJobs(
 }
 
 function forkJob({ config, log }: WorkersOptions, host: JobHost): JobProcess {
+  const heapMb = getPoolSizes().jobHeapMb;
   const child = fork(PROGRAM, {
-    execArgv: HEAP_FLAGS,
+    execArgv: [`--max-old-space-size=${heapMb}`, ...HEAP_FLAGS],
     env: {
       ...inheritedEnvironment(),
+      // An import can outlast temporary credentials, so its process renews them itself.
+      ...(usesCredentialChain(config.mediaS3Url.reveal()) && pickChainVariables(process.env)),
       // Makes glibc return large buffers to the system when they are freed.
       MALLOC_MMAP_THRESHOLD_: '65536',
       MALLOC_ARENA_MAX: '2',
@@ -123,13 +127,14 @@ function forkJob({ config, log }: WorkersOptions, host: JobHost): JobProcess {
     postMessage: (message) => void child.send(message, () => undefined),
   };
   serveCalls(port, log, host);
-  return {
-    exited: new Promise((resolve) => {
-      child.on('error', () => resolve(undefined));
-      child.on('exit', (_, signal) => resolve(signal ?? undefined));
-    }),
-    kill: () => void child.kill('SIGKILL'),
-  };
+  const kill = (): void => void child.kill('SIGKILL');
+  const guard = new MemoryGuard({ findLimit: findContainerLimit, timers: REAL_TIMERS });
+  const endWatch = guard.watch({ pid: child.pid, heapMb, kill });
+  const ended = new Promise<string | null>((resolve) => {
+    child.on('error', () => resolve(null));
+    child.on('exit', (_, signal) => resolve(signal));
+  });
+  return { exited: ended.then((signal) => ({ signal, memoryFailure: endWatch(signal) })), kill };
 }
 
 async function requireDiskSpace(config: Config, folder: string, bytes: number): Promise<void> {

@@ -4,6 +4,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { DirectoryStorage } from './adapters/directory-storage.ts';
 import type { Bucket } from './adapters/s3-storage.ts';
 import type { BackupLocation } from './contract.ts';
+import { formatS3Url, parseS3Access, type S3Access } from '../outbound/s3-access.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -11,7 +12,8 @@ const URL_LIKE = /^([a-z][a-z0-9+.-]*):\/\//i;
 
 /**
  * Accepts a directory, `https://KEY:SECRET@host/bucket/folder?region=…`, `s3://KEY:SECRET@host/bucket/folder`, or
- * `s3://bucket/folder` with the credentials in the standard AWS environment variables. `folder` is appended so that
+ * `s3://bucket/folder` with the credentials in the standard AWS environment variables. A URL without keys can
+ * have `?credentials=aws`, which selects the AWS credential chain. `folder` is appended so that
  * each node in a cluster has its own folder. `kept` is what to call the files in error messages.
  */
 export async function parseBackupLocation(
@@ -49,20 +51,17 @@ function parseBucket(given: string, environment: Environment): Bucket {
     throw badLocationError('the URL is malformed: encode `/` and `@` in the secret as %2F and %40');
   }
   const path = decodeURIComponent(url.pathname).split('/').filter(Boolean);
-  const region = url.searchParams.get('region') ?? environment['AWS_REGION'] ?? 'us-east-1';
-  if (url.username === '') return bucketFromEnv({ url, scheme, path, region, environment });
+  const access = parseS3Access(url, environment['AWS_REGION']);
+  const hasKeys = url.username !== '';
+  if (url.searchParams.has('credentials') && (hasKeys || access.usesChain !== true))
+    throw badLocationError('use either KEY:SECRET@ or credentials=aws in the URL');
+  if (!hasKeys && scheme === 's3')
+    return { ...completeFromEnv(access, environment), bucket: url.host, folder: path.join('/') };
+  if (!hasKeys && access.usesChain !== true) throw missingCredentialsError();
   const [bucket, ...folder] = path;
   if (bucket === undefined)
     throw badLocationError('the URL has no bucket: use https://KEY:SECRET@host/bucket');
-  return {
-    endpoint: url.origin,
-    region,
-    accessKeyId: decodeURIComponent(url.username),
-    secretAccessKey: decodeURIComponent(url.password),
-    sessionToken: url.searchParams.get('session') ?? '',
-    bucket,
-    folder: folder.join('/'),
-  };
+  return { ...access, bucket, folder: folder.join('/') };
 }
 
 /**
@@ -72,37 +71,26 @@ function parseBucket(given: string, environment: Environment): Bucket {
 export function embedCredentials(text: string, environment: Environment): string {
   if (!/^s3:\/\/[^@]*$/i.test(text.trim())) return text;
   const found = parseBucket(text.trim(), environment);
-  const url = new URL(found.endpoint);
-  url.username = encodeURIComponent(found.accessKeyId);
-  url.password = encodeURIComponent(found.secretAccessKey);
-  url.pathname = [found.bucket, found.folder].filter(Boolean).join('/');
-  url.searchParams.set('region', found.region);
-  if (found.sessionToken !== '') url.searchParams.set('session', found.sessionToken);
-  return url.href;
+  return formatS3Url(found, [found.bucket, found.folder].filter(Boolean).join('/'));
 }
 
-interface BucketUrl {
-  readonly url: URL;
-  readonly scheme: string;
-  readonly path: readonly string[];
-  readonly region: string;
-  readonly environment: Environment;
-}
-
-function bucketFromEnv({ url, scheme, path, region, environment }: BucketUrl): Bucket {
+function completeFromEnv(access: S3Access, environment: Environment): S3Access {
   const accessKeyId = environment['AWS_ACCESS_KEY_ID'] ?? '';
   const secretAccessKey = environment['AWS_SECRET_ACCESS_KEY'] ?? '';
-  if (scheme !== 's3' || accessKeyId === '' || secretAccessKey === '')
-    throw badLocationError(
-      'credentials are missing: use https://KEY:SECRET@host/bucket, or s3://bucket with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY',
-    );
+  if (access.usesChain !== true && (accessKeyId === '' || secretAccessKey === ''))
+    throw missingCredentialsError();
   const endpoint =
     environment['AWS_ENDPOINT_URL_S3'] ??
     environment['AWS_ENDPOINT_URL'] ??
-    `https://s3.${region}.amazonaws.com`;
+    `https://s3.${access.region}.amazonaws.com`;
   const sessionToken = environment['AWS_SESSION_TOKEN'] ?? '';
-  const folder = path.join('/');
-  return { endpoint, region, accessKeyId, secretAccessKey, sessionToken, bucket: url.host, folder };
+  return { ...access, endpoint, accessKeyId, secretAccessKey, sessionToken };
+}
+
+function missingCredentialsError(): ParleyError {
+  return badLocationError(
+    'credentials are missing: use https://KEY:SECRET@host/bucket, s3://bucket with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or s3://bucket?credentials=aws for an AWS role',
+  );
 }
 
 function badLocationError(why: string): ParleyError {

@@ -11,9 +11,7 @@ import type { BackupJob, BackupOutcome } from './backup-job.ts';
 import { removeLeftovers } from './open-backups.ts';
 import { startBusySignal } from './busy-signal.ts';
 import { readProgress } from './backup-progress.ts';
-
-/** Enough for a large server's file list and the conversations being compared. */
-const HEAP_MB = 1024;
+import { getPoolSizes } from '../system/pool-sizes.ts';
 
 export interface BackupProcess {
   /** The path of the program that runs a job. */
@@ -101,16 +99,19 @@ export class BackupRunner {
     const { PRIORITY_NORMAL, PRIORITY_BELOW_NORMAL } = constants.priority;
     const job: BackupJob = { ...request, ...this.#process.inherited() };
     this.#token = job.cluster?.token;
-    const lines = await runProgram({
+    const { lines, memoryFailure } = await runProgram({
       path: this.#process.path,
       input: JSON.stringify(job),
       msMax: DAY,
-      heapMb: HEAP_MB,
+      heapMb: getPoolSizes().jobHeapMb,
       priority: isAwaited ? PRIORITY_NORMAL : PRIORITY_BELOW_NORMAL,
     }).finally(() => (this.#token = undefined));
     const lastLine = lines.at(-1);
     if (lastLine !== undefined) return JSON.parse(lastLine) as BackupOutcome;
-    return { is: 'failed', why: 'the backup process exited before it finished' };
+    return {
+      is: 'failed',
+      why: `the backup process ${memoryFailure || 'exited before it finished'}`,
+    };
   };
 }
 

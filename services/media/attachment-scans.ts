@@ -9,6 +9,7 @@ import { FairPool } from '../../core/fair-pool.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { MediaRow, MediaTables } from './media-tables.ts';
 import type { ProcessPort } from './processing.ts';
+import { getPoolSizes } from '../system/pool-sizes.ts';
 
 /** A file with the key that a message gives its readers. The key is empty if they use the stored bytes. */
 export interface KeyedFile {
@@ -52,7 +53,6 @@ const REJECTIONS = {
 const CLEAN = 'clean';
 const INFECTED = 'infected';
 
-const SCANS_AT_ONCE = 3;
 const WAITING_MAX = 256;
 const ATTEMPTS = 3;
 /** The SDK abandons a call after 15 seconds. The sends to a conversation wait one after another. */
@@ -64,7 +64,7 @@ export class AttachmentScans {
   readonly #options: AttachmentScansOptions;
   readonly #scans = new Map<string, Scan>();
   readonly #pool = new FairPool({
-    slots: SCANS_AT_ONCE,
+    slots: getPoolSizes().scanProcesses,
     slotsPerOwner: 1,
     waitingMax: WAITING_MAX,
     createFullError: () => new Error('the scan queue is full'),

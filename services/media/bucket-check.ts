@@ -9,6 +9,7 @@ import {
 import { S3Store } from './adapters/s3-store.ts';
 import { LINK_TTL_MS, type FileRef, type PartLink } from './ports.ts';
 import { outboundFetch } from '../outbound/outbound-fetch.ts';
+import { CREDENTIAL_FIXES } from '../outbound/s3-access.ts';
 
 const DEADLINE_MS = 4_000;
 const CONTENT = Buffer.from('A test file of parley doctor. You can delete it.');
@@ -20,6 +21,7 @@ const NEEDS_PATH_STYLE =
 
 /** Suggested fixes, keyed by the store's error code. */
 const FIXES: Readonly<Record<string, string>> = {
+  ...CREDENTIAL_FIXES,
   NoSuchBucket: 'create the bucket, or correct its name in the URL',
   InvalidAccessKeyId: CHECK_KEY,
   SignatureDoesNotMatch: CHECK_KEY,
@@ -33,6 +35,12 @@ const FIXES: Readonly<Record<string, string>> = {
   RequestTimeTooSkewed: 'correct the clock of this machine or of the store',
 };
 
+const VERSIONED: Diagnosis = {
+  cause: 'versioning is on, so deleted and erased files stay in the bucket',
+  fix: 'make sure that a lifecycle rule expires noncurrent versions (docs/operate/storage.md#versioned-buckets)',
+  isAdvice: true,
+};
+
 /** Returns undefined if the bucket works. CORS is checked if `publicUrl` is not empty. */
 export async function checkBucket(url: string, publicUrl: string): Promise<Diagnosis | undefined> {
   const store = new S3Store(url, Date.now, { deadlineMs: DEADLINE_MS });
@@ -41,7 +49,7 @@ export async function checkBucket(url: string, publicUrl: string): Promise<Diagn
     const file = { key, uploadId: await store.begin(key), sizeBytes: CONTENT.length };
     const found = await transfer(store, file, publicUrl).catch(diagnose);
     return await store.remove(file).then(
-      () => found,
+      () => found ?? (store.isVersioned ? VERSIONED : undefined),
       (error: unknown) => found ?? diagnose(error),
     );
   } catch (error) {

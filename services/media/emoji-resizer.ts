@@ -28,9 +28,10 @@ export class EmojiResizer {
   async resize(owner: string, input: Uint8Array): Promise<string> {
     if (!SIGNATURE.test(String.fromCharCode(...input.subarray(0, 12)))) throw invalidImage();
     // The caller is waiting, so the process runs at normal priority.
-    const [output] = await this.#pool.run(owner, () =>
+    const { lines } = await this.#pool.run(owner, () =>
       runProgram({ path: PROGRAM, input, msMax: RESIZE_MS_MAX, priority: 0 }),
     );
+    const [output] = lines;
     if (output === 'invalid') throw invalidImage();
     if (output === undefined || output === 'too-large')
       throw new ParleyError(

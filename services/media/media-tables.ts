@@ -228,7 +228,7 @@ const SQL = {
     'media_worked',
     `update media set state = $2, renditions = $3, kind = case when $4 then 'file' else kind end,
        mime_type = case when $4 then 'application/octet-stream' else mime_type end,
-       worked_at = coalesce(claimed_at, worked_at)
+       worked_at = coalesce(claimed_at, worked_at), interruptions = 0
      where media_id = $1 and state <> 'gone'`,
   ),
   renewClaim: write(
@@ -237,7 +237,7 @@ const SQL = {
   ),
   countInterruption: write(
     'media_count_interruption',
-    `update media set interruptions = interruptions + 1 where media_id = $1 and state = 'processing'
+    `update media set interruptions = interruptions + $2 where media_id = $1 and state = 'processing'
      returning interruptions`,
   ),
   keepRenditions: write(
@@ -383,8 +383,11 @@ export class MediaTables {
   }
 
   /** Returns how many times the file's processing has been interrupted, or 0 if it is no longer `processing`. */
-  async countInterruption(mediaId: string): Promise<number> {
-    const [row] = await this.#database.query(SQL.countInterruption, [toUuid('med', mediaId)]);
+  async countInterruption(mediaId: string, change: 1 | -1 = 1): Promise<number> {
+    const [row] = await this.#database.query(SQL.countInterruption, [
+      toUuid('med', mediaId),
+      change,
+    ]);
     return row === undefined ? 0 : readNumber(row, 'interruptions');
   }
 

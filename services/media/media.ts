@@ -420,7 +420,8 @@ export class Media implements MediaService, MediaReader {
     const media = toResource(row);
     if (row.state !== 'ready') return media;
     const { files, clock } = this.#options;
-    const urlExpireTimeMs = Math.floor(clock.nowMs() / LINK_STEP_MS) * LINK_STEP_MS + LINK_TTL_MS;
+    const wantedMs = Math.floor(clock.nowMs() / LINK_STEP_MS) * LINK_STEP_MS + LINK_TTL_MS;
+    const urlExpireTimeMs = await files.limitLinkExpiry(wantedMs);
     const clean = row.renditions.find((one) => one.name === ORIGINAL);
     const isConverted = clean?.mimeType === 'image/webp' && row.mimeType !== 'image/webp';
     const name = isConverted ? row.name.replace(/\.\w{1,5}$/, '.webp') : row.name;

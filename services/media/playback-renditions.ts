@@ -2,6 +2,7 @@
 import { text } from 'node:stream/consumers';
 import { runFfmpeg } from './ffmpeg.ts';
 import type { RenditionWriter } from './rendition-writer.ts';
+import { getPoolSizes } from '../system/pool-sizes.ts';
 
 interface Size {
   readonly width: number;
@@ -24,7 +25,8 @@ interface ProbedStream extends Partial<Size> {
   readonly side_data_list?: readonly { readonly rotation?: number }[];
 }
 
-const QUIET = ['-nostdin', '-threads', '1'];
+const THREADS = String(getPoolSizes().decoderThreads);
+const QUIET = ['-nostdin', '-filter_threads', THREADS, '-threads', THREADS];
 const WAVE_VALUES = 100;
 const WAVE_RATE = 8000;
 /** Safari only plays H.264 that is 8-bit and 4:2:0. */
@@ -40,7 +42,7 @@ export async function writeVideoRenditions(url: string, writer: RenditionWriter)
   const convert = ({ width, height }: Size, output: string): AsyncIterable<Uint8Array> => {
     const filters = ['-vf', `scale=${width}:${height},setsar=1${toneMapping}`];
     const input = [...QUIET, '-i', url, '-map', '0:v:0', ...filters];
-    return runFfmpeg([...input, '-threads', '1', ...output.split(' '), 'pipe:1']);
+    return runFfmpeg([...input, '-threads', THREADS, ...output.split(' '), 'pipe:1']);
   };
   const poster = scaleDown(video, 360);
   await writer.write(

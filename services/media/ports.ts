@@ -47,6 +47,8 @@ export interface FileStore {
   begin(key: string): Promise<string>;
   /** Returns false if the store does not verify or list the hashes of this upload's parts. */
   verifiesHashes(file: FileRef): boolean;
+  /** Returns the latest time, up to `wantedMs`, until which a new link can work. */
+  limitLinkExpiry(wantedMs: number): Promise<number>;
   /** Returns an upload URL for this part. If the store verifies hashes, it rejects any content that does not match. */
   createPartLink(file: FileRef, part: Part, expiresMs: number): Promise<PartLink>;
   /** Stores a part uploaded through this server. Can reject with CHECKSUM_MISMATCH. */

@@ -43,7 +43,8 @@ export class PreviewFetcher {
 
 async function resizeImage(input: Uint8Array, priority: number): Promise<PreviewImage | undefined> {
   let made: PreviewImage | undefined;
-  for (const line of await runProgram({ path: PROGRAM, input, msMax: SHRINK_MS_MAX, priority })) {
+  const { lines } = await runProgram({ path: PROGRAM, input, msMax: SHRINK_MS_MAX, priority });
+  for (const line of lines) {
     const { bytes, preview, ...size } = JSON.parse(line) as ResizedImage;
     made = { ...size, bytes: fromBase64(bytes), preview: fromBase64(preview) };
   }

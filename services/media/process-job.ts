@@ -3,6 +3,8 @@ import type { StoredRendition } from './media-tables.ts';
 import type { FileRef } from './ports.ts';
 import type { ProcessResult, ProcessStep } from './processing.ts';
 import type { ProxySettings } from '../outbound/proxy-settings.ts';
+import { MIB } from '../../core/units.ts';
+import { getPoolSizes } from '../system/pool-sizes.ts';
 
 /** Passed as JSON on the process's standard input. Bytes are Base64-encoded. */
 export interface ProcessJob {
@@ -30,15 +32,14 @@ export type ProcessOutput =
   | { readonly rendition: StoredRendition }
   | Omit<ProcessResult, 'renditions'>;
 
-/** The memory limit for the process itself. */
-const PROCESS_BYTES_MAX: number = 512 * 1024 * 1024;
 const CHECK_MS = 50;
 
 /** Called at process startup. Kills the process if it uses too much memory while handling the file. */
 export function enforceMemoryLimit(report?: (cause: string) => void): void {
+  const { fileProcessMb } = getPoolSizes();
   setInterval(() => {
-    if (process.memoryUsage.rss() <= PROCESS_BYTES_MAX) return;
-    report?.('processing needs more than 512 MiB of memory');
+    if (process.memoryUsage.rss() <= fileProcessMb * MIB) return;
+    report?.(`processing needs more than ${fileProcessMb} MiB of memory`);
     // `process.exit` would wait for the decoder's threads, which would keep allocating memory.
     process.kill(process.pid, 'SIGKILL');
   }, CHECK_MS).unref();

@@ -7,6 +7,8 @@ import type { ProcessResult, ProcessPort } from './processing.ts';
 import { toFileRef, toServedRef } from './file-names.ts';
 import { runProgram } from '../system/launcher-client.ts';
 import type { ProcessJob, ProcessOutput } from './process-job.ts';
+import { toErrorMessage } from '../../core/errors.ts';
+import { usesCredentialChain } from '../outbound/s3-access.ts';
 
 const PROGRAM = fileURLToPath(resolveThreadFile('./process-file', import.meta.url));
 const PROCESS_MS = 60_000;
@@ -23,21 +25,25 @@ export function createProcessRunner(
   configuredPriority: number,
 ): ProcessPort {
   const { PRIORITY_NORMAL } = constants.priority;
+  const resolveStore = createStoreResolver(to.store);
   return async (row, step, keyBytes) => {
+    const store = await resolveStore().catch(toErrorMessage);
+    if (typeof store === 'string') return { outcome: 'postponed', cause: store, renditions: [] };
     const { kind, mimeType, sizeBytes } = row;
     const file = step === 'scan' ? toServedRef(row) : toFileRef(row);
     const key = Buffer.from(keyBytes ?? []).toString('base64');
-    const job: ProcessJob = { ...to, file, kind, mimeType, step, key };
+    const job: ProcessJob = { ...to, store, file, kind, mimeType, step, key };
     const priority =
       step === 'first' || step === 'renditions' ? configuredPriority : PRIORITY_NORMAL;
     const baseMs = priority === PRIORITY_NORMAL ? PROCESS_MS : LOW_PRIORITY_MS;
     const msMax = step === 'renditions' ? PROCESS_MS : baseMs + sizeBytes / BYTES_PER_MS;
     const startMs = performance.now();
-    const lines = await runProgram({ path: PROGRAM, input: JSON.stringify(job), msMax, priority });
+    const input = JSON.stringify(job);
+    const { lines, memoryFailure } = await runProgram({ path: PROGRAM, input, msMax, priority });
     const cause =
       performance.now() - startMs >= msMax
         ? `processing timed out after ${Math.round(msMax / 1000)} s`
-        : 'the process crashed or was killed';
+        : `the process ${memoryFailure || 'crashed or was killed'}`;
     const renditions: StoredRendition[] = [];
     let result: Omit<ProcessResult, 'renditions'> = { outcome: 'interrupted', cause };
     for (const line of lines) {
@@ -48,5 +54,16 @@ export function createProcessRunner(
       else result = report;
     }
     return { ...result, renditions };
+  };
+}
+
+/** The process inherits no variables, so it cannot use the AWS credential chain itself. */
+function createStoreResolver(store: ProcessJob['store']): () => Promise<ProcessJob['store']> {
+  if (!('s3Url' in store) || !usesCredentialChain(store.s3Url)) return async () => store;
+  let resolveUrl: (() => Promise<string>) | undefined;
+  return async () => {
+    const { createUrlResolver } = await import('../outbound/s3-client.ts');
+    resolveUrl ??= createUrlResolver(store.s3Url);
+    return { ...store, s3Url: await resolveUrl() };
   };
 }

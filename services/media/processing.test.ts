@@ -97,3 +97,42 @@ describe('processing a file', () => {
     ]);
   });
 });
+
+describe('a file whose processing does not end', () => {
+  /** Starts five servers in turn, and returns how many of them processed the file, and its final state. */
+  async function restart(end: 'crash' | 'shutdown' | 'outage'): Promise<[number, string]> {
+    const time = new VirtualTime();
+    let [runs, interruptions, stored] = [0, 0, 'processing'];
+    for (let i = 0; i < 5; i++) {
+      const queue = [ROW];
+      const processing = new MediaProcessing({
+        tables: {
+          claim: async (state) => (state === stored ? queue.pop() : undefined),
+          countInterruption: async (_, change = 1) => (interruptions += change),
+          markProcessed: async (_, state) => void (stored = state),
+          renewClaim: async () => undefined,
+          released: async () => undefined,
+        },
+        run: (_, step) =>
+          new Promise((resolve) => {
+            if (step === 'first') runs++;
+            if (end === 'outage') resolve({ outcome: 'postponed', cause: '', renditions: [] });
+          }),
+        ...{ clock: time, timers: time, log: NOOP_LOGGER },
+      });
+      processing.poll();
+      await time.settle();
+      if (end === 'shutdown') void processing.stop();
+    }
+    return [runs, stored];
+  }
+
+  it('fails after the server has crashed three times', async () => {
+    assert.deepEqual(await restart('crash'), [3, 'failed']);
+  });
+
+  it('keeps its attempts through shutdowns and outages of the store', async () => {
+    assert.deepEqual(await restart('shutdown'), [5, 'processing']);
+    assert.deepEqual(await restart('outage'), [5, 'processing']);
+  });
+});

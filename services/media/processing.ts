@@ -7,6 +7,7 @@ import type { Clock, Timer, Timers } from '../../core/clock.ts';
 import { toErrorMessage, toParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { MediaTables, MediaRow, StoredRendition } from './media-tables.ts';
+import { getPoolSizes } from '../system/pool-sizes.ts';
 
 /**
  * - `first`: scan, strip location metadata and convert images, at the configured CPU priority.
@@ -60,11 +61,11 @@ interface ProcessingOptions {
 const STATES = ['processing', 'ready'] as const;
 type QueuedState = (typeof STATES)[number];
 
-/** An uploader gets one slot of a queue. A large file can take minutes to scan, but ffmpeg stops after one minute. */
-const SLOTS: Readonly<Record<QueuedState, number>> = { processing: 2, ready: 1 };
 const SERVED_MAX = 256;
 
 interface Queue {
+  /** An uploader gets one slot. A large file can take minutes to scan, but ffmpeg stops after one minute. */
+  readonly slots: number;
   /** The running jobs, by uploader. */
   readonly jobs: Map<string, Promise<void>>;
   /** The uploaders who had a turn, least recent first. */
@@ -77,17 +78,25 @@ const POLL_MS = 30_000;
 const CLAIM_MS = 180_000;
 /** A file is marked as failed after this many `interrupted` attempts, because each attempt holds up other uploads. */
 const INTERRUPTIONS_MAX = 3;
+const SERVER_CRASHED: ProcessResult = {
+  outcome: 'interrupted',
+  cause:
+    'the server ended unexpectedly while it processed the file: check that it has enough memory',
+  renditions: [],
+};
 
 export class MediaProcessing {
   readonly #options: ProcessingOptions;
   readonly #waiters = new Map<string, Set<() => void>>();
   readonly #working = new Map<QueuedState, Promise<void>>();
   readonly #queues: Readonly<Record<QueuedState, Queue>> = {
-    processing: { jobs: new Map(), served: new Set() },
-    ready: { jobs: new Map(), served: new Set() },
+    processing: { slots: getPoolSizes().uploadProcesses, jobs: new Map(), served: new Set() },
+    ready: { slots: getPoolSizes().videoProcesses, jobs: new Map(), served: new Set() },
   };
   /** Queues that may have received a file since they were last polled. */
   readonly #due = new Set<QueuedState>();
+  /** The files whose running attempt is counted as an interruption, in case the server does not survive it. */
+  readonly #counted = new Set<string>();
   #timer: Timer | undefined;
   #isStopped = false;
 
@@ -102,6 +111,8 @@ export class MediaProcessing {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#timer?.cancel();
+    // The shutdown deadline may pass before the jobs end.
+    await Promise.all([...this.#counted].map((mediaId) => this.#refundAttempt(mediaId)));
     await Promise.all(this.#working.values());
     await Promise.all(STATES.flatMap((state) => [...this.#queues[state].jobs.values()]));
   }
@@ -141,8 +152,8 @@ export class MediaProcessing {
 
   async #fillSlots(state: QueuedState): Promise<void> {
     const { tables, clock } = this.#options;
-    const { jobs, served } = this.#queues[state];
-    while (!this.#isStopped && jobs.size < SLOTS[state]) {
+    const { slots, jobs, served } = this.#queues[state];
+    while (!this.#isStopped && jobs.size < slots) {
       const nowMs = clock.nowMs();
       const row = await tables.claim(state, nowMs, nowMs - CLAIM_MS, { busy: jobs.keys(), served });
       if (row === undefined) return;
@@ -168,11 +179,16 @@ export class MediaProcessing {
   async #prepare(row: MediaRow): Promise<void> {
     const { tables, log } = this.#options;
     const { mediaId } = row;
-    const { outcome, cause, renditions } = await this.#runWithRetries(row);
+    const attempt = await tables.countInterruption(mediaId);
+    this.#counted.add(mediaId);
+    if (this.#isStopped) return this.#refundAttempt(mediaId);
+    const { outcome, cause, renditions } =
+      attempt > INTERRUPTIONS_MAX ? SERVER_CRASHED : await this.#runWithRetries(row);
     // The file may still contain location metadata, so it is not served. It is claimed again when the claim expires.
-    if (outcome === 'postponed') return;
+    if (outcome === 'postponed') return this.#refundAttempt(mediaId);
+    this.#counted.delete(mediaId);
     if (outcome === 'interrupted') {
-      if ((await tables.countInterruption(mediaId)) < INTERRUPTIONS_MAX) return;
+      if (attempt < INTERRUPTIONS_MAX) return;
       log.warn('a file failed after repeated processing attempts', { mediaId, cause });
       return tables.markProcessed(mediaId, 'failed', renditions);
     }
@@ -187,6 +203,13 @@ export class MediaProcessing {
     const isPlainFile = outcome === 'unconverted';
     if (isPlainFile) log.info('an image is delivered as a plain file', { mediaId, cause });
     await tables.markProcessed(mediaId, 'ready', renditions, isPlainFile);
+  }
+
+  async #refundAttempt(mediaId: string): Promise<void> {
+    if (!this.#counted.delete(mediaId)) return;
+    await this.#options.tables
+      .countInterruption(mediaId, -1)
+      .catch((thrown: unknown) => this.#logDelay(thrown));
   }
 
   async #runWithRetries(row: MediaRow): Promise<ProcessResult> {

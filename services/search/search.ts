@@ -1,6 +1,5 @@
 /** A node's message search service. It populates the node's share of the index and serves queries from gateways. */
 import { hkdfSync } from 'node:crypto';
-import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ParleyError } from '../../core/errors.ts';
 import { counter, gauge, type Logger, type MetricSample } from '../../core/observe.ts';
@@ -24,6 +23,7 @@ import { SearchTables } from './search-tables.ts';
 import { TailFinder } from './tail-finder.ts';
 import { TailSupport } from './tail-support.ts';
 import { TokenHashes } from './token-hashes.ts';
+import { readMachineResources } from '../system/machine-resources.ts';
 
 export type SearchHandlers = Pick<AdminHandlers, 'getSearch' | 'rebuildSearch'>;
 
@@ -71,7 +71,7 @@ export class Search implements SearchPort, SearchHandlers {
     this.#tables = new SearchTables(database);
     this.#broker = broker.search;
     this.#tailSupport = new TailSupport(broker);
-    const cores = availableParallelism();
+    const { cores } = readMachineResources();
     this.#throttle = new BackgroundThrottle({
       getRowCount,
       getCpuTimes,

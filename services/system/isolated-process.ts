@@ -7,15 +7,24 @@ import { writeFile } from 'node:fs/promises';
 import { constants, setPriority } from 'node:os';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
+import type { MemoryGuard } from './memory-guard.ts';
+import { getPoolSizes } from './pool-sizes.ts';
 
 export interface Program {
   readonly path: string;
   readonly input: string | Uint8Array;
   readonly msMax: number;
-  /** Defaults to 256. */
+  /** Defaults to the heap for processing one file. */
   readonly heapMb?: number;
   /** Defaults to the lowest priority, which means that the program barely makes progress if the machine is always busy. */
   readonly priority?: number;
+}
+
+export interface ProgramResult {
+  /** The output, which is incomplete if the program failed or timed out. */
+  readonly lines: readonly string[];
+  /** How the program ran out of memory, phrased to follow "the process", or '' if it did not. */
+  readonly memoryFailure: string;
 }
 
 const running = new Set<() => void>();
@@ -25,18 +34,15 @@ export function killAll(): void {
   for (const end of running) end();
 }
 
-/** Yields the program's output line by line. The output ends early if the program fails or times out. */
-export async function* runIsolated({
-  path,
-  input,
-  msMax,
-  heapMb = 256,
-  priority = constants.priority.PRIORITY_LOW,
-}: Program): AsyncGenerator<string> {
+/** Rejects if the program could not be started. */
+export async function runIsolated(program: Program, guard: MemoryGuard): Promise<ProgramResult> {
+  const { fileHeapMb, decoderThreads } = getPoolSizes();
+  const { path, input, msMax, heapMb = fileHeapMb } = program;
+  const { priority = constants.priority.PRIORITY_LOW } = program;
   const child = spawn(process.execPath, [`--max-old-space-size=${heapMb}`, path], {
     stdio: ['pipe', 'pipe', 'ignore'],
     // The launcher has only the variables that launcher-client.ts passes on.
-    env: { ...process.env, UV_THREADPOOL_SIZE: '2' },
+    env: { ...process.env, UV_THREADPOOL_SIZE: '2', VIPS_CONCURRENCY: String(decoderThreads) },
     detached: true,
   });
   const { pid } = child;
@@ -50,17 +56,23 @@ export async function* runIsolated({
     }
   };
   running.add(end);
-  const late = setTimeout(end, msMax);
-  const ended = new Promise<void>((done, fail) =>
-    child.once('close', () => done()).once('error', fail),
+  const endWatch = guard.watch({ pid, heapMb, kill: end });
+  let isLate = false;
+  const late = setTimeout(() => {
+    isLate = true;
+    end();
+  }, msMax);
+  const ended = new Promise<string>((done, fail) =>
+    child.once('close', (_, signal) => done(endWatch(isLate ? null : signal))).once('error', fail),
   );
   // If the spawn fails, this promise rejects before we have finished reading the output.
   ended.catch(() => undefined);
   child.stdin.on('error', () => undefined);
   child.stdin.end(input);
   try {
-    yield* createInterface({ input: child.stdout });
-    await ended;
+    const lines: string[] = [];
+    for await (const line of createInterface({ input: child.stdout })) lines.push(line);
+    return { lines, memoryFailure: await ended };
   } finally {
     clearTimeout(late);
     running.delete(end);

@@ -35,7 +35,8 @@ describe('a process that inspects untrusted files', () => {
       const path = join(directory, 'program.mjs');
       writeFileSync(path, SIGNALLING);
       const priority = constants.priority.PRIORITY_NORMAL;
-      assert.deepEqual(await runProgram({ path, input: '', msMax: 10_000, priority }), ['done']);
+      const { lines } = await runProgram({ path, input: '', msMax: 10_000, priority });
+      assert.deepEqual(lines, ['done']);
     } finally {
       rmSync(directory, { recursive: true });
     }
@@ -46,7 +47,7 @@ describe('a process that inspects untrusted files', () => {
     try {
       const path = join(directory, 'program.mjs');
       writeFileSync(path, PROGRAM);
-      const lines = await runProgram({ path, input: '', msMax: LOWEST_MS_MAX });
+      const { lines } = await runProgram({ path, input: '', msMax: LOWEST_MS_MAX });
       assert.equal(lines[0], String(constants.priority.PRIORITY_LOW));
       assert.match(lines[1] ?? '', /nice 19$/);
     } finally {

@@ -3,7 +3,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { resolveThreadFile } from '../../core/thread-file.ts';
 import type { LaunchRequest, LaunchResult } from './launcher.ts';
-import type { Program } from './isolated-process.ts';
+import type { Program, ProgramResult } from './isolated-process.ts';
 
 const LAUNCHER = fileURLToPath(resolveThreadFile('./launcher', import.meta.url));
 
@@ -22,7 +22,7 @@ const INHERITED = [
 const CA_FLAG = /^--use-(system|openssl)-ca$/;
 
 interface PendingRun {
-  readonly resolve: (lines: readonly string[]) => void;
+  readonly resolve: (result: ProgramResult) => void;
   readonly reject: (error: Error) => void;
 }
 
@@ -30,8 +30,8 @@ const pending = new Map<number, PendingRun>();
 let launcher: ChildProcess | undefined;
 let nextId = 1;
 
-/** Returns the program's output lines, which are incomplete if it failed or timed out. Rejects if it could not be started. */
-export function runProgram(program: Program): Promise<readonly string[]> {
+/** Rejects if the program could not be started. */
+export function runProgram(program: Program): Promise<ProgramResult> {
   const by = (launcher ??= startLauncher());
   const id = nextId++;
   return new Promise((resolve, reject) => {
@@ -52,10 +52,9 @@ function startLauncher(): ChildProcess {
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
   });
   child.on('message', (outcome: LaunchResult) => {
-    const { id, lines, fault } = outcome;
-    const waits = takePending(id);
-    if (fault === undefined) waits?.resolve(lines);
-    else waits?.reject(new Error(fault));
+    const waits = takePending(outcome.id);
+    if ('result' in outcome) waits?.resolve(outcome.result);
+    else waits?.reject(new Error(outcome.fault));
   });
   const ended = (): void => {
     if (launcher !== child) return;

@@ -2,27 +2,28 @@
  * A small process that spawns the file-processing programs. Spawning copies the parent's page tables, which would take
  * up to 100 ms in the server process and block it from serving requests.
  */
-import { killAll, runIsolated, type Program } from './isolated-process.ts';
+import { killAll, runIsolated, type Program, type ProgramResult } from './isolated-process.ts';
+import { findContainerLimit } from './machine-resources.ts';
+import { MemoryGuard } from './memory-guard.ts';
+import { REAL_TIMERS } from './real-time.ts';
 
 export interface LaunchRequest {
   readonly id: number;
   readonly program: Program;
 }
 
-export interface LaunchResult {
-  readonly id: number;
-  readonly lines: readonly string[];
-  /** Set if the program could not be started or its output could not be read. */
-  readonly fault?: string;
-}
+export type LaunchResult =
+  | { readonly id: number; readonly result: ProgramResult }
+  /** The program could not be started, or its output could not be read. */
+  | { readonly id: number; readonly fault: string };
+
+const guard = new MemoryGuard({ findLimit: findContainerLimit, timers: REAL_TIMERS });
 
 async function handleRequest({ id, program }: LaunchRequest): Promise<LaunchResult> {
-  const lines: string[] = [];
   try {
-    for await (const line of runIsolated(program)) lines.push(line);
-    return { id, lines };
+    return { id, result: await runIsolated(program, guard) };
   } catch (error) {
-    return { id, lines, fault: String(error) };
+    return { id, fault: String(error) };
   }
 }
 

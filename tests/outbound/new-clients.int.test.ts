@@ -26,7 +26,7 @@ const CLIENTS: readonly (readonly [RegExp, RegExp])[] = [
   [/^jose (\*|createRemoteJWKSet)$/, /\/jwks-cache\.ts$/],
   [/^openid-client /, /\/open-id(-errors)?\.ts$/],
   [/^apns2 /, /\/apns\.ts$/],
-  [/^@aws-sdk\/client-s3 (\*|S3|S3Client)$/, /\/s3-(store|storage)\.ts$/],
+  [/^@aws-sdk\/client-s3 (\*|S3|S3Client)$/, /\/s3-client\.ts$/],
   [/^@opentelemetry\/exporter-/, /\/telemetry\.ts$/],
 ];
 

@@ -211,7 +211,12 @@ describe('`parley doctor` findings', () => {
 
   it('start with the failed database test instead of the generic finding', () => {
     const what = 'cannot use PostgreSQL (PARLEY_POSTGRES_URL): connection refused';
-    const services = { troubles: [{ node: 1, what, advice: '' }], services: [], unchecked: [] };
+    const services = {
+      troubles: [{ node: 1, what, advice: '' }],
+      services: [],
+      notes: [],
+      unchecked: [],
+    };
     const facts = { ...createFacts([{ database: { error: 'refused' } }]), services };
     assert.equal(runCheck('database', facts), `failed; 1: ${what}`);
   });

@@ -154,6 +154,7 @@ function checkServices({ services: found }: Facts): CheckResult | undefined {
       summary: formatCount(found.services.length, 'external service'),
       troubles: found.troubles,
       unchecked: found.unchecked,
+      notes: found.notes,
       isOff: found.services.length === 0,
     }
   );

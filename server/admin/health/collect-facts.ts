@@ -65,7 +65,8 @@ export async function addServiceFacts({ getCalls }: FactSources, facts: Facts): 
   );
   const troubles = [...answers.values()].flatMap((answer) => answer.troubles);
   const services = [...new Set([...answers.values()].flatMap((answer) => answer.services))];
-  return { ...facts, services: { troubles, services, unchecked } };
+  const notes = [...new Set([...answers.values()].flatMap((answer) => answer.notes))];
+  return { ...facts, services: { troubles, services, notes, unchecked } };
 }
 
 async function fetchCluster({

@@ -6,28 +6,22 @@ import {
   ListObjectsV2Command,
   type ListObjectsV2Output,
   PutObjectCommand,
-  S3Client,
+  type S3Client,
   S3ServiceException,
 } from '@aws-sdk/client-s3';
 import { getErrorCode, ParleyError } from '../../../core/errors.ts';
 import type { BackupLocation, StoredFile } from '../contract.ts';
-import { createProxyAgents } from '../../outbound/proxy-agents.ts';
+import { CREDENTIAL_FIXES, type S3Access } from '../../outbound/s3-access.ts';
+import { createS3Client } from '../../outbound/s3-client.ts';
 import { ProxyError } from '../../../core/diagnosis.ts';
 
-export interface Bucket {
-  /** For example, `https://s3.example.org`. */
-  readonly endpoint: string;
-  readonly region: string;
-  readonly accessKeyId: string;
-  readonly secretAccessKey: string;
-  readonly sessionToken: string;
+export interface Bucket extends S3Access {
   readonly bucket: string;
   /** A path without leading or trailing slashes. May be empty. */
   readonly folder: string;
 }
 
 const IDLE_MS = 120_000;
-const CONNECT_MS = 5_000;
 const TRIES = 5;
 
 export class S3Storage implements BackupLocation {
@@ -40,29 +34,12 @@ export class S3Storage implements BackupLocation {
   /** `kept` is what to call the files in error messages. */
   constructor(to: Bucket, kept = 'backups', idleMs: number = IDLE_MS) {
     this.#contentLabel = kept;
-    const { endpoint, region, accessKeyId, secretAccessKey, sessionToken, bucket, folder } = to;
+    const { endpoint, bucket, folder } = to;
     this.#bucket = bucket;
     this.#prefix = folder === '' ? '' : `${folder}/`;
     this.label = `s3://${new URL(endpoint).host}/${bucket}${folder === '' ? '' : `/${folder}`}`;
-    const session = sessionToken === '' ? {} : { sessionToken };
-    this.#client = new S3Client({
-      endpoint,
-      region,
-      credentials: { accessKeyId, secretAccessKey, ...session },
-      forcePathStyle: true,
-      // Avoid the library's trailing checksums, because many object stores save their framing as part of the object's
-      // content.
-      requestChecksumCalculation: 'WHEN_REQUIRED',
-      responseChecksumValidation: 'WHEN_REQUIRED',
-      maxAttempts: TRIES,
-      // Use an idle timeout so that slow uploads can still finish. The library's `requestTimeout` only prints a
-      // warning.
-      requestHandler: {
-        connectionTimeout: CONNECT_MS,
-        socketTimeout: idleMs,
-        ...createProxyAgents(),
-      },
-    });
+    // Use an idle timeout so that slow uploads can still finish.
+    this.#client = createS3Client(to, { maxAttempts: TRIES, socketTimeout: idleMs });
   }
 
   async read(name: string): Promise<Uint8Array | undefined> {
@@ -162,6 +139,7 @@ export class S3Storage implements BackupLocation {
 }
 
 const ADVICE: Readonly<Record<string, string>> = {
+  ...CREDENTIAL_FIXES,
   NoSuchBucket: 'create the bucket first',
   AccessDenied: 'access denied: the key needs list, read, write and delete permissions',
   InvalidAccessKeyId: 'unknown access key',

@@ -30,6 +30,8 @@ export interface JobDetails {
   /** Absent until the import is started. The token is kept only while it runs. */
   readonly choices?: JobChoices;
   readonly error?: string | undefined;
+  /** The attempts at this stage that crashed or are in progress. */
+  readonly attempts?: number;
 }
 
 export interface JobProgress {
@@ -76,8 +78,14 @@ export interface JobHost {
   finish(outcome: JobOutcome): Promise<void>;
 }
 
+export interface JobExit {
+  readonly signal: string | null;
+  /** How the process ran out of memory, phrased to follow "the process", or '' if it did not. */
+  readonly memoryFailure: string;
+}
+
 export interface JobProcess {
-  /** Resolves to the signal that ended the process, if any. Never rejects. */
-  readonly exited: Promise<string | undefined>;
+  /** Never rejects. */
+  readonly exited: Promise<JobExit>;
   kill(): void;
 }

@@ -3,11 +3,12 @@ import type { Clock, Timers } from '../../../core/clock.ts';
 import { toParleyError } from '../../../core/errors.ts';
 import type { Logger } from '../../../core/observe.ts';
 import type { FileStore } from '../../media/ports.ts';
-import type { Job, JobHost, JobOutcome, JobProcess, JobProgress } from './contract.ts';
+import type { Job, JobExit, JobHost, JobOutcome, JobProcess, JobProgress } from './contract.ts';
 import { LEASE_MS, type JobTable } from './job-table.ts';
+import { getPoolSizes } from '../../system/pool-sizes.ts';
 
 interface JobRunnerOptions {
-  readonly table: JobTable;
+  readonly table: Pick<JobTable, 'claim' | 'renew' | 'setAttempts' | 'move' | 'sweep'>;
   readonly files: Pick<FileStore, 'remove'>;
   readonly node: number;
   readonly startProcess: (job: Job, host: Pick<JobHost, 'reportProgress' | 'finish'>) => JobProcess;
@@ -20,6 +21,7 @@ const RENEW_MS = 1000;
 /** The node kills its process this long before another node can start one. */
 const LEASE_MARGIN_MS = 3000;
 const CRASHES_MAX = 3;
+const CRASHED = 'ended unexpectedly: check that the server has enough memory';
 /** V8 aborts the process when its heap is full. */
 const OUT_OF_MEMORY = 'SIGABRT';
 
@@ -29,6 +31,8 @@ export class JobRunner {
   #isDue = false;
   #isStopped = false;
   #process: JobProcess | undefined;
+  /** An attempt that this node ended itself. It stays here until the database is available to take it back. */
+  #refund: { readonly job: Job; readonly attempts: number } | undefined;
 
   constructor(options: JobRunnerOptions) {
     this.#options = options;
@@ -56,19 +60,37 @@ export class JobRunner {
     const { table, files, node } = this.#options;
     while (this.#isDue && !this.#isStopped) {
       this.#isDue = false;
+      await this.#refundAttempt();
       const job = await table.claim(node);
       if (job !== undefined) await this.#run(job);
+      await this.#refundAttempt();
       await table.sweep((file) => files.remove(file));
     }
   }
 
+  /** An attempt is counted before it starts, because the server may not survive it. */
   async #run(job: Job): Promise<void> {
-    for (let runs = 1; !this.#isStopped; runs++) {
-      const outcome = await this.#runProcess(job);
-      if (outcome === 'interrupted') return;
-      if (outcome !== 'crashed') return this.#record(job, outcome);
-      if (runs === CRASHES_MAX) return this.#record(job, CRASHED);
+    const { table, node, log } = this.#options;
+    let cause = CRASHED;
+    for (let attempts = job.details.attempts ?? 0; attempts < CRASHES_MAX; attempts++) {
+      if (!(await table.setAttempts(job, node, attempts + 1))) return;
+      const outcome = this.#isStopped ? 'interrupted' : await this.#runProcess(job);
+      if (outcome === 'interrupted') return void (this.#refund = { job, attempts });
+      if (!('signal' in outcome)) return this.#record(job, outcome);
+      if (outcome.signal === OUT_OF_MEMORY) return this.#record(job, describeFullHeap());
+      cause = outcome.memoryFailure || CRASHED;
+      const fields = { jobId: job.jobId, attempt: attempts + 1, cause };
+      log.warn('the import process ended before it finished', fields);
     }
+    const error = `the import failed ${CRASHES_MAX} times. Its process ${cause}, then try again`;
+    return this.#record(job, { error });
+  }
+
+  async #refundAttempt(): Promise<void> {
+    const { table, node } = this.#options;
+    if (this.#refund === undefined) return;
+    await table.setAttempts(this.#refund.job, node, this.#refund.attempts);
+    this.#refund = undefined;
   }
 
   async #record(job: Job, outcome: JobOutcome): Promise<void> {
@@ -88,7 +110,7 @@ export class JobRunner {
     await table.move(job, error === undefined ? next : 'failed', { fileName, ...outcome }, node);
   }
 
-  async #runProcess(job: Job): Promise<JobOutcome | 'interrupted' | 'crashed'> {
+  async #runProcess(job: Job): Promise<JobOutcome | 'interrupted' | JobExit> {
     const { table, node, clock, timers, startProcess } = this.#options;
     let progress: JobProgress = { step: '', done: 0, total: 0 };
     let result: JobOutcome | 'interrupted' | undefined;
@@ -115,19 +137,17 @@ export class JobRunner {
         .catch(() => undefined)
         .finally(() => (isRenewing = false));
     });
-    const signal = await child.exited;
+    const exit = await child.exited;
     renewal.cancel();
     this.#process = undefined;
     if (result !== undefined) return result;
     if (this.#isStopped) return 'interrupted';
-    return signal === OUT_OF_MEMORY ? TOO_LARGE : 'crashed';
+    return exit;
   }
 }
 
-const CRASHED: JobOutcome = {
-  error: `the import process ended unexpectedly ${CRASHES_MAX} times: check that the server has free memory, or run parley import on it`,
-};
-const TOO_LARGE: JobOutcome = {
-  error:
-    'this export needs more than 1 GB of memory: export a shorter date range, or run parley import on the server',
-};
+function describeFullHeap(): JobOutcome {
+  return {
+    error: `this export needs more than the ${getPoolSizes().jobHeapMb} MiB of memory that an import may use: export a shorter date range, or run parley import on the server`,
+  };
+}

@@ -58,7 +58,8 @@ export class JobTable {
     const text = `update import_jobs set state = $3, details = $4, expires_at = ${EXPIRY},
         step = '', done = 0, total = 0, node = null, held_until = '-infinity'
       where job_id = $1 and state = $2 and ($5::integer is null or node = $5) returning 1`;
-    const values = [job.jobId, job.state, state, this.#encrypt(job.jobId, details), node ?? null];
+    const encrypted = this.#encrypt(job.jobId, { ...details, attempts: 0 });
+    const values = [job.jobId, job.state, state, encrypted, node ?? null];
     return (await this.#run('move', text, values)) !== undefined;
   }
 
@@ -75,6 +76,15 @@ export class JobTable {
       where job_id = $1 and state = $2 and node = $3 returning 1`;
     const values = [job.jobId, job.state, node, step, done, total];
     return (await this.#run('renew', text, values)) !== undefined;
+  }
+
+  /** Returns false if the job was canceled or another node took it over. */
+  async setAttempts(job: Job, node: number, attempts: number): Promise<boolean> {
+    // A new column would invalidate the statements that nodes of 0.4.0 have prepared.
+    const text = `update import_jobs set details = $4, held_until = ${LEASE_END}
+      where job_id = $1 and state = $2 and node = $3 returning 1`;
+    const details = this.#encrypt(job.jobId, { ...job.details, attempts });
+    return (await this.#run('attempts', text, [job.jobId, job.state, node, details])) !== undefined;
   }
 
   /** Deletes the archive of a job that has ended or expired, and then an expired job itself. */

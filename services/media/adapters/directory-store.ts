@@ -74,6 +74,10 @@ export class DirectoryStore implements FileStore {
     return true;
   }
 
+  limitLinkExpiry(wantedMs: number): Promise<number> {
+    return Promise.resolve(wantedMs);
+  }
+
   createPartLink({ key }: FileRef, part: Part, expiresMs: number): Promise<PartLink> {
     const url = this.#links.sign({
       method: 'PUT',

@@ -14,7 +14,7 @@ import {
   HeadObjectCommand,
   ListPartsCommand,
   PutObjectCommand,
-  S3Client,
+  type S3Client,
   S3ServiceException,
   UploadPartCommand,
   type Part as StoredPart,
@@ -36,8 +36,9 @@ import {
   type PartLink,
   type ServeOptions,
 } from '../ports.ts';
-import { createProxyAgents } from '../../outbound/proxy-agents.ts';
 import { ProxyError } from '../../../core/diagnosis.ts';
+import { parseS3Access } from '../../outbound/s3-access.ts';
+import { createS3Client } from '../../outbound/s3-client.ts';
 
 export interface S3StoreOptions {
   /** The timeout for each response, and for each chunk of a download. */
@@ -50,7 +51,6 @@ const CHECKSUM = 'x-amz-checksum-sha256';
 /** The ID prefix that marks an upload as not using checksums, so that all nodes handle the rest of the upload the same way. */
 const UNCHECKED = 'unchecked:';
 const DEADLINE_MS = 20_000;
-const CONNECT_MS = 5_000;
 /** Allows for the library's three attempts and the pauses between them. */
 const DEADLINES_PER_CALL = 4;
 const RETRY_PAUSES_MS = 1_000;
@@ -61,34 +61,22 @@ export class S3Store implements FileStore {
   readonly #now: () => number;
   readonly #deadlineMs: number;
   #hasChecksums: Promise<boolean> | undefined;
+  #isVersioned = false;
 
-  /** `url` has the form `https://KEY:SECRET@host/bucket?region=…`. */
+  /** `url` has the form of PARLEY_MEDIA_S3_URL. */
   constructor(url: string, nowMs: () => number, options: S3StoreOptions = {}) {
-    const { origin, username, password, pathname, searchParams } = new URL(url);
-    this.#bucket = pathname.slice(1).replace(/\/$/, '');
+    const parsed = new URL(url);
+    this.#bucket = parsed.pathname.slice(1).replace(/\/$/, '');
     this.#now = nowMs;
     this.#deadlineMs = options.deadlineMs ?? DEADLINE_MS;
     if (options.withoutChecksums === true) this.#hasChecksums = Promise.resolve(false);
-    this.#client = new S3Client({
-      endpoint: origin,
-      region: searchParams.get('region') ?? 'us-east-1',
-      credentials: {
-        accessKeyId: decodeURIComponent(username),
-        secretAccessKey: decodeURIComponent(password),
-      },
-      forcePathStyle: true,
-      // Many stores do not understand the library's trailing checksums and store the framing as part of the content.
-      requestChecksumCalculation: 'WHEN_REQUIRED',
-      responseChecksumValidation: 'WHEN_REQUIRED',
-      requestHandler: {
-        connectionTimeout: CONNECT_MS,
-        // Covers the wait for the response headers. An idle timeout would cut off slow readers of `read`.
-        requestTimeout: this.#deadlineMs,
-        // Without this option the library only prints a warning and keeps waiting.
-        throwOnRequestTimeout: true,
-        ...createProxyAgents(),
-      },
-    });
+    // An idle timeout would cut off slow readers of `read`.
+    this.#client = createS3Client(parseS3Access(parsed), { requestTimeout: this.#deadlineMs });
+  }
+
+  /** True once a deletion has left the object's content in the bucket, as an older version. */
+  get isVersioned(): boolean {
+    return this.#isVersioned;
   }
 
   async begin(key: string): Promise<string> {
@@ -103,10 +91,26 @@ export class S3Store implements FileStore {
     return !uploadId.startsWith(UNCHECKED);
   }
 
-  async createPartLink(file: FileRef, part: Part, expiresMs: number): Promise<PartLink> {
+  /** The store rejects a link as soon as the temporary credentials that signed it expire. */
+  async limitLinkExpiry(wantedMs: number): Promise<number> {
+    const { expiration } = await this.#client.config.credentials().catch((cause: unknown) => {
+      throw toStoreError(cause);
+    });
+    if (expiration === undefined) return wantedMs;
+    const endMs = Math.floor(expiration.getTime() / 1000) * 1000;
+    // The library keeps returning expired credentials while it cannot renew them.
+    if (endMs <= this.#now())
+      throw toStoreError(new DOMException('the credentials expired', 'CredentialsProviderError'));
+    return Math.min(wantedMs, endMs);
+  }
+
+  async createPartLink(file: FileRef, part: Part, wantedMs: number): Promise<PartLink> {
+    const expiresMs = await this.limitLinkExpiry(wantedMs);
+    const nowMs = this.#now();
     const input = this.#toPartParams(file, part);
     const url = await getSignedUrl(this.#client, new UploadPartCommand(input), {
-      expiresIn: Math.max(1, Math.ceil((expiresMs - this.#now()) / 1000)),
+      expiresIn: Math.max(1, Math.ceil((expiresMs - nowMs) / 1000)),
+      signingDate: new Date(nowMs),
       // Keep the checksum as a header so that it is signed and the store verifies the uploaded bytes against it.
       unhoistableHeaders: new Set([CHECKSUM]),
     });
@@ -157,11 +161,12 @@ export class S3Store implements FileStore {
   }
 
   /**
-   * The URL is deterministic for a given set of arguments, so caches always see the same URL. `Expires` makes cached
+   * The URL is deterministic for given arguments and credentials, so caches always see the same URL. `Expires` makes cached
    * copies expire at the same time as the URL.
    */
-  createLink({ key }: FileRef, shown: ServeOptions): Promise<string> {
-    const { mimeType, name, isInline, expiresMs, isViaCdn = false } = shown;
+  async createLink({ key }: FileRef, shown: ServeOptions): Promise<string> {
+    const { mimeType, name, isInline, isViaCdn = false } = shown;
+    const expiresMs = await this.limitLinkExpiry(shown.expiresMs);
     const command = new GetObjectCommand({
       ...this.#toObjectParams(key),
       ResponseContentType: mimeType,
@@ -198,7 +203,11 @@ export class S3Store implements FileStore {
   async remove(file: FileRef): Promise<void> {
     if (file.uploadId !== '') await this.#abort(file);
     const command = new DeleteObjectCommand(this.#toObjectParams(file.key));
-    await this.#call((options) => this.#client.send(command, options)).catch(ignoreMissing);
+    const deleted = await this.#call((options) => this.#client.send(command, options)).catch(
+      ignoreMissing,
+    );
+    // With suspended versioning, the marker has the version `null` and replaces the content.
+    this.#isVersioned ||= deleted?.DeleteMarker === true && deleted.VersionId !== 'null';
   }
 
   async has({ key, sizeBytes }: FileRef): Promise<boolean> {

@@ -1,0 +1,79 @@
+/** Reads the CPU and memory that this process may use. No other code reads the host's, which can be far more. */
+import { readFileSync } from 'node:fs';
+import { availableParallelism, freemem, totalmem } from 'node:os';
+import { join } from 'node:path';
+
+export interface MachineResources {
+  readonly platform: string;
+  /** Can be a fraction. */
+  readonly cores: number;
+  readonly memoryBytes: number;
+}
+
+export interface MemoryLimit {
+  readonly bytes: number;
+  /** Covers every process under the limit. Excludes the page cache, which the kernel reclaims before it kills. */
+  readUsedBytes(): number;
+}
+
+const UNRECLAIMABLE_V1 = /^total_(?:rss|shmem) (\d+)$/gm;
+const UNRECLAIMABLE_V2 = /^(?:anon|shmem|sock|kernel_stack|pagetables|slab_unreclaimable) (\d+)$/gm;
+
+/** Takes CPU affinity and the limits of a container or a systemd unit into account. `root` contains /proc and /sys. */
+export function readMachineResources(root: string = '/'): MachineResources {
+  // Node applies a CPU quota itself, but some versions ignore a quota of less than one core.
+  const quotas = listCgroups(root, 'cpu').map((dir) => {
+    const read = (name: string): string => readKernelFile(join(dir, name));
+    const limit = read('cpu.max') || `${read('cpu.cfs_quota_us')} ${read('cpu.cfs_period_us')}`;
+    const [quota = 0, period = 0] = limit.split(/\s+/).map(Number);
+    return quota > 0 ? quota / period : Infinity;
+  });
+  const limitBytes = findContainerLimit(root)?.bytes ?? totalmem();
+  return {
+    platform: process.platform,
+    cores: Math.min(availableParallelism(), ...quotas),
+    memoryBytes: Math.min(limitBytes, process.constrainedMemory() || Infinity),
+  };
+}
+
+/** Returns the lowest memory limit of this process's cgroups, or undefined if the host's memory runs out first. */
+export function findContainerLimit(root: string = '/'): MemoryLimit | undefined {
+  let lowest: MemoryLimit | undefined;
+  for (const dir of listCgroups(root, 'memory')) {
+    const read = (name: string): string => readKernelFile(join(dir, name));
+    const unified = read('memory.max');
+    const bytes = Number(unified || read('memory.limit_in_bytes')) || Infinity;
+    if (bytes >= (lowest?.bytes ?? totalmem())) continue;
+    const counters = unified === '' ? UNRECLAIMABLE_V1 : UNRECLAIMABLE_V2;
+    const readUsedBytes = (): number =>
+      [...read('memory.stat').matchAll(counters)].reduce((sum, [, used]) => sum + Number(used), 0);
+    lowest = { bytes, readUsedBytes };
+  }
+  return lowest;
+}
+
+/** Falls back to the host's memory. Returns undefined outside Linux, where caches count as used memory. */
+export function findMemoryLimit(): MemoryLimit | undefined {
+  if (process.platform !== 'linux') return undefined;
+  return findContainerLimit() ?? { bytes: totalmem(), readUsedBytes: () => totalmem() - freemem() };
+}
+
+/** Returns '' if the system has no such file. */
+export function readKernelFile(path: string): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch {
+    return '';
+  }
+}
+
+/** Lists the directories of this process's cgroup and its ancestors. A container may mount its own cgroup as the top. */
+function listCgroups(root: string, controller: string): string[] {
+  const memberships = readKernelFile(join(root, 'proc/self/cgroup'));
+  // Version 2 has one hierarchy without a name, and version 1 has one for each controller.
+  return ['', controller].flatMap((hierarchy) => {
+    const line = new RegExp(`^\\d+:(?:\\w+,)*${hierarchy}(?:,\\w+)*:(.*)$`, 'm');
+    const names = (line.exec(memberships)?.[1] ?? '').replace(/\/$/, '').split('/');
+    return names.map((_, i) => join(root, 'sys/fs/cgroup', hierarchy, ...names.slice(0, i + 1)));
+  });
+}

@@ -1,0 +1,52 @@
+/** Keeps the server within a container's limits: pools come from one table, and child processes are guarded. */
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { describe, it } from 'mocha';
+
+const ROOT = fileURLToPath(new URL('..', import.meta.url));
+const SERVER = '{api,broker,cli,core,gateways,server,services,storage-engine}/**/*.ts';
+
+function findFiles(glob: string, pattern: RegExp): string[] {
+  return globSync(glob, { cwd: ROOT })
+    .filter((path) => !/\.test\.ts$|\/testing\//.test(path))
+    .filter((path) =>
+      pattern.test(readFileSync(join(ROOT, path), 'utf8').replace(/^\s*(\/?\*|\/\/).*/gm, '')),
+    )
+    .toSorted();
+}
+
+describe('the resources of the host', () => {
+  it('are read in one file: use getPoolSizes instead', () => {
+    const readers =
+      /\b(availableParallelism|hardwareConcurrency|totalmem|freemem|constrainedMemory|availableMemory)\b|\bcpus\(\)(?!\[0\])|proc\/(meminfo|cpuinfo)|fs\/cgroup/;
+    assert.deepEqual(findFiles(SERVER, readers), ['services/system/machine-resources.ts']);
+  });
+
+  it('are shared with child processes only through runProgram or a MemoryGuard', () => {
+    const guarded = findFiles(SERVER, /guard\.watch\(/);
+    assert.deepEqual(
+      findFiles(SERVER, /node:child_process/).filter((path) => !guarded.includes(path)),
+      [
+        // These start nodes, PostgreSQL and `ps`.
+        'server/local-cluster/node-process.ts',
+        'server/postgres/embedded-postgres.ts',
+        'server/postgres/postgres-cluster.ts',
+        'server/postgres/postmaster.ts',
+        'server/storage/process-state.ts',
+        // These run in a guarded process.
+        'services/media/ffmpeg.ts',
+        'services/media/process-file.ts',
+        // The launcher is the guard of its children.
+        'services/system/launcher-client.ts',
+      ],
+    );
+  });
+
+  it('can run out for a child without systemd stopping the service', () => {
+    const units = findFiles('deploy/**/*.service', /^ExecStart=/m);
+    assert.notDeepEqual(units, []);
+    assert.deepEqual(findFiles('deploy/**/*.service', /^OOMPolicy=continue$/m), units);
+  });
+});
