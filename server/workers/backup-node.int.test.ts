@@ -140,7 +140,7 @@ describe('a node that stores only some shards', () => {
       compared: 0,
       skippedShards: 2,
     };
-    assert.deepEqual(test, { ...expected, timeMs: test.timeMs });
+    assert.deepEqual(test, { ...expected, timeMs: test.timeMs, coverage: test.coverage });
   });
 
   it('does not claim to have restored a time after it stopped', async () => {

@@ -13,7 +13,7 @@ import {
   contributeShare,
   ShareError,
 } from '../../services/backup/cluster-shares.ts';
-import { createBackup, pruneBackups } from '../../services/backup/create-backup.ts';
+import { createBackup } from '../../services/backup/create-backup.ts';
 import {
   getOwnFolder,
   isKnownDestination,
@@ -55,11 +55,12 @@ async function runJob({
   const folder = cluster === undefined ? getOwnFolder(config) : '';
   const backups = await openDestination(context, place, folder);
   const isKnown = await isKnownDestination(context, backups, lastPlace);
-  const options = { node, backups, isKnown, onProgress };
+  const openSuperseded = async (): Promise<readonly (typeof backups)[]> =>
+    [...(folder === '' ? await openNodeFolders(context, place, backups) : [])].flatMap(
+      ([id, one]) => (silentNodes.includes(id) ? [] : one),
+    );
+  const options = { node, backups, isKnown, onProgress, openSuperseded };
   const backup = await createBackup(options, cluster && (() => collectShares(options, cluster)));
-  if (folder === '')
-    for (const [id, superseded] of await openNodeFolders(context, place, backups))
-      if (!silentNodes.includes(id)) await pruneBackups(superseded, backup, true);
   return { is: 'made', backup: withoutLists(backup), label: backups.label };
 }
 

@@ -2,9 +2,16 @@
  * Numbers and orders backups with a hybrid logical clock. A backup's number is its time, raised above the number of every
  * existing manifest. Its ID encodes the number, so a manifest keeps its place in the order even if it becomes unreadable.
  */
+import { MINUTE } from '../../core/units.ts';
 import type { Backup } from './contract.ts';
 
 const ID = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d\.\d{3})Z$/;
+/** Clocks that differ by less than this are normal. */
+const SKEW_MS: number = 2 * MINUTE;
+
+export function isInFuture(timeMs: number, nowMs: number): boolean {
+  return timeMs > nowMs + SKEW_MS;
+}
 
 export function toBackupId(number: number): string {
   return new Date(number).toISOString().replaceAll(/[-:]/g, '');

@@ -18,7 +18,7 @@ import { BackupKey } from './backup-key.ts';
 import { BackupStore } from './backup-store.ts';
 import type { Backup } from './contract.ts';
 import { FileIndex } from './file-index.ts';
-import { selectRetained } from './retention.ts';
+import { computeAges, selectRetained } from './retention.ts';
 import { LineChunker, readLines } from './line-chunker.ts';
 // The AWS library sets a global when it is first loaded, which should not be mistaken for a test leaking one.
 import './adapters/s3-storage.ts';
@@ -46,7 +46,8 @@ describe('a backup store', () => {
   it('stores each part once and keeps it as long as a backup references it', async () => {
     const [a, b, c] = [randomBytes(1000), randomBytes(1000), randomBytes(1000)];
     const now = Date.UTC(2026, 0, 30);
-    await made(opened(), now - 60 * 24 * HOUR, a, b);
+    await made(opened(), now - 40 * 24 * HOUR, a, b);
+    for (const days of [30, 20, 10]) await made(opened(), now - days * 24 * HOUR, b, c);
     const second = opened();
     await made(second, now, b, c);
     assert.ok(second.newBytes < 2000, 'b was there');
@@ -54,7 +55,7 @@ describe('a backup store', () => {
     const { backups } = await opened().list();
     assert.deepEqual(
       backups.map(({ timeMs }) => timeMs),
-      [now],
+      [30, 20, 10, 0].map((days) => now - days * 24 * HOUR),
     );
     const parts = await opened().parts();
     assert.equal(parts.size, 3, 'b, c, and the list of files');
@@ -148,12 +149,14 @@ describe('a backup store', () => {
 
   it('removes even the last backup of a superseded folder, but no parts without a lease', async () => {
     await made(opened(), 0, randomBytes(10));
-    const isSuperseded = true;
-    assert.equal(await opened().prune(30 * 24 * HOUR, { isSuperseded }), 0);
+    const supersededBy = [10, 20, 30].map((days) =>
+      createBackup({ timeMs: days * 24 * HOUR, number: days }),
+    );
+    assert.equal(await opened().prune(30 * 24 * HOUR, { supersededBy }), 0);
     const late = 40 * 24 * HOUR;
-    assert.equal(await opened().prune(late, { isSuperseded, lease: { isValid: false } }), 1);
+    assert.equal(await opened().prune(late, { supersededBy, lease: { isValid: false } }), 1);
     assert.equal((await opened().parts()).size, 2);
-    await opened().prune(late, { isSuperseded });
+    await opened().prune(late, { supersededBy });
     assert.equal((await opened().parts()).size, 0);
   });
 
@@ -210,25 +213,57 @@ describe('line-based parts', () => {
   });
 });
 
+/** Takes and returns the newest backup first. */
+function retain<T extends { readonly timeMs: number }>(
+  backups: readonly T[],
+  nowMs: number,
+): readonly T[] {
+  return selectRetained(backups.toReversed(), computeAges(backups.toReversed(), nowMs));
+}
+
 describe('backup retention', () => {
+  for (const shiftDays of [0.01, -0.01, 20, -20, 3650, -3650])
+    it(`keeps good backups and still expires old ones if a clock is off by ${shiftDays} days`, () => {
+      type Kept = readonly { readonly timeMs: number; readonly hour: number }[];
+      let [right, wrong]: [Kept, Kept] = [[], []];
+      for (let hour = 0; hour < 2500; hour++) {
+        const timeMs = Date.UTC(2026, 0, 1, hour);
+        const shiftedMs = timeMs + ([1000, 1001, 1003].includes(hour) ? shiftDays * 24 * HOUR : 0);
+        right = retain([{ timeMs, hour }, ...right], timeMs);
+        wrong = retain([{ timeMs: shiftedMs, hour }, ...wrong], shiftedMs);
+        const hours = new Set(wrong.map((one) => one.hour));
+        // A small shift moves the end of the first day by the same amount.
+        assert.deepEqual(
+          right.filter((one) => !hours.has(one.hour) && one.hour !== hour - 24),
+          [],
+        );
+      }
+      assert.deepEqual(wrong, right);
+    });
+
+  it('expires backups that are months apart', () => {
+    const backups = [180, 120, 60, 0].map((days) => ({ timeMs: days * 24 * HOUR }));
+    assert.deepEqual(retain(backups, 180 * 24 * HOUR), backups.slice(0, 2));
+  });
+
   it('keeps the newest complete backup while later ones have gaps', () => {
     const backups = [{ timeMs: 3, gaps: ['history'] }, { timeMs: 2 }, { timeMs: 1 }];
-    assert.deepEqual(selectRetained(backups, 10 * 24 * HOUR), backups.slice(0, 2));
+    assert.deepEqual(retain(backups, 10 * 24 * HOUR), backups.slice(0, 2));
   });
 
   it('keeps all backups for a day, one per day for a week, and one per week for five weeks', () => {
     const now = Date.UTC(2026, 5, 30, 12);
     const hourly = Array.from({ length: 24 * 100 }, (_, i) => ({ timeMs: now - i * HOUR }));
-    const ages = selectRetained(hourly, now).map(({ timeMs }) => (now - timeMs) / HOUR);
+    const ages = retain(hourly, now).map(({ timeMs }) => (now - timeMs) / HOUR);
     assert.equal(ages.filter((age) => age <= 24).length, 25);
     assert.ok(Math.max(...ages) > 27 * 24 && Math.max(...ages) <= 35 * 24, String(ages));
     assert.ok(ages.length >= 34 && ages.length <= 37, String(ages.length));
     // Pruning after every backup must give the same result.
     let kept: readonly { readonly timeMs: number }[] = [];
-    for (const one of hourly.toReversed()) kept = selectRetained([...kept, one], one.timeMs);
+    for (const one of hourly.toReversed()) kept = retain([one, ...kept], one.timeMs);
     assert.ok(kept.length >= 34 && kept.length <= 37, String(kept.length));
     const old = [{ timeMs: 1 }];
-    assert.deepEqual(selectRetained(old, now), old, 'the newest one stays however old it is');
+    assert.deepEqual(retain(old, now), old, 'the newest one stays however old it is');
   });
 });
 

@@ -1,7 +1,8 @@
 /** Manages the backups at a single location, which are stored as deduplicated parts plus one manifest per backup. */
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
-import { getErrorCode, ParleyError, toParleyError } from '../../core/errors.ts';
+import { crc32 } from 'node:zlib';
+import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { BackupKey } from './backup-key.ts';
 import {
   compareBackups,
@@ -10,23 +11,24 @@ import {
   toBackupId,
   toBackupNumber,
 } from './backup-order.ts';
-import type { Backup, BackupFile, BackupStorage, BackupTest } from './contract.ts';
+import {
+  type Backup,
+  type BackupFile,
+  type BackupStorage,
+  type BackupTest,
+  OWNER_FILE,
+  PART_NAME,
+} from './contract.ts';
+import { readRecord } from './folder-records.ts';
 import { HashIndex } from './hash-index.ts';
-import { selectRetained } from './retention.ts';
+import { pruneFolder, type PruneOptions } from './prune-folder.ts';
+import { readStoredFile } from './read-stored-file.ts';
 import { readLines } from './line-chunker.ts';
 
-const OWNER = 'backups.json';
 const FOLDER = 'backups';
 const PARTS = 'parts';
-const HASH = /^[0-9a-f]{64}$/;
 /** The maximum number of concurrent writes. Each holds a part in memory. */
 const WRITES_MAX = 8;
-
-interface PruneOptions {
-  /** No more parts are removed once the lease is invalid. */
-  readonly lease?: { readonly isValid: boolean };
-  readonly isSuperseded?: boolean;
-}
 
 /** A part is missing or corrupt. An unavailable destination causes BACKEND_UNAVAILABLE instead. */
 export class DamagedPartError extends ParleyError {
@@ -50,7 +52,7 @@ export class BackupStore {
   #recent: BackupStorage;
   /** Existing parts and their sizes. */
   #partSizes: Promise<HashIndex> | undefined;
-  /** Parts that were found to be corrupt when read. They are stored again if a backup contains them. */
+  /** Parts that this instance or a test found damaged. They are stored again if a backup contains them. */
   readonly #damaged = new Set<string>();
   readonly #writing = new Set<Promise<void>>();
   #failure: ParleyError | undefined;
@@ -83,27 +85,40 @@ export class BackupStore {
     return this.#newBytes;
   }
 
+  get damagedParts(): ReadonlySet<string> {
+    return this.#damaged;
+  }
+
+  /** Returns a new store for each folder. */
+  splitFolders(): readonly BackupStore[] {
+    return this.#folders.map((storage) => new BackupStore(storage, this.key));
+  }
+
   /**
    * A location can only hold backups from one installation, because a restore selects the newest.
    * `owner` is the cluster ID and a node ID. `isKnown` means that backups have been written here before. In that case, an
    * empty location indicates that the disk is not mounted.
    */
   async claim(owner: string, isKnown = false): Promise<void> {
-    const found = await this.storage.read(OWNER);
+    const found = await this.storage.read(OWNER_FILE);
     if (found === undefined && isKnown)
-      throw new ParleyError(
-        'BACKEND_UNAVAILABLE',
-        `${this.label} held backups but is now empty: check that the right disk is mounted, or run "parley backup to" to start over`,
-      );
-    if (found === undefined) {
-      await this.storage.write(OWNER, Buffer.from(`${JSON.stringify({ format: 1, owner })}\n`));
+      await assertMounted([this.storage], ', or run "parley backup to" to start over');
+    const clusterId = found && parseClusterId(found);
+    if (clusterId === undefined ? await this.hasOwnKey() : clusterId === owner.split(' ')[0]) {
+      if (clusterId !== undefined && Buffer.from(found ?? []).includes('"checksum"')) return;
+      const file = { format: 1, owner, checksum: crc32(owner) };
+      await this.storage.write(OWNER_FILE, Buffer.from(`${JSON.stringify(file)}\n`));
       return this.storage.settle();
     }
-    if (parseClusterId(found) === owner.split(' ')[0]) return;
     throw new ParleyError(
       'BAD_FIELD',
       `${this.label} holds the backups of another server: use a separate folder`,
     );
+  }
+
+  /** False if the newest backup needs another key file. This identifies the owner if `backups.json` is damaged. */
+  async hasOwnKey(): Promise<boolean> {
+    return ((await this.readNewest())?.key ?? this.key.name) === this.key.name;
   }
 
   /** Returns a store whose list omits these epochs. Do not create or prune backups with it. */
@@ -115,7 +130,7 @@ export class BackupStore {
 
   /** Returns the cluster ID of the installation that has claimed the location. */
   async readOwner(): Promise<string | undefined> {
-    const found = await this.storage.read(OWNER);
+    const found = await this.storage.read(OWNER_FILE);
     return found && parseClusterId(found);
   }
 
@@ -132,7 +147,7 @@ export class BackupStore {
     for (const storage of this.#folders) {
       const intact: Backup[] = [];
       for (const name of await listNames(storage, '.json')) {
-        const bytes = await readFile(storage, name);
+        const bytes = await readStoredFile(storage, name);
         if (bytes === undefined) continue;
         const backup = this.#parseManifest(bytes);
         if (backup === undefined)
@@ -158,6 +173,7 @@ export class BackupStore {
    * one that began later.
    */
   async beginNumbering(nodeId: number): Promise<(timeMs: number) => Promise<BackupPosition>> {
+    this.#partSizes = undefined;
     const own = await this.list();
     // The credentials may be limited to this folder.
     const all = await this.#openLocation?.()
@@ -185,7 +201,7 @@ export class BackupStore {
 
   async #findNewest(ending: string, epoch: number | undefined): Promise<Backup | undefined> {
     for (const name of (await listNames(this.storage, ending)).toReversed()) {
-      const bytes = await readFile(this.storage, name.replace(ending, '.json'));
+      const bytes = await readStoredFile(this.storage, name.replace(ending, '.json'));
       const backup = bytes && this.#parseManifest(bytes);
       if (backup !== undefined && (epoch === undefined || backup.epoch === epoch)) return backup;
     }
@@ -216,7 +232,7 @@ export class BackupStore {
    * `finish` waits for it.
    */
   async store(part: Uint8Array): Promise<string> {
-    const known = await (this.#partSizes ??= this.parts());
+    const known = await (this.#partSizes ??= this.#loadParts());
     const name = sha256Hex(part);
     const isDamaged = this.#damaged.delete(name);
     if (known.get(name) === part.length && !isDamaged) return name;
@@ -237,8 +253,17 @@ export class BackupStore {
     return name;
   }
 
+  /** Reads the part, and returns false if it is damaged. */
+  async verify(part: string): Promise<boolean> {
+    if ((await this.read(part, 'a backup').catch(ignoreCorruption)) === undefined) return false;
+    this.#damaged.delete(part);
+    return true;
+  }
+
   async has(part: string): Promise<boolean> {
-    return (await (this.#partSizes ??= this.parts())).has(part) && !this.#damaged.has(part);
+    if (!(await (this.#partSizes ??= this.#loadParts())).has(part)) return false;
+    // The operator may have put back an intact copy.
+    return !this.#damaged.has(part) || this.verify(part);
   }
 
   /** Resolves once all stored parts are durable. */
@@ -264,7 +289,7 @@ export class BackupStore {
   async read(part: string, of: string): Promise<Uint8Array> {
     let corrupt: BackupStorage | undefined;
     for (const storage of new Set([this.#recent, ...this.#folders])) {
-      const bytes = await readFile(storage, getPartPath(part));
+      const bytes = await readStoredFile(storage, getPartPath(part));
       if (bytes === undefined) continue;
       this.#recent = storage;
       if (sha256Hex(bytes) === part) return bytes;
@@ -289,30 +314,10 @@ export class BackupStore {
       yield JSON.parse(line) as BackupFile;
   }
 
-  /** Removes backups according to `selectRetained`, then removes unreferenced parts. Returns the number of backups removed. */
-  async prune(nowMs: number, { lease, isSuperseded }: PruneOptions = {}): Promise<number> {
-    const { backups, damaged } = await this.list();
-    // Don't remove anything if a backup or its file list is corrupt, because we can't tell which parts it references.
-    if (damaged.length > 0) return 0;
-    // Pruning follows a backup, so an empty listing is wrong, and would make every part look unreferenced.
-    if (backups.length === 0 && isSuperseded !== true) return 0;
-    const kept = new Set(selectRetained(backups, nowMs, isSuperseded));
-    const gone = backups.filter((backup) => !kept.has(backup));
-    for (const { id } of gone) {
-      await this.storage.remove(`${FOLDER}/${id}.json`);
-      await this.storage.remove(`${FOLDER}/${id}.test.json`);
-    }
-    await this.storage.settle();
-    const named = await this.#findReferencedParts([...kept]).catch(ignoreCorruption);
-    if (named === undefined) return gone.length;
+  /** Returns the number of backups removed. */
+  prune(nowMs: number, options: PruneOptions = {}): Promise<number> {
     this.#partSizes = undefined;
-    // This also removes partial files left behind by an interrupted backup, because their names are not hashes.
-    for await (const { name } of this.storage.list(PARTS)) {
-      if (lease?.isValid === false) break;
-      const part = posix.basename(name);
-      if (!HASH.test(part) || !named.has(part)) await this.storage.remove(name);
-    }
-    return gone.length;
+    return pruneFolder(this, nowMs, options);
   }
 
   /** Returns all existing parts and their sizes. */
@@ -321,20 +326,14 @@ export class BackupStore {
     for (const storage of this.#folders)
       for await (const { name, bytes } of storage.list(PARTS)) {
         const hash = posix.basename(name);
-        if (HASH.test(hash)) found.set(hash, bytes);
+        if (PART_NAME.test(hash)) found.set(hash, bytes);
       }
     return found;
   }
 
-  /** File lists have most of their parts in common, so read each part only once. */
-  async #findReferencedParts(backups: readonly Backup[]): Promise<HashIndex> {
-    const lists = new Set(backups.flatMap(({ list }) => list));
-    const named = new HashIndex();
-    for (const part of [...lists, ...backups.flatMap(({ accounts }) => accounts)])
-      named.set(part, 0);
-    for await (const { parts } of this.#readFileList([...lists], 'a file list'))
-      for (const part of parts) named.set(part, 0);
-    return named;
+  async #loadParts(): Promise<HashIndex> {
+    for (const part of (await readRecord(this.storage, 'damaged')).parts) this.#damaged.add(part);
+    return this.parts();
   }
 
   #parseManifest(bytes: Uint8Array): Backup | undefined {
@@ -366,50 +365,48 @@ async function listNames(storage: BackupStorage, ending: string): Promise<readon
   return names.sort();
 }
 
-function getManifestId(path: string): string {
+export function getManifestId(path: string): string {
   return posix.basename(path, '.json');
 }
 
-/** Returns no bytes for a file on a bad sector, which callers treat like any other corrupt content. */
-async function readFile(storage: BackupStorage, name: string): Promise<Uint8Array | undefined> {
-  for (let isRetry = false; ; isRetry = true)
-    try {
-      return await storage.read(name);
-    } catch (error) {
-      if (getErrorCode(toParleyError(error).cause) !== 'EIO') throw error;
-      // A network drive reports an outage with the same code, but for every file.
-      if ((await storage.read(OWNER)) === undefined) throw error;
-      if (isRetry) return new Uint8Array(0);
-    }
-}
-
 /** Every file of an unmounted disk appears to be missing. */
-async function assertMounted(folders: readonly BackupStorage[]): Promise<void> {
+async function assertMounted(folders: readonly BackupStorage[], advice = ''): Promise<void> {
   for (const name of [FOLDER, PARTS])
     for (const storage of folders)
       if ((await storage.list(name)[Symbol.asyncIterator]().next()).done !== true) return;
   throw new ParleyError(
     'BACKEND_UNAVAILABLE',
-    `${folders[0]?.label} held backups but is now empty: check that the right disk is mounted`,
+    `${folders[0]?.label} held backups but is now empty: check that the right disk is mounted${advice}`,
   );
 }
 
+/** A damaged result counts as no result. */
 async function readTestFile(storage: BackupStorage, name: string): Promise<BackupTest | undefined> {
-  const bytes = await storage.read(name);
-  // The cast is safe because this program wrote the file and the result is used only for display.
-  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-  return bytes && (tryParseJson(bytes) as BackupTest | undefined);
+  const bytes = await readStoredFile(storage, name);
+  const test = bytes && (tryParseJson(bytes) as BackupTest | undefined);
+  if (typeof test?.fault !== 'string') return undefined;
+  const numbers = [
+    test.timeMs,
+    test.conversations,
+    test.messages,
+    test.compared,
+    ...Object.values({ ...test.coverage }),
+  ];
+  return numbers.every(Number.isSafeInteger) ? test : undefined;
 }
 
+/** Returns undefined if the file is damaged. Versions up to 0.4.0 write no checksum. */
 function parseClusterId(ownerFile: Uint8Array): string | undefined {
-  return /"owner":"(\w+)/.exec(Buffer.from(ownerFile).toString())?.[1];
+  const pattern = /^\{"format":1,"owner":"((\w+)[ \d]*)"(?:,"checksum":(\d+))?\}\s*$/;
+  const [, owner = '', clusterId, checksum] = pattern.exec(Buffer.from(ownerFile).toString()) ?? [];
+  return checksum === undefined || Number(checksum) === crc32(owner) ? clusterId : undefined;
 }
 
 function ignoreCorruption(thrown: unknown): undefined {
   if (toParleyError(thrown).reason !== 'CORRUPT_ENTRY') throw thrown;
 }
 
-function getPartPath(part: string): string {
+export function getPartPath(part: string): string {
   return `${PARTS}/${part.slice(0, 1)}/${part}`;
 }
 

@@ -6,6 +6,7 @@
  *   parts/<1 digit>/<64>    bytes; the name is their SHA-256
  *   backups/<id>.json       one backup, written when all its parts are durable; <id> encodes its number
  *   backups/<id>.test.json  the result of its last test
+ *   backups/<name>.record   known damage and the progress of tests (folder-records.ts)
  *   leases/<node>-<epoch>   exists while that node backs up or prunes
  *   node-<node>/            the same layout, with backups of one cluster node alone
  */
@@ -103,6 +104,8 @@ export interface Backup {
   readonly omitsFiles?: boolean;
   /** Describes each kind of data that the backup should contain but lacks. */
   readonly gaps?: readonly string[];
+  /** Failures after the backup was complete, such as in pruning. The manifest does not contain them. */
+  readonly warnings?: readonly string[];
 }
 
 /** The result of a backup's last test. */
@@ -117,6 +120,23 @@ export interface BackupTest {
   readonly compared: number;
   /** The number of shards that were not tested because only other nodes store them. Absent in results from 0.2.0. */
   readonly skippedShards?: number;
+  /** Absent up to 0.4.0. */
+  readonly coverage?: ScrubCoverage;
+  /** Describes damaged files in all retained backups. */
+  readonly damage?: readonly string[];
+  /** True if damaged files are the only known cause of `fault`. */
+  readonly damageOnly?: boolean;
+}
+
+/** How much of the retained backups the tests have read. */
+export interface ScrubCoverage {
+  /** The bytes that this test read. */
+  readonly readBytes: number;
+  readonly totalBytes: number;
+  /** The progress of the current rotation. */
+  readonly percent: number;
+  /** When the last rotation ended, or 0. */
+  readonly completeTimeMs: number;
 }
 
 /** In a backup with `stores`, the paths of a node's data directory start with this prefix. */
@@ -124,6 +144,8 @@ export function getStorePrefix(node: number): string {
   return `nodes/${node}/`;
 }
 
+export const OWNER_FILE = 'backups.json';
+export const PART_NAME: RegExp = /^[0-9a-f]{64}$/;
 export const PART_BYTES: number = 8 << 20;
 
 /** The folder in media storage for snapshots of logs that are stored in a log engine. */

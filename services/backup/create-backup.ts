@@ -4,6 +4,7 @@ import { REAL_CLOCK } from '../system/real-time.ts';
 import type { BackupStore } from './backup-store.ts';
 import type { Backup } from './contract.ts';
 import { DestinationLease } from './destination-lease.ts';
+import { maintainFolders } from './maintain-folders.ts';
 import { acquireBackupLock, readIdentity } from './open-backups.ts';
 import { assertInitialized, pinStore } from './pinned-data.ts';
 import { storeShare, type ShareOptions, type StoredShare } from './store-share.ts';
@@ -11,6 +12,8 @@ import { storeShare, type ShareOptions, type StoredShare } from './store-share.t
 export interface CreateBackupOptions extends ShareOptions {
   /** Whether earlier backups exist at this destination. */
   readonly isKnown?: boolean;
+  /** Opens the folders of per-node backups that this backup supersedes. */
+  readonly openSuperseded?: () => Promise<readonly BackupStore[]>;
 }
 
 export interface BackupContents extends Pick<Backup, 'stores' | 'gaps' | 'origin'> {
@@ -48,21 +51,10 @@ export async function createBackup(
         };
       });
     });
-    await pruneBackups(backups, backup);
-    return backup;
+    return { ...backup, warnings: await maintainFolders({ ...options, backup }) };
   } finally {
     unlock();
   }
-}
-
-/** `isSuperseded` is true for a folder of per-node backups, after a backup of the whole installation. */
-export function pruneBackups(
-  backups: BackupStore,
-  holder: Pick<Backup, 'nodeId' | 'epoch'>,
-  isSuperseded = false,
-): Promise<void> {
-  const lease = new DestinationLease(backups.storage, holder);
-  return lease.prune(() => backups.prune(REAL_CLOCK.nowMs(), { lease, isSuperseded }));
 }
 
 async function collectOwnData(options: ShareOptions): Promise<BackupContents> {

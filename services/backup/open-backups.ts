@@ -68,7 +68,11 @@ export async function openBackups(
     const parent = new BackupStore(await parseBackupLocation(parentPlace, env), key);
     // The credentials may be limited to the folder.
     const owner = await parent.readOwner().catch(() => undefined);
-    if (owner !== undefined && owner === ((await main.readOwner()) ?? owner)) others.push(parent);
+    const isOwn =
+      owner === undefined
+        ? (await parent.readNewest().catch(() => undefined))?.key === key.name
+        : owner === ((await main.readOwner()) ?? owner);
+    if (isOwn) others.push(parent);
   }
   return new BackupStore(
     main.storage,
@@ -90,7 +94,8 @@ export async function openNodeFolders(
     const node = /^node-(\d+)$/.exec(name)?.[1];
     if (node === undefined) continue;
     const folder = new BackupStore(await parseBackupLocation(place, env, name), main.key);
-    if (owner === undefined || owner === (await folder.readOwner()))
+    const found = await folder.readOwner();
+    if (owner === undefined || (found === undefined ? await folder.hasOwnKey() : found === owner))
       folders.set(Number(node), folder);
   }
   return folders;

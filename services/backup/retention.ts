@@ -9,21 +9,53 @@ const RULES = [
   { periodMs: DAY, keptMs: 7 * DAY },
   { periodMs: 7 * DAY, keptMs: 35 * DAY },
 ] as const;
+/** The rules leave gaps of up to two weeks. A longer gap may be a wrong clock. */
+const JUMP_MS: number = 15 * DAY;
 
-/** The newest backup is kept regardless of its age, unless backups in another folder have superseded it. */
+/**
+ * Returns the ages of backups that are sorted oldest first. A jump of the clock adds no age until a second forward jump shows
+ * that backups are simply rare. No backup is older than its predecessor.
+ */
+export function computeAges<T extends { readonly timeMs: number }>(
+  backups: readonly T[],
+  nowMs: number,
+): ReadonlyMap<T, number> {
+  let [ageMs, laterMs, ignoresJump] = [0, nowMs, true];
+  const newestFirst = backups.toReversed().map((backup) => {
+    const stepMs = laterMs - backup.timeMs;
+    laterMs = backup.timeMs;
+    if (stepMs < -JUMP_MS) ignoresJump = true;
+    else if (stepMs > JUMP_MS && ignoresJump) ignoresJump = false;
+    else ageMs += stepMs;
+    return [backup, ageMs] as const;
+  });
+  return new Map(
+    newestFirst.reverse().map(([backup, ms]) => [backup, (ageMs = Math.min(ageMs, ms))]),
+  );
+}
+
+/**
+ * `backups` must be sorted, oldest first. `ages` may include another folder's backups, and its newest backup is always kept.
+ * A damaged backup never displaces an intact one.
+ */
 export function selectRetained<
   T extends { readonly timeMs: number; readonly epoch?: number; readonly gaps?: readonly string[] },
->(backups: readonly T[], nowMs: number, isSuperseded = false): readonly T[] {
-  const newestFirst = backups.toSorted((a, b) => b.timeMs - a.timeMs);
+>(
+  backups: readonly T[],
+  ages: ReadonlyMap<T, number>,
+  isDamaged?: (backup: T) => boolean,
+): readonly T[] {
+  const newest = [...ages.keys()].at(-1);
   const periods = new Set<string>();
   const completeEpochs = new Set<number | undefined>();
-  return newestFirst.filter(({ timeMs, epoch, gaps = [] }, i) => {
+  return backups.toReversed().filter((backup) => {
+    const { timeMs, epoch, gaps = [] } = backup;
     const isNewestComplete = gaps.length === 0 && !completeEpochs.has(epoch);
     if (isNewestComplete) completeEpochs.add(epoch);
-    const ageMs = nowMs - timeMs;
-    let stays = (i === 0 && !isSuperseded) || ageMs <= DAY;
+    const ageMs = ages.get(backup) ?? 0;
+    let stays = backup === newest || ageMs <= DAY;
     for (const { periodMs, keptMs } of RULES) {
-      const period = `${epoch} ${periodMs} ${Math.floor(timeMs / periodMs)}`;
+      const period = `${epoch} ${isDamaged?.(backup)} ${periodMs} ${Math.floor(timeMs / periodMs)}`;
       if (ageMs <= keptMs && (!periods.has(period) || isNewestComplete)) stays = true;
       periods.add(period);
     }

@@ -1,17 +1,21 @@
 /**
  * Tests the newest backup: restores it next to the live data, opens it, and compares its conversations with those of
  * the running server. If the location has only one node's own backups, the shards that they lack count as skipped.
+ * The test then looks for damage in all retained backups (scrub.ts).
  */
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hex } from '../../core/bytes.ts';
-import { ParleyError, toParleyError } from '../../core/errors.ts';
+import { ParleyError, toParleyError, TRANSIENT_REASONS } from '../../core/errors.ts';
 import { encodeId, splitRawIds } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ConversationSumsSchema } from '../../proto/gen/parley/admin/v1/backup_pb.ts';
 import { verifyArchive } from './archived-history.ts';
+import { isInFuture } from './backup-order.ts';
+import { type FolderDamage, listAffected } from './damage.ts';
+import { scrubBackups } from './scrub.ts';
 import type { BackupStore } from './backup-store.ts';
 import type { Backup, BackupTest } from './contract.ts';
 import type { AdminCalls } from '../admin/admin-calls.ts';
@@ -30,6 +34,8 @@ interface TestBackupOptions {
   readonly node: BackupNode;
   readonly backups: BackupStore;
   readonly log: Logger;
+  /** Reads every part instead of the next ones in the rotation. */
+  readonly readAll?: boolean | undefined;
   readonly onProgress?: ((doneBytes: number, allBytes: number) => void) | undefined;
 }
 
@@ -40,6 +46,7 @@ export interface TestedBackup {
 
 /** The maximum number of conversations compared per shard. Larger shards are sampled at random. */
 const COMPARED_MAX = 200;
+const DESCRIBED_MAX = 100;
 const AT_ONCE = 20;
 /** The pause between two queries to the server, which is also serving users. */
 const PAUSE_MS = 20;
@@ -47,7 +54,7 @@ const PAUSE_MS = 20;
 const MOMENT_MS = 1_000;
 const SUMS = getCodec(ConversationSumsSchema);
 
-/** Does not throw if the backup fails the test. Any problems are described in the result instead. */
+/** The result describes any problem with the backup. Throws only if the test cannot run, such as during an outage. */
 export async function testBackup(options: TestBackupOptions): Promise<TestedBackup> {
   const { node, backups } = options;
   const { config } = node;
@@ -58,14 +65,20 @@ export async function testBackup(options: TestBackupOptions): Promise<TestedBack
     const epoch = isInitialized ? readIdentity(node).epoch : undefined;
     const plan = await prepareRestore({ node, backups, epoch, atMs: undefined });
     const backup = plan.base;
-    await assertDiskSpace(config, await estimateBytes(backups, plan));
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { mode: 0o700 });
-    const found = await restoreAndCompare(options, plan, folder).catch((error: unknown) => ({
-      ...NOTHING,
-      fault: toParleyError(error).message,
-    }));
-    const test = { ...found, timeMs: REAL_CLOCK.nowMs() };
+    const found = await restoreAndCompare(options, plan, folder).catch((error: unknown) => {
+      const { reason, message } = toParleyError(error);
+      if (reason === 'BACKEND_UNAVAILABLE') throw error;
+      return { ...NOTHING, fault: message, damageOnly: reason === 'CORRUPT_ENTRY' };
+    });
+    rmSync(folder, { recursive: true, force: true });
+    const { coverage, damage } = await scrubBackups({
+      ...options,
+      throttle: createThrottle(config.dataDir),
+      bytesMin: options.readAll === true ? Infinity : undefined,
+    });
+    const test = { ...addDamage(found, damage, backup), coverage, timeMs: REAL_CLOCK.nowMs() };
     await backups.recordTest(backup, test);
     return { backup, test };
   } finally {
@@ -77,6 +90,27 @@ export async function testBackup(options: TestBackupOptions): Promise<TestedBack
 type TestFindings = Omit<BackupTest, 'timeMs'>;
 
 const NOTHING: TestFindings = { fault: '', conversations: 0, messages: 0, compared: 0 };
+
+/** Damage that was recorded as a loss fails the test only if the tested backup has it. */
+function addDamage(
+  { damageOnly, ...found }: TestFindings,
+  damage: readonly FolderDamage[],
+  { id }: Backup,
+): TestFindings {
+  const files = damage
+    .flatMap((one) => one.files)
+    .filter(({ isLost, backupIds }) => !isLost || backupIds.includes(id));
+  if (files.length === 0) return found;
+  const affected = listAffected(files);
+  const summary = `${files.length === 1 ? '1 stored file is' : `${files.length} stored files are`} damaged or missing, in ${affected.length === 1 ? '1 backup' : `${affected.length} backups`}`;
+  const isExplained = found.fault === '' || (damageOnly === true && affected.includes(id));
+  return {
+    ...found,
+    fault: found.fault === '' ? summary : `${summary}; ${found.fault}`,
+    damage: files.slice(0, DESCRIBED_MAX).map(({ description }) => description),
+    damageOnly: isExplained,
+  };
+}
 
 /** Testing a backup must not leave the disk low on space, because that would stop users from sending messages. */
 async function assertDiskSpace(config: BackupSettings, bytes: number): Promise<void> {
@@ -95,6 +129,7 @@ async function restoreAndCompare(
   dataDir: string,
 ): Promise<TestFindings> {
   const { backups, log, onProgress } = options;
+  await assertDiskSpace(options.node.config, await estimateBytes(backups, plan));
   const node = options.node.standaloneAt(dataDir);
   const pace = createThrottle(options.node.config.dataDir);
   const restored = await restoreStores({ node, backups, plan, log, onProgress, pace });
@@ -122,6 +157,11 @@ async function restoreAndCompare(
         if (!skipped.includes(shard)) await comparison.compare(shard, liveShards);
       return { ...comparison.getFindings(), skippedShards: skipped.length };
     });
+  } catch (cause) {
+    const { reason, message } = toParleyError(cause);
+    throw TRANSIENT_REASONS.has(reason)
+      ? new ParleyError('BACKEND_UNAVAILABLE', message, {}, { cause })
+      : cause;
   } finally {
     await store.close();
   }
@@ -129,7 +169,8 @@ async function restoreAndCompare(
 
 class Comparison {
   readonly #store: OpenedStore;
-  readonly #backup: Backup;
+  /** The backup must contain all messages from before this time. */
+  readonly #untilMs: number;
   /** Undefined if the server is not running on this node. */
   readonly #server: AdminCalls | undefined;
   readonly #faults: string[] = [];
@@ -139,7 +180,7 @@ class Comparison {
 
   constructor(store: OpenedStore, backup: Backup, server: AdminCalls | undefined) {
     this.#store = store;
-    this.#backup = backup;
+    this.#untilMs = isInFuture(backup.timeMs, REAL_CLOCK.nowMs()) ? 0 : backup.timeMs - MOMENT_MS;
     this.#server = server;
   }
 
@@ -209,7 +250,7 @@ class Comparison {
       const [here, there] = [restored[i], live.conversations[i]];
       if (here === undefined || there === undefined) continue;
       this.#compared++;
-      const difference = describeDifference(here, there, this.#backup.timeMs - MOMENT_MS);
+      const difference = describeDifference(here, there, this.#untilMs);
       if (difference !== undefined) this.#faults.push(`${encodeId('cnv', id)} ${difference}`);
     }
     await sleep(PAUSE_MS);
@@ -221,7 +262,7 @@ class Comparison {
     const live = await this.#server?.sumMessages({ conversations: Buffer.concat(ids), through });
     for (const [i, id] of ids.entries()) {
       const { head = 0, createTimeMs = 0 } = live?.conversations[i] ?? {};
-      if (head > 0 && createTimeMs < this.#backup.timeMs - MOMENT_MS)
+      if (head > 0 && createTimeMs < this.#untilMs)
         this.#faults.push(`${encodeId('cnv', id)} is missing`);
     }
     await sleep(PAUSE_MS);

@@ -46,8 +46,7 @@ export class S3Storage implements BackupLocation {
     try {
       return await this.#download(name);
     } catch (error) {
-      if (error instanceof S3ServiceException && /^(NoSuchKey|NotFound)$/.test(error.name))
-        return undefined;
+      if (isMissingObject(error)) return undefined;
       throw this.#toStorageError('read', error);
     }
   }
@@ -72,7 +71,8 @@ export class S3Storage implements BackupLocation {
     await this.#client
       .send(new DeleteObjectCommand(this.#toObjectParams(name)))
       .catch((error: unknown) => {
-        throw this.#toStorageError('written to', error);
+        // Amazon S3 returns 204 for a missing object, but Google Cloud Storage returns 404.
+        if (!isMissingObject(error)) throw this.#toStorageError('written to', error);
       });
   }
 
@@ -136,6 +136,10 @@ export class S3Storage implements BackupLocation {
       { cause },
     );
   }
+}
+
+function isMissingObject(error: unknown): boolean {
+  return error instanceof S3ServiceException && /^(NoSuchKey|NotFound)$/.test(error.name);
 }
 
 const ADVICE: Readonly<Record<string, string>> = {
