@@ -5,10 +5,11 @@ import { Command } from 'commander';
 import { ParleyError } from '../core/errors.ts';
 import { getCodec, type Plain } from '../proto/codec.ts';
 import type * as pb from '../proto/gen/parley/admin/v1/backup_pb.ts';
-import { BackupSchema } from '../proto/gen/parley/admin/v1/backup_pb.ts';
+import { BackupSchema, ListBackupsResponseSchema } from '../proto/gen/parley/admin/v1/backup_pb.ts';
 import type { Backup, BackupTest } from '../services/backup/contract.ts';
 import { embedCredentials } from '../services/backup/backup-location.ts';
 import { createLogger } from '../server/monitoring/log.ts';
+import { describeCondition, formatCoverage, formatTestReport } from './backup-report.ts';
 import { formatTimestamp, openBackupStore, PLACE, ProgressBar } from './backup-support.ts';
 import {
   callServer,
@@ -53,6 +54,7 @@ function backupToCommand(): Command {
       );
       for (const gap of backup.gaps) printMessage(`The backup is incomplete: ${gap}.`);
     });
+    for (const warning of backup.warnings) printMessage(`The backup succeeded, but ${warning}.`);
   });
 }
 
@@ -63,9 +65,7 @@ function testCommand(): Command {
   return withJson(command).action(async (given: string, options: JsonOption) => {
     const { backup } = await runOperation(command, given, 'test');
     if (backup.test?.fault !== '') process.exitCode = EXIT_FAILED;
-    printResult(options, backup, () =>
-      printMessage(`Backup from ${formatUtcTime(backup.timeMs)}: ${describeTest(backup.test)}.`),
-    );
+    printResult(options, backup, () => printMessage(formatTestReport(backup).join('\n')));
   });
 }
 
@@ -151,18 +151,22 @@ function listCommand(): Command {
     .description('list backups and their test results')
     .argument('[location]', PLACE, '');
   return withJson(command).action(async (given: string, options: JsonOption) => {
-    const { place, backups } = await fetchBackups(command, given);
+    const { place, backups, damagedManifests } = await fetchBackups(command, given);
+    for (const name of damagedManifests)
+      printMessage(`${place}/${name} is damaged or has been modified.`);
     printResult(options, backups, () => {
       if (backups.length === 0) return printMessage(`No backups found in ${place}.`);
       const titles = ['TIME', 'SIZE', 'NEW', 'ACCOUNTS', 'TEST'];
-      const rows = backups.map(({ timeMs, bytes, newBytes, users, gaps, test: tested }) => [
-        formatTimestamp(timeMs),
-        formatSize(bytes),
-        formatSize(newBytes),
-        users < 0 ? 'none' : String(users),
-        [describeTest(tested), ...gaps].join('; INCOMPLETE: '),
+      const rows = backups.map((backup) => [
+        formatTimestamp(backup.timeMs),
+        formatSize(backup.bytes),
+        formatSize(backup.newBytes),
+        backup.users < 0 ? 'none' : String(backup.users),
+        describeCondition(backup),
       ]);
       printOutput(formatTable(titles, rows));
+      for (const line of formatCoverage(backups.find(({ test }) => test?.coverage)?.test))
+        printMessage(line);
     });
   });
 }
@@ -170,7 +174,7 @@ function listCommand(): Command {
 async function fetchBackups(
   command: Command,
   given: string,
-): Promise<{ readonly place: string; readonly backups: readonly Plain<pb.Backup>[] }> {
+): Promise<Plain<pb.ListBackupsResponse>> {
   if (given === '') {
     const fromServer = await callServer(command, async (admin) => {
       const { running } = await admin.getStatus({});
@@ -179,27 +183,12 @@ async function fetchBackups(
     if (fromServer !== undefined && fromServer.place !== '') return fromServer;
   }
   const { openBackups } = await import('../services/backup/open-backups.ts');
-  const { toBackupInfo } = await import('../services/backup/backup-runner.ts');
+  const { describeBackups } = await import('../services/backup/list-backups.ts');
   const backups = await openBackups(
     { config: loadSettings(command), env: process.env },
     given,
     false,
   );
-  const { backups: found, damaged } = await backups.list();
-  for (const name of damaged)
-    printMessage(`${backups.label}/${name} is damaged or has been modified.`);
-  const codec = getCodec(BackupSchema);
-  const shapes = found
-    .toReversed()
-    .map(async (one) => codec.decode(codec.encode(toBackupInfo(one, await backups.readTest(one)))));
-  return { place: backups.label, backups: await Promise.all(shapes) };
-}
-
-function describeTest(tested: Plain<pb.BackupTest> | undefined): string {
-  if (tested === undefined) return 'not tested';
-  const { fault, timeMs, conversations, compared, skippedShards } = tested;
-  if (fault !== '') return `FAILED on ${formatUtcTime(timeMs)}: ${fault}`;
-  const passed = `passed on ${formatUtcTime(timeMs)}: ${pluralize(conversations, 'conversation')}, ${compared} compared`;
-  if (skippedShards === 0) return passed;
-  return `${passed}; not in this backup: ${pluralize(skippedShards, 'shard')} that only other nodes store`;
+  const codec = getCodec(ListBackupsResponseSchema);
+  return codec.decode(codec.encode({ place: backups.label, ...(await describeBackups(backups)) }));
 }

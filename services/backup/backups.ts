@@ -18,12 +18,7 @@ import {
 } from './backup-coordinator.ts';
 import type { BackupOutcome } from './backup-job.ts';
 import { readProgress } from './backup-progress.ts';
-import {
-  BackupRunner,
-  toBackupInfo,
-  type BackupProcess,
-  type BackupRequest,
-} from './backup-runner.ts';
+import { BackupRunner, type BackupProcess, type BackupRequest } from './backup-runner.ts';
 import { BackupSchedule } from './backup-schedule.ts';
 import {
   createStepCaller,
@@ -34,6 +29,7 @@ import {
 } from './backup-steps.ts';
 import { listIdsAfter, assertBatchSize, computeChecksums } from './conversation-checksums.ts';
 import { holdData, type HoldOptions } from './hold-data.ts';
+import { describeBackups } from './list-backups.ts';
 import { removeLeftovers, openBackups, openDestination } from './open-backups.ts';
 import { getPinnedFolder } from './pinned-data.ts';
 
@@ -124,18 +120,11 @@ export class Backups implements BackupHandlers {
     const { fault, triedMs, test } = this.#schedule.state;
     const skippedTest = test?.conversations === -1 ? test : undefined;
     const backups = await openBackups(this.#options, '');
-    const found = (await backups.list()).backups.toReversed();
     return {
       place: backups.label,
       periodMs: this.#options.config.backupMs,
-      backups: await Promise.all(
-        found.map(async (backup, i) =>
-          toBackupInfo(
-            backup,
-            (await backups.readTest(backup)) ?? (i === 0 ? skippedTest : undefined),
-          ),
-        ),
-      ),
+      ...(await describeBackups(backups, skippedTest)),
+      warnings: this.#schedule.state.newest?.warnings,
       making: this.#runner.running === 'make',
       fault,
       faultTimeMs: fault === '' ? 0 : triedMs,
@@ -190,6 +179,7 @@ export class Backups implements BackupHandlers {
       ...(isStarted && { storedShards, hasAccounts, hasFiles }),
       ...(this.#isEnabled && {
         ...{ periodMs: config.backupMs, place, fault, test, gaps: newest?.gaps },
+        warnings: newest?.warnings,
         faultTimeMs: fault === '' ? 0 : triedMs,
         due: this.#isClaiming,
         startTimeMs: this.#startTimeMs,

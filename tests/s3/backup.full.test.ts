@@ -5,6 +5,10 @@
 import assert from 'node:assert/strict';
 import { renameSync } from 'node:fs';
 import { after, before, describe, it } from 'mocha';
+import { testBackupStorage } from '../../services/backup/adapters/backup-storage-contract.ts';
+// The AWS library sets a global when it is first loaded.
+import '../../services/backup/adapters/s3-storage.ts';
+import { parseBackupLocation } from '../../services/backup/backup-location.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
 import { MediaClient } from '../system/media-client.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
@@ -64,4 +68,6 @@ describe('backups in an S3 store', () => {
     );
     assert.match(await stderr(to.replace('parley-test:', 'other:')), /unknown access key/);
   });
+
+  testBackupStorage(() => parseBackupLocation(`${store.url}/contract`, {}));
 });

@@ -72,7 +72,7 @@ describe('operating backups', () => {
     assert.equal(await metric('parley_backup_failed'), 0);
     const list = async (): Promise<string> => (await kit.run(['backup', 'list'], settings)).out;
     await waitFor(async () => /passed on/.test(await list()), 'a test', { timeoutMs: 150_000 });
-    writeFileSync(join(server.root, 'own', 'backups.json'), '{}');
+    writeFileSync(join(server.root, 'own', 'backups.json'), '{"format":1,"owner":"aa 1"}');
     await waitFor(async () => (await metric('parley_backup_failed')) === 1, 'a failure', {
       timeoutMs: 100_000,
     });

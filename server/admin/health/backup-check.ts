@@ -3,9 +3,11 @@ import type { Plain } from '../../../proto/codec.ts';
 import type { BackupStatus } from '../../../proto/gen/parley/admin/v1/backup_pb.ts';
 import type { Probe } from '../../../proto/gen/parley/admin/v1/troubles_pb.ts';
 import type { Backup } from '../../../services/backup/contract.ts';
+import { isInFuture, toBackupNumber } from '../../../services/backup/backup-order.ts';
+import { type DamageSummary, isInEpoch } from '../../../services/backup/damage.ts';
 import { findRivalBackup } from '../../../services/backup/forks.ts';
 import type { CheckResult, Facts, Finding } from './contract.ts';
-import { formatIdList, formatTime } from './wording.ts';
+import { formatCount, formatIdList, formatTime } from './wording.ts';
 
 interface Schedule extends Plain<BackupStatus> {
   readonly node: number;
@@ -29,10 +31,12 @@ export function checkBackups({ cluster, health, unchecked, nowMs }: Facts): Chec
   }
   // Nodes remember their backups even if the destination was emptied or unmounted.
   const isEmpty = schedules.every(({ destination: one }) => one?.error === '' && one.count === 0);
-  const shards = cluster.shards.map(({ shard }) => ({
-    shard,
-    timeMs: isEmpty ? 0 : Math.max(...schedules.map((one) => one.shardTimesMs[shard] ?? 0)),
-  }));
+  const shards = cluster.shards.map(({ shard }) => {
+    const times = schedules.map((one) => one.shardTimesMs[shard] ?? 0);
+    // A time in the future does not show how old the backup is.
+    const plausibleMs = Math.max(0, ...times.filter((ms) => !isInFuture(ms, nowMs)));
+    return { shard, timeMs: isEmpty ? 0 : plausibleMs || Math.max(...times) };
+  });
   const ageMsMax = LATE_TIMES * Math.max(...schedules.map(({ periodMs }) => periodMs)) + LATE_MS;
   const late = shards.filter(({ timeMs }) => timeMs === 0 || nowMs - timeMs > ageMsMax);
   const oldestMs = Math.min(nowMs, ...shards.map(({ timeMs }) => timeMs));
@@ -55,9 +59,44 @@ export function checkBackups({ cluster, health, unchecked, nowMs }: Facts): Chec
         ? 'wait for the backup in progress (parley backup list)'
         : 'check that the destination is mounted, and run "parley backup to", which reports any error',
     });
+  const future = shards.find(({ timeMs }) => isInFuture(timeMs, nowMs));
+  if (future !== undefined)
+    troubles.push({
+      node: 0,
+      what: `the latest backup is dated ${formatTime(future.timeMs)}, which is in the future, so its age is unknown`,
+      advice: 'correct the clock, then run "parley backup to"',
+    });
   const summary =
     oldestMs === 0 ? 'some data has no backup' : `every shard as of ${formatTime(oldestMs)}`;
-  return { summary, troubles, unchecked };
+  return { summary: summary + describeCoverage(schedules), troubles, unchecked };
+}
+
+function describeCoverage(schedules: readonly Schedule[]): string {
+  const percents = schedules.flatMap(({ test }) => test?.coverage?.percent ?? []);
+  return percents.length === 0
+    ? ''
+    : `; tests have read ${Math.min(...percents)}% of the stored data`;
+}
+
+/** The finding clears once a backup has repaired the damage or recorded it as a loss. */
+export function diagnoseDamage(
+  backups: readonly Backup[],
+  { unresolved }: DamageSummary,
+  epoch: number,
+): Finding[] {
+  const newest = backups.at(-1)?.number ?? 0;
+  const ids = unresolved.filter(
+    (id) => isInEpoch(id, epoch, backups) || toBackupNumber(id) > newest,
+  );
+  if (ids.length === 0) return [];
+  return [
+    {
+      node: 0,
+      what: `stored files are damaged or missing in ${formatCount(ids.length, 'backup')} (parley backup list)`,
+      advice:
+        'check the destination\'s disk, then run "parley backup to" on a node with the database, which rewrites them; if the server no longer has that data, put back intact copies, or then run "parley accept-loss"',
+    },
+  ];
 }
 
 /** The finding clears once the other copy's next backup is overdue. */
@@ -66,7 +105,8 @@ export function diagnoseFork(
   { epoch, periodMs, nowMs }: Readonly<Record<'epoch' | 'periodMs' | 'nowMs', number>>,
 ): Finding[] {
   const rival = findRivalBackup(backups, epoch);
-  if (rival === undefined || nowMs - rival.timeMs > LATE_TIMES * periodMs + LATE_MS) return [];
+  if (rival === undefined || Math.abs(nowMs - rival.timeMs) > LATE_TIMES * periodMs + LATE_MS)
+    return [];
   return [
     {
       node: 0,
@@ -82,6 +122,7 @@ function diagnoseSchedule({
   fault,
   faultTimeMs,
   gaps,
+  warnings,
   test,
 }: Schedule): Finding[] {
   const found = gaps.map((gap) => ({
@@ -103,7 +144,15 @@ function diagnoseSchedule({
       advice:
         'fix the cause; the server retries automatically, or run "parley backup to" to retry now',
     });
-  if (test?.fault)
+  for (const warning of warnings)
+    found.push({
+      node,
+      what: `reports that the last backup succeeded, but ${warning}`,
+      advice:
+        'fix the cause, because expired backups use space and retain deleted data; the next backup tries again',
+    });
+  // The destination shows whether damage still exists.
+  if (test?.fault && !test.damageOnly)
     found.push({
       node: 0,
       what: `a backup failed its test on ${formatTime(test.timeMs)}: ${test.fault}`,

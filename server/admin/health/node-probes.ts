@@ -6,6 +6,7 @@ import type { Fields } from '../../../proto/codec.ts';
 import type { NodeHealth } from '../../../proto/gen/parley/admin/v1/troubles_pb.ts';
 import type { AdminCalls } from '../../../services/admin/admin-calls.ts';
 import type { ApplicationDirectory } from '../../../services/applications/contract.ts';
+import { readDamageSummary } from '../../../services/backup/damage.ts';
 import { openBackups } from '../../../services/backup/open-backups.ts';
 import { listStalls } from '../../../services/consumers/stalls.ts';
 import type { Database } from '../../../services/database/database.ts';
@@ -16,7 +17,7 @@ import { hasRole, type Config } from '../../config/config.ts';
 import type { Cluster } from '../../storage/cluster.ts';
 import { listApplicationAdvice } from './application-advice.ts';
 import { probeAttachments } from './attachment-probe.ts';
-import { diagnoseFork } from './backup-check.ts';
+import { diagnoseDamage, diagnoseFork } from './backup-check.ts';
 import type { ProbeResult } from './contract.ts';
 import {
   findDroppedWebhooks,
@@ -143,13 +144,14 @@ export class NodeProbes {
   async #probeDestination(): Promise<ProbeResult> {
     const { config, cluster } = this.#sources;
     const destination = await openBackups({ config, env: process.env }, '');
-    const { backups } = await destination.list();
+    const { backups, damaged } = await destination.list();
     const { epoch } = requireStarted(cluster());
     const troubles = diagnoseFork(backups, {
       epoch,
       periodMs: config.backupMs,
       nowMs: REAL_CLOCK.nowMs(),
     });
+    troubles.push(...diagnoseDamage(backups, await readDamageSummary(destination, damaged), epoch));
     return { count: backups.length, troubles };
   }
 

@@ -16,6 +16,15 @@ export function Backups(): ReactNode {
   );
   if (answer === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
   const { place = '', making = false, fault = '', backups = [] } = answer;
+  const { damagedManifests = [], warnings = [] } = answer;
+  const coverage = backups.find(({ test }) => test?.coverage)?.test?.coverage;
+  const problems = [
+    ...(fault === '' ? [] : [adminStrings.backupFault(fault)]),
+    ...warnings.map(adminStrings.backupWarning),
+    ...(damagedManifests.length > 0
+      ? [adminStrings.backupsUnreadable(damagedManifests.length)]
+      : []),
+  ];
   if (place === '') return <p className="muted">{adminStrings.noBackupPlace}</p>;
   const formatTest = (test: NonNullable<Kept['backups']>[number]['test']): string => {
     if (test === undefined) return adminStrings.untested;
@@ -25,11 +34,16 @@ export function Backups(): ReactNode {
   return (
     <>
       <p className="note">{adminStrings.backupTo(place)}</p>
-      {fault !== '' && (
-        <p className="error" role="alert">
-          {adminStrings.backupFault(fault)}
+      {coverage && (
+        <p className="note">
+          {adminStrings.backupCoverage(coverage.percent ?? 0, formatBytes(coverage.totalBytes))}
         </p>
       )}
+      {problems.map((problem) => (
+        <p key={problem} className="error" role="alert">
+          {problem}
+        </p>
+      ))}
       {making ? (
         <p role="status">{adminStrings.isMaking}</p>
       ) : (
@@ -44,18 +58,24 @@ export function Backups(): ReactNode {
       )}
       {backups.length === 0 && <p className="muted">{adminStrings.noBackups}</p>}
       <ul className="admin-rows">
-        {backups.map(({ backupId, timeMs = 0, bytes, newBytes, test, gaps }) => (
-          <li key={backupId} className="admin-row">
-            <span className="stack grow">
-              <span className="name">{times.formatDateTime(timeMs)}</span>
-              <span className="under">
-                {adminStrings.backupFacts(formatBytes(bytes), formatBytes(newBytes))} ·{' '}
-                {formatTest(test)}
+        {backups.map(
+          ({ backupId, timeMs = 0, bytes, newBytes, test, gaps, damagedParts, inFuture }) => (
+            <li key={backupId} className="admin-row">
+              <span className="stack grow">
+                <span className="name">{times.formatDateTime(timeMs)}</span>
+                <span className="under">
+                  {adminStrings.backupFacts(formatBytes(bytes), formatBytes(newBytes))} ·{' '}
+                  {formatTest(test)}
+                </span>
+                {inFuture && <span className="under">{adminStrings.backupInFuture}</span>}
+                {damagedParts !== undefined && (
+                  <span className="error">{adminStrings.backupDamaged}</span>
+                )}
+                {gaps && <span className="error">{adminStrings.backupGaps(gaps.join('; '))}</span>}
               </span>
-              {gaps && <span className="error">{adminStrings.backupGaps(gaps.join('; '))}</span>}
-            </span>
-          </li>
-        ))}
+            </li>
+          ),
+        )}
       </ul>
     </>
   );

@@ -249,6 +249,8 @@ export interface BackupStatus {
   readonly making?: boolean;
   readonly fault?: string;
   readonly faultTimeMs?: number;
+  readonly damagedManifests?: readonly string[];
+  readonly warnings?: readonly string[];
   readonly backups?: readonly {
     readonly backupId: string;
     readonly timeMs?: number;
@@ -256,7 +258,10 @@ export interface BackupStatus {
     readonly newBytes?: number;
     readonly gaps?: readonly string[];
     readonly users?: number;
+    readonly damagedParts?: number;
+    readonly inFuture?: boolean;
     readonly test?: {
+      readonly coverage?: { readonly totalBytes?: number; readonly percent?: number };
       readonly timeMs?: number;
       readonly fault?: string;
       readonly conversations?: number;

@@ -487,6 +487,12 @@ export const deAdmin: typeof enAdmin = {
   backupFacts: (size, fresh) => `${size} gesamt, ${fresh} neu`,
   untested: 'noch nicht geprüft',
   testedAt: (when) => `Wiederherstellung getestet: ${when}`,
+  backupCoverage: (percent, size) =>
+    `Tests haben ${percent} % der gespeicherten Daten (${size}) gelesen.`,
+  backupWarning: (why) => `Die letzte Sicherung wurde mit einer Warnung abgeschlossen: ${why}`,
+  backupsUnreadable: (count) => `Unlesbare Sicherungen, die nicht aufgeführt sind: ${count}`,
+  backupDamaged: 'Beschädigt. Eine neue Sicherung behebt das, wenn der Server die Daten noch hat.',
+  backupInFuture: 'Dieses Datum liegt in der Zukunft. Bitte die Uhr des Servers prüfen.',
   backupGaps: (gaps) => `Unvollständig: ${gaps}`,
   testFailed: (why) => `Wiederherstellungstest fehlgeschlagen: ${why}`,
 

@@ -475,6 +475,12 @@ export const enAdmin = {
   backupFacts: (size: string, fresh: string) => `${size} total, ${fresh} new`,
   untested: 'not tested yet',
   testedAt: (when: string) => `restore tested ${when}`,
+  backupCoverage: (percent: number, size: string) =>
+    `Tests have read ${percent}% of the stored data (${size}).`,
+  backupWarning: (why: string) => `The last backup succeeded with a warning: ${why}`,
+  backupsUnreadable: (count: number) => `Unreadable backups that are not listed: ${count}`,
+  backupDamaged: 'Damaged. A new backup repairs it if the server still has the data.',
+  backupInFuture: 'This date is in the future. Check the server’s clock.',
   backupGaps: (gaps: string) => `Incomplete: ${gaps}`,
   testFailed: (why: string) => `restore test failed: ${why}`,
 

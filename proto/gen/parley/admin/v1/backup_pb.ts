@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/admin/v1/backup.proto.
  */
 export const file_parley_admin_v1_backup: GenFile = /*@__PURE__*/
-  fileDesc("ChxwYXJsZXkvYWRtaW4vdjEvYmFja3VwLnByb3RvEg9wYXJsZXkuYWRtaW4udjEiFAoSTGlzdEJhY2t1cHNSZXF1ZXN0IpcBChNMaXN0QmFja3Vwc1Jlc3BvbnNlEg0KBXBsYWNlGAEgASgJEhEKCXBlcmlvZF9tcxgCIAEoAxIoCgdiYWNrdXBzGAMgAygLMhcucGFybGV5LmFkbWluLnYxLkJhY2t1cBIOCgZtYWtpbmcYBCABKAgSDQoFZmF1bHQYBSABKAkSFQoNZmF1bHRfdGltZV9tcxgGIAEoAyK6AQoGQmFja3VwEhEKCWJhY2t1cF9pZBgBIAEoCRIPCgd0aW1lX21zGAIgASgDEhMKC2VuZF90aW1lX21zGAMgASgDEg0KBWJ5dGVzGAQgASgDEhEKCW5ld19ieXRlcxgFIAEoAxINCgVmaWxlcxgGIAEoAxINCgV1c2VycxgHIAEoAxIpCgR0ZXN0GAggASgLMhsucGFybGV5LmFkbWluLnYxLkJhY2t1cFRlc3QSDAoEZ2FwcxgJIAMoCSIYChZHZXRCYWNrdXBTdGF0dXNSZXF1ZXN0IpwCCgxCYWNrdXBTdGF0dXMSEQoJcGVyaW9kX21zGAEgASgDEg0KBXBsYWNlGAIgASgJEhYKDnNoYXJkX3RpbWVzX21zGAMgAygDEg0KBWZhdWx0GAQgASgJEhUKDWZhdWx0X3RpbWVfbXMYBSABKAMSDAoEZ2FwcxgGIAMoCRIpCgR0ZXN0GAcgASgLMhsucGFybGV5LmFkbWluLnYxLkJhY2t1cFRlc3QSDwoHcnVubmluZxgIIAEoCBILCgNkdWUYCSABKAgSFQoNc3RhcnRfdGltZV9tcxgKIAEoAxIVCg1zdG9yZWRfc2hhcmRzGAsgAygFEhQKDGhhc19hY2NvdW50cxgMIAEoCBIRCgloYXNfZmlsZXMYDSABKAgiTAoRU3RlcEJhY2t1cFJlcXVlc3QSDAoEbm9kZRgBIAEoBRINCgV0b2tlbhgCIAEoCRIMCgRzdGVwGAMgASgJEgwKBGRhdGEYBCABKAwiMgoSU3RlcEJhY2t1cFJlc3BvbnNlEg4KBnJlc3VsdBgBIAEoCRIMCgRkYXRhGAIgASgMIn8KCkJhY2t1cFRlc3QSDwoHdGltZV9tcxgBIAEoAxINCgVmYXVsdBgCIAEoCRIVCg1jb252ZXJzYXRpb25zGAMgASgDEhAKCG1lc3NhZ2VzGAQgASgDEhAKCGNvbXBhcmVkGAUgASgDEhYKDnNraXBwZWRfc2hhcmRzGAYgASgFIiIKElN0YXJ0QmFja3VwUmVxdWVzdBIMCgR0ZXN0GAEgASgIIjMKFFN0YXJ0QmFja3VwQXRSZXF1ZXN0Eg0KBXBsYWNlGAEgASgJEgwKBHRlc3QYAiABKAgiFQoTU3RhcnRCYWNrdXBSZXNwb25zZSIWChRHZXRCYWNrdXBXb3JrUmVxdWVzdCKLAQoKQmFja3VwV29yaxIPCgdydW5uaW5nGAEgASgIEhIKCmRvbmVfYnl0ZXMYAiABKAMSEQoJYWxsX2J5dGVzGAMgASgDEg0KBWZhdWx0GAQgASgJEicKBmJhY2t1cBgFIAEoCzIXLnBhcmxleS5hZG1pbi52MS5CYWNrdXASDQoFcGxhY2UYBiABKAkiNgoPSG9sZERhdGFSZXF1ZXN0Eg4KBnNoYXJkcxgBIAMoBRITCgtzaGFyZF9jb3VudBgCIAEoBSI2ChBIb2xkRGF0YVJlc3BvbnNlEhEKCWRpcmVjdG9yeRgBIAEoCRIPCgd0aW1lX21zGAIgASgDIhQKElJlbGVhc2VEYXRhUmVxdWVzdCIVChNSZWxlYXNlRGF0YVJlc3BvbnNlIjoKGkxpc3RDb252ZXJzYXRpb25JZHNSZXF1ZXN0Eg0KBXNoYXJkGAEgASgFEg0KBWFmdGVyGAIgASgMIjQKG0xpc3RDb252ZXJzYXRpb25JZHNSZXNwb25zZRIVCg1jb252ZXJzYXRpb25zGAEgASgMIjwKElN1bU1lc3NhZ2VzUmVxdWVzdBIVCg1jb252ZXJzYXRpb25zGAEgASgMEg8KB3Rocm91Z2gYAiADKAMiTwoTU3VtTWVzc2FnZXNSZXNwb25zZRI4Cg1jb252ZXJzYXRpb25zGAEgAygLMiEucGFybGV5LmFkbWluLnYxLkNvbnZlcnNhdGlvblN1bXMibwoQQ29udmVyc2F0aW9uU3VtcxIMCgRoZWFkGAEgASgDEhYKDmNyZWF0ZV90aW1lX21zGAIgASgDEhEKCXNlcXVlbmNlcxgDIAMoAxIMCgRzdW1zGAQgASgMEhQKDG5leHRfdGltZV9tcxgFIAEoA2IGcHJvdG8z");
+  fileDesc("ChxwYXJsZXkvYWRtaW4vdjEvYmFja3VwLnByb3RvEg9wYXJsZXkuYWRtaW4udjEiFAoSTGlzdEJhY2t1cHNSZXF1ZXN0IsQBChNMaXN0QmFja3Vwc1Jlc3BvbnNlEg0KBXBsYWNlGAEgASgJEhEKCXBlcmlvZF9tcxgCIAEoAxIoCgdiYWNrdXBzGAMgAygLMhcucGFybGV5LmFkbWluLnYxLkJhY2t1cBIOCgZtYWtpbmcYBCABKAgSDQoFZmF1bHQYBSABKAkSFQoNZmF1bHRfdGltZV9tcxgGIAEoAxIZChFkYW1hZ2VkX21hbmlmZXN0cxgHIAMoCRIQCgh3YXJuaW5ncxgIIAMoCSL2AQoGQmFja3VwEhEKCWJhY2t1cF9pZBgBIAEoCRIPCgd0aW1lX21zGAIgASgDEhMKC2VuZF90aW1lX21zGAMgASgDEg0KBWJ5dGVzGAQgASgDEhEKCW5ld19ieXRlcxgFIAEoAxINCgVmaWxlcxgGIAEoAxINCgV1c2VycxgHIAEoAxIpCgR0ZXN0GAggASgLMhsucGFybGV5LmFkbWluLnYxLkJhY2t1cFRlc3QSDAoEZ2FwcxgJIAMoCRIVCg1kYW1hZ2VkX3BhcnRzGAogASgFEhEKCWluX2Z1dHVyZRgLIAEoCBIQCgh3YXJuaW5ncxgMIAMoCSIYChZHZXRCYWNrdXBTdGF0dXNSZXF1ZXN0Iq4CCgxCYWNrdXBTdGF0dXMSEQoJcGVyaW9kX21zGAEgASgDEg0KBXBsYWNlGAIgASgJEhYKDnNoYXJkX3RpbWVzX21zGAMgAygDEg0KBWZhdWx0GAQgASgJEhUKDWZhdWx0X3RpbWVfbXMYBSABKAMSDAoEZ2FwcxgGIAMoCRIpCgR0ZXN0GAcgASgLMhsucGFybGV5LmFkbWluLnYxLkJhY2t1cFRlc3QSDwoHcnVubmluZxgIIAEoCBILCgNkdWUYCSABKAgSFQoNc3RhcnRfdGltZV9tcxgKIAEoAxIVCg1zdG9yZWRfc2hhcmRzGAsgAygFEhQKDGhhc19hY2NvdW50cxgMIAEoCBIRCgloYXNfZmlsZXMYDSABKAgSEAoId2FybmluZ3MYDiADKAkiTAoRU3RlcEJhY2t1cFJlcXVlc3QSDAoEbm9kZRgBIAEoBRINCgV0b2tlbhgCIAEoCRIMCgRzdGVwGAMgASgJEgwKBGRhdGEYBCABKAwiMgoSU3RlcEJhY2t1cFJlc3BvbnNlEg4KBnJlc3VsdBgBIAEoCRIMCgRkYXRhGAIgASgMItcBCgpCYWNrdXBUZXN0Eg8KB3RpbWVfbXMYASABKAMSDQoFZmF1bHQYAiABKAkSFQoNY29udmVyc2F0aW9ucxgDIAEoAxIQCghtZXNzYWdlcxgEIAEoAxIQCghjb21wYXJlZBgFIAEoAxIWCg5za2lwcGVkX3NoYXJkcxgGIAEoBRIxCghjb3ZlcmFnZRgHIAEoCzIfLnBhcmxleS5hZG1pbi52MS5CYWNrdXBDb3ZlcmFnZRIOCgZkYW1hZ2UYCCADKAkSEwoLZGFtYWdlX29ubHkYCSABKAgiZAoOQmFja3VwQ292ZXJhZ2USEgoKcmVhZF9ieXRlcxgBIAEoAxITCgt0b3RhbF9ieXRlcxgCIAEoAxIPCgdwZXJjZW50GAMgASgFEhgKEGNvbXBsZXRlX3RpbWVfbXMYBCABKAMiIgoSU3RhcnRCYWNrdXBSZXF1ZXN0EgwKBHRlc3QYASABKAgiMwoUU3RhcnRCYWNrdXBBdFJlcXVlc3QSDQoFcGxhY2UYASABKAkSDAoEdGVzdBgCIAEoCCIVChNTdGFydEJhY2t1cFJlc3BvbnNlIhYKFEdldEJhY2t1cFdvcmtSZXF1ZXN0IosBCgpCYWNrdXBXb3JrEg8KB3J1bm5pbmcYASABKAgSEgoKZG9uZV9ieXRlcxgCIAEoAxIRCglhbGxfYnl0ZXMYAyABKAMSDQoFZmF1bHQYBCABKAkSJwoGYmFja3VwGAUgASgLMhcucGFybGV5LmFkbWluLnYxLkJhY2t1cBINCgVwbGFjZRgGIAEoCSI2Cg9Ib2xkRGF0YVJlcXVlc3QSDgoGc2hhcmRzGAEgAygFEhMKC3NoYXJkX2NvdW50GAIgASgFIjYKEEhvbGREYXRhUmVzcG9uc2USEQoJZGlyZWN0b3J5GAEgASgJEg8KB3RpbWVfbXMYAiABKAMiFAoSUmVsZWFzZURhdGFSZXF1ZXN0IhUKE1JlbGVhc2VEYXRhUmVzcG9uc2UiOgoaTGlzdENvbnZlcnNhdGlvbklkc1JlcXVlc3QSDQoFc2hhcmQYASABKAUSDQoFYWZ0ZXIYAiABKAwiNAobTGlzdENvbnZlcnNhdGlvbklkc1Jlc3BvbnNlEhUKDWNvbnZlcnNhdGlvbnMYASABKAwiPAoSU3VtTWVzc2FnZXNSZXF1ZXN0EhUKDWNvbnZlcnNhdGlvbnMYASABKAwSDwoHdGhyb3VnaBgCIAMoAyJPChNTdW1NZXNzYWdlc1Jlc3BvbnNlEjgKDWNvbnZlcnNhdGlvbnMYASADKAsyIS5wYXJsZXkuYWRtaW4udjEuQ29udmVyc2F0aW9uU3VtcyJvChBDb252ZXJzYXRpb25TdW1zEgwKBGhlYWQYASABKAMSFgoOY3JlYXRlX3RpbWVfbXMYAiABKAMSEQoJc2VxdWVuY2VzGAMgAygDEgwKBHN1bXMYBCABKAwSFAoMbmV4dF90aW1lX21zGAUgASgDYgZwcm90bzM");
 
 /**
  * @generated from message parley.admin.v1.ListBackupsRequest
@@ -68,6 +68,20 @@ export type ListBackupsResponse = Message<"parley.admin.v1.ListBackupsResponse">
    * @generated from field: int64 fault_time_ms = 6;
    */
   faultTimeMs: bigint;
+
+  /**
+   * The paths of the manifests that cannot be read, relative to `place`.
+   *
+   * @generated from field: repeated string damaged_manifests = 7;
+   */
+  damagedManifests: string[];
+
+  /**
+   * The warnings of the last backup.
+   *
+   * @generated from field: repeated string warnings = 8;
+   */
+  warnings: string[];
 };
 
 /**
@@ -135,6 +149,27 @@ export type Backup = Message<"parley.admin.v1.Backup"> & {
    * @generated from field: repeated string gaps = 9;
    */
   gaps: string[];
+
+  /**
+   * The number of parts that are known to be corrupt or missing. Set only in a list.
+   *
+   * @generated from field: int32 damaged_parts = 10;
+   */
+  damagedParts: number;
+
+  /**
+   * True if `time_ms` is ahead of the clock. Set only in a list.
+   *
+   * @generated from field: bool in_future = 11;
+   */
+  inFuture: boolean;
+
+  /**
+   * Failures after the backup was complete, such as in pruning. Set only for a backup that was just created.
+   *
+   * @generated from field: repeated string warnings = 12;
+   */
+  warnings: string[];
 };
 
 /**
@@ -251,6 +286,13 @@ export type BackupStatus = Message<"parley.admin.v1.BackupStatus"> & {
    * @generated from field: bool has_files = 13;
    */
   hasFiles: boolean;
+
+  /**
+   * The warnings of the last backup.
+   *
+   * @generated from field: repeated string warnings = 14;
+   */
+  warnings: string[];
 };
 
 /**
@@ -363,6 +405,27 @@ export type BackupTest = Message<"parley.admin.v1.BackupTest"> & {
    * @generated from field: int32 skipped_shards = 6;
    */
   skippedShards: number;
+
+  /**
+   * Absent in results from 0.4.0 and earlier.
+   *
+   * @generated from field: parley.admin.v1.BackupCoverage coverage = 7;
+   */
+  coverage?: BackupCoverage | undefined;
+
+  /**
+   * Describes up to 100 damaged files in all retained backups.
+   *
+   * @generated from field: repeated string damage = 8;
+   */
+  damage: string[];
+
+  /**
+   * True if damaged files are the only known cause of `fault`.
+   *
+   * @generated from field: bool damage_only = 9;
+   */
+  damageOnly: boolean;
 };
 
 /**
@@ -371,6 +434,46 @@ export type BackupTest = Message<"parley.admin.v1.BackupTest"> & {
  */
 export const BackupTestSchema: GenMessage<BackupTest> = /*@__PURE__*/
   messageDesc(file_parley_admin_v1_backup, 7);
+
+/**
+ * Tests read the data of all retained backups in rotation.
+ *
+ * @generated from message parley.admin.v1.BackupCoverage
+ */
+export type BackupCoverage = Message<"parley.admin.v1.BackupCoverage"> & {
+  /**
+   * The number of bytes that this test read.
+   *
+   * @generated from field: int64 read_bytes = 1;
+   */
+  readBytes: bigint;
+
+  /**
+   * @generated from field: int64 total_bytes = 2;
+   */
+  totalBytes: bigint;
+
+  /**
+   * The progress of the current rotation.
+   *
+   * @generated from field: int32 percent = 3;
+   */
+  percent: number;
+
+  /**
+   * When the last rotation ended, or 0 if none has.
+   *
+   * @generated from field: int64 complete_time_ms = 4;
+   */
+  completeTimeMs: bigint;
+};
+
+/**
+ * Describes the message parley.admin.v1.BackupCoverage.
+ * Use `create(BackupCoverageSchema)` to create a new message.
+ */
+export const BackupCoverageSchema: GenMessage<BackupCoverage> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_backup, 8);
 
 /**
  * @generated from message parley.admin.v1.StartBackupRequest
@@ -389,7 +492,7 @@ export type StartBackupRequest = Message<"parley.admin.v1.StartBackupRequest"> &
  * Use `create(StartBackupRequestSchema)` to create a new message.
  */
 export const StartBackupRequestSchema: GenMessage<StartBackupRequest> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_backup, 8);
+  messageDesc(file_parley_admin_v1_backup, 9);
 
 /**
  * @generated from message parley.admin.v1.StartBackupAtRequest
@@ -413,7 +516,7 @@ export type StartBackupAtRequest = Message<"parley.admin.v1.StartBackupAtRequest
  * Use `create(StartBackupAtRequestSchema)` to create a new message.
  */
 export const StartBackupAtRequestSchema: GenMessage<StartBackupAtRequest> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_backup, 9);
+  messageDesc(file_parley_admin_v1_backup, 10);
 
 /**
  * @generated from message parley.admin.v1.StartBackupResponse
@@ -426,7 +529,7 @@ export type StartBackupResponse = Message<"parley.admin.v1.StartBackupResponse">
  * Use `create(StartBackupResponseSchema)` to create a new message.
  */
 export const StartBackupResponseSchema: GenMessage<StartBackupResponse> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_backup, 10);
+  messageDesc(file_parley_admin_v1_backup, 11);
 
 /**
  * @generated from message parley.admin.v1.GetBackupWorkRequest
@@ -439,7 +542,7 @@ export type GetBackupWorkRequest = Message<"parley.admin.v1.GetBackupWorkRequest
  * Use `create(GetBackupWorkRequestSchema)` to create a new message.
  */
 export const GetBackupWorkRequestSchema: GenMessage<GetBackupWorkRequest> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_backup, 11);
+  messageDesc(file_parley_admin_v1_backup, 12);
 
 /**
  * The most recently started backup or test.
@@ -491,7 +594,7 @@ export type BackupWork = Message<"parley.admin.v1.BackupWork"> & {
  * Use `create(BackupWorkSchema)` to create a new message.
  */
 export const BackupWorkSchema: GenMessage<BackupWork> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_backup, 12);
+  messageDesc(file_parley_admin_v1_backup, 13);
 
 /**
  * @generated from message parley.admin.v1.HoldDataRequest
@@ -517,7 +620,7 @@ export type HoldDataRequest = Message<"parley.admin.v1.HoldDataRequest"> & {
  * Use `create(HoldDataRequestSchema)` to create a new message.
  */
 export const HoldDataRequestSchema: GenMessage<HoldDataRequest> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_backup, 13);
+  messageDesc(file_parley_admin_v1_backup, 14);
 
 /**
  * @generated from message parley.admin.v1.HoldDataResponse
@@ -541,7 +644,7 @@ export type HoldDataResponse = Message<"parley.admin.v1.HoldDataResponse"> & {
  * Use `create(HoldDataResponseSchema)` to create a new message.
  */
 export const HoldDataResponseSchema: GenMessage<HoldDataResponse> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_backup, 14);
+  messageDesc(file_parley_admin_v1_backup, 15);
 
 /**
  * @generated from message parley.admin.v1.ReleaseDataRequest
@@ -554,7 +657,7 @@ export type ReleaseDataRequest = Message<"parley.admin.v1.ReleaseDataRequest"> &
  * Use `create(ReleaseDataRequestSchema)` to create a new message.
  */
 export const ReleaseDataRequestSchema: GenMessage<ReleaseDataRequest> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_backup, 15);
+  messageDesc(file_parley_admin_v1_backup, 16);
 
 /**
  * @generated from message parley.admin.v1.ReleaseDataResponse
@@ -567,7 +670,7 @@ export type ReleaseDataResponse = Message<"parley.admin.v1.ReleaseDataResponse">
  * Use `create(ReleaseDataResponseSchema)` to create a new message.
  */
 export const ReleaseDataResponseSchema: GenMessage<ReleaseDataResponse> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_backup, 16);
+  messageDesc(file_parley_admin_v1_backup, 17);
 
 /**
  * @generated from message parley.admin.v1.ListConversationIdsRequest
@@ -591,7 +694,7 @@ export type ListConversationIdsRequest = Message<"parley.admin.v1.ListConversati
  * Use `create(ListConversationIdsRequestSchema)` to create a new message.
  */
 export const ListConversationIdsRequestSchema: GenMessage<ListConversationIdsRequest> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_backup, 17);
+  messageDesc(file_parley_admin_v1_backup, 18);
 
 /**
  * @generated from message parley.admin.v1.ListConversationIdsResponse
@@ -610,7 +713,7 @@ export type ListConversationIdsResponse = Message<"parley.admin.v1.ListConversat
  * Use `create(ListConversationIdsResponseSchema)` to create a new message.
  */
 export const ListConversationIdsResponseSchema: GenMessage<ListConversationIdsResponse> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_backup, 18);
+  messageDesc(file_parley_admin_v1_backup, 19);
 
 /**
  * @generated from message parley.admin.v1.SumMessagesRequest
@@ -636,7 +739,7 @@ export type SumMessagesRequest = Message<"parley.admin.v1.SumMessagesRequest"> &
  * Use `create(SumMessagesRequestSchema)` to create a new message.
  */
 export const SumMessagesRequestSchema: GenMessage<SumMessagesRequest> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_backup, 19);
+  messageDesc(file_parley_admin_v1_backup, 20);
 
 /**
  * @generated from message parley.admin.v1.SumMessagesResponse
@@ -653,7 +756,7 @@ export type SumMessagesResponse = Message<"parley.admin.v1.SumMessagesResponse">
  * Use `create(SumMessagesResponseSchema)` to create a new message.
  */
 export const SumMessagesResponseSchema: GenMessage<SumMessagesResponse> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_backup, 20);
+  messageDesc(file_parley_admin_v1_backup, 21);
 
 /**
  * The latest messages of a conversation up to a given row. Messages that were modified after that row are omitted.
@@ -698,5 +801,5 @@ export type ConversationSums = Message<"parley.admin.v1.ConversationSums"> & {
  * Use `create(ConversationSumsSchema)` to create a new message.
  */
 export const ConversationSumsSchema: GenMessage<ConversationSums> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_backup, 21);
+  messageDesc(file_parley_admin_v1_backup, 22);
 
