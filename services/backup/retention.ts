@@ -46,7 +46,8 @@ export function selectRetained<
   isDamaged?: (backup: T) => boolean,
 ): readonly T[] {
   const newest = [...ages.keys()].at(-1);
-  const periods = new Set<string>();
+  // Only its direct successor displaces a backup, because a clock that is behind returns to earlier periods.
+  const nextPeriods = new Map<string, number>();
   const completeEpochs = new Set<number | undefined>();
   return backups.toReversed().filter((backup) => {
     const { timeMs, epoch, gaps = [] } = backup;
@@ -55,9 +56,10 @@ export function selectRetained<
     const ageMs = ages.get(backup) ?? 0;
     let stays = backup === newest || ageMs <= DAY;
     for (const { periodMs, keptMs } of RULES) {
-      const period = `${epoch} ${isDamaged?.(backup)} ${periodMs} ${Math.floor(timeMs / periodMs)}`;
-      if (ageMs <= keptMs && (!periods.has(period) || isNewestComplete)) stays = true;
-      periods.add(period);
+      const series = `${epoch} ${isDamaged?.(backup)} ${periodMs}`;
+      const period = Math.floor(timeMs / periodMs);
+      if (ageMs <= keptMs && (nextPeriods.get(series) !== period || isNewestComplete)) stays = true;
+      nextPeriods.set(series, period);
     }
     return stays;
   });
