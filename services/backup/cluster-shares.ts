@@ -65,13 +65,16 @@ export function contributeShare(
   const work = options.node.withAdmin((admin) => {
     const call = createStepCaller(admin, job.plan.coordinator, job.token);
     const backups = new BackupStore(new RelayedStorage(call, config.nodeId), loadBackupKey(config));
+    const ready = Promise.withResolvers<void>();
     const watchCoordinator = async (): Promise<never> => {
+      await ready.promise;
       for (;;) {
         await sleep(10 * POLL_MS);
         await call('arrive', { from: config.nodeId, stage: 'ready' });
       }
     };
-    return Promise.race([storeOwnShare({ ...options, backups }, job, admin), watchCoordinator()]);
+    const share = storeOwnShare({ ...options, backups }, job, admin, ready.resolve);
+    return Promise.race([share, watchCoordinator()]);
   });
   return work.finally(unlock);
 }
@@ -80,6 +83,7 @@ async function storeOwnShare(
   options: ShareOptions,
   { plan, token }: ClusterJob,
   admin: AdminCalls,
+  onReady?: () => void,
 ): Promise<StoredShare> {
   const { node } = options;
   const from = node.config.nodeId;
@@ -90,15 +94,16 @@ async function storeOwnShare(
     while ((await call('arrive', { from, stage })).count < shares.length)
       await sleep(BARRIER_POLL_MS);
   };
-  await waitForAll('ready');
-  const pinned =
-    shards.length > 0 ? await pinStore(node, { shards, shardCount }).catch(blame(from)) : undefined;
-  try {
-    await waitForAll('pinned');
-    return await storeShare(options, { pinned, shards, shardCount, hasAccounts });
-  } finally {
-    await pinned?.release();
-  }
+  return storeShare(options, {
+    ...{ shards, shardCount, hasAccounts },
+    pin: async () => {
+      await waitForAll('ready');
+      onReady?.();
+      if (shards.length === 0) return undefined;
+      return pinStore(node, { shards, shardCount }).catch(blame(from));
+    },
+    waitForOthers: () => waitForAll('pinned'),
+  });
 }
 
 async function waitForShare(

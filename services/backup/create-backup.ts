@@ -59,17 +59,12 @@ export async function createBackup(
 
 async function collectOwnData(options: ShareOptions): Promise<BackupContents> {
   const { node } = options;
-  const pinned = await pinStore(node);
-  try {
-    const contents = {
-      pinned,
-      shardCount: readIdentity(node).shards,
-      hasAccounts: node.hasAccounts,
-    };
-    return { shares: [await storeShare(options, contents)], origin: pinned.origin };
-  } finally {
-    await pinned.release();
-  }
+  const share = await storeShare(options, {
+    pin: () => pinStore(node),
+    shardCount: readIdentity(node).shards,
+    hasAccounts: node.hasAccounts,
+  });
+  return { shares: [share], origin: share.store?.origin ?? 'running' };
 }
 
 function summarize({

@@ -361,7 +361,9 @@ function mergeScheduledItems(merged: MergedTable): string[] {
   const tables = ['scheduled_items', 'next_scheduled_items', 'base_scheduled_items'];
   const suspend = `state = 'failed', failure = null, attempt_at = null, client_seq = 0`;
   return [
-    ...tables.map((table) => `update ${table} t set ${repeat} where state = 'sending'`),
+    // A message that was sent while a backup ran still has its content.
+    ...tables.map((table) => `update ${table} t set ${repeat}
+        where state = 'sending' or (state = 'sent' and encrypted is not null and created_at <= ${endAt})`),
     // These rows were pruned or erased, so nothing records whether they were sent or canceled.
     ...tables.slice(1).flatMap((base) => [
       buildNotice(

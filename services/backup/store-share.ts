@@ -3,6 +3,7 @@
  * older than the messages that refer to them. Data that is already backed up is not read again.
  */
 import { open } from 'node:fs/promises';
+import { withBackupSignal } from '../database/backup-signal.ts';
 import { describeArchiveGap, storeArchive } from './archived-history.ts';
 import type { BackupNode } from './backup-node.ts';
 import type { BackupStore } from './backup-store.ts';
@@ -12,7 +13,7 @@ import { FileIndex } from './file-index.ts';
 import { LineChunker } from './line-chunker.ts';
 import { readLogSpans } from './log-spans.ts';
 import type { PinnedStore } from './pinned-data.ts';
-import { storeAccountsAndFiles } from './stored-accounts.ts';
+import { storeAccountsAndFiles, withDatabase } from './stored-accounts.ts';
 import { createThrottle, type Throttle } from './throttle.ts';
 
 export interface ShareOptions {
@@ -23,8 +24,10 @@ export interface ShareOptions {
 }
 
 interface ShareContents {
-  /** Undefined if the node contributes no conversations. */
-  readonly pinned: PinnedStore | undefined;
+  /** Returns undefined if the node contributes no conversations. No node may pin its store before this is called. */
+  readonly pin: () => Promise<PinnedStore | undefined>;
+  /** Resolves when the other nodes have pinned their stores. */
+  readonly waitForOthers?: () => Promise<void>;
   /** Absent in a backup of this node alone. */
   readonly shards?: readonly number[];
   readonly shardCount: number;
@@ -32,7 +35,7 @@ interface ShareContents {
 }
 
 export interface StoredShare extends Pick<Backup, 'files' | 'bytes' | 'newBytes' | 'list'> {
-  readonly store: Pick<Backup, 'timeMs' | 'logEnd' | 'logSpans'> | undefined;
+  readonly store: Pick<Backup, 'timeMs' | 'logEnd' | 'logSpans' | 'origin'> | undefined;
   readonly accounts:
     | Pick<
         Backup,
@@ -44,9 +47,28 @@ export interface StoredShare extends Pick<Backup, 'files' | 'bytes' | 'newBytes'
 }
 
 /** All parts are durable when this resolves. */
-export async function storeShare(
+export async function storeShare(options: ShareOptions, contents: ShareContents): Promise<StoredShare> {
+  const { node } = options;
+  const pinAndCopy = async (endSignal?: () => void): Promise<StoredShare> => {
+    const pinned = await contents.pin();
+    try {
+      await contents.waitForOthers?.();
+      return await copyShare(options, contents, pinned, endSignal);
+    } finally {
+      await pinned?.release();
+    }
+  };
+  if (!contents.hasAccounts || !(await node.withAdmin((admin) => admin.getStatus({}))).running)
+    return pinAndCopy();
+  // Without the signal, a scheduled message that is sent after the pin would be in neither the logs nor the database.
+  return withDatabase(node, (database) => withBackupSignal(database, pinAndCopy));
+}
+
+async function copyShare(
   { node, backups, onProgress }: ShareOptions,
-  { pinned, shards, shardCount, hasAccounts }: ShareContents,
+  { shards, shardCount, hasAccounts }: ShareContents,
+ pinned: PinnedStore | undefined,
+ endSignal: (() => void) | undefined,
 ): Promise<StoredShare> {
   const previous = await backups.readNewest();
   const known = await FileIndex.open(backups, previous);
@@ -57,6 +79,8 @@ export async function storeShare(
   const expectedBytes = storeBytes + (hasAccounts ? (previous?.mediaBytes ?? 0) : 0);
   let [files, bytes] = [0, 0];
   const addFile = async (file: BackupFile): Promise<void> => {
+    // Files are copied after the database has been read.
+    endSignal?.();
     await lines.add(JSON.stringify(file));
     files++;
     bytes += file.bytes;
@@ -90,6 +114,7 @@ export async function storeShare(
     store: pinned && {
       timeMs: pinned.timeMs,
       logEnd: pinned.logEnd,
+      origin: pinned.origin,
       logSpans: readLogSpans(pinned, node.config.keyFile, shards),
     },
     hasArchive: archive !== undefined && archive.files.length > 0,

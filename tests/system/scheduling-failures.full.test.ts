@@ -302,6 +302,59 @@ describe('a scheduled message', () => {
     await waitForNotice(bo, /clock/);
   });
 
+  /** Returns a function that takes the user's items back to their present state, as a failover to a lagging standby does. */
+  async function saveItems({ userId }: ScheduleUser): Promise<() => Promise<unknown>> {
+    const own = `scheduled_items where user_id = '${toUuid('usr', userId)}'`;
+    await fixture.runSql(`create table saved_items as select * from ${own}`);
+    return async () => {
+      await fixture.runSql(`delete from ${own}`);
+      await fixture.runSql('insert into scheduled_items select * from saved_items');
+      await fixture.runSql('drop table saved_items');
+    };
+  }
+  const makeAllDue = ({ userId }: ScheduleUser): Promise<unknown> =>
+    fixture.runSql(`update scheduled_items set attempt_at = created_at, due_at = created_at
+      where state = 'pending' and user_id = '${toUuid('usr', userId)}'`);
+
+  it('is not sent again after the database went back in time, also beyond the send window', async () => {
+    const { bo, group } = await createMembership();
+    const texts = Array.from({ length: 34 }, (_, i) => `message ${i}`);
+    const canceled = await bo.schedule(group, 'not in the log', LATER_MS);
+    for (const text of texts) await bo.schedule(group, text, LATER_MS);
+    const edited = await bo.schedule(group, 'edited', LATER_MS);
+    await bo.create({ conversationId: group, sequence: 1, dueTimeMs: LATER_MS });
+    const goBack = await saveItems(bo);
+    await bo.call(`DELETE /v1/scheduled/${canceled.itemId}`);
+    await bo.call(`PATCH /v1/scheduled/${edited.itemId}`, { dueTimeMs: LATER_MS + 1 });
+    await makeAllDue(bo);
+    await bo.waitUntilSent();
+    await bo.send(group, { delete: { target: { sequence: 2 } } });
+    await goBack();
+    await makeAllDue(bo);
+    await bo.waitUntilSent();
+    assert.deepEqual(await bo.readTexts(group), [...texts.slice(1), 'edited', 'not in the log']);
+    assert.equal((await bo.readTexts(getReminderGroup(bo))).length, 1);
+  });
+
+  it('fails with a notice if the database went back in time and the history that would show it is gone', async () => {
+    const bo = await createUser();
+    const group = encodeId('cnv', deriveKeyedGroup('cleared'));
+    const create = (): Promise<unknown> =>
+      backend.call('PUT conversations/cleared', { members: [{ user: `parley:${bo.userId}` }] });
+    await create();
+    const items = [await bo.schedule(group, 'a', LATER_MS), await bo.schedule(group, 'b', LATER_MS)];
+    const goBack = await saveItems(bo);
+    await makeAllDue(bo);
+    await bo.waitUntilSent();
+    await backend.call('DELETE conversations/cleared');
+    await create();
+    await goBack();
+    await makeAllDue(bo);
+    for (const item of items) await waitForItem(bo, item, 'failed TOO_OLD');
+    await waitForNotice(bo, /may have been sent/);
+    assert.deepEqual(await bo.readTexts(group), []);
+  });
+
   it('leaves a notice for a disabled author, and keeps a rejected notice for a retry', async () => {
     const { bo, group } = await createMembership();
     const user = `user_id = '${toUuid('usr', bo.userId)}'`;

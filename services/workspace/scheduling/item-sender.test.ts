@@ -9,8 +9,10 @@ import { encodeId, newRawId } from '../../../core/ids.ts';
 import { deriveKeyedGroup, SYSTEM_USER_ID } from '../../../core/system-user.ts';
 import { getCodec } from '../../../proto/codec.ts';
 import { ContentSchema, TextMessageSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
-import { type SenderDependencies, sendItem } from './item-sender.ts';
+import { sendItem } from './item-sender.ts';
 import type { Claim } from './schedule-table.ts';
+
+type SenderDependencies = Parameters<typeof sendItem>[1];
 
 describe('a scheduled message that violates a newer content rule', () => {
   it('is proposed as a veto and reported, instead of being retried forever', async () => {

@@ -1,5 +1,4 @@
 /** Sends one claimed item exactly once (docs/decisions/0066-scheduled-messages.md). */
-import { utf8 } from '../../../core/bytes.ts';
 import type { Clock } from '../../../core/clock.ts';
 import {
   getReasonRule,
@@ -7,7 +6,7 @@ import {
   toParleyError,
   TRANSIENT_REASONS,
 } from '../../../core/errors.ts';
-import { encodeId, encodeUuid, hashTo16Bytes } from '../../../core/ids.ts';
+import { encodeId } from '../../../core/ids.ts';
 import { SCHEDULE_OUTBOX_ID } from '../../../core/schedule-outbox.ts';
 import { getSystemUser } from '../../../core/system-user.ts';
 import type { Caller } from '../../../api/common/caller.ts';
@@ -24,8 +23,9 @@ import { type PublishDependencies, resolveCaller } from '../../../api/runtime/se
 import { getCodec } from '../../../proto/codec.ts';
 import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
 import type { ConversationStore } from '../../server-api/conversation-store.ts';
+import { deriveMessageId, maybeSentError, reconcileLane } from './forgotten-sends.ts';
 import { buildReminder, ensureReminderGroup } from './reminder-group.ts';
-import { type Claim, type Item, LEASE_MS, REVOKED_TEXT } from './schedule-table.ts';
+import { type Claim, type Item, LEASE_MS, REVOKED_TEXT, type ScheduleTable } from './schedule-table.ts';
 import { type RoutineDependencies, runRoutine } from './send-routines.ts';
 import { type PolicyContext, requireApplication } from '../../../api/policy/confinement.ts';
 import { canReachPeer, hasDirect } from '../../../api/policy/direct-access.ts';
@@ -54,12 +54,12 @@ const PLACEHOLDER = getCodec(ContentSchema).fromJson({ message: { text: { body: 
 /** Returns undefined if the item is in the log, or the rejection if it is not. Throws if the outcome is unknown. */
 export async function sendItem(
   claim: Claim,
-  deps: SenderDependencies,
+  deps: SenderDependencies & { readonly table: ScheduleTable },
 ): Promise<ParleyError | undefined> {
   const { message, clientSeq, userId } = claim;
   const { clock } = deps;
   if (clock.nowMs() - clientSeq / 1000 > DEDUPLICATION_MS)
-    return new ParleyError('TOO_OLD', 'this message may have been sent: check the conversation');
+    return maybeSentError();
   const deadlineMs = clock.monotonicMs() + LEASE_MS / 2;
   const systemUserId = encodeId('usr', getSystemUser(getApplicationOfId(userId)));
   const caller = resolveCaller(message ? userId : systemUserId, []);
@@ -92,8 +92,13 @@ export async function sendItem(
     return runRoutine(runCommand(command), deps).then(() => undefined, toParleyError);
   };
   let error = await propose(send);
-  if (error?.reason === 'OUT_OF_ORDER' && !isPassed(error, claim))
-    error = await propose(prepare(Number(error.details['lastAccepted'])));
+  if (error?.reason === 'OUT_OF_ORDER') {
+    const lastAccepted = Number(error.details['lastAccepted']);
+    const outbox = { conversationId: send.conversationId, senderId: caller.userId, lastAccepted };
+    const state = await reconcileLane(claim, outbox, deps);
+    if (state !== 'unsent') return state === 'sent' ? undefined : maybeSentError();
+    if (!isPassed(error, claim)) error = await propose(prepare(lastAccepted));
+  }
   if (error === undefined) return undefined;
   // Only this item uses the number, so a conflict means that it was sent, for example with another public URL. A restore
   // repeats sent items. If later items have pushed this number out of the window, the log has it too.
@@ -171,12 +176,4 @@ function* checkPolicy(send: PreparedSend, sender: Caller, context: PolicyContext
   }
   yield* requirePermission('schedule', isNewDirect ? 'direct' : send, caller, context);
   yield* authorizeFiles(send, caller, context, isNewDirect);
-}
-
-/** Returns a UUIDv8 that changes with each edit, because a send hook may cache its verdict by message ID. */
-function deriveMessageId({ userId, itemId, version }: Claim): string {
-  const raw = hashTo16Bytes(utf8(`${userId} ${itemId} ${version}`));
-  raw[6] = ((raw[6] ?? 0) & 15) | 0x80;
-  raw[8] = ((raw[8] ?? 0) & 63) | 0x80;
-  return encodeUuid(raw);
 }

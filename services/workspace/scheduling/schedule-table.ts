@@ -6,6 +6,7 @@ import type { Caller } from '../../../api/common/caller.ts';
 import { getCodec, type Plain } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/client/v1/schedule_pb.ts';
 import { TextMessageSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
+import { IS_BACKUP_PENDING } from '../../database/backup-signal.ts';
 import type { Database, Row, Value } from '../../database/database.ts';
 import type { FieldCipher } from '../../database/field-cipher.ts';
 import { inTransaction } from '../../database/migrate.ts';
@@ -45,6 +46,13 @@ export interface Claim extends Item {
   readonly isRevoked: boolean;
 }
 
+export interface LaneItem extends ItemKey, Pick<Claim, 'version' | 'dueTimeMs' | 'clientSeq'> {
+  readonly createTimeMs: number;
+  readonly isOpen: boolean;
+}
+
+/** Matches the sent messages that keep their content, because a backup may have pinned the logs without them. */
+export const IS_KEPT = `attempt_at = 'infinity'`;
 /** After this time, another node may take over a claim. */
 export const LEASE_MS = 30_000;
 export const REVOKED_TEXT =
@@ -105,16 +113,21 @@ const SQL = {
       (select suspended_at is not null from users u where u.user_id = i.user_id) as is_suspended,
       (select abs(client_seq) <> i.client_seq from scheduled_items o
         where o.user_id = i.user_id and o.item_id = i.item_id) as is_first`,
+  keep: `update scheduled_items set state = 'sent', failure = null, attempt_at = 'infinity'
+    where ${KEY} and client_seq = $3 and kind = 'message' and ${IS_BACKUP_PENDING} returning 1`,
+  clearKept: `update scheduled_items set ${CLEAR} where ${IS_KEPT} and not ${IS_BACKUP_PENDING}`,
   complete: `update scheduled_items set state = 'sent', ${CLEAR} where ${KEY} and client_seq = $3`,
+  lane: `with items as (select item_id, version, due_at, created_at, abs(client_seq) as client_seq,
+      state not in ('sent', 'canceled') and client_seq >= 0 as is_open
+    from scheduled_items where user_id = $1 and lane = (select lane from scheduled_items where ${KEY}))
+    select * from items where not exists (select from items where client_seq = $3)`,
+  markSent: `update scheduled_items set state = 'sent', client_seq = found.number, ${CLEAR}
+    from unnest($2::uuid[], $3::bigint[]) found (id, number) where user_id = $1 and item_id = found.id`,
   postpone: `update scheduled_items set state = $4, attempt_at = now() + $5 * interval '1 ms',
       failure = case when kind = 'notice' then failure else $6 end
     where ${KEY} and ${IS_CLAIMED}`,
-  fail: `with failed as (update scheduled_items set state = 'failed', failure = $4, attempt_at = null
-      where ${KEY} and ${IS_CLAIMED} returning *)
-    insert into scheduled_items (user_id, item_id, kind, conversation_id, lane, due_at, attempt_at, failure)
-    select user_id, $5, 'notice', conversation_id, user_id, now(), now(), $6 from failed
-    where kind = 'message' and (select count(*) from scheduled_items
-      where user_id = $1 and kind = 'notice' and attempt_at is not null) < ${ITEMS_MAX}`,
+  fail: buildFailure(IS_CLAIMED),
+  abandon: buildFailure(`version = $3 and state in ('pending', 'sending')`),
 };
 
 export class ScheduleTable {
@@ -208,7 +221,32 @@ export class ScheduleTable {
   }
 
   async complete(claim: Claim): Promise<void> {
-    await this.#queryItem('complete', claim, [claim.clientSeq]);
+    const values = [toUuid('usr', claim.userId), claim.itemId, claim.clientSeq];
+    if ((await this.#query('keep', values)).length === 0) await this.#query('complete', values);
+  }
+
+  async clearKept(): Promise<void> {
+    await this.#query('clearKept', []);
+  }
+
+  /** Returns the items of the claim's lane, or nothing if one of them has the log's last number. */
+  async listLaneIfBehind({ userId, itemId }: Claim, lastAccepted: number): Promise<LaneItem[]> {
+    const rows = await this.#query('lane', [toUuid('usr', userId), itemId, lastAccepted]);
+    return rows.map((row) => ({
+      userId,
+      itemId: readText(row, 'item_id'),
+      version: readNumber(row, 'version'),
+      dueTimeMs: readTime(row, 'due_at'),
+      createTimeMs: readTime(row, 'created_at'),
+      clientSeq: readNumber(row, 'client_seq'),
+      isOpen: row['is_open'] === true,
+    }));
+  }
+
+  /** Takes the `clientSeq` under which the log has each item, by item ID. */
+  async markSent(userId: string, numbers: ReadonlyMap<string, number>): Promise<void> {
+    const columns = [[...numbers.keys()], [...numbers.values()].map(String)];
+    await this.#query('markSent', [toUuid('usr', userId), ...columns]);
   }
 
   /** If `keepsClaim` is true, the next attempt repeats the `clientSeq`, and the user cannot change the item until then. */
@@ -226,16 +264,21 @@ export class ScheduleTable {
   }
 
   /** Keeps the content, and queues a notice for the user. */
-  async fail(claim: Claim, { reason, message }: ParleyError): Promise<void> {
-    const notice = { userId: claim.userId, itemId: randomUUID() };
+  async fail(claim: Claim, error: ParleyError): Promise<void> {
+    await this.#queryItem('fail', claim, [claim.lease, ...this.#encodeFailure(claim, error)]);
+  }
+
+  /** Like `fail`, but needs no claim. */
+  async abandon(item: LaneItem, error: ParleyError): Promise<void> {
+    await this.#queryItem('abandon', item, [item.version, ...this.#encodeFailure(item, error)]);
+  }
+
+  /** Returns the item's `failure`, and the ID and `failure` of its notice. */
+  #encodeFailure(item: ItemKey, { reason, message }: ParleyError): Value[] {
+    const notice = { userId: item.userId, itemId: randomUUID() };
     const encrypt = (key: ItemKey): Value =>
       this.#cipher.seal(getCipherContext(key, 'failure'), [reason, message]);
-    await this.#queryItem('fail', claim, [
-      claim.lease,
-      encrypt(claim),
-      notice.itemId,
-      encrypt(notice),
-    ]);
+    return [encrypt(item), notice.itemId, encrypt(notice)];
   }
 
   #query(name: keyof typeof SQL, values: readonly Value[]): Promise<readonly Row[]> {
@@ -268,7 +311,7 @@ export class ScheduleTable {
       row[column] === null
         ? undefined
         : this.#cipher.open(getCipherContext(key, column), readBytes(row, column));
-    const message = decrypt('encrypted');
+    const message = row['state'] === 'sent' ? undefined : decrypt('encrypted');
     // Report a revocation right away, so that the user can act before the message is due.
     const willFail = row['state'] === 'pending' && row['is_revoked'] === true;
     const stored = decrypt('failure') ?? (row['state'] === 'failed' ? RESTORED : undefined);
@@ -290,6 +333,15 @@ export class ScheduleTable {
       delayTimeMs: Number(delayTimeMs),
     };
   }
+}
+
+function buildFailure(condition: string): string {
+  return `with failed as (update scheduled_items set state = 'failed', failure = $4, attempt_at = null
+      where ${KEY} and ${condition} returning *)
+    insert into scheduled_items (user_id, item_id, kind, conversation_id, lane, due_at, attempt_at, failure)
+    select user_id, $5, 'notice', conversation_id, user_id, now(), now(), $6 from failed
+    where kind = 'message' and (select count(*) from scheduled_items
+      where user_id = $1 and kind = 'notice' and attempt_at is not null) < ${ITEMS_MAX}`;
 }
 
 function getCipherContext({ userId, itemId }: ItemKey, column: string): string {

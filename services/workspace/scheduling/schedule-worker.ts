@@ -5,7 +5,7 @@ import type { Logger } from '../../../core/observe.ts';
 import type { WorkProbe } from '../../database/work-probe.ts';
 import type { SendHint } from '../contract.ts';
 import { isTemporary, type SenderDependencies, sendItem } from './item-sender.ts';
-import type { Claim, ScheduleTable } from './schedule-table.ts';
+import { type Claim, IS_KEPT, type ScheduleTable } from './schedule-table.ts';
 
 export interface WorkerDependencies extends SenderDependencies {
   readonly probe: WorkProbe;
@@ -29,7 +29,9 @@ export class ScheduleWorker {
   readonly #deps: WorkerDependencies;
   readonly #loops = new Set<Promise<void>>();
   #trigger: Timer | undefined;
+  #cleanup: Timer | undefined;
   #isClaiming = false;
+  #isClearing = false;
 
   constructor(table: ScheduleTable, deps: WorkerDependencies) {
     this.#table = table;
@@ -39,6 +41,9 @@ export class ScheduleWorker {
   start(): void {
     this.#trigger ??= this.#deps.probe.whenExists('scheduled_items where attempt_at <= now()')(() =>
       this.wake(),
+    );
+    this.#cleanup ??= this.#deps.probe.whenExists(`scheduled_items where ${IS_KEPT}`)(
+      () => void this.#clearKept(),
     );
   }
 
@@ -51,8 +56,17 @@ export class ScheduleWorker {
 
   async stop(): Promise<void> {
     this.#trigger?.cancel();
-    this.#trigger = undefined;
+    this.#cleanup?.cancel();
+    this.#trigger = this.#cleanup = undefined;
     await Promise.all(this.#loops);
+  }
+
+  async #clearKept(): Promise<void> {
+    if (this.#isClearing) return;
+    this.#isClearing = true;
+    // The probe fires again after a failure.
+    await this.#table.clearKept().catch(() => undefined);
+    this.#isClearing = false;
   }
 
   async #sendDueItems(): Promise<void> {
@@ -72,7 +86,7 @@ export class ScheduleWorker {
   }
 
   async #send(claim: Claim): Promise<void> {
-    const rejection = await sendItem(claim, this.#deps);
+    const rejection = await sendItem(claim, { ...this.#deps, table: this.#table });
     if (rejection === undefined) return this.#table.complete(claim);
     const nowMs = this.#deps.clock.nowMs();
     const { reason } = rejection;
