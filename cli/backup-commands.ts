@@ -88,11 +88,15 @@ function runOperation(
     const { running } = await admin.getStatus({});
     const isTest = act === 'test';
     if (!running) return runLocally(command, given, act);
-    if (given === '') await admin.startBackup({ test: isTest });
-    else await admin.startBackupAt({ place: resolveLocation(given), test: isTest });
+    const { workId } = await (given === ''
+      ? admin.startBackup({ test: isTest })
+      : admin.startBackupAt({ place: resolveLocation(given), test: isTest }));
     const bar = new ProgressBar();
-    for (;;) {
-      const work = await admin.getBackupWork({});
+    for (let hasWaited = false; ; ) {
+      const work = await admin.getBackupWork({ workId });
+      if (work.waiting && !hasWaited)
+        printMessage('Waiting for another backup or backup test to finish.');
+      hasWaited ||= work.waiting;
       if (work.running) {
         bar.update(work.doneBytes, work.allBytes);
         await sleep(POLL_MS);

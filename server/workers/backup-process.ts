@@ -30,6 +30,7 @@ async function runJob({
   act,
   place,
   lastPlace,
+  layout,
   settings,
   cluster,
   silentNodes = [],
@@ -59,7 +60,7 @@ async function runJob({
     [...(folder === '' ? await openNodeFolders(context, place, backups) : [])].flatMap(
       ([id, one]) => (silentNodes.includes(id) ? [] : one),
     );
-  const options = { node, backups, isKnown, onProgress, openSuperseded };
+  const options = { node, backups, isKnown, layout, onProgress, openSuperseded };
   const backup = await createBackup(options, cluster && (() => collectShares(options, cluster)));
   return { is: 'made', backup: withoutLists(backup), label: backups.label };
 }

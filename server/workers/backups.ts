@@ -1,5 +1,7 @@
 /** Connects the backup schedule (services/backup) to a running node. */
+import { hash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
+import type { ClusterMap } from '../../broker/placement/cluster-map.ts';
 import type { Logger } from '../../core/observe.ts';
 import { resolveThreadFile } from '../../core/thread-file.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
@@ -18,7 +20,7 @@ interface BackupsOptions {
   readonly config: Config;
   readonly cluster: Cluster;
   readonly store: StoreCalls | undefined;
-  readonly membership: { readonly nodes: readonly number[] };
+  readonly membership: { readonly nodes: readonly number[]; readonly map: ClusterMap | undefined };
   readonly nodes: Pick<BackupPeers, 'getCalls'>;
   /** Created on first use. */
   readonly stores: () => Promise<Stores>;
@@ -42,11 +44,20 @@ export function createBackups(options: BackupsOptions): Backups {
           .map(({ shard }) => shard),
     },
     peers: { listNodes: () => membership.nodes, getCalls: (node) => nodes.getCalls(node) },
+    getLayout: () => describeLayout(options),
     hasAccounts: !config.postgresUrl.isEmpty(),
     hasFiles: hasRole(config, 'gateway'),
     journal: async () => new BrokerReader(await stores()).standing,
     log,
   });
+}
+
+function describeLayout({ config, cluster, membership: { map } }: BackupsOptions): string {
+  if (config.clusterNodes.length === 0) return `${cluster.epoch}/${cluster.shards}`;
+  if (map === undefined || map.isRebalancing || map.placement.length !== cluster.shards) return '';
+  const replicas = map.placement.map((nodes) => nodes.toSorted((a, b) => a - b));
+  const text = JSON.stringify([map.epoch, map.members.map(({ id }) => id), replicas]);
+  return hash('sha256', text).slice(0, 16);
 }
 
 function inheritedFrom(config: Config): ReturnType<BackupProcess['inherited']> {

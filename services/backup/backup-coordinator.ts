@@ -80,12 +80,12 @@ export class BackupCoordinator {
         if (isMixed) return runProcess({ ...request, act: 'make' });
         const causes = [...failures.values(), ...silentNodes.map((id) => `node ${id} is down`)];
         const why = `no running node has an up-to-date copy of ${formatShards(plan.missing)}${causes.length > 0 ? ` (${causes.join('; ')})` : ''}: run parley doctor, then create the backup again`;
-        return { is: 'failed', why };
+        return { is: 'failed', why, isBlocked: true };
       }
       const outcome = await this.#runAttempt(plan, { ...request, silentNodes }, runProcess);
       if (outcome.is !== 'failed' || outcome.node === undefined) return outcome;
       const why = `node ${outcome.node}: ${outcome.why}`;
-      if (attempt === ATTEMPTS_MAX) return { is: 'failed', why };
+      if (attempt === ATTEMPTS_MAX) return { is: 'failed', why, isBlocked: true };
       log.warn('a node could not contribute to the backup: starting again', { cause: why });
       failures.set(outcome.node, why);
     }

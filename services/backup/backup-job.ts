@@ -21,6 +21,7 @@ export interface BackupJob {
   readonly place: string;
   /** The label of the last automatic backup's location, or '' if it is unknown or irrelevant. */
   readonly lastPlace?: string;
+  readonly layout?: Backup['layout'];
   /** The settings in the form of environment variables. */
   readonly settings: Readonly<Record<string, string>>;
   /** The server's non-Parley environment variables, such as a bucket's credentials. */
@@ -37,8 +38,13 @@ export type BackupOutcome =
       readonly label: string;
     }
   | { readonly is: 'contributed'; readonly share: StoredShare }
-  /** `node` is set if the backup may succeed without that node. */
-  | { readonly is: 'failed'; readonly why: string; readonly node?: number };
+  /** `node` is set if the backup may succeed without that node. `isBlocked` means that other nodes were not ready. */
+  | {
+      readonly is: 'failed';
+      readonly why: string;
+      readonly node?: number;
+      readonly isBlocked?: boolean;
+    };
 
 /** Omits the backup's lists, which can be long. */
 export function withoutLists(backup: Backup): Backup {

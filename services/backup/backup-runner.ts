@@ -20,7 +20,8 @@ export interface BackupProcess {
   readonly inherited: () => Pick<BackupJob, 'settings' | 'environment'>;
 }
 
-export interface BackupRequest extends Pick<BackupJob, 'place' | 'lastPlace' | 'silentNodes'> {
+export interface BackupRequest
+  extends Pick<BackupJob, 'place' | 'lastPlace' | 'silentNodes' | 'layout'> {
   /** True if an operator is waiting for the result. */
   readonly isAwaited: boolean;
 }

@@ -4,41 +4,70 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Clock } from '../../core/clock.ts';
 import { gauge, type Logger, type MetricSample } from '../../core/observe.ts';
 import { DAY, MINUTE } from '../../core/units.ts';
 import { writeFileAtomic } from '../system/atomic-write.ts';
-import { REAL_CLOCK } from '../system/real-time.ts';
 import { withoutLists, type BackupOutcome } from './backup-job.ts';
+import type { BackupSettings } from './backup-node.ts';
 import type { BackupStore } from './backup-store.ts';
 import type { Backup, BackupTest } from './contract.ts';
-import type { HoldOptions } from './hold-data.ts';
+
+export type BackupAct = 'make' | 'test';
 
 /** The state that persists across server restarts. */
 interface BackupState {
+  /** By this node's clock, like `testedMs`. */
   readonly triedMs: number;
+  /** The layout at the last attempt. */
+  readonly layout: string;
   /** Empty if the last attempt succeeded. */
   readonly fault: string;
   readonly newest: Backup | undefined;
   /** The backup's location, or '' if unknown. */
   readonly place: string;
   readonly test: BackupTest | undefined;
+  readonly testedMs: number;
+  /** Identifies the last test that this node saw at the destination. */
+  readonly seenTestMs: number;
 }
 
-type ScheduleOptions = Pick<HoldOptions, 'config' | 'cluster'> & { readonly log: Logger };
+interface ScheduleOptions {
+  readonly config: Pick<BackupSettings, 'dataDir' | 'backupMs'>;
+  readonly cluster: { readonly epoch: number };
+  /** Returns the current `Backup.layout`. */
+  readonly getLayout: () => string;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+interface Attempt {
+  readonly act: BackupAct;
+  readonly begunMs: number;
+  readonly layout: string;
+  readonly isAwaited: boolean;
+}
 
 const FILE = 'backups.json';
 const RETRY_MS: number = 10 * MINUTE;
 const TEST_MS: number = DAY;
+/** Work that cannot be tried for this long counts as failed. */
+const POSTPONED_MS_MAX: number = 5 * MINUTE;
 const UNKNOWN: BackupState = {
   triedMs: 0,
+  layout: '',
   fault: '',
   newest: undefined,
   place: '',
   test: undefined,
+  testedMs: 0,
+  seenTestMs: 0,
 };
 
 export class BackupSchedule {
   readonly #options: ScheduleOptions;
+  /** The monotonic time at which each act was first postponed. */
+  readonly #postponedMs = new Map<BackupAct, number>();
   #state: BackupState;
 
   constructor(options: ScheduleOptions) {
@@ -50,14 +79,33 @@ export class BackupSchedule {
     return this.#state;
   }
 
-  get due(): 'make' | 'test' | undefined {
-    const { backupMs } = this.#options.config;
-    const { triedMs, fault, newest, test } = this.#state;
-    const nowMs = REAL_CLOCK.nowMs();
-    // Use absolute values in case the clock was ahead and has since been corrected.
-    if (newest !== undefined && Math.abs(nowMs - (test?.timeMs ?? 0)) >= TEST_MS) return 'test';
-    const waitMs = fault === '' ? backupMs : Math.min(backupMs, RETRY_MS);
-    return Math.abs(nowMs - triedMs) >= waitMs ? 'make' : undefined;
+  get due(): BackupAct | undefined {
+    const { config, clock, getLayout } = this.#options;
+    const { triedMs, layout, fault, newest, test, testedMs } = this.#state;
+    const nowMs = clock.nowMs();
+    // A time in the future means that the clock has been set back, by an unknown amount.
+    const hasPassed = (sinceMs: number, waitMs: number): boolean =>
+      nowMs < sinceMs || nowMs - sinceMs >= waitMs;
+    // `restore --at` cannot reach the time between a move or split and the next backup.
+    if (![layout, ''].includes(getLayout())) return 'make';
+    const isBackupDue = hasPassed(triedMs, Math.min(config.backupMs, fault ? RETRY_MS : Infinity));
+    const isTestDue =
+      newest !== undefined && hasPassed(testedMs, test?.conversations === -1 ? RETRY_MS : TEST_MS);
+    if (isTestDue && nowMs >= triedMs) return 'test';
+    return isBackupDue ? 'make' : undefined;
+  }
+
+  /** Notes that due work cannot be tried now. Returns false once that has lasted too long. */
+  postpone(act: BackupAct): boolean {
+    const nowMs = this.#options.clock.monotonicMs();
+    const sinceMs = this.#postponedMs.get(act) ?? nowMs;
+    this.#postponedMs.set(act, sinceMs);
+    return nowMs - sinceMs < POSTPONED_MS_MAX;
+  }
+
+  /** Call this when nothing is due. */
+  resetPostponed(): void {
+    this.#postponedMs.clear();
   }
 
   /** Whether a later backup or test by another node could clear a problem that this node reports. */
@@ -73,7 +121,7 @@ export class BackupSchedule {
       gauge('parley_backup_test_failed', '1 if the last backup test failed', test?.fault ? 1 : 0),
     ];
     if (newest === undefined) return samples;
-    const ageSeconds = (REAL_CLOCK.nowMs() - newest.timeMs) / 1000;
+    const ageSeconds = Math.max(0, this.#options.clock.nowMs() - newest.timeMs) / 1000;
     const gaps = newest.gaps?.length ?? 0;
     return [
       ...samples,
@@ -86,41 +134,59 @@ export class BackupSchedule {
   /** Takes over the results that other nodes have recorded at the destination. */
   async adopt(backups: BackupStore): Promise<void> {
     const { epoch } = this.#options.cluster;
+    const known = this.#state;
     const [newest, test] = await Promise.all([
       backups.readNewest(epoch),
       backups.readNewestTest(epoch),
     ]);
     if (newest?.key !== backups.key.name || newest.stores === undefined) return;
-    const { triedMs, newest: known } = this.#state;
-    if (newest.timeMs > (known?.timeMs ?? 0)) {
-      const attempt = newest.timeMs > triedMs && { triedMs: newest.timeMs, fault: '' };
-      this.#update({ ...attempt, newest: withoutLists(newest), place: backups.label });
+    // This node has recorded a result in the meantime, which may be newer.
+    if (known !== this.#state) return;
+    const nowMs = this.#options.clock.nowMs();
+    // Whatever the other node's clock shows, its work came after the last known success and before now.
+    const toOwnTime = (timeMs: number, lastMs: number): number =>
+      Math.min(nowMs, Math.max(timeMs, lastMs));
+    if (newest.id !== known.newest?.id) {
+      this.#postponedMs.delete('make');
+      this.#update({
+        triedMs: toOwnTime(newest.timeMs, known.fault ? 0 : known.triedMs),
+        layout: newest.layout ?? known.layout,
+        ...{ fault: '', newest: withoutLists(newest), place: backups.label },
+      });
     }
-    if (test !== undefined && test.timeMs > (this.#state.test?.timeMs ?? 0)) this.#update({ test });
+    if (test !== undefined && test.timeMs !== known.seenTestMs) {
+      this.#postponedMs.delete('test');
+      const testedMs = toOwnTime(test.timeMs, known.testedMs);
+      this.#update({ test, testedMs, seenTestMs: test.timeMs });
+    }
   }
 
-  record(act: 'make' | 'test', outcome: BackupOutcome, begunMs: number): void {
-    const { log } = this.#options;
+  record(outcome: BackupOutcome, { act, begunMs, layout, isAwaited }: Attempt): void {
+    const { log, clock } = this.#options;
+    if (outcome.is !== 'failed') this.#postponedMs.delete(act);
+    else if ((outcome.isBlocked === true || act === 'test') && (isAwaited || this.postpone(act)))
+      return log.info('a backup or backup test could not run yet', { cause: outcome.why });
     if (outcome.is === 'made') {
       const { backup, label: place } = outcome;
       const { bytes, newBytes, files, gaps = [] } = backup;
       log.info('backup created', { backup: backup.id, bytes, newBytes, files });
       for (const cause of gaps) log.error('the backup is incomplete', { backup: backup.id, cause });
-      this.#update({ triedMs: begunMs, fault: '', newest: backup, place });
+      this.#update({ triedMs: begunMs, layout, fault: '', newest: backup, place });
     } else if (outcome.is === 'tested') {
       const { backup, test } = outcome;
       const { fault: cause, conversations, compared } = test;
       const fields = { backup: backup.id, conversations, compared };
       if (cause === '') log.info('the latest backup passed its restore test', fields);
       else log.error('the latest backup failed its test', { ...fields, cause });
-      this.#update({ test });
+      this.#update({ test, testedMs: clock.nowMs() });
     } else if (outcome.is === 'failed' && act === 'make') {
       log.error('backup failed', { cause: outcome.why });
-      this.#update({ triedMs: begunMs, fault: outcome.why });
+      this.#update({ triedMs: begunMs, layout, fault: outcome.why });
     } else if (outcome.is === 'failed') {
       log.error('the latest backup could not be tested', { cause: outcome.why });
       const nothing = { conversations: -1, messages: 0, compared: 0 };
-      this.#update({ test: { ...nothing, timeMs: begunMs, fault: outcome.why } });
+      const test = { ...nothing, timeMs: begunMs, fault: outcome.why };
+      this.#update({ test, testedMs: clock.nowMs() });
     }
   }
 
@@ -136,7 +202,8 @@ function readState(dataDir: string): BackupState {
     // immediately.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     const known = JSON.parse(readFileSync(join(dataDir, FILE), 'utf8')) as Partial<BackupState>;
-    return { ...UNKNOWN, ...known };
+    const testedMs = known.test?.timeMs ?? 0;
+    return { ...UNKNOWN, testedMs, seenTestMs: testedMs, ...known };
   } catch {
     return UNKNOWN;
   }

@@ -33,10 +33,11 @@ export interface CoordinatorSteps {
 export interface NodeSteps {
   startShare: [{ readonly plan: BackupPlan; readonly isAwaited: boolean }, Empty];
   pollShare: [Empty, BackupProgress & { outcome: BackupOutcome | undefined }];
+  adoptResults: [Empty, Empty];
   /** A node without PARLEY_BACKUP_TO forwards the operator's calls with these three. */
   listBackups: [Empty, Fields<pb.ListBackupsResponse>];
-  startBackup: [{ readonly test: boolean }, Empty];
-  getBackupWork: [Empty, Fields<pb.BackupWork>];
+  startBackup: [{ readonly test: boolean }, Fields<pb.StartBackupResponse>];
+  getBackupWork: [{ readonly workId?: string }, Fields<pb.BackupWork>];
 }
 
 type Steps = CoordinatorSteps & NodeSteps;

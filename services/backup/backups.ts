@@ -5,19 +5,16 @@
 import { randomUUID } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { BoundedMap } from '../../core/bounded-map.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { splitRawIds } from '../../core/ids.ts';
 import type { Logger, MetricSample } from '../../core/observe.ts';
 import type { AdminHandlers } from '../admin/admin-calls.ts';
-import { REAL_CLOCK } from '../system/real-time.ts';
-import {
-  BackupCoordinator,
-  fetchStatuses,
-  isCheckRound,
-  type BackupPeers,
-} from './backup-coordinator.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
+import { BackupCoordinator, fetchStatuses, type BackupPeers } from './backup-coordinator.ts';
 import type { BackupOutcome } from './backup-job.ts';
 import { readProgress } from './backup-progress.ts';
+import { BackupQueue } from './backup-queue.ts';
 import { BackupRunner, type BackupProcess, type BackupRequest } from './backup-runner.ts';
 import { BackupSchedule } from './backup-schedule.ts';
 import {
@@ -52,14 +49,15 @@ interface BackupsOptions extends HoldOptions {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly backupProcess: BackupProcess;
   readonly peers: BackupPeers;
+  /** Returns the current `Backup.layout`. */
+  readonly getLayout: () => string;
   readonly hasAccounts: boolean;
   readonly hasFiles: boolean;
   readonly log: Logger;
 }
 
 const CHECK_MS = 10_000;
-const CLAIM_ROUNDS_MAX = 5;
-const CLAIM_POLL_MS = 200;
+const DELEGATES_MAX = 32;
 
 export class Backups implements BackupHandlers {
   readonly #options: BackupsOptions;
@@ -68,17 +66,16 @@ export class Backups implements BackupHandlers {
   readonly #runner: BackupRunner;
   readonly #schedule: BackupSchedule;
   readonly #coordinator: BackupCoordinator;
+  readonly #queue: BackupQueue;
   readonly #startTimeMs = REAL_CLOCK.nowMs();
   #timer: NodeJS.Timeout | undefined;
   #phase: 'starting' | 'started' | 'stopped' = 'starting';
-  #isChecking = false;
-  #checkRounds = 0;
-  /** True from finding that work is due until starting it or yielding to another node. */
-  #isClaiming = false;
-  /** The last work that another node requested. */
+  /** The last share that another node requested. */
   #requested: { readonly token: string; outcome?: BackupOutcome } | undefined;
-  /** The node that runs the operator's last request, unless this node does. */
-  #delegate: StepCaller | undefined;
+  /** The last request that another node forwarded. */
+  #forwarded: { readonly token: string; readonly workId: string } | undefined;
+  /** The nodes that run forwarded requests, by work ID. The empty ID stands for the last request. */
+  readonly #delegates = new BoundedMap<string, StepCaller>(DELEGATES_MAX);
 
   constructor(options: BackupsOptions) {
     const { config, store, peers, log } = options;
@@ -87,7 +84,13 @@ export class Backups implements BackupHandlers {
     this.#isClustered = config.clusterNodes.length > 0;
     const countRows = async (): Promise<number> => (await store?.getRowCount()) ?? 0;
     this.#runner = new BackupRunner(config.dataDir, options.backupProcess, countRows);
-    this.#schedule = new BackupSchedule(options);
+    this.#schedule = new BackupSchedule({ ...options, clock: REAL_CLOCK });
+    this.#queue = new BackupQueue({
+      ...{ node: config.nodeId, peers, schedule: this.#schedule, runner: this.#runner },
+      ...{ getLayout: options.getLayout, clock: REAL_CLOCK, timers: REAL_TIMERS },
+      start: (act, request) => this.#start(act, request),
+      adoptResults: () => this.#adoptResults(),
+    });
     this.#coordinator = new BackupCoordinator({
       ...{ node: config.nodeId, peers, log },
       openStorage: async (place) => (await openDestination(options, place)).storage,
@@ -99,13 +102,14 @@ export class Backups implements BackupHandlers {
     void removeLeftovers(dataDir);
     this.#phase = 'started';
     if (!this.#isEnabled) return;
-    this.#timer = setInterval(() => void this.#runIfDue(), Math.min(CHECK_MS, backupMs));
+    this.#timer = setInterval(() => void this.#queue.runIfDue(), Math.min(CHECK_MS, backupMs));
     this.#timer.unref();
   }
 
   /** A running backup process exits when the server does. */
   stop(): void {
     this.#phase = 'stopped';
+    this.#queue.stop();
     clearInterval(this.#timer);
     this.#timer = undefined;
   }
@@ -132,38 +136,33 @@ export class Backups implements BackupHandlers {
   };
 
   readonly startBackup: BackupHandlers['startBackup'] = async ({ test }) => {
-    if (this.#isEnabled) {
-      this.#startScheduled(test ? 'test' : 'make', true);
-      return {};
-    }
+    if (this.#isEnabled) return { workId: this.#requestAtOwnPlace(test) };
     const delegate = await this.#findScheduledNode();
     if (delegate === undefined)
       throw new ParleyError(
         'BAD_FIELD',
         'specify a backup location, or set PARLEY_BACKUP_TO and restart the server',
       );
-    await delegate('startBackup', { test });
-    this.#delegate = delegate;
-    return {};
+    const { workId } = await delegate('startBackup', { test });
+    for (const key of ['', workId ?? '']) this.#delegates.set(key, delegate);
+    return { workId };
   };
 
   readonly startBackupAt: BackupHandlers['startBackupAt'] = async ({ place, test }) => {
     // Reject an invalid location immediately.
     const { label } = await openDestination(this.#options, place);
-    const act = test ? 'test' : 'make';
-    const begunMs = REAL_CLOCK.nowMs();
-    void this.#start(act, { place, isAwaited: true }).then((outcome) => {
-      const isScheduledPlace = this.#isEnabled && label === this.#schedule.state.place;
-      return (
-        isScheduledPlace && outcome.is !== 'failed' && this.#schedule.record(act, outcome, begunMs)
-      );
-    });
-    this.#delegate = undefined;
-    return {};
+    const own = await openDestination(this.#options, '').catch(() => undefined);
+    const isScheduledPlace = label === own?.label;
+    this.#delegates.delete('');
+    return {
+      workId: this.#queue.request({ act: test ? 'test' : 'make', place, isScheduledPlace }),
+    };
   };
 
-  readonly getBackupWork: BackupHandlers['getBackupWork'] = async () =>
-    (await this.#delegate?.('getBackupWork', {})) ?? this.#runner.getStatus();
+  readonly getBackupWork: BackupHandlers['getBackupWork'] = async ({ workId }) => {
+    const delegate = this.#delegates.get(workId);
+    return delegate ? delegate('getBackupWork', { workId }) : this.#queue.getWork(workId);
+  };
 
   readonly getBackupStatus: BackupHandlers['getBackupStatus'] = async () => {
     const { config, cluster, store, hasAccounts, hasFiles } = this.#options;
@@ -176,12 +175,12 @@ export class Backups implements BackupHandlers {
     return {
       shardTimesMs: Array.from({ length: cluster.shards }, (_, shard) => getTime(shard)),
       running: this.#runner.running !== undefined,
+      due: this.#queue.isClaiming,
       ...(isStarted && { storedShards, hasAccounts, hasFiles }),
       ...(this.#isEnabled && {
         ...{ periodMs: config.backupMs, place, fault, test, gaps: newest?.gaps },
         warnings: newest?.warnings,
         faultTimeMs: fault === '' ? 0 : triedMs,
-        due: this.#isClaiming,
         startTimeMs: this.#startTimeMs,
       }),
     };
@@ -237,11 +236,12 @@ export class Backups implements BackupHandlers {
     },
     listBackups: () => this.listBackups({}),
     startBackup: async ({ test }, { token }) => {
-      if (this.#requested?.token !== token) this.#startScheduled(test ? 'test' : 'make', true);
-      this.#requested = { token };
-      return {};
+      if (this.#forwarded?.token !== token)
+        this.#forwarded = { token, workId: this.#requestAtOwnPlace(test) };
+      return { workId: this.#forwarded.workId };
     },
-    getBackupWork: async () => this.#runner.getStatus(),
+    getBackupWork: async ({ workId = '' }) => this.#queue.getWork(workId),
+    adoptResults: () => this.#adoptResults().then(() => ({})),
   };
 
   async #findScheduledNode(): Promise<StepCaller | undefined> {
@@ -250,40 +250,9 @@ export class Backups implements BackupHandlers {
     return found && createStepCaller(peers.getCalls(found.node), found.node, randomUUID());
   }
 
-  async #runIfDue(): Promise<void> {
-    if (this.#isChecking || this.#runner.running !== undefined) return;
-    const { peers, config } = this.#options;
-    if (!isCheckRound(peers.listNodes(), config.nodeId, this.#checkRounds++)) return;
-    this.#isChecking = true;
-    const isTurn = !this.#isClustered || (await this.#claimTurn());
-    this.#isChecking = this.#isClaiming = false;
-    const { due } = this.#schedule;
-    const isIdle = this.#phase === 'started' && this.#runner.running === undefined;
-    if (isTurn && isIdle && due !== undefined) this.#startScheduled(due, false);
-  }
-
-  /** Each node announces its claim before it queries the others, so at most one of two connected nodes proceeds. */
-  async #claimTurn(): Promise<boolean> {
-    const { config, peers } = this.#options;
-    const isDue = (): boolean => this.#schedule.due !== undefined;
-    if (isDue() || this.#schedule.hasProblem) await this.#adoptResults();
-    if (!isDue()) return false;
-    this.#isClaiming = true;
-    for (let round = 0; round < CLAIM_ROUNDS_MAX; round++) {
-      const others = (await fetchStatuses(peers)).filter(({ node }) => node !== config.nodeId);
-      if (others.some(({ node, running, due }) => running || (due && node < config.nodeId))) break;
-      if (others.every(({ due }) => !due)) {
-        // Another node may have finished since the first check.
-        await this.#adoptResults();
-        return true;
-      }
-      await sleep(CLAIM_POLL_MS);
-    }
-    return false;
-  }
-
   /** If the destination is unreadable, this node attempts the backup, which reports the cause. */
   async #adoptResults(): Promise<void> {
+    if (!this.#isClustered) return;
     const adopted = openDestination(this.#options, '').then((one) => this.#schedule.adopt(one));
     await Promise.race([
       adopted.catch(() => undefined),
@@ -291,14 +260,11 @@ export class Backups implements BackupHandlers {
     ]);
   }
 
-  #startScheduled(act: 'make' | 'test', isAwaited: boolean): void {
-    const begunMs = REAL_CLOCK.nowMs();
-    // An operator may want to start over in an empty location.
-    const lastPlace = isAwaited ? '' : this.#schedule.state.place;
-    void this.#start(act, { place: '', lastPlace, isAwaited }).then((outcome) => {
-      // A backup that is interrupted by shutdown does not count as a failure, because it runs again at the next startup.
-      const isInterrupted = this.#phase === 'stopped' && outcome.is === 'failed';
-      return isInterrupted || this.#schedule.record(act, outcome, begunMs);
+  #requestAtOwnPlace(isTest: boolean): string {
+    return this.#queue.request({
+      act: isTest ? 'test' : 'make',
+      place: '',
+      isScheduledPlace: true,
     });
   }
 

@@ -8,6 +8,7 @@
  *   backups/<id>.test.json  the result of its last test
  *   backups/<name>.record   known damage and the progress of tests (folder-records.ts)
  *   leases/<node>-<epoch>   exists while that node backs up or prunes
+ *   leases/*.seen-by-*      when another node first read that lease
  *   node-<node>/            the same layout, with backups of one cluster node alone
  */
 
@@ -78,6 +79,8 @@ export interface Backup {
   readonly origin?: 'running' | 'stoppedServer' | 'stoppedNode';
   /** The shard count. Absent if the shards had never been split. */
   readonly splitTo?: number;
+  /** Identifies the members and the placement of the shards. Empty while they changed, and absent up to 0.4.0. */
+  readonly layout?: string | undefined;
   /** Identifies the key file required to read the backup. */
   readonly key: string;
   readonly files: number;

@@ -9,7 +9,7 @@ import { acquireBackupLock, readIdentity } from './open-backups.ts';
 import { assertInitialized, pinStore } from './pinned-data.ts';
 import { storeShare, type ShareOptions, type StoredShare } from './store-share.ts';
 
-export interface CreateBackupOptions extends ShareOptions {
+export interface CreateBackupOptions extends ShareOptions, Pick<Backup, 'layout'> {
   /** Whether earlier backups exist at this destination. */
   readonly isKnown?: boolean;
   /** Opens the folders of per-node backups that this backup supersedes. */
@@ -47,6 +47,7 @@ export async function createBackup(
           nodeId,
           epoch: cluster.epoch,
           ...(cluster.initialShards !== undefined && { splitTo: cluster.shards }),
+          layout: options.layout,
           key: backups.key.name,
         };
       });

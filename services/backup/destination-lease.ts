@@ -1,7 +1,9 @@
 /**
  * Keeps pruning from overlapping with a backup from another node. Each node writes its own lease file and then reads
  * the others, so at least one of two nodes sees the other. Backups may overlap with each other.
+ * No node compares a lease's time with its own clock: a lease expires when the reader has seen it unchanged for long enough.
  */
+import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
@@ -11,8 +13,11 @@ import type { Backup, BackupStorage } from './contract.ts';
 
 type Purpose = 'backup' | 'prune';
 
+/** A lease's text, and when this node first read that text. */
+type Sighting = Readonly<{ text: string; sinceMs: number }>;
+
 const FOLDER = 'leases';
-/** Other nodes ignore a lease after this time. Its holder stops after half of it, which allows for clock skew. */
+/** Other nodes ignore a lease after this time. Its holder stops after half of it. */
 const EXPIRY_MS: Readonly<Record<Purpose, number>> = { backup: 60 * MINUTE, prune: 4 * MINUTE };
 const RENEW_MS = 15_000;
 const POLL_MS = 1000;
@@ -21,14 +26,17 @@ const POLL_MS = 1000;
 export class DestinationLease {
   readonly #storage: BackupStorage;
   readonly #name: string;
-  readonly #clock: Pick<Clock, 'nowMs'>;
-  #validUntilMs = 0;
+  readonly #clock: Clock;
+  /** By lease name, in monotonic time. */
+  readonly #sightings = new Map<string, Sighting>();
+  /** The wall clock can be set back, and the monotonic clock stops while the machine is suspended. */
+  #validUntil: Readonly<{ wallMs: number; monotonicMs: number }> | undefined;
 
   /** A restored copy of the installation has the same node IDs, but another epoch. */
   constructor(
     storage: BackupStorage,
     { nodeId, epoch }: Pick<Backup, 'nodeId' | 'epoch'>,
-    clock: Pick<Clock, 'nowMs'> = REAL_CLOCK,
+    clock: Clock = REAL_CLOCK,
   ) {
     this.#storage = storage;
     this.#name = `${FOLDER}/${nodeId}-${epoch}`;
@@ -37,7 +45,8 @@ export class DestinationLease {
 
   /** Check this right before removing a file. */
   get isValid(): boolean {
-    return this.#clock.nowMs() < this.#validUntilMs;
+    const { wallMs = 0, monotonicMs = 0 } = this.#validUntil ?? {};
+    return this.#clock.nowMs() < wallMs && this.#clock.monotonicMs() < monotonicMs;
   }
 
   /** Call this right before writing a manifest. */
@@ -63,7 +72,7 @@ export class DestinationLease {
   }
 
   async #hold<T>(purpose: Purpose, work: () => Promise<T>): Promise<T> {
-    this.#validUntilMs = this.#clock.nowMs() + EXPIRY_MS[purpose] / 2;
+    this.#validUntil = this.#getDeadline(purpose);
     await this.#renew(purpose);
     let renewal: Promise<unknown> | undefined;
     const timer = setInterval(() => {
@@ -77,27 +86,52 @@ export class DestinationLease {
     } finally {
       clearInterval(timer);
       await renewal;
-      this.#validUntilMs = 0;
+      this.#validUntil = undefined;
       // A lease that cannot be removed expires.
       await this.#storage.remove(this.#name).catch(() => undefined);
     }
   }
 
+  #getDeadline(purpose: Purpose): { wallMs: number; monotonicMs: number } {
+    const validMs = EXPIRY_MS[purpose] / 2;
+    return {
+      wallMs: this.#clock.nowMs() + validMs,
+      monotonicMs: this.#clock.monotonicMs() + validMs,
+    };
+  }
+
   async #renew(purpose: Purpose): Promise<void> {
-    const nowMs = this.#clock.nowMs();
-    await this.#storage.write(this.#name, Buffer.from(`${purpose} ${nowMs}\n`));
-    if (this.isValid) this.#validUntilMs = nowMs + EXPIRY_MS[purpose] / 2;
+    const deadline = this.#getDeadline(purpose);
+    await this.#storage.write(this.#name, Buffer.from(`${purpose} ${this.#clock.nowMs()}\n`));
+    if (this.isValid) this.#validUntil = deadline;
   }
 
   async #listOthers(): Promise<readonly Purpose[]> {
     const found: Purpose[] = [];
     for await (const { name } of this.#storage.list(FOLDER)) {
       if (name === this.#name || !/\/\d+-\d+$/.test(name)) continue;
-      const text = new TextDecoder().decode(await this.#storage.read(name));
-      const [purpose, timeMs] = text.split(' ');
+      const text = await this.#readLine(name);
+      const [purpose] = text.split(' ');
       if (purpose !== 'backup' && purpose !== 'prune') continue;
-      if (Math.abs(this.#clock.nowMs() - Number(timeMs)) < EXPIRY_MS[purpose]) found.push(purpose);
+      let sighting = this.#sightings.get(name);
+      if (sighting?.text !== text) sighting = await this.#recordSighting(name, text);
+      this.#sightings.set(name, sighting);
+      if (this.#clock.monotonicMs() - sighting.sinceMs < EXPIRY_MS[purpose]) found.push(purpose);
     }
     return found;
+  }
+
+  /** Each backup is a new process, so the first sighting is stored next to the lease, by this node's wall clock. */
+  async #recordSighting(name: string, text: string): Promise<Sighting> {
+    const note = `${name}.seen-by-${basename(this.#name)}`;
+    const [seenText, seenMs] = (await this.#readLine(note)).split(' at ');
+    const nowMs = this.#clock.nowMs();
+    const isKnown = seenText === text && nowMs >= Number(seenMs);
+    if (!isKnown) await this.#storage.write(note, Buffer.from(`${text} at ${nowMs}\n`));
+    return { text, sinceMs: this.#clock.monotonicMs() - (isKnown ? nowMs - Number(seenMs) : 0) };
+  }
+
+  async #readLine(name: string): Promise<string> {
+    return new TextDecoder().decode(await this.#storage.read(name)).trim();
   }
 }

@@ -362,8 +362,10 @@ function mergeScheduledItems(merged: MergedTable): string[] {
   const suspend = `state = 'failed', failure = null, attempt_at = null, client_seq = 0`;
   return [
     // A message that was sent while a backup ran still has its content.
-    ...tables.map((table) => `update ${table} t set ${repeat}
-        where state = 'sending' or (state = 'sent' and encrypted is not null and created_at <= ${endAt})`),
+    ...tables.map(
+      (table) => `update ${table} t set ${repeat}
+        where state = 'sending' or (state = 'sent' and encrypted is not null and created_at <= ${endAt})`,
+    ),
     // These rows were pruned or erased, so nothing records whether they were sent or canceled.
     ...tables.slice(1).flatMap((base) => [
       buildNotice(

@@ -47,7 +47,10 @@ export interface StoredShare extends Pick<Backup, 'files' | 'bytes' | 'newBytes'
 }
 
 /** All parts are durable when this resolves. */
-export async function storeShare(options: ShareOptions, contents: ShareContents): Promise<StoredShare> {
+export async function storeShare(
+  options: ShareOptions,
+  contents: ShareContents,
+): Promise<StoredShare> {
   const { node } = options;
   const pinAndCopy = async (endSignal?: () => void): Promise<StoredShare> => {
     const pinned = await contents.pin();
@@ -67,8 +70,8 @@ export async function storeShare(options: ShareOptions, contents: ShareContents)
 async function copyShare(
   { node, backups, onProgress }: ShareOptions,
   { shards, shardCount, hasAccounts }: ShareContents,
- pinned: PinnedStore | undefined,
- endSignal: (() => void) | undefined,
+  pinned: PinnedStore | undefined,
+  endSignal: (() => void) | undefined,
 ): Promise<StoredShare> {
   const previous = await backups.readNewest();
   const known = await FileIndex.open(backups, previous);

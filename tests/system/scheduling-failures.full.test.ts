@@ -342,7 +342,10 @@ describe('a scheduled message', () => {
     const create = (): Promise<unknown> =>
       backend.call('PUT conversations/cleared', { members: [{ user: `parley:${bo.userId}` }] });
     await create();
-    const items = [await bo.schedule(group, 'a', LATER_MS), await bo.schedule(group, 'b', LATER_MS)];
+    const items = [
+      await bo.schedule(group, 'a', LATER_MS),
+      await bo.schedule(group, 'b', LATER_MS),
+    ];
     const goBack = await saveItems(bo);
     await makeAllDue(bo);
     await bo.waitUntilSent();

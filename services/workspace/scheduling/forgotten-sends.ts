@@ -51,7 +51,9 @@ export async function reconcileLane(
       if (clientSeq !== undefined) sent.set(item.itemId, clientSeq);
     }
   const dueMsMax = Math.min(unreadUntilMs, outbox.lastAccepted / 1000);
-  const unknown = open.filter(({ itemId, dueTimeMs }) => !sent.has(itemId) && dueTimeMs <= dueMsMax);
+  const unknown = open.filter(
+    ({ itemId, dueTimeMs }) => !sent.has(itemId) && dueTimeMs <= dueMsMax,
+  );
   for (const item of unknown) await deps.table.abandon(item, maybeSentError());
   // This comes last, so that the lane still counts as behind after a crash.
   await deps.table.markSent(claim.userId, sent);
@@ -71,7 +73,8 @@ async function readForgottenSends(
   const key = parseId('cnv', conversationId, 'conversationId');
   const known = new Set(items.map(({ clientSeq }) => clientSeq));
   // The margin allows for a difference between the clocks of the database and the log.
-  const sinceMs = Math.min(...items.flatMap((item) => (item.isOpen ? item.createTimeMs : []))) - DAY;
+  const sinceMs =
+    Math.min(...items.flatMap((item) => (item.isOpen ? item.createTimeMs : []))) - DAY;
   const deadlineMs = clock.monotonicMs() + SEARCH_MS_MAX;
   const numbers = new Map<string, number>();
   let unreadUntilMs = Infinity;
@@ -93,7 +96,11 @@ async function readForgottenSends(
 }
 
 /** Returns a UUIDv8 that changes with each edit, because a send hook may cache its verdict by message ID. */
-export function deriveMessageId({ userId, itemId, version }: Pick<Claim, 'userId' | 'itemId' | 'version'>): string {
+export function deriveMessageId({
+  userId,
+  itemId,
+  version,
+}: Pick<Claim, 'userId' | 'itemId' | 'version'>): string {
   const raw = hashTo16Bytes(utf8(`${userId} ${itemId} ${version}`));
   raw[6] = ((raw[6] ?? 0) & 15) | 0x80;
   raw[8] = ((raw[8] ?? 0) & 63) | 0x80;

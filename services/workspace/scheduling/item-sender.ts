@@ -25,7 +25,13 @@ import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
 import type { ConversationStore } from '../../server-api/conversation-store.ts';
 import { deriveMessageId, maybeSentError, reconcileLane } from './forgotten-sends.ts';
 import { buildReminder, ensureReminderGroup } from './reminder-group.ts';
-import { type Claim, type Item, LEASE_MS, REVOKED_TEXT, type ScheduleTable } from './schedule-table.ts';
+import {
+  type Claim,
+  type Item,
+  LEASE_MS,
+  REVOKED_TEXT,
+  type ScheduleTable,
+} from './schedule-table.ts';
 import { type RoutineDependencies, runRoutine } from './send-routines.ts';
 import { type PolicyContext, requireApplication } from '../../../api/policy/confinement.ts';
 import { canReachPeer, hasDirect } from '../../../api/policy/direct-access.ts';
@@ -58,8 +64,7 @@ export async function sendItem(
 ): Promise<ParleyError | undefined> {
   const { message, clientSeq, userId } = claim;
   const { clock } = deps;
-  if (clock.nowMs() - clientSeq / 1000 > DEDUPLICATION_MS)
-    return maybeSentError();
+  if (clock.nowMs() - clientSeq / 1000 > DEDUPLICATION_MS) return maybeSentError();
   const deadlineMs = clock.monotonicMs() + LEASE_MS / 2;
   const systemUserId = encodeId('usr', getSystemUser(getApplicationOfId(userId)));
   const caller = resolveCaller(message ? userId : systemUserId, []);
