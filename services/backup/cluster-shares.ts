@@ -65,15 +65,14 @@ export function contributeShare(
   const work = options.node.withAdmin((admin) => {
     const call = createStepCaller(admin, job.plan.coordinator, job.token);
     const backups = new BackupStore(new RelayedStorage(call, config.nodeId), loadBackupKey(config));
-    const ready = Promise.withResolvers<void>();
+    let isReady = false;
     const watchCoordinator = async (): Promise<never> => {
-      await ready.promise;
       for (;;) {
         await sleep(10 * POLL_MS);
-        await call('arrive', { from: config.nodeId, stage: 'ready' });
+        if (isReady) await call('arrive', { from: config.nodeId, stage: 'ready' });
       }
     };
-    const share = storeOwnShare({ ...options, backups }, job, admin, ready.resolve);
+    const share = storeOwnShare({ ...options, backups }, job, admin, () => (isReady = true));
     return Promise.race([share, watchCoordinator()]);
   });
   return work.finally(unlock);

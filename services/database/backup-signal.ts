@@ -16,21 +16,23 @@ export async function withBackupSignal<T>(
   database: Database,
   work: (endSignal: () => void) => Promise<T>,
 ): Promise<T> {
-  const [begun, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-  const held = database
-    .session(async (session) => {
-      await session.run(`begin; set local idle_in_transaction_session_timeout = ${SIGNAL_MS_MAX}`);
-      await session.run(`select pg_advisory_xact_lock_shared(${LOCK.classId}, ${LOCK.objectId})`);
-      begun.resolve();
-      await ended.promise;
-      await session.run('commit');
-    })
-    .catch(begun.reject);
+  let held: Promise<void> | undefined;
+  const endSignal = await new Promise<() => void>((resolve, reject) => {
+    held = database
+      .session(async (session) => {
+        await session.run(
+          `begin; set local idle_in_transaction_session_timeout = ${SIGNAL_MS_MAX}`,
+        );
+        await session.run(`select pg_advisory_xact_lock_shared(${LOCK.classId}, ${LOCK.objectId})`);
+        await new Promise<void>((end) => resolve(end));
+        await session.run('commit');
+      })
+      .catch(reject);
+  });
   try {
-    await begun.promise;
-    return await work(ended.resolve);
+    return await work(endSignal);
   } finally {
-    ended.resolve();
+    endSignal();
     await held;
   }
 }
