@@ -10,7 +10,7 @@ import { formatTimestamp, openBackupStore, PLACE, ProgressBar } from './backup-s
 import { printResult, withJson, type JsonOption } from './command-support.ts';
 import { confirm } from './confirm.ts';
 import { pluralize, printMessage } from './output.ts';
-import { formatRestoreReport } from './restore-report.ts';
+import { EXIT_PARTIAL, formatRestoreReport } from './restore-report.ts';
 
 const NODE_ID_MAX = 255;
 
@@ -67,6 +67,7 @@ export function restoreCommand(): Command {
     if (options.historyOnly === true) return restoreHistory(command, place, options);
     const { dryRun = false } = options;
     const { config, restored } = await runRestore(command, place, options);
+    if (!restored.isWhole) process.exitCode = EXIT_PARTIAL;
     const { backup, untilMs, ...details } = restored;
     const { describeMissingSegments } = await import('../services/backup/archived-history.ts');
     printResult(options, { backupId: backup.id, untilTimeMs: untilMs, dryRun, ...details }, () => {
@@ -76,7 +77,7 @@ export function restoreCommand(): Command {
         printMessage(
           `Some shards come from newer backups, up to ${formatTimestamp(backup.timeMs)}.`,
         );
-      else if (untilMs < (options.at ?? 0))
+      else if (untilMs < (options.at ?? 0) && !restored.notices.damagedBackups)
         printMessage(
           'This is earlier than you requested, because the next backup comes from a node that had stopped. For later messages, back up the other nodes and repeat the restore.',
         );
@@ -88,6 +89,7 @@ export function restoreCommand(): Command {
       else if (
         options.at === undefined &&
         !restored.hadAccounts &&
+        !restored.notices.damagedBackups &&
         restored.accountsTimeMs < untilMs
       )
         printMessage(
@@ -206,7 +208,8 @@ async function restoreHistory(
   options: RestoreOptions,
 ): Promise<void> {
   const { node, backups: all } = await openBackupStore(command, place);
-  const backups = all.withoutEpochs(options.ignoreEpoch ?? []);
+  const { PartRepair } = await import('../services/backup/parity.ts');
+  const { backups } = new PartRepair(all.withoutEpochs(options.ignoreEpoch ?? []));
   const { assertNoFork } = await import('../services/backup/forks.ts');
   assertNoFork((await backups.list()).backups, options.at);
   const { prepareRestore } = await import('../services/backup/restore.ts');
@@ -222,6 +225,7 @@ async function restoreHistory(
   const { written, missing } = await restoreArchive({ node, backups }, files, {
     keepsRedirects: true,
   });
+  if (missing > 0) process.exitCode = EXIT_PARTIAL;
   printResult(options, { backupId: base.id, segments: written, missingSegments: missing }, () => {
     printMessage(
       `Restored ${pluralize(written, 'history segment')} to Cassandra. Segments archived or rewritten since this backup need a full restore. To count them, create a backup and run parley backup test.`,

@@ -1,6 +1,10 @@
 /** Explains what `parley restore` did to accounts and files, and what the operator must still do. */
-import type { NoticeKind, RestoreReport } from '../services/backup/restore-report.ts';
-import { escapeControls } from './output.ts';
+import type { NoticeKind } from '../services/backup/restore-report.ts';
+import type { RestoreResult } from '../services/backup/restore.ts';
+import { formatTimestamp } from './backup-support.ts';
+import { escapeControls, pluralize } from './output.ts';
+
+export const EXIT_PARTIAL = 3;
 
 const IDS_MAX = 10;
 const REVIEW = 'Review them if you are recovering from a break-in.';
@@ -24,8 +28,8 @@ const NOTICES: Readonly<Record<NoticeKind, readonly [title: string, advice: stri
     'They are disabled, and the ID does not give access to their data.',
   ],
   damagedBackups: [
-    'Later backups that are damaged',
-    'Their revocations and erasures were not applied. Repeat them.',
+    'Damaged backups',
+    'Changes that only they contain are lost. Repeat any removals of members, deletions, revocations and erasures after the times below.',
   ],
   erasedAgain: [
     'Accounts that stay erased',
@@ -64,7 +68,7 @@ const NOTICES: Readonly<Record<NoticeKind, readonly [title: string, advice: stri
   lostAccounts: ['Accounts that cannot return', 'They were erased before a backup copied them.'],
   lostFiles: [
     'Files that cannot return',
-    'Neither the file store nor these backups contain them. If the store has its own backups, recover them there.',
+    'Neither the file store nor these backups have an intact copy. If the store has its own backups, recover them there.',
   ],
   lostScheduled: [
     'Scheduled messages that cannot return',
@@ -72,7 +76,10 @@ const NOTICES: Readonly<Record<NoticeKind, readonly [title: string, advice: stri
   ],
 };
 
-export function formatRestoreReport({ hadAccounts, notices }: RestoreReport): string[] {
+export function formatRestoreReport(restored: RestoreResult): string[] {
+  const { hadAccounts, notices, lostFileNames } = restored;
+  const names = new Map(lostFileNames.map(({ mediaId, name }) => [mediaId, name]));
+  const addName = (id: string): string => (names.get(id) ? `${id} (${names.get(id)})` : id);
   const lines = hadAccounts
     ? [
         'The database at PARLEY_POSTGRES_URL already contained accounts, and now matches the restored data.',
@@ -81,10 +88,34 @@ export function formatRestoreReport({ hadAccounts, notices }: RestoreReport): st
   for (const [kind, [title, advice]] of Object.entries(NOTICES)) {
     const { count = 0, ids = [] } = notices[kind as NoticeKind] ?? {};
     if (count === 0) continue;
-    // The operator may be legally required to act on each returned account.
-    const shown = kind === 'returnedAccounts' ? ids : ids.slice(0, IDS_MAX);
+    // The operator may be legally required to act on each returned account, and has no other list of the lost files.
+    const shown =
+      kind === 'returnedAccounts' || kind === 'lostFiles'
+        ? ids.map(addName)
+        : ids.slice(0, IDS_MAX);
     const more = count > shown.length ? ` and ${count - shown.length} more` : '';
     lines.push(`${title} (${count}): ${escapeControls(shown.join(', '))}${more}`, `  ${advice}`);
   }
+  return [...lines, ...describeDamage(restored)];
+}
+
+function describeDamage(restored: RestoreResult): string[] {
+  const { isWhole, repairedParts, notices, untilMs, accountsTimeMs } = restored;
+  const lines: string[] = [];
+  if (notices.damagedBackups !== undefined)
+    lines.push(
+      `Conversations are complete up to ${formatTimestamp(untilMs)}.`,
+      accountsTimeMs === 0
+        ? 'No backup has intact accounts, so the accounts and files stay as they are.'
+        : `Accounts and files are complete up to at least ${formatTimestamp(accountsTimeMs)}.`,
+    );
+  if (repairedParts > 0)
+    lines.push(
+      `Parity replaced ${pluralize(repairedParts, 'damaged part')} of the backup. Check the destination's disk.`,
+    );
+  if (!isWhole)
+    lines.push(
+      'The restore is PARTIAL. After a partial restore, "parley doctor" fails until you run "parley accept-loss".',
+    );
   return lines;
 }

@@ -9,6 +9,7 @@ import {
 import { hex } from '../../core/bytes.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { BackupNode, BegunEpoch } from '../../services/backup/backup-node.ts';
+import { createFileNameCipher } from '../../services/media/name-encryption.ts';
 import { REAL_CLOCK, REAL_RANDOM } from '../../services/system/real-time.ts';
 import { type KeyEncryptionKey, openKeyFile } from '../../storage-engine/key-file.ts';
 import { shardKey } from '../../storage-engine/keys.ts';
@@ -22,11 +23,12 @@ import { createStoreFiles } from '../storage/store-storage.ts';
 
 export function createAccountsAccess(
   config: Config,
-): Pick<BackupNode, 'openKeyWrap' | 'openFiles' | 'readBegunEpoch'> {
+): Pick<BackupNode, 'openKeyWrap' | 'openFileNameCipher' | 'openFiles' | 'readBegunEpoch'> {
   const readKey = (): KeyEncryptionKey =>
     openKeyFile(config.keyFile, { isDataDirectoryNew: false, random: REAL_RANDOM });
   return {
     openKeyWrap: () => createSecretWrap(readKey().secret),
+    openFileNameCipher: () => createFileNameCipher(readKey().secret),
     openFiles: async () => {
       const { secret } = readKey();
       const store = await openFileStore(config, secret);

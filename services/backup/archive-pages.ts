@@ -106,12 +106,18 @@ export function encodeChain(chain: Chain): Uint8Array {
 /** A pack is a sequence of encoded chains. Returns them by the ID that the stub references. */
 export async function readPack(
   backups: PartStore,
-  { part, ids }: Pack,
+  { part }: Pick<Pack, 'part'>,
 ): Promise<Map<string, Chain>> {
   const input = new ByteReader(await backups.read(part, 'archived history'));
-  const readChain = (): Chain =>
-    new Map(Array.from({ length: input.u16() }, () => [hex(input.bytes()), input.bytes()]));
-  return new Map(ids.map((id) => [id, readChain()]));
+  const chains = new Map<string, Chain>();
+  while (input.remaining > 0) {
+    const records = Array.from(
+      { length: input.u16() },
+      () => [hex(input.bytes()), input.bytes()] as const,
+    );
+    chains.set(records[0]?.[0] ?? '', new Map(records));
+  }
+  return chains;
 }
 
 export async function readIndex(backups: PartStore, { parts }: BackupFile): Promise<PageIndex> {

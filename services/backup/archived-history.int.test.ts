@@ -13,6 +13,7 @@ import {
   type SegmentTable,
 } from '../../storage-engine/contract.ts';
 import { restoreArchive, storeArchive, verifyArchive } from './archived-history.ts';
+import { DamagedPartError } from './backup-store.ts';
 import type { BackupFile } from './contract.ts';
 
 const sha256 = (data: string | Uint8Array): Buffer => createHash('sha256').update(data).digest();
@@ -54,9 +55,7 @@ function createInstallation() {
       },
       async read(part: string) {
         state.partCalls++;
-        return (
-          parts.get(part) ?? Promise.reject(new ParleyError('CORRUPT_ENTRY', 'a part is missing'))
-        );
+        return parts.get(part) ?? Promise.reject(new DamagedPartError(part, 'a part is missing'));
       },
     },
   };
@@ -221,6 +220,24 @@ describe('archived history in backups', () => {
       await backUp();
       await assertRestores();
     }
+  });
+
+  it('restores around a damaged index or pack, and counts what Cassandra lacks too', async () => {
+    const { add, backUp, options, state, parts, records } = createInstallation();
+    for (const count of [5, 3]) {
+      await add(count);
+      await backUp();
+    }
+    const restoreWithout = (position: number) => {
+      const lost = state.files[0]?.parts[position];
+      const read = (part: string) => options.backups.read(part === lost ? '' : part);
+      return restoreArchive({ ...options, backups: { ...options.backups, read } }, state.files);
+    };
+    assert.equal(parts.size, 3);
+    assert.deepEqual(await restoreWithout(1), { written: 0, missing: 0 });
+    records.clear();
+    assert.deepEqual(await restoreWithout(1), { written: 3, missing: 5 });
+    assert.deepEqual(await restoreWithout(0), { written: 5, missing: 0 });
   });
 
   it('verifies, restores and converts the layout of 0.3.0', async () => {

@@ -13,6 +13,7 @@ import { ARCHIVE_MARKER, type SegmentTable } from '../../storage-engine/contract
 import { ArchiveCopier } from './archive-copier.ts';
 import {
   ArchiveCatalog,
+  COMPLETE,
   isArchived,
   listPages,
   parseRecordPath,
@@ -23,6 +24,7 @@ import {
   type PartStore,
 } from './archive-pages.ts';
 import type { BackupNode } from './backup-node.ts';
+import { ignoreDamage } from './backup-store.ts';
 import type { BackupFile } from './contract.ts';
 import type { Throttle } from './throttle.ts';
 
@@ -156,7 +158,7 @@ async function* readPages({
 
 /**
  * Writes the records that Cassandra lacks. This is safe while a cluster uses the keyspace. `missing` counts the segments
- * that are in neither the backup nor Cassandra.
+ * that are in neither the backup nor Cassandra. It is an estimate for a page whose index is damaged too.
  */
 export async function restoreArchive(
   { node, backups }: ArchiveCopyOptions,
@@ -181,20 +183,33 @@ export async function restoreArchive(
     if (!isRedirect(record)) written++;
   };
   const incomplete = new Map<string, BackupFile>();
+  const damaged = new Set<string>();
+  const countMissing = (ids: readonly string[]): Promise<void> =>
+    runInBatches(ids, async (id) => {
+      if ((await table().get(fromHex(id))) === undefined) missing++;
+    });
   try {
     for await (const file of files) {
       if (!isArchived(file.path)) continue;
       const single = parseRecordPath(file.path);
       if (single !== undefined) {
-        await restore(fromHex(single), await backups.read(file.parts[0] ?? '', file.path));
+        const record = await backups.read(file.parts[0] ?? '', file.path).catch(ignoreDamage);
+        if (record === undefined) damaged.add(single);
+        else await restore(fromHex(single), record);
         continue;
       }
-      const index = await readIndex(backups, file);
-      for (const pack of index.packs) {
-        const records = [...(await readPack(backups, pack)).values()].flatMap((chain) => [
-          ...chain,
-        ]);
+      const index = await readIndex(backups, file).catch(ignoreDamage);
+      let isComplete = file.changed === COMPLETE;
+      for (const [i, part] of file.parts.slice(1).entries()) {
+        const chains = await readPack(backups, { part }).catch(ignoreDamage);
+        isComplete &&= chains !== undefined;
+        for (const id of chains ? [] : (index?.packs[i]?.ids ?? [])) damaged.add(id);
+        const records = [...(chains?.values() ?? [])].flatMap((chain) => [...chain]);
         await runInBatches(records, ([id, record]) => restore(fromHex(id), record));
+      }
+      if (index === undefined) {
+        if (!isComplete) missing++;
+        continue;
       }
       // A replica that has not rewritten a segment yet still references the superseded version.
       await runInBatches(index.redirects, (redirect) =>
@@ -203,9 +218,8 @@ export async function restoreArchive(
       if (index.missing.length > 0) incomplete.set(file.path, file);
     }
     for (const file of incomplete.values())
-      await runInBatches((await readIndex(backups, file)).missing, async (id) => {
-        if ((await table().get(fromHex(id))) === undefined) missing++;
-      });
+      await countMissing((await readIndex(backups, file)).missing);
+    await countMissing([...damaged]);
     return { written, missing };
   } finally {
     await opened?.close();

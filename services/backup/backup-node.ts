@@ -3,6 +3,7 @@ import type { Logger } from '../../core/observe.ts';
 import type { AdminCalls } from '../admin/admin-calls.ts';
 import type { BrokerJournal } from '../consumers/broker-queries.ts';
 import type { DatabaseTarget } from '../database/database-target.ts';
+import type { FieldCipher } from '../database/field-cipher.ts';
 import type { KeyWrap } from '../identity/ports.ts';
 import type { FileStore } from '../media/ports.ts';
 import type { Secret } from '../system/secret.ts';
@@ -125,6 +126,7 @@ export interface BackupNode {
   startTemporaryDatabase(folder: string): ReturnType<BackupNode['openAccountsDatabase']>;
   /** Returns the wrapper of the keys that are stored in the accounts database. */
   openKeyWrap(): KeyWrap;
+  openFileNameCipher(): FieldCipher;
   openFiles(): Promise<OpenedFiles>;
   /** No server may be running. */
   readBegunEpoch(log: Logger): Promise<BegunEpoch>;

@@ -40,6 +40,10 @@ export class DamagedPartError extends ParleyError {
   }
 }
 
+export function ignoreDamage(error: unknown): undefined {
+  if (!(error instanceof DamagedPartError)) throw error;
+}
+
 type BackupPosition = Pick<Backup, 'id' | 'number' | 'unnumberedUntilMs'>;
 
 export class BackupStore {
@@ -58,6 +62,7 @@ export class BackupStore {
   #failure: ParleyError | undefined;
   #newBytes = 0;
   #ignoredEpochs: readonly number[] = [];
+  #repair: ((part: string) => Promise<Uint8Array | undefined>) | undefined;
 
   /**
    * `others` are more folders to read backups from. Do not create or prune backups with such a store.
@@ -125,6 +130,13 @@ export class BackupStore {
   withoutEpochs(epochs: readonly number[]): BackupStore {
     const store = new BackupStore(this.storage, this.key, this.#folders.slice(1));
     store.#ignoredEpochs = epochs;
+    return store;
+  }
+
+  /** Returns a store that calls `repair` for a damaged part. Do not create, test or prune backups with it. */
+  withRepair(repair: (part: string) => Promise<Uint8Array | undefined>): BackupStore {
+    const store = this.withoutEpochs(this.#ignoredEpochs);
+    store.#repair = repair;
     return store;
   }
 
@@ -266,6 +278,10 @@ export class BackupStore {
     return !this.#damaged.has(part) || this.verify(part);
   }
 
+  async getSize(part: string): Promise<number> {
+    return (await (this.#partSizes ??= this.parts())).get(part) ?? 0;
+  }
+
   /** Resolves once all stored parts are durable. */
   async flush(): Promise<void> {
     await Promise.all(this.#writing);
@@ -296,6 +312,8 @@ export class BackupStore {
       corrupt = storage;
     }
     if (corrupt === undefined) await assertMounted(this.#folders);
+    const repaired = await this.#repair?.(part);
+    if (repaired !== undefined) return repaired;
     this.#damaged.add(part);
     throw new DamagedPartError(
       part,

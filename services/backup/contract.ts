@@ -95,6 +95,8 @@ export interface Backup {
   readonly logEnd: { readonly segment: number; readonly offset: number };
   /** The parts of the file list (one BackupFile per line). */
   readonly list: readonly string[];
+  /** The parts of `list` that describe parity groups (parity.ts). Absent up to 0.4.0. */
+  readonly parity?: readonly string[];
   /** The encrypted parts that contain the account data. */
   readonly accounts: readonly string[];
   /** The number of files that the database records and the file store lacked. */

@@ -90,6 +90,7 @@ function summarize({
     ...{ users: -1, accounts: [], mediaBytes: 0 },
     ...shares.find(({ accounts }) => accounts !== undefined)?.accounts,
     list: shares.flatMap(({ list }) => list),
+    parity: shares.flatMap(({ parity = [] }) => parity),
     gaps: [...gaps, ...shares.flatMap((share) => share.gaps)],
     ...(stores && { stores }),
   };

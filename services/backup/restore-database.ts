@@ -2,14 +2,18 @@
  * Restores the accounts database and the uploaded files to match restored logs. All rows change in one transaction, which
  * commits after the files are written, so an interrupted restore can be repeated.
  */
-import { basename } from 'node:path';
 import { ParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { DatabaseSession } from '../database/database.ts';
 import { FieldCipher } from '../database/field-cipher.ts';
 import { inTransaction, MIGRATION_LOCK, NO_TIMEOUT } from '../database/migrate.ts';
 import { readBytes, readText } from '../database/rows.ts';
-import { type DumpBatch, loadRows, replaceTables } from '../identity/adapters/accounts-dump.ts';
+import {
+  type DumpBatch,
+  hasAccounts,
+  loadRows,
+  replaceTables,
+} from '../identity/adapters/accounts-dump.ts';
 import { writeDatabaseOwner, writeFileStoreOwner } from '../inventory/ownership.ts';
 import { DURABLE_TABLES, resetRebuiltTables } from '../inventory/tables.ts';
 import type { BackupNode } from './backup-node.ts';
@@ -19,8 +23,16 @@ import { checkRestoreTargets, classifyDatabase } from './restore-database-checks
 import { fitConsumerGroups, resetAfterRecovery } from './restore-database-positions.ts';
 import { MERGE_RULES, type RestorePoint } from './restore-database-rules.ts';
 import { mergeUsers } from './restore-database-users.ts';
+import { noIntactBackupError } from './restore-fallback.ts';
 import { restoreFiles, throwStoreError } from './restore-files.ts';
-import { CREATE_NOTICES, readNotices, type RestoreReport } from './restore-report.ts';
+import {
+  addDamagedBackups,
+  CREATE_NOTICES,
+  EMPTY_REPORT,
+  readNotices,
+  type RestoreReport,
+} from './restore-report.ts';
+import { chooseAccountSources } from './restore-sources.ts';
 import { createDurableTables, readAccounts, withDatabase } from './stored-accounts.ts';
 
 export interface RestoreAccountsOptions {
@@ -43,16 +55,37 @@ export interface RestoreAccountsOptions {
   readonly onProgress?: ((doneBytes: number, allBytes: number) => void) | undefined;
 }
 
+/** `accountsTimeMs` is the time of the backup that supplied the accounts, or 0 if only the database has them. */
 export async function restoreAccountsAndFiles(
   options: RestoreAccountsOptions,
+): Promise<RestoreReport & { readonly accountsTimeMs: number }> {
+  const { node, backups, plan } = options;
+  const { base, next, later, damaged } = await chooseAccountSources(options);
+  if ((base ?? next ?? later[0]) === undefined && !(await withDatabase(node, hasAccounts)))
+    throw noIntactBackupError(damaged.get(plan.base));
+  const intact = { ...plan, base: base ?? { ...plan.base, accounts: [] }, next };
+  // A backup with damaged accounts can still supply files.
+  const sources = new Set([plan.base, plan.next, base, later.at(-1), ...damaged.keys()]);
+  const report = await restoreFromIntact({ ...options, plan: intact }, later, {
+    sources: [...sources].filter((one) => one !== undefined),
+    endMs: getEndMs(plan),
+  });
+  const ids = [...damaged.keys()].map(({ id }) => id);
+  const notices = await addDamagedBackups(backups, report.notices, ids);
+  return { ...report, notices, accountsTimeMs: (base ?? next ?? later.at(-1))?.timeMs ?? 0 };
+}
+
+async function restoreFromIntact(
+  options: RestoreAccountsOptions,
+  later: readonly Backup[],
+  fileSources: { readonly sources: readonly Backup[]; readonly endMs: number },
 ): Promise<RestoreReport> {
   const { node, backups, plan, log, onProgress } = options;
   const own = [plan.base, plan.next ?? []].flat().filter(({ accounts }) => accounts.length > 0);
-  const later = await listLaterBackups(options);
   const newest = later.at(-1) ?? own.at(-1);
   if (newest === undefined) {
     await resetAfterRecovery(node, log);
-    return { hadAccounts: false, restoredFiles: 0, notices: {} };
+    return EMPTY_REPORT;
   }
   if (!node.hasAccounts)
     throw new ParleyError(
@@ -87,62 +120,36 @@ export async function restoreAccountsAndFiles(
       );
       await fitConsumerGroups(session, begun);
       await resetRebuiltTables(session);
-      const sources = [...own, ...later.slice(-1)];
-      const restoredFiles = await restoreFiles(session, {
+      const cipher = node.openFileNameCipher();
+      const written = await restoreFiles(session, {
+        ...fileSources,
         backups,
-        sources,
         files,
-        endMs: getEndMs(plan),
+        cipher,
         onProgress,
       });
       if (files.store !== undefined)
         await writeFileStoreOwner(files.store, owner).catch(throwStoreError);
-      return { hadAccounts: state !== 'empty', restoredFiles, notices: await readNotices(session) };
+      return { hadAccounts: state !== 'empty', ...written, notices: await readNotices(session) };
     };
     const report = await database.session((session) =>
       inTransaction(session, () => restore(session), NO_TIMEOUT),
     );
     await writeDatabaseOwner(database, owner);
-    const ids = (await backups.list()).damaged.filter((path) => basename(path) > newest.id);
-    if (state === 'current' || ids.length === 0) return report;
-    const damagedBackups = { count: ids.length, ids };
-    return { ...report, notices: { ...report.notices, damagedBackups } };
+    if (state === 'current' || options.ignoreLater) return report;
+    const ids = await backups.listDamagedAfter(newest);
+    return { ...report, notices: await addDamagedBackups(backups, report.notices, ids) };
   });
 }
 
-/** Returns the last backup of each later epoch, because the restore that began an epoch may have undone erasures. */
-async function listLaterBackups({
-  backups,
-  plan,
-  ignoreLater,
-}: RestoreAccountsOptions): Promise<readonly Backup[]> {
-  if (ignoreLater) return [];
-  const { timeMs, key } = plan.next ?? plan.base;
-  const later = (await backups.list()).backups.filter(
-    (one) => one.timeMs > timeMs && one.key === key && one.accounts.length > 0,
-  );
-  return later.filter(({ epoch }, i) => epoch !== later[i + 1]?.epoch);
-}
-
-/** Also verifies that the later backups are readable. */
 async function readLaterErasures(
   backups: BackupStore,
   later: readonly Backup[],
 ): Promise<readonly DumpBatch[]> {
   const found: DumpBatch[] = [];
   for (const backup of later)
-    try {
-      for await (const batch of readAccounts(backups, backup))
-        if (batch.table === 'erasures') found.push(batch);
-    } catch (cause) {
-      if (!(cause instanceof ParleyError)) throw cause;
-      throw new ParleyError(
-        cause.reason,
-        `cannot read revocations and erasures from the later backup ${backup.id} (${cause.message}). To restore without them, add --ignore-later`,
-        {},
-        { cause },
-      );
-    }
+    for await (const batch of readAccounts(backups, backup))
+      if (batch.table === 'erasures') found.push(batch);
   return found;
 }
 
@@ -208,7 +215,7 @@ async function loadSentItems(
       where (b.user_id, b.item_id) = (t.user_id, t.item_id) and b.encrypted is not null)`;
   if ((await session.run(`${sent} limit 1`)).length === 0) return;
   const previous = (await backups.list()).backups.findLast(
-    ({ timeMs, accounts }) => timeMs < base.timeMs && accounts.length > 0,
+    ({ number, accounts }) => number < base.number && accounts.length > 0,
   );
   if (previous === undefined) return;
   await session.run(

@@ -1,23 +1,26 @@
 /** Writes the files that the restored database records, and that the file store lacks, from the backups. */
 import { ParleyError, toErrorMessage } from '../../core/errors.ts';
 import type { DatabaseSession } from '../database/database.ts';
+import type { FieldCipher } from '../database/field-cipher.ts';
 import { toUuid } from '../database/rows.ts';
 import { listRecordedFiles, type RecordedFile } from '../inventory/recorded-files.ts';
 import { decodePart } from '../media/adapters/part-file.ts';
 import { toStorageKey } from '../media/file-names.ts';
+import { decodeFileName } from '../media/name-encryption.ts';
 import { writeWholeFile } from '../media/write-file.ts';
 import type { OpenedFiles } from './backup-node.ts';
-import type { BackupStore } from './backup-store.ts';
+import { type BackupStore, ignoreDamage } from './backup-store.ts';
 import type { Backup, BackupFile } from './contract.ts';
 import { FileIndex } from './file-index.ts';
-import { buildNotice } from './restore-report.ts';
+import { buildNotice, IDS_MAX, type RestoreReport } from './restore-report.ts';
 import { findStoredFile, mapFiles, toDeletedPath } from './stored-files.ts';
 
 interface RestoreFilesOptions {
   readonly backups: BackupStore;
-  /** The backups to search, in order of preference. */
+  /** The backups to search, in order of preference. The first is the one that is being restored. */
   readonly sources: readonly Backup[];
   readonly files: OpenedFiles;
+  readonly cipher: FieldCipher;
   /** The restored logs cannot reference a file that was created after this time. */
   readonly endMs: number;
   readonly onProgress?: ((doneBytes: number, allBytes: number) => void) | undefined;
@@ -25,11 +28,11 @@ interface RestoreFilesOptions {
 
 type Outcome = 'present' | 'written' | 'deleted' | 'missing';
 
-/** Returns the number of objects written. Never replaces or removes a complete file. */
+/** Never replaces or removes a complete file. */
 export async function restoreFiles(
   session: DatabaseSession,
   options: RestoreFilesOptions,
-): Promise<number> {
+): Promise<Pick<RestoreReport, 'restoredFiles' | 'lostFileNames'>> {
   const { backups, sources, onProgress } = options;
   const indexes: FileIndex[] = [];
   for (const backup of sources) indexes.push(await FileIndex.open(backups, backup));
@@ -37,6 +40,7 @@ export async function restoreFiles(
   const recorded = listRecordedFiles({
     query: (statement, values) => session.run(statement, values),
   });
+  const lostFileNames: { mediaId: string; name: string }[] = [];
   let [written, doneBytes, lastLost] = [0, 0, ''];
   for await (const [{ mediaId, file }, outcome] of mapFiles(recorded, (one) =>
     restoreFile(options, indexes, one).catch(throwStoreError),
@@ -50,14 +54,22 @@ export async function restoreFiles(
     // The original is listed first. If only a rendition is missing, the server creates it again.
     if (file.key !== toStorageKey(mediaId) && (await session.run(PROCESS_AGAIN, [id])).length > 0)
       continue;
-    await session.run(REPORT_LOST, [id, new Date(options.endMs)]);
-    await session.run(DISCARD, [id, new Date(outcome === 'deleted' ? 0 : options.endMs)]);
+    // A file in the restored backup counts as lost even if a wrong clock dated it later.
+    const isListed = indexes[0] && (await findStoredFile(indexes[0], file));
+    const end = isListed ? 'infinity' : new Date(options.endMs);
+    await session.run(REPORT_LOST, [id, end]);
+    await session.run(DISCARD, [id, outcome === 'deleted' ? new Date(0) : end]);
+    const [kept] = await session.run(FIND_UNACCEPTED, [id]);
+    if (kept !== undefined && lostFileNames.length < IDS_MAX)
+      lostFileNames.push({ mediaId, name: decodeFileName(options.cipher, kept) });
   }
-  return written;
+  return { restoredFiles: written, lostFileNames };
 }
 
 const PROCESS_AGAIN = `update media set state = 'processing', renditions = '[]', worked_at = null, claimed_at = null
   where media_id = $1 and state in ('ready', 'processing') returning 1`;
+const FIND_UNACCEPTED = `select media_id, name, encrypted_name from media
+  where media_id = $1 and not exists (select from lost_files where media_id = $1)`;
 const REPORT_LOST = buildNotice(
   'lostFiles',
   'med',
@@ -83,8 +95,9 @@ async function restoreFile(
         'BAD_FIELD',
         'the backup contains uploaded files, but this node has no file store: set PARLEY_MEDIA_DIR or PARLEY_MEDIA_S3_URL as on the gateways',
       );
-    await writeWholeFile(store, file.key, readContent(options, entries));
-    return 'written';
+    const content = readContent(options, entries);
+    if ((await writeWholeFile(store, file.key, content).catch(ignoreDamage)) !== undefined)
+      return 'written';
   }
   return indexes.some((index) => index.has(toDeletedPath(file))) ? 'deleted' : 'missing';
 }

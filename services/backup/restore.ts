@@ -19,12 +19,15 @@ import type { Backup } from './contract.ts';
 import { removeAbandonedDryRuns } from './dry-run-folder.ts';
 import { assertNoFork } from './forks.ts';
 import { readIdentity } from './open-backups.ts';
+import { PartRepair } from './parity.ts';
 import { assertDatabaseUnused, checkRestoreTargets } from './restore-database-checks.ts';
 import { restoreAccountsAndFiles } from './restore-database.ts';
+import { salvageStores } from './restore-fallback.ts';
+import { reportLosses } from './restore-losses.ts';
 import { formatTime, planAccounts, planRestore, type RestorePlan } from './restore-plan.ts';
-import type { RestoreReport } from './restore-report.ts';
+import { EMPTY_REPORT, type RestoreReport } from './restore-report.ts';
 import { describeShapeChanges } from './restore-shape.ts';
-import { estimateBytes, listAllFiles, missingShardsError, restoreStores } from './restored-data.ts';
+import { estimateBytes, listAllFiles, missingShardsError } from './restored-data.ts';
 
 export interface RestoreOptions {
   readonly node: BackupNode;
@@ -57,6 +60,10 @@ export interface RestoreResult extends RestoreReport {
   readonly accountsTimeMs: number;
   /** The number of archived segments that are in neither the backup nor Cassandra. */
   readonly missingSegments: number;
+  /** False if something is missing that the backups should contain. */
+  readonly isWhole: boolean;
+  /** The number of damaged parts that cost nothing because of parity. */
+  readonly repairedParts: number;
 }
 
 const FOLDER = 'restoring';
@@ -108,9 +115,11 @@ export async function checkAndPlan(options: RestoreOptions): Promise<RestorePlan
 
 /** Writes to Cassandra, the file store and the database only after all shards have been assembled. */
 export async function restoreEverything(
-  options: RestoreOptions,
-  plan: RestorePlan,
+  given: RestoreOptions,
+  wanted: RestorePlan,
 ): Promise<RestoreResult> {
+  const repair = new PartRepair(given.backups);
+  const options = { ...given, backups: repair.backups, lostParts: repair.lost };
   const { node, backups, nodes, log, eraseAgain = false, ignoreLater = false } = options;
   const { nodeId, clusterNodes } = node.config;
   let members: readonly RestoredMember[] = [];
@@ -119,10 +128,14 @@ export async function restoreEverything(
     members = node.chooseMembers(nodes);
     await checkRestoreTargets({ node, clusterId: hex(readIdentity(node).clusterId) });
     await assertDatabaseUnused(node);
-    shapeChanges ??= await checkShape(options, plan, members);
+    shapeChanges ??= await checkShape(options, wanted, members);
     options.startStage?.('Restoring conversations');
   };
-  const { missing, used, untilMs } = await restoreStores({ ...options, plan, onIdentity });
+  const { missing, used, untilMs, plan, skipped } = await salvageStores({
+    ...options,
+    plan: wanted,
+    onIdentity,
+  });
   const isPart = missing.length > 0;
   if (isPart && (plan.base.nodeId !== nodeId || clusterNodes.length === 0 || nodes !== undefined))
     throw missingShardsError(backups, missing);
@@ -137,15 +150,16 @@ export async function restoreEverything(
         ...{ ...options, eraseAgain, ignoreLater, plan: accounts, oldestShardMs: untilMs },
         isPointInTime: options.atMs !== undefined,
       })
-    : { hadAccounts: false, restoredFiles: 0, notices: {} };
+    : { ...EMPTY_REPORT, accountsTimeMs: accounts.base.timeMs };
   node.recordUsedParts();
-  return {
+  const outcome = {
     ...{ ...report, backup: plan.base, untilMs, isPart, members, missingSegments: archive.missing },
     shapeChanges: shapeChanges ?? [],
     isWithoutAccounts:
       !node.hasAccounts || [accounts.base, accounts.next].every((one) => !one?.accounts.length),
-    accountsTimeMs: accounts.base.timeMs,
+    repairedParts: repair.repaired.size,
   };
+  return reportLosses(options, outcome, skipped);
 }
 
 async function checkShape(
@@ -202,7 +216,7 @@ export async function assertDiskSpace(
   const { dataDir, mediaDir, mediaS3Url } = node.config;
   const { freeBytes } = await getDiskSpace(dataDir);
   const mediaBytes = mediaDir === '' && mediaS3Url.isEmpty() ? plan.base.mediaBytes : 0;
-  const bytes = mediaBytes + (await estimateBytes(backups, plan));
+  const bytes = mediaBytes + (await estimateBytes(new PartRepair(backups).backups, plan));
   if (freeBytes > bytes) return bytes - mediaBytes;
   throw new ParleyError(
     'BACKEND_UNAVAILABLE',

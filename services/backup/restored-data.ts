@@ -8,13 +8,13 @@ import { ARCHIVE_MARKER } from '../../storage-engine/contract.ts';
 import { syncDirectory } from '../../storage-engine/exclusive-file.ts';
 import type { BackupNode, StoreAssembly } from './backup-node.ts';
 import { formatShards } from './backup-plan.ts';
-import type { BackupStore } from './backup-store.ts';
+import { type BackupStore, ignoreDamage } from './backup-store.ts';
 import { getStorePrefix, type Backup, type BackupFile } from './contract.ts';
 import { STORE } from './data-files.ts';
 import { logGapError, splitError, type BackedUpStore, type RestorePlan } from './restore-plan.ts';
 import type { Throttle } from './throttle.ts';
 
-interface RestoreDataOptions {
+export interface RestoreDataOptions {
   /** The data directory must exist and be empty. */
   readonly node: BackupNode;
   readonly backups: BackupStore;
@@ -27,7 +27,7 @@ interface RestoreDataOptions {
   readonly onProgress?: ((doneBytes: number, allBytes: number) => void) | undefined;
 }
 
-interface RestoredStores {
+export interface RestoredStores {
   /** The shards that none of the stores holds. */
   readonly missing: readonly number[];
   /** The backups that contributed a shard. */
@@ -81,12 +81,15 @@ export async function restoreStores(options: RestoreDataOptions): Promise<Restor
   }
 }
 
-/** Estimates the disk space that `restoreStores` needs. */
+/** Estimates the disk space that `restoreStores` needs. A store with a damaged file list counts as empty. */
 export async function estimateBytes(backups: BackupStore, plan: RestorePlan): Promise<number> {
   const measure = (stores: readonly BackedUpStore[], paths: RegExp): Promise<number[]> =>
     Promise.all(
       stores.map(async (store) =>
-        (await listStoreFiles(backups, store, paths)).reduce((sum, { bytes }) => sum + bytes, 0),
+        ((await listStoreFiles(backups, store, paths).catch(ignoreDamage)) ?? []).reduce(
+          (sum, { bytes }) => sum + bytes,
+          0,
+        ),
       ),
     );
   const sizes = await measure(plan.stores, STORE_FILES);
@@ -96,6 +99,22 @@ export async function estimateBytes(backups: BackupStore, plan: RestorePlan): Pr
   const counts = plan.stores.map(({ shards }) => shards?.length ?? 0);
   const factor = counts[0] ? counts.reduce((sum, count) => sum + count) / counts[0] : 1;
   return first * factor + Math.max(0, ...others, ...logs);
+}
+
+/** Returns the backups from which the plan needs a damaged file list, or one of `lostParts`. */
+export async function findDamagedBackups(
+  backups: BackupStore,
+  { stores, laterStores }: RestorePlan,
+  lostParts: ReadonlySet<string>,
+): Promise<Backup[]> {
+  const damaged = new Set<Backup>();
+  for (const store of [...stores, ...laterStores])
+    for (const paths of [TOP_FILES, stores.includes(store) ? STORE_FILES : LOG_FILES]) {
+      const files = await listStoreFiles(backups, store, paths).catch(ignoreDamage);
+      if (files?.some(({ parts }) => parts.some((part) => lostParts.has(part))) ?? true)
+        damaged.add(store.backup);
+    }
+  return [...damaged];
 }
 
 export function missingShardsError({ label }: BackupStore, shards: readonly number[]): ParleyError {

@@ -12,6 +12,7 @@ import type { DataFile } from './data-files.ts';
 import { FileIndex } from './file-index.ts';
 import { LineChunker } from './line-chunker.ts';
 import { readLogSpans } from './log-spans.ts';
+import { storeParity } from './parity.ts';
 import type { PinnedStore } from './pinned-data.ts';
 import { storeAccountsAndFiles, withDatabase } from './stored-accounts.ts';
 import { createThrottle, type Throttle } from './throttle.ts';
@@ -34,7 +35,8 @@ interface ShareContents {
   readonly hasAccounts: boolean;
 }
 
-export interface StoredShare extends Pick<Backup, 'files' | 'bytes' | 'newBytes' | 'list'> {
+export interface StoredShare
+  extends Pick<Backup, 'files' | 'bytes' | 'newBytes' | 'list' | 'parity'> {
   readonly store: Pick<Backup, 'timeMs' | 'logEnd' | 'logSpans' | 'origin'> | undefined;
   readonly accounts:
     | Pick<
@@ -94,10 +96,14 @@ async function copyShare(
     ? await storeAccountsAndFiles({ ...common, known, addFile })
     : undefined;
   const prefix = shards === undefined ? '' : getStorePrefix(node.config.nodeId);
+  const parts = new Map<string, (() => Promise<Uint8Array>) | undefined>();
   for (const own of storeFiles) {
     const file = { ...own, path: prefix + own.path };
     const unchanged = await reuseUnchanged(backups, await known.get(file.path), file);
-    await addFile(unchanged ?? (await storeFile(backups, file, throttle)));
+    const stored = unchanged ?? (await storeFile(backups, file, throttle));
+    await addFile(stored);
+    for (const [i, part] of stored.parts.entries())
+      parts.set(part, () => readPart(file, i * PART_BYTES));
   }
   const archive =
     pinned &&
@@ -107,13 +113,18 @@ async function copyShare(
     }));
   // Archived history does not count toward the size, because a restore needs no local disk space for it.
   for (const file of archive?.files ?? []) await lines.add(JSON.stringify(file));
-  const list = await lines.end();
+  const listed = await lines.end();
+  const archived = archive?.files.flatMap((file) => file.parts) ?? [];
+  for (const part of [...archived, ...(accounts?.accounts ?? []), ...listed])
+    parts.set(part, undefined);
+  const parity = await storeParity({ backups, previous, parts, throttle });
+  const list = [...listed, ...parity];
   await backups.flush();
   const gaps = archive?.gap === undefined ? [] : [describeArchiveGap(archive.gap)];
   if (accounts !== undefined && accounts.missingFiles > 0)
     gaps.push(`recorded files are missing from the file store (${accounts.missingFiles})`);
   return {
-    ...{ files, bytes, list, accounts, gaps, newBytes: backups.newBytes },
+    ...{ files, bytes, list, parity, accounts, gaps, newBytes: backups.newBytes },
     store: pinned && {
       timeMs: pinned.timeMs,
       logEnd: pinned.logEnd,
@@ -136,26 +147,32 @@ async function reuseUnchanged(
 
 async function storeFile(
   backups: BackupStore,
-  { path, from, bytes, changed }: DataFile,
+  file: DataFile,
   throttle: Throttle,
 ): Promise<BackupFile> {
-  const file = await open(from, 'r');
+  const { path, bytes, changed } = file;
   const parts: string[] = [];
+  for (let at = 0; at < bytes; at += PART_BYTES) {
+    const part = await readPart(file, at);
+    parts.push(await backups.store(part));
+    await throttle.wait(part.length);
+  }
+  return { path, bytes, changed, parts };
+}
+
+async function readPart({ from, bytes }: DataFile, at: number): Promise<Uint8Array> {
+  const file = await open(from, 'r');
   try {
-    for (let at = 0; at < bytes; at += PART_BYTES) {
-      const part = Buffer.allocUnsafe(Math.min(PART_BYTES, bytes - at));
-      let done = 0;
-      while (done < part.length) {
-        const { bytesRead } = await file.read(part, done, part.length - done, at + done);
-        // The file is either immutable or its size comes from the log's own headers, so it should never shrink.
-        if (bytesRead === 0) throw new Error(`${from} was truncated while it was being copied`);
-        done += bytesRead;
-      }
-      parts.push(await backups.store(part));
-      await throttle.wait(part.length);
+    const part = Buffer.allocUnsafe(Math.min(PART_BYTES, bytes - at));
+    let done = 0;
+    while (done < part.length) {
+      const { bytesRead } = await file.read(part, done, part.length - done, at + done);
+      // The file is either immutable or its size comes from the log's own headers, so it should never shrink.
+      if (bytesRead === 0) throw new Error(`${from} was truncated while it was being copied`);
+      done += bytesRead;
     }
+    return part;
   } finally {
     await file.close();
   }
-  return { path, bytes, changed, parts };
 }

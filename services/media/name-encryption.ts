@@ -34,9 +34,21 @@ const ENCRYPT: Statement = {
   text: `update media set name = '', encrypted_name = $2 where media_id = $1`,
 };
 
+export function createFileNameCipher(secret: Uint8Array): FieldCipher {
+  const cipher = new FieldCipher();
+  cipher.setSecret(new Uint8Array(hkdfSync('sha256', secret, '', 'parley.media.names.v1', 32)));
+  return cipher;
+}
+
+export function decodeFileName(cipher: FieldCipher, row: Row): string {
+  const encrypted = row['encrypted_name'];
+  if (!(encrypted instanceof Uint8Array)) return readText(row, 'name');
+  return String(cipher.open(readText(row, 'media_id'), encrypted));
+}
+
 export class NameEncryption {
   readonly #database: Database;
-  readonly #sealer = new FieldCipher();
+  readonly #sealer: FieldCipher;
   readonly #areNodesUpgraded: () => Promise<boolean>;
   #isEnabled = false;
 
@@ -44,9 +56,7 @@ export class NameEncryption {
   constructor(database: Database, secret: Uint8Array, areNodesUpgraded: () => Promise<boolean>) {
     this.#database = database;
     this.#areNodesUpgraded = areNodesUpgraded;
-    this.#sealer.setSecret(
-      new Uint8Array(hkdfSync('sha256', secret, '', 'parley.media.names.v1', 32)),
-    );
+    this.#sealer = createFileNameCipher(secret);
   }
 
   /** Returns the values of the columns `name` and `encrypted_name` for the file with this UUID. */
@@ -56,9 +66,7 @@ export class NameEncryption {
   }
 
   decode(row: Row): string {
-    const encrypted = row['encrypted_name'];
-    if (!(encrypted instanceof Uint8Array)) return readText(row, 'name');
-    return String(this.#sealer.open(readText(row, 'media_id'), encrypted));
+    return decodeFileName(this.#sealer, row);
   }
 
   /**

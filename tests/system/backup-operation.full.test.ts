@@ -1,7 +1,7 @@
 // @covers services/backup cli/backup server/workers/backup
 /** Tests restores that must be rejected, and scheduled backups. */
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
@@ -22,7 +22,7 @@ describe('operating backups', () => {
   });
   after(() => server.remove());
 
-  it('nothing is restored over existing data, with a different key, or from corrupt parts', async () => {
+  it('nothing is restored over existing data or with a different key', async () => {
     assert.match((await kit.run(['restore', kit.place])).output, /in use by process/);
     const other = join(server.root, 'other');
     const to = { PARLEY_DATA_DIR: join(other, 'data') };
@@ -39,13 +39,6 @@ describe('operating backups', () => {
     const theirBackup = new BackupRunner(stranger).run(['backup', 'to', kit.place]);
     assert.match((await theirBackup).output, /holds the backups of another server/);
     await stranger.remove();
-    const [part = ''] = findLargestPart(kit.place);
-    const bytes = readFileSync(part);
-    writeFileSync(part, Buffer.alloc(bytes.length));
-    assert.match(await rejection(), /parts\/.*, a part of (store-0|media)\/.*, is corrupt/);
-    rmSync(part);
-    assert.match(await rejection(), /a part of (store-0|media)\/.*, is missing/);
-    writeFileSync(part, bytes);
     assert.ok(!existsSync(to.PARLEY_DATA_DIR) || readdirSync(to.PARLEY_DATA_DIR).length === 0);
     assert.match(
       (await kit.run(['restore', kit.place, '--at', '2001-01-01'], to)).output,
@@ -81,11 +74,3 @@ describe('operating backups', () => {
     assert.match(out, /the last backup, on .*, failed: .* holds the backups of another server/);
   });
 });
-
-function findLargestPart(place: string): readonly string[] {
-  const parts = join(place, 'parts');
-  return readdirSync(parts, { recursive: true })
-    .map((name) => join(parts, String(name)))
-    .filter((path) => /[0-9a-f]{64}$/.test(path))
-    .toSorted((a, b) => readFileSync(b).length - readFileSync(a).length);
-}

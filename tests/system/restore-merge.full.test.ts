@@ -44,6 +44,7 @@ import type { Tokens } from '../../services/identity/contract.ts';
 import { writeDatabaseOwner, writeFileStoreOwner } from '../../services/inventory/ownership.ts';
 import { SCHEMAS } from '../../services/inventory/tables.ts';
 import { openDirectoryStore } from '../../services/media/file-directory.ts';
+import { createFileNameCipher } from '../../services/media/name-encryption.ts';
 import { type FileRef, type FileStore, PART_BYTES } from '../../services/media/ports.ts';
 import { writeWholeFile } from '../../services/media/write-file.ts';
 import { Secret } from '../../services/system/secret.ts';
@@ -116,6 +117,7 @@ describe('accounts and files in backups and restores', () => {
       }),
       openAccountsDatabase: async () => ({ target: database, close: async () => undefined }),
       openFiles: async () => ({ store, secret: SECRET }),
+      openFileNameCipher: () => createFileNameCipher(SECRET),
       openKeyWrap: () => createSecretWrap(SECRET),
       readBegunEpoch: async () => ({
         clusterId: CLUSTER_ID,
