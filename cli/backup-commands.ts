@@ -60,7 +60,10 @@ function backupToCommand(): Command {
 
 function testCommand(): Command {
   const command = new Command('test')
-    .description('restore the latest backup temporarily and compare it with the running server')
+    .description(
+      'restore the latest backup temporarily, compare it with the running server, and check all backups for damage',
+    )
+    .option('--read-all', 'read all stored data instead of the next share in the rotation')
     .argument('[location]', PLACE, '');
   return withJson(command).action(async (given: string, options: JsonOption) => {
     const { backup } = await runOperation(command, given, 'test');
@@ -86,11 +89,11 @@ function runOperation(
 ): Promise<BackupResult> {
   return callServer(command, async (admin) => {
     const { running } = await admin.getStatus({});
-    const isTest = act === 'test';
+    const request = { test: act === 'test', readAll: command.getOptionValue('readAll') === true };
     if (!running) return runLocally(command, given, act);
     const { workId } = await (given === ''
-      ? admin.startBackup({ test: isTest })
-      : admin.startBackupAt({ place: resolveLocation(given), test: isTest }));
+      ? admin.startBackup(request)
+      : admin.startBackupAt({ place: resolveLocation(given), ...request }));
     const bar = new ProgressBar();
     for (let hasWaited = false; ; ) {
       const work = await admin.getBackupWork({ workId });
@@ -139,7 +142,8 @@ async function runLocally(
   }
   const { testBackup } = await import('../services/backup/test-backup.ts');
   const log = createLogger(config.logLevel, 'backup');
-  const { backup, test: tested } = await testBackup({ node, backups, log, onProgress });
+  const readAll = command.getOptionValue('readAll') === true;
+  const { backup, test: tested } = await testBackup({ node, backups, log, readAll, onProgress });
   return shaped(backup, tested);
 }
 

@@ -29,6 +29,7 @@ import { applyProxySettings } from '../config/proxy-settings.ts';
 async function runJob({
   act,
   place,
+  readAll,
   lastPlace,
   layout,
   settings,
@@ -50,7 +51,7 @@ async function runJob({
   if (act === 'test') {
     const backups = await openBackups(context, place);
     const log = createLogger('error', 'backup');
-    const { backup, test } = await testBackup({ node, backups, log, onProgress });
+    const { backup, test } = await testBackup({ node, backups, log, readAll, onProgress });
     return { is: 'tested', backup: withoutLists(backup), test, label: backups.label };
   }
   const folder = cluster === undefined ? getOwnFolder(config) : '';

@@ -12,12 +12,14 @@ import { readDamageSummary } from './damage.ts';
 import { assertNoFork, findRivalBackup } from './forks.ts';
 import { LineChunker } from './line-chunker.ts';
 import { maintainFolders } from './maintain-folders.ts';
+import { storeParity } from './parity.ts';
 import { planRestore } from './restore-plan.ts';
 import { scrubBackups } from './scrub.ts';
 
 const KEY = new BackupKey(new Uint8Array(32).fill(7), 'seven');
 const NOW = Date.now();
 const YEAR = 365 * DAY;
+const THROTTLE = { wait: async (): Promise<void> => undefined };
 const files = new Map<string, Uint8Array>();
 const failing = new Set<string>();
 
@@ -59,7 +61,7 @@ const list = async (): Promise<readonly Backup[]> => (await openAll().list()).ba
 const toPath = (content: string): string => getPartPath(hash('sha256', content));
 const toManifest = ({ id }: Backup): string => `backups/${id}.json`;
 const scrub = (bytesMin?: number): ReturnType<typeof scrubBackups> =>
-  scrubBackups({ backups: openAll(), bytesMin, throttle: { wait: async () => undefined } });
+  scrubBackups({ backups: openAll(), bytesMin, throttle: THROTTLE });
 const maintain = (backup: Backup): Promise<readonly string[]> =>
   maintainFolders({
     backup,
@@ -77,7 +79,7 @@ function flip(name: string, at = 0): void {
 async function backUp(
   timeMs: number,
   contents: readonly string[] = [],
-  { isReleased = false, prefix = '', epoch = 1 } = {},
+  { isReleased = false, hasParity = false, prefix = '', epoch = 1 } = {},
 ): Promise<Backup> {
   const store = open(prefix);
   const position = isReleased
@@ -86,6 +88,13 @@ async function backUp(
   const lines = new LineChunker((part) => store.store(part));
   for (const path of contents)
     await lines.add(JSON.stringify({ path, parts: [await store.store(Buffer.from(path))] }));
+  const names = await lines.end();
+  const parts = new Map(
+    [...names, ...contents.map((one) => hash('sha256', one))].map((part) => [part, undefined]),
+  );
+  const parity = hasParity
+    ? await storeParity({ backups: store, previous: undefined, parts, throttle: THROTTLE })
+    : [];
   const fields = {
     timeMs,
     epoch,
@@ -93,7 +102,8 @@ async function backUp(
     origin: 'running',
     key: KEY.name,
     accounts: [],
-    list: await lines.end(),
+    parity,
+    list: [...names, ...parity],
   };
   return store.finish(() => ({ ...position, ...fields }) as unknown as Backup);
 }
@@ -207,6 +217,28 @@ describe('damage at a backup destination', () => {
     flip(toPath('gone'));
     await scrub();
     assert.deepEqual((await readDamageSummary(open(), [])).unresolved, []);
+  });
+
+  it('is repaired from parity if the source is gone', async () => {
+    const { parity = [] } = await backUp(NOW, ['a', 'b'], { hasParity: true });
+    const parts = [...files].filter(
+      ([name]) => name.startsWith('parts/') && !parity.map(getPartPath).includes(name),
+    );
+    assert.equal(parts.length, 4);
+    for (const [name, bytes] of parts) {
+      flip(name);
+      await scrub();
+      await maintain(await backUp(NOW));
+      assert.equal(Buffer.compare(files.get(name) ?? assert.fail(), bytes), 0);
+      assert.deepEqual((await readDamageSummary(open(), [])).unresolved, []);
+    }
+  });
+
+  it('in a file list that only pruning found is repaired before any part is removed', async () => {
+    flip(getPartPath((await backUp(NOW - 5 * DAY, ['a'], { hasParity: true })).list[0] ?? ''));
+    await open().prune((await backUp(NOW - 4 * DAY)).timeMs);
+    await maintain(await backUp(NOW));
+    assert.deepEqual((await scrub()).damage[0]?.files, []);
   });
 
   it('blocks nothing if it is in a bookkeeping file', async () => {

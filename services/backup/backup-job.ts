@@ -13,6 +13,8 @@ export interface ClusterJob {
 export interface BackupJob {
   /** `contribute` stores this node's share of a backup that another node makes. */
   readonly act: 'make' | 'test' | 'contribute';
+  /** Makes a test read every part. */
+  readonly readAll?: boolean | undefined;
   /** Absent in a backup of this node alone. */
   readonly cluster?: ClusterJob;
   /** The members that did not respond. They may run an older version, which writes to its folder without a lease. */

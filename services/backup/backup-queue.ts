@@ -30,7 +30,7 @@ interface QueueDependencies {
   readonly timers: Timers;
 }
 
-interface Order extends Pick<BackupRequest, 'place'> {
+interface Order extends Pick<BackupRequest, 'place' | 'readAll'> {
   readonly act: BackupAct;
   readonly isScheduledPlace: boolean;
 }
@@ -157,14 +157,14 @@ export class BackupQueue {
   }
 
   async #run(
-    { act, place, isScheduledPlace }: Order,
+    { act, place, readAll, isScheduledPlace }: Order,
     isAwaited: boolean,
   ): Promise<Fields<BackupWork>> {
     const { schedule, runner, start, getLayout, clock } = this.#deps;
     const [begunMs, layout] = [clock.nowMs(), getLayout()];
     // An operator may want to start over in an empty location.
     const lastPlace = isAwaited ? '' : schedule.state.place;
-    const outcome = await start(act, { place, lastPlace, isAwaited, layout });
+    const outcome = await start(act, { place, readAll, lastPlace, isAwaited, layout });
     const result = runner.getStatus();
     const hasFailed = outcome.is === 'failed';
     // Work that a shutdown interrupts runs again at the next startup. A given location may have other credentials.

@@ -21,7 +21,7 @@ export interface BackupProcess {
 }
 
 export interface BackupRequest
-  extends Pick<BackupJob, 'place' | 'lastPlace' | 'silentNodes' | 'layout'> {
+  extends Pick<BackupJob, 'place' | 'lastPlace' | 'silentNodes' | 'layout' | 'readAll'> {
   /** True if an operator is waiting for the result. */
   readonly isAwaited: boolean;
 }
@@ -118,6 +118,6 @@ export class BackupRunner {
 
 /** Converts a backup to the form reported to operators. */
 export function toBackupInfo(backup: Backup, test: BackupTest | undefined): Fields<pb.Backup> {
-  const { id: backupId, timeMs, endTimeMs, bytes, newBytes, files, users, gaps } = backup;
-  return { backupId, timeMs, endTimeMs, bytes, newBytes, files, users, gaps, test };
+  const { id: backupId, timeMs, endTimeMs, bytes, newBytes, files, users, gaps, warnings } = backup;
+  return { backupId, timeMs, endTimeMs, bytes, newBytes, files, users, gaps, warnings, test };
 }

@@ -111,7 +111,7 @@ export class BackupSchedule {
   /** Whether a later backup or test by another node could clear a problem that this node reports. */
   get hasProblem(): boolean {
     const { fault, test, newest } = this.#state;
-    return Boolean(fault || test?.fault || newest?.gaps?.length);
+    return Boolean(fault || test?.fault || newest?.gaps?.length || newest?.warnings?.length);
   }
 
   metrics(): readonly MetricSample[] {
@@ -170,6 +170,8 @@ export class BackupSchedule {
       const { backup, label: place } = outcome;
       const { bytes, newBytes, files, gaps = [] } = backup;
       log.info('backup created', { backup: backup.id, bytes, newBytes, files });
+      for (const cause of backup.warnings ?? [])
+        log.warn('the backup succeeded with a warning', { backup: backup.id, cause });
       for (const cause of gaps) log.error('the backup is incomplete', { backup: backup.id, cause });
       this.#update({ triedMs: begunMs, layout, fault: '', newest: backup, place });
     } else if (outcome.is === 'tested') {

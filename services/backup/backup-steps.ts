@@ -36,7 +36,10 @@ export interface NodeSteps {
   adoptResults: [Empty, Empty];
   /** A node without PARLEY_BACKUP_TO forwards the operator's calls with these three. */
   listBackups: [Empty, Fields<pb.ListBackupsResponse>];
-  startBackup: [{ readonly test: boolean }, Fields<pb.StartBackupResponse>];
+  startBackup: [
+    { readonly test: boolean; readonly readAll?: boolean },
+    Fields<pb.StartBackupResponse>,
+  ];
   getBackupWork: [{ readonly workId?: string }, Fields<pb.BackupWork>];
 }
 

@@ -267,7 +267,7 @@ export class BackupStore {
 
   /** Reads the part, and returns false if it is damaged. */
   async verify(part: string): Promise<boolean> {
-    if ((await this.read(part, 'a backup').catch(ignoreCorruption)) === undefined) return false;
+    if ((await this.read(part, 'a backup').catch(ignoreDamage)) === undefined) return false;
     this.#damaged.delete(part);
     return true;
   }
@@ -279,7 +279,7 @@ export class BackupStore {
   }
 
   async getSize(part: string): Promise<number> {
-    return (await (this.#partSizes ??= this.parts())).get(part) ?? 0;
+    return (await (this.#partSizes ??= this.#loadParts())).get(part) ?? 0;
   }
 
   /** Resolves once all stored parts are durable. */
@@ -418,10 +418,6 @@ function parseClusterId(ownerFile: Uint8Array): string | undefined {
   const pattern = /^\{"format":1,"owner":"((\w+)[ \d]*)"(?:,"checksum":(\d+))?\}\s*$/;
   const [, owner = '', clusterId, checksum] = pattern.exec(Buffer.from(ownerFile).toString()) ?? [];
   return checksum === undefined || Number(checksum) === crc32(owner) ? clusterId : undefined;
-}
-
-function ignoreCorruption(thrown: unknown): undefined {
-  if (toParleyError(thrown).reason !== 'CORRUPT_ENTRY') throw thrown;
 }
 
 export function getPartPath(part: string): string {

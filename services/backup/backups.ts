@@ -135,27 +135,32 @@ export class Backups implements BackupHandlers {
     };
   };
 
-  readonly startBackup: BackupHandlers['startBackup'] = async ({ test }) => {
-    if (this.#isEnabled) return { workId: this.#requestAtOwnPlace(test) };
+  readonly startBackup: BackupHandlers['startBackup'] = async ({ test, readAll }) => {
+    if (this.#isEnabled) return { workId: this.#requestAtOwnPlace(test, readAll) };
     const delegate = await this.#findScheduledNode();
     if (delegate === undefined)
       throw new ParleyError(
         'BAD_FIELD',
         'specify a backup location, or set PARLEY_BACKUP_TO and restart the server',
       );
-    const { workId } = await delegate('startBackup', { test });
+    const { workId } = await delegate('startBackup', { test, readAll });
     for (const key of ['', workId ?? '']) this.#delegates.set(key, delegate);
     return { workId };
   };
 
-  readonly startBackupAt: BackupHandlers['startBackupAt'] = async ({ place, test }) => {
+  readonly startBackupAt: BackupHandlers['startBackupAt'] = async ({ place, test, readAll }) => {
     // Reject an invalid location immediately.
     const { label } = await openDestination(this.#options, place);
     const own = await openDestination(this.#options, '').catch(() => undefined);
     const isScheduledPlace = label === own?.label;
     this.#delegates.delete('');
     return {
-      workId: this.#queue.request({ act: test ? 'test' : 'make', place, isScheduledPlace }),
+      workId: this.#queue.request({
+        act: test ? 'test' : 'make',
+        readAll,
+        place,
+        isScheduledPlace,
+      }),
     };
   };
 
@@ -235,9 +240,9 @@ export class Backups implements BackupHandlers {
       return { ...readProgress(this.#options.config.dataDir), outcome: this.#requested.outcome };
     },
     listBackups: () => this.listBackups({}),
-    startBackup: async ({ test }, { token }) => {
+    startBackup: async ({ test, readAll }, { token }) => {
       if (this.#forwarded?.token !== token)
-        this.#forwarded = { token, workId: this.#requestAtOwnPlace(test) };
+        this.#forwarded = { token, workId: this.#requestAtOwnPlace(test, readAll) };
       return { workId: this.#forwarded.workId };
     },
     getBackupWork: async ({ workId = '' }) => this.#queue.getWork(workId),
@@ -260,9 +265,10 @@ export class Backups implements BackupHandlers {
     ]);
   }
 
-  #requestAtOwnPlace(isTest: boolean): string {
+  #requestAtOwnPlace(isTest: boolean, readAll: boolean | undefined): string {
     return this.#queue.request({
       act: isTest ? 'test' : 'make',
+      readAll,
       place: '',
       isScheduledPlace: true,
     });

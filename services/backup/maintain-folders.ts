@@ -4,9 +4,11 @@ import { recordLoss } from '../inventory/losses.ts';
 import { REAL_CLOCK } from '../system/real-time.ts';
 import type { BackupNode } from './backup-node.ts';
 import type { BackupStore } from './backup-store.ts';
-import type { Backup } from './contract.ts';
-import { assessDamage, isInEpoch, listAffected, saveDamage } from './damage.ts';
+import { type Backup, PART_NAME } from './contract.ts';
+import { assessDamage, type FolderDamage, isInEpoch, listAffected, saveDamage } from './damage.ts';
 import { DestinationLease } from './destination-lease.ts';
+import { readRecord } from './folder-records.ts';
+import { rewriteFromParity } from './parity.ts';
 import { withDatabase } from './stored-accounts.ts';
 
 interface MaintainOptions {
@@ -39,12 +41,27 @@ export async function maintainFolders(options: MaintainOptions): Promise<readonl
   return warnings;
 }
 
+/** Returns the damage that remains. */
+async function repairFolder(folder: BackupStore): Promise<FolderDamage> {
+  // Pruning may find a damaged file list before any test does.
+  const held = Object.keys(await readRecord(folder.storage, 'held')).filter((name) =>
+    PART_NAME.test(name),
+  );
+  const damage = await assessDamage(folder, held);
+  const parts = damage.files.flatMap(({ kind, isLost, name }) =>
+    kind === 'part' && !isLost ? name : [],
+  );
+  if (parts.length === 0) return damage;
+  await rewriteFromParity(folder, parts);
+  return assessDamage(folder, parts);
+}
+
 /** The new backup has rewritten every damaged part that the server still has, so the remaining damage is a loss. */
 async function resolveDamage(
   folder: BackupStore,
   { node, backup }: MaintainOptions,
 ): Promise<void> {
-  const { files, backups } = await assessDamage(folder);
+  const { files, backups } = await repairFolder(folder);
   await saveDamage(folder, { files });
   // A share from version 0.4.0 reuses damaged parts, which a later backup can still rewrite.
   const lost = new Set(

@@ -129,17 +129,38 @@ export class PartRepair {
   }
 }
 
+/** Writes back those of the damaged parts that the rest of their group can replace. */
+export async function rewriteFromParity(
+  backups: BackupStore,
+  parts: readonly string[],
+): Promise<void> {
+  const lists = (await backups.list()).backups.flatMap(({ parity = [] }) => parity);
+  const groups = await readGroups(backups, new Set(lists));
+  const grouped = new Set(groups.flatMap(listMembers).map(([part]) => part));
+  for (const part of parts.filter((one) => grouped.has(one))) {
+    const rebuilt = await rebuildPart(backups, groups, part);
+    if (rebuilt !== undefined) await backups.store(rebuilt);
+  }
+  await backups.flush();
+}
+
+/** Includes the parity part, which is also the XOR of all others. */
+function listMembers({ parts, bytes, members }: ParityGroup): readonly Member[] {
+  return [...parts.map((part): Member => [part, bytes]), ...members];
+}
+
 /** Backups can have the part in different groups, and any of them will do. */
 async function rebuildPart(
   backups: BackupStore,
   groups: readonly ParityGroup[],
   part: string,
 ): Promise<Uint8Array | undefined> {
-  for (const { bytes, parts, members } of groups) {
+  for (const group of groups) {
+    const members = listMembers(group);
     const own = members.find(([name]) => name === part);
     if (own === undefined) continue;
-    const sum = new Uint8Array(bytes);
-    for (const other of [...parts, ...members.flatMap(([name]) => (name === part ? [] : name))]) {
+    const sum = new Uint8Array(group.bytes);
+    for (const other of members.flatMap(([name]) => (name === part ? [] : name))) {
       const content = await readIntact(backups, other);
       if (content === undefined) break;
       xorInto(sum, content);

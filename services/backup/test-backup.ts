@@ -73,8 +73,10 @@ export async function testBackup(options: TestBackupOptions): Promise<TestedBack
       return { ...NOTHING, fault: message, damageOnly: reason === 'CORRUPT_ENTRY' };
     });
     rmSync(folder, { recursive: true, force: true });
+    const restoredBytes = backup.bytes - backup.mediaBytes;
     const { coverage, damage } = await scrubBackups({
-      ...options,
+      backups,
+      onProgress: (done, all) => options.onProgress?.(restoredBytes + done, restoredBytes + all),
       throttle: createThrottle(config.dataDir),
       bytesMin: options.readAll === true ? Infinity : undefined,
     });

@@ -276,6 +276,14 @@ describe('health checks', () => {
     );
     assert.equal(check(fresh, {}, 0), 'failed; 0: there is no backup');
     assert.match(check(fresh, { fault: 'no space' }), /^failed; 1: .* failed: no space$/);
+    assert.match(check([[99, 99]]), /^failed; .* in the future/);
+    assert.match(
+      check([
+        [99, 99],
+        [8, 8],
+      ]),
+      /^failed; 0: the latest backup is from/,
+    );
     assert.match(check(fresh, { gaps: ['no files'] }), /is incomplete: no files$/);
     assert.match(
       check(fresh, { test: { fault: 'it lacks x' } }),
