@@ -115,7 +115,7 @@ function describeDamage(restored: RestoreResult): string[] {
     );
   if (!isWhole)
     lines.push(
-      'The restore is PARTIAL. After a partial restore, "parley doctor" fails until you run "parley accept-loss".',
+      'The restore is PARTIAL. Once the server runs, "parley doctor" fails until you run "parley accept-loss --yes".',
     );
   return lines;
 }

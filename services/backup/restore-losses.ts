@@ -32,10 +32,19 @@ export async function reportLosses<T extends Outcome>(
   const ids = [...unreadable, ...skipped.map(({ id }) => id)];
   const result = { ...outcome, notices: await addDamagedBackups(backups, outcome.notices, ids) };
   const losses = describeLosses(result);
+  const { backup, hadAccounts, accountsTimeMs } = outcome;
+  if (
+    atMs === undefined &&
+    !hadAccounts &&
+    backup.stores &&
+    accountsTimeMs < backup.timeMs &&
+    backup.accounts.length === 0
+  )
+    losses.push(`the backup has no accounts, so they come from ${formatTime(accountsTimeMs)}`);
   if (losses.length > 0 && node.hasAccounts)
     await withDatabase(node, async (database) => {
       await createDurableTables(database);
-      const description = `the restore of backup ${result.backup.id} was partial: ${losses.join('; ')}`;
+      const description = `the restore of backup ${backup.id} was partial: ${losses.join('; ')}`;
       await recordLoss(database, { kind: 'restore', description });
     });
   return { ...result, isWhole: losses.length === 0 };

@@ -6,6 +6,9 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
+import { DirectoryStorage } from '../../services/backup/adapters/directory-storage.ts';
+import { BackupKey } from '../../services/backup/backup-key.ts';
+import { BackupStore, getPartPath } from '../../services/backup/backup-store.ts';
 import { BackupRunner, waitForExit } from '../system/backup-runner.ts';
 import { BackedUpCluster, CONVERSATIONS, WAIT } from './backed-up-cluster.ts';
 
@@ -91,12 +94,20 @@ describe('backups of a grown cluster', function () {
     assert.equal(countBackups(place), 3);
   });
 
-  it('restore all members and replicas with one command', async () => {
+  it('restore all members and replicas with one command, despite a missing part', async () => {
     await cluster.loseEverything();
+    const backups = new BackupStore(new DirectoryStorage(place), new BackupKey(Buffer.of(), ''));
+    let lost = '';
+    for await (const { path, parts } of backups.listFiles(
+      (await backups.readNewest()) ?? assert.fail(),
+    ))
+      if (path.includes('/wal/')) lost = parts[0] ?? lost;
+    await backups.storage.remove(getPartPath(lost));
     createNodes();
     assert.match((await cluster.attempt(2, ['restore', place])).output, /has no database/);
     const restored = await cluster.run(2, ['restore', place], cluster.storage);
     assert.ok(restored.includes(cluster.list(GATEWAY, ...BROKERS)), restored);
+    assert.match(restored, /Parity replaced 1 damaged part/);
     await cluster.start([...BROKERS, GATEWAY]);
     await cluster.waitForReplicas(BROKERS);
     await cluster.node(2).killAll();

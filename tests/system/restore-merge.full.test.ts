@@ -3,7 +3,7 @@
 /** Tests how backups copy, and restores merge, a real PostgreSQL database and file store. No logs are involved. */
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
-import { mkdtempSync } from 'node:fs';
+import { mkdtempSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { after, afterEach, before, beforeEach, describe, it } from 'mocha';
@@ -17,7 +17,7 @@ import { createBackupNode } from '../../server/workers/backup-node.ts';
 import { DirectoryStorage } from '../../services/backup/adapters/directory-storage.ts';
 import { BackupKey } from '../../services/backup/backup-key.ts';
 import type { BackupNode } from '../../services/backup/backup-node.ts';
-import { BackupStore } from '../../services/backup/backup-store.ts';
+import { BackupStore, getPartPath } from '../../services/backup/backup-store.ts';
 import type { Backup } from '../../services/backup/contract.ts';
 import { FileIndex } from '../../services/backup/file-index.ts';
 import { LineChunker } from '../../services/backup/line-chunker.ts';
@@ -549,6 +549,62 @@ describe('accounts and files in backups and restores', () => {
     await loseEverything();
     assert.deepEqual((await restore(second)).lostFiles?.ids, [mediaId]);
     assert.ok(await store.has(kept));
+  });
+
+  async function damageFile(backup: Backup, { key }: Pick<FileRef, 'key'>): Promise<void> {
+    const parts: string[] = [];
+    for await (const file of backups.listFiles(backup))
+      if (file.path.includes(`/${key}`)) parts.push(...file.parts);
+    await backups.storage.remove(getPartPath(parts.at(-1) ?? assert.fail()));
+  }
+
+  it('a damaged file is lost only with the file store, even if its time is in the future', async () => {
+    await signUp('ana');
+    const [large, photo] = [await upload(randomBytes(PART_BYTES + 1)), await upload()];
+    const thumbnail = { key: `thumb-${photo.key}` };
+    await writeWholeFile(store, thumbnail.key, [randomBytes(10)]);
+    await sql(`update media set renditions = '[{"name":"thumb","sizeBytes":10}]' where media_id = '${photo.key}';
+      update media set created_at = created_at + interval '1 day' where media_id = '${large.key}'`);
+    const base = await backUp();
+    for (const file of [large, thumbnail]) await damageFile(base, file);
+    assert.equal((await restore(base)).lostFiles, undefined);
+    await loseEverything();
+    assert.deepEqual((await restore(base)).lostFiles?.ids, [
+      readId('med', { id: large.key }, 'id'),
+    ]);
+    assert.deepEqual([await store.has(large), await store.has(photo)], [false, true]);
+    assert.deepEqual(await sql('select state from media order by size_bytes'), [
+      'processing',
+      'ready',
+    ]);
+  });
+
+  it('an outage of the destination is not reported as a damaged file', async () => {
+    await upload();
+    const base = await backUp();
+    await loseEverything();
+    const begin = store.begin.bind(store);
+    store.begin = (key) => {
+      renameSync(backups.label, `${backups.label}-unmounted`);
+      return begin(key);
+    };
+    await assert.rejects(restore(base), /check that the right disk is mounted/);
+  });
+
+  it('damaged accounts revive nothing in a surviving database, and are never loaded in part', async () => {
+    const [ana, bob] = [await signUp('ana'), await signUp('bob')];
+    const older = await backUp();
+    await changePassword(ana);
+    await erase(bob.userId);
+    const newer = await backUp();
+    for (const [i, { accounts }] of [newer, older].entries()) {
+      await backups.storage.remove(getPartPath(accounts[0] ?? ''));
+      assert.equal((await restore(newer, { isPointInTime: false })).damagedBackups?.count, i + 1);
+      assert.equal(await logIn('ana', NEW_PASSWORD), ana.userId);
+      await assert.rejects(logIn('bob'));
+    }
+    await loseEverything();
+    await assert.rejects(restore(newer), /neither parity nor an older backup/);
   });
 
   it('the database or file store of another installation is refused', async () => {
