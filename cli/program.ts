@@ -1,6 +1,7 @@
 /** Defines the `parley` program and its commands. docs/reference/cli.md is generated from it. */
 import { Command } from 'commander';
 import { readProgramVersion } from '../server/monitoring/version.ts';
+import { acceptLossCommand } from './accept-loss-command.ts';
 import { appCommand } from './app-commands.ts';
 import { auditCommand } from './audit-commands.ts';
 import { backupCommand } from './backup-commands.ts';
@@ -94,6 +95,7 @@ export function createProgram(): Command {
     backupCommand(),
     restoreCommand(),
     recoverCommand(),
+    acceptLossCommand(),
     keyCommand(),
     caCommand(),
     userCommand(),

@@ -29,7 +29,7 @@ import { AdminApi } from './admin/admin-api.ts';
 import { ClusterService } from './admin/cluster-service.ts';
 import { createListHandler } from './admin/settings-service.ts';
 import type { NodeState } from './admin/server-status.ts';
-import { type Cluster, openCluster, saveFeatureLevel } from './storage/cluster.ts';
+import { type Cluster, formatIdentity, openCluster, saveFeatureLevel } from './storage/cluster.ts';
 import { ClusterLinks } from './cluster/cluster-links.ts';
 import type { Membership } from './cluster/membership.ts';
 import { createMembership } from './create-membership.ts';
@@ -73,6 +73,7 @@ import { Workers } from './workers/workers.ts';
 import { createBackups } from './workers/backups.ts';
 import { WorkProbe } from '../services/database/work-probe.ts';
 import { copyPolicies } from './accounts/policies.ts';
+import { LossWatch } from './losses/loss-watch.ts';
 
 export interface NodeOptions {
   readonly config: Config;
@@ -120,6 +121,7 @@ export class ParleyNode {
   readonly #startTimeMs = REAL_CLOCK.nowMs();
   readonly #probe = new WorkProbe(() => this.#accounts?.opened?.database, REAL_TIMERS);
   #storeWatch: StoreWatch | undefined;
+  #losses: LossWatch | undefined;
   #starting: Promise<unknown> | undefined;
   #isStopping = false;
 
@@ -160,6 +162,7 @@ export class ParleyNode {
       links: () => this.#links,
       nowMs: () => REAL_CLOCK.nowMs(),
       backups: () => this.#backups,
+      losses: () => this.#losses,
       listSettings: createListHandler(this.#settings.live),
     });
     this.#gatewayLinks = new GatewayLinks({
@@ -236,6 +239,7 @@ export class ParleyNode {
     const isServing = hasRole(config, 'gateway');
     const keys =
       isServing || hasRole(config, 'worker') ? this.#openAccounts(wrap, guard) : undefined;
+    if (keys !== undefined) this.#watchLosses(cluster, guard);
     // Wait for both promises to settle before throwing, so that `stop` can find everything that was started.
     await settleBoth(
       keys,
@@ -265,6 +269,7 @@ export class ParleyNode {
       ...{ clusterId: hex(clusterId), secret },
       listNodes: () => this.#clusterService.getCalls(this.#options.config.nodeId).getCluster({}),
       isServing: () => this.#addresses !== undefined,
+      onFileStored: (file) => this.#losses?.onFileStored(file),
     });
     await guard.start();
     return guard;
@@ -285,6 +290,17 @@ export class ParleyNode {
     this.#accounts = accounts;
     this.#options.applications.follow(this.#probe);
     return accounts.start();
+  }
+
+  #watchLosses(cluster: Cluster, guard: StoreGuard): void {
+    this.#losses = new LossWatch({
+      ...this.#options,
+      database: () => this.#accounts?.opened?.database,
+      stores: () => this.#grpc?.stores ?? this.#stores,
+      files: guard.getFileStore(),
+      getCalls: (node) => this.#clusterService.getCalls(node),
+    });
+    this.#losses.start(formatIdentity(cluster), this.#probe);
   }
 
   async #startHealth(): Promise<Addresses> {
@@ -347,7 +363,7 @@ export class ParleyNode {
     this.#stores?.stop();
     try {
       await stopAccounts(stopMs, async (deadlineMs) => {
-        await this.#accountWatcher.stop();
+        await Promise.all([this.#accountWatcher.stop(), this.#losses?.stop()]);
         await this.#accounts?.stop(deadlineMs);
       });
     } finally {

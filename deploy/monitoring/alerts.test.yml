@@ -304,6 +304,15 @@ tests:
       - expr: sum by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 55m
         exp_samples: [{ labels: '{alertname="ParleyConversationQuarantined"}', value: 1 }]
+  - name: ParleyDataLost
+    interval: 1m
+    input_series:
+      - series: 'parley_health_check{instance="a:8080",job="parley",check="losses",status="failed"}'
+        values: "1x60"
+    promql_expr_test:
+      - expr: sum by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 55m
+        exp_samples: [{ labels: '{alertname="ParleyDataLost"}', value: 1 }]
   - name: ParleyDataAtRisk
     interval: 1m
     input_series:

@@ -153,6 +153,13 @@ groups:
         annotations:
           summary: "A conversation or account is quarantined after an internal error"
           what_to_do: "Run `parley quarantine list`, and follow docs/operate/quarantine.md."
+      - alert: ParleyDataLost
+        expr: max by (cluster, namespace, job, check) (parley_health_check{check="losses",status="failed"}) > 0
+        for: 0m
+        labels: { severity: page }
+        annotations:
+          summary: "Data was lost, or nodes use different copies of the database or file store"
+          what_to_do: "Run `parley doctor`, and follow docs/operate/data-loss.md."
       - alert: ParleyDataAtRisk
         expr: max by (cluster, namespace, job, check) (parley_health_check{check=~"database|replicas|files",status="failed"}) > 0
         for: 15m
@@ -161,7 +168,7 @@ groups:
           summary: "The {{ $labels.check }} check fails, so data is unavailable or lacks redundancy"
           what_to_do: "Do not stop any node. Run `parley doctor` on any node for the cause and the fix."
       - alert: ParleyCheckFails
-        expr: max by (cluster, namespace, job, check) (parley_health_check{check!~"database|replicas|files|quarantine",status="failed"}) > 0
+        expr: max by (cluster, namespace, job, check) (parley_health_check{check!~"database|replicas|files|quarantine|losses",status="failed"}) > 0
         for: 30m
         labels: { severity: ticket }
         annotations:

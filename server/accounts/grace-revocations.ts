@@ -76,11 +76,14 @@ export class GraceRevocations {
 export async function listRevokedSessions(
   stores: Stores,
   user: Uint8Array,
+  allowQuarantined = false,
 ): Promise<readonly Uint8Array[]> {
   const header = { number: QUERY['Link.Directory'], key: user, user, device: NO_ID };
   const read = (skipDeliveryWait: boolean): Promise<Uint8Array> =>
     new Promise((resolve, reject) => {
-      const request = getCodec(DirectoryQuerySchema).encode({ skipDeliveryWait });
+      const request = getCodec(DirectoryQuerySchema).encode(
+        skipDeliveryWait ? { skipDeliveryWait, allowQuarantined } : {},
+      );
       stores.query(header, request, (outcome) => {
         if (outcome instanceof ParleyError) reject(outcome);
         else resolve(outcome.bytes);

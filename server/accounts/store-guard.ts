@@ -7,7 +7,7 @@ import { ParleyError, toErrorMessage } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { DatabaseTarget } from '../../services/database/database-target.ts';
 import { readDatabaseOwner, updateDatabaseOwner } from '../../services/inventory/ownership.ts';
-import type { FileStore } from '../../services/media/ports.ts';
+import type { FileRef, FileStore } from '../../services/media/ports.ts';
 import { hasRole, type Config } from '../config/config.ts';
 import { checkSnapshotStore, claimFileStore } from '../ownership/file-store-guard.ts';
 import { createSecretWrap } from '../storage/key-wrap.ts';
@@ -33,6 +33,7 @@ interface StoreGuardOptions {
     readonly nodes: readonly { readonly state?: { readonly accounts: string } | undefined }[];
   }>;
   readonly isServing: () => boolean;
+  readonly onFileStored?: (file: FileRef) => void;
   readonly onFatal: (code: number) => void;
 }
 
@@ -86,7 +87,11 @@ export class StoreGuard {
         createPartLink: files.createPartLink.bind(files),
         put: files.put.bind(files),
         listParts: files.listParts.bind(files),
-        finish: files.finish.bind(files),
+        finish: async (file, parts) => {
+          await files.finish(file, parts);
+          const sizeBytes = parts.reduce((sum, part) => sum + part.sizeBytes, 0);
+          this.#options.onFileStored?.({ key: file.key, uploadId: '', sizeBytes });
+        },
         createLink: files.createLink.bind(files),
         read: files.read.bind(files),
         has: files.has.bind(files),

@@ -19,6 +19,7 @@ import { OperatorAuthorizer } from './operator-authorizer.ts';
 /** Methods that grant access or are irreversible. Callers who authenticate with an account must have signed in recently. */
 const GRAVE: ReadonlySet<string> = new Set([
   'AddNode',
+  'AcceptLosses',
   'AddWebhook',
   'ApproveSignup',
   'CloseGroup',
@@ -68,6 +69,8 @@ const GRAVE: ReadonlySet<string> = new Set([
 /** These methods keep working while the accounts database is unavailable. */
 const MACHINE: ReadonlySet<string> = new Set([
   'CheckFiles',
+  'ListLosses',
+  'ReadStoreProbe',
   'CheckHealth',
   'CheckServices',
   'GetNodeHealth',

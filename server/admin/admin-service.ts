@@ -97,6 +97,9 @@ export type ClusterHandlers = Pick<
   | 'checkHealth'
   | 'getNodeHealth'
   | 'checkFiles'
+  | 'listLosses'
+  | 'acceptLosses'
+  | 'readStoreProbe'
   | 'listSlowNodes'
 >;
 

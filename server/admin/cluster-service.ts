@@ -46,6 +46,7 @@ import { GatewayDirectory } from '../cluster/gateway-directory.ts';
 import { LogService, type AdminLogs } from './log-service.ts';
 import { findNodeMethod } from '../links/node-methods.ts';
 import { HealthService } from './health/health-service.ts';
+import { LossService, type LossSources } from './health/loss-service.ts';
 import type { StoredData } from './health/node-probes.ts';
 import { ServiceChecks } from './service-checks.ts';
 import {
@@ -59,7 +60,7 @@ import {
 import type { MetricSample } from '../../core/observe.ts';
 import { type AdminSplits, SplitService } from './split-service.ts';
 
-export interface ClusterServiceOptions {
+export interface ClusterServiceOptions extends LossSources {
   readonly config: Config;
   readonly membership: Membership;
   /** Returns undefined until this node knows which cluster it belongs to. */
@@ -120,6 +121,7 @@ export class ClusterService implements ClusterHandlers {
   readonly #logs: LogService;
   readonly #splits: SplitService;
   readonly #checks: ServiceChecks;
+  readonly #losses: LossService;
   readonly health: HealthService;
   #isDrained = false;
   #nodeBehind: number | undefined;
@@ -129,6 +131,7 @@ export class ClusterService implements ClusterHandlers {
     this.#options = options;
     this.#checks = new ServiceChecks(options.config, (node) => this.getCalls(node));
     this.health = new HealthService({ ...options, getCalls: (node) => this.getCalls(node) });
+    this.#losses = new LossService({ ...options, getCalls: (node) => this.getCalls(node) });
     this.#splits = new SplitService({
       brokers: () => options.membership.brokers,
       store: () => this.#requireStore(),
@@ -441,6 +444,11 @@ export class ClusterService implements ClusterHandlers {
   readonly getNodeHealth: ClusterHandlers['getNodeHealth'] = ({ routine }) =>
     this.health.probeNode(routine);
   readonly listSlowNodes: ClusterHandlers['listSlowNodes'] = () => this.health.listSlowNodes();
+  readonly listLosses: ClusterHandlers['listLosses'] = (request) => this.#losses.list(request);
+  readonly acceptLosses: ClusterHandlers['acceptLosses'] = (request) =>
+    this.#losses.accept(request);
+  readonly readStoreProbe: ClusterHandlers['readStoreProbe'] = (request) =>
+    this.#losses.readProbe(request);
   readonly checkFiles: ClusterHandlers['checkFiles'] = async ({ node, after }) =>
     this.#isLocalNode(node)
       ? this.health.checkFiles(after)

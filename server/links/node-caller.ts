@@ -18,6 +18,7 @@ const CHECK_METHODS: ReadonlySet<string> = new Set([
   'CheckServices',
   'CheckHealth',
   'CheckFiles',
+  'ListLosses',
   'GetNodeHealth',
 ]);
 /** These methods are idempotent, so they are safe to repeat if a kept connection turns out to be broken. */
@@ -26,6 +27,8 @@ const POLLED_METHODS: ReadonlySet<string> = new Set([
   'FindDevices',
   'GetNodeHealth',
   'ListSettings',
+  'ListLosses',
+  'ReadStoreProbe',
   'GetBackupStatus',
   'StepBackup',
 ]);

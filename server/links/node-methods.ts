@@ -19,6 +19,8 @@ export const NODE_METHODS: readonly DescMethod[] = [
   AdminService.method.checkHealth,
   AdminService.method.getNodeHealth,
   AdminService.method.checkFiles,
+  AdminService.method.listLosses,
+  AdminService.method.readStoreProbe,
   AdminService.method.syncClusterMap,
   AdminService.method.getBackupStatus,
   AdminService.method.stepBackup,

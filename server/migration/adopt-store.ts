@@ -8,6 +8,7 @@ import { inspectDatabase } from '../../services/inventory/store-contents.ts';
 import { hasEmbeddedDatabase, recordUsedDatabase } from '../accounts/database-guard.ts';
 import type { Config } from '../config/config-table.ts';
 import { getFileLocation } from '../config/media-settings.ts';
+import { KnownWrites } from '../losses/known-writes.ts';
 import { openFileStore } from '../ownership/open-file-store.ts';
 import { recordUsedStores } from '../ownership/used-stores.ts';
 import { otherKeyError, type StoreName } from '../ownership/wrong-store.ts';
@@ -23,6 +24,7 @@ async function adoptDatabase({ config, clusterId, wrap }: StoppedNode): Promise<
     recordUsedDatabase(config, await readDatabaseOwner(database));
     await writeDatabaseOwner(database, { clusterId });
   });
+  await new KnownWrites(config.dataDir).load().update({ isAdopted: true }).save();
 }
 
 async function adoptFiles({ config, clusterId, secret }: StoppedNode): Promise<void> {
@@ -30,6 +32,7 @@ async function adoptFiles({ config, clusterId, secret }: StoppedNode): Promise<v
   if (store) await writeFileStoreOwner(store, { clusterId });
   const files = getFileLocation(config);
   recordUsedStores(config.dataDir, { files });
+  await new KnownWrites(config.dataDir).load().update({ files: [] }).save();
   if (config.postgresUrl.isEmpty() && !hasEmbeddedDatabase(config)) return;
   await withConfiguredDatabase(config, async (database) => {
     const owner = await readDatabaseOwner(database);

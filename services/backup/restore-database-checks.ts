@@ -6,6 +6,7 @@ import { readText } from '../database/rows.ts';
 import { inTransaction, NO_TIMEOUT } from '../database/migrate.ts';
 import { hasAccounts } from '../identity/adapters/accounts-dump.ts';
 import { readDatabaseOwner, readFileStoreOwner } from '../inventory/ownership.ts';
+import { countMissing, sumCounters, toCounters } from '../inventory/write-counters.ts';
 import type { BackupNode } from './backup-node.ts';
 import type { BackupStore } from './backup-store.ts';
 import type { Backup } from './contract.ts';
@@ -18,7 +19,7 @@ const QUERIES = [
   'pg_stat_activity',
   `max(query_start) filter (where datname = current_database() and application_name = 'parley') + interval '4 s'`,
 ] as const;
-/** The latest value in these columns dates a copy of the database. Every change of access advances one of them. */
+/** The latest value in these columns dates a copy of the database, if its write counters do not. */
 const ACTIVITY: Readonly<Record<string, readonly string[]>> = {
   audit_log: ['acted_at'],
   erasures: ['asked_at'],
@@ -75,11 +76,13 @@ export async function classifyDatabase(
   const keys = await select(database, 'identity_keys', 'public_key');
   let [isOwn, backupMs, databaseMs] = [false, 0, 0];
   const audit = await AuditComparison.open(database);
+  const kept: CountedRows = { write_counters: [], losses: [] };
   for await (const { table, rows } of readAccounts(backups, backup)) {
-    if (table !== 'identity_keys' && !(table in ACTIVITY)) continue;
+    if (table !== 'identity_keys' && !(table in ACTIVITY) && !(table in kept)) continue;
     for (const row of rows.map(
       (text) => JSON.parse(text) as Readonly<Record<string, string | null>>,
     )) {
+      if (table === 'write_counters' || table === 'losses') kept[table].push(row);
       if (table === 'audit_log') audit.add(row['entry_id'] ?? '');
       isOwn ||=
         Boolean(row['public_key']) && keys.some((key) => key['public_key'] === row['public_key']);
@@ -93,13 +96,35 @@ export async function classifyDatabase(
     databaseMs = Math.max(databaseMs, Number(row?.['latest'] ?? 0));
   }
   if ((await readDatabaseOwner(database))?.state === 'incomplete') return 'outdated';
-  const isOlder = databaseMs < backupMs;
-  if ((!isOlder || audit.isMissingFromBackup) && (await audit.isMissingFromDatabase()))
+  const order = await compareCounters(database, kept);
+  const isOlder = order === undefined ? databaseMs < backupMs : order === 'older';
+  const hasOwnChanges = !isOlder || databaseMs > backupMs || audit.isMissingFromBackup;
+  if (hasOwnChanges && (order === 'older' || (await audit.isMissingFromDatabase())))
     throw new ParleyError(
       'BAD_FIELD',
       `the database at PARLEY_POSTGRES_URL and the backup ${backup.id} each have changes that the other lacks, for example because a server ran on an older dump. The database was not changed: restore into an empty database, and repeat the changes that you need`,
     );
   return isOlder ? 'outdated' : 'current';
+}
+
+type CountedRows = Readonly<Record<'write_counters' | 'losses', Row[]>>;
+
+/** `older` means that the database lacks writes of the backup. Returns undefined if the counters do not decide. */
+async function compareCounters(
+  database: Database,
+  backup: CountedRows,
+): Promise<'older' | 'newer' | undefined> {
+  const known = toCounters(backup.write_counters);
+  const found = toCounters(await select(database, 'write_counters', 'node, counter'));
+  const total = sumCounters(known);
+  // A node that notices a rollback raises the counters again.
+  const wasRolledBack = (await select(database, 'losses', 'loss_id, kept_writes')).some(
+    (loss) =>
+      Number(loss['kept_writes'] ?? Infinity) < total &&
+      !backup.losses.some((one) => one['loss_id'] === loss['loss_id']),
+  );
+  if (wasRolledBack || countMissing({ known, found }) > 0) return 'older';
+  return total > 0 && sumCounters(found) > total ? 'newer' : undefined;
 }
 
 /** Checks whether each audit log has the other's last entry. Entry IDs increase, and only the oldest entries expire. */

@@ -11,6 +11,7 @@ import { FailoverPool } from './failover-pool.ts';
 import { FairPool } from '../../core/fair-pool.ts';
 import { REAL_TIMERS } from '../system/real-time.ts';
 import { getWorkContext } from '../system/work-context.ts';
+import { listWrittenTables, publishWrites } from './write-channel.ts';
 
 export interface DatabaseOptions {
   readonly target: DatabaseTarget;
@@ -116,6 +117,7 @@ export class Database {
     const name = statement.isReplanned === true ? '' : statement.name;
     const run = async (): Promise<readonly Row[]> => {
       const result = await this.#pool.query<Row>({ name, text, values: [...values] });
+      if (statement.isRead !== true) publishWrites(listWrittenTables(text, result.rowCount));
       return chargeFor(values, result.rows);
     };
     try {
@@ -155,6 +157,7 @@ export class Database {
       throw convertError(cause);
     });
     let failure: Error | undefined;
+    const written = new Set<string>();
     // A checked-out connection emits an error when it breaks, even if no query is running. Without a listener, that
     // would crash the process.
     const broke = (): void => undefined;
@@ -169,6 +172,7 @@ export class Database {
           const query = typeof statement === 'string' ? { text: statement } : statement;
           const config = { ...query, values: [...values], query_timeout: statementDeadlineMs };
           const result = await client.query<Row>(config);
+          for (const table of listWrittenTables(query.text, result.rowCount)) written.add(table);
           return chargeFor(values, result.rows);
         },
       });
@@ -180,6 +184,7 @@ export class Database {
       // After a failure the connection may still hold a lock or an open transaction, so it is closed.
       client.release(failure);
       if (failure === undefined) client.off('error', broke);
+      publishWrites(written);
     }
   }
 

@@ -49,6 +49,11 @@ export class WorkProbe {
     return (fire) => this.#watch(`round(date_part('epoch', (${query})) * 1000)`, isDue, fire);
   }
 
+  /** Fires while `isDue` accepts the number that `query` returns. */
+  whenNumber(query: string, isDue: (value: number) => boolean): WorkTrigger {
+    return (fire) => this.#watch(query, isDue, fire);
+  }
+
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();

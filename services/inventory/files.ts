@@ -26,6 +26,7 @@ const DATA_ENTRIES: Declarations = {
   'known-keys.json': 'derived',
   'settings.json': 'derived',
   'stores.json': 'temporary',
+  'known-writes.json': 'temporary',
   'used.json': 'temporary',
   'backups.json': 'temporary',
   'postgres.*': 'temporary',

@@ -17,7 +17,6 @@ interface RecordedLoss {
   readonly kind: string;
   readonly description: string;
   readonly recordTimeMs: number;
-  readonly repairing: boolean;
 }
 
 const LISTED_MAX = 100;
@@ -45,14 +44,13 @@ export async function withdrawLoss(database: Queries, { kind, description }: Los
 
 /** Returns the oldest losses that have not been accepted. */
 export async function listLosses(database: Queries): Promise<RecordedLoss[]> {
-  const text = `select loss_id, kind, description, recorded_at, repair_at from losses
+  const text = `select loss_id, kind, description, recorded_at from losses
     where accepted_at is null order by recorded_at limit ${LISTED_MAX}`;
   return (await database.query({ name: 'losses_list', text, isRead: true }, [])).map((row) => ({
     lossId: readText(row, 'loss_id'),
     kind: readText(row, 'kind'),
     description: readText(row, 'description'),
     recordTimeMs: Number(row['recorded_at']),
-    repairing: row['repair_at'] !== null,
   }));
 }
 

@@ -43,6 +43,7 @@ import type { AppUser } from '../../services/identity/app-users/app-user-store.t
 import type { Tokens } from '../../services/identity/contract.ts';
 import { writeDatabaseOwner, writeFileStoreOwner } from '../../services/inventory/ownership.ts';
 import { SCHEMAS } from '../../services/inventory/tables.ts';
+import { raiseCounter, recordRollback } from '../../services/inventory/write-counters.ts';
 import { openDirectoryStore } from '../../services/media/file-directory.ts';
 import { createFileNameCipher } from '../../services/media/name-encryption.ts';
 import { type FileRef, type FileStore, PART_BYTES } from '../../services/media/ports.ts';
@@ -519,6 +520,33 @@ describe('accounts and files in backups and restores', () => {
       await record();
       await assert.rejects(restore(newest), /each have changes that the other lacks/);
     }
+  });
+
+  for (const wasNoticed of [false, true])
+    it(`an older database with the same timestamps is replaced${wasNoticed ? ', also after a node noticed it' : ''}`, async () => {
+      await signUp('ana');
+      await sql(`insert into signup_codes values ('code', 1, now())`);
+      await raiseCounter(live.stores.database, 1, {});
+      const dump = await backUp();
+      await sql('update signup_codes set uses_left = 0');
+      const known = await raiseCounter(live.stores.database, 1, {});
+      const newest = await backUp();
+      await loseEverything();
+      await restore(dump, { ignoreLater: true });
+      if (wasNoticed) await recordRollback(live.stores.database, known, false);
+      await restore(newest);
+      assert.deepEqual(await sql('select uses_left from signup_codes'), [0]);
+    });
+
+  it('a newer database keeps its revocations after a clock was ahead', async () => {
+    await signUp('ana');
+    await sql(`update sessions set last_seen_at = now() + interval '1 year'`);
+    await raiseCounter(live.stores.database, 1, {});
+    const backup = await backUp();
+    await sql('update sessions set last_seen_at = now(), revoked_at = now()');
+    await raiseCounter(live.stores.database, 1, {});
+    await restore(backup);
+    assert.deepEqual(await sql('select 1 from sessions where revoked_at is null'), []);
   });
 
   it('a missing file fails the backup test, but a file deleted during the backup does not', async () => {

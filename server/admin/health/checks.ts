@@ -23,6 +23,7 @@ type ProbeName = 'store' | 'database' | 'files' | 'attachments' | 'consumers';
 const CHECKS: Readonly<Record<string, (facts: Facts) => CheckResult | undefined>> = {
   nodes: checkNodes,
   database: checkDatabase,
+  losses: checkLosses,
   shards: checkShards,
   replicas: checkReplicas,
   quarantine: checkQuarantine,
@@ -111,6 +112,29 @@ function checkDatabase(facts: Facts): CheckResult {
     troubles: [...tested, ...failed, ...probes.flatMap(({ troubles }) => troubles)],
     unchecked: facts.unchecked,
     isOff: probes.length === 0,
+  };
+}
+
+function checkLosses({ losses: report }: Facts): CheckResult | undefined {
+  if (report === undefined) return undefined;
+  const { losses, splits, unchecked, repairing } = report;
+  const advice = 'follow docs/operate/data-loss.md, then run "parley accept-loss"';
+  const repair = {
+    node: 0,
+    what: 'revocations that the database lost are still being applied again',
+    advice: 'wait, and check that every shard has a leader',
+  };
+  return {
+    summary:
+      splits.length > 0
+        ? 'nodes use different copies of the data'
+        : `${losses.length} not accepted`,
+    troubles: [
+      ...splits,
+      ...losses.map(({ description }) => ({ node: 0, what: description, advice })),
+      ...(repairing ? [repair] : []),
+    ],
+    unchecked,
   };
 }
 

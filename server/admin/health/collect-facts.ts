@@ -6,6 +6,7 @@ import {
   type Cluster,
   type ClusterNode,
 } from '../../../proto/gen/parley/admin/v1/admin_pb.ts';
+import type { LossReport } from '../../../proto/gen/parley/admin/v1/troubles_pb.ts';
 import type { AdminCalls } from '../../../services/admin/admin-calls.ts';
 import type { Membership } from '../../cluster/membership.ts';
 import { buildClusterView, type NodeResult } from '../cluster-view.ts';
@@ -34,6 +35,7 @@ export async function collectFacts(sources: FactSources, routine: boolean): Prom
   const { map } = membership;
   const members = new Set(map?.members.map(({ id }) => id) ?? membership.nodes);
   const nodes = view.nodes.filter((one) => members.has(one.node) || !isReachable(one));
+  const losses = collectLosses(sources, nodes, routine);
   const { answers: health, unchecked } = await queryNodes(nodes, (node) =>
     getCalls(node).getNodeHealth({ routine }),
   );
@@ -54,6 +56,7 @@ export async function collectFacts(sources: FactSources, routine: boolean): Prom
     health,
     unchecked,
     reported: [...health.values(), ...listed.values()].flatMap(({ troubles }) => troubles),
+    losses: await losses,
     services: undefined,
   };
 }
@@ -69,7 +72,30 @@ export async function addServiceFacts({ getCalls }: FactSources, facts: Facts): 
   return { ...facts, services: { troubles, services, notes, unchecked } };
 }
 
-async function fetchCluster({
+/** Omits the nodes of earlier versions, which cannot notice a loss. Never rejects. */
+export async function collectLosses(
+  { getCalls }: FactSources,
+  nodes: readonly Plain<ClusterNode>[],
+  routine: boolean,
+): Promise<Plain<LossReport>> {
+  const peers = nodes.filter(isReachable).map(({ node }) => node);
+  const { answers, unchecked } = await queryNodes(nodes, (node) =>
+    getCalls(node).listLosses({ peers, routine }),
+  );
+  const reports = [...answers.values()];
+  const losses = reports.flatMap((report) => report.losses);
+  return {
+    losses: [...new Map(losses.map((loss) => [loss.lossId, loss])).values()],
+    splits: reports.flatMap(({ splits }) => splits),
+    unchecked: [
+      ...unchecked.filter(({ advice }) => advice !== UPGRADE_ADVICE),
+      ...reports.flatMap((report) => report.unchecked),
+    ],
+    repairing: reports.some(({ repairing }) => repairing),
+  };
+}
+
+export async function fetchCluster({
   membership,
   cluster,
   getCalls,

@@ -4,6 +4,7 @@ import type { Plain } from '../../../proto/codec.ts';
 import type { Cluster } from '../../../proto/gen/parley/admin/v1/admin_pb.ts';
 import type {
   CheckServicesResponse,
+  LossReport,
   NodeHealth,
   Probe,
   Trouble,
@@ -27,6 +28,8 @@ export interface Facts {
   readonly unchecked: readonly Finding[];
   /** The problems that the nodes found themselves (problems.ts). */
   readonly reported: readonly Finding[];
+  /** Absent if the local node runs an earlier version. */
+  readonly losses?: Plain<LossReport>;
   /** Undefined in a routine evaluation. */
   readonly services:
     | (Plain<CheckServicesResponse> & { readonly unchecked: readonly Finding[] })
@@ -42,9 +45,12 @@ export interface CheckResult {
   readonly isOff?: boolean;
 }
 
+/** The limit for each list in an AcceptLosses request. */
+export const ACCEPTED_IDS_MAX = 1000;
+
 export const FIX_CAUSE_FIRST = 'fix the problems above first, then run parley doctor again';
 export const MISSING_FILES_ADVICE =
-  'check that PARLEY_MEDIA_DIR or PARLEY_MEDIA_S3_URL names the same storage on every node, and copy the files there from their previous location (such as data/media) or restore a backup; to list them, run "parley doctor --all-files"';
+  'check that PARLEY_MEDIA_DIR or PARLEY_MEDIA_S3_URL names the same storage on every node, and copy the files there from their previous location (such as data/media) or restore a backup; to list them, run "parley doctor --all-files"; if they are gone for good, run "parley accept-loss"';
 export const UPGRADE_ADVICE = 'upgrade and restart that node; this is expected during an upgrade';
 
 /** Starts each note that `parley app tighten` repeats. */

@@ -5,6 +5,7 @@ import type { Plain } from '../../../proto/codec.ts';
 import type { CheckFilesResponse } from '../../../proto/gen/parley/admin/v1/troubles_pb.ts';
 import type { Database } from '../../../services/database/database.ts';
 import { toUuid } from '../../../services/database/rows.ts';
+import { omitAcceptedFiles } from '../../../services/inventory/losses.ts';
 import {
   listRecordedFiles,
   toRecordedFiles,
@@ -82,7 +83,7 @@ export class FileProbe {
   }
 
   async #findMissing(files: readonly RecordedFile[]): Promise<string[]> {
-    const absent = await this.#listAbsent(files);
+    const absent = await omitAcceptedFiles(this.#getData().database, await this.#listAbsent(files));
     if (absent.length === 0) return [];
     await sleep(DELETION_MS);
     return this.#listAbsent(await this.#lookUp(absent));

@@ -83,6 +83,7 @@ export const deAdmin: typeof enAdmin = {
     quarantine: 'Quarantäne',
     backups: 'Backups',
     files: 'Hochgeladene Dateien',
+    losses: 'Datenverlust',
     consumers: 'Suche und Hintergrundaufgaben',
     system: 'Datenträger, Uhren und Einstellungen',
   },

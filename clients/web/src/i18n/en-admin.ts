@@ -81,6 +81,7 @@ export const enAdmin = {
     quarantine: 'Quarantine',
     backups: 'Backups',
     files: 'Uploaded files',
+    losses: 'Data loss',
     consumers: 'Search and background work',
     system: 'Disks, clocks and settings',
   },
