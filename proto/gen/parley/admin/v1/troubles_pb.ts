@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/admin/v1/troubles.proto.
  */
 export const file_parley_admin_v1_troubles: GenFile = /*@__PURE__*/
-  fileDesc("Ch5wYXJsZXkvYWRtaW4vdjEvdHJvdWJsZXMucHJvdG8SD3BhcmxleS5hZG1pbi52MSIiChNMaXN0VHJvdWJsZXNSZXF1ZXN0EgsKA293bhgBIAEoCCJCChRMaXN0VHJvdWJsZXNSZXNwb25zZRIqCgh0cm91YmxlcxgBIAMoCzIYLnBhcmxleS5hZG1pbi52MS5Ucm91YmxlIiMKFENoZWNrU2VydmljZXNSZXF1ZXN0EgsKA293bhgBIAEoCCJkChVDaGVja1NlcnZpY2VzUmVzcG9uc2USKgoIdHJvdWJsZXMYASADKAsyGC5wYXJsZXkuYWRtaW4udjEuVHJvdWJsZRIQCghzZXJ2aWNlcxgCIAMoCRINCgVub3RlcxgDIAMoCSI1CgdUcm91YmxlEgwKBG5vZGUYASABKAUSDAoEd2hhdBgCIAEoCRIOCgZhZHZpY2UYAyABKAkiOQoSQ2hlY2tIZWFsdGhSZXF1ZXN0Eg8KB3JvdXRpbmUYASABKAgSEgoKYWdlX21zX21heBgCIAEoBSJdCgxIZWFsdGhSZXBvcnQSLAoGY2hlY2tzGAEgAygLMhwucGFybGV5LmFkbWluLnYxLkhlYWx0aENoZWNrEg0KBW5vZGVzGAIgASgFEhAKCHNlcnZpY2VzGAMgAygJIrMBCgtIZWFsdGhDaGVjaxIMCgRuYW1lGAEgASgJEg4KBnN0YXR1cxgCIAEoCRIPCgdzdW1tYXJ5GAMgASgJEioKCHRyb3VibGVzGAQgAygLMhgucGFybGV5LmFkbWluLnYxLlRyb3VibGUSKwoJdW5jaGVja2VkGAUgAygLMhgucGFybGV5LmFkbWluLnYxLlRyb3VibGUSDQoFbm90ZXMYBiADKAkSDQoFY291bnQYByABKAUiJwoUR2V0Tm9kZUhlYWx0aFJlcXVlc3QSDwoHcm91dGluZRgBIAEoCCKmAwoKTm9kZUhlYWx0aBIqCgh0cm91YmxlcxgBIAMoCzIYLnBhcmxleS5hZG1pbi52MS5Ucm91YmxlEhQKDGxpbmtlZF9ub2RlcxgCIAMoBRIqCghsZWFybmVycxgDIAMoCzIYLnBhcmxleS5hZG1pbi52MS5MZWFybmVyEi0KBmJhY2t1cBgEIAEoCzIdLnBhcmxleS5hZG1pbi52MS5CYWNrdXBTdGF0dXMSJQoFc3RvcmUYBSABKAsyFi5wYXJsZXkuYWRtaW4udjEuUHJvYmUSKAoIZGF0YWJhc2UYBiABKAsyFi5wYXJsZXkuYWRtaW4udjEuUHJvYmUSKwoLZGVzdGluYXRpb24YByABKAsyFi5wYXJsZXkuYWRtaW4udjEuUHJvYmUSJQoFZmlsZXMYCCABKAsyFi5wYXJsZXkuYWRtaW4udjEuUHJvYmUSKwoLYXR0YWNobWVudHMYCSABKAsyFi5wYXJsZXkuYWRtaW4udjEuUHJvYmUSKQoJY29uc3VtZXJzGAogASgLMhYucGFybGV5LmFkbWluLnYxLlByb2JlIiYKB0xlYXJuZXISDQoFc2hhcmQYASABKAUSDAoEbm9kZRgCIAEoBSJxCgVQcm9iZRINCgVlcnJvchgBIAEoCRIqCgh0cm91YmxlcxgCIAMoCzIYLnBhcmxleS5hZG1pbi52MS5Ucm91YmxlEg0KBWNvdW50GAMgASgFEg8KB3BhcnRpYWwYBCABKAgSDQoFbm90ZXMYBSADKAkiMAoRQ2hlY2tGaWxlc1JlcXVlc3QSDAoEbm9kZRgBIAEoBRINCgVhZnRlchgCIAEoCSJOChJDaGVja0ZpbGVzUmVzcG9uc2USDwoHY2hlY2tlZBgBIAEoBRIZChFtaXNzaW5nX21lZGlhX2lkcxgCIAMoCRIMCgRuZXh0GAMgASgJIhYKFExpc3RTbG93Tm9kZXNSZXF1ZXN0IiYKFUxpc3RTbG93Tm9kZXNSZXNwb25zZRINCgVub2RlcxgBIAMoBWIGcHJvdG8z", [file_parley_admin_v1_backup]);
+  fileDesc("Ch5wYXJsZXkvYWRtaW4vdjEvdHJvdWJsZXMucHJvdG8SD3BhcmxleS5hZG1pbi52MSIiChNMaXN0VHJvdWJsZXNSZXF1ZXN0EgsKA293bhgBIAEoCCJCChRMaXN0VHJvdWJsZXNSZXNwb25zZRIqCgh0cm91YmxlcxgBIAMoCzIYLnBhcmxleS5hZG1pbi52MS5Ucm91YmxlIiMKFENoZWNrU2VydmljZXNSZXF1ZXN0EgsKA293bhgBIAEoCCJkChVDaGVja1NlcnZpY2VzUmVzcG9uc2USKgoIdHJvdWJsZXMYASADKAsyGC5wYXJsZXkuYWRtaW4udjEuVHJvdWJsZRIQCghzZXJ2aWNlcxgCIAMoCRINCgVub3RlcxgDIAMoCSI1CgdUcm91YmxlEgwKBG5vZGUYASABKAUSDAoEd2hhdBgCIAEoCRIOCgZhZHZpY2UYAyABKAkiOQoSQ2hlY2tIZWFsdGhSZXF1ZXN0Eg8KB3JvdXRpbmUYASABKAgSEgoKYWdlX21zX21heBgCIAEoBSJdCgxIZWFsdGhSZXBvcnQSLAoGY2hlY2tzGAEgAygLMhwucGFybGV5LmFkbWluLnYxLkhlYWx0aENoZWNrEg0KBW5vZGVzGAIgASgFEhAKCHNlcnZpY2VzGAMgAygJIrMBCgtIZWFsdGhDaGVjaxIMCgRuYW1lGAEgASgJEg4KBnN0YXR1cxgCIAEoCRIPCgdzdW1tYXJ5GAMgASgJEioKCHRyb3VibGVzGAQgAygLMhgucGFybGV5LmFkbWluLnYxLlRyb3VibGUSKwoJdW5jaGVja2VkGAUgAygLMhgucGFybGV5LmFkbWluLnYxLlRyb3VibGUSDQoFbm90ZXMYBiADKAkSDQoFY291bnQYByABKAUiJwoUR2V0Tm9kZUhlYWx0aFJlcXVlc3QSDwoHcm91dGluZRgBIAEoCCKmAwoKTm9kZUhlYWx0aBIqCgh0cm91YmxlcxgBIAMoCzIYLnBhcmxleS5hZG1pbi52MS5Ucm91YmxlEhQKDGxpbmtlZF9ub2RlcxgCIAMoBRIqCghsZWFybmVycxgDIAMoCzIYLnBhcmxleS5hZG1pbi52MS5MZWFybmVyEi0KBmJhY2t1cBgEIAEoCzIdLnBhcmxleS5hZG1pbi52MS5CYWNrdXBTdGF0dXMSJQoFc3RvcmUYBSABKAsyFi5wYXJsZXkuYWRtaW4udjEuUHJvYmUSKAoIZGF0YWJhc2UYBiABKAsyFi5wYXJsZXkuYWRtaW4udjEuUHJvYmUSKwoLZGVzdGluYXRpb24YByABKAsyFi5wYXJsZXkuYWRtaW4udjEuUHJvYmUSJQoFZmlsZXMYCCABKAsyFi5wYXJsZXkuYWRtaW4udjEuUHJvYmUSKwoLYXR0YWNobWVudHMYCSABKAsyFi5wYXJsZXkuYWRtaW4udjEuUHJvYmUSKQoJY29uc3VtZXJzGAogASgLMhYucGFybGV5LmFkbWluLnYxLlByb2JlIiYKB0xlYXJuZXISDQoFc2hhcmQYASABKAUSDAoEbm9kZRgCIAEoBSJxCgVQcm9iZRINCgVlcnJvchgBIAEoCRIqCgh0cm91YmxlcxgCIAMoCzIYLnBhcmxleS5hZG1pbi52MS5Ucm91YmxlEg0KBWNvdW50GAMgASgFEg8KB3BhcnRpYWwYBCABKAgSDQoFbm90ZXMYBSADKAkiMAoRQ2hlY2tGaWxlc1JlcXVlc3QSDAoEbm9kZRgBIAEoBRINCgVhZnRlchgCIAEoCSJOChJDaGVja0ZpbGVzUmVzcG9uc2USDwoHY2hlY2tlZBgBIAEoBRIZChFtaXNzaW5nX21lZGlhX2lkcxgCIAMoCRIMCgRuZXh0GAMgASgJIhYKFExpc3RTbG93Tm9kZXNSZXF1ZXN0IiYKFUxpc3RTbG93Tm9kZXNSZXNwb25zZRINCgVub2RlcxgBIAMoBSIzChFMaXN0TG9zc2VzUmVxdWVzdBINCgVwZWVycxgBIAMoBRIPCgdyb3V0aW5lGAIgASgIIp0BCgpMb3NzUmVwb3J0EiUKBmxvc3NlcxgBIAMoCzIVLnBhcmxleS5hZG1pbi52MS5Mb3NzEigKBnNwbGl0cxgCIAMoCzIYLnBhcmxleS5hZG1pbi52MS5Ucm91YmxlEisKCXVuY2hlY2tlZBgDIAMoCzIYLnBhcmxleS5hZG1pbi52MS5Ucm91YmxlEhEKCXJlcGFpcmluZxgEIAEoCCJSCgRMb3NzEg8KB2xvc3NfaWQYASABKAkSDAoEa2luZBgCIAEoCRITCgtkZXNjcmlwdGlvbhgDIAEoCRIWCg5yZWNvcmRfdGltZV9tcxgEIAEoAyI6ChNBY2NlcHRMb3NzZXNSZXF1ZXN0EhAKCGxvc3NfaWRzGAEgAygJEhEKCW1lZGlhX2lkcxgCIAMoCSIWChRBY2NlcHRMb3NzZXNSZXNwb25zZSI1ChVSZWFkU3RvcmVQcm9iZVJlcXVlc3QSDQoFc3RvcmUYASABKAkSDQoFdmFsdWUYAiABKAkiJwoWUmVhZFN0b3JlUHJvYmVSZXNwb25zZRINCgVmb3VuZBgBIAEoCGIGcHJvdG8z", [file_parley_admin_v1_backup]);
 
 /**
  * @generated from message parley.admin.v1.ListTroublesRequest
@@ -492,4 +492,186 @@ export type ListSlowNodesResponse = Message<"parley.admin.v1.ListSlowNodesRespon
  */
 export const ListSlowNodesResponseSchema: GenMessage<ListSlowNodesResponse> = /*@__PURE__*/
   messageDesc(file_parley_admin_v1_troubles, 15);
+
+/**
+ * @generated from message parley.admin.v1.ListLossesRequest
+ */
+export type ListLossesRequest = Message<"parley.admin.v1.ListLossesRequest"> & {
+  /**
+   * Used between nodes. If set, only the receiving node runs its checks, and compares itself with one of these nodes.
+   *
+   * @generated from field: repeated int32 peers = 1;
+   */
+  peers: number[];
+
+  /**
+   * For callers that poll. Reuses successful comparisons for up to ten minutes.
+   *
+   * @generated from field: bool routine = 2;
+   */
+  routine: boolean;
+};
+
+/**
+ * Describes the message parley.admin.v1.ListLossesRequest.
+ * Use `create(ListLossesRequestSchema)` to create a new message.
+ */
+export const ListLossesRequestSchema: GenMessage<ListLossesRequest> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_troubles, 16);
+
+/**
+ * @generated from message parley.admin.v1.LossReport
+ */
+export type LossReport = Message<"parley.admin.v1.LossReport"> & {
+  /**
+   * Up to 100 losses that have not been accepted, oldest first.
+   *
+   * @generated from field: repeated parley.admin.v1.Loss losses = 1;
+   */
+  losses: Loss[];
+
+  /**
+   * The nodes that use different copies of the database or the file store.
+   *
+   * @generated from field: repeated parley.admin.v1.Trouble splits = 2;
+   */
+  splits: Trouble[];
+
+  /**
+   * The reasons that some checks could not run.
+   *
+   * @generated from field: repeated parley.admin.v1.Trouble unchecked = 3;
+   */
+  unchecked: Trouble[];
+
+  /**
+   * True until the revocations in the log have been applied to a database that went back in time.
+   *
+   * @generated from field: bool repairing = 4;
+   */
+  repairing: boolean;
+};
+
+/**
+ * Describes the message parley.admin.v1.LossReport.
+ * Use `create(LossReportSchema)` to create a new message.
+ */
+export const LossReportSchema: GenMessage<LossReport> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_troubles, 17);
+
+/**
+ * @generated from message parley.admin.v1.Loss
+ */
+export type Loss = Message<"parley.admin.v1.Loss"> & {
+  /**
+   * @generated from field: string loss_id = 1;
+   */
+  lossId: string;
+
+  /**
+   * One of: database, files, restore, backup.
+   *
+   * @generated from field: string kind = 2;
+   */
+  kind: string;
+
+  /**
+   * @generated from field: string description = 3;
+   */
+  description: string;
+
+  /**
+   * @generated from field: int64 record_time_ms = 4;
+   */
+  recordTimeMs: bigint;
+};
+
+/**
+ * Describes the message parley.admin.v1.Loss.
+ * Use `create(LossSchema)` to create a new message.
+ */
+export const LossSchema: GenMessage<Loss> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_troubles, 18);
+
+/**
+ * Each list has at most 1,000 IDs. Unknown IDs are ignored.
+ *
+ * @generated from message parley.admin.v1.AcceptLossesRequest
+ */
+export type AcceptLossesRequest = Message<"parley.admin.v1.AcceptLossesRequest"> & {
+  /**
+   * @generated from field: repeated string loss_ids = 1;
+   */
+  lossIds: string[];
+
+  /**
+   * The missing files that health checks and backups stop reporting.
+   *
+   * @generated from field: repeated string media_ids = 2;
+   */
+  mediaIds: string[];
+};
+
+/**
+ * Describes the message parley.admin.v1.AcceptLossesRequest.
+ * Use `create(AcceptLossesRequestSchema)` to create a new message.
+ */
+export const AcceptLossesRequestSchema: GenMessage<AcceptLossesRequest> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_troubles, 19);
+
+/**
+ * @generated from message parley.admin.v1.AcceptLossesResponse
+ */
+export type AcceptLossesResponse = Message<"parley.admin.v1.AcceptLossesResponse"> & {
+};
+
+/**
+ * Describes the message parley.admin.v1.AcceptLossesResponse.
+ * Use `create(AcceptLossesResponseSchema)` to create a new message.
+ */
+export const AcceptLossesResponseSchema: GenMessage<AcceptLossesResponse> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_troubles, 20);
+
+/**
+ * @generated from message parley.admin.v1.ReadStoreProbeRequest
+ */
+export type ReadStoreProbeRequest = Message<"parley.admin.v1.ReadStoreProbeRequest"> & {
+  /**
+   * One of: database, files.
+   *
+   * @generated from field: string store = 1;
+   */
+  store: string;
+
+  /**
+   * A UUID.
+   *
+   * @generated from field: string value = 2;
+   */
+  value: string;
+};
+
+/**
+ * Describes the message parley.admin.v1.ReadStoreProbeRequest.
+ * Use `create(ReadStoreProbeRequestSchema)` to create a new message.
+ */
+export const ReadStoreProbeRequestSchema: GenMessage<ReadStoreProbeRequest> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_troubles, 21);
+
+/**
+ * @generated from message parley.admin.v1.ReadStoreProbeResponse
+ */
+export type ReadStoreProbeResponse = Message<"parley.admin.v1.ReadStoreProbeResponse"> & {
+  /**
+   * @generated from field: bool found = 1;
+   */
+  found: boolean;
+};
+
+/**
+ * Describes the message parley.admin.v1.ReadStoreProbeResponse.
+ * Use `create(ReadStoreProbeResponseSchema)` to create a new message.
+ */
+export const ReadStoreProbeResponseSchema: GenMessage<ReadStoreProbeResponse> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_troubles, 22);
 
