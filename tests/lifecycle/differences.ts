@@ -8,8 +8,16 @@ export interface Tolerance {
   readonly isRestore?: true;
 }
 
+/** Replaces the observation of a file that a restore has listed as lost, and that is really gone. */
+export const LOST = 'listed as lost';
+
 /** Fields that change without a write. A probe checks that old sync tokens still work. */
-const VOLATILE: ReadonlySet<string> = new Set(['syncToken', 'lastSeenTimeMs', 'urlExpireTimeMs']);
+const VOLATILE: ReadonlySet<string> = new Set([
+  'syncToken',
+  'lastSeenTimeMs',
+  'urlExpireTimeMs',
+  'plaintextUrl',
+]);
 
 /** Returns one line for each value that was changed, lost or added. */
 export function listDifferences(
@@ -18,6 +26,7 @@ export function listDifferences(
   tolerance: Tolerance,
   path = '',
 ): string[] {
+  if (after === LOST) return [];
   if (!isObject(before) || !isObject(after))
     return before === after ? [] : [`${path}: was ${format(before)}, is ${format(after)}`];
   const added = tolerance.allowsNewFields && !Array.isArray(before) ? [] : Object.keys(after);

@@ -1,6 +1,6 @@
 /** Waits until `parley doctor` reports no problems, and checks that it is right. */
 import assert from 'node:assert/strict';
-import { waitForSuccess } from '../../core/testing/wait-for.ts';
+import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
 import { getFindings } from '../cluster/doctor-findings.ts';
 import type { Machine } from './installation.ts';
 import { WAIT, type World } from './world.ts';
@@ -13,8 +13,7 @@ interface Cluster {
 const REPLICAS = 3;
 
 export async function waitForDoctor(world: World, machine: Machine): Promise<void> {
-  const runCli = async (...args: string[]) => ({ out: (await machine.tryRun(args)).stdout });
-  await waitForSuccess(async () => assert.equal(await getFindings(runCli), ''), WAIT);
+  await waitForSuccess(async () => assert.equal(await readFindings(machine), ''), WAIT);
   const { members, shards } = world.installation.layout;
   const cluster = await world.callAdmin<Cluster>('GetCluster');
   assert.deepEqual(
@@ -27,4 +26,19 @@ export async function waitForDoctor(world: World, machine: Machine): Promise<voi
       1 + followers.length >= Math.min(REPLICAS, members.length),
       `doctor passes, but replicas are missing: ${JSON.stringify(cluster.shards)}`,
     );
+}
+
+/** Every run of `doctor` must fail, and one must name the next step once the node has settled. */
+export async function assertLossReported(machine: Machine): Promise<void> {
+  let findings = '';
+  const isReported = async (): Promise<boolean> => {
+    findings = await readFindings(machine);
+    return findings === '' || findings.includes('accept-loss');
+  };
+  await waitFor(isReported, () => `doctor to report the loss, but it says: ${findings}`, WAIT);
+  assert.notEqual(findings, '', `doctor passes on node ${machine.id} although data is lost`);
+}
+
+function readFindings(machine: Machine): Promise<string> {
+  return getFindings(async (...args) => ({ out: (await machine.tryRun(args)).stdout }));
 }

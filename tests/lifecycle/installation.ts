@@ -1,8 +1,17 @@
 /** The operator's machines, database and file store. Everything except a bucket is stored under one directory. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { appendFileSync, mkdirSync, rmSync } from 'node:fs';
+import { execFile, execFileSync } from 'node:child_process';
+import {
+  appendFileSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
+import { listChildProcesses } from '../../core/testing/child-processes.ts';
+import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { formatSettings, getSettingsPath } from '../../server/config/settings-file.ts';
 import {
   EmbeddedPostgres,
@@ -11,7 +20,7 @@ import {
 } from '../../server/postgres/embedded-postgres.ts';
 import { Database, type DatabaseSession } from '../../services/database/database.ts';
 import type { S3UnderTest } from '../s3/s3-under-test.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import { sendSignal, ServerUnderTest } from '../system/server-under-test.ts';
 import { WAIT_MS } from '../upgrade/upgrade-steps.ts';
 import type { Version } from '../upgrade/versions.ts';
 
@@ -41,6 +50,15 @@ interface InstallationOptions {
 }
 
 const COMMAND_MS_MAX = 300_000;
+const CLOCK_OFFSET_FILE = 'clock-offset';
+
+/** Returns the environment that `withClockShift` needs. */
+export function getClockSettings(root: string): Settings {
+  return {
+    NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --import=${import.meta.resolve('./faults/shifted-clock.ts')}`,
+    CLOCK_OFFSET_FILE: join(root, CLOCK_OFFSET_FILE),
+  };
+}
 
 export class Machine extends ServerUnderTest {
   override readonly dataDir: string;
@@ -155,10 +173,62 @@ export class Installation {
     await this.#postgres.stop();
   }
 
+  get #postgresParent(): string {
+    return this.layout.isMigrated ? this.#databaseDir : this.getNode(0).dataDir;
+  }
+
+  /** Freezes the database and copies it, like a standby that stops replicating. The returned function fails over to the copy. */
+  async copyDatabase(): Promise<() => Promise<void>> {
+    const live = join(this.#postgresParent, 'postgres');
+    const copy = join(this.root, 'standby');
+    const postmaster = Number.parseInt(readFileSync(join(live, 'postmaster.pid'), 'utf8'), 10);
+    sendSignal(postmaster, 'SIGSTOP');
+    const backends = listChildProcesses(postmaster).map(({ pid }) => pid);
+    for (const pid of backends) sendSignal(pid, 'SIGSTOP');
+    try {
+      await deliberatePause(100, 'for writes in progress to end');
+      execFileSync('cp', ['-a', live, copy]);
+    } finally {
+      for (const pid of [...backends, postmaster]) sendSignal(pid, 'SIGCONT');
+    }
+    rmSync(join(copy, 'postmaster.pid'));
+    return async () => {
+      const { isMigrated } = this.layout;
+      await (isMigrated ? this.#postgres.stop() : this.getNode(0).killAll());
+      rmSync(live, { recursive: true, maxRetries: 5 });
+      renameSync(copy, live);
+      await (isMigrated ? this.startDatabase() : this.getNode(0).boot());
+    };
+  }
+
+  /** Steps the clocks of all nodes while `work` runs. The database keeps the right time. */
+  async withClockShift<Result>(offsetMs: number, work: () => Promise<Result>): Promise<Result> {
+    const shift = (toMs: number): Promise<void> => {
+      writeFileSync(join(this.root, CLOCK_OFFSET_FILE), String(toMs));
+      return deliberatePause(200, 'for the servers to read the offset');
+    };
+    await shift(offsetMs);
+    try {
+      return await work();
+    } finally {
+      await shift(0);
+    }
+  }
+
+  /** Starts a node that was restored without its settings, and treats it as the whole installation while `work` runs. */
+  async runStandalone(node: Machine, work: () => Promise<void>): Promise<void> {
+    const layout = { ...this.layout };
+    Object.assign(this.layout, { members: [{ id: node.id, address: '' }], isMigrated: false });
+    await node.boot();
+    await work();
+    await node.killAll();
+    Object.assign(this.layout, layout);
+  }
+
   /** Runs SQL in the database that the nodes currently use. */
   async withDatabase<Result>(work: (session: DatabaseSession) => Promise<Result>): Promise<Result> {
-    const directory = this.layout.isMigrated ? this.#databaseDir : this.getNode(0).dataDir;
-    const connection = findRunningPostgres(directory) ?? assert.fail('PostgreSQL is not running');
+    const connection =
+      findRunningPostgres(this.#postgresParent) ?? assert.fail('PostgreSQL is not running');
     const database = new Database({ target: { url: formatPostgresUrl(connection) }, poolMax: 1 });
     try {
       return await database.session(work);
@@ -167,13 +237,13 @@ export class Installation {
     }
   }
 
-  /** Leaves only the backups, key files and settings files, with an empty database and an empty file store. */
-  async loseEverything(): Promise<void> {
+  /** Leaves only the backups, key files and settings files, with an empty file store and, by default, an empty database. */
+  async loseEverything({ keepsDatabase = false } = {}): Promise<void> {
     await Promise.all(this.nodes.map((node) => node.killAll()));
     await this.#postgres.stop();
     const disks = this.nodes.flatMap(({ dataDir }) => [dataDir, `${dataDir}.nodes`]);
-    for (const path of [...disks, join(this.#databaseDir, 'postgres')])
-      rmSync(path, { recursive: true, force: true, maxRetries: 5 });
+    if (!keepsDatabase) disks.push(join(this.#databaseDir, 'postgres'));
+    for (const path of disks) rmSync(path, { recursive: true, force: true, maxRetries: 5 });
     await this.loseFiles();
     if (this.layout.isMigrated) await this.startDatabase();
   }

@@ -12,7 +12,7 @@ import { extractRelease } from '../upgrade/versions.ts';
 import { Checkpoints } from './checkpoints.ts';
 import { FeatureRunner } from './feature-runner.ts';
 import { waitForDoctor } from './health.ts';
-import { Installation, type Layout } from './installation.ts';
+import { getClockSettings, Installation, type Layout } from './installation.ts';
 import { assertInventoryCovered } from './inventory-coverage.ts';
 import { Operator } from './operator.ts';
 import { OutsideServices, type Delivery } from './outside-services.ts';
@@ -86,7 +86,11 @@ export function testLifecycle(
       layout,
       s3,
       allocatePort,
-      settings: { ...SETTINGS, ...outside.settings },
+      settings: {
+        ...SETTINGS,
+        ...outside.settings,
+        ...(steps.some(({ hasFault }) => hasFault) && getClockSettings(root)),
+      },
     });
     world = new World(installation, outside);
     features = new FeatureRunner(world, states);
@@ -111,7 +115,7 @@ export function testLifecycle(
   });
 
   for (const [index, step] of [...steps.entries()].slice(saved?.stepsDone))
-    it(`step ${index + 1}: ${step.title} loses nothing`, async () => {
+    it(`step ${index + 1}: ${step.title} loses nothing${step.hasFault ? ' that is not listed' : ''}`, async () => {
       await features.fill(index > 0);
       await verifyStep(step, index);
       if (!checkpoints) return;
@@ -146,16 +150,17 @@ export function testLifecycle(
     const operator = new Operator(installation, random);
     await features.write();
     const observed = await features.observe();
+    const compare = (): Promise<void> => features.compare(observed, step);
     const run = async (): Promise<void> => {
       try {
-        await step.run(operator);
+        await step.run(operator, { world, compare });
       } finally {
         if (random) process.stdout.write(`Killed: ${operator.kills.join(', ')}\n`);
       }
       await waitForDoctor(world, operator.pickNode());
     };
     await (step.isOnline ? features.writeDuring(run()) : run());
-    await features.compare(observed, step);
+    await compare();
     // Some features are filled only after the upgrade.
     if (index > 0) await assertInventoryCovered(installation);
     await features.probe(step);

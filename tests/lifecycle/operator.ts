@@ -40,12 +40,14 @@ export class Operator {
 
   /** Runs a command on a stopped node. If the command is killed, repeating it must succeed. */
   async runOffline(node: Machine, ...args: string[]): Promise<void> {
-    if (!this.#random) return void (await node.run(...args));
-    const first = await this.#runAndKill(node, args);
-    if (first.code !== null) return assert.equal(first.code, 0, first.stderr);
-    const { code, stderr } = await node.tryRun(args);
-    // A restore that was killed just before it exited is complete, which the comparison then verifies.
-    assert.ok(code === 0 || (args[0] === 'restore' && stderr.includes('is not empty')), stderr);
+    const { code, stderr } = await this.tryOffline(node, args);
+    assert.equal(code, 0, stderr);
+  }
+
+  /** Returns the result of the first run that is not killed. */
+  async tryOffline(node: Machine, args: readonly string[]): Promise<CommandResult> {
+    const first = this.#random && (await this.#runAndKill(node, args));
+    return first && first.code !== null ? first : node.tryRun(args);
   }
 
   /** Runs a command while a node crashes and restarts. The operator then repeats the command until it succeeds. */

@@ -3,13 +3,17 @@ import assert from 'node:assert/strict';
 import { waitForNewestLevel } from '../upgrade/upgrade-steps.ts';
 import { CURRENT_VERSION } from '../upgrade/versions.ts';
 import type { Tolerance } from './differences.ts';
+import { Drill, type DrillContext } from './faults/drill.ts';
+import type { Machine } from './installation.ts';
 import type { Operator } from './operator.ts';
 
 export interface Step extends Tolerance {
   readonly title: string;
   /** Set if users keep writing during the step. */
   readonly isOnline?: true;
-  run(operator: Operator): Promise<void>;
+  /** Set if the step draws a fault. */
+  readonly hasFault?: true;
+  run(operator: Operator, context: DrillContext): Promise<void>;
 }
 
 const GROWN_NODES = 4;
@@ -102,27 +106,51 @@ const BACK_UP: Step = {
   },
 };
 
-/** Without `nodeCount`, the members come from the backup. */
-function createRestoreStep(nodeCount?: number): Step {
+const RESTORE: Step = {
+  title: 'losing all storage and restoring',
+  isRestore: true,
+  async run(operator) {
+    const { installation } = operator;
+    await operator.runOnline(operator.pickNode(), ['backup', 'to', installation.backupDir]);
+    await installation.loseEverything();
+    const { broker } = await prepareNodes(operator);
+    await operator.runOffline(broker, 'restore', installation.backupDir);
+    await Promise.all(installation.nodes.map((node) => operator.start(node)));
+  },
+};
+
+function createDrillStep(seed: number, nodeCount?: number): Step {
   return {
-    title: `losing all storage and restoring${nodeCount === undefined ? '' : ` onto ${nodeCount} of the nodes`}`,
+    title: `restoring${nodeCount === undefined ? '' : ` onto ${nodeCount} of the nodes`} after the fault of seed ${seed}`,
     isRestore: true,
-    async run(operator) {
+    hasFault: true,
+    async run(operator, context) {
       const { installation } = operator;
-      await operator.runOnline(operator.pickNode(), ['backup', 'to', installation.backupDir]);
-      await installation.loseEverything();
-      while (installation.nodes.length > (nodeCount ?? Infinity))
-        await installation.discard(operator.pickNode());
-      const broker = operator.pickNode(0);
-      const list = installation.layout.members.map(({ id, address }) => `${id}=${address}`).join();
-      // Every node list must name the restoring broker. The lists that `migrate` and `join` write all name node 1.
-      if (broker.id !== 1 || nodeCount !== undefined)
-        for (const node of installation.nodes) node.saveSettings({ PARLEY_CLUSTER_NODES: list });
-      const flags = nodeCount === undefined ? [] : ['--nodes', list];
-      await operator.runOffline(broker, 'restore', installation.backupDir, ...flags);
+      const drill = new Drill(operator, context, seed);
+      const expected = await drill.stageFault();
+      await installation.loseEverything(expected);
+      const { broker, flags } = await prepareNodes(operator, nodeCount);
+      const { report } = await drill.restore(broker, flags, expected);
       await Promise.all(installation.nodes.map((node) => operator.start(node)));
+      await drill.finish(report, expected);
     },
   };
+}
+
+/** Chooses the broker that restores. Without `nodeCount`, the members come from the backup. */
+async function prepareNodes(
+  operator: Operator,
+  nodeCount?: number,
+): Promise<{ broker: Machine; flags: string[] }> {
+  const { installation } = operator;
+  while (installation.nodes.length > (nodeCount ?? Infinity))
+    await installation.discard(operator.pickNode());
+  const broker = operator.pickNode(0);
+  const list = installation.layout.members.map(({ id, address }) => `${id}=${address}`).join();
+  // Every node list must name the restoring broker. The lists that `migrate` and `join` write all name node 1.
+  if (broker.id !== 1 || nodeCount !== undefined)
+    for (const node of installation.nodes) node.saveSettings({ PARLEY_CLUSTER_NODES: list });
+  return { broker, flags: nodeCount === undefined ? [] : ['--nodes', list] };
 }
 
 const SHRINK: Step = {
@@ -143,25 +171,32 @@ const SHRINK: Step = {
 };
 
 /** The restore step creates its own backup. */
-export const STANDARD_ORDER: readonly Step[] = [
-  UPGRADE,
-  MIGRATE,
-  GROW,
-  SPLIT,
-  createRestoreStep(),
-  SHRINK,
-];
+export const STANDARD_ORDER: readonly Step[] = [UPGRADE, MIGRATE, GROW, SPLIT, RESTORE, SHRINK];
 
 /** Returns every step in a valid order. Splits, backups and full restores can happen at any time after the upgrade. */
 export function pickOrder(random: () => number): Step[] {
-  const ontoFewer = createRestoreStep(random() < 0.5 ? 1 : GROWN_NODES - 1);
+  const drawSeed = (): number => Math.floor(random() * 2 ** 31);
+  const ontoFewer = createDrillStep(drawSeed(), random() < 0.5 ? 1 : GROWN_NODES - 1);
   const order = [
     UPGRADE,
     MIGRATE,
     GROW,
     ...(random() < 0.5 ? [SHRINK, GROW, ontoFewer] : [ontoFewer, GROW, SHRINK]),
   ];
-  for (const step of [SPLIT, SPLIT, BACK_UP, createRestoreStep()])
+  for (const step of [SPLIT, SPLIT, BACK_UP, createDrillStep(drawSeed())])
     order.splice(1 + Math.floor(random() * order.length), 0, step);
   return order;
+}
+
+/** Returns one restore per seed: three on a standalone server, two on four nodes, and the rest on one migrated node. */
+export function listRestoreDrills(seeds: readonly number[]): Step[] {
+  const drills = seeds.map((seed) => createDrillStep(seed));
+  return [
+    UPGRADE,
+    ...drills.slice(0, 3),
+    MIGRATE,
+    ...drills.slice(3, -2),
+    GROW,
+    ...drills.slice(-2),
+  ];
 }

@@ -44,10 +44,14 @@ export interface SharedState {
   /** The admin who set up the workspace. */
   readonly ana: User;
   readonly bob: User;
+  /** Writes between the backups of a restore drill. No feature observes this user's data. */
+  readonly witness: User;
   /** A service token for the admin, server-side, events and notification APIs. */
   readonly service: Caller;
   /** Ana's messages that contain `TRACKED_WORD`. Search, projections, consumers and webhooks must see all of them. */
   readonly tracked: Commit[];
+  /** The media IDs that a restore has listed as lost. */
+  readonly lostFiles: string[];
 }
 
 export const PASSWORD = 'correct horse 2026';
@@ -96,8 +100,10 @@ export class World {
     this.shared = {
       ana: await this.logIn('ana'),
       bob: await this.signUp('bob'),
+      witness: await this.signUp('witness'),
       service: { accessToken },
       tracked: [],
+      lostFiles: [],
     };
   }
 

@@ -152,7 +152,7 @@ export class ServerUnderTest {
   }
 }
 
-function sendSignal(pid: number, name: NodeJS.Signals): void {
+export function sendSignal(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name);
   } catch {

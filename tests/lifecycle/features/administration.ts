@@ -100,7 +100,7 @@ export const erasures: Feature<string> = {
   ],
 };
 
-export const legalHolds: Feature<string> = {
+export const legalHolds: Feature<{ group: string; mediaId: string }> = {
   async fill(world) {
     const { bob } = world.shared;
     const group = await world.createGroup('Held');
@@ -114,13 +114,13 @@ export const legalHolds: Feature<string> = {
     const { sequence } = await world.send(bob, group, 'Held text', { attachments: [{ mediaId }] });
     await world.call(bob, `DELETE /v1/conversations/${group}/messages/${sequence}`);
     await world.call(bob, `DELETE /v1/media/${mediaId}`);
-    return group;
+    return { group, mediaId };
   },
   observe: (world) => world.callAdmin('ListHolds'),
-  async probe(world, group) {
+  async probe(world, { group, mediaId }) {
     const contents = await exportHeld(world, group);
     assert.match(contents, /Held text/);
-    assert.match(contents, /Held file/);
+    assert.equal(contents.includes('Held file'), !world.shared.lostFiles.includes(mediaId));
   },
 };
 

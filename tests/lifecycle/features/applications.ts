@@ -13,7 +13,7 @@ import {
   type User,
   type World,
 } from '../world.ts';
-import { hashDownload } from './files.ts';
+import { observeFile } from './files.ts';
 
 interface Market {
   readonly backend: Caller;
@@ -85,7 +85,6 @@ export const applications: Feature<Market> = {
     backlog.push(invoice.messageId, (await world.send(agent, group, 'Can I help?')).messageId);
   },
   async observe(world, { backend, buyer, agent, group, direct, mediaId }) {
-    const file = await world.call(backend, `GET /v1/server/files/${mediaId}`);
     const customers = await world.call(backend, 'POST /v1/server/users:query', {
       name: 'zoe',
       role: 'customer',
@@ -103,7 +102,7 @@ export const applications: Feature<Market> = {
       customers,
       await world.read(buyer, '/v1/conversations', `/v1/conversations/${direct}/messages`),
       await world.read(agent, `/v1/conversations/${group}/messages`),
-      await hashDownload(world, String(file['url'])),
+      await observeFile(world, backend, mediaId, '/v1/server/files'),
     ];
   },
   async probe(world, market) {

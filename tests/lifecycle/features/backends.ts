@@ -14,7 +14,7 @@ import {
   type User,
   type World,
 } from '../world.ts';
-import { upload } from './files.ts';
+import { observeFile, upload } from './files.ts';
 
 const ORDER = '/v1/server/conversations/order-7';
 
@@ -156,6 +156,8 @@ export const consumerGroups: Feature<{ mediaIds: string[]; committed: Event[] }>
   async write(world, { mediaIds }) {
     mediaIds.push(await upload(world, world.shared.bob, Buffer.from(randomUUID())));
   },
+  observe: (world, { mediaIds }) =>
+    Promise.all(mediaIds.map((id) => observeFile(world, world.shared.bob, id))),
   async probe(world, { mediaIds, committed }) {
     let missing = [...mediaIds, ...world.shared.tracked.map(({ messageId }) => messageId)];
     const hasCaughtUp = async (): Promise<boolean> => {

@@ -4,7 +4,8 @@ import { hash, randomBytes } from 'node:crypto';
 import sharp from 'sharp';
 import { PIXEL_GIF } from '../../../conformance/cases/emoji.ts';
 import { MediaClient } from '../../system/media-client.ts';
-import { ANONYMOUS, type Feature, type User, type World } from '../world.ts';
+import { LOST } from '../differences.ts';
+import { ANONYMOUS, type Caller, type Feature, type User, type World } from '../world.ts';
 
 interface Media {
   readonly url: string;
@@ -40,20 +41,7 @@ export const attachments: Feature<{ group: string; mediaIds: string[] }> = {
     mediaIds.push(mediaId);
   },
   observe: (world, { mediaIds }) =>
-    Promise.all(
-      mediaIds.map(async (id) => {
-        const { renditions = [], ...original } = await world.call<Media>(
-          world.shared.bob,
-          `GET /v1/media/${id}`,
-        );
-        return Promise.all(
-          [original, ...renditions].map(async ({ url, ...fields }) => ({
-            ...fields,
-            content: await hashDownload(world, url),
-          })),
-        );
-      }),
-    ),
+    Promise.all(mediaIds.map((id) => observeFile(world, world.shared.bob, id))),
 };
 
 export const emojiAndLogo: Feature<void> = {
@@ -84,6 +72,30 @@ export async function upload(
   });
   assert.equal((await client.waitForProcessed(id))['state'], 'ready');
   return id;
+}
+
+/** Downloads a file and its renditions. If a restore has listed it as lost, the download must fail. */
+export async function observeFile(
+  world: World,
+  caller: Caller,
+  id: string,
+  route = '/v1/media',
+): Promise<unknown> {
+  const {
+    renditions = [],
+    url,
+    ...original
+  } = await world.call<Media>(caller, `GET ${route}/${id}`);
+  if (world.shared.lostFiles.includes(id)) {
+    await assert.rejects(hashDownload(world, url), `${id} is listed as lost, but it returned`);
+    return LOST;
+  }
+  return Promise.all(
+    [{ ...original, url }, ...renditions].map(async (file) => ({
+      ...file,
+      url: await hashDownload(world, file.url),
+    })),
+  );
 }
 
 export async function hashDownload(world: World, url: string): Promise<string> {
