@@ -165,6 +165,18 @@ describe('revocations', () => {
     assert.equal(fixture.refused.size, 180);
     assert.ok(fixture.rowsRead <= 3 * 180, `${fixture.rowsRead} rows`);
   });
+  it('from a node whose clock is ten minutes behind are enforced here, once', async () => {
+    const fixture = new Fixture();
+    const { revocations, clock } = fixture;
+    const late = { ...createRevocation(), timeMs: clock.nowMs() - 600_000 };
+    for (let second = 0; second < 40; second++) {
+      if (second === 5) fixture.elsewhere.push(late);
+      revocations.poll();
+      if (revocations.needsSkewPoll(late.timeMs)) revocations.pollSkewed();
+      await clock.advance(1000);
+      assert.equal(fixture.rejections, second < 10 ? 0 : 1);
+    }
+  });
   it('start no work after a stop', async () => {
     const fixture = new Fixture();
     await fixture.revocations.stop();

@@ -41,6 +41,9 @@ const PER_SWEEP_MAX = 500;
  * node's clock being behind.
  */
 const LATE_MS = 60_000;
+/** A slower poll finds the revocations of a node whose clock is behind by up to this much. */
+const SKEW_MS_MAX = 3_600_000;
+const SKEW_POLL_MS = 10_000;
 /** Enough time for every node to have polled at least once. */
 const PROPAGATION_MS = 3_000;
 /** The minimum interval between logging failures. Retries still happen every second. */
@@ -57,6 +60,9 @@ export class Revocations {
   readonly #reported = new Map<SessionId, number>();
   /** True if a session was revoked after the current sweep fetched the pending revocations. */
   #needsSweep = false;
+  #skewPoll: Promise<void> | undefined;
+  #skewPolledMs = -Infinity;
+  #skewHorizon: number | undefined;
   #hasPollSucceeded = false;
   #isStopped = false;
   #failedMs = -Infinity;
@@ -111,6 +117,33 @@ export class Revocations {
     return !this.#hasPollSucceeded || latestMs >= this.#sinceMs;
   }
 
+  /** `latestMs` is the time of the newest revocation. */
+  needsSkewPoll(latestMs: number): boolean {
+    return latestMs >= this.#sinceMs - SKEW_MS_MAX;
+  }
+
+  /** Makes the gateway reject newly revoked sessions whose revocation times are too old for `poll`. Never throws. */
+  pollSkewed(): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    if (this.#isStopped || nowMs - this.#skewPolledMs < SKEW_POLL_MS) return;
+    this.#skewPolledMs = nowMs;
+    this.#skewPoll ??= this.#rejectSkewed()
+      .catch((error: unknown) => this.#logFailure(error))
+      .finally(() => {
+        this.#skewPoll = undefined;
+      });
+  }
+
+  async #rejectSkewed(): Promise<void> {
+    const { readHorizon, listRevokedSince, rejectSessions } = this.#options;
+    const [previous = Infinity, next] = [this.#skewHorizon, await readHorizon()];
+    const horizon = previous <= next ? previous : undefined;
+    const found = await listRevokedSince(this.#sinceMs - SKEW_MS_MAX, horizon);
+    const missed = found.filter(({ sessionId }) => !this.#reported.has(sessionId));
+    if (missed.length > 0) await rejectSessions(missed);
+    this.#skewHorizon = next;
+  }
+
   /** The clock may have been set back since the last poll. */
   get #sinceMs(): number {
     return Math.min(this.#polledMs, this.#options.clock.nowMs()) - LATE_MS;
@@ -119,7 +152,7 @@ export class Revocations {
   /** Prevents new work from starting and waits for in-flight work to finish. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    await Promise.all([this.#sweeping, this.#polling]);
+    await Promise.all([this.#sweeping, this.#polling, this.#skewPoll]);
   }
 
   async #rejectNewlyRevoked(horizon: number | undefined): Promise<void> {

@@ -103,6 +103,9 @@ export class AccountWatcher {
     const [revocations, users] = [this.#revocations, this.#users];
     probe.whenTime(OLDEST_UNANNOUNCED, Number.isFinite)(() => revocations.sweep());
     probe.whenTime(LAST_REVOCATION, (ms) => revocations.needsPoll(ms))(() => revocations.poll());
+    probe.whenTime(LAST_REVOCATION, (ms) => revocations.needsSkewPoll(ms))(() =>
+      revocations.pollSkewed(),
+    );
     probe.whenTime(LAST_USER_CHANGE, (ms) => users.needsPoll(ms))(() => users.poll());
     const { backends } = this;
     probe.whenTime(LAST_BACKEND_CHANGE, (ms) => backends.onProbe(ms))(() => void backends.poll());

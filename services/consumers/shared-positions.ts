@@ -7,6 +7,7 @@ import { countShards, type ShardCount } from '../../core/shard-count.ts';
 import type { Database, DatabaseSession, Row } from '../database/database.ts';
 import { inTransaction, migrate, type Migration } from '../database/migrate.ts';
 import { LEASE_MS, LeaseLostError, type PositionStore, type ShardPosition } from './contract.ts';
+import { buildExpiryCheck } from '../database/lease-expiry.ts';
 
 interface SharedPositionsOptions {
   readonly database: Database;
@@ -55,8 +56,10 @@ const LOCK_MS = 120_000;
  * workers take them over immediately.
  */
 const SEEN_MS = LEASE_MS;
+const IS_EXPIRED = buildExpiryCheck('held_until', LEASE_MS);
+const IS_ALIVE = `not ${buildExpiryCheck('seen_until', SEEN_MS)}`;
 /** Saving a position also renews its lease, so the renewal that follows does not write that row again. */
-const JUST_RENEWED = `statement_timestamp() + interval '${LEASE_MS - 250} ms'`;
+const JUST_RENEWED = `held_until >= statement_timestamp() + interval '${LEASE_MS - 250} ms' and not ${IS_EXPIRED}`;
 const TRANSACTION_MS_MAX = 30_000;
 
 export class SharedPositions implements PositionStore {
@@ -114,7 +117,7 @@ export class SharedPositions implements PositionStore {
       await session.run(
         `update ${SCHEMA}.positions set holder = $2, ${lease} where consumer = $1 and shard = any(array(
            select shard from ${SCHEMA}.positions
-           where consumer = $1 and (holder = $2 or held_until < clock_timestamp())
+           where consumer = $1 and (holder = $2 or ${IS_EXPIRED})
            order by holder <> $2, shard limit $3 for update skip locked))`,
         [consumer, worker, fair],
       );
@@ -184,13 +187,13 @@ export class SharedPositions implements PositionStore {
           kept as (
             update ${SCHEMA}.positions set held_until = clock_timestamp() + interval '${LEASE_MS} ms'
             where consumer = $1 and holder = $2 and held_until > clock_timestamp()
-              and held_until < ${JUST_RENEWED} returning epoch)
+              and not (${JUST_RENEWED}) returning epoch)
           select (select count(epoch) from kept) + (select count(epoch) from ${SCHEMA}.positions
-              where consumer = $1 and holder = $2 and held_until >= ${JUST_RENEWED}) as begun, count(*) as all,
+              where consumer = $1 and holder = $2 and ${JUST_RENEWED}) as begun, count(*) as all,
             count(*) filter (where not is_helper) as own, bool_or(worker = $2) as is_seen,
             (select count(*) from ${SCHEMA}.positions
-              where consumer = $1 and held_until < clock_timestamp()) as free
-          from ${SCHEMA}.workers where consumer = $1 and seen_until > clock_timestamp()`,
+              where consumer = $1 and ${IS_EXPIRED}) as free
+          from ${SCHEMA}.workers where consumer = $1 and ${IS_ALIVE}`,
       },
       [consumer, worker],
     );
@@ -211,7 +214,7 @@ export class SharedPositions implements PositionStore {
       const fair = await this.#computeFairShare(session);
       const [row] = await session.run(
         `select count(*) filter (where holder = $2 and held_until > clock_timestamp()) as own,
-           count(*) filter (where held_until < clock_timestamp()) as free
+           count(*) filter (where ${IS_EXPIRED}) as free
          from ${SCHEMA}.positions where consumer = $1`,
         [consumer, worker],
       );
@@ -259,7 +262,7 @@ export class SharedPositions implements PositionStore {
   }
 
   async hasLiveWorkers(): Promise<boolean> {
-    const text = `select from ${SCHEMA}.workers where consumer = $1 and seen_until > clock_timestamp()`;
+    const text = `select from ${SCHEMA}.workers where consumer = $1 and ${IS_ALIVE}`;
     const { database, consumer } = this.#options;
     const rows = await database.query({ name: 'consumer_live', text, isRead: true }, [consumer]);
     return rows.length > 0;
@@ -299,7 +302,7 @@ export class SharedPositions implements PositionStore {
     );
     const [counted] = await session.run(
       `select count(*) as all, count(*) filter (where not is_helper) as own
-       from ${SCHEMA}.workers where consumer = $1 and seen_until > clock_timestamp()`,
+       from ${SCHEMA}.workers where consumer = $1 and ${IS_ALIVE}`,
       [consumer],
     );
     return this.#toFairShare(counted);

@@ -10,6 +10,7 @@ import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
 import type { OwnerSources, OwningApplication } from './export-owners.ts';
 import { APPLICATION_PREFIX } from './native-format.ts';
+import { readHistoryLimits } from './history-limits.ts';
 
 /** A file that a message references, and its path in the export. */
 export interface ExportedFile {
@@ -64,10 +65,14 @@ export async function* exportConversation(
     state.conversation;
   // `historyFrom` also reveals whether a member has cleared the chat, which must not be disclosed to other members.
   const showsLimits = reader === undefined || settings?.history === 'from_join';
-  const members = state.members.map(({ user, role, historyFrom, joinTimeMs }) => {
-    const isLimited = historyFrom > Math.max(1, state.first) && joinTimeMs > createTimeMs;
-    const limit = showsLimits && isLimited ? { historyFromMs: joinTimeMs } : {};
-    return { id: encodeId('usr', user), role, ...limit };
+  const isLimited = ({ historyFrom }: { historyFrom: number }): boolean =>
+    showsLimits && historyFrom > Math.max(1, state.first);
+  const limited = state.members.filter(isLimited);
+  const getLimitMs = await readHistoryLimits(broker.pages, { raw, reader }, limited);
+  const members = state.members.map((member) => {
+    const historyFromMs = isLimited(member) ? getLimitMs(member) : 0;
+    const limit = historyFromMs > createTimeMs ? { historyFromMs } : {};
+    return { id: encodeId('usr', member.user), role: member.role, ...limit };
   });
   for (const { id } of members) named.people.add(id);
   if (creatorUserId !== '') named.people.add(creatorUserId);

@@ -142,7 +142,8 @@ export class Contacts {
   #createCursor(since: string): PageCursor {
     const nowMs = this.#deps.clock.nowMs();
     const tokenMs = Number(/^c(\d{1,16})$/.exec(since)?.[1] ?? 0);
-    const isKept = tokenMs > nowMs - SINCE_MS_MAX;
+    // A token from a clock that was ahead would skip the changes since then.
+    const isKept = tokenMs > nowMs - SINCE_MS_MAX && tokenMs <= nowMs + LATE_MS / 2;
     return { sinceMs: isKept ? tokenMs - LATE_MS : undefined, beganMs: nowMs, after: '' };
   }
 }

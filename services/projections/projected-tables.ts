@@ -20,6 +20,7 @@ import {
   getTableNames,
 } from './table-definitions.ts';
 import type { CopyPosition } from '../consumers/broker-queries.ts';
+import { buildExpiryCheck } from '../database/lease-expiry.ts';
 
 export interface Generations {
   readonly current: number;
@@ -36,6 +37,7 @@ const WRITE_MS_MAX = 60_000;
  * wait for the lock.
  */
 const LOCK_MS_MAX = 1000;
+const IS_EXPIRED = buildExpiryCheck('held_until', LEASE_MS);
 const HELD = `held_until = clock_timestamp() + interval '${LEASE_MS} ms'`;
 
 export class ProjectedTables {
@@ -64,7 +66,7 @@ export class ProjectedTables {
     const [row] = await this.#query(
       'hold',
       `update ${SCHEMA}.projection set holder = $1, ${HELD}, complete_at = coalesce($2, complete_at)
-       where holder = $1 or held_until < clock_timestamp() returning current, building`,
+       where holder = $1 or ${IS_EXPIRED} returning current, building`,
       [this.#holder, completeTimeMs === undefined ? null : new Date(completeTimeMs)],
     );
     return row === undefined ? undefined : toGenerations(row);

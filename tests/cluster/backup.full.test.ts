@@ -164,4 +164,21 @@ describe('backups of a grown cluster', function () {
     const [first, second] = (JSON.parse(json) as { timeMs: number }[]).reverse();
     assert.ok(first && second && second.timeMs - first.timeMs >= PERIOD_MS, json);
   });
+
+  it('follow the growth of a cluster, without a failure on the starting nodes', async () => {
+    await cluster.loseEverything();
+    createNodes();
+    const settings = { PARLEY_BACKUP_TO: join(cluster.root, 'growth') };
+    await cluster.start([2], settings);
+    await cluster.start([GATEWAY], settings);
+    await cluster.run(GATEWAY, ['backup', 'to']);
+    const earlier = countBackups(settings.PARLEY_BACKUP_TO);
+    await cluster.run(2, ['node', 'add', cluster.list(3).slice(2)]);
+    await cluster.start([3], settings);
+    await waitFor(() => countBackups(settings.PARLEY_BACKUP_TO) > earlier, 'a backup', {
+      timeoutMs: 2 * WAIT.timeoutMs,
+    });
+    for (const id of [GATEWAY, 2, 3])
+      assert.doesNotMatch(cluster.node(id).log, /backup failed|backup is incomplete/);
+  });
 });

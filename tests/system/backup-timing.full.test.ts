@@ -51,13 +51,17 @@ describe('the timing of backups', function () {
       author.schedule(group, text, 1).then(() => author.waitUntilSent());
     const node: BackupNode = {
       ...real,
+      openAccountsDatabase: async (options) => {
+        if (options?.checksOwner === true) await send('after');
+        return real.openAccountsDatabase(options);
+      },
       withAdmin: (work) =>
         real.withAdmin((admin) =>
           work({
             ...admin,
             holdData: async (request) => {
               await send('before');
-              return admin.holdData(request).finally(() => send('after'));
+              return admin.holdData(request);
             },
           }),
         ),

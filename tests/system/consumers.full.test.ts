@@ -8,6 +8,8 @@ import { LeaseLostError } from '../../services/consumers/contract.ts';
 import { SharedPositions } from '../../services/consumers/shared-positions.ts';
 import { Database } from '../../services/database/database.ts';
 import type { DatabaseTarget } from '../../services/database/database-target.ts';
+import { ProjectedTables } from '../../services/projections/projected-tables.ts';
+import { SCHEMA } from '../../services/projections/table-definitions.ts';
 import { IdentityFixture } from './identity-fixture.ts';
 import { StallingDatabase } from './stalling-database.ts';
 
@@ -80,6 +82,29 @@ describe('workers that share shards', () => {
     const taken = await acquireShards(two);
     assert.equal(left.length, SHARDS / 2);
     assert.equal(new Set([...left, ...taken]).size, SHARDS);
+  });
+
+  it('take over from a dead worker after the clock was set back', async () => {
+    const [one, two] = [await worker('one'), await worker('two')];
+    await one.acquire();
+    await two.acquire();
+    await pass(-3_600_000);
+    assert.equal(await two.renewIfSettled(), false);
+    assert.equal((await two.acquire()).length, SHARDS);
+  });
+
+  it('take over the projection after the clock was set back', async () => {
+    const database = new Database({ target, poolMax: 1 });
+    databases.push(database);
+    const [one, two] = [new ProjectedTables(database, 'one'), new ProjectedTables(database, 'two')];
+    await one.prepare();
+    await one.hold(undefined);
+    assert.equal(await two.hold(undefined), undefined);
+    await bench.query(
+      target,
+      `update ${SCHEMA}.projection set held_until = now() + interval '1 hour'`,
+    );
+    assert.notEqual(await two.hold(undefined), undefined);
   });
 
   it('cannot save a position that was reset while they were working on it', async () => {

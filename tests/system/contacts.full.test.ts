@@ -75,6 +75,17 @@ describe('contacts', () => {
     await assertRejected(list('', 'made up'), 'BAD_PAGE_TOKEN');
   });
 
+  it('are listed in full for a token from before the clock was set back', async () => {
+    const { identity, clock } = fixture.node;
+    const request = { since: '', pageToken: '', pageSize: 0 };
+    clock.wallOffsetMs += 600_000;
+    const { syncToken: since } = await identity.listContacts(ann, request);
+    clock.wallOffsetMs -= 600_000;
+    await identity.setContact(ann, bob.userId, 'friend');
+    const { contacts } = await identity.listContacts(ann, { ...request, since });
+    assert.ok(contacts.some(({ userId }) => userId === bob.userId));
+  });
+
   it('reject the user themselves, unknown users and invalid states', async () => {
     const { identity } = fixture.node;
     await assertRejected(identity.setContact(ann, ann.userId, 'blocked'), 'BAD_FIELD');

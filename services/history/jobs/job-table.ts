@@ -10,8 +10,10 @@ import {
   type JobProgress,
   type JobState,
 } from './contract.ts';
+import { buildExpiryCheck } from '../../database/lease-expiry.ts';
 
 export const LEASE_MS = 20_000;
+const IS_EXPIRED = buildExpiryCheck('held_until', LEASE_MS);
 const LEASE_END = `now() + interval '${LEASE_MS} milliseconds'`;
 /** An upload, a dry run or a result is deleted after this long without activity. */
 const EXPIRY = "now() + interval '24 hours'";
@@ -19,7 +21,7 @@ const IS_RUNNING = "state in ('checking', 'importing')";
 const HAS_ENDED = "state in ('done', 'failed', 'canceled')";
 
 /** Selects the job if a node must run it, or delete it or its archive. */
-export const DUE_JOB: string = `import_jobs where case when ${IS_RUNNING} then held_until < now()
+export const DUE_JOB: string = `import_jobs where case when ${IS_RUNNING} then ${IS_EXPIRED}
   else expires_at < now() or (${HAS_ENDED} and has_archive) end`;
 
 export function toArchiveKey(jobId: string): string {
@@ -66,7 +68,7 @@ export class JobTable {
   /** A node that restarted takes its own lease back without waiting. */
   async claim(node: number): Promise<Job | undefined> {
     const text = `update import_jobs set node = $1, held_until = ${LEASE_END}
-      where ${IS_RUNNING} and (held_until < now() or node = $1) returning *`;
+      where ${IS_RUNNING} and (${IS_EXPIRED} or node = $1) returning *`;
     return this.#toJob(await this.#run('claim', text, [node]));
   }
 
