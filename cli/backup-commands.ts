@@ -26,6 +26,7 @@ import {
   formatSize,
   formatTable,
 } from './output.ts';
+import { formatRestoreRanges } from './restore-ranges.ts';
 
 const EXIT_FAILED = 1;
 const POLL_MS = 300;
@@ -156,7 +157,7 @@ function resolveLocation(given: string): string {
 
 function listCommand(): Command {
   const command = new Command('list')
-    .description('list backups and their test results')
+    .description('list backups, their test results and the times that restore --at can reach')
     .argument('[location]', PLACE, '');
   return withJson(command).action(async (given: string, options: JsonOption) => {
     const { place, backups, damagedManifests } = await fetchBackups(command, given);
@@ -175,6 +176,7 @@ function listCommand(): Command {
       printOutput(formatTable(titles, rows));
       for (const line of formatCoverage(backups.find(({ test }) => test?.coverage)?.test))
         printMessage(line);
+      for (const line of formatRestoreRanges(backups)) printMessage(line);
     });
   });
 }

@@ -138,6 +138,10 @@ async function runRestore(
     throw error;
   });
   bar?.end();
+  if (restored.backup.timeMs > Date.now())
+    printMessage(
+      'Warning: the backup is dated in the future. Either its clock was ahead, so that it is older than reported, or this clock is behind.',
+    );
   return { config, restored };
 }
 

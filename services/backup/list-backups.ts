@@ -7,6 +7,7 @@ import { toBackupInfo } from './backup-runner.ts';
 import type { BackupStore } from './backup-store.ts';
 import type { BackupTest } from './contract.ts';
 import { readDamageSummary } from './damage.ts';
+import { findReach } from './reachable-times.ts';
 
 interface BackupListing {
   /** Newest first. */
@@ -23,6 +24,7 @@ export async function describeBackups(
   const { damagedParts } = await readDamageSummary(store, damaged);
   const described = backups.toReversed().map(async (backup, i) => ({
     ...toBackupInfo(backup, (await store.readTest(backup)) ?? (i === 0 ? skippedTest : undefined)),
+    ...findReach(backup, backups),
     damagedParts: damagedParts[backup.id] ?? 0,
     inFuture: isInFuture(backup.timeMs, REAL_CLOCK.nowMs()),
   }));

@@ -45,6 +45,6 @@ describe('a restore plan', () => {
   });
 
   it('does not continue a log in another epoch', () => {
-    assert.throws(() => planRestore(BACKUPS, 1.5), /was not retained/);
+    assert.throws(() => planRestore(BACKUPS, 1.5), /recovery started a new log/);
   });
 });

@@ -3,6 +3,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { StoreSource } from './backup-node.ts';
 import type { Backup } from './contract.ts';
+import { describeLogGap } from './log-gap.ts';
 
 interface RestorePoint {
   /** The newest backup at or before `untilMs`. */
@@ -128,9 +129,11 @@ export function splitError(base: Backup, next: Backup, splitMs: number): ParleyE
 }
 
 export function logGapError(base: Backup, next: Backup): ParleyError {
+  const cause =
+    describeLogGap(base, next) || 'the log was not retained, or replicas were copied between nodes';
   return new ParleyError(
     'BAD_FIELD',
-    `the log between the backups from ${formatTime(base.timeMs)} and ${formatTime(next.timeMs)} was not retained: specify one of these two times`,
+    `the backups cannot reach this time: ${cause}. The nearest usable times are ${formatTime(base.timeMs)} and ${formatTime(next.timeMs)}`,
   );
 }
 
