@@ -93,7 +93,7 @@ export class EpochFence {
 
 function describeFence(clusterId: string, isBroker: boolean): string {
   const fix = isBroker
-    ? 'if it is one of the --survivors, recover it too; otherwise move its data directory aside and start it empty, without PARLEY_LOG_URL'
+    ? 'if it is one of the --survivors, recover it too; otherwise move its data directory aside and start it empty (if it uses a log engine, also unset PARLEY_LOG_URL)'
     : 'stop the old brokers, and restart this node so that it connects to the recovered ones';
   return `the accounts database shows that the cluster was recovered without this node, so it would acknowledge messages that the cluster never receives: ${fix}. If this node is the one to keep, for example because a test restore used this database, stop the recovered nodes, run this in the database, and start again: delete from parley_epochs where cluster_id = '${clusterId}'`;
 }

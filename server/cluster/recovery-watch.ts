@@ -27,7 +27,7 @@ interface RecoveryWatchOptions {
 
 const POLL_INTERVAL_MS = 2000;
 const BEFORE_RECOVERY =
-  "this node's data is from before the cluster was recovered, so it would acknowledge messages that the cluster never receives: move its data directory aside and start it empty, without PARLEY_LOG_URL";
+  "this node's data is from before the cluster was recovered, so it would acknowledge messages that the cluster never receives: move its data directory aside and start it empty (if it uses a log engine, also unset PARLEY_LOG_URL)";
 const FOREIGN =
   "this node's data belongs to a different cluster than most nodes in PARLEY_CLUSTER_NODES: use its own data directory or an empty one, or correct the node list";
 

@@ -11,7 +11,7 @@ export function describeLogGap(base: Backup, next: Backup): string | undefined {
   if (next.logSpans?.some(([shard, , copied]) => isAfterBase(shard, copied)))
     return 'replicas were copied between nodes without their logs, as in a rebalance';
   if (next.logSpans?.some(([shard, trimmed]) => isAfterBase(shard, trimmed)))
-    return 'the log was not retained, because it exceeded PARLEY_WAL_RETENTION_MS or PARLEY_WAL_BYTES_MAX';
+    return 'the log was not retained, because of its age, PARLEY_WAL_BYTES_MAX or low disk space';
   return hasAllSpans(base) && hasAllSpans(next) ? '' : undefined;
 }
 

@@ -241,6 +241,14 @@ describe('history in Cassandra', () => {
     const { output } = await cli.run(['restore', cli.place], { PARLEY_HISTORY_URL: '' });
     assert.match(output, /set PARLEY_HISTORY_URL/);
     env['PARLEY_HISTORY_URL'] = cassandra.getUrl('third');
+    await run('restore', cli.place, '--dry-run');
+    // Without `replication`, a command fails unless the keyspace exists.
+    const url = new URL(env['PARLEY_HISTORY_URL']);
+    url.searchParams.delete('replication');
+    const probe = await cli.run(['restore', cli.place, '--dry-run'], {
+      PARLEY_HISTORY_URL: url.href,
+    });
+    assert.match(probe.output, /keyspace third does not exist/);
     await run('restore', cli.place);
     await server.start();
     await assertAllReadable();

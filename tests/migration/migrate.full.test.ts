@@ -20,6 +20,7 @@ import {
   type MigrationOptions,
   type MigrationReport,
 } from '../../server/migration/migrate-node.ts';
+import { withConfiguredDatabase } from '../../server/migration/stopped-node.ts';
 import { readDatabaseOwner } from '../../services/inventory/ownership.ts';
 import { findUndeclaredState } from '../../services/inventory/testing/undeclared-state.ts';
 import { toStorageKey } from '../../services/media/file-names.ts';
@@ -154,6 +155,24 @@ describe('parley migrate', () => {
     );
     assert.match(report.warnings.join(), /PARLEY_MEDIA_DIR is set in the environment/);
     assert.deepEqual([await countTables(toPostgres), existsSync(toMediaDir)], [0, false]);
+  });
+
+  it('warns that the export of a waiting import does not move', async () => {
+    const { config } = loadConfig({
+      flags: [],
+      env: server.settings,
+      workingDir: server.root,
+      readText: () => '',
+    });
+    const run = (statement: string): Promise<unknown> =>
+      withConfiguredDatabase(config, (database) =>
+        database.shortSession((session) => session.run(statement)),
+      );
+    await run(`insert into import_jobs (job_id, state, details, upload_id, size_bytes, expires_at)
+      values ('', 'ready', '', '', 1, 'infinity')`);
+    const { warnings } = await migrate(server, { toMediaDir, dryRun: true });
+    await run('delete from import_jobs');
+    assert.match(warnings.join(), /import is waiting, and its uploaded export does not move/);
   });
 
   it('resumes after a kill, with the changes that the server made in between', async () => {
