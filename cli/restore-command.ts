@@ -71,8 +71,9 @@ export function restoreCommand(): Command {
     const { backup, untilMs, ...details } = restored;
     const { describeMissingSegments } = await import('../services/backup/archived-history.ts');
     printResult(options, { backupId: backup.id, untilTimeMs: untilMs, dryRun, ...details }, () => {
-      if (dryRun) printMessage('Dry run: the restore would report the following.');
-      printMessage(`Restored ${config.dataDir} to its state at ${formatTimestamp(untilMs)}.`);
+      printMessage(
+        `${dryRun ? 'Would restore' : 'Restored'} ${config.dataDir} to its state at ${formatTimestamp(untilMs)}.`,
+      );
       if (untilMs < backup.timeMs)
         printMessage(
           `Some shards come from newer backups, up to ${formatTimestamp(backup.timeMs)}.`,
@@ -97,10 +98,11 @@ export function restoreCommand(): Command {
         );
       if (restored.missingSegments > 0)
         printMessage(describeMissingSegments(restored.missingSegments));
-      for (const line of describeNextSteps(restored, config)) printMessage(line);
+      if (!dryRun || restored.isPart)
+        for (const line of describeNextSteps(restored, config)) printMessage(line);
       if (dryRun)
         printMessage(
-          'Dry run: nothing was changed. To restore, stop every node, move the data directories aside, and repeat the command without --dry-run.',
+          'Nothing was changed: this report describes a temporary copy. To restore, stop every node, move the data directories aside, and repeat the command without --dry-run.',
         );
     });
   });

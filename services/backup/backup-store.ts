@@ -62,6 +62,7 @@ export class BackupStore {
   #failure: ParleyError | undefined;
   #newBytes = 0;
   #ignoredEpochs: readonly number[] = [];
+  #numberMax = Infinity;
   #repair: ((part: string) => Promise<Uint8Array | undefined>) | undefined;
 
   /**
@@ -130,6 +131,14 @@ export class BackupStore {
   withoutEpochs(epochs: readonly number[]): BackupStore {
     const store = new BackupStore(this.storage, this.key, this.#folders.slice(1));
     store.#ignoredEpochs = epochs;
+    store.#numberMax = this.#numberMax;
+    return store;
+  }
+
+  /** Returns a store whose list omits backups that finish from now on. Do not create or prune backups with it. */
+  async withoutNewBackups(): Promise<BackupStore> {
+    const store = this.withoutEpochs(this.#ignoredEpochs);
+    store.#numberMax = Math.max(...(await this.list()).backups.map(({ number }) => number));
     return store;
   }
 
@@ -167,7 +176,8 @@ export class BackupStore {
         else intact.push(backup);
       }
       for (const backup of orderFolder(intact)) {
-        if (!this.#ignoredEpochs.includes(backup.epoch)) backups.push(backup);
+        if (!this.#ignoredEpochs.includes(backup.epoch) && backup.number <= this.#numberMax)
+          backups.push(backup);
         this.#folderOf.set(backup, storage);
       }
     }

@@ -31,7 +31,9 @@ const DISK_POLL_MS = 100;
 /** The distance to keep from the point at which the server rejects messages. */
 const MARGIN_BYTES = 256e6;
 
-export async function dryRunRestore(options: DryRunOptions): Promise<RestoreResult> {
+export async function dryRunRestore(given: DryRunOptions): Promise<RestoreResult> {
+  // A later backup would make the copy of the database look outdated.
+  const options = { ...given, backups: await given.backups.withoutNewBackups() };
   const { config } = options.node;
   const plan = await checkAndPlan(options);
   return withDryRunFolder(config.dataDir, async (folder) => {

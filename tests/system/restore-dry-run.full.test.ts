@@ -52,16 +52,16 @@ describe('a restore of a server with an external database and file store', funct
   let ana: MediaClient;
   let erased: MediaClient;
 
-  /** Resolves once the dry run has chosen its backup and started its database. */
+  /** Suspends the dry run once it has chosen its backup and copied the database. */
   async function startDryRun(): Promise<{ child: ChildProcess; exit: Promise<CliResult> }> {
     const child = cli.start(dryRun);
     const exit = waitForExit(child);
     let output = '';
     child.stderr?.on('data', (bytes: Buffer) => {
-      if (bytes.includes('Copying the database')) child.kill('SIGSTOP');
+      if (bytes.includes('Restoring conversations')) child.kill('SIGSTOP');
       output += bytes.toString();
     });
-    await waitFor(() => output.includes('Copying the database'), 'the copy', WAIT);
+    await waitFor(() => output.includes('Restoring conversations'), 'the copy', WAIT);
     return { child, exit };
   }
 
@@ -132,12 +132,11 @@ describe('a restore of a server with an external database and file store', funct
     await waitFor(() => listScratch().length === 0, 'the cleanup', WAIT);
   });
 
-  it('allows backups during a dry run, and leaves nothing behind if that is killed', async () => {
+  it('allows one dry run at a time, and leaves nothing behind if that is killed', async () => {
     const { child } = await startDryRun();
     const folder = join(server.dataDir, listScratch()[0] ?? '', 'postgres');
     const pid = readPostmaster(folder)?.pid ?? 0;
     try {
-      await cli.create();
       assert.match((await cli.run(dryRun)).output, /another dry run/);
       assert.ok(isPostgresOn(pid, folder));
     } finally {
@@ -148,6 +147,16 @@ describe('a restore of a server with an external database and file store', funct
       'the cleanup',
       WAIT,
     );
+  });
+
+  it('allows a backup during a dry run, which disregards it', async () => {
+    const { child, exit } = await startDryRun();
+    const { userId } = await MediaClient.signUp(server, 'dora');
+    await cli.create().finally(() => child.kill('SIGCONT'));
+    const { code, output } = await exit;
+    assert.equal(code, 0, output);
+    assert.match(output, /Would restore.*Nothing was changed/s);
+    assert.ok(!output.includes(userId), output);
   });
 
   it('reports a backup that is pruned during a dry run', async () => {
