@@ -68,6 +68,7 @@ export function discardFileWrites(store: FileStore): FileStore {
     begin: () => Promise.resolve(''),
     createPartLink: () => Promise.reject(new Error('a dry run accepts no uploads')),
     verifiesHashes: (file) => store.verifiesHashes(file),
+    limitLinkExpiry: (wantedMs) => store.limitLinkExpiry(wantedMs),
     listParts: (file) => store.listParts(file),
     createLink: (file, shown) => store.createLink(file, shown),
     read: (file, range) => store.read(file, range),

@@ -201,6 +201,7 @@ describe('a restore of a server with an external database and file store', funct
     const real = await cli.run(['restore', cli.place, '--at', at, '--json']);
     assert.deepEqual([dry.code, real.code], [3, 3], dry.output + real.output);
     const result = JSON.parse(dry.out) as Json;
+    assert.deepEqual(result['shapeChanges'], []);
     assert.deepEqual(result, { ...(JSON.parse(real.out) as Json), dryRun: true });
     assert.partialDeepStrictEqual(result, {
       restoredFiles: 1,
@@ -210,6 +211,5 @@ describe('a restore of a server with an external database and file store', funct
         laterAccounts: { ids: [later.userId] },
       },
     });
-    assert.deepEqual(result['shapeChanges'], []);
   });
 });
