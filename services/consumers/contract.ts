@@ -25,6 +25,8 @@ export interface ShardPosition {
   /** The last conversation reached by the initial full scan, or undefined if the scan has not started. */
   readonly walked: string | undefined;
   readonly isWhole: boolean;
+  /** Set by `acquire` if the database lost a later position, and with it the consumer's results. */
+  readonly isRewound?: boolean;
 }
 
 /** One consumer's positions, which may be divided among several workers. */

@@ -284,6 +284,7 @@ export class JournalFollower {
         known.epoch === stored.epoch &&
         known.isWhole &&
         stored.isWhole &&
+        stored.isRewound !== true &&
         known.position > stored.position;
       this.#held.set(shard, isFurther ? known : stored);
     }

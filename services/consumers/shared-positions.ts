@@ -69,6 +69,8 @@ export class SharedPositions implements PositionStore {
   #isAlone = false;
   /** The number of shards that are known to have a row. */
   #shardCount = 0;
+  /** The position last read or saved for each held shard. A lower one means that the database went back in time. */
+  #floors = new Map<number, number>();
 
   constructor(options: SharedPositionsOptions) {
     this.#options = options;
@@ -128,7 +130,15 @@ export class SharedPositions implements PositionStore {
       );
     });
     this.#heldCount = rows.length;
-    return rows.map(toPosition);
+    const floors = this.#floors;
+    this.#floors = new Map(rows.map((row) => [Number(row['shard']), Number(row['position'])]));
+    return rows
+      .map(toPosition)
+      .map((one) =>
+        typeof one !== 'number' && one.position < (floors.get(one.shard) ?? 0)
+          ? { ...one, isRewound: true }
+          : one,
+      );
   }
 
   async save(positions: readonly ShardPosition[]): Promise<void> {
@@ -138,14 +148,16 @@ export class SharedPositions implements PositionStore {
       ...rest,
       walked,
       is_whole,
+      floor: this.#floors.get(rest.shard) ?? 0,
     }));
     const saved = await database.query(
       {
         name: 'consumer_save',
         text: `with given as (select * from json_to_recordset($3::json)
-            as r (shard integer, epoch bigint, position bigint, walked uuid, is_whole boolean)),
-          held as materialized (select shard from ${SCHEMA}.positions
-            where consumer = $1 and holder = $2 and shard in (select shard from given)
+            as r (shard integer, epoch bigint, position bigint, walked uuid, is_whole boolean, floor bigint)),
+          held as materialized (select shard from ${SCHEMA}.positions p
+            where consumer = $1 and holder = $2
+              and exists (select from given g where g.shard = p.shard and g.floor <= coalesce(p.position, 0))
             order by shard for update)
           update ${SCHEMA}.positions p
           set (epoch, position, walked, is_whole) = row(r.epoch, r.position, r.walked, r.is_whole),
@@ -158,6 +170,7 @@ export class SharedPositions implements PositionStore {
     );
     if (saved.length < rows.length)
       throw new LeaseLostError('another worker holds the shard lease');
+    for (const { shard, position } of rows) this.#floors.set(shard, position);
   }
 
   async renew(): Promise<void> {
@@ -191,6 +204,7 @@ export class SharedPositions implements PositionStore {
           select (select count(epoch) from kept) + (select count(epoch) from ${SCHEMA}.positions
               where consumer = $1 and holder = $2 and ${JUST_RENEWED}) as begun, count(*) as all,
             count(*) filter (where not is_helper) as own, bool_or(worker = $2) as is_seen,
+            (select sum(position) from ${SCHEMA}.positions where consumer = $1 and holder = $2) as reached,
             (select count(*) from ${SCHEMA}.positions
               where consumer = $1 and ${IS_EXPIRED}) as free
           from ${SCHEMA}.workers where consumer = $1 and ${IS_ALIVE}`,
@@ -200,6 +214,8 @@ export class SharedPositions implements PositionStore {
     const held = this.#heldCount;
     this.#isAlone = Number(row?.['all']) === 1;
     if (row?.['is_seen'] !== true || Number(row['begun']) !== held) return false;
+    if (Number(row['reached']) < [...this.#floors.values()].reduce((sum, one) => sum + one, 0))
+      return false;
     return held === Math.min(this.#toFairShare(row), held + Number(row['free']));
   }
 

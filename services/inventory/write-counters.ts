@@ -25,6 +25,9 @@ const COUNTED: ReadonlySet<string> = new Set(
 );
 /** The event numbers to skip for each lost count, because consumers may have seen them. */
 const SKIPPED_EVENTS = 1_000_000;
+const POSITIONS = 'parley_consumers.positions';
+/** An indexer runs ahead of its saved position, and returns to that position only if it decreases. */
+const REWIND_INDEXES = `update ${POSITIONS} set position = position - 1 where consumer ~ '^(search|queries)' and position > 0`;
 
 export function isCounted(table: string): boolean {
   return COUNTED.has(table);
@@ -94,6 +97,8 @@ export function recordRollback(
       `select setval(s, nextval(s) + $1) from pg_get_serial_sequence(to_regclass('parley_events.recorded')::text, 'number') s`,
       [missing * SKIPPED_EVENTS],
     );
+    if ((await session.run(`select where to_regclass('${POSITIONS}') is not null`)).length > 0)
+      await session.run(REWIND_INDEXES);
   };
   return database.shortSession((session) => inTransaction(session, () => record(session)));
 }

@@ -39,10 +39,10 @@ describe('stores that go back in time or split', function () {
     waitFor(() => pattern.test(one.log + two.log), String(pattern), WAIT);
 
   async function accept(): Promise<string> {
-    const { code, output } = await new BackupRunner(one).run(['accept-loss', '--yes']);
+    const { code, out, output } = await new BackupRunner(one).run(['accept-loss', '--yes']);
     assert.equal(code, 0, output);
     await expectProblems([one, two]);
-    return output;
+    return out + output;
   }
 
   async function commitAlone(server: PostgresUnderTest): Promise<void> {
@@ -104,8 +104,8 @@ describe('stores that go back in time or split', function () {
     await callAdmin(two, (admin) => admin.endSessions({ user: 'ben' }));
     const announced = 'select from sessions where announced_at is not null';
     await waitFor(async () => (await query(getUrl(), announced)).length > 0, 'the log', WAIT);
-    await ana.requestOk(`POST /v1/conversations/${String(ben['user_id'])}/messages`, {
-      body: { message: { text: { text: 'pelican' } } },
+    await ana.requestOk(`POST /v1/conversations/direct:${String(ben['user_id'])}/messages`, {
+      body: { message: { text: { body: 'pelican' } } },
     });
     await search('pelican');
     await failOver();
@@ -144,6 +144,14 @@ describe('stores that go back in time or split', function () {
     assert.match(await accept(), /Accepted 1 loss and 0 missing files/);
     const audited = "select from audit_log where act = 'admin.accept-losses' and outcome = 'done'";
     assert.equal((await query(getUrl(), audited)).length, 1);
+  });
+
+  it('files that return need no acceptance', async () => {
+    renameSync(media, copy);
+    assert.match(await diagnose(), OLD_FILES);
+    cpSync(copy, media, { recursive: true });
+    rmSync(copy, { recursive: true });
+    await expectProblems([one]);
   });
 
   it('new uploads do not hide a file store that went back', async () => {

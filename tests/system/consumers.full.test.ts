@@ -53,6 +53,20 @@ describe('workers that share shards', () => {
   const at = (shard: number, position: number) =>
     ({ shard, epoch: 1, position, walked: undefined, isWhole: true }) as const;
 
+  it('do not skip the changes whose results the database lost', async () => {
+    const positions = await worker('a');
+    await positions.save((await acquireShards(positions)).map((shard) => at(shard, 9)));
+    assert.equal(await positions.renewIfSettled(), true);
+    await bench.query(target, 'update parley_consumers.positions set position = 5 where shard = 0');
+    assert.equal(await positions.renewIfSettled(), false);
+    await assert.rejects(positions.save([at(0, 10)]), /lease/);
+    assert.deepEqual((await positions.acquire()).slice(0, 2), [
+      { ...at(0, 5), isRewound: true },
+      at(1, 9),
+    ]);
+    await positions.save([at(0, 6)]);
+  });
+
   it('pass a position on to the shards that a split creates before advancing it', async () => {
     let count = 2;
     const database = new Database({ target, poolMax: 1 });
