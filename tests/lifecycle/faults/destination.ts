@@ -41,10 +41,11 @@ export function groupParts(directory: string, { list, accounts }: Manifest): Par
     .flatMap(({ path }) => gunzipSync(readFileSync(path)).toString().split('\n').filter(Boolean))
     .map((line) => JSON.parse(line) as { path: string; parts: string[] })
     .flatMap(({ path, parts }) => locate(path, parts));
-  const kinds = Map.groupBy(
-    files,
-    ({ of }) => /^(?:nodes\/\d+\/)?([^/]+\/)?/.exec(of)?.[1] ?? 'top level',
-  );
+  const kinds = new Map<string, Part[]>();
+  for (const part of files) {
+    const folder = /^(?:nodes\/\d+\/)?([^/]+\/)?/.exec(part.of)?.[1] ?? '';
+    kinds.set(folder, [...(kinds.get(folder) ?? []), part]);
+  }
   // Uploads count three times, because only their loss makes a restore partial.
   const uploads = kinds.get('media/') ?? assert.fail('the backup has no uploads');
   return [lists, locate('accounts', accounts), ...kinds.values(), uploads, uploads];
