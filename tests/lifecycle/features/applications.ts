@@ -79,7 +79,9 @@ export const applications: Feature<Market> = {
   async write(world, { backend, agent, group, direct, mediaId, backlog }) {
     const invoice = await world.call<Commit>(backend, 'POST /v1/server/messages', {
       conversation: `parley:${direct}`,
-      body: { message: { attachments: [{ mediaId }] } },
+      ...(world.shared.lostFiles.includes(mediaId)
+        ? { text: 'The invoice is lost' }
+        : { body: { message: { attachments: [{ mediaId }] } } }),
       idempotencyKey: randomUUID(),
     });
     backlog.push(invoice.messageId, (await world.send(agent, group, 'Can I help?')).messageId);

@@ -81,21 +81,18 @@ export async function observeFile(
   id: string,
   route = '/v1/media',
 ): Promise<unknown> {
-  const {
-    renditions = [],
-    url,
-    ...original
-  } = await world.call<Media>(caller, `GET ${route}/${id}`);
-  if (world.shared.lostFiles.includes(id)) {
-    await assert.rejects(hashDownload(world, url), `${id} is listed as lost, but it returned`);
-    return LOST;
-  }
-  return Promise.all(
-    [{ ...original, url }, ...renditions].map(async (file) => ({
-      ...file,
-      url: await hashDownload(world, file.url),
-    })),
-  );
+  const download = async (): Promise<unknown> => {
+    const { renditions = [], ...original } = await world.call<Media>(caller, `GET ${route}/${id}`);
+    return Promise.all(
+      [original, ...renditions].map(async ({ url, ...fields }) => ({
+        ...fields,
+        content: await hashDownload(world, url),
+      })),
+    );
+  };
+  if (!world.shared.lostFiles.includes(id)) return download();
+  await assert.rejects(download, /\b404\b/, `${id} is listed as lost, so it must not be found`);
+  return LOST;
 }
 
 export async function hashDownload(world: World, url: string): Promise<string> {
