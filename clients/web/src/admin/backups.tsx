@@ -40,7 +40,7 @@ export function Backups(): ReactNode {
         </p>
       )}
       {problems.map((problem) => (
-        <p key={problem} className="error" role="alert">
+        <p key={problem} className="error admin-wrap" role="alert">
           {problem}
         </p>
       ))}
