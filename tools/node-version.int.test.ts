@@ -1,6 +1,47 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { it } from 'mocha';
+import { satisfies, subset } from 'semver';
+import { BUNDLED_NODE_VERSION } from './node-version.mjs';
+
+interface Manifest {
+  readonly engines?: { readonly node?: string };
+  readonly os?: readonly string[];
+}
+
+function read(path: string): string {
+  return readFileSync(new URL(`../${path}`, import.meta.url), 'utf8');
+}
+
+function readSupportedRange(): string {
+  return (JSON.parse(read('package.json')) as Manifest).engines?.node ?? '*';
+}
+
+it('promises only Node versions that every dependency supports', () => {
+  const range = readSupportedRange();
+  const { packages } = JSON.parse(read('package-lock.json')) as {
+    packages: Record<string, Manifest>;
+  };
+  const stricter = Object.entries(packages)
+    // The server does not run on Windows.
+    .filter(([, { os, engines }]) => os?.join() !== 'win32' && !subset(range, engines?.node ?? '*'))
+    .map(([path, { engines }]) => `${path} ${engines?.node}`);
+  assert.deepEqual(stricter, []);
+  assert.ok(satisfies(BUNDLED_NODE_VERSION, range));
+});
+
+it('names the same Node versions in the manual and in error messages', () => {
+  const versions = readSupportedRange().match(/[\d.]+/g) ?? [];
+  const text = `${versions.slice(0, -1).join('+, ')}+ or ${versions.at(-1)}+`;
+  for (const path of [
+    'CONTRIBUTING.md',
+    'docs/install/options.md',
+    'tools/node-version.mjs',
+    'tools/parley.cjs',
+  ])
+    assert.ok(read(path).includes(text), `${path} must name Node ${text}`);
+});
 
 it('rejects a Node version for which the state store has no binary', () => {
   const versions = ['20.19.0', '22.18.0', '22.19.0', '23.11.1', '24.0.0', '26.1.0'];

@@ -11,7 +11,7 @@ const PROGRAM = '../dist/package/tools/parley.js';
 const [major, minor] = process.versions.node.split('.').map(Number);
 if (major < 22 || (major === 22 && minor < 19) || major === 23)
   exitWithError(
-    `parley needs Node 22.19, or 24 or newer; this is ${process.versions.node}. Install a current version (nodejs.org), then install parley again.`,
+    `parley needs Node 22.22+, 24.6+ or 26+; this is ${process.versions.node}. Install a current version (nodejs.org), then install parley again.`,
   );
 else if (!fs.existsSync(path.join(__dirname, PROGRAM)))
   exitWithError(
