@@ -1,10 +1,11 @@
-/** Writes a CycloneDX SBOM with the server's packages for all platforms, the web client's libraries and the bundled Node. */
+/** Writes a CycloneDX SBOM with the server's packages for all platforms, the web client's libraries, PostgreSQL and Node. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { BUNDLED_NODE_VERSION } from '../node-version.mjs';
 import { NPM } from '../npm.mjs';
 import { readManifest, run, writeJson } from './commands.ts';
 import { WEB_NOTICES } from './notices.ts';
+import { listPostgresComponents } from './postgres-components.ts';
 
 interface Component {
   readonly 'bom-ref': string;
@@ -39,5 +40,6 @@ export function writeSbom(program: string, folder: string): void {
   };
   const listed = new Set(sbom.components.map((component) => component['bom-ref']));
   sbom.components.push(...[...web, node].filter((component) => !listed.has(component['bom-ref'])));
+  sbom.components.push(...listPostgresComponents(readManifest(program).optionalDependencies ?? {}));
   writeJson(join(folder, `parley-${readManifest(program).version}.cdx.json`), sbom);
 }
