@@ -1,48 +1,63 @@
-// @requires dpkg namespaces curl
+// @requires dpkg git-history mmdebstrap namespaces nspawn
 // @lock npm-pack
-// @covers deploy/debian deploy/licenses tools/release
+// @covers deploy/debian deploy/licenses tools/release docs/install/production.md
 /**
- * Tests the Debian package's lifecycle with dpkg on a disposable machine. The machine does not run systemd, so the
- * server is started with the commands from its unit file, and a fake systemctl records the calls made by the package's
- * scripts.
+ * Runs the Debian package under systemd on Debian 12, with the commands of the manual. The machines have no network, so
+ * Caddy and ffmpeg are preinstalled, and Caddy signs its own certificate.
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { after, before, describe, it } from 'mocha';
-import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
+import { join } from 'node:path';
+import { after, afterEach, before, describe, it } from 'mocha';
+import { waitForSuccess } from '../../core/testing/wait-for.ts';
 import { readProgramVersion } from '../../server/monitoring/version.ts';
+import { LATEST_RELEASE } from '../../tools/releases.ts';
+import { parseBlocks, ROOT } from '../manual/blocks.ts';
+import { buildDebianSystem, buildReleasedPackage } from './debian-cache.ts';
 import { assertLockedVersions, listInstalledPackages } from './installed-packages.ts';
-import { RETRY, Machine, ChatPair } from './machine.ts';
+import { RETRY, Machine, ChatPair, type Mount } from './machine.ts';
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const SERVER = 'http://127.0.0.1:8090';
+const PRODUCTION = 'docs/install/production.md';
+const BACKUPS = 'docs/operate/backup-and-restore.md';
+const UPGRADES = 'docs/operate/upgrades.md';
+const PREINSTALLED = ['systemd-sysv', 'dbus', 'sudo', 'curl', 'ca-certificates', 'caddy', 'ffmpeg'];
+const SERVER = 'https://chat.example.org';
 const SETTINGS = '/etc/parley/parley.env';
-const KEY = '/var/lib/parley/data.key';
-/**
- * A fake systemctl that reports the service and one node as running. For each call, it records whether the old or the
- * new server files were installed at the time.
- */
-const SYSTEMCTL = `#!/bin/sh
-[ "$1" = is-active ] && exec echo active
-[ "$1" = list-units ] && exec echo parley@4.service loaded active running Parley
-echo "$1 $2 $([ -s /usr/lib/parley/README.md ] && echo new || echo old)" >>/run/asked
-`;
+const BUILD_TIMEOUT_MS = 20 * 60_000;
+
+let folder = '';
+let system = '';
+let mounts: readonly Mount[];
+let machine: Machine;
+let chat: ChatPair;
 
 describe('the Debian package', () => {
-  let folder = '';
-  let deb = '';
-  let machine: Machine;
-  let chat: ChatPair;
-
-  before(async () => {
+  before(function () {
+    this.timeout(BUILD_TIMEOUT_MS);
     folder = mkdtempSync(join(tmpdir(), 'parley-debian-'));
-    const built = execFileSync('npm', ['run', '-s', 'deb', '--', folder], { cwd: ROOT });
-    deb = `/packages/${basename(built.toString().trim())}`;
-    machine = await Machine.start([{ from: folder, to: '/packages' }]);
+    system = buildDebianSystem('bookworm', PREINSTALLED);
+    execFileSync('npm', ['run', '-s', 'deb', '--', join(folder, 'dist')], { cwd: ROOT });
+    mkdirSync(join(folder, 'backups'));
+    mounts = [
+      { from: join(folder, 'dist'), to: '/dist', isReadOnly: true },
+      { from: buildReleasedPackage(LATEST_RELEASE.commit), to: '/released', isReadOnly: true },
+      { from: join(folder, 'backups'), to: '/mnt/backups' },
+    ];
+  });
+
+  afterEach(async function () {
+    if (this.currentTest?.state === 'failed')
+      process.stderr.write((await machine.tryShell('journalctl -n 40 -u "parley*"')).output);
   });
 
   after(async () => {
@@ -50,145 +65,304 @@ describe('the Debian package', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it('installs without creating data and explains how to start', async () => {
-    assert.match(await machine.sh(`dpkg -i ${deb}`), /systemctl enable --now parley/);
-    assert.equal(await machine.sh('ls -A /var/lib/parley'), '');
-    assert.equal(await machine.sh('stat -c "%U:%G %a" /etc/parley'), 'root:parley 750\n');
-    assert.ok(
-      existsSync(machine.toHostPath('/usr/share/doc/parley/docs/reference/configuration.md')),
-    );
-  });
+  describe('on a new machine', () => {
+    before(replaceMachine);
 
-  it('contains only the versions in the lock file', () => {
-    assertLockedVersions(machine.toHostPath('/usr/lib/parley'));
-  });
+    it('installs without starting or creating data, and explains how to start', async () => {
+      assert.match(await install(), /systemctl enable --now parley/);
+      assert.equal(await readProperty('ActiveState'), 'inactive');
+      assert.equal(await machine.sh('ls -A /var/lib/parley'), '');
+      assert.equal(await machine.sh('stat -c "%U:%G %a" /etc/parley'), 'root:parley 750\n');
+      assert.ok(
+        existsSync(machine.toHostPath('/usr/share/doc/parley/docs/reference/configuration.md')),
+      );
+    });
 
-  it('lists the license of everything that it contains in its copyright file', () => {
-    const copyright = readFileSync(machine.toHostPath('/usr/share/doc/parley/copyright'), 'utf8');
-    for (const name of listInstalledPackages(machine.toHostPath('/usr/lib/parley')))
-      assert.ok(copyright.includes(`\n${name}`), name);
-    for (const notice of [
-      /^Copyright: Parley contributors/m,
-      /^web-push \S+ \(MPL-2\.0\)/m,
-      /libvips +\| LGPLv3/,
-      /PostgreSQL Global Development Group/,
-      /--- RocksDB ---/,
-      /SIL OPEN FONT LICENSE/,
-      /^Node\.js is licensed/m,
-    ])
-      assert.ok(notice.test(copyright), String(notice));
-  });
+    it('contains only the versions in the lock file', () => {
+      assertLockedVersions(machine.toHostPath('/usr/lib/parley'));
+    });
 
-  it('shows its version to other users and tells them to use sudo for anything else', async () => {
-    assert.equal(
-      await machine.sh(`${asAccount('nobody')} parley --version`),
-      `${readProgramVersion()}\n`,
-    );
-    const { code, output } = await machine.tryShell(`${asAccount('nobody')} parley status`);
-    assert.equal(code, 1);
-    assert.match(output, /use sudo parley status/);
-  });
+    it('lists the license of everything that it contains in its copyright file', () => {
+      const copyright = readFileSync(machine.toHostPath('/usr/share/doc/parley/copyright'), 'utf8');
+      for (const name of listInstalledPackages(machine.toHostPath('/usr/lib/parley')))
+        assert.ok(copyright.includes(`\n${name}`), name);
+      for (const notice of [
+        /^Copyright: Parley contributors/m,
+        /^web-push \S+ \(MPL-2\.0\)/m,
+        /libvips +\| LGPLv3/,
+        /PostgreSQL Global Development Group/,
+        /--- RocksDB ---/,
+        /SIL OPEN FONT LICENSE/,
+        /^Node\.js is licensed/m,
+      ])
+        assert.ok(notice.test(copyright), String(notice));
+    });
 
-  it('rejects a setting without an equals sign instead of ignoring it', async () => {
-    await machine.sh(`echo 'PARLEY_SIGNUP: invite' >>${SETTINGS}`);
-    const { code, output } = await machine.tryShell('parley status');
-    await machine.sh(`sed -i '$d' ${SETTINGS}`);
-    assert.equal(code, 78);
-    assert.match(output, /parley\.env, line \d+: expected NAME=value/);
-  });
+    it('shows its version to other users and tells them to use sudo for anything else', async () => {
+      assert.equal(
+        await machine.sh('sudo -u nobody parley --version'),
+        `${readProgramVersion()}\n`,
+      );
+      const { code, output } = await machine.tryShell('sudo -u nobody parley status');
+      assert.equal(code, 1);
+      assert.match(output, /use sudo parley status/);
+    });
 
-  it('runs with the settings from its file, and commands run as root find the server', async () => {
-    await machine.sh(`install -d -o parley /srv/backups; cat >>${SETTINGS} <<END
-PARLEY_HTTP_PORT=8090
-PARLEY_BACKUP_TO=/srv/backups
-PARLEY_WAL_RESERVE_BYTES=1048576
-END`);
-    await serving(async () => {
-      chat = await ChatPair.create(machine, SERVER);
-      await chat.send(SERVER, 'before the upgrade');
-      assert.match(await machine.sh('cd /root; parley user list'), /ana[\s\S]*bob/);
-      // The server runs its own backup after startup and rejects a second backup until that one finishes.
-      await waitForSuccess(() => machine.sh('cd /root; parley backup to'), RETRY);
-      // The daily backup test then runs automatically, with its own PostgreSQL and store.
+    it('rejects a setting without an equals sign instead of ignoring it', async () => {
+      await machine.sh(`echo 'PARLEY_SIGNUP: invite' >>${SETTINGS}`);
+      const { code, output } = await machine.tryShell('parley status');
+      await machine.sh(`sed -i '$d' ${SETTINGS}`);
+      assert.equal(code, 78);
+      assert.match(output, /parley\.env, line \d+: expected NAME=value/);
+    });
+
+    it('serves invited users over TLS after the steps of the production guide', async () => {
+      await setUpServer();
+      await chat.assertComplete(SERVER);
+      assert.match(await follow(PRODUCTION, 'sudo cat'), /^.+\n$/);
+      assert.ok((await follow(PRODUCTION, 'grep /setup#')).includes(`${SERVER}/setup#`));
+      await assert.rejects(machine.call(`${SERVER}/metrics`), /error: 404/);
+      await assertInviteOnly();
+    });
+
+    it('keeps running when a child process is killed', async () => {
+      // Limitation: The container has no memory controller, so the kill does not come from the kernel.
+      assert.equal(await readProperty('OOMPolicy'), 'continue');
+      const pid = await readProperty('MainPID');
+      await machine.sh('kill -KILL $(head -1 /var/lib/parley/data/postgres/postmaster.pid)');
+      await waitForSuccess(
+        () => machine.sh('journalctl -u parley | grep "PostgreSQL exited"'),
+        RETRY,
+      );
+      await assertChatWorks('after PostgreSQL was killed');
+      assert.equal(await readProperty('MainPID'), pid);
+    });
+
+    it('restarts after a crash', async () => {
+      await machine.sh(`kill -KILL ${await readProperty('MainPID')}`);
+      await assertChatWorks('after the crash');
+      assert.equal(await readProperty('NRestarts'), '1');
+    });
+
+    it('stops cleanly at shutdown, and starts at boot', async () => {
+      await machine.powerOff();
+      await boot();
+      await assertChatWorks('after the reboot');
+      assert.match(
+        await machine.sh('journalctl --boot=-1 -n 4 -u parley'),
+        /Deactivated successfully/,
+      );
+    });
+
+    it('does not keep restarting with an invalid setting', async () => {
+      await machine.sh(`echo PARLEY_HTTP_PORT=none >>${SETTINGS}; systemctl restart parley`);
+      await waitForSuccess(() => machine.sh('systemctl is-failed parley'), RETRY);
+      await machine.sh(`sed -i '$d' ${SETTINGS}`);
+      assert.equal(await readProperty('ExecMainStatus'), '78');
+      assert.equal(await readProperty('NRestarts'), '0');
+    });
+
+    it('creates and tests a backup, and leaves no files that belong to root', async () => {
+      await follow(BACKUPS, 'sudo install -d');
+      addSettings(readCode(BACKUPS, 'PARLEY_BACKUP_TO=/'));
+      await follow(BACKUPS, 'systemctl restart');
       const listed = await waitForSuccess(async () => {
-        const list = await machine.sh('cd /root; parley backup list');
+        const list = await follow(BACKUPS, 'sudo parley backup list');
         assert.match(list, /(passed|FAILED) on/);
         return list;
       }, RETRY);
       assert.match(listed, /passed on/);
+      assert.equal(await machine.sh('find /var/lib/parley /mnt/backups/parley ! -user parley'), '');
     });
-    assert.equal(await machine.sh('find /var/lib/parley ! -user parley'), '');
+
+    it('restores the backup on another machine, where its user has another UID', async () => {
+      const uid = await machine.sh('id -u parley');
+      await machine.sh(`cp /var/lib/parley/data.* ${SETTINGS} /mnt/backups`);
+      await replaceMachine();
+      await machine.sh('useradd --system other; mv /mnt/backups/*.* .');
+      await install();
+      assert.notEqual(await machine.sh('id -u parley'), uid);
+      await follow(BACKUPS, 'sudo chown');
+      await follow(BACKUPS, 'systemctl enable');
+      await setUpTls();
+      await assertChatWorks('after the restore');
+      await waitForSuccess(() => machine.sh('sudo parley doctor'), RETRY);
+    });
   });
 
-  it('lets root restore a lost disk from the backup and the key file', async () => {
-    await machine.sh(`cp ${KEY} /root/saved.key; rm -r /var/lib/parley/*`);
-    await machine.sh(`cd /root; install -o parley -m 600 saved.key ${KEY}; parley restore`);
-    await serving(() => chat.assertComplete(SERVER));
+  describe(`on a machine that runs ${LATEST_RELEASE.name}`, () => {
+    before(async () => {
+      await replaceMachine();
+      await machine.sh('rm -rf /mnt/backups/parley; sudo apt install /released/*.deb');
+      await setUpServer();
+      await follow(BACKUPS, 'sudo install -d');
+    });
+
+    it('upgrades the running server, and keeps its settings and messages', async () => {
+      addSettings(readCode(UPGRADES, 'PARLEY_UPGRADE=hold'));
+      await waitForSuccess(() => follow(UPGRADES, 'sudo parley backup to'), RETRY);
+      const settings = await machine.sh(`cat ${SETTINGS}`);
+      await install();
+      await assertChatWorks('after the upgrade');
+      await assertRunningVersion(readProgramVersion());
+      assert.equal(await readFeatureLevel(), LATEST_RELEASE.featureLevel);
+      assert.equal(await readProperty('NeedDaemonReload'), 'no');
+      assert.equal(await machine.sh(`cat ${SETTINGS}`), settings);
+      await assertInviteOnly();
+    });
+
+    it('rolls back the held upgrade', async () => {
+      await machine.sh(readCode(UPGRADES, '--allow-downgrades').replace(/<.*>/, 'released/*'));
+      await assertChatWorks('after the rollback');
+      await assertRunningVersion(LATEST_RELEASE.reportedVersion);
+    });
+
+    it('finishes the upgrade without the hold', async () => {
+      await machine.sh(`sed -i /^PARLEY_UPGRADE=/d ${SETTINGS}`);
+      await install();
+      await assertChatWorks('after the finished upgrade');
+      await waitForSuccess(() => machine.sh('sudo parley doctor'), RETRY);
+      assert.ok((await readFeatureLevel()) > LATEST_RELEASE.featureLevel);
+    });
+
+    it('restarts an instance of parley@.service when the package is replaced', async () => {
+      const isReady = 'curl -fsS http://127.0.0.1:443/readyz';
+      // Port 443 also checks the unit's capability to bind privileged ports.
+      await machine.sh(`systemctl stop caddy
+      printf 'PARLEY_HTTP_PORT=443\\nPARLEY_GRPC_PORT=8181\\n' | sudo -u parley tee /var/lib/parley/node-4.env
+      systemctl enable --now parley@4`);
+      await waitForSuccess(() => machine.sh(isReady), RETRY);
+      const pid = await readProperty('MainPID', 'parley@4');
+      await machine.sh('dpkg --unpack /dist/*.deb');
+      await assertStopped();
+      await machine.sh('dpkg --configure parley');
+      await waitForSuccess(() => machine.sh(`${isReady}; parley status`), RETRY);
+      assert.notEqual(await readProperty('MainPID', 'parley@4'), pid);
+    });
+
+    it('stops on removal, keeps the data and the key on purge, and says so', async () => {
+      assert.match(await machine.sh('apt remove parley'), /in \/var\/lib\/parley .* were kept/);
+      await assertStopped();
+      assert.equal(await machine.sh('find /etc/systemd -name "parley*"'), '');
+      assert.ok(existsSync(machine.toHostPath(SETTINGS)));
+      const files = 'find /var/lib/parley -type f | sort | xargs cksum | cksum';
+      const kept = await machine.sh(files);
+      assert.match(await machine.sh('apt purge parley'), /in \/var\/lib\/parley .* were kept/);
+      for (const gone of ['/etc/parley', '/usr/lib/parley', '/usr/bin/parley'])
+        assert.ok(!existsSync(machine.toHostPath(gone)), gone);
+      assert.equal(await machine.sh(files), kept);
+    });
+
+    it('still has all messages after a reinstall', async () => {
+      await install();
+      await machine.sh('systemctl start caddy parley');
+      await assertChatWorks('after the reinstall');
+    });
   });
-
-  it('stops the old server on upgrade, starts the new one, and keeps settings and messages', async () => {
-    // Relabel the installed package as the older version, because building a second package would double the time.
-    await machine.sh(`sed -i '/^Package: parley$/,/^$/s/^Version: .*/Version: 0.0.1/' /var/lib/dpkg/status
-      : >/usr/lib/parley/README.md; mkdir -p /run/systemd/system`);
-    writeFileSync(machine.toHostPath('/usr/local/bin/systemctl'), SYSTEMCTL, { mode: 0o755 });
-    assert.match(await machine.sh(`dpkg -i ${deb}`), /over \(0\.0\.1\)/);
-    assert.deepEqual(takeSystemctlCalls(), [
-      'stop parley.service old',
-      'stop parley@4.service old',
-      'start parley@4.service new',
-      'start parley.service new',
-    ]);
-    await serving(() => chat.assertComplete(SERVER));
-  });
-
-  it('keeps the data and the key on remove and purge, and says so', async () => {
-    const files = 'find /var/lib/parley -type f | sort | xargs cksum | cksum';
-    const kept = await machine.sh(files);
-    assert.match(await machine.sh('dpkg --remove parley'), /in \/var\/lib\/parley .* were kept/);
-    assert.deepEqual(takeSystemctlCalls(), [
-      'stop parley.service new',
-      'stop parley@4.service new',
-    ]);
-    assert.ok(existsSync(machine.toHostPath(SETTINGS)));
-    assert.match(await machine.sh('dpkg --purge parley'), /in \/var\/lib\/parley .* were kept/);
-    for (const gone of ['/etc/parley', '/usr/lib/parley', '/usr/bin/parley'])
-      assert.ok(!existsSync(machine.toHostPath(gone)), gone);
-    assert.equal(await machine.sh(files), kept);
-  });
-
-  it('still has all messages after a reinstall', async () => {
-    await machine.sh(`dpkg -i ${deb}; echo PARLEY_HTTP_PORT=8090 >>${SETTINGS}`);
-    await serving(() => chat.assertComplete(SERVER));
-  });
-
-  async function serving(work: () => Promise<void>): Promise<void> {
-    const unit = readFileSync(machine.toHostPath('/lib/systemd/system/parley.service'), 'utf8');
-    const line = (name: string): string => new RegExp(`^${name}=(.*)$`, 'm').exec(unit)?.[1] ?? '';
-    const start = `cd ${line('WorkingDirectory')}; exec ${asAccount(line('User'))} ${line('ExecStart')}`;
-    const server = machine.spawn(['sh', '-ec', start]);
-    await waitFor(
-      () => /Parley is ready/.test(server.getOutput()) || server.hasExited(),
-      () => `the server to start: ${server.getOutput()}`,
-      RETRY,
-    );
-    assert.match(server.getOutput(), /Parley is ready/);
-    try {
-      await work();
-    } finally {
-      server.signal('SIGTERM');
-      await server.ended;
-    }
-    assert.equal((await server.ended).code, 0, server.getOutput());
-  }
-
-  /** Returns the systemctl calls made since this function was last called. */
-  function takeSystemctlCalls(): string[] {
-    const lines = readFileSync(machine.toHostPath('/run/asked'), 'utf8').trim().split('\n');
-    rmSync(machine.toHostPath('/run/asked'));
-    return lines.filter((line) => !line.startsWith('daemon-reload'));
-  }
 });
 
-function asAccount(account: string): string {
-  return `setpriv --reuid ${account} --regid $(id -g ${account}) --init-groups`;
+/** Only the packages and /mnt/backups survive. */
+async function replaceMachine(): Promise<void> {
+  await machine?.kill();
+  const root = join(folder, 'root');
+  rmSync(root, { recursive: true, force: true });
+  mkdirSync(root);
+  execFileSync('tar', ['--numeric-owner', '--exclude=./dev/*', '-xf', system], { cwd: root });
+  writeFileSync(join(root, 'etc/hostname'), 'chat\n');
+  writeFileSync(join(root, 'etc/hosts'), '127.0.0.1 localhost chat chat.example.org\n');
+  writeFileSync(join(root, 'etc/resolv.conf'), '');
+  // These options answer the prompts as the manual instructs.
+  writeFileSync(
+    join(root, 'etc/apt/apt.conf'),
+    'APT::Get::Assume-Yes "true"; DPkg::Options { "--force-confold"; };\n',
+  );
+  await boot();
+}
+
+async function boot(): Promise<void> {
+  machine = await Machine.boot(join(folder, 'root'), mounts);
+  chat?.moveTo(machine);
+}
+
+/** The host has already built the package. */
+function install(): Promise<string> {
+  return machine.sh(readCode(PRODUCTION, 'apt install ./').replace('npm run deb\n', ''));
+}
+
+async function setUpServer(): Promise<void> {
+  addSettings(readCode(PRODUCTION, 'PARLEY_PUBLIC_URL='));
+  await follow(PRODUCTION, 'systemctl enable');
+  await waitForSuccess(() => follow(PRODUCTION, 'parley status'), RETRY);
+  await setUpTls();
+  const invite = async (): Promise<string> => {
+    const [link = ''] = /https:\S+/.exec(await follow(PRODUCTION, 'invite create')) ?? [];
+    assert.equal(new URL(link).origin, SERVER);
+    return new URL(link).searchParams.get('invite') ?? '';
+  };
+  chat = await ChatPair.create(machine, SERVER, { ana: await invite(), bob: await invite() });
+  // On a busy host, `doctor` can briefly report a slow disk.
+  await waitForSuccess(() => follow(PRODUCTION, 'parley doctor'), RETRY);
+  await chat.send(SERVER, 'after the installation');
+}
+
+async function setUpTls(): Promise<void> {
+  const site = readCode(PRODUCTION, 'reverse_proxy');
+  writeFileSync(
+    machine.toHostPath('/etc/caddy/Caddyfile'),
+    `{\nlocal_certs\nskip_install_trust\n}\n${site}\n`,
+  );
+  await follow(PRODUCTION, 'reload caddy');
+  await machine.sh(
+    'cat /var/lib/caddy/.local/share/caddy/pki/authorities/local/root.crt >>/etc/ssl/certs/ca-certificates.crt',
+  );
+  await waitForSuccess(
+    async () => assert.match(await follow(PRODUCTION, '/readyz'), /^ready$/m),
+    RETRY,
+  );
+}
+
+async function assertChatWorks(message: string): Promise<void> {
+  await chat.send(SERVER, message);
+  await chat.assertComplete(SERVER);
+}
+
+function assertInviteOnly(): Promise<void> {
+  const stranger = { username: 'eve', password: 'correct horse' };
+  return assert.rejects(machine.call(`${SERVER}/signup`, stranger), /invit/i);
+}
+
+async function assertRunningVersion(version: string): Promise<void> {
+  const status = JSON.parse(await machine.sh('parley status --json')) as { version: string };
+  assert.equal(status.version, version);
+}
+
+async function assertStopped(): Promise<void> {
+  for (const unit of ['parley', 'parley@4'])
+    assert.equal(await readProperty('ActiveState', unit), 'inactive', unit);
+}
+
+async function readFeatureLevel(): Promise<number> {
+  return Number((await machine.call(`${SERVER}/v1/meta`))['featureLevel']);
+}
+
+async function readProperty(name: string, unit = 'parley'): Promise<string> {
+  return (await machine.sh(`systemctl show --value --property ${name} ${unit}`)).trim();
+}
+
+function addSettings(lines: string): void {
+  appendFileSync(machine.toHostPath(SETTINGS), `${lines}\n`);
+}
+
+function follow(page: string, excerpt: string): Promise<string> {
+  return machine.sh(readCode(page, excerpt));
+}
+
+/** Returns the page's first code block that contains the excerpt, or else the first such inline code. */
+function readCode(page: string, excerpt: string): string {
+  const text = readFileSync(join(ROOT, page), 'utf8');
+  const blocks = parseBlocks(page, text).map(({ code }) => code);
+  const inline = [...text.matchAll(/`([^`\n]+)`/g)].map(([, code = '']) => code);
+  const found = [...blocks, ...inline].find((code) => code.includes(excerpt));
+  assert.ok(found !== undefined, `${page} has no code that contains "${excerpt}"`);
+  return found;
 }

@@ -1,4 +1,4 @@
-/** Runs the commands of the Dockerfile's first stage without Docker. */
+/** Runs the commands of the Dockerfile's first stage on the host, for the pods of the Helm chart's test. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

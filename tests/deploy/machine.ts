@@ -1,16 +1,15 @@
-/**
- * A disposable machine that runs on an in-memory overlay of the host's file system, with its own process, mount and
- * network namespaces. Changes persist only in the directories that are mounted into it.
- */
+/** A disposable machine with its own process, mount and network namespaces. */
 import assert from 'node:assert/strict';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { waitForSuccess } from '../../core/testing/wait-for.ts';
+import { fileURLToPath } from 'node:url';
+import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
 
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+const BOOT_SCRIPT = fileURLToPath(new URL('boot-systemd.sh', import.meta.url));
 const OUTPUT_CHARS_MAX = 64 * 1024;
 
 export interface Mount {
@@ -27,6 +26,7 @@ export interface ExitResult {
 }
 
 export interface RunningProcess {
+  readonly pid: number | undefined;
   readonly ended: Promise<ExitResult>;
   readonly getOutput: () => string;
   readonly hasExited: () => boolean;
@@ -37,14 +37,15 @@ export class Machine {
   /** The host PID of the machine's first process. */
   readonly pid: number;
   readonly #holder: ChildProcess;
-  readonly #folder: string;
+  readonly #folder: string | undefined;
 
-  private constructor(holder: ChildProcess, folder: string) {
-    this.pid = getChildPid(holder);
+  private constructor(holder: ChildProcess, pid: number, folder?: string) {
+    this.pid = pid;
     this.#holder = holder;
     this.#folder = folder;
   }
 
+  /** Runs on an in-memory overlay of the host's file system. Changes persist only in the mounted directories. */
   static async start(mounts: readonly Mount[], isReadOnly = false): Promise<Machine> {
     const folder = mkdtempSync(join(tmpdir(), 'parley-machine-'));
     const script = [
@@ -68,7 +69,23 @@ export class Machine {
     const { ended } = watchProcess(holder);
     const failure = await Promise.race([once(holder.stdout, 'data').then(() => undefined), ended]);
     assert.equal(failure?.output, undefined);
-    return new Machine(holder, folder);
+    return new Machine(holder, getChildPid(holder), folder);
+  }
+
+  /** Boots the system in `root` with its own systemd. */
+  static async boot(root: string, mounts: readonly Mount[]): Promise<Machine> {
+    const binds = mounts.map(
+      ({ from, to, isReadOnly = false }) => `--bind${isReadOnly ? '-ro' : ''}=${from}:${to}`,
+    );
+    const holder = spawn('unshare', ['--mount', 'sh', BOOT_SCRIPT, root, ...binds]);
+    const { getOutput, hasExited } = watchProcess(holder);
+    await waitFor(
+      () => /Reached target.*Multi-User/.test(getOutput()) || hasExited(),
+      getOutput,
+      RETRY,
+    );
+    assert.ok(!hasExited(), getOutput());
+    return new Machine(holder, getChildPid({ pid: getChildPid(holder) }));
   }
 
   /** Returns the host path of a file inside the machine. */
@@ -84,6 +101,7 @@ export class Machine {
       '--mount',
       '--net',
       '--ipc',
+      '--uts',
       '--pid',
       '--root',
       '--wd',
@@ -118,13 +136,18 @@ export class Machine {
     return JSON.parse(out) as Record<string, string>;
   }
 
+  /** Shuts down a machine that runs systemd. */
+  async powerOff(): Promise<void> {
+    await Promise.all([once(this.#holder, 'exit'), this.tryShell('systemctl poweroff')]);
+  }
+
   /** Stops the machine abruptly, like a power failure, except that data in the kernel's page cache survives. */
   async kill(): Promise<void> {
     if (this.#holder.exitCode !== null || this.#holder.signalCode !== null) return;
     const exited = once(this.#holder, 'exit');
     process.kill(this.pid, 'SIGKILL');
     await exited;
-    rmdirSync(this.#folder);
+    if (this.#folder !== undefined) rmdirSync(this.#folder);
   }
 }
 
@@ -133,7 +156,7 @@ export const RETRY = { timeoutMs: 180_000, intervalMs: 1000 };
 
 /** Two users who message each other through the plain API. */
 export class ChatPair {
-  readonly #machine: Machine;
+  #machine: Machine;
   readonly #ana: Record<string, string>;
   readonly #bob: Record<string, string>;
   readonly #written: string[] = [];
@@ -144,10 +167,23 @@ export class ChatPair {
     this.#bob = bob;
   }
 
-  static async create(machine: Machine, url: string): Promise<ChatPair> {
+  static async create(
+    machine: Machine,
+    url: string,
+    inviteCodes: Readonly<Record<string, string>> = {},
+  ): Promise<ChatPair> {
     const signUp = (username: string): Promise<Record<string, string>> =>
-      machine.call(`${url}/signup`, { username, password: 'correct horse' });
+      machine.call(`${url}/signup`, {
+        username,
+        password: 'correct horse',
+        invite_code: inviteCodes[username],
+      });
     return new ChatPair(machine, await signUp('ana'), await signUp('bob'));
+  }
+
+  /** Continues the conversation from another machine. */
+  moveTo(machine: Machine): void {
+    this.#machine = machine;
   }
 
   /** Retries until the message is accepted, as clients do during shard leader changes. */
@@ -177,7 +213,7 @@ export class ChatPair {
   }
 }
 
-function watchProcess(child: ChildProcess): RunningProcess {
+export function watchProcess(child: ChildProcess): RunningProcess {
   let out = '';
   let output = '';
   child.stdout?.setEncoding('utf8').on('data', (text: string) => {
@@ -188,6 +224,7 @@ function watchProcess(child: ChildProcess): RunningProcess {
       output = (output + text).slice(-OUTPUT_CHARS_MAX);
     });
   return {
+    pid: child.pid,
     ended: once(child, 'close').then(() => ({ code: child.exitCode, out, output })),
     getOutput: () => output,
     hasExited: () => child.stderr?.readableEnded === true,
@@ -196,7 +233,7 @@ function watchProcess(child: ChildProcess): RunningProcess {
 }
 
 /** unshare and nsenter stay outside the namespaces and wait for the process that they started inside. */
-function getChildPid({ pid }: ChildProcess): number {
+function getChildPid({ pid }: Pick<ChildProcess, 'pid'>): number {
   const child = Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'));
   assert.ok(child > 1, `process ${pid} has no child`);
   return child;

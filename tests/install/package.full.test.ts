@@ -1,10 +1,9 @@
 // @requires linux curl helm python
 // @lock npm-pack
-// @covers tools/package tools/release package.json Dockerfile .ci/smoke .ci/checksums
+// @covers tools/package tools/release package.json .ci/smoke .ci/checksums
 /**
- * Checks that the files of a release are complete, and start in an empty directory with the commands from the Dockerfile
- * and the systemd unit. Neither Docker nor systemd is needed: their commands run directly, with their paths moved under a test
- * directory.
+ * Checks that the files of a release are complete, and start in an empty directory with the command from the npm package's
+ * systemd unit. The command runs directly, with its paths moved under a test directory.
  */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
@@ -14,7 +13,6 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import { readProgramVersion } from '../../server/monitoring/version.ts';
-import { buildImageFiles } from '../deploy/image.ts';
 import { assertLockedVersions, listInstalledPackages } from '../deploy/installed-packages.ts';
 import { assertChatSurvivesKill } from './running-server.ts';
 
@@ -30,8 +28,7 @@ describe('the packed server', () => {
 
   before(() => {
     folder = mkdtempSync(join(tmpdir(), 'parley-package-'));
-    for (const name of ['opt/parley', 'data', 'key'])
-      mkdirSync(join(folder, name), { recursive: true });
+    mkdirSync(join(folder, 'opt/parley'), { recursive: true });
     release = join(folder, 'release');
     const targets = ['npm', 'libraries', 'wheels', 'helm', 'sbom'];
     execFileSync('npm', ['run', '-s', 'package', '--', ...targets, '--to', release], { cwd: ROOT });
@@ -47,18 +44,6 @@ describe('the packed server', () => {
   });
 
   after(() => rmSync(folder, { recursive: true, force: true }));
-
-  it('builds and starts following the Dockerfile, with the versions in the lock file', async () => {
-    const installed = buildImageFiles(folder);
-    assertLockedVersions(installed);
-    const lines = getLastStage(readFileSync(join(ROOT, 'Dockerfile'), 'utf8'));
-    const settings = lines.find((line) => line.startsWith('ENV '))?.slice(4) ?? '';
-    const start = JSON.parse(
-      lines.find((line) => line.startsWith('CMD '))?.slice(4) ?? '',
-    ) as string[];
-    await startsTwice(join(installed, start.join(' ')), parseVariables(settings.split(' ')));
-    assert.ok(readdirSync(join(folder, 'key')).includes('parley.key'));
-  });
 
   it('installs from npm with the versions in the lock file, and takes only binaries from the registry', () => {
     assertLockedVersions(join(folder, 'opt/parley'));
@@ -88,7 +73,11 @@ describe('the packed server', () => {
       installed.filter((name) => !listed.includes(name)),
       [],
     );
-    assert.ok(components.some(({ name }) => name === 'react-dom'));
+    for (const included of ['react-dom', 'postgresql', 'openssl'])
+      assert.ok(
+        components.some(({ name }) => name === included),
+        included,
+      );
     assert.ok(!components.some(({ name }) => name === 'vite'));
     assert.ok(!text.includes('"distribution"'), 'it reveals the registry of the build machine');
   });
@@ -200,7 +189,3 @@ describe('the packed server', () => {
     return text.startsWith('/') ? join(folder, text) : text;
   }
 });
-
-function getLastStage(dockerfile: string): string[] {
-  return (dockerfile.split(/^FROM /m).at(-1) ?? '').split('\n');
-}
