@@ -35,6 +35,8 @@ describe('the resources of the host', () => {
         'server/postgres/postgres-cluster.ts',
         'server/postgres/postmaster.ts',
         'server/storage/process-state.ts',
+        // This starts a shell that removes a folder.
+        'services/backup/dry-run-folder.ts',
         // These run in a guarded process.
         'services/media/ffmpeg.ts',
         'services/media/process-file.ts',

@@ -138,6 +138,30 @@ describe('the backup schedule and requests of two nodes', () => {
       assert.equal(one.schedule.hasProblem, false);
     });
 
+  for (const act of ['make', 'test'] as const)
+    it(`stop trying to ${act} a backup after three crashes, but not after clean restarts`, async () => {
+      const restartDuringWork = async (isClean: boolean): Promise<void> => {
+        one.workMs = DAY;
+        void one.queue.runIfDue();
+        await time.advance(1000);
+        assert.equal(one.running, act);
+        if (isClean) one.queue.stop();
+        one = new Node(1);
+        one.schedule.countCrash();
+      };
+      if (act === 'test') await runSchedule(1, [one]);
+      for (const isClean of [true, true, true, false, true, false])
+        await restartDuringWork(isClean);
+      for (const waitMinutes of [10, 20]) {
+        await restartDuringWork(false);
+        await time.advance((waitMinutes - 1) * MINUTE);
+        assert.deepEqual([one.schedule.due, one.schedule.hasProblem], [undefined, true]);
+        await time.advance(MINUTE);
+      }
+      await runSchedule(1, [one]);
+      assert.deepEqual([one.schedule.hasProblem, one.schedule.state.crashes[act]], [false, 0]);
+    });
+
   it('keep a failure until a later success, also by a node whose clock is behind', async () => {
     await runSchedule(3);
     one.failures = { make: { is: 'failed', why: 'the disk is full' } };

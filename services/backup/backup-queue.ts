@@ -65,6 +65,7 @@ export class BackupQueue {
 
   stop(): void {
     this.#isStopped = true;
+    this.#deps.schedule.setRunning();
   }
 
   /** Returns the ID for `getWork`. */
@@ -164,7 +165,9 @@ export class BackupQueue {
     const [begunMs, layout] = [clock.nowMs(), getLayout()];
     // An operator may want to start over in an empty location.
     const lastPlace = isAwaited ? '' : schedule.state.place;
+    if (!isAwaited) schedule.setRunning({ act, begunMs, layout, isAwaited });
     const outcome = await start(act, { place, readAll, lastPlace, isAwaited, layout });
+    schedule.setRunning();
     const result = runner.getStatus();
     const hasFailed = outcome.is === 'failed';
     // Work that a shutdown interrupts runs again at the next startup. A given location may have other credentials.

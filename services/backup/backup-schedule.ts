@@ -30,6 +30,10 @@ interface BackupState {
   readonly testedMs: number;
   /** Identifies the last test that this node saw at the destination. */
   readonly seenTestMs: number;
+  /** The work in progress. At startup, it is work that the server did not survive. */
+  readonly running: Attempt | undefined;
+  /** How many attempts in a row the server did not survive. */
+  readonly crashes: Readonly<Record<BackupAct, number>>;
 }
 
 interface ScheduleOptions {
@@ -50,6 +54,7 @@ interface Attempt {
 
 const FILE = 'backups.json';
 const RETRY_MS: number = 10 * MINUTE;
+const CRASHES_MAX = 3;
 const TEST_MS: number = DAY;
 /** Work that cannot be tried for this long counts as failed. */
 const POSTPONED_MS_MAX: number = 5 * MINUTE;
@@ -62,6 +67,8 @@ const UNKNOWN: BackupState = {
   test: undefined,
   testedMs: 0,
   seenTestMs: 0,
+  running: undefined,
+  crashes: { make: 0, test: 0 },
 };
 
 export class BackupSchedule {
@@ -88,11 +95,41 @@ export class BackupSchedule {
       nowMs < sinceMs || nowMs - sinceMs >= waitMs;
     // `restore --at` cannot reach the time between a move or split and the next backup.
     if (![layout, ''].includes(getLayout())) return 'make';
-    const isBackupDue = hasPassed(triedMs, Math.min(config.backupMs, fault ? RETRY_MS : Infinity));
+    const getRetryMs = (act: BackupAct, usualMs: number): number => {
+      const excess = this.#state.crashes[act] - CRASHES_MAX;
+      return excess < 0 ? usualMs : Math.min(DAY, RETRY_MS * 2 ** excess);
+    };
+    const isBackupDue = hasPassed(
+      triedMs,
+      fault ? getRetryMs('make', Math.min(config.backupMs, RETRY_MS)) : config.backupMs,
+    );
     const isTestDue =
-      newest !== undefined && hasPassed(testedMs, test?.conversations === -1 ? RETRY_MS : TEST_MS);
+      newest !== undefined &&
+      hasPassed(testedMs, test?.conversations === -1 ? getRetryMs('test', RETRY_MS) : TEST_MS);
     if (isTestDue && nowMs >= triedMs) return 'test';
     return isBackupDue ? 'make' : undefined;
+  }
+
+  /** Call this before work starts, and without an attempt when the work has ended or the server stops. */
+  setRunning(running?: Attempt): void {
+    if (running !== this.#state.running) this.#tryUpdate({ running });
+  }
+
+  /** Call this at startup. Work that keeps crashing the server would otherwise run again after every restart. */
+  countCrash(): void {
+    const { running, crashes } = this.#state;
+    if (running === undefined) return;
+    const { act, layout } = running;
+    const count = crashes[act] + 1;
+    this.#tryUpdate({ running: undefined, crashes: { ...crashes, [act]: count } });
+    if (count < CRASHES_MAX) return;
+    const fault = `the server ended unexpectedly during the last ${count} attempts: check that it has enough memory`;
+    this.#options.log.error('a backup or backup test keeps failing', { act, cause: fault });
+    const timeMs = this.#options.clock.nowMs();
+    const test = { conversations: -1, messages: 0, compared: 0, timeMs, fault };
+    this.#tryUpdate(
+      act === 'make' ? { triedMs: timeMs, layout, fault } : { test, testedMs: timeMs },
+    );
   }
 
   /** Notes that due work cannot be tried now. Returns false once that has lasted too long. */
@@ -163,6 +200,8 @@ export class BackupSchedule {
 
   record(outcome: BackupOutcome, { act, begunMs, layout, isAwaited }: Attempt): void {
     const { log, clock } = this.#options;
+    const { crashes } = this.#state;
+    if (crashes[act] > 0) this.#tryUpdate({ crashes: { ...crashes, [act]: 0 } });
     if (outcome.is !== 'failed') this.#postponedMs.delete(act);
     else if ((outcome.isBlocked === true || act === 'test') && (isAwaited || this.postpone(act)))
       return log.info('a backup or backup test could not run yet', { cause: outcome.why });
@@ -189,6 +228,15 @@ export class BackupSchedule {
       const nothing = { conversations: -1, messages: 0, compared: 0 };
       const test = { ...nothing, timeMs: begunMs, fault: outcome.why };
       this.#update({ test, testedMs: clock.nowMs() });
+    }
+  }
+
+  /** A full disk must not prevent a backup, a start or a shutdown. */
+  #tryUpdate(change: Partial<BackupState>): void {
+    try {
+      this.#update(change);
+    } catch (error) {
+      this.#options.log.warn('the backup state could not be saved', { cause: String(error) });
     }
   }
 

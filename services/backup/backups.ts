@@ -102,6 +102,7 @@ export class Backups implements BackupHandlers {
     void removeLeftovers(dataDir);
     this.#phase = 'started';
     if (!this.#isEnabled) return;
+    this.#schedule.countCrash();
     this.#timer = setInterval(() => void this.#queue.runIfDue(), Math.min(CHECK_MS, backupMs));
     this.#timer.unref();
   }
