@@ -1,7 +1,7 @@
 /** The checkout whose server the benchmarks start. `--against` alternates between this one and another. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 
 let root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -11,6 +11,10 @@ export function getNodeArguments(program: string): readonly string[] {
     readFileSync(join(root, 'package.json'), 'utf8'),
   );
   return [...(heapFlag ?? []), join(root, program)];
+}
+
+export function getModuleUrl(path: string): string {
+  return pathToFileURL(join(root, path)).href;
 }
 
 export async function withCheckout<T>(directory: string, run: () => Promise<T>): Promise<T> {

@@ -12,6 +12,7 @@ import { GATEWAY_THREADS } from './gateway-threads.ts';
 import { DEFAULT_RATE_SETTINGS } from './heavy-account.ts';
 import { HEAVY_CALLS } from './heavy-calls.ts';
 import { HEAVY_REQUESTS } from './heavy-requests.ts';
+import { runImportGrowth, runImportJob } from './import-job.ts';
 import { countDiskFlushes } from './machine.ts';
 import { K6_SCRIPTS, runK6 } from './k6-scripts.ts';
 import { computeMedians, computeRatios } from './medians.ts';
@@ -45,6 +46,8 @@ const SCENARIO_DEFAULTS: Readonly<Record<string, Partial<BenchOptions>>> = {
   team: { rate: TEAM_RATE },
   'conversation-query': { conversations: 100_000, seconds: 30 },
   'channel-search': { messages: 1_000_000, channels: 500 },
+  'import-job': { messages: 200_000 },
+  'import-growth': { messages: 200_000 },
   'idle-applications': { warm: 45, seconds: 60 },
 };
 
@@ -115,6 +118,8 @@ async function runOnce(name: string, options: RunOptions): Promise<Report> {
   if (name === 'versus') return runVersus(options);
   if (name === 'backup-scale') return runBackupScale(options);
   if (name === 'migrate') return runMigration(options);
+  if (name === 'import-job') return runImportJob(options);
+  if (name === 'import-growth') return runImportGrowth(options);
   if (name === 'regions') return runRegions(options);
   if (name === 'capacity') return runCapacity(options, options.costs);
   // `carriers` is the former name of `transports`.
@@ -203,6 +208,8 @@ const program: Command = new Command('bench')
       'versus',
       'backup-scale',
       'migrate',
+      'import-job',
+      'import-growth',
       'regions',
       'full-disk',
       'capacity',
@@ -267,14 +274,14 @@ const program: Command = new Command('bench')
     createNumberOption(
       'megabytes',
       1000,
-      'data to store first (backup, backup-scale, empty, migrate), or file size (file)',
+      'data to store first (backup, backup-scale, empty, migrate), or file size (file, import-job, import-growth)',
     ),
   )
   .addOption(
     createNumberOption(
       'messages',
       100_000,
-      'messages to index, import or store first (search, import, resize, thread-open; channel-search: 1,000,000)',
+      'messages to index, import or store first (search, import, resize, thread-open; import-job, import-growth: 200,000; channel-search: 1,000,000)',
     ),
   )
   .option(
@@ -362,7 +369,7 @@ const program: Command = new Command('bench')
       program.error('--turns and --nats-streams must be at least 1');
     if (name === 'versus') checkNats();
     if (
-      ['backup-scale', 'migrate'].includes(name) &&
+      ['backup-scale', 'migrate', 'import-job', 'import-growth'].includes(name) &&
       ['url', 'logUrl', 'nodes', 'tls'].some(isGiven)
     )
       program.error(`${name} starts its own server: remove --url, --log-url, --nodes and --tls`);
