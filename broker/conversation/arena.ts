@@ -1,5 +1,5 @@
 /**
- * An allocator for packed units. Blocks are grouped by size class inside large ArrayBuffers that never move, and are
+ * An allocator for packed units. Blocks are grouped by size class inside ArrayBuffers that never move, and are
  * identified by a number (a ref). A resident conversation is a few refs instead of a tree of objects, so a full garbage
  * collection over a million conversations takes 4 ms instead of 500 ms (docs/decisions/0020-off-heap-arenas.md).
  *
@@ -11,7 +11,8 @@ import { toChunk, type Chunk } from './packed.ts';
 
 const CLASS_BITS = 25;
 const SLOT_MASK: number = 2 ** CLASS_BITS - 1;
-const CHUNK_BYTES = 256 * 1024;
+/** Every shard has an arena, and a unit that grows leaves a chunk in each size class that it passes through. */
+const CHUNK_BYTES = 16 * 1024;
 const LARGE_CLASS = 60;
 /** Size classes range from 64 bytes to 16 KiB, with four classes per power of two, so at most 20% of a block is wasted. */
 const SIZES: readonly number[] = buildSizeClasses(64, 16_384);

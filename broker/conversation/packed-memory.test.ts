@@ -47,6 +47,17 @@ describe('an arena', () => {
       assert.ok(capacity >= bytes && capacity <= bytes * 1.26 + 16, `${bytes}: ${capacity}`);
     }
   });
+
+  it('keeps little memory for a unit that grew through every size class', () => {
+    const arena = new Arena();
+    const chunks = new Set<Uint8Array>();
+    for (let bytes = 64; bytes <= 16_384; bytes += 16) {
+      const ref = arena.allocate(bytes);
+      chunks.add(arena.getChunk(ref).bytes);
+      arena.free(ref);
+    }
+    assert.ok([...chunks].reduce((sum, { length }) => sum + length, 0) < 512 * 1024);
+  });
 });
 
 describe('an id table', () => {

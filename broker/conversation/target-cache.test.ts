@@ -18,4 +18,26 @@ describe('the target cache', () => {
       cache.unpin(1);
       assert.deepEqual([cache.has(1, 1), cache.has(1, 2)], [true, false]);
     });
+
+  it('drops the rows of a burst at the next flush, but keeps a few rows', () => {
+    for (const count of [100, 4000]) {
+      const cache = new TargetCache();
+      cache.pin(1);
+      for (let sequence = 1; sequence <= count; sequence++)
+        cache.retain(1, sequence, Uint8Array.of(1));
+      cache.unpin(1);
+      cache.onFlushed();
+      assert.equal(cache.has(1, 1), count === 100);
+    }
+  });
+
+  it('does not keep the block of a loaded row alive', () => {
+    const cache = new TargetCache();
+    cache.load(1, {
+      sequence: 1,
+      row: Buffer.alloc(65_536).subarray(0, 100),
+      overlay: new Uint8Array(0),
+    });
+    assert.equal(cache.get(1, 1)?.row.buffer.byteLength, 100);
+  });
 });

@@ -4,6 +4,7 @@
  * send from the same outbox, or if it has changes that are not yet durable. The cached copy is newer than the stored
  * one, so loading a row never overwrites it.
  */
+import { EMPTY } from '../../core/bytes.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { TargetRow } from './contract.ts';
 
@@ -13,6 +14,8 @@ import type { TargetRow } from './contract.ts';
  */
 const IDLE_TARGETS_MAX = 4096;
 const IDLE_BYTES_MAX: number = 16 * 1024 * 1024;
+/** The fraction of these limits that outlasts a flush. Every shard has a cache, and a burst must not leave them all full. */
+const FLUSHED_USAGE_MAX = 1 / 16;
 
 interface Target {
   readonly row: Uint8Array;
@@ -52,7 +55,7 @@ export class TargetCache {
     if (this.#conversations.size === 0) return;
     const targeted = this.#conversations.get(resident);
     if (targeted === undefined || targeted.pins === 0) return;
-    this.#add(resident, sequence, row.slice(), new Uint8Array(0));
+    this.#add(resident, sequence, row, EMPTY);
   }
 
   setOverlay(resident: number, sequence: number, overlay: Uint8Array): void {
@@ -78,7 +81,7 @@ export class TargetCache {
     if (targeted === undefined || targeted.pins === 0) return;
     targeted.pins -= 1;
     if (targeted.rows.size === 0 && targeted.pins === 0) this.#conversations.delete(resident);
-    else if (targeted.pins === 0 && this.#usage > 1) this.#dropIdle();
+    else if (targeted.pins === 0 && this.#usage > 1) this.#dropIdle(0.5);
   }
 
   /** Returns true if the conversation's rows are not needed by any command and all changes to them are durable. */
@@ -114,12 +117,13 @@ export class TargetCache {
   onFlushed(): void {
     for (const [, target] of this.#taken) target.isTaken = false;
     this.#taken = [];
-    if (this.#usage > 1) this.#dropIdle();
+    this.#dropIdle(FLUSHED_USAGE_MAX);
   }
 
   #add(resident: number, sequence: number, row: Uint8Array, overlay: Uint8Array): void {
     this.#getOrCreate(resident).rows.set(sequence, {
-      row,
+      // A view would keep its whole chunk or block alive.
+      row: new Uint8Array(row),
       overlay,
       isChanged: false,
       isTaken: false,
@@ -147,10 +151,9 @@ export class TargetCache {
     return targeted;
   }
 
-  /** Evicts targets until the cache is half full, so that this rarely needs to run. */
-  #dropIdle(): void {
+  #dropIdle(usageMax: number): void {
     for (const [resident, { rows, pins }] of this.#conversations) {
-      if (this.#usage <= 0.5) return;
+      if (this.#usage <= usageMax) return;
       if (pins > 0) continue;
       // A conversation with an active thread always has a changed target, which must not keep the others in memory.
       for (const [sequence, target] of rows) {

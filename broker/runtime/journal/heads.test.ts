@@ -16,6 +16,16 @@ function createHead(index: number): {
 }
 
 describe('heads', () => {
+  it('use no room for repeated changes, and still evict the oldest conversation first', () => {
+    const heads = new Heads(0, 1024);
+    for (let index = 1; index <= 5000; index++)
+      heads.recordChange(testId(index <= 300 ? index : 301 + (index % 3)), createHead(index));
+    assert.deepEqual([heads.floor, heads.size], [0, 303]);
+    for (let index = 5001; index <= 5000 + 1024 - 303 + 10; index++)
+      heads.recordChange(testId(index), createHead(index));
+    assert.deepEqual([heads.floor, heads.size], [10, 1024]);
+  });
+
   it('report every change when queried from the floor or above', () => {
     const heads = new Heads(10, 8);
     const model = new Map<number, number>();

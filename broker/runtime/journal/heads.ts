@@ -203,9 +203,20 @@ class RecentTable {
     if (index > this.#floor) this.#floor = index;
   }
 
+  /** Drops stale entries first, so that the ring grows with the number of keys instead of the number of changes. */
   #growRing(): void {
     const was = this.#ringSlots.length;
     if (this.#ringSize < was) return;
+    this.#ringSize = 0;
+    for (let i = 0; i < was; i++) {
+      const slot = this.#ringSlots[(this.#ringAt + i) % was] ?? 0;
+      const index = this.#ringIndexes[(this.#ringAt + i) % was] ?? 0;
+      if (this.#values[slot * FIELDS] !== index) continue;
+      const to = (this.#ringAt + this.#ringSize++) % was;
+      this.#ringSlots[to] = slot;
+      this.#ringIndexes[to] = index;
+    }
+    if (this.#ringSize <= was / 2) return;
     const slots = new Int32Array(was * 2);
     const indexes = new Float64Array(was * 2);
     for (let i = 0; i < this.#ringSize; i++) {

@@ -44,4 +44,12 @@ describe('block cache', () => {
     assert.ok(cache.bytes <= 100_000);
     assert.equal(cache.get(testId(0)), undefined);
   });
+
+  it('stops caching the overlays of a conversation that outgrows the limit', () => {
+    const cache = new BlockCache(10_000_000);
+    cache.setOverlays(cache.getOrCreate(testId(1)), createOverlays(1024, 10));
+    cache.updateOverlay(testId(1), 1025, { changeSequence: 2000, value: new Uint8Array(10) });
+    assert.equal(cache.get(testId(1))?.overlays?.size, undefined);
+    assert.equal(cache.bytes, 0);
+  });
 });

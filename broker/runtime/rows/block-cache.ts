@@ -8,7 +8,9 @@ import type { StoredOverlay } from './overlays.ts';
 
 /** The memory overhead per conversation, and per overlay excluding its value. */
 const CONVERSATION_BYTES = 256;
-const OVERLAY_BYTES = 96;
+const OVERLAY_BYTES = 384;
+/** If a conversation has more overlays than this, they are read by range instead of being cached in full. */
+export const OVERLAYS_CACHED_MAX = 1024;
 
 interface CachedBlock {
   readonly view: BlockView;
@@ -85,9 +87,10 @@ export class BlockCache {
     const cached = this.#conversations.get(conversation);
     if (cached?.overlays === undefined) return;
     const before = cached.overlays.get(target);
-    cached.overlays.set(target, overlay);
+    cached.overlays.set(target, { changeSequence: overlay.changeSequence, value: overlay.value });
     const grown = overlay.value.length + OVERLAY_BYTES;
     this.#charge(cached, before === undefined ? grown : overlay.value.length - before.value.length);
+    if (cached.overlays.size > OVERLAYS_CACHED_MAX) this.invalidate(conversation);
   }
 
   /** Returns the block that contains the given sequence number. */

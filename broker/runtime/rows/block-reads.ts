@@ -10,7 +10,7 @@ import type { StateStore } from '../../../storage-engine/contract.ts';
 import { blockRange, changeRange, readChangeKey } from '../../../storage-engine/keys.ts';
 import type { BucketView, ConversationView } from '../../conversation/contract.ts';
 import type { MergeRequest } from '../flush/block-merge.ts';
-import type { BlockCache } from './block-cache.ts';
+import { OVERLAYS_CACHED_MAX, type BlockCache } from './block-cache.ts';
 import type { HotTail } from './hot-tail.ts';
 import {
   decodeStoredOverlay,
@@ -28,8 +28,6 @@ import { isStub } from '../archive/segment.ts';
 const BLOCKS_PER_FETCH_MAX = 64;
 /** If a single page spans more than this many blocks, we request that the blocks be merged. */
 const BLOCKS_PER_PAGE_MERGED = 8;
-/** If a conversation has more overlays than this, they are read by range instead of being cached in full. */
-const OVERLAYS_CACHED_MAX = 1024;
 
 /**
  * The fields of a conversation view that a read needs. They are copied because a view is only valid for one event loop
