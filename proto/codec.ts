@@ -138,6 +138,10 @@ function getMessageCodec(desc: DescMessage): MessageCodec {
   return made;
 }
 
+const SPARE_BYTES_MAX = 256 * 1024;
+/** Growing a new writer's buffer costs more than encoding a small message. A writer that has thrown is not reused. */
+let spareWriter: BinaryWriter | undefined;
+
 class MessageCodec {
   readonly typeName: string;
   readonly descriptor: DescMessage;
@@ -257,9 +261,12 @@ class MessageCodec {
 
   encode(message: Shape | Uint8Array): Uint8Array {
     if (message instanceof Uint8Array) return message;
-    const writer = new BinaryWriter();
+    const writer = spareWriter ?? new BinaryWriter();
+    spareWriter = undefined;
     this.write(writer, message);
-    return writer.finish();
+    const bytes = writer.finish();
+    if (bytes.length <= SPARE_BYTES_MAX) spareWriter = writer;
+    return bytes;
   }
 
   write(writer: BinaryWriter, message: Shape): void {

@@ -18,3 +18,13 @@ export function limitHeapGrowth(percent: number): void {
   // Waking helper threads costs more than they save on a young generation this small.
   setFlagsFromString('--no-parallel-scavenge');
 }
+
+/**
+ * Trades CPU time for memory until the returned function is called. Young generations keep their current size, so a busy
+ * node keeps its large ones.
+ */
+export function conserveHeaps(usualPercent: number): () => void {
+  setFlagsFromString('--heap-growing-percent=20 --semi-space-growth-factor=1');
+  return () =>
+    setFlagsFromString(`--heap-growing-percent=${usualPercent} --semi-space-growth-factor=2`);
+}

@@ -20,7 +20,9 @@ import type { BrokerReader } from '../broker-client/broker-reader.ts';
 import type { Config } from '../config/config-table.ts';
 import { hasRole } from '../config/config.ts';
 import { acceptsUploads } from '../config/media-settings.ts';
+import { divideMemory } from '../config/memory-budget.ts';
 import { serveCalls } from '../links/rpc.ts';
+import { conserveHeaps } from '../threads/heap-flags.ts';
 import { describeStore } from './media-runtime.ts';
 import type { WorkersOptions } from './workers-options.ts';
 import { getOutboundProxy } from '../../services/outbound/proxy.ts';
@@ -31,7 +33,12 @@ import { MemoryGuard } from '../../services/system/memory-guard.ts';
 import { getPoolSizes } from '../../services/system/pool-sizes.ts';
 
 const PROGRAM = fileURLToPath(resolveThreadFile('./import-process', import.meta.url));
-const HEAP_FLAGS = ['--max-semi-space-size=2', '--heap-growing-percent=30', '--expose-gc'];
+/** The import shares memory with the server's growing caches. A dry run does not, so it collects garbage less often. */
+const IMPORT_FLAGS = ['--max-semi-space-size=2', '--heap-growing-percent=30'];
+const DRY_RUN_FLAGS = ['--max-semi-space-size=16', '--heap-growing-percent=60'];
+/** On a smaller host, the dry run uses the import's flags. */
+const DRY_RUN_HEAP_MB_MIN = 1024;
+const GC_FLAGS = ['--single-threaded-gc', '--expose-gc'];
 
 export interface RunningImportJobs {
   readonly handlers: ImportJobHandlers;
@@ -62,7 +69,7 @@ export function startImportJobs(
   const runner = new JobRunner({
     ...{ ...shared, node: config.nodeId, timers: REAL_TIMERS, log },
     startProcess: ({ jobId, file, details }, host) =>
-      forkJob(options, {
+      forkJob(options, details.choices === undefined, {
         ...host,
         finish: (outcome) => host.finish(checkExpectedMemory(outcome, findMemoryLimit())),
         requireSpace,
@@ -104,16 +111,22 @@ export function startImportJobs(
   };
 }
 
-function forkJob({ config, log }: WorkersOptions, host: JobHost): JobProcess {
+function forkJob({ config, log }: WorkersOptions, isDryRun: boolean, host: JobHost): JobProcess {
   const heapMb = getPoolSizes().jobHeapMb;
   const child = fork(PROGRAM, {
-    execArgv: [`--max-old-space-size=${heapMb}`, ...HEAP_FLAGS],
+    execArgv: [
+      `--max-old-space-size=${heapMb}`,
+      ...(isDryRun && heapMb >= DRY_RUN_HEAP_MB_MIN ? DRY_RUN_FLAGS : IMPORT_FLAGS),
+      ...GC_FLAGS,
+    ],
     env: {
       ...inheritedEnvironment(),
       // An import can outlast temporary credentials, so its process renews them itself.
       ...(usesCredentialChain(config.mediaS3Url.reveal()) && pickChainVariables(process.env)),
       // Makes glibc return large buffers to the system when they are freed.
-      MALLOC_MMAP_THRESHOLD_: '65536',
+      MALLOC_MMAP_THRESHOLD_: '1048576',
+      // Smaller buffers are reused, because faulting their pages in again would take most of the CPU time.
+      MALLOC_TRIM_THRESHOLD_: '4194304',
       MALLOC_ARENA_MAX: '2',
       // The spool goes here, because /tmp is often small or in memory.
       TMPDIR: config.dataDir,
@@ -121,6 +134,7 @@ function forkJob({ config, log }: WorkersOptions, host: JobHost): JobProcess {
     serialization: 'advanced',
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
   });
+  if (!isDryRun) child.once('close', conserveHeaps(divideMemory(config).heapGrowthPercent));
   const port: Parameters<typeof serveCalls>[0] = {
     on: (event, listener) => child.on(event, listener),
     // The callback discards the error for a process that has exited.

@@ -25,12 +25,17 @@ try {
 
 // V8 lets over 64 MB of unused buffers pile up before it collects them.
 let liveBytes = Infinity;
+let hasTriedMinor = false;
 setInterval(() => {
   const bytes = getHeapStatistics().external_memory;
   liveBytes = Math.min(liveBytes, bytes);
-  if (bytes < liveBytes + GARBAGE_BYTES_MAX) return;
-  globalThis.gc?.();
-  liveBytes = bytes;
+  if (bytes < liveBytes + GARBAGE_BYTES_MAX) hasTriedMinor = false;
+  else {
+    // Most buffers are young, and a full collection costs far more.
+    globalThis.gc?.({ type: hasTriedMinor ? 'major' : 'minor' });
+    if (hasTriedMinor) liveBytes = bytes;
+    hasTriedMinor = !hasTriedMinor;
+  }
 }, GARBAGE_CHECK_MS).unref();
 
 const host = createRpcClient<JobHost>(

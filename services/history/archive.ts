@@ -5,16 +5,17 @@ import { open, readdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer as readAll } from 'node:stream/consumers';
-import { crc32 } from 'node:zlib';
+import { crc32, inflateRawSync } from 'node:zlib';
 import {
+  Entry,
   fromRandomAccessReaderPromise,
   getFileNameLowLevel,
   openPromise,
   RandomAccessReader,
   validateFileName,
-  type Entry,
   type ZipFile,
 } from 'yauzl';
+import { freeBytes } from '../../core/bytes.ts';
 import { ParleyError, toErrorMessage } from '../../core/errors.ts';
 
 export interface Archive {
@@ -31,6 +32,7 @@ export interface Archive {
 export interface ArchiveSource {
   readonly name: string;
   readonly sizeBytes: number;
+  /** The caller owns the chunks. */
   read(from: number, until: number): AsyncIterable<Buffer>;
 }
 
@@ -49,6 +51,7 @@ const READ_ERRORS: Readonly<Record<string, string>> = {
   EACCES: 'permission denied. Give the user who runs this command read access',
 };
 const ZIP_OPTIONS = { lazyEntries: true, autoClose: false, decodeStrings: false };
+const INFLATE_AT_ONCE_BYTES_MAX = 1024 * 1024;
 const ZIP_MARK = 'PK';
 const UTF8_FLAG = 0x800;
 const DAY_FILE = /^\d{4}-\d{2}-\d{2}\.json$/;
@@ -80,8 +83,11 @@ export async function openArchiveSource(
       open: async () => source.read(0, sizeBytes),
       close: () => undefined,
     };
-  const opening = fromRandomAccessReaderPromise(new SourceReader(source), sizeBytes, ZIP_OPTIONS);
-  return stripRoot(await openZip(name, opening, leftOut));
+  const reader = new SourceReader(source);
+  const opening = fromRandomAccessReaderPromise(reader, sizeBytes, ZIP_OPTIONS);
+  return stripRoot(
+    await openZip(name, opening, leftOut, (zip, entry) => reader.openEntry(zip, entry)),
+  );
 }
 
 class SourceReader extends RandomAccessReader {
@@ -92,9 +98,52 @@ class SourceReader extends RandomAccessReader {
     this.#source = source;
   }
 
+  /** Avoids yauzl's five streams per entry, which cost more than inflating a typical file of a Slack export. */
+  async openEntry(zip: ZipFile, entry: Entry): Promise<AsyncIterable<Buffer>> {
+    const { compressedSize, uncompressedSize } = entry;
+    const isLarge = Math.max(compressedSize, uncompressedSize) > INFLATE_AT_ONCE_BYTES_MAX;
+    if (!entry.canDecodeFileData() || (entry.isCompressed() && (isLarge || uncompressedSize === 0)))
+      return zip.openReadStreamPromise(entry);
+    const { fileDataStart } = await zip.readLocalFileHeaderPromise(entry, { minimal: true });
+    const chunks = this.#readExactly(fileDataStart, fileDataStart + compressedSize);
+    return entry.isCompressed() ? inflateAtOnce(chunks, uncompressedSize) : chunks;
+  }
+
   override _readStreamForRange(start: number, end: number): Readable {
     return Readable.from(this.#source.read(start, end), { objectMode: false });
   }
+
+  /** The inherited method creates four streams for every header. */
+  override read(
+    ...[buffer, offset, length, position, done]: Parameters<RandomAccessReader['read']>
+  ): void {
+    const fill = async (): Promise<void> => {
+      let at = offset;
+      for await (const chunk of this.#readExactly(position, position + length))
+        at += chunk.copy(buffer, at);
+    };
+    fill().then(() => done(null), done);
+  }
+
+  async *#readExactly(from: number, until: number): AsyncGenerator<Buffer> {
+    let at = from;
+    for await (const chunk of this.#source.read(from, until)) {
+      at += chunk.length;
+      yield chunk;
+    }
+    if (at < until) throw new Error('the file is truncated');
+  }
+}
+
+async function* inflateAtOnce(
+  chunks: AsyncIterable<Buffer>,
+  sizeBytes: number,
+): AsyncGenerator<Buffer> {
+  const deflated: Buffer[] = [];
+  for await (const chunk of chunks) deflated.push(chunk);
+  const bytes = inflateRawSync(Buffer.concat(deflated), { maxOutputLength: sizeBytes });
+  if (bytes.length < sizeBytes) throw new Error('the file is shorter than declared');
+  yield bytes;
 }
 
 async function openPath(
@@ -175,6 +224,7 @@ async function openZip(
   path: string,
   opening: Promise<ZipFile>,
   leftOut: (what: string, where: string) => void,
+  openEntry: SourceReader['openEntry'] = (zip, entry) => zip.openReadStreamPromise(entry),
 ): Promise<Archive> {
   const zip = await opening.catch((thrown: unknown) => {
     throw damagedZipError(path, thrown);
@@ -204,7 +254,7 @@ async function openZip(
           'PAYLOAD_TOO_LARGE',
           `${path} would unpack to more than ${UNPACKED_RATIO_MAX} times its size, so it is not a valid export`,
         );
-      entries.set(name, entry);
+      entries.set(name, trimEntry(entry));
       files.set(name, uncompressedSize);
       if (files.size > FILES_MAX) throw tooManyFilesError();
     }
@@ -218,29 +268,45 @@ async function openZip(
       const entry = entries.get(name);
       if (entry === undefined) throw new ParleyError('BAD_FIELD', `${name} is not in the archive`);
       // The stream fails if it yields more data than the entry declared.
-      return zip.openReadStreamPromise(entry);
+      return openEntry(zip, entry);
     },
     verify: async (onProgress) => {
       for (const [name, entry] of entries)
-        await verifyEntry(zip, entry, onProgress).catch((thrown: unknown) => {
-          throw damagedZipError(path, new Error(`${name}: ${toErrorMessage(thrown)}`));
-        });
+        await verifyEntry(entry, () => openEntry(zip, entry), onProgress).catch(
+          (thrown: unknown) => {
+            throw damagedZipError(path, new Error(`${name}: ${toErrorMessage(thrown)}`));
+          },
+        );
     },
     close: () => zip.close(),
   };
 }
 
+/** Keeps only the fields that reading needs. The others take about a kilobyte, and Slack writes a file per channel and day. */
+function trimEntry(entry: Entry): Entry {
+  return Object.assign(new Entry(), {
+    generalPurposeBitFlag: entry.generalPurposeBitFlag,
+    compressionMethod: entry.compressionMethod,
+    crc32: entry.crc32,
+    compressedSize: entry.compressedSize,
+    uncompressedSize: entry.uncompressedSize,
+    relativeOffsetOfLocalHeader: entry.relativeOffsetOfLocalHeader,
+  });
+}
+
 /** yauzl checks sizes, but not checksums. */
 async function verifyEntry(
-  zip: ZipFile,
   entry: Entry,
+  openEntry: () => Promise<AsyncIterable<Buffer>>,
   onProgress: (bytes: number) => void,
 ): Promise<void> {
   if (entry.isEncrypted()) throw new Error('the file is protected with a password');
   let checksum = 0;
-  for await (const chunk of (await zip.openReadStreamPromise(entry)) as AsyncIterable<Buffer>) {
+  for await (const chunk of await openEntry()) {
     checksum = crc32(chunk, checksum);
     onProgress(chunk.length);
+    // zlib may still use the buffer of an inflated chunk.
+    if (!entry.isCompressed()) freeBytes(chunk);
   }
   if (checksum !== entry.crc32) throw new Error('the file does not match its checksum');
 }

@@ -255,7 +255,7 @@ export class ConversationImport {
         : this.#options.getImportBotId()),
     };
     const context = { tag, inThread, placeholder, sender, uploads, reportSkipped };
-    const rows = buildRows(message, { ...context, ...ids });
+    const rows = buildRows(message, Object.assign(context, ids));
     return { rows, where, files: uploads.filter((upload) => 'mediaId' in upload).length };
   }
 

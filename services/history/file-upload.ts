@@ -1,4 +1,5 @@
 /** Uploads a single attachment from an export. */
+import { freeBytes } from '../../core/bytes.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { normalizeFileName } from '../../core/file-name.ts';
 import { encodeUuid } from '../../core/ids.ts';
@@ -85,8 +86,12 @@ async function storeFile(
   const request = { ownerUserId, requestId, name, mimeType, sizeBytes };
   try {
     const { mediaId, partBytes, missing } = await port.importFile(request);
+    // The extra byte lets the server reject a file that is longer than declared.
     if (missing.length > 0)
-      for await (const { part, data } of splitParts(await open(), partBytes))
+      for await (const { part, data } of splitParts(
+        await open(),
+        Math.min(partBytes, sizeBytes + 1),
+      ))
         if (missing.includes(part)) await port.importFile({ ...request, part, data });
     return { file, mediaId, sizeBytes };
   } catch (thrown) {
@@ -104,22 +109,24 @@ function getMimeType({ mimeType, name }: SourceFile): string {
   return Object.hasOwn(TYPES, extension) ? (TYPES[extension] ?? '') : '';
 }
 
+/** A part's data is valid only until the next part is requested. */
 async function* splitParts(
   chunks: AsyncIterable<Uint8Array>,
   partBytes: number,
 ): AsyncGenerator<{ readonly part: number; readonly data: Uint8Array }> {
   let part = 1;
-  let held: Uint8Array[] = [];
+  let buffer: Buffer | undefined;
   let bytes = 0;
-  for await (const chunk of chunks) {
-    let rest = chunk;
-    while (bytes + rest.length >= partBytes) {
-      const cut = partBytes - bytes;
-      yield { part: part++, data: Buffer.concat([...held, rest.subarray(0, cut)]) };
-      [held, bytes, rest] = [[], 0, rest.subarray(cut)];
+  for await (const chunk of chunks)
+    for (let at = 0; at < chunk.length; ) {
+      const piece = chunk.subarray(at, at + partBytes - bytes);
+      buffer ??= Buffer.allocUnsafeSlow(partBytes);
+      buffer.set(piece, bytes);
+      at += piece.length;
+      bytes = (bytes + piece.length) % partBytes;
+      if (bytes === 0) yield { part: part++, data: buffer };
     }
-    held.push(rest);
-    bytes += rest.length;
-  }
-  if (bytes > 0) yield { part, data: Buffer.concat(held) };
+  if (buffer === undefined) return;
+  if (bytes > 0) yield { part, data: buffer.subarray(0, bytes) };
+  freeBytes(buffer);
 }

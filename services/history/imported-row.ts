@@ -42,12 +42,18 @@ export function prepareImportedSend(
   const other = directUserIds.find((id) => id !== senderUserId) ?? senderUserId;
   if (directUserIds.length > 0) checkDirect(conversationId, caller.user, other);
   const to = directUserIds.length === 0 ? conversationId : `direct:${other}`;
-  const numbers = { outboxId: '', clientSeq: 0, after: 0 };
-  const named = { to, clientMessageId: encodeUuid(clientMessageId), ...numbers };
+  const request = {
+    to,
+    clientMessageId: encodeUuid(clientMessageId),
+    outboxId: '',
+    clientSeq: 0,
+    after: 0,
+    body,
+  };
   // Disabling these features must not turn a forward into the sender's own words, or expose a placeholder.
   const isForced = body?.delete !== undefined || Boolean(body?.message?.forwardOf);
   const forced = isForced && { features: [...context.features, 'forwarding', 'delete'] };
-  return prepareSend({ ...named, body }, caller, forced ? { ...context, ...forced } : context);
+  return prepareSend(request, caller, forced ? { ...context, ...forced } : context);
 }
 
 /** The audit log records `conversationId`, so the row must not be written to any other conversation. */

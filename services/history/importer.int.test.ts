@@ -90,6 +90,7 @@ describe('an import', () => {
   function run(
     server: FakeServer,
     fetchLinks?: ImporterOptions['fetchLinks'],
+    onFiles?: () => void,
   ): Promise<readonly ImportedUser[]> {
     history.complete();
     return new Importer({
@@ -101,8 +102,20 @@ describe('an import', () => {
       existing: 'new',
       pause: () => Promise.resolve(),
       onProgress: () => undefined,
-    }).run();
+    }).run(onFiles);
   }
+
+  it('can upload all files before the first message, and still reports each file once', async () => {
+    const server = new FakeServer();
+    for (let i = 1; i <= 600; i++) addMessage(i);
+    addMessage(601, {
+      files: ['missing.txt', 'a.txt'].map((path) => ({ path, name: path, mimeType: '' })),
+    });
+    const seen: number[][] = [];
+    await run(server, undefined, () => void seen.push([server.rows.size, server.parts.length]));
+    assert.deepEqual(seen, [[0, 3]]);
+    assert.deepEqual(history.report.counts.files, { read: 2, imported: 1, skipped: 1 });
+  });
 
   it('adds the email addresses that a Slack export omits, and keeps the others', async () => {
     history.isSlack = true;

@@ -53,6 +53,7 @@ export interface ImportedUser {
 
 const USERS_AT_ONCE = 200;
 const CONVERSATIONS_AT_ONCE = 4;
+const FILES_AT_ONCE = 4;
 const PHOTOS_AT_ONCE = 4;
 const NAME_MAX = 100;
 const TOPIC_MAX = 250;
@@ -90,8 +91,11 @@ export class Importer {
     return taken;
   }
 
-  /** Returns all active users with their accounts. */
-  async run(): Promise<readonly ImportedUser[]> {
+  /**
+   * Returns all active users with their accounts. With `onFiles`, the export's files are uploaded first, so that their
+   * buffers and processes are gone before messages fill the server's caches. It is called for each message with files.
+   */
+  async run(onFiles?: () => void): Promise<readonly ImportedUser[]> {
     const { history } = this.#options;
     await checkLinks(this.#options);
     await fetchMissingEmails(this.#options);
@@ -100,6 +104,7 @@ export class Importer {
     for (const some of paginate(active, USERS_AT_ONCE)) this.#importUsers(some);
     const users = await Promise.all(active.map(async ({ key }) => this.#users.get(key)));
     this.#userGroupIds = await importUserGroups({ ...this.#options, ...this.#resolver });
+    if (onFiles !== undefined) await this.#uploadFiles(onFiles);
     const all = [...history.conversations.values()];
     await this.#importConversations(all.filter(({ remindersOf }) => remindersOf === undefined));
     // Reminders refer to the messages of other conversations.
@@ -113,12 +118,29 @@ export class Importer {
     return users.filter((user) => user !== undefined);
   }
 
+  /** Each message later repeats its uploads, which finds the stored files and reports any problems. */
+  async #uploadFiles(onFiles: () => void): Promise<void> {
+    const messages = this.#options.history.spool.messagesWithFiles();
+    const worker = async (): Promise<void> => {
+      for (const { sender, files } of messages) {
+        const userId = await this.#resolveUserId(sender);
+        for (const file of files)
+          if (userId !== undefined && file.link === undefined)
+            await uploadFile(this.#options, userId, file);
+        onFiles();
+      }
+    };
+    await Promise.all(Array.from({ length: FILES_AT_ONCE }, worker));
+  }
+
   async #importConversations(waiting: SourceConversation[]): Promise<void> {
     const worker = async (): Promise<void> => {
       for (let next = waiting.shift(); next !== undefined; next = waiting.shift())
         await this.#importConversation(next);
     };
-    await Promise.all(Array.from({ length: CONVERSATIONS_AT_ONCE }, worker));
+    // A dry run never waits, so more batches at once would only burden the garbage collector.
+    const length = this.#options.port.isDryRun === true ? 1 : CONVERSATIONS_AT_ONCE;
+    await Promise.all(Array.from({ length }, worker));
   }
 
   async #importPhoto(user: SourceUser): Promise<void> {

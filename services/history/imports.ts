@@ -71,7 +71,7 @@ const CONVERSATIONS_MAX = 16;
 /** A placeholder has this text until it is deleted, directly after it is stored. */
 const PLACEHOLDER_TEXT = 'The first message of this thread is not in the export.';
 
-/** Maps each row name to its sequence number, which may still be pending. */
+/** Maps each row name to its sequence number, which may still be pending. As keys, `hex` strings would take five times the memory. */
 type SequenceCache = Map<string, number | Promise<number>>;
 
 export class Imports implements ImportHandlers {
@@ -110,7 +110,7 @@ export class Imports implements ImportHandlers {
       duplicateName = await this.#groups.open(raw, request, rows.length > 0);
     this.#sequenceCaches.delete(hex(raw));
     const known = this.#getSequenceCache(raw);
-    for (const { name, sequence } of rows) known.set(hex(name), sequence);
+    for (const { name, sequence } of rows) known.set(encodeUuid(name), sequence);
     // Only the last call can have been partially applied. The oldest name among the last ROWS_MAX rows may belong to an
     // earlier call, whose other rows are also known. This happens because a change shares its message's name but is
     // imported after all messages.
@@ -162,7 +162,7 @@ export class Imports implements ImportHandlers {
     };
     const inFlight = new Set<Promise<void>>();
     for (const [at, row] of rows.entries()) {
-      const name = hex(row.clientMessageId);
+      const name = encodeUuid(row.clientMessageId);
       if (known.has(name) && !row.deleted) continue;
       const target = await this.#resolveTarget(raw, request, row).catch(toParleyError);
       if (target instanceof ParleyError) reject(at, target);
@@ -208,11 +208,16 @@ export class Imports implements ImportHandlers {
     const known = this.#getSequenceCache(raw);
     const { placeholder, target, targetTimeMs } = row;
     if (row.deleted)
-      return this.#storeDeleted(raw, request, row, await known.get(hex(row.clientMessageId)));
+      return this.#storeDeleted(
+        raw,
+        request,
+        row,
+        await known.get(encodeUuid(row.clientMessageId)),
+      );
     if (placeholder === undefined || !row.inThread)
       return this.#findSequence(raw, target, targetTimeMs);
     const { clientMessageId, timeMs } = placeholder;
-    const key = `root ${hex(clientMessageId)}`;
+    const key = `root ${encodeUuid(clientMessageId)}`;
     const root =
       (await known.get(key)) ??
       (await this.#findSequence(raw, target, targetTimeMs)) ??
@@ -247,7 +252,7 @@ export class Imports implements ImportHandlers {
     };
     const sequence =
       stored ?? (await send(name, { message: { text: { body: PLACEHOLDER_TEXT }, silent: true } }));
-    this.#getSequenceCache(raw).set(hex(name), sequence);
+    this.#getSequenceCache(raw).set(encodeUuid(name), sequence);
     const { conversationId } = request;
     const [message] = (await broker.pages.messages(raw, { conversationId, sequence })).messages;
     if (message?.content?.message?.text?.body === PLACEHOLDER_TEXT)
@@ -294,6 +299,7 @@ export class Imports implements ImportHandlers {
   readonly endImport: ImportHandlers['endImport'] = async (request) => {
     const { conversationId, timeMs } = request;
     const raw = parseId('cnv', conversationId, 'conversationId');
+    this.#sequenceCaches.delete(hex(raw));
     const state = await this.#options.broker.standing.standing(raw, NEWEST);
     if (state === undefined) return {};
     const { head = 0 } = state.conversation ?? {};
@@ -370,7 +376,7 @@ export class Imports implements ImportHandlers {
     atTimeMs: number,
   ): Promise<number | undefined> {
     if (target.length === 0) return undefined;
-    const known = this.#getSequenceCache(raw).get(hex(target));
+    const known = this.#getSequenceCache(raw).get(encodeUuid(target));
     if (known !== undefined) return Promise.resolve(known).catch(() => undefined);
     const request = { conversationId: encodeId('cnv', raw), atTimeMs, limit: PAGE };
     const { messages } = await this.#options.broker.pages
@@ -382,7 +388,7 @@ export class Imports implements ImportHandlers {
       });
     const name = encodeUuid(target);
     const sequence = messages.find(({ clientMessageId }) => clientMessageId === name)?.sequence;
-    if (sequence !== undefined) this.#getSequenceCache(raw).set(hex(target), sequence);
+    if (sequence !== undefined) this.#getSequenceCache(raw).set(encodeUuid(target), sequence);
     return sequence;
   }
 

@@ -1,5 +1,4 @@
 /** Converts the content of a sent or scheduled message to the protocol's form. */
-import { text, utf8 } from '../../core/bytes.ts';
 import { joinLines, splitText, TextWriter } from '../../core/markup/text-writer.ts';
 import * as limits from '../../api/common/limits.ts';
 import { CODE_LANGUAGE, CONTENT_RULES } from '../../api/messages/content-rules.ts';
@@ -36,6 +35,7 @@ interface Attachment {
   readonly sizeBytes: number;
 }
 
+const NO_IDS = { users: new Map(), channels: new Map(), userGroups: new Map() };
 const FILES_MAX = limits.ATTACHMENTS_MAX;
 /** Room for the fields that a row adds to the content, such as its origin. */
 const ADDED_BYTES_MAX = 600;
@@ -48,6 +48,7 @@ export async function resolveKeys(
   { entities }: SourceText,
   others: readonly string[] = [],
 ): Promise<Pick<ContentContext, 'users' | 'channels' | 'userGroups'>> {
+  if (entities.length + others.length === 0) return NO_IDS;
   const resolve = async (keys: readonly string[], find: KeyResolver['resolveUserId']) => {
     const ids = new Map<string, string>();
     for (const key of new Set(keys)) {
@@ -103,16 +104,18 @@ export function buildContents(
   };
   const build = (texts: readonly SourceText[]): Fields<TextMessage>[] => {
     const length = Math.max(1, texts.length, Math.ceil(attachments.length / FILES_MAX));
-    return Array.from({ length }, (_, i) => {
+    const contents: Fields<TextMessage>[] = [];
+    for (let i = 0; i < length; i++) {
       const some = attachments.slice(i * FILES_MAX, (i + 1) * FILES_MAX);
       const part = texts[i];
-      return {
-        ...(part === undefined ? {} : { text: toTextShape(part, context) }),
-        ...(some.length === 0 ? {} : { attachments: some.map(toAttachmentShape) }),
+      contents.push({
+        ...(part && { text: toTextShape(part, context) }),
+        ...(some.length > 0 && { attachments: some.map(toAttachmentShape) }),
         ...(i === 0 && extras),
-        ...(expireAfterMs === 0 ? {} : { expireAfterMs }),
-      };
-    });
+        ...(expireAfterMs !== 0 && { expireAfterMs }),
+      });
+    }
+    return contents;
   };
   const texts = written.body === '' ? [] : splitText(written, limits.BODY_CODE_POINTS_MAX);
   // The splitter's estimate is cautious, so it also splits some messages that the server can hold.
@@ -174,7 +177,7 @@ function toTextShape(
       return conversationId === undefined ? [] : [{ ...entity, conversationId }];
     },
   );
-  return { body: text(utf8(body)).replace(CONTROLS, ' '), entities: kept };
+  return { body: body.toWellFormed().replace(CONTROLS, ' '), entities: kept };
 }
 
 /**

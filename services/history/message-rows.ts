@@ -1,5 +1,5 @@
 /** Converts one message into log rows. The message's parts come first, followed by any edits, pins and reactions. */
-import { hex, text, utf8 } from '../../core/bytes.ts';
+import { hex } from '../../core/bytes.ts';
 import { NO_ID } from '../../core/command.ts';
 import { encodeId, messageIdRaw } from '../../core/ids.ts';
 import { EMOJI_CODE_POINTS_MAX as EMOJI_MAX } from '../../api/common/limits.ts';
@@ -45,7 +45,7 @@ export function buildRows(message: PlacedMessage, about: MessageContext): readon
     what: Row['what'],
     content: Fields<TextMessage> = {},
   ): void => {
-    const shape = { ...row, clientMessageId: buildRowName(tag, place, rows.length) };
+    const shape = { clientMessageId: buildRowName(tag, place, rows.length), ...row };
     rows.push({ shape, chars: ROW_CHARS + computeSize(content), what });
   };
   if (message.isDeleted === true) {
@@ -53,7 +53,7 @@ export function buildRows(message: PlacedMessage, about: MessageContext): readon
     return rows;
   }
   const contents = buildContents(message, about);
-  const origin = { timeMs, sender: truncateLine(text(utf8(message.senderName)), 100) };
+  const origin = { timeMs, sender: truncateLine(message.senderName.toWellFormed(), 100) };
   const threadBroadcast = inThread && message.thread === 'broadcast';
   const forward = forwardedFrom !== undefined && {
     forwardOf: UNKNOWN_ORIGINAL,
@@ -61,7 +61,7 @@ export function buildRows(message: PlacedMessage, about: MessageContext): readon
   };
   const parent = findParent(message, about);
   for (const [i, part] of contents.entries()) {
-    const body = { message: { ...part, ...forward, origin, threadBroadcast } };
+    const body = { message: { origin, threadBroadcast, ...part, ...forward } };
     add(
       { senderUserId, timeMs, body, inThread, ...((i === 0 || inThread) && parent) },
       'messages',

@@ -51,9 +51,15 @@ export function deriveItemId(source: string, key: string): Uint8Array {
 export function buildRowName(tag: Uint8Array, { timeUs, order }: RowPosition, row = 0): Uint8Array {
   const name = new Uint8Array(16);
   name.set(tag);
-  const view = new DataView(name.buffer);
-  view.setUint16(TAG_BYTES, row);
-  view.setBigUint64(8, (BigInt(timeUs) << 11n) | BigInt(order));
+  name[TAG_BYTES] = row >>> 8;
+  name[TAG_BYTES + 1] = row;
+  // A DataView would move the array off the heap, which costs far more than this loop.
+  const high = Math.floor(timeUs / 2 ** 21);
+  const low = (timeUs << 11) | order;
+  for (let i = 0; i < 4; i++) {
+    name[11 - i] = high >>> (8 * i);
+    name[15 - i] = low >>> (8 * i);
+  }
   return setUuidVersion(name, 8);
 }
 

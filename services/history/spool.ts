@@ -1,12 +1,13 @@
 /**
  * Buffers messages on disk until they are imported. They are read back one conversation at a time and in chronological
- * order, regardless of their order in the source. Only each message's position (about 30 bytes) is kept in memory.
+ * order, regardless of their order in the source. A conversation's index is on disk too, except while it is being read.
  * The file has no name and is encrypted with a key that exists only in memory, so nothing readable outlives the process.
  */
 import { createCipheriv, createSecretKey, randomBytes, randomUUID } from 'node:crypto';
 import { closeSync, openSync, readSync, unlinkSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freeBytes } from '../../core/bytes.ts';
 import { ITEM_KINDS, countItems, type ItemKind, type SourceMessage } from './contract.ts';
 import { SAME_TIME_MAX, type RowPosition } from './row-names.ts';
 
@@ -19,15 +20,28 @@ export interface PlacedMessage extends SourceMessage {
   readonly duplicate?: 'same' | 'different';
 }
 
+interface Extent {
+  readonly offset: number;
+  readonly length: number;
+}
+
 interface ConversationIndex {
-  readonly timesUs: number[];
-  readonly offsets: number[];
-  readonly lengths: number[];
+  /** The file offsets of the full index pages. */
+  readonly pages: number[];
+  /** The entries that follow those pages. */
+  readonly entries: number[];
+  firstTimeUs: number;
   readonly senders: Set<string>;
   readonly items: Partial<Record<ItemKind, number>>;
 }
 
-const WRITE_BYTES = 1024 * 1024;
+/** An index entry consists of three numbers. */
+const FIELD = { timeUs: 0, offset: 1, length: 2 } as const;
+const FIELDS = 3;
+const PAGE_NUMBERS = 128 * FIELDS;
+const PAGE_BYTES = PAGE_NUMBERS * Float64Array.BYTES_PER_ELEMENT;
+const WRITE_BYTES = 64 * 1024;
+const READ_BYTES_MAX = 64 * 1024;
 const AES_BLOCK_BYTES = 16;
 
 export class Spool {
@@ -36,6 +50,7 @@ export class Spool {
   readonly #conversations = new Map<string, ConversationIndex>();
   /** The IDs of messages that have replies. */
   readonly #repliedTo = new Set<string>();
+  readonly #withFiles: Extent[] = [];
   #buffered: Buffer[] = [];
   #bufferedBytes = 0;
   #bytes = 0;
@@ -45,6 +60,10 @@ export class Spool {
     return this.#count;
   }
 
+  get countWithFiles(): number {
+    return this.#withFiles.length;
+  }
+
   /** All conversations that have messages. */
   get conversations(): readonly string[] {
     return [...this.#conversations.keys()];
@@ -52,12 +71,11 @@ export class Spool {
 
   /** Returns the time of the oldest message, or 0 if there are no messages. */
   getFirstTimeUs(conversation: string): number {
-    const { timesUs = [] } = this.#conversations.get(conversation) ?? {};
-    return timesUs.reduce((first, time) => (first === 0 || time < first ? time : first), 0);
+    return this.#conversations.get(conversation)?.firstTimeUs ?? 0;
   }
 
   getCount(conversation: string): number {
-    return this.#conversations.get(conversation)?.offsets.length ?? 0;
+    return this.#conversations.get(conversation)?.items.messages ?? 0;
   }
 
   getItemCounts(conversation: string): Readonly<Partial<Record<ItemKind, number>>> {
@@ -71,26 +89,28 @@ export class Spool {
   add(conversation: string, message: SourceMessage): void {
     const bytes = Buffer.from(JSON.stringify(message));
     const stored: ConversationIndex = this.#conversations.get(conversation) ?? {
-      timesUs: [],
-      offsets: [],
-      lengths: [],
+      pages: [],
+      entries: [],
+      firstTimeUs: 0,
       senders: new Set(),
       items: {},
     };
     this.#conversations.set(conversation, stored);
-    stored.timesUs.push(message.timeUs);
-    stored.offsets.push(this.#bytes);
-    stored.lengths.push(bytes.length);
+    const { timeUs } = message;
+    if (stored.firstTimeUs === 0 || timeUs < stored.firstTimeUs) stored.firstTimeUs = timeUs;
+    const offset = this.#append(bytes);
+    if (message.files.some(({ link }) => link === undefined))
+      this.#withFiles.push({ offset, length: bytes.length });
+    if (stored.entries.push(timeUs, offset, bytes.length) === PAGE_NUMBERS)
+      stored.pages.push(
+        this.#append(Buffer.from(new Float64Array(stored.entries.splice(0)).buffer)),
+      );
     stored.senders.add(message.sender);
     const items = countItems(message);
     for (const kind of ITEM_KINDS)
       stored.items[kind] = (stored.items[kind] ?? 0) + (items[kind] ?? 0);
     if (message.replyTo !== '') this.#repliedTo.add(`${conversation}\n${message.replyTo}`);
-    this.#bytes += bytes.length;
     this.#count += 1;
-    this.#buffered.push(bytes);
-    this.#bufferedBytes += bytes.length;
-    if (this.#bufferedBytes >= WRITE_BYTES) this.#flush();
   }
 
   /** Yields messages oldest first. Messages with the same timestamp keep their source order. */
@@ -98,19 +118,15 @@ export class Spool {
     this.#flush();
     const stored = this.#conversations.get(conversation);
     if (stored === undefined) return;
-    const { timesUs, offsets, lengths } = stored;
-    const order = Uint32Array.from(timesUs, (_, i) => i);
-    order.sort((a, b) => (timesUs[a] ?? 0) - (timesUs[b] ?? 0) || a - b);
     const places = new Map<string, RowPosition>();
     let last: RowPosition = { timeUs: 0, order: -1 };
     // Maps message IDs to their positions in the spool.
-    let sameTime = new Map<string, number>();
-    for (const at of order) {
-      const message = this.#read(offsets[at] ?? 0, lengths[at] ?? 0);
-      if (message.timeUs > last.timeUs) sameTime = new Map();
+    const sameTime = new Map<string, Extent>();
+    for (const [message, at] of this.#readInOrder(stored)) {
+      if (message.timeUs > last.timeUs) sameTime.clear();
       const earlier = sameTime.get(message.id);
       if (earlier !== undefined) {
-        const { sender, text } = this.#read(offsets[earlier] ?? 0, lengths[earlier] ?? 0);
+        const { sender, text } = parseMessage(this.#read(earlier).toString());
         const isSame = sender === message.sender && text.body === message.text.body;
         yield {
           ...message,
@@ -125,12 +141,63 @@ export class Spool {
       const name = `${conversation}\n${message.id}`;
       const isRepliedTo = this.#repliedTo.has(name);
       if (isRepliedTo) places.set(message.id, last);
-      yield { ...message, place: last, isRepliedTo, answers: places.get(message.replyTo) };
+      yield Object.assign(message, {
+        place: last,
+        isRepliedTo,
+        answers: places.get(message.replyTo),
+      });
     }
+  }
+
+  /** Yields the messages that have files other than links, in source order. */
+  *messagesWithFiles(): Generator<SourceMessage> {
+    this.#flush();
+    for (const extent of this.#withFiles) yield parseMessage(this.#read(extent).toString());
   }
 
   close(): void {
     closeSync(this.#file);
+  }
+
+  *#readInOrder({ pages, entries }: ConversationIndex): Generator<[SourceMessage, Extent]> {
+    const index = new Float64Array(pages.length * PAGE_NUMBERS + entries.length);
+    const indexBytes = new Uint8Array(index.buffer);
+    for (const [i, offset] of pages.entries())
+      indexBytes.set(this.#read({ offset, length: PAGE_BYTES }), i * PAGE_BYTES);
+    index.set(entries, pages.length * PAGE_NUMBERS);
+    const order = new Uint32Array(index.length / FIELDS).map((_, i) => i * FIELDS);
+    order.sort((a, b) => (index[a + FIELD.timeUs] ?? 0) - (index[b + FIELD.timeUs] ?? 0) || a - b);
+    const get = (rank: number, field: number): number => index[(order[rank] ?? 0) + field] ?? 0;
+    for (let rank = 0; rank < order.length; ) {
+      // Adjacent messages share one read, because creating a cipher costs more than parsing a message.
+      const start = get(rank, FIELD.offset);
+      const extents: Extent[] = [];
+      let end = start;
+      do {
+        extents.push({ offset: end, length: get(rank, FIELD.length) });
+        end += get(rank++, FIELD.length);
+      } while (
+        rank < order.length &&
+        get(rank, FIELD.offset) === end &&
+        end - start < READ_BYTES_MAX
+      );
+      const bytes = this.#read({ offset: start, length: end - start });
+      for (const extent of extents) {
+        const from = extent.offset - start;
+        yield [parseMessage(bytes.toString('utf8', from, from + extent.length)), extent];
+      }
+      freeBytes(bytes);
+    }
+    freeBytes(indexBytes);
+  }
+
+  /** Returns the offset of the bytes in the file. */
+  #append(bytes: Buffer): number {
+    this.#bytes += bytes.length;
+    this.#buffered.push(bytes);
+    this.#bufferedBytes += bytes.length;
+    if (this.#bufferedBytes >= WRITE_BYTES) this.#flush();
+    return this.#bytes - bytes.length;
   }
 
   #flush(): void {
@@ -140,16 +207,14 @@ export class Spool {
     [this.#buffered, this.#bufferedBytes] = [[], 0];
   }
 
-  #read(offset: number, length: number): SourceMessage {
+  #read({ offset, length }: Extent): Buffer {
     const bytes = Buffer.allocUnsafe(length);
     for (let at = 0; at < length; ) {
       const read = readSync(this.#file, bytes, at, length - at, offset + at);
       if (read === 0) throw new Error('the import’s temporary file was truncated');
       at += read;
     }
-    // The cast is safe because `add` wrote this data.
-    // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-    return JSON.parse(this.#crypt(bytes, offset).toString()) as SourceMessage;
+    return this.#crypt(bytes, offset);
   }
 
   /** Encrypts or decrypts the bytes at this position in the file. */
@@ -160,6 +225,12 @@ export class Spool {
     cipher.update(counter.subarray(0, offset % AES_BLOCK_BYTES));
     return cipher.update(bytes);
   }
+}
+
+function parseMessage(json: string): SourceMessage {
+  // The cast is safe because `add` wrote this data.
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+  return JSON.parse(json) as SourceMessage;
 }
 
 function openUnnamedFile(): number {

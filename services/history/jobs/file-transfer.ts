@@ -27,6 +27,19 @@ export function readLargeFilesInTurn(archive: Archive): Archive {
   return { ...archive, open };
 }
 
+/** The server converts each image in a process of its own, so this also leaves it room for its users' images. */
+export function sendImagesInTurn(port: ImportPort): ImportPort {
+  let queue: Promise<unknown> = Promise.resolve();
+  const importFile: ImportPort['importFile'] = (request) => {
+    if (request.data === undefined || !request.mimeType?.startsWith('image/'))
+      return port.importFile(request);
+    const response = queue.then(() => port.importFile(request));
+    queue = response.catch(() => undefined);
+    return response;
+  };
+  return { ...port, importFile };
+}
+
 /**
  * Writes large parts straight into a directory, as a client's upload does, so that the server does not have to copy and
  * encrypt them. This does not work for a bucket, because only the server knows the ID of the upload.

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { text, utf8 } from '../../../core/bytes.ts';
 import { getErrorCode, ParleyError, toErrorMessage } from '../../../core/errors.ts';
 import { truncate } from '../../../core/text-cleanup.ts';
+import { MIB } from '../../../core/units.ts';
 import { createAdminCalls, type AdminCalls } from '../../admin/admin-calls.ts';
 import { openStore } from '../../media/open-store.ts';
 import type { FileStore } from '../../media/ports.ts';
@@ -17,7 +18,7 @@ import { LinkFetcher } from '../link-fetcher.ts';
 import { readHistory } from '../read-history.ts';
 import { applyAccountChoices } from './account-choices.ts';
 import type { JobChoices, JobHost, JobOutcome, JobReview, JobWork } from './contract.ts';
-import { readLargeFilesInTurn, writePartsDirectly } from './file-transfer.ts';
+import { readLargeFilesInTurn, sendImagesInTurn, writePartsDirectly } from './file-transfer.ts';
 import { StoredArchive } from './stored-archive.ts';
 import { setOutboundProxy } from '../../outbound/proxy.ts';
 
@@ -26,6 +27,8 @@ type Input = Pick<ImporterOptions, 'archive' | 'history' | 'source'>;
 const HISTORY_FILE = /\.jsonl?$/i;
 /** The console has its own controls for what these parentheses advise. */
 const CLI_HINT = / \([^()]*(--[a-z]|"parley )[^()]*\)$/;
+/** The readers do not follow the order of the zip. An import has less memory to spare. */
+const CACHE_BYTES = { dryRun: 24 * MIB, import: 4 * MIB };
 const PROGRESS_MS = 250;
 const CANDIDATES_MAX = 5000;
 const CHANNELS_AT_ONCE = 100;
@@ -38,7 +41,8 @@ export async function runJob(host: JobHost): Promise<JobOutcome> {
     const work = await host.getWork();
     setOutboundProxy(work.proxy);
     const files = await openStore(work.store);
-    const source = new StoredArchive(files, work.file, work.details.fileName);
+    const cacheBytes = CACHE_BYTES[work.details.choices === undefined ? 'dryRun' : 'import'];
+    const source = new StoredArchive(files, work.file, work.details.fileName, cacheBytes);
     return await Promise.race([new JobRun(host, work, files).run(source), source.failure]);
   } catch (thrown) {
     return { error: describeFailure(thrown) };
@@ -157,7 +161,12 @@ class JobRun {
     warnAboutRetention(input.history, limits);
     const server =
       'directory' in store ? writePartsDirectly(this.#admin, this.#files) : this.#admin;
-    const port = applyAccountChoices(server, input.history, choices, takenUsernames);
+    const port = applyAccountChoices(
+      sendImagesInTurn(server),
+      input.history,
+      choices,
+      takenUsernames,
+    );
     const fetchLinks = choices.fetchLinks
       ? new LinkFetcher({
           token,
@@ -179,8 +188,19 @@ class JobRun {
   async #runImporter(
     options: Omit<ImporterOptions, 'existing' | 'pause' | 'onProgress'>,
   ): Promise<void> {
-    const onProgress = this.#beginStep('messages', options.history.spool.count);
-    await new Importer({ ...options, existing: 'new', pause: (ms) => sleep(ms), onProgress }).run();
+    const { count, countWithFiles } = options.history.spool;
+    const hasFiles = options.port.isDryRun !== true && countWithFiles > 0;
+    const addFiles = hasFiles ? this.#beginStep('files', countWithFiles) : undefined;
+    let addMessages = hasFiles ? undefined : this.#beginStep('messages', count);
+    const onProgress = (done: number): void =>
+      (addMessages ??= this.#beginStep('messages', count))(done);
+    const importer = new Importer({
+      ...options,
+      existing: 'new',
+      pause: (ms) => sleep(ms),
+      onProgress,
+    });
+    await importer.run(addFiles && (() => addFiles(1)));
   }
 
   /** Returns a function that adds to the step's progress. It uses no timer, because a dry run never yields to timers. */

@@ -18,7 +18,7 @@ import {
 } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
 import { ParleyError } from '../../../core/errors.ts';
-import { sameBytes } from '../../../core/bytes.ts';
+import { freeBytes, sameBytes } from '../../../core/bytes.ts';
 
 const MAGIC = Buffer.from('PMED\u0001\0\0\0', 'latin1');
 const HEAD_BYTES = 64;
@@ -66,8 +66,10 @@ export async function writePart(
     size += chunk.length;
     if (size > content.sizeBytes) break;
     hash.update(chunk);
-    sealer.write(chunk);
-    if (sealer.sealedBytes >= WRITTEN_BYTES) await flush();
+    for (let at = 0; at < chunk.length; at += WRITTEN_BYTES) {
+      sealer.write(chunk.subarray(at, at + WRITTEN_BYTES));
+      if (sealer.sealedBytes >= WRITTEN_BYTES) await flush();
+    }
   }
   if (size !== content.sizeBytes)
     throw new ParleyError('BAD_FIELD', 'the part does not match its declared size', {
@@ -116,6 +118,7 @@ async function writeAll(file: PartTarget, buffers: readonly Buffer[]): Promise<v
   if (buffers.length === 0) return;
   const { bytesWritten } = await file.writev(buffers);
   const wanted = buffers.reduce((sum, { length }) => sum + length, 0);
+  for (const buffer of buffers) freeBytes(buffer);
   if (bytesWritten !== wanted)
     throw Object.assign(new Error('incomplete write to disk'), { code: 'ENOSPC' });
 }
@@ -172,6 +175,8 @@ export async function* readPart(
       yield open.subarray(Math.max(0, from - first), Math.min(open.length, end - first));
     }
   }
+  freeBytes(sealed);
+  freeBytes(next);
 }
 
 /** Splits a stream into blocks and encrypts it incrementally. */

@@ -14,7 +14,7 @@ export interface ImportJob {
   readonly sizeBytes?: number;
   readonly partBytes?: number;
   readonly parts?: readonly { readonly number: number; readonly sha256?: string }[];
-  readonly step?: 'verifying' | 'reading' | 'messages';
+  readonly step?: 'verifying' | 'reading' | 'files' | 'messages';
   readonly done?: number;
   readonly total?: number;
   readonly error?: string;

@@ -38,6 +38,7 @@ export const deImport: typeof enImport = {
     starting: 'Wird gestartet…',
     verifying: 'Datei wird auf Schäden geprüft…',
     reading: 'Export wird gelesen…',
+    files: 'Dateien werden importiert…',
     finishing: 'Wird abgeschlossen…',
   },
   messagesOf: (done, total) => `${format(done)} von ${format(total)} Nachrichten`,

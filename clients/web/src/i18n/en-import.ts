@@ -36,6 +36,7 @@ export const enImport = {
     starting: 'Starting…',
     verifying: 'Checking the file for damage…',
     reading: 'Reading the export…',
+    files: 'Importing files…',
     finishing: 'Finishing…',
   },
   messagesOf: (done: number, total: number) => `${format(done)} of ${format(total)} messages`,
