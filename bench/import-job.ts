@@ -47,12 +47,16 @@ export async function runImportGrowth(options: BenchOptions): Promise<Report> {
 }
 
 export async function runImportJob(options: BenchOptions): Promise<Report> {
-  // A server that fills the compile cache keeps the TypeScript compiler in memory.
-  await (await startServer()).stop();
+  // A process that fills the compile cache keeps the TypeScript compiler in memory, which a packaged server never loads.
+  await importOnNewServer({ ...options, megabytes: 1, messages: 40 }, 0);
+  return importOnNewServer(options, SETTLE_MS);
+}
+
+async function importOnNewServer(options: BenchOptions, settleMs: number): Promise<Report> {
   const server = await startServer();
   const folder = mkdtempSync(join(tmpdir(), 'parley-bench-import-'));
   try {
-    return await measureImport(server, join(folder, 'export.zip'), options);
+    return await measureImport(server, join(folder, 'export.zip'), options, settleMs);
   } finally {
     rmSync(folder, { recursive: true, force: true });
     await server.stop();
@@ -63,14 +67,14 @@ async function measureImport(
   server: ServerUnderLoad,
   path: string,
   options: BenchOptions,
+  settleMs: number,
 ): Promise<Report> {
   const { pid = 0, url } = server;
   const { messages } = options;
   const callAdmin = await signUpAdmin(server);
-  const settled = sleep(SETTLE_MS);
+  const settled = sleep(settleMs);
   const files = await writeExport(path, options);
-  // The first run fills the compile cache.
-  const readerCpuSeconds = Math.min(await measureReader(path), await measureReader(path));
+  const readerCpuSeconds = await measureReader(path);
   const file = await openAsBlob(path);
   await settled;
   const idle = readMemory(pid);

@@ -82,6 +82,16 @@ describe('recent message ids', () => {
     assert.equal(getSequence(publisher.send(3001)), 3001);
   });
 
+  it('are still found after their hash index has grown', () => {
+    const ids = new RecentIds();
+    const all = Array.from({ length: 20_000 }, (_, i) => {
+      const digest = new Uint8Array(Uint32Array.of(Math.imul(i, 0x9e3779b1), 0, 0).buffer);
+      return { digest, command: digest, idAt: 0, hashAt: 0 };
+    });
+    for (const [sequence, id] of all.entries()) ids.add(id, { sequence, timeMs: 1 });
+    assert.ok(all.every((id) => ids.find(id)?.is === 'hit'));
+  });
+
   it('belong to one sender in one conversation', () => {
     const shard = createShard();
     new Publisher(shard, 11, 12).sendRange(1, 100);

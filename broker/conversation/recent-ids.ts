@@ -37,7 +37,9 @@ const ENTRY_AT = { hash: 12, sequence: 20, timeMs: 26 } as const;
 const ENTRY_BYTES = 32;
 const DIGEST_BYTES = 12;
 const HASH_BYTES = 8;
-const BUCKETS: number = 2 ** 16;
+/** The hash index doubles whenever it has two entries per bucket. */
+const BUCKETS_MIN: number = 2 ** 12;
+const BUCKETS_MAX: number = 2 ** 16;
 
 /** An ID to look up or record. */
 export interface RecentId extends KeyQuery {
@@ -116,7 +118,8 @@ export class RecentIds {
 
   /** Returns the earlier result for this ID, or undefined if the ID is new. */
   find({ digest, command, hashAt }: RecentId): DedupResult | undefined {
-    let position = this.#newest?.[getBucket(digest, 0)] ?? -1;
+    const newest = this.#newest;
+    let position = newest?.[getBucket(newest, digest, 0)] ?? -1;
     for (;;) {
       const page = this.#getPage(Math.floor(position / PAGE_ENTRIES));
       if (page === undefined) return undefined;
@@ -191,10 +194,13 @@ export class RecentIds {
 
   /** Adds the page's next entry to the count and the hash index. The entry's bytes must already be written. */
   #linkNext(page: Page): void {
-    this.#newest ??= new Float64Array(BUCKETS).fill(-1);
-    const bucket = getBucket(page.bytes, getEntryOffset(page.count));
-    page.older[page.count] = this.#newest[bucket] ?? -1;
-    this.#newest[bucket] = page.number * PAGE_ENTRIES + page.count;
+    this.#newest ??= new Float64Array(BUCKETS_MIN).fill(-1);
+    if (this.#count >= 2 * this.#newest.length && this.#newest.length < BUCKETS_MAX) {
+      this.#newest = new Float64Array(2 * this.#newest.length).fill(-1);
+      for (const each of this.#pages)
+        for (let index = 0; index < each.count; index++) linkEntry(this.#newest, each, index);
+    }
+    linkEntry(this.#newest, page, page.count);
     page.count += 1;
     this.#count += 1;
   }
@@ -226,8 +232,14 @@ function getEntryOffset(index: number): number {
   return PAGE_AT.entries + index * ENTRY_BYTES;
 }
 
-function getBucket(digest: Uint8Array, at: number): number {
-  return u32At(digest, at) & (BUCKETS - 1);
+function linkEntry(newest: Float64Array, page: Page, index: number): void {
+  const bucket = getBucket(newest, page.bytes, getEntryOffset(index));
+  page.older[index] = newest[bucket] ?? -1;
+  newest[bucket] = page.number * PAGE_ENTRIES + index;
+}
+
+function getBucket(newest: Float64Array, digest: Uint8Array, at: number): number {
+  return u32At(digest, at) & (newest.length - 1);
 }
 
 function hasBytesAt(bytes: Uint8Array, at: number, expected: Uint8Array, length: number): boolean {

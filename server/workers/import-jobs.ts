@@ -14,7 +14,7 @@ import { ImportJobs, type ImportJobHandlers } from '../../services/history/jobs/
 import { JobRunner } from '../../services/history/jobs/job-runner.ts';
 import { DUE_JOB, JobTable } from '../../services/history/jobs/job-table.ts';
 import { FileDisk } from '../../services/media/file-disk.ts';
-import { inheritedEnvironment } from '../../services/system/launcher-client.ts';
+import { inheritedEnvironment, stopIdleLauncher } from '../../services/system/launcher-client.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import type { BrokerReader } from '../broker-client/broker-reader.ts';
 import type { Config } from '../config/config-table.ts';
@@ -34,8 +34,12 @@ import { getPoolSizes } from '../../services/system/pool-sizes.ts';
 
 const PROGRAM = fileURLToPath(resolveThreadFile('./import-process', import.meta.url));
 /** The import shares memory with the server's growing caches. A dry run does not, so it collects garbage less often. */
-const IMPORT_FLAGS = ['--max-semi-space-size=2', '--heap-growing-percent=30'];
-const DRY_RUN_FLAGS = ['--max-semi-space-size=16', '--heap-growing-percent=60'];
+const IMPORT_FLAGS = [
+  '--max-semi-space-size=2',
+  '--heap-growing-percent=30',
+  '--optimize-for-size',
+];
+const DRY_RUN_FLAGS = ['--max-semi-space-size=8', '--heap-growing-percent=60'];
 /** On a smaller host, the dry run uses the import's flags. */
 const DRY_RUN_HEAP_MB_MIN = 1024;
 const GC_FLAGS = ['--single-threaded-gc', '--expose-gc'];
@@ -72,6 +76,10 @@ export function startImportJobs(
       forkJob(options, details.choices === undefined, {
         ...host,
         finish: (outcome) => host.finish(checkExpectedMemory(outcome, findMemoryLimit())),
+        reportProgress: (progress) => {
+          if (progress.step === 'files' && progress.done === progress.total) stopIdleLauncher();
+          return host.reportProgress(progress);
+        },
         requireSpace,
         getWork: async () => ({
           file,

@@ -54,6 +54,7 @@ const ZIP_OPTIONS = { lazyEntries: true, autoClose: false, decodeStrings: false 
 const INFLATE_AT_ONCE_BYTES_MAX = 1024 * 1024;
 const ZIP_MARK = 'PK';
 const UTF8_FLAG = 0x800;
+const STORED = 0;
 const DAY_FILE = /^\d{4}-\d{2}-\d{2}\.json$/;
 
 /** `leftOut` is called for file names that are not allowed. Rejects with BAD_FIELD if the path is not an export. */
@@ -102,11 +103,12 @@ class SourceReader extends RandomAccessReader {
   async openEntry(zip: ZipFile, entry: Entry): Promise<AsyncIterable<Buffer>> {
     const { compressedSize, uncompressedSize } = entry;
     const isLarge = Math.max(compressedSize, uncompressedSize) > INFLATE_AT_ONCE_BYTES_MAX;
-    if (!entry.canDecodeFileData() || (entry.isCompressed() && (isLarge || uncompressedSize === 0)))
+    const isDeflated = entry.compressionMethod !== STORED;
+    if (!entry.canDecodeFileData() || (isDeflated && (isLarge || uncompressedSize === 0)))
       return zip.openReadStreamPromise(entry);
     const { fileDataStart } = await zip.readLocalFileHeaderPromise(entry, { minimal: true });
     const chunks = this.#readExactly(fileDataStart, fileDataStart + compressedSize);
-    return entry.isCompressed() ? inflateAtOnce(chunks, uncompressedSize) : chunks;
+    return isDeflated ? inflateAtOnce(chunks, uncompressedSize) : chunks;
   }
 
   override _readStreamForRange(start: number, end: number): Readable {
@@ -306,7 +308,7 @@ async function verifyEntry(
     checksum = crc32(chunk, checksum);
     onProgress(chunk.length);
     // zlib may still use the buffer of an inflated chunk.
-    if (!entry.isCompressed()) freeBytes(chunk);
+    if (entry.compressionMethod === STORED) freeBytes(chunk);
   }
   if (checksum !== entry.crc32) throw new Error('the file does not match its checksum');
 }

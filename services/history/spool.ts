@@ -204,6 +204,7 @@ export class Spool {
     if (this.#bufferedBytes === 0) return;
     const bytes = this.#crypt(Buffer.concat(this.#buffered), this.#bytes - this.#bufferedBytes);
     for (let at = 0; at < bytes.length; ) at += writeSync(this.#file, bytes, at);
+    freeBytes(bytes);
     [this.#buffered, this.#bufferedBytes] = [[], 0];
   }
 
@@ -217,13 +218,15 @@ export class Spool {
     return this.#crypt(bytes, offset);
   }
 
-  /** Encrypts or decrypts the bytes at this position in the file. */
+  /** Encrypts or decrypts the bytes at this position in the file, and frees them. */
   #crypt(bytes: Buffer, offset: number): Buffer {
     const counter = Buffer.alloc(AES_BLOCK_BYTES);
     counter.writeUIntBE(Math.floor(offset / AES_BLOCK_BYTES), AES_BLOCK_BYTES - 6, 6);
     const cipher = createCipheriv('aes-256-ctr', this.#key, counter);
     cipher.update(counter.subarray(0, offset % AES_BLOCK_BYTES));
-    return cipher.update(bytes);
+    const result = cipher.update(bytes);
+    freeBytes(bytes);
+    return result;
   }
 }
 

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'mocha';
-import { runProgram } from './launcher-client.ts';
+import { runProgram, stopIdleLauncher } from './launcher-client.ts';
 
 /** On a busy machine, a process at the lowest priority gets 1% of a core or less. */
 const LOWEST_MS_MAX = 120_000;
@@ -37,6 +37,28 @@ describe('a process that inspects untrusted files', () => {
       const priority = constants.priority.PRIORITY_NORMAL;
       const { lines } = await runProgram({ path, input: '', msMax: 10_000, priority });
       assert.deepEqual(lines, ['done']);
+    } finally {
+      rmSync(directory, { recursive: true });
+    }
+  });
+
+  it('keeps its launcher while it runs, and gets a new one after an idle launcher was stopped', async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'parley-own-process-'));
+    try {
+      const path = join(directory, 'program.mjs');
+      writeFileSync(path, 'console.log(process.ppid)');
+      const program = {
+        path,
+        input: '',
+        msMax: 10_000,
+        priority: constants.priority.PRIORITY_NORMAL,
+      };
+      const running = runProgram(program);
+      stopIdleLauncher();
+      const first = await running;
+      stopIdleLauncher();
+      const second = await runProgram(program);
+      assert.equal(new Set([...first.lines, ...second.lines]).size, 2);
     } finally {
       rmSync(directory, { recursive: true });
     }

@@ -44,6 +44,13 @@ export function runProgram(program: Program): Promise<ProgramResult> {
   });
 }
 
+/** Frees the launcher's memory unless a program is running. The next program starts a new launcher. */
+export function stopIdleLauncher(): void {
+  if (pending.size > 0 || launcher?.connected !== true) return;
+  launcher.disconnect();
+  launcher = undefined;
+}
+
 function startLauncher(): ChildProcess {
   const child = fork(LAUNCHER, {
     execArgv: ['--max-old-space-size=128'],

@@ -13,7 +13,7 @@ describe('the files of an import job', () => {
     for (const mimeType of ['image/png', 'image/gif', 'text/plain'])
       port.importFile({ mimeType, data: Uint8Array.of(1) }).catch(() => undefined);
     await setImmediate();
-    assert.deepEqual([...started.keys()].sort(), ['image/png', 'text/plain']);
+    assert.deepEqual(new Set(started.keys()), new Set(['image/png', 'text/plain']));
     started.get('image/png')?.(new Error('rejected'));
     await setImmediate();
     assert.ok(started.has('image/gif'));

@@ -57,7 +57,8 @@ export type ImportJob = Message<"parley.admin.v1.ImportJob"> & {
   parts: ImportPart[];
 
   /**
-   * While the job runs: `verifying` or `reading`, which count bytes, or `messages`. Empty until a node starts it.
+   * While the job runs: `verifying` or `reading`, which count bytes, or `files` or `messages`, which count messages.
+   * Empty until a node starts it.
    *
    * @generated from field: string step = 7;
    */
