@@ -108,7 +108,7 @@ describe('a file whose processing does not end', () => {
       const processing = new MediaProcessing({
         tables: {
           claim: async (state) => (state === stored ? queue.pop() : undefined),
-          countInterruption: async (_, change = 1) => (interruptions += change),
+          countInterruption: async (_, change) => (interruptions += change === -1 ? -1 : 1),
           markProcessed: async (_, state) => void (stored = state),
           renewClaim: async () => undefined,
           released: async () => undefined,

@@ -35,8 +35,11 @@ class JobFixture {
       },
       startProcess: () => {
         this.processes++;
-        const { promise: exited, resolve } = Promise.withResolvers<JobExit>();
-        return { exited, kill: () => resolve({ signal: 'SIGKILL', memoryFailure: '' }) };
+        let kill = (): void => undefined;
+        const exited = new Promise<JobExit>((resolve) => {
+          kill = () => resolve({ signal: 'SIGKILL', memoryFailure: '' });
+        });
+        return { exited, kill };
       },
     });
     runner.poll();
