@@ -5,15 +5,19 @@ import { beforeEach, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { DAY, MINUTE } from '../../core/units.ts';
 import { BackupKey } from './backup-key.ts';
+import type { BackupNode } from './backup-node.ts';
 import { toBackupId } from './backup-order.ts';
 import { BackupStore, DamagedPartError, getPartPath } from './backup-store.ts';
 import type { Backup, BackupStorage } from './contract.ts';
+import { createCoordinatorSteps } from './coordinator-steps.ts';
 import { readDamageSummary } from './damage.ts';
 import { assertNoFork, findRivalBackup } from './forks.ts';
 import { LineChunker } from './line-chunker.ts';
 import { maintainFolders } from './maintain-folders.ts';
 import { storeParity } from './parity.ts';
+import { reportLosses } from './restore-losses.ts';
 import { planRestore } from './restore-plan.ts';
+import { EMPTY_REPORT } from './restore-report.ts';
 import { scrubBackups } from './scrub.ts';
 
 const KEY = new BackupKey(new Uint8Array(32).fill(7), 'seven');
@@ -152,6 +156,15 @@ describe('the order of backups', () => {
     assert.deepEqual(await open().listDamagedAfter(third), []);
   });
 
+  it('keeps the place of a manifest from 0.4.0 that the operator puts back', async () => {
+    await backUp(NOW, [], { isReleased: true });
+    const manifest = toManifest(await backUp(NOW + MINUTE, [], { isReleased: true }));
+    flip(manifest);
+    const newest = await backUp(NOW + DAY);
+    flip(manifest);
+    assert.equal(planRestore(await list(), undefined).base.id, newest.id);
+  });
+
   it('never lets --at start from later data with an earlier date', async () => {
     for (const ms of [0, -YEAR, DAY]) await backUp(NOW + ms);
     const { base, next } = planRestore(await list(), NOW + MINUTE);
@@ -180,6 +193,34 @@ describe('damage at a backup destination', () => {
     await assert.rejects(read(), { reason: 'BACKEND_UNAVAILABLE' });
     reset();
     await assert.rejects(read(), { reason: 'BACKEND_UNAVAILABLE' });
+  });
+
+  it('on a bad sector reaches other nodes as corrupt content', async () => {
+    await open().claim('aa 1');
+    failing.add(`read ${toPath('a')}`);
+    const { bytes } = await createCoordinatorSteps(createStorage()).read(
+      { from: 2, name: toPath('a'), at: 0 },
+      { token: '', data: new Uint8Array(0) },
+    );
+    assert.equal(bytes, 0);
+  });
+
+  it('in a manifest makes a restore partial if any shard comes from an older backup', async () => {
+    const older = await backUp(NOW);
+    const manifest = toManifest(await backUp(NOW + MINUTE));
+    const backup = await backUp(NOW + DAY, [], { prefix: 'node-2/' });
+    flip(manifest);
+    const listDamaged = async (used: readonly Backup[]): Promise<unknown> => {
+      const { notices } = await reportLosses(
+        { node: { hasAccounts: false } as BackupNode, backups: openAll(), atMs: undefined },
+        { ...EMPTY_REPORT, backup, untilMs: NOW, accountsTimeMs: NOW, missingSegments: 0 },
+        [],
+        used,
+      );
+      return notices.damagedBackups?.ids;
+    };
+    assert.deepEqual(await listDamaged([backup, older]), [manifest]);
+    assert.equal(await listDamaged([backup]), undefined);
   });
 
   it('is found in every backup and folder within one rotation', async () => {

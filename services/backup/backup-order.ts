@@ -43,9 +43,16 @@ export function orderFolder(backups: readonly Backup[]): readonly Backup[] {
   return [...unnumbered, ...numbered].sort(compareBackups);
 }
 
-/** Returns `unnumberedUntilMs` for the next backup in a folder, or undefined if the folder is empty. */
-export function findUnnumberedUntil(backups: readonly Backup[]): number | undefined {
+/**
+ * Returns `unnumberedUntilMs` for the next backup in a folder, or undefined if the folder is empty. An unreadable manifest
+ * may be unnumbered, and must not become the newest when the operator puts back an intact copy.
+ */
+export function findUnnumberedUntil(
+  backups: readonly Backup[],
+  damagedIds: readonly string[],
+): number | undefined {
   const times = backups.map(({ unnumberedUntilMs, timeMs }) => unnumberedUntilMs ?? timeMs);
+  times.push(...damagedIds.map(toBackupNumber));
   return times.length === 0 ? undefined : Math.max(...times);
 }
 

@@ -211,7 +211,8 @@ export class BackupStore {
       // Nodes that finish at the same moment must not choose the same number.
       let number = timeMs > highest ? timeMs : highest + 1 + nodeId;
       while (taken.has(toBackupId(number))) number++;
-      const unnumberedUntilMs = findUnnumberedUntil(own.backups) ?? timeMs;
+      const unnumberedUntilMs =
+        findUnnumberedUntil(own.backups, own.damaged.map(getManifestId)) ?? timeMs;
       return { id: toBackupId(number), number, unnumberedUntilMs };
     };
   }

@@ -3,6 +3,7 @@ import { EMPTY } from '../../core/bytes.ts';
 import { invariant } from '../../core/invariant.ts';
 import { CHUNK_BYTES, type CoordinatorSteps, type StepHandlers } from './backup-steps.ts';
 import type { BackupStorage, StoredFile } from './contract.ts';
+import { readStoredFile } from './read-stored-file.ts';
 
 const PAGE_FILES = 2000;
 const READABLE = /^(parts|backups)(\/\w[\w.]*)*$/;
@@ -25,7 +26,7 @@ export function createCoordinatorSteps(
     arrive: async ({ from, stage }) => ({ count: arrived[stage].add(from).size }),
     read: async ({ from, name, at }) => {
       invariant(READABLE.test(name), 'backup.relay-reads-backups');
-      if (at === 0) transfers.set(from, { name, content: await storage.read(name) });
+      if (at === 0) transfers.set(from, { name, content: await readStoredFile(storage, name) });
       const content = transfers.get(from)?.content;
       return {
         bytes: content?.length ?? -1,

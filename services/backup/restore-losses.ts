@@ -22,13 +22,14 @@ interface Outcome extends RestoreReport {
 
 const EXAMPLES_MAX = 10;
 
-/** `skipped` are the backups whose conversations were given up. */
+/** `skipped` are the backups whose conversations were given up, and `used` are the backups that supplied a shard. */
 export async function reportLosses<T extends Outcome>(
   { node, backups, atMs }: LossOptions,
   outcome: T,
   skipped: readonly Backup[],
+  used: readonly Backup[],
 ): Promise<T & { readonly isWhole: boolean }> {
-  const unreadable = atMs === undefined ? await backups.listDamagedAfter(outcome.backup) : [];
+  const unreadable = atMs === undefined ? await listUnreadable(backups, outcome.backup, used) : [];
   const ids = [...unreadable, ...skipped.map(({ id }) => id)];
   const result = { ...outcome, notices: await addDamagedBackups(backups, outcome.notices, ids) };
   const losses = describeLosses(result);
@@ -48,6 +49,21 @@ export async function reportLosses<T extends Outcome>(
       await recordLoss(database, { kind: 'restore', description });
     });
   return { ...result, isWhole: losses.length === 0 };
+}
+
+/** A node's own backup can lack shards, which then come from the newest intact backup of another folder. */
+async function listUnreadable(
+  backups: BackupStore,
+  base: Backup,
+  used: readonly Backup[],
+): Promise<readonly string[]> {
+  const ids = [...(await backups.listDamagedAfter(base))];
+  const oldest = Math.min(...used.map(({ number }) => number));
+  for (const folder of oldest < base.number ? backups.splitFolders() : []) {
+    const newest = (await folder.readNewest())?.number ?? 0;
+    ids.push(...(await folder.listDamagedAfter({ number: Math.max(oldest, newest) })));
+  }
+  return ids;
 }
 
 /** Omits file names, because the description is stored unencrypted. */

@@ -159,7 +159,7 @@ export async function restoreEverything(
       !node.hasAccounts || [accounts.base, accounts.next].every((one) => !one?.accounts.length),
     repairedParts: repair.repaired.size,
   };
-  return reportLosses(options, outcome, skipped);
+  return reportLosses(options, outcome, skipped, used);
 }
 
 async function checkShape(
