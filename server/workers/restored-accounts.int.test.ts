@@ -45,7 +45,7 @@ describe('a restored database', function () {
       CREATE_NOTICES,
       `insert into ${table} values (gen_random_uuid(), 'during', '', '', to_timestamp(2))`,
       ...MERGE_RULES[table].build({
-        ...{ at, baseAt: at, startAt: at, endAt: 'to_timestamp(3)', baseEpoch: 1 },
+        ...{ at, wantedAt: at, baseAt: at, startAt: at, endAt: 'to_timestamp(3)', baseEpoch: 1 },
         ...{ undoesEdits: true, eraseAgain: false, table, base: '', next: '', same: () => '' },
       }),
     ];

@@ -13,6 +13,8 @@ import { buildNotice } from './restore-report.ts';
 /** The times are SQL expressions. */
 export interface RestorePoint {
   readonly at: string;
+  /** Later than `at` if damage forced an older backup. Erasures up to this time are never undone. */
+  readonly wantedAt: string;
   /** The time of the base backup. */
   readonly baseAt: string;
   /** The restored logs contain everything up to this time. */
@@ -245,11 +247,11 @@ function mergeAccountClaims(merged: MergedTable): string[] {
 
 /** Settings control access, so they keep their newest values. An application that was deleted later returns with its users. */
 function mergeApplications(merged: MergedTable): string[] {
-  const { at, startAt, eraseAgain } = merged;
+  const { at, wantedAt, startAt, eraseAgain } = merged;
   const rename = (table: string, condition: string): string =>
     `update ${table} b set name = left(name, 53) || '-' || application_id where ${condition} and exists
       (select from applications t where t.name = b.name and t.deleted_at is null and not (${merged.same('t', 'b')}))`;
-  const returns = `deleted_at > ${at} and created_at <= ${at} and ${!eraseAgain}`;
+  const returns = `deleted_at > ${wantedAt} and created_at <= ${at} and ${!eraseAgain}`;
   return [
     ...combine(merged, 'true'),
     rename(merged.base, 'deleted_at is null'),

@@ -81,7 +81,13 @@ export async function mergeUsers(
 }
 
 /** Decides which erased accounts return, and queues every other erasure whose effects the restored logs may lack. */
-function buildErasureMerge({ at, baseAt, startAt, eraseAgain }: MergeUsersOptions): string[] {
+function buildErasureMerge({
+  at,
+  wantedAt,
+  baseAt,
+  startAt,
+  eraseAgain,
+}: MergeUsersOptions): string[] {
   const sources = ['erasures', 'base_erasures', 'next_erasures', 'later_erasures'];
   return [
     CREATE_UNDONE_ERASURES,
@@ -103,7 +109,7 @@ function buildErasureMerge({ at, baseAt, startAt, eraseAgain }: MergeUsersOption
       from (select *, true as is_from_next from next_users union all select *, false from base_users) b
         join users t using (user_id) left join erased e using (user_id)
       where t.kind = 'deleted' and b.kind <> 'deleted'
-        and (e.asked_at is null or (e.asked_at > ${at} and b.created_at <= ${at} and ${!eraseAgain}))
+        and (e.asked_at is null or (e.asked_at > ${wantedAt} and b.created_at <= ${at} and ${!eraseAgain}))
       order by b.user_id, is_from_next desc`,
     'alter table returned add primary key (user_id)',
     `create temp table undone on commit drop as select e.* from erased e join users t using (user_id)
@@ -117,7 +123,12 @@ function buildErasureMerge({ at, baseAt, startAt, eraseAgain }: MergeUsersOption
     buildNotice(
       eraseAgain ? 'erasedAgain' : 'lostAccounts',
       'usr',
-      `select user_id from erased join users using (user_id) where asked_at > ${at} and created_at <= ${at}`,
+      `select user_id from erased join users using (user_id) where asked_at > ${wantedAt} and created_at <= ${at}`,
+    ),
+    buildNotice(
+      'erasedAgain',
+      'usr',
+      `select user_id from erased join users using (user_id) where asked_at > ${at} and asked_at <= ${wantedAt} and created_at <= ${at}`,
     ),
     // The next four statements match the start of an erasure in pg-erasures.ts.
     `insert into app_revocations select external_key, now() from users join erased using (user_id)

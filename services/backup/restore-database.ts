@@ -46,6 +46,8 @@ export interface RestoreAccountsOptions {
   };
   /** The time of the oldest restored shard, if it precedes `plan.untilMs`. */
   readonly oldestShardMs?: number | undefined;
+  /** The time that the restore would have reached without damage. Defaults to `plan.untilMs`. */
+  readonly wantedMs?: number;
   /** True if the operator chose the time. */
   readonly isPointInTime: boolean;
   readonly eraseAgain: boolean;
@@ -162,6 +164,7 @@ async function mergeTables(
   const { node, backups, plan, eraseAgain, oldestShardMs = plan.untilMs } = options;
   const point: RestorePoint = {
     at: toSqlTime(plan.untilMs),
+    wantedAt: toSqlTime(Math.max(options.wantedMs ?? 0, plan.untilMs)),
     baseAt: toSqlTime(plan.base.timeMs),
     startAt: toSqlTime(Math.min(oldestShardMs, plan.untilMs)),
     endAt: toSqlTime(getEndMs(plan)),

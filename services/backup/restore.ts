@@ -148,6 +148,7 @@ export async function restoreEverything(
   const report = node.hasAccounts
     ? await restoreAccountsAndFiles({
         ...{ ...options, eraseAgain, ignoreLater, plan: accounts, oldestShardMs: untilMs },
+        wantedMs: wanted.untilMs,
         isPointInTime: options.atMs !== undefined,
       })
     : { ...EMPTY_REPORT, accountsTimeMs: accounts.base.timeMs };

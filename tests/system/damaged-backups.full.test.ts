@@ -25,12 +25,13 @@ describe('a restore from a damaged destination', () => {
   let bob: MediaClient;
   let older: Backup;
   let newer: Backup;
-  let [damagedId, keptId, betweenMs] = ['', '', 0];
+  let [damagedId, keptId, erasedId, betweenMs] = ['', '', '', 0];
 
   before(async () => {
     await server.start();
     ana = await MediaClient.signUp(server, 'ana');
     bob = await MediaClient.signUp(server, 'bob');
+    erasedId = (await MediaClient.signUp(server, 'dan')).userId;
     damagedId = await ana.upload(createRandomBytes(50_000), { name: 'budget.xlsx' });
     keptId = await ana.upload(content);
     for (const id of [damagedId, keptId]) await ana.send(`direct:${bob.userId}`, id);
@@ -41,6 +42,7 @@ describe('a restore from a damaged destination', () => {
     await ana.send(`direct:${bob.userId}`, keptId);
     betweenMs = Date.now();
     await MediaClient.signUp(server, 'cleo');
+    assert.equal((await kit.run(['user', 'erase', erasedId, '--yes'])).code, 0);
     await kit.create();
     [older, newer] = (await intact.list()).backups as [Backup, Backup];
   });
@@ -143,6 +145,8 @@ describe('a restore from a damaged destination', () => {
         [report.untilTimeMs, report.notices.laterAccounts?.count],
         [older.timeMs, 1],
       );
+      assert.equal(report.notices.returnedAccounts, undefined);
+      assert.deepEqual(report.notices.erasedAgain?.ids, [erasedId]);
       await assertServes(2);
     });
 
@@ -151,6 +155,7 @@ describe('a restore from a damaged destination', () => {
       const report = await restore(3, '--at', new Date(betweenMs).toISOString());
       assertSkippedNewer(report);
       assert.equal(report.untilTimeMs, older.timeMs);
+      assert.deepEqual(report.notices.returnedAccounts?.ids, [erasedId]);
     });
 
     it('combines the newest conversations with older accounts', async () => {
