@@ -59,8 +59,11 @@ export async function acceptLosses(
   database: Queries,
   { lossIds, mediaIds }: Readonly<Record<'lossIds' | 'mediaIds', readonly string[]>>,
 ): Promise<void> {
-  const text = `with files as (insert into lost_files select media_id from media where media_id = any($2) on conflict do nothing)
-    update losses set accepted_at = now() where accepted_at is null and loss_id = any($1)`;
+  // After a rollback, the shards' legal holds are unknown. Clearing the hash in each digest sends the holds again.
+  const text = `with files as (insert into lost_files select media_id from media where media_id = any($2) on conflict do nothing),
+      accepted as (update losses set accepted_at = now() where accepted_at is null and loss_id = any($1) returning kind)
+    update hold_shards set digest = overlay(digest placing decode(repeat('00', 32), 'hex') from 1)
+    where exists (select from accepted where kind = 'database')`;
   await database.query({ name: 'losses_accept', text }, [
     lossIds,
     mediaIds.map((id) => toUuid('med', id)),

@@ -10,6 +10,7 @@ import {
   orderFromPosition,
   toPositionValues,
 } from '../database/rows.ts';
+import { HAS_UNACCEPTED_ROLLBACK } from '../database/unaccepted-rollback.ts';
 import { decodeUuid, encodeUuid } from '../../core/ids.ts';
 import type { ListedMedia } from './contract.ts';
 import type { NameEncryption } from './name-encryption.ts';
@@ -180,15 +181,16 @@ const SQL = {
   abandon: write(
     'media_abandon',
     `update media set state = 'gone', sha256 = case when state <> 'uploading' then sha256 end
-     where media_id = $1 and named_at is not distinct from $2 and not held
+     where media_id = $1 and named_at is not distinct from $2 and not held and not ${HAS_UNACCEPTED_ROLLBACK}
      returning ${COLUMNS}`,
   ),
   // Hides the file from everyone. Its contents are deleted when the hold ends. Files are only marked as held once an
   // hour, so a newer file may be under a hold without being marked yet.
   hide: write(
     'media_hide',
-    `update media set state = 'gone', held = true, sha256 = case when state <> 'uploading' then sha256 end
-     where media_id = $1 and (held or exists (select 1 from holds)) returning media_id`,
+    `update media set state = 'gone', held = held or exists (select 1 from holds),
+       sha256 = case when state <> 'uploading' then sha256 end
+     where media_id = $1 and (held or exists (select 1 from holds) or ${HAS_UNACCEPTED_ROLLBACK}) returning media_id`,
   ),
   findHeld: read('media_find_held', `select ${COLUMNS} from media where media_id = $1 and held`),
   fit: write(
@@ -507,7 +509,7 @@ export class MediaTables {
     return gone;
   }
 
-  /** Returns false if the file is not under a hold. */
+  /** Returns false if no hold, not even a lost one, can cover the file. */
   async hideHeld(mediaId: string): Promise<boolean> {
     return (await this.#database.query(SQL.hide, [toUuid('med', mediaId)])).length > 0;
   }

@@ -42,6 +42,7 @@ export class HoldManager {
   /** The holds that were last applied to files, and when. */
   #appliedHolds: string | undefined;
   #appliedMs = 0;
+  #wasBehind = false;
 
   constructor(options: HoldManagerOptions) {
     this.#options = options;
@@ -71,10 +72,13 @@ export class HoldManager {
     const log = { shards: countShards(shards), epoch };
     await prepare();
     const { held, behind } = await store.getHeldIds(log);
+    // The database may have gone back to before the same holds were applied to files.
+    if (behind.length > 0 && !this.#wasBehind) this.#appliedHolds = undefined;
     if (behind.length > 0) await store.syncShards(log, writeHolds);
     await this.#holdFiles(hex(held));
     if (log.shards !== countShards(shards)) return this.sync();
-    return behind.length === 0 || (await store.getHeldIds(log)).behind.length === 0;
+    this.#wasBehind = behind.length > 0 && (await store.getHeldIds(log)).behind.length > 0;
+    return !this.#wasBehind;
   }
 
   async #holdFiles(held: string): Promise<void> {

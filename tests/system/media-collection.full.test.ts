@@ -1,17 +1,17 @@
-// @covers services/media
+// @covers services/media services/privacy/hold-manager services/inventory/losses
 /** Tests file garbage collection with a real PostgreSQL and a real directory, but a fake clock and fake messages. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, before, beforeEach, describe, it } from 'mocha';
+import { after, afterEach, before, beforeEach, describe, it } from 'mocha';
 import { decodeUuid, encodeUuid, newRawId } from '../../core/ids.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { mp4WithLocation } from '../../core/testing/geotagged.ts';
 import { getCodec, type Plain } from '../../proto/codec.ts';
 import { CreateMediaRequestSchema } from '../../proto/gen/parley/client/v1/media_pb.ts';
 import { MessageSchema, type Message } from '../../proto/gen/parley/v1/types_pb.ts';
-import { REAL_RANDOM } from '../../services/system/real-time.ts';
+import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { Database } from '../../services/database/database.ts';
 import { toUuid } from '../../services/database/rows.ts';
 import { DirectoryStore } from '../../services/media/adapters/directory-store.ts';
@@ -22,6 +22,8 @@ import { GROUP_IMAGE, MediaTables } from '../../services/media/media-tables.ts';
 import { ReferenceTracker } from '../../services/media/reference-tracker.ts';
 import { NameEncryption } from '../../services/media/name-encryption.ts';
 import { SignedLinks } from '../../services/media/signed-links.ts';
+import { acceptLosses, recordLoss } from '../../services/inventory/losses.ts';
+import { HoldManager } from '../../services/privacy/hold-manager.ts';
 import { useFreshIdentity } from './identity-setup.ts';
 import { sha256 } from './media-client.ts';
 
@@ -158,6 +160,98 @@ describe('unreferenced files (R033)', () => {
       (await uses.findMessages(id)).map(({ sequence }) => sequence),
       [1],
     );
+  });
+
+  describe('until a rollback of the database is accepted', () => {
+    const run = (text: string): Promise<readonly unknown[]> =>
+      database.query({ name: '', text }, []);
+    const hold = (heldId: string): Promise<boolean> =>
+      fixture.stores.holds.addHold({ heldId, reason: '', addedBy: '', addTimeMs: nowMs });
+    /** The number of holds in each list that the shard received. */
+    let sent: number[] = [];
+
+    /** Returns a function that accepts the loss. */
+    async function rollBack(): Promise<() => Promise<void>> {
+      const lossId = await recordLoss(database, { kind: 'database', description: 'a rollback' });
+      return () => acceptLosses(database, { lossIds: [lossId], mediaIds: [] });
+    }
+
+    const createManager = (epoch = 1): HoldManager =>
+      new HoldManager({
+        prepare: async () => undefined,
+        store: fixture.stores.holds,
+        chats: { list: async () => [] },
+        epoch,
+        shards: () => 1,
+        writeHolds: async (_, held) => sent.push(held.length / 16) > 0,
+        whenUsed: () => ({ cancel: () => undefined }),
+        clock: REAL_CLOCK,
+        timers: REAL_TIMERS,
+        log: NOOP_LOGGER,
+      });
+
+    afterEach(async () => {
+      sent = [];
+      for (const table of ['losses', 'holds', 'hold_shards', 'erasures'])
+        await run(`delete from ${table}`);
+    });
+
+    it('unused, expired and deleted files are kept', async () => {
+      const [unused, expired, deleted] = [await upload(), await upload(), await upload()];
+      await name(expired);
+      const accept = await rollBack();
+      await media.deleteMedia(ana, deleted);
+      assert.equal(await isThere(unused, 400 * DAY), true);
+      assert.equal(await isThere(deleted, 0), false);
+      assert.equal((await run('select from media')).length, 3);
+      await accept();
+      await uses.collect();
+      assert.deepEqual(await run('select from media'), []);
+    });
+
+    it('adding one lost hold again does not release another', async () => {
+      const [manager, ben] = [createManager(), (await fixture.signUp('ben')).user.userId];
+      const accept = await rollBack();
+      await hold(ana);
+      assert.equal(await manager.sync(), false);
+      await hold(ben);
+      await accept();
+      assert.equal(await manager.sync(), true);
+      assert.deepEqual(sent, [2]);
+    });
+
+    it('a hold that is added again protects its files at once', async () => {
+      const [manager, file] = [createManager(), await upload()];
+      await hold(ana);
+      await manager.sync();
+      await run('delete from hold_shards');
+      await run('update media set held = false');
+      const accept = await rollBack();
+      await manager.sync();
+      await accept();
+      assert.equal(await isThere(file, 400 * DAY), true);
+    });
+
+    it('a restored shard receives the holds, and every shard does after the acceptance', async () => {
+      await hold(ana);
+      await createManager().sync();
+      const accept = await rollBack();
+      assert.equal(await createManager(2).sync(), true);
+      await accept();
+      await createManager(2).sync();
+      assert.deepEqual(sent, [1, 1, 1]);
+    });
+
+    it('an erasure waits where a hold would stop it', async () => {
+      await run(`insert into erasures (user_id, asked_by, asked_at, messages, stage, parts, due_at, ends_at)
+        values ('${toUuid('usr', ana)}', '', now(), true, 'account', '[]', now(), now())`);
+      const claim = (): Promise<unknown> =>
+        fixture.stores.erasures.claim(nowMs + HOUR, nowMs + DAY);
+      const accept = await rollBack();
+      assert.equal(await claim(), undefined);
+      await accept();
+      assert.notEqual(await claim(), undefined);
+    });
   });
 
   it('are removed after a day', async () => {

@@ -22,6 +22,7 @@ import {
   readUserId,
   toUuid,
 } from '../../database/rows.ts';
+import { HAS_UNACCEPTED_ROLLBACK } from '../../database/unaccepted-rollback.ts';
 import type { NameEncryption } from './name-encryption.ts';
 
 const COLUMNS =
@@ -69,7 +70,8 @@ const LIST: Statement = {
 const CLAIM: Statement = {
   name: 'erasures_claim',
   text: `update erasures set due_at = $2 where user_id = (select user_id from erasures
-      where due_at <= $1 order by due_at limit 1 for update skip locked)
+      where due_at <= $1 and not (stage in ('account', 'rest') and ${HAS_UNACCEPTED_ROLLBACK})
+      order by due_at limit 1 for update skip locked)
     returning ${COLUMNS}`,
 };
 const SAVE: Statement = {

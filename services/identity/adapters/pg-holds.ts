@@ -8,6 +8,7 @@ import type { FieldCipher } from '../../database/field-cipher.ts';
 import type { Database, Row, Statement } from '../../database/database.ts';
 import { inTransaction } from '../../database/migrate.ts';
 import { readBytes, readText, readTime, toUuid } from '../../database/rows.ts';
+import { HAS_UNACCEPTED_ROLLBACK } from '../../database/unaccepted-rollback.ts';
 
 const ADD: Statement = {
   name: 'holds_add',
@@ -84,13 +85,13 @@ export class PgHolds implements HoldStore {
     await this.#database.shortSession((session) =>
       inTransaction(session, async () => {
         await session.run('select pg_advisory_xact_lock($1)', [NOTIFY_LOCK]);
-        const { held, behind } = toHeldIds(
-          await session.run(IDS),
-          await session.run(SHARD_DIGESTS),
-          log,
-        );
-        const took = await Promise.all(behind.map((shard) => notify(shard, held)));
-        for (const shard of behind.filter((_, i) => took[i]))
+        const isRolledBack =
+          (await session.run(`select where ${HAS_UNACCEPTED_ROLLBACK}`)).length > 0;
+        const shardRows = await session.run(SHARD_DIGESTS);
+        const { held, behind } = toHeldIds(await session.run(IDS), shardRows, log);
+        const due = behind.filter((shard) => !isRolledBack || isNewLog(shard, shardRows, log));
+        const took = await Promise.all(due.map((shard) => notify(shard, held)));
+        for (const shard of due.filter((_, i) => took[i]))
           await session.run(
             `insert into hold_shards (shard, digest) values ($1, $2)
               on conflict (shard) do update set digest = excluded.digest`,
@@ -142,6 +143,14 @@ export function toHeldIds(
     return !isSame || readDigestEpoch(last) < epoch;
   });
   return { held, behind };
+}
+
+/** Returns true if the shard was added or restored. Any other shard may have holds that the database has lost. */
+function isNewLog(shard: number, shardRows: readonly Row[], { epoch }: LogState): boolean {
+  const row = shardRows.find((one) => Number(one['shard']) === shard);
+  return row === undefined
+    ? shardRows.length > 0
+    : readDigestEpoch(readBytes(row, 'digest')) < epoch;
 }
 
 const HASH_BYTES = 32;
