@@ -32,24 +32,25 @@ export async function copyDatabase({
   await createDurableTables(to);
   const lines = new TransformStream<string, string>({}, {}, { highWaterMark: BUFFERED_LINES_MAX });
   const writer = lines.writable.getWriter();
-  await to
-    .session(
-      (session) =>
-        inTransaction(
-          session,
-          () =>
-            Promise.all([
-              replaceTables(session, DURABLE_TABLES, readDump(DURABLE_TABLES, lines.readable)),
-              dumpAccounts(from, DURABLE_TABLES, (line) => writer.write(line)).then(
-                () => writer.close(),
-                (error: unknown) => writer.abort(error),
-              ),
-            ]),
-          NO_TIMEOUT,
-        ),
-      // Ends the dump if the load failed before it read a line.
-    )
-    .finally(() => lines.readable.cancel().catch(() => undefined));
+  try {
+    await to.session((session) =>
+      inTransaction(
+        session,
+        () =>
+          Promise.all([
+            replaceTables(session, DURABLE_TABLES, readDump(DURABLE_TABLES, lines.readable)),
+            dumpAccounts(from, DURABLE_TABLES, (line) => writer.write(line)).then(
+              () => writer.close(),
+              (error: unknown) => writer.abort(error),
+            ),
+          ]),
+        NO_TIMEOUT,
+      ),
+    );
+  } finally {
+    // Ends the dump if the load failed before it read a line.
+    await lines.readable.cancel().catch(() => undefined);
+  }
   if (!(await readAnyRow(from, UNDONE_ERASURES))) return;
   const undone = await from.shortSession((session) =>
     session.run(`select row_to_json(t)::text as line from ${UNDONE_ERASURES} t`),

@@ -19,5 +19,5 @@ export function subscribeToWrites(onWrite: (table: string) => void): () => void 
   const writes = channel(NAME);
   const listener = (table: unknown): void => onWrite(String(table));
   writes.subscribe(listener);
-  return () => void writes.unsubscribe(listener);
+  return () => writes.unsubscribe(listener);
 }

@@ -238,7 +238,7 @@ export class Installation {
   }
 
   /** Leaves only the backups, key files and settings files, with an empty file store and, by default, an empty database. */
-  async loseEverything({ keepsDatabase = false } = {}): Promise<void> {
+  async loseEverything({ keepsDatabase }: { keepsDatabase?: boolean } = {}): Promise<void> {
     await Promise.all(this.nodes.map((node) => node.killAll()));
     await this.#postgres.stop();
     const disks = this.nodes.flatMap(({ dataDir }) => [dataDir, `${dataDir}.nodes`]);

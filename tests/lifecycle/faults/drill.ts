@@ -4,6 +4,7 @@ import { hash, randomBytes, randomUUID } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { waitForSuccess } from '../../../core/testing/wait-for.ts';
 import { createRandom } from '../../system/nemesis-run.ts';
+import { listDifferences } from '../differences.ts';
 import { observeFile, upload } from '../features/files.ts';
 import { assertLossReported } from '../health.ts';
 import type { Installation, Machine } from '../installation.ts';
@@ -163,7 +164,7 @@ export class Drill {
 
   async #assertLateWrites(areRestored: boolean): Promise<void> {
     const { world } = this.#context;
-    const { witness, lostFiles } = world.shared;
+    const { witness } = world.shared;
     const { mediaId, file } = this.#late ?? assert.fail('the fault made no late writes');
     const texts = await world.readTexts(witness, `direct:${witness.userId}`);
     assert.equal(texts.includes(this.#mark), areRestored, 'the late message');
@@ -171,7 +172,7 @@ export class Drill {
     assert.equal(drafts.includes(this.#mark), areRestored, 'the late draft');
     if (!areRestored) return;
     const restored = await observeFile(world, witness, mediaId);
-    if (!lostFiles.includes(mediaId)) assert.deepEqual(restored, file);
+    assert.deepEqual(listDifferences(file, restored, {}), []);
     const { refreshToken } = this.#session ?? assert.fail();
     await world.getRejection(ANONYMOUS, 'POST /v1/auth/refresh', { refreshToken });
   }
