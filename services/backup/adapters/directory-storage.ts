@@ -4,10 +4,13 @@ import type { Dirent } from 'node:fs';
 import { mkdir, open, readFile, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { getErrorCode, ParleyError } from '../../../core/errors.ts';
-import type { BackupLocation, StoredFile } from '../contract.ts';
+import { type BackupLocation, OWNER_FILE, type StoredFile } from '../contract.ts';
+import { readStoredFile } from '../read-stored-file.ts';
 
 /** The suffix of a file that is still being written. */
 const HALF = '.half';
+/** ext4 and XFS report corrupt metadata as EBADMSG or EUCLEAN, which Node knows only by number. */
+const IO_ERROR = /^(EIO|EBADMSG|EUCLEAN|Unknown system error -(74|117))$/;
 
 export class DirectoryStorage implements BackupLocation {
   readonly label: string;
@@ -22,8 +25,11 @@ export class DirectoryStorage implements BackupLocation {
   }
 
   read(name: string): Promise<Uint8Array | undefined> {
-    return readFile(join(this.label, name)).catch((error: unknown) => {
+    return readFile(join(this.label, name)).catch(async (error: unknown) => {
       if (getErrorCode(error) === 'ENOENT') return undefined;
+      // Callers detect an outage by reading the owner file, so damage to that file must not look like an outage.
+      if (name === OWNER_FILE && isIoError(error) && (await this.#canReadBackups()))
+        return new Uint8Array(0);
       throw this.#toStorageError('read', error);
     });
   }
@@ -77,10 +83,13 @@ export class DirectoryStorage implements BackupLocation {
       const name = `${folder}/${entry.name}`;
       if (entry.isDirectory()) yield* this.list(name);
       else {
-        const found = await stat(join(this.label, name)).catch((error: unknown) => {
+        const found = await stat(join(this.label, name)).catch(async (error: unknown) => {
           // The file may have just been renamed or removed. Skipping any other manifest would let pruning delete its parts.
           if (getErrorCode(error) === 'ENOENT') return undefined;
-          throw this.#toStorageError('read', error);
+          if (!isIoError(error)) throw this.#toStorageError('read', error);
+          // One damaged inode must not hide the other files.
+          const bytes = await readStoredFile(this, name);
+          return bytes && { size: bytes.length };
         });
         if (found !== undefined) yield { name, bytes: found.size };
       }
@@ -89,6 +98,12 @@ export class DirectoryStorage implements BackupLocation {
 
   async listFolders(): Promise<readonly string[]> {
     return (await this.#readFolder('')).filter((entry) => !entry.isFile()).map(({ name }) => name);
+  }
+
+  async #canReadBackups(): Promise<boolean> {
+    for (const { name } of await this.#readFolder('backups'))
+      if ((await this.read(`backups/${name}`).catch(() => undefined)) !== undefined) return true;
+    return false;
   }
 
   #readFolder(folder: string): Promise<readonly Dirent[]> {
@@ -107,12 +122,16 @@ export class DirectoryStorage implements BackupLocation {
     }
   }
 
-  #toStorageError(what: string, cause: unknown): ParleyError {
+  #toStorageError(what: string, error: unknown): ParleyError {
+    const cause = isIoError(error) ? Object.assign(error, { code: 'EIO' }) : error;
+    const check = isIoError(error)
+      ? 'that its file system is intact'
+      : 'owned by the server’s user';
     const code = getErrorCode(cause) ?? String(cause);
     const advice =
       code === 'ENOSPC' || code === 'EDQUOT'
         ? 'no space left: free up space, or choose another destination'
-        : `${code}: check that it is mounted and owned by the server’s user`;
+        : `${code}: check that it is mounted and ${check}`;
     return new ParleyError(
       'BACKEND_UNAVAILABLE',
       `the ${this.#contentLabel} in ${this.label} cannot be ${what} (${advice})`,
@@ -120,4 +139,8 @@ export class DirectoryStorage implements BackupLocation {
       { cause },
     );
   }
+}
+
+function isIoError(error: unknown): error is Error {
+  return IO_ERROR.test(getErrorCode(error) ?? '');
 }
