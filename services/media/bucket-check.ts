@@ -1,5 +1,6 @@
 /** Uploads, downloads and deletes a small file in the S3 bucket as a browser would, for `parley doctor`. */
 import { createHash, randomUUID } from 'node:crypto';
+import { S3ServiceException } from '@aws-sdk/client-s3';
 import {
   causeChain,
   diagnoseNetworkError,
@@ -41,6 +42,12 @@ const VERSIONED: Diagnosis = {
   isAdvice: true,
 };
 
+const UNLISTABLE: Diagnosis = {
+  cause: 'the key may not list the bucket, so Parley cannot detect lost files or a second copy',
+  fix: 'allow s3:ListBucket',
+  isAdvice: true,
+};
+
 /** Returns undefined if the bucket works. CORS is checked if `publicUrl` is not empty. */
 export async function checkBucket(url: string, publicUrl: string): Promise<Diagnosis | undefined> {
   const store = new S3Store(url, Date.now, { deadlineMs: DEADLINE_MS });
@@ -49,12 +56,20 @@ export async function checkBucket(url: string, publicUrl: string): Promise<Diagn
     const file = { key, uploadId: await store.begin(key), sizeBytes: CONTENT.length };
     const found = await transfer(store, file, publicUrl).catch(diagnose);
     return await store.remove(file).then(
-      () => found ?? (store.isVersioned ? VERSIONED : undefined),
+      () => found ?? checkDeletedFile(store, file),
       (error: unknown) => found ?? diagnose(error),
     );
   } catch (error) {
     return diagnose(error);
   }
+}
+
+/** Amazon S3 returns 403 for a missing object if the key may not list the bucket. */
+async function checkDeletedFile(store: S3Store, file: FileRef): Promise<Diagnosis | undefined> {
+  const cause = await store.has(file).catch((error: unknown) => causeChain(error).at(-1));
+  if (cause instanceof S3ServiceException && cause.$metadata.httpStatusCode === 403)
+    return UNLISTABLE;
+  return store.isVersioned ? VERSIONED : undefined;
 }
 
 async function transfer(

@@ -21,6 +21,8 @@ const RENEW_TOKEN =
 export const CREDENTIAL_FIXES: Readonly<Record<string, string>> = {
   CredentialsProviderError:
     'the AWS credential chain returned no credentials: check the role of the machine or the service account, and the AWS_* variables',
+  RoleNotAssumed:
+    'AWS issued no credentials for the role: check its ARN, its trust policy and its identity provider',
   ExpiredToken: RENEW_TOKEN,
   InvalidToken: RENEW_TOKEN,
   InvalidTokenId: RENEW_TOKEN,

@@ -1,5 +1,5 @@
 /** Creates every S3 client, so that all of them authenticate and use the outbound proxy in the same way. */
-import { S3Client } from '@aws-sdk/client-s3';
+import { S3Client, S3ServiceException } from '@aws-sdk/client-s3';
 import { createProxyAgents } from './proxy-agents.ts';
 import { formatS3Url, parseS3Access, type S3Access } from './s3-access.ts';
 
@@ -18,7 +18,7 @@ export function createS3Client(access: S3Access, options: S3ClientOptions): S3Cl
   const { endpoint, region, accessKeyId, secretAccessKey, sessionToken, usesChain } = access;
   const { maxAttempts = 3, ...timeouts } = options;
   const credentials = { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) };
-  return new S3Client({
+  const client = new S3Client({
     ...{ endpoint, region, maxAttempts, forcePathStyle: true },
     // Without credentials, the library uses its chain and renews them. Its calls to STS use the handler below.
     ...(usesChain !== true && { credentials }),
@@ -33,6 +33,18 @@ export function createS3Client(access: S3Access, options: S3ClientOptions): S3Cl
       ...createProxyAgents(),
     },
   });
+  if (usesChain === true)
+    client.middlewareStack.add((next) => (request) => next(request).catch(renameStsError), {
+      step: 'initialize',
+    });
+  return client;
+}
+
+/** STS shares error names such as AccessDenied with S3, but its errors reveal nothing about the bucket's permissions. */
+function renameStsError(error: unknown): never {
+  if (!(error instanceof Error) || error instanceof S3ServiceException || !('$fault' in error))
+    throw error;
+  throw Object.assign(new Error(error.message), { name: 'RoleNotAssumed', code: error.name });
 }
 
 /**
