@@ -39,7 +39,7 @@ const IMPORT_FLAGS = [
   '--heap-growing-percent=30',
   '--optimize-for-size',
 ];
-const DRY_RUN_FLAGS = ['--max-semi-space-size=8', '--heap-growing-percent=60'];
+const DRY_RUN_FLAGS = ['--max-semi-space-size=16', '--heap-growing-percent=60'];
 /** On a smaller host, the dry run uses the import's flags. */
 const DRY_RUN_HEAP_MB_MIN = 1024;
 const GC_FLAGS = ['--single-threaded-gc', '--expose-gc'];

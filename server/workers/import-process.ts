@@ -9,7 +9,7 @@ import { createRpcClient } from '../links/rpc.ts';
 
 const CALL_MS = 120_000;
 const GARBAGE_CHECK_MS = 20;
-const GARBAGE_BYTES_MAX = 8 * MIB;
+const GARBAGE_BYTES_MAX = 16 * MIB;
 
 flushCompileCache();
 
