@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { beforeEach, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { DAY, MINUTE } from '../../core/units.ts';
 import { BackupKey } from './backup-key.ts';
 import type { BackupNode } from './backup-node.ts';
@@ -15,9 +16,11 @@ import { assertNoFork, findRivalBackup } from './forks.ts';
 import { LineChunker } from './line-chunker.ts';
 import { maintainFolders } from './maintain-folders.ts';
 import { storeParity } from './parity.ts';
+import { salvageStores } from './restore-fallback.ts';
 import { reportLosses } from './restore-losses.ts';
 import { planRestore } from './restore-plan.ts';
 import { EMPTY_REPORT } from './restore-report.ts';
+import { chooseAccountSources } from './restore-sources.ts';
 import { scrubBackups } from './scrub.ts';
 
 const KEY = new BackupKey(new Uint8Array(32).fill(7), 'seven');
@@ -43,7 +46,10 @@ function createStorage(prefix = ''): BackupStorage {
       check(`read ${name}`);
       return files.get(prefix + name);
     },
-    write: async (name, bytes) => void files.set(prefix + name, bytes),
+    async write(name, bytes) {
+      check(`write ${name}`);
+      files.set(prefix + name, bytes);
+    },
     settle: async () => undefined,
     async remove(name) {
       check(`remove ${name}`);
@@ -83,7 +89,7 @@ function flip(name: string, at = 0): void {
 async function backUp(
   timeMs: number,
   contents: readonly string[] = [],
-  { isReleased = false, hasParity = false, prefix = '', epoch = 1 } = {},
+  { isReleased = false, hasParity = false, prefix = '', epoch = 1, dump = '' } = {},
 ): Promise<Backup> {
   const store = open(prefix);
   const position = isReleased
@@ -105,7 +111,7 @@ async function backUp(
     nodeId: 1,
     origin: 'running',
     key: KEY.name,
-    accounts: [],
+    accounts: dump === '' ? [] : [await store.store(Buffer.from(dump))],
     parity,
     list: [...names, ...parity],
   };
@@ -280,6 +286,59 @@ describe('damage at a backup destination', () => {
     await open().prune((await backUp(NOW - 4 * DAY)).timeMs);
     await maintain(await backUp(NOW));
     assert.deepEqual((await scrub()).damage[0]?.files, []);
+  });
+
+  it('in a file list costs no part while parity can replace the list', async () => {
+    const path = getPartPath(
+      (await backUp(NOW - 5 * DAY, ['a'], { hasParity: true })).list[0] ?? '',
+    );
+    flip(path);
+    failing.add(`write ${path}`);
+    await open().prune((await backUp(NOW - 4 * DAY)).timeMs);
+    assert.match(String(await maintain(await backUp(NOW))), /^repairing older backups failed/);
+    assert.ok(files.has(toPath('a')));
+  });
+
+  it('never leads a restore to the backup of a practice copy', async () => {
+    for (const [i, epoch] of [1, 2, 1, 2].entries())
+      await backUp(NOW + i, [], { epoch, dump: 'old' });
+    const newest = await backUp(NOW + DAY, ['a'], { epoch: 3, dump: 'new' });
+    for (const part of [...newest.list, ...newest.accounts]) flip(getPartPath(part));
+    const options = {
+      backups: open(),
+      plan: planRestore(await list(), undefined),
+      ignoreLater: false,
+    };
+    await assert.rejects(chooseAccountSources(options), /--ignore-epoch/);
+    const chosen = await chooseAccountSources({ ...options, backups: open().withoutEpochs([2]) });
+    assert.equal(chosen.base?.epoch, 1);
+    const node = { config: { dataDir: '' } } as unknown as BackupNode;
+    await assert.rejects(
+      salvageStores({ ...options, node, log: NOOP_LOGGER, lostParts: new Set<string>() }),
+      /select an older backup with --at/,
+    );
+  });
+
+  it('includes a deleted newest manifest, until another backup follows', async () => {
+    const older = await backUp(NOW);
+    const deleted = await backUp(NOW + YEAR, [], { epoch: 2 });
+    files.delete(toManifest(deleted));
+    assert.deepEqual(await open().listDamagedAfter(older), [deleted.id]);
+    assert.deepEqual(await open().withoutEpochs([2]).listDamagedAfter(older), []);
+    const newest = await backUp(NOW + DAY, [], { prefix: 'node-2/' });
+    assert.deepEqual(await openAll().listDamagedAfter(newest), []);
+  });
+
+  it('excludes an interrupted backup, and a manifest that 0.4.0 pruned', async () => {
+    const older = await backUp(NOW);
+    const pruned = await backUp(NOW + MINUTE);
+    failing.add(`write backups/${toBackupId(NOW + DAY)}.json`);
+    await assert.rejects(backUp(NOW + DAY));
+    assert.deepEqual(await open().listDamagedAfter(older), []);
+    failing.add('write backups/newest.record');
+    await backUp(NOW + 2 * DAY, [], { isReleased: true });
+    files.delete(toManifest(pruned));
+    assert.deepEqual(await open().listDamagedAfter(older), []);
   });
 
   it('blocks nothing if it is in a bookkeeping file', async () => {

@@ -19,7 +19,7 @@ import {
   OWNER_FILE,
   PART_NAME,
 } from './contract.ts';
-import { readRecord } from './folder-records.ts';
+import { readRecord, writeRecord } from './folder-records.ts';
 import { HashIndex } from './hash-index.ts';
 import { pruneFolder, type PruneOptions } from './prune-folder.ts';
 import { readStoredFile } from './read-stored-file.ts';
@@ -184,9 +184,30 @@ export class BackupStore {
     return { backups: backups.sort(compareBackups), damaged };
   }
 
-  /** Returns the IDs of the unreadable manifests that were written after `backup`, oldest first. */
+  /** Returns the paths of the unreadable manifests, and of each folder's last manifest if it was deleted. */
+  async listLostManifests(): Promise<readonly string[]> {
+    const { backups, damaged } = await this.list();
+    return [...damaged, ...(await this.#listDeleted(backups))];
+  }
+
+  async #listDeleted(backups: readonly Backup[]): Promise<readonly string[]> {
+    const lost: string[] = [];
+    for (const storage of this.#folders) {
+      const { id, epoch, timeMs } = await readRecord(storage, 'newest');
+      if (id === '' || this.#ignoredEpochs.includes(epoch)) continue;
+      // Versions up to 0.4.0 back up and prune without updating the record.
+      if (backups.some((one) => one.unnumberedUntilMs === undefined && one.timeMs > timeMs))
+        continue;
+      const name = `${FOLDER}/${id}.json`;
+      if ((await readStoredFile(storage, name)) === undefined)
+        lost.push(posix.relative(this.label, `${storage.label}/${name}`));
+    }
+    return lost;
+  }
+
+  /** Returns the IDs of the unreadable or deleted manifests that were written after `backup`, oldest first. */
   async listDamagedAfter(backup: Pick<Backup, 'number'>): Promise<readonly string[]> {
-    const ids = (await this.list()).damaged.map(getManifestId);
+    const ids = (await this.listLostManifests()).map(getManifestId);
     return ids.filter((id) => toBackupNumber(id) > backup.number).sort();
   }
 
@@ -199,7 +220,13 @@ export class BackupStore {
     const own = await this.list();
     // The credentials may be limited to this folder.
     const all = await this.#openLocation?.()
-      .then((one) => one.list())
+      .then(async (one) => {
+        const listed = await one.list();
+        return {
+          ...listed,
+          damaged: [...listed.damaged, ...(await one.#listDeleted(listed.backups))],
+        };
+      })
       .catch(() => undefined);
     const numbers = [own, all ?? own].flatMap(({ backups, damaged }) => [
       backups.at(-1)?.number ?? 0,
@@ -309,6 +336,9 @@ export class BackupStore {
     const file = `{"signature":"${signature}","backup":${text}}\n`;
     await this.storage.write(`${FOLDER}/${backup.id}.json`, Buffer.from(file));
     await this.storage.settle();
+    // The record follows the manifest, so an interrupted backup never looks deleted. The backup is complete without it.
+    const { id, epoch, timeMs } = backup;
+    await writeRecord(this.storage, 'newest', { id, epoch, timeMs }).catch(() => undefined);
     return backup;
   }
 

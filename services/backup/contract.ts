@@ -6,7 +6,7 @@
  *   parts/<1 digit>/<64>    bytes; the name is their SHA-256
  *   backups/<id>.json       one backup, written when all its parts are durable; <id> encodes its number
  *   backups/<id>.test.json  the result of its last test
- *   backups/<name>.record   known damage and the progress of tests (folder-records.ts)
+ *   backups/<name>.record   the newest backup, known damage and the progress of tests (folder-records.ts)
  *   leases/<node>-<epoch>   exists while that node backs up or prunes
  *   leases/*.seen-by-*      when another node first read that lease
  *   node-<node>/            the same layout, with backups of one cluster node alone

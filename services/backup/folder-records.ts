@@ -1,6 +1,6 @@
 /** Reads and writes a folder's bookkeeping files. Later tests and backups rebuild them, so a damaged file counts as empty. */
 import { crc32 } from 'node:zlib';
-import type { BackupStorage } from './contract.ts';
+import type { Backup, BackupStorage } from './contract.ts';
 import { readStoredFile } from './read-stored-file.ts';
 
 interface FolderRecords {
@@ -21,12 +21,15 @@ interface FolderRecords {
   readonly damaged: Readonly<Record<'parts' | 'lost', readonly string[]>>;
   /** For each unreadable manifest or part of a file list, the number of the newest backup when pruning found it. */
   readonly held: Readonly<Record<string, number>>;
+  /** The last manifest that was written, which reveals its deletion. */
+  readonly newest: Pick<Backup, 'id' | 'epoch' | 'timeMs'>;
 }
 
 const EMPTY: FolderRecords = {
   scrub: { cursor: 0, completeTimeMs: 0, damagedParts: {}, unresolved: [], lostManifests: [] },
   damaged: { parts: [], lost: [] },
   held: {},
+  newest: { id: '', epoch: 0, timeMs: 0 },
 };
 
 export async function readRecord<Name extends keyof FolderRecords>(

@@ -8,7 +8,7 @@ import { type Backup, PART_NAME } from './contract.ts';
 import { assessDamage, type FolderDamage, isInEpoch, listAffected, saveDamage } from './damage.ts';
 import { DestinationLease } from './destination-lease.ts';
 import { readRecord } from './folder-records.ts';
-import { rewriteFromParity } from './parity.ts';
+import { PartRepair, rewriteFromParity } from './parity.ts';
 import { withDatabase } from './stored-accounts.ts';
 
 interface MaintainOptions {
@@ -34,7 +34,8 @@ export async function maintainFolders(options: MaintainOptions): Promise<readonl
     const lease = new DestinationLease(folder.storage, backup);
     const prune = async (): Promise<number> => {
       const supersededBy = folder === backups ? [] : (await backups.list()).backups;
-      return folder.prune(REAL_CLOCK.nowMs(), { lease, supersededBy });
+      const repairedLists = new PartRepair(folder).backups;
+      return folder.prune(REAL_CLOCK.nowMs(), { lease, supersededBy, repairedLists });
     };
     await lease.prune(prune).catch(warn('pruning'));
   }

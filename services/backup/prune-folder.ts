@@ -14,6 +14,8 @@ export interface PruneOptions {
   readonly lease?: { readonly isValid: boolean };
   /** For a folder of per-node backups, the backups of the whole installation. */
   readonly supersededBy?: readonly Backup[];
+  /** Reads the file lists through parity, as a restore does. */
+  readonly repairedLists?: FileLists;
 }
 
 interface Folder extends FileLists {
@@ -28,7 +30,7 @@ const HOLD_MS: number = 3 * DAY;
 export async function pruneFolder(
   folder: Folder,
   nowMs: number,
-  { lease, supersededBy = [] }: PruneOptions,
+  { lease, supersededBy = [], repairedLists }: PruneOptions,
 ): Promise<number> {
   const { storage } = folder;
   const { backups, damaged } = await folder.list();
@@ -48,6 +50,8 @@ export async function pruneFolder(
     named.set(part, 0);
     if (isUnreadableList === true) unreadable.push(part);
   }
+  if (repairedLists !== undefined && unreadable.length > damaged.length)
+    for await (const { part } of listReferences(repairedLists, [...kept])) named.set(part, 0);
   const held = await findHeld(storage, unreadable, ages);
   for (const name of damaged) if (!held.has(name)) await remover.removeBackup(name);
   await storage.settle();

@@ -20,6 +20,8 @@ interface MergeUsersOptions extends RestorePoint {
   readonly cipher: FieldCipher;
   /** The time of the next backup, as an SQL expression. */
   readonly nextAt: string;
+  /** Undone erasures apply again only if they were requested after this time, which is an SQL expression. */
+  readonly undoneAfter: string;
 }
 
 /** These audit log actions make the credentials in an earlier backup untrustworthy. */
@@ -84,7 +86,7 @@ export async function mergeUsers(
 function buildErasureMerge({
   at,
   wantedAt,
-  baseAt,
+  undoneAfter,
   startAt,
   eraseAgain,
 }: MergeUsersOptions): string[] {
@@ -93,7 +95,7 @@ function buildErasureMerge({
     CREATE_UNDONE_ERASURES,
     `create temp table erased on commit drop as select distinct on (user_id) * from (
         ${sources.map((table) => `select ${ERASURE} from ${table}`).join(' union all ')}
-        union all select * from parley_undone_erasures where asked_at > ${baseAt}) e
+        union all select * from parley_undone_erasures where asked_at > ${undoneAfter}) e
       order by user_id, asked_at, messages desc`,
     'analyze erased',
     // An account can be absent altogether if an earlier restore ignored the later backups.

@@ -17,6 +17,7 @@ import {
 import { writeDatabaseOwner, writeFileStoreOwner } from '../inventory/ownership.ts';
 import { DURABLE_TABLES, resetRebuiltTables } from '../inventory/tables.ts';
 import type { BackupNode } from './backup-node.ts';
+import { toBackupNumber } from './backup-order.ts';
 import type { BackupStore } from './backup-store.ts';
 import type { Backup } from './contract.ts';
 import { checkRestoreTargets, classifyDatabase } from './restore-database-checks.ts';
@@ -46,7 +47,7 @@ export interface RestoreAccountsOptions {
   };
   /** The time of the oldest restored shard, if it precedes `plan.untilMs`. */
   readonly oldestShardMs?: number | undefined;
-  /** The time that the restore would have reached without damage. Defaults to `plan.untilMs`. */
+  /** The time that the restore would have reached without damaged parts. Defaults to `plan.untilMs`. */
   readonly wantedMs?: number;
   /** True if the operator chose the time. */
   readonly isPointInTime: boolean;
@@ -55,6 +56,11 @@ export interface RestoreAccountsOptions {
   readonly ignoreLater: boolean;
   readonly log: Logger;
   readonly onProgress?: ((doneBytes: number, allBytes: number) => void) | undefined;
+}
+
+interface MergeOptions extends RestoreAccountsOptions {
+  /** Differs from `plan.base` if an older backup replaces its damaged accounts. */
+  readonly wantedBase: Backup;
 }
 
 /** `accountsTimeMs` is the time of the backup that supplied the accounts, or 0 if only the database has them. */
@@ -68,7 +74,11 @@ export async function restoreAccountsAndFiles(
   const intact = { ...plan, base: base ?? { ...plan.base, accounts: [] }, next };
   // A backup with damaged accounts can still supply files.
   const sources = new Set([plan.base, plan.next, base, later.at(-1), ...damaged.keys()]);
-  const report = await restoreFromIntact({ ...options, plan: intact }, later, {
+  const unreadable = options.isPointInTime ? [] : await backups.listDamagedAfter(plan.base);
+  // A backup's number is never less than its time.
+  const wantedMs = Math.max(options.wantedMs ?? 0, ...unreadable.map(toBackupNumber));
+  const merge: MergeOptions = { ...options, plan: intact, wantedMs, wantedBase: plan.base };
+  const report = await restoreFromIntact(merge, later, {
     sources: [...sources].filter((one) => one !== undefined),
     endMs: getEndMs(plan),
   });
@@ -78,7 +88,7 @@ export async function restoreAccountsAndFiles(
 }
 
 async function restoreFromIntact(
-  options: RestoreAccountsOptions,
+  options: MergeOptions,
   later: readonly Backup[],
   fileSources: { readonly sources: readonly Backup[]; readonly endMs: number },
 ): Promise<RestoreReport> {
@@ -158,7 +168,7 @@ async function readLaterErasures(
 /** If `isNewer` is false, the tables already equal the base backup, so the temporary tables stay empty. */
 async function mergeTables(
   session: DatabaseSession,
-  options: RestoreAccountsOptions,
+  options: MergeOptions,
   isNewer: boolean,
 ): Promise<void> {
   const { node, backups, plan, eraseAgain, oldestShardMs = plan.untilMs } = options;
@@ -186,6 +196,9 @@ async function mergeTables(
         keys.has(table) ? toTempName(side, table) : undefined,
       );
   }
+  // The restore that began the logs' epoch may have undone the erasures of an earlier epoch.
+  const isEarlierEpoch = plan.base.epoch !== options.wantedBase.epoch;
+  if (isEarlierEpoch) await session.run('delete from base_erasures');
   await loadSentItems(session, options, point);
   await session.run(CREATE_NOTICES);
   const cipher = new FieldCipher();
@@ -194,6 +207,7 @@ async function mergeTables(
   await mergeUsers(session, {
     ...point,
     cipher,
+    undoneAfter: isEarlierEpoch ? toSqlTime(options.wantedBase.timeMs) : point.baseAt,
     nextAt: toSqlTime((plan.next ?? plan.base).timeMs),
   });
   for (const [table, { build }] of Object.entries(MERGE_RULES)) {

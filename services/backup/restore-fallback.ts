@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { ParleyError, toErrorMessage, toParleyError } from '../../core/errors.ts';
 import { ignoreDamage } from './backup-store.ts';
 import type { Backup } from './contract.ts';
-import { planRestore, type RestorePlan } from './restore-plan.ts';
+import { formatTime, planRestore, type RestorePlan } from './restore-plan.ts';
 import {
   findDamagedBackups,
   type RestoreDataOptions,
@@ -54,6 +54,14 @@ export async function salvageStores(options: FallbackOptions): Promise<SalvagedS
     usable = usable.filter((one) => !damaged.some((other) => isSame(one, other)));
     if (usable.length === 0 || damaged.length === 0) throw noIntactBackupError(firstDamage);
     plan = planRestore(usable, undefined);
+    // Another epoch can belong to a practice copy, or contain the erasures and deletions that a restore undid.
+    if (plan.base.epoch !== options.plan.base.epoch)
+      throw new ParleyError(
+        'CORRUPT_ENTRY',
+        `${toErrorMessage(firstDamage)}, and the next older backup, from ${formatTime(plan.base.timeMs)}, precedes a restore or recovery: restore from another destination, or select an older backup with --at`,
+        {},
+        { cause: firstDamage },
+      );
   }
 }
 

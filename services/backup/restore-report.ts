@@ -68,7 +68,7 @@ export async function addDamagedBackups(
   backupIds: readonly string[],
 ): Promise<RestoreReport['notices']> {
   if (backupIds.length === 0) return notices;
-  const { damaged } = await backups.list();
+  const damaged = await backups.listLostManifests();
   const paths = backupIds.map(
     (id) => damaged.find((path) => path.includes(id)) ?? `backups/${id}.json`,
   );

@@ -4,6 +4,7 @@
  */
 import { type BackupStore, ignoreDamage } from './backup-store.ts';
 import type { Backup } from './contract.ts';
+import { assertNoFork } from './forks.ts';
 
 interface SourceOptions {
   readonly backups: BackupStore;
@@ -47,6 +48,8 @@ export async function chooseAccountSources({
   );
   const earlier = all.filter(({ number }) => number < plan.base.number);
   const base = await findIntact([...earlier, plan.base]);
+  if (base !== undefined && base.epoch !== plan.base.epoch)
+    assertNoFork((await backups.list()).backups, base.timeMs);
   const next = plan.next && (await findIntact([plan.next]));
   const rest = ignoreLater ? [] : all.filter((one) => one.number > (plan.next ?? plan.base).number);
   const later: Backup[] = [];

@@ -133,7 +133,7 @@ describe('accounts and files in backups and restores', () => {
     };
   }
 
-  async function backUp(node = createNode()): Promise<Backup> {
+  async function backUp(node = createNode(), epoch = 1): Promise<Backup> {
     const timeMs = markTime();
     const lines = new LineChunker((part) => backups.store(part));
     const stored = await storeAccountsAndFiles({
@@ -146,7 +146,7 @@ describe('accounts and files in backups and restores', () => {
       number: timeMs,
       format: 1,
       id: new Date(timeMs).toISOString().replaceAll(/[-:]/g, ''),
-      ...{ timeMs, endTimeMs: timeMs, version: '', nodeId: 1, epoch: 1, key: 'key', list },
+      ...{ timeMs, endTimeMs: timeMs, version: '', nodeId: 1, epoch, key: 'key', list },
       ...{ files: 0, bytes: 0, newBytes: 0, logEnd: { segment: 0, offset: 0 }, ...stored },
     }));
   }
@@ -285,6 +285,33 @@ describe('accounts and files in backups and restores', () => {
     );
     assert.deepEqual(await Promise.all(stages), ['done', 'rest', 'chats']);
   });
+
+  it('an erasure stays if the manifest that follows it is unreadable', async () => {
+    const [early, late] = [await signUp('early'), await signUp('late')];
+    const base = await backUp();
+    await erase(early.userId);
+    await backups.storage.write(`backups/${(await backUp()).id}.json`, Buffer.from('damaged'));
+    await erase(late.userId);
+    const notices = await restore(base, { isPointInTime: false });
+    assert.deepEqual(notices.returnedAccounts?.ids, [late.userId]);
+    assert.deepEqual(notices.erasedAgain?.ids, [early.userId]);
+  });
+
+  for (const order of ['before', 'after'])
+    it(`an erasure stays undone if a backup from ${order} it replaces damaged accounts`, async () => {
+      const { userId } = await signUp('ana');
+      const base = await backUp();
+      await erase(userId);
+      if (order === 'after') await backUp();
+      const shared = (await backups.list()).backups.flatMap(({ accounts }) => accounts);
+      await restore(base);
+      live.clock.wallOffsetMs += 10_000;
+      const newest = await backUp(createNode(), 9);
+      for (const part of newest.accounts)
+        if (!shared.includes(part)) await backups.storage.remove(getPartPath(part));
+      assert.equal((await restore(newest, { isPointInTime: false })).damagedBackups?.count, 1);
+      assert.equal(await logIn('ana'), userId);
+    });
 
   it('a spammer who is erased again also loses their channels again', async () => {
     const { userId } = await signUp('max');
