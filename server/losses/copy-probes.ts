@@ -3,6 +3,9 @@ import type { Database } from '../../services/database/database.ts';
 import type { FileRef, FileStore } from '../../services/media/ports.ts';
 import { writeWholeFile } from '../../services/media/write-file.ts';
 
+/** A node that uses the store responds to this value without reading the store. */
+export const PING_VALUE = '00000000-0000-0000-0000-000000000000';
+
 /** Each value is a UUID. */
 export interface CopyProbe {
   write(value: string): Promise<unknown>;
@@ -16,6 +19,7 @@ export function createDatabaseProbe(database: Pick<Database, 'query'>, node: num
   return {
     write: (value) => database.query({ name: 'copy_probe_write', text: write }, [node, value]),
     has: async (value) =>
+      value !== PING_VALUE &&
       (await database.query({ name: 'copy_probe_read', text: read, isRead: true }, [value]))
         .length > 0,
   };
@@ -25,7 +29,7 @@ export function createDatabaseProbe(database: Pick<Database, 'query'>, node: num
 export function createFileProbe(files: FileStore): CopyProbe {
   return {
     write: (value) => writeWholeFile(files, toFile(value).key, [new Uint8Array(1)]),
-    has: (value) => files.has(toFile(value)),
+    has: async (value) => value !== PING_VALUE && files.has(toFile(value)),
     remove: (value) => files.remove(toFile(value)),
   };
 }

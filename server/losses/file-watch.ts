@@ -30,7 +30,7 @@ interface FileWatchDependencies {
 const KEPT_FILES = 4;
 const FILES_MAX = 12;
 const PAUSE_MS = 1000;
-/** A file's row changes shortly after its contents. */
+/** An upload's row changes shortly after its contents. A deletion marks the row first. */
 const SETTLE_MS = 300;
 
 export class FileWatch {
@@ -57,7 +57,15 @@ export class FileWatch {
     };
     await this.#reviewLoss(loss);
     const { files } = known.current;
-    const absent = await this.#listAbsent(files);
+    const absent = await this.#listAbsent(files).catch(async () => {
+      // Without `s3:ListBucket`, a bucket rejects the request for a deleted file.
+      const required = await this.#listRequired(files);
+      const deleted = files.filter(({ key }) => required.every((one) => one.key !== key));
+      return [
+        ...deleted,
+        ...(await this.#listAbsent(files.filter((one) => !deleted.includes(one)))),
+      ];
+    });
     const missing = await this.#listAbsent(await this.#listRequired(absent));
     if (missing.length > 0) {
       log.error('the file store went back in time or lost files: follow docs/operate/data-loss.md');

@@ -7,7 +7,7 @@ import type { Logger } from '../../core/observe.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Trouble } from '../../proto/gen/parley/admin/v1/troubles_pb.ts';
 import type { AdminCalls } from '../../services/admin/admin-calls.ts';
-import type { CopyProbe } from './copy-probes.ts';
+import { PING_VALUE, type CopyProbe } from './copy-probes.ts';
 import { SerialTask } from './serial-task.ts';
 
 interface SplitWatchDependencies {
@@ -65,7 +65,7 @@ export class SplitWatch {
       const read = async (value: string): Promise<boolean> =>
         (await getCalls(peer).readStoreProbe({ store, value })).found;
       // Skips a node that is down, lacks this store or runs an earlier version, before anything is written.
-      if ((await read(randomUUID()).catch(() => undefined)) === undefined) continue;
+      if ((await read(PING_VALUE).catch(() => undefined)) === undefined) continue;
       // A failover between the write and the read can lose one value.
       if (!(await isVisible(probe, read)) && !(await isVisible(probe, read))) return peer;
       this.#matchedMs = performance.now();
