@@ -184,13 +184,13 @@ const SQL = {
      where media_id = $1 and named_at is not distinct from $2 and not held and not ${HAS_UNACCEPTED_ROLLBACK}
      returning ${COLUMNS}`,
   ),
-  // Hides the file from everyone. Its contents are deleted when the hold ends. Files are only marked as held once an
+  // Hides the file from everyone. Held contents are deleted when the hold ends. Files are only marked as held once an
   // hour, so a newer file may be under a hold without being marked yet.
   hide: write(
     'media_hide',
     `update media set state = 'gone', held = held or exists (select 1 from holds),
        sha256 = case when state <> 'uploading' then sha256 end
-     where media_id = $1 and (held or exists (select 1 from holds) or ${HAS_UNACCEPTED_ROLLBACK}) returning media_id`,
+     where media_id = $1 returning held or ${HAS_UNACCEPTED_ROLLBACK} as is_kept`,
   ),
   findHeld: read('media_find_held', `select ${COLUMNS} from media where media_id = $1 and held`),
   fit: write(
@@ -509,9 +509,10 @@ export class MediaTables {
     return gone;
   }
 
-  /** Returns false if no hold, not even a lost one, can cover the file. */
-  async hideHeld(mediaId: string): Promise<boolean> {
-    return (await this.#database.query(SQL.hide, [toUuid('med', mediaId)])).length > 0;
+  /** Marks the file as deleted. Returns false if no hold, not even a lost one, can cover the file. */
+  async hide(mediaId: string): Promise<boolean> {
+    const [row] = await this.#database.query(SQL.hide, [toUuid('med', mediaId)]);
+    return row?.['is_kept'] === true;
   }
 
   findHeld(mediaId: string): Promise<MediaRow | undefined> {

@@ -299,7 +299,7 @@ export class Media implements MediaService, MediaReader {
 
   async deleteMedia(owner: string, mediaId: string): Promise<void> {
     const row = await this.#getOwnedRow(owner, mediaId);
-    if (!(await this.#options.tables.hideHeld(mediaId))) await this.#options.uses.remove(row);
+    if (!(await this.#options.tables.hide(mediaId))) await this.#options.uses.remove(row);
   }
 
   async putMediaPart(

@@ -418,6 +418,14 @@ describe('unreferenced files (R033)', () => {
     assert.equal(await isThere(file, 0), false);
   });
 
+  it('are marked as deleted before their contents are removed', async () => {
+    const file = await upload();
+    tables.remove = () => Promise.reject(new Error('the database is unavailable'));
+    await media.deleteMedia(ana, file);
+    const rows = await database.query({ name: 'states', text: 'select state from media' }, []);
+    assert.deepEqual(rows, [{ state: 'gone' }]);
+  });
+
   it('are kept after their owner deletes them while a hold may apply, then removed even if a message references them', async () => {
     const file = await upload();
     await name(file);
