@@ -12,7 +12,9 @@ const LIBRARIES: Readonly<
 > = {
   linux: [
     ['postgresql', '18.7', 'postgresql:postgresql'],
-    ['icu', '60.2', 'icu-project:international_components_for_unicode'],
+    ['icu', '60.2', 'unicode:international_components_for_unicode'],
+    // Advisories up to 2020 name another vendor, and a component can have only one CPE.
+    ['icu4c', '60.2', 'icu-project:international_components_for_unicode'],
     ['libxml2', '2.9.4', 'xmlsoft:libxml2'],
     ['libxslt', '1.1.29', 'xmlsoft:libxslt'],
     ['openssl', '1.1.1', 'openssl:openssl'],
