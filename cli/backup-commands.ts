@@ -160,10 +160,11 @@ function listCommand(): Command {
     .description('list backups, their test results and the times that restore --at can reach')
     .argument('[location]', PLACE, '');
   return withJson(command).action(async (given: string, options: JsonOption) => {
-    const { place, backups, damagedManifests } = await fetchBackups(command, given);
+    const { place, backups, damagedManifests, making } = await fetchBackups(command, given);
     for (const name of damagedManifests)
       printMessage(`${place}/${name} is damaged or has been modified.`);
     printResult(options, backups, () => {
+      if (making) printMessage('A backup is in progress.');
       if (backups.length === 0) return printMessage(`No backups found in ${place}.`);
       const titles = ['TIME', 'SIZE', 'NEW', 'ACCOUNTS', 'TEST'];
       const rows = backups.map((backup) => [

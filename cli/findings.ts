@@ -34,10 +34,15 @@ export function describeNotRunning(reasons: readonly string[]): string {
 }
 
 /** Returns the finding to report when the server is not running on this machine. */
-export function diagnoseNotRunning({ notReady }: Plain<ServerStatus>): Finding {
+export function diagnoseNotRunning({ notReady }: Pick<Plain<ServerStatus>, 'notReady'>): Finding {
+  const isMissing = notReady.some((reason) =>
+    reason.startsWith('this data directory does not exist'),
+  );
   return {
     node: 0,
     what: `the local server ${describeNotRunning(notReady)}`,
-    advice: 'start it, or check its log; to check another node, run this command there',
+    advice: isMissing
+      ? 'if the data was lost, check whether you need "parley restore" before you start the server (docs/operate/recover-from-a-failure.md); otherwise, correct the path or start the server'
+      : 'start it, or check its log; to check another node, run this command there',
   };
 }

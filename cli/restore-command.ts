@@ -82,7 +82,8 @@ export function restoreCommand(): Command {
         printMessage(
           'This is earlier than you requested, because the next backup comes from a node that had stopped. For later messages, back up the other nodes and repeat the restore.',
         );
-      for (const line of formatRestoreReport(restored)) printMessage(line);
+      const hasLocalFiles = config.mediaDir === '' && config.mediaS3Url.isEmpty();
+      for (const line of formatRestoreReport(restored, { hasLocalFiles })) printMessage(line);
       if (restored.isWithoutAccounts)
         printMessage(
           'Accounts and files were not restored. If they were lost too, repeat the command with PARLEY_POSTGRES_URL and a backup that contains them (parley backup list).',

@@ -6,9 +6,23 @@ import { escapeControls, pluralize } from './output.ts';
 
 export const EXIT_PARTIAL = 3;
 
+type ReportedResult = Pick<
+  RestoreResult,
+  | 'hadAccounts'
+  | 'notices'
+  | 'lostFileNames'
+  | 'isWhole'
+  | 'repairedParts'
+  | 'untilMs'
+  | 'accountsTimeMs'
+>;
+
 const IDS_MAX = 10;
 const REVIEW = 'Review them if you are recovering from a break-in.';
 const RELEASE = 'Release them again if they no longer apply.';
+/** A restore needs an empty data directory, so it never sees the files that were stored there. */
+const LOCAL_FILES_ADVICE =
+  'These backups have no intact copy, but the "media" folder of the old data directory may. Keep that directory, and copy the files back after the restore (docs/operate/recover-from-a-failure.md).';
 
 const NOTICES: Readonly<Record<NoticeKind, readonly [title: string, advice: string]>> = {
   returnedAccounts: [
@@ -76,7 +90,10 @@ const NOTICES: Readonly<Record<NoticeKind, readonly [title: string, advice: stri
   ],
 };
 
-export function formatRestoreReport(restored: RestoreResult): string[] {
+export function formatRestoreReport(
+  restored: ReportedResult,
+  { hasLocalFiles }: { readonly hasLocalFiles: boolean },
+): string[] {
   const { hadAccounts, notices, lostFileNames } = restored;
   const names = new Map(lostFileNames.map(({ mediaId, name }) => [mediaId, name]));
   const addName = (id: string): string => (names.get(id) ? `${id} (${names.get(id)})` : id);
@@ -94,12 +111,15 @@ export function formatRestoreReport(restored: RestoreResult): string[] {
         ? ids.map(addName)
         : ids.slice(0, IDS_MAX);
     const more = count > shown.length ? ` and ${count - shown.length} more` : '';
-    lines.push(`${title} (${count}): ${escapeControls(shown.join(', '))}${more}`, `  ${advice}`);
+    lines.push(
+      `${title} (${count}): ${escapeControls(shown.join(', '))}${more}`,
+      `  ${kind === 'lostFiles' && hasLocalFiles ? LOCAL_FILES_ADVICE : advice}`,
+    );
   }
   return [...lines, ...describeDamage(restored)];
 }
 
-function describeDamage(restored: RestoreResult): string[] {
+function describeDamage(restored: ReportedResult): string[] {
   const { isWhole, repairedParts, notices, untilMs, accountsTimeMs } = restored;
   const lines: string[] = [];
   if (notices.damagedBackups !== undefined)

@@ -92,18 +92,21 @@ export async function verifyAccountsAndFiles({
     const isOldBucket = backup.missingFiles === undefined && !node.config.mediaS3Url.isEmpty();
     if (backup.omitsFiles ?? (isOldBucket && backup.mediaBytes === 0)) return;
     const index = await FileIndex.open(backups, backup);
-    let [missing, example] = [0, ''];
+    let [missing, example, hasUnlisted] = [0, '', false];
     for await (const { mediaId, file } of listRecordedFiles(database)) {
       if (index.has(toDeletedPath(file))) continue;
       const stored = await findStoredFile(index, file);
       if (stored !== undefined && (await hasAllParts(backups, stored))) continue;
       if (example !== mediaId) missing++;
       example = mediaId;
+      hasUnlisted ||= stored === undefined;
     }
     if (missing > 0)
       throw new ParleyError(
         'CORRUPT_ENTRY',
-        `uploaded files are missing from the backup (${missing}, such as ${example}): keep your older backups, and check PARLEY_MEDIA_DIR or PARLEY_MEDIA_S3_URL with "parley doctor"`,
+        hasUnlisted
+          ? `uploaded files are missing from the backup (${missing}, such as ${example}): keep your older backups, and check PARLEY_MEDIA_DIR or PARLEY_MEDIA_S3_URL with "parley doctor"`
+          : `the damage affects uploaded files (${missing}, such as ${example})`,
       );
   });
 }

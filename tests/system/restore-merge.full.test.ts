@@ -576,6 +576,18 @@ describe('accounts and files in backups and restores', () => {
     assert.deepEqual(await sql('select 1 from sessions where revoked_at is null'), []);
   });
 
+  it('a backup test does not blame the file store for damage at the destination', async () => {
+    await upload();
+    const backup = await backUp();
+    for await (const { parts } of backups.listFiles(backup))
+      for (const part of parts) await backups.storage.remove(getPartPath(part));
+    backups = new BackupStore(backups.storage, backups.key);
+    await assert.rejects(
+      verify(backup),
+      /the damage affects uploaded files \(1, such as med_\w+\)$/,
+    );
+  });
+
   it('a missing file fails the backup test, but a file deleted during the backup does not', async () => {
     const [kept, deleted] = [await upload(), await upload()];
     const read = store.read.bind(store);

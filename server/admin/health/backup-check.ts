@@ -17,6 +17,8 @@ interface Schedule extends Plain<BackupStatus> {
 /** A backup counts as overdue after this many backup intervals, plus enough time for a large backup to finish. */
 const LATE_TIMES = 2;
 const LATE_MS = 600_000;
+/** The first backup normally begins within this time after startup. */
+const STARTING_MS = 60_000;
 
 export function checkBackups({ cluster, health, unchecked, nowMs }: Facts): CheckResult {
   const schedules = [...health].flatMap(([node, { backup, destination }]): Schedule[] =>
@@ -48,16 +50,26 @@ export function checkBackups({ cluster, health, unchecked, nowMs }: Facts): Chec
           'shard',
           late.map(({ shard }) => shard),
         )}`;
+  // A restored server does not count the backups from before the restore.
+  const isFirst = schedules.every(({ shardTimesMs }) => shardTimesMs.every((ms) => ms === 0));
+  const hasEarlier = isFirst && schedules.some(({ destination }) => (destination?.count ?? 0) > 0);
+  const isStarting =
+    isFirst &&
+    schedules.every(({ fault, startTimeMs }) => fault === '' && nowMs - startTimeMs < STARTING_MS);
+  const since = hasEarlier ? ' since the server was restored or set up' : '';
+  const idleAdvice = isStarting
+    ? 'wait for the first backup, which starts shortly, or run "parley backup to"'
+    : 'check that the destination is mounted, and run "parley backup to", which reports any error';
   if (late.length > 0)
     troubles.push({
       node: 0,
       what:
         oldestMs === 0
-          ? `there is no backup${scope}`
+          ? `there is no backup${scope}${since}`
           : `the latest backup${scope} is from ${formatTime(oldestMs)}`,
       advice: schedules.some(({ running, due }) => running || due)
         ? 'wait for the backup in progress (parley backup list)'
-        : 'check that the destination is mounted, and run "parley backup to", which reports any error',
+        : idleAdvice,
     });
   const future = shards.find(({ timeMs }) => isInFuture(timeMs, nowMs));
   if (future !== undefined)
@@ -94,7 +106,7 @@ export function diagnoseDamage(
       node: 0,
       what: `stored files are damaged or missing in ${formatCount(ids.length, 'backup')} (parley backup list)`,
       advice:
-        'check the destination\'s disk, then run "parley backup to" on a node with the database, which rewrites them; if the server no longer has that data, put back intact copies, or then run "parley accept-loss"',
+        'check the destination\'s disk, then run "parley backup to" on a node with the database, which rewrites them; if that backup cannot repair them, put back intact copies or run "parley accept-loss"',
     },
   ];
 }

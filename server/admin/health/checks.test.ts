@@ -257,6 +257,18 @@ describe('health checks', () => {
     assert.equal(runCheck('replicas', createFacts([], [{ ...SHARD, followers: [] }])), short);
   });
 
+  it('do not blame the destination before the first backup after a restore', () => {
+    const diagnose = (startTimeMs: number, fault = ''): string => {
+      const backup = { periodMs: HOUR, startTimeMs, fault };
+      const { checks } = evaluateChecks(createFacts([{ backup, destination: { count: 1 } }]));
+      const finding = checks.find(({ name }) => name === 'backups')?.troubles.at(-1);
+      return `${finding?.what}: ${finding?.advice}`;
+    };
+    assert.match(diagnose(11 * HOUR), /no backup since .* restored.*: wait for the first backup/);
+    assert.match(diagnose(10 * HOUR), /is mounted/);
+    assert.match(diagnose(11 * HOUR, 'no space'), /is mounted/);
+  });
+
   it('require a recent, complete backup of every shard, from any node', () => {
     const shards = [0, 1].map((shard) => ({ ...SHARD, shard }));
     const check = (hours: number[][], more = {}, count = 1): string => {
