@@ -118,6 +118,26 @@ describe('the backup schedule and requests of two nodes', () => {
   });
   afterEach(() => rmSync(root, { recursive: true }));
 
+  it('repeat a failed test once a complete backup follows an incomplete backup', async () => {
+    const fields: Partial<Backup> = { id: 'incomplete', gaps: ['files are missing'] };
+    const result = { backup: fields as Backup, label: 'place' };
+    const test = {
+      timeMs: 1,
+      fault: 'files are missing',
+      conversations: 0,
+      messages: 0,
+      compared: 0,
+    };
+    one.skewMs = DAY;
+    one.failures = { make: { is: 'made', ...result }, test: { is: 'tested', ...result, test } };
+    await runSchedule(3, [one]);
+    assert.equal(one.schedule.state.test, test);
+    one.failures = {};
+    one.request();
+    await runSchedule(3, [one]);
+    assert.equal(one.schedule.hasProblem, false);
+  });
+
   it('wait for a node that the backup needs, but not forever', async () => {
     one.isStarted = false;
     await runSchedule(5, [two]);

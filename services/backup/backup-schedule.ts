@@ -212,6 +212,9 @@ export class BackupSchedule {
       for (const cause of backup.warnings ?? [])
         log.warn('the backup succeeded with a warning', { backup: backup.id, cause });
       for (const cause of gaps) log.error('the backup is incomplete', { backup: backup.id, cause });
+      // The failed test of an incomplete backup would otherwise be reported until the next daily test.
+      const { newest, test } = this.#state;
+      if (test?.fault && newest?.gaps?.length && gaps.length === 0) this.#update({ testedMs: 0 });
       this.#update({ triedMs: begunMs, layout, fault: '', newest: backup, place });
     } else if (outcome.is === 'tested') {
       const { backup, test } = outcome;

@@ -168,7 +168,8 @@ function diagnoseSchedule({
     found.push({
       node: 0,
       what: `a backup failed its test on ${formatTime(test.timeMs)}: ${test.fault}`,
-      advice: 'create a new backup in another location, and test it: parley backup test',
+      advice:
+        'run "parley backup to", then "parley backup test"; if the test still fails, back up to another location',
     });
   return found;
 }
