@@ -54,6 +54,7 @@ describe('stores that go back in time or split', function () {
     await primary.kill();
     await standby.promote();
     [primary, standby] = [standby, primary];
+    await standby.follow(primary);
   }
 
   async function search(word: string): Promise<void> {
@@ -88,7 +89,6 @@ describe('stores that go back in time or split', function () {
     await expectProblems([one]);
     assert.equal((await query(getUrl(), `select where (${TOTAL_WRITES}) > 0`)).length, 1);
     await failOver();
-    await standby.follow(primary);
     await expectProblems([one, two]);
   });
 
