@@ -45,8 +45,8 @@ describe('stores that go back in time or split', function () {
     return out + output;
   }
 
-  async function commitAlone(server: PostgresUnderTest): Promise<void> {
-    await server.query("alter system set synchronous_standby_names = ''");
+  async function setSynchronousStandbys(server: PostgresUnderTest, names: '' | '*'): Promise<void> {
+    await server.query(`alter system set synchronous_standby_names = '${names}'`);
     await server.query('select pg_reload_conf()');
   }
 
@@ -54,6 +54,7 @@ describe('stores that go back in time or split', function () {
     await primary.kill();
     await standby.promote();
     [primary, standby] = [standby, primary];
+    await setSynchronousStandbys(primary, '*');
     await standby.follow(primary);
   }
 
@@ -97,7 +98,7 @@ describe('stores that go back in time or split', function () {
     const ben = (await call(two.url, 'POST', '/signup', { body })).body;
     await callAdmin(one, (admin) => admin.createToken({ name: 'leaked', scopes: ['server'] }));
     const [token] = await query(getUrl(), 'select token_id from service_tokens');
-    await Promise.all([commitAlone(primary), commitAlone(standby)]);
+    await setSynchronousStandbys(primary, '');
     const [sender] = await primary.query('select pid from pg_stat_replication');
     process.kill(Number(sender?.['pid']), 'SIGSTOP');
     await callAdmin(two, (admin) => admin.revokeToken({ tokenId: String(token?.['token_id']) }));
