@@ -28,7 +28,6 @@ export function Backups(): ReactNode {
   if (place === '') return <p className="muted">{adminStrings.noBackupPlace}</p>;
   const formatTest = (test: NonNullable<Kept['backups']>[number]['test']): string => {
     if (test === undefined) return adminStrings.untested;
-    if (test.fault !== undefined) return adminStrings.testFailed(test.fault);
     return adminStrings.testedAt(times.formatShort(test.timeMs ?? 0));
   };
   return (
@@ -64,9 +63,12 @@ export function Backups(): ReactNode {
               <span className="stack grow">
                 <span className="name">{times.formatDateTime(timeMs)}</span>
                 <span className="under">
-                  {adminStrings.backupFacts(formatBytes(bytes), formatBytes(newBytes))} ·{' '}
-                  {formatTest(test)}
+                  {adminStrings.backupFacts(formatBytes(bytes), formatBytes(newBytes))}
+                  {test?.fault === undefined && ` · ${formatTest(test)}`}
                 </span>
+                {test?.fault !== undefined && (
+                  <span className="error admin-wrap">{adminStrings.testFailed(test.fault)}</span>
+                )}
                 {inFuture && <span className="under">{adminStrings.backupInFuture}</span>}
                 {damagedParts !== undefined && (
                   <span className="error">{adminStrings.backupDamaged}</span>
