@@ -6,7 +6,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { hex } from '../../core/bytes.ts';
-import { ParleyError } from '../../core/errors.ts';
+import { ParleyError, toErrorMessage } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
 import { ARCHIVE_MARKER } from '../../storage-engine/contract.ts';
 import { syncDirectory } from '../../storage-engine/exclusive-file.ts';
@@ -16,6 +16,7 @@ import { restoreArchive } from './archived-history.ts';
 import type { BackupNode, RestoredMember } from './backup-node.ts';
 import type { BackupStore } from './backup-store.ts';
 import type { Backup } from './contract.ts';
+import { assessDamage, saveDamage } from './damage.ts';
 import { removeAbandonedDryRuns } from './dry-run-folder.ts';
 import { assertNoFork } from './forks.ts';
 import { readIdentity } from './open-backups.ts';
@@ -88,7 +89,9 @@ export async function restoreBackup(options: RestoreOptions): Promise<RestoreRes
     await assertDiskSpace(options, plan);
     mkdirSync(folder, { mode: 0o700 });
     try {
-      const restored = await restoreEverything({ ...options, node: node.at(folder) }, plan);
+      const repair = new PartRepair(options.backups);
+      const restored = await restoreEverything({ ...options, node: node.at(folder) }, plan, repair);
+      await recordDamage(options, [...repair.repaired, ...repair.lost]);
       moveIntoPlace(folder, dataDir, node.clusterFile);
       return restored;
     } finally {
@@ -96,6 +99,22 @@ export async function restoreBackup(options: RestoreOptions): Promise<RestoreRes
     }
   } finally {
     data.release();
+  }
+}
+
+/** Keeps the next backup from reusing these parts. A read-only destination must not fail the restore. */
+async function recordDamage(
+  { backups, log }: RestoreOptions,
+  parts: readonly string[],
+): Promise<void> {
+  if (parts.length === 0) return;
+  try {
+    for (const folder of backups.splitFolders())
+      await saveDamage(folder, await assessDamage(folder, parts));
+  } catch (error) {
+    log.warn(
+      `the damage could not be recorded at the destination (${toErrorMessage(error)}): run "parley backup test --read-all" before the next backup`,
+    );
   }
 }
 
@@ -117,8 +136,8 @@ export async function checkAndPlan(options: RestoreOptions): Promise<RestorePlan
 export async function restoreEverything(
   given: RestoreOptions,
   wanted: RestorePlan,
+  repair: PartRepair = new PartRepair(given.backups),
 ): Promise<RestoreResult> {
-  const repair = new PartRepair(given.backups);
   const options = { ...given, backups: repair.backups, lostParts: repair.lost };
   const { node, backups, nodes, log, eraseAgain = false, ignoreLater = false } = options;
   const { nodeId, clusterNodes } = node.config;

@@ -19,6 +19,7 @@ describe('a restore from a damaged destination', () => {
   const server = new ServerUnderTest();
   const kit = new BackupRunner(server);
   const place = `${kit.place}-damaged`;
+  const oldMedia = join(server.root, 'old-media');
   const intact = new BackupStore(new DirectoryStorage(kit.place), new BackupKey(Buffer.of(), ''));
   const content = createRandomBytes(50_000);
   let ana: MediaClient;
@@ -44,9 +45,13 @@ describe('a restore from a damaged destination', () => {
     await MediaClient.signUp(server, 'cleo');
     assert.equal((await kit.run(['user', 'erase', erasedId, '--yes'])).code, 0);
     await kit.create();
+    cpSync(join(server.dataDir, 'media'), oldMedia, { recursive: true });
     [older, newer] = (await intact.list()).backups as [Backup, Backup];
   });
-  beforeEach(() => cpSync(kit.place, place, { recursive: true }));
+  beforeEach(() => {
+    rmSync(place, { recursive: true, force: true });
+    cpSync(kit.place, place, { recursive: true });
+  });
   after(() => server.remove());
 
   async function listParts(backup: Backup, paths: string): Promise<string[]> {
@@ -108,6 +113,14 @@ describe('a restore from a damaged destination', () => {
     const { code, out } = await kit.run(['doctor']);
     assert.equal(code, 1);
     assert.match(out, /was partial: files are lost/);
+  });
+
+  it('lets the next backup rewrite a part that only the restore found damaged', async () => {
+    damage(await listParts(newer, toStorageKey(damagedId)));
+    await restore(3);
+    cpSync(oldMedia, join(server.dataDir, 'media'), { recursive: true });
+    assert.equal((await kit.run(['backup', 'to', place])).code, 0);
+    await restore(0);
   });
 
   it('rebuilds a table file that all backups share', async () => {

@@ -33,8 +33,6 @@ const EXIT_PARTIAL = 3;
 
 export class Drill {
   readonly installation: Installation;
-  /** Set if a part is damaged, and no test has found it yet. */
-  isRepairPending = false;
   readonly #operator: Operator;
   readonly #context: DrillContext;
   readonly #random: () => number;
@@ -152,9 +150,6 @@ export class Drill {
       await waitForSuccess(() => node.run('accept-loss', '--yes'), WAIT);
     }
     await this.#assertLateWrites(!fallback);
-    // The next drill is meant to meet one fault, so let the daily test find this one.
-    if (this.isRepairPending)
-      await this.#operator.pickNode().tryRun(['backup', 'test', this.installation.backupDir]);
   }
 
   async assertWhole(): Promise<void> {

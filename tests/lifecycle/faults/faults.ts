@@ -103,6 +103,5 @@ async function harmPart(drill: Drill, harm: (path: string) => void): Promise<Exp
   harm(path);
   const isRepaired = drill.pickBelow(4) === 0;
   if (isRepaired) await drill.findAndRepair();
-  else drill.isRepairPending = true;
   return { mayLoseFile: !isRepaired && of.startsWith('media/') };
 }
