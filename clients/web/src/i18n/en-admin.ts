@@ -483,7 +483,7 @@ export const enAdmin = {
   backupDamaged: 'Damaged. A new backup repairs it if the server still has the data.',
   backupInFuture: 'This date is in the future. Check the server’s clock.',
   backupGaps: (gaps: string) => `Incomplete: ${gaps}`,
-  testFailed: (why: string) => `restore test failed: ${why}`,
+  testFailed: (why: string) => `Restore test failed: ${why}`,
 
   // Audit
   auditBy: 'Actor',
