@@ -47,6 +47,7 @@ describe('`parley doctor` in a cluster', function () {
     for (const address of addresses.slice(1))
       await callAdmin(one, (admin) => admin.addNode({ address }));
     assert.match((await fetchProblems(one)).join(), /2 of 2 shards have fewer than 3 caught-up/);
+    const growthMs = Date.now();
     await Promise.all([two.start(), three.start()]);
     await expectProblems([one]);
     const { shards } = await callAdmin(one, (admin) => admin.getCluster({}));
@@ -54,6 +55,14 @@ describe('`parley doctor` in a cluster', function () {
       shards.map(({ followers }) => followers.length),
       [2, 2],
     );
+    // This backup would otherwise meet the faults of the later tests.
+    const isBackedUp = async (): Promise<boolean> => {
+      const { shardTimesMs, running, due } = await callAdmin(one, (admin) =>
+        admin.getBackupStatus({}),
+      );
+      return !running && !due && shardTimesMs.some((timeMs) => timeMs > growthMs);
+    };
+    await waitFor(isBackedUp, 'the backup after the rebalance', WAIT);
   });
 
   it('reports a broken backup destination on every node, and in the metrics', async () => {
