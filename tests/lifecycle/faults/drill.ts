@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { hash, randomBytes, randomUUID } from 'node:crypto';
 import { rmSync } from 'node:fs';
-import { waitForSuccess } from '../../../core/testing/wait-for.ts';
+import { waitFor, waitForSuccess } from '../../../core/testing/wait-for.ts';
 import { createRandom } from '../../system/nemesis-run.ts';
 import { listDifferences } from '../differences.ts';
 import { observeFile, upload } from '../features/files.ts';
@@ -98,6 +98,13 @@ export class Drill {
     this.#late = { mediaId, file: await observeFile(world, witness, mediaId) };
   }
 
+  async waitForRepeatedRevocation(): Promise<void> {
+    const isRepeated = (): boolean =>
+      this.installation.nodes.some(({ log }) => /"sessions":1,.*were applied again/.test(log));
+    await waitFor(isRepeated, 'the lost revocation to be applied again', WAIT);
+    await this.#assertRevoked();
+  }
+
   async findAndRepair(): Promise<void> {
     this.note('found by a test, and repaired by a backup');
     const args = ['backup', 'test', this.installation.backupDir];
@@ -168,6 +175,11 @@ export class Drill {
     if (!areRestored) return;
     const restored = await observeFile(world, witness, mediaId);
     assert.deepEqual(listDifferences(file, restored, {}), []);
+    await this.#assertRevoked();
+  }
+
+  async #assertRevoked(): Promise<void> {
+    const { world } = this.#context;
     const { refreshToken } = this.#session ?? assert.fail();
     await world.getRejection(ANONYMOUS, 'POST /v1/auth/refresh', { refreshToken });
   }

@@ -67,10 +67,19 @@ export const FAULTS: readonly Fault[] = [
       const failOver = await installation.copyDatabase();
       await drill.writeLate();
       await drill.backUp();
+      const { isMigrated } = installation.layout;
+      if (isMigrated && drill.pickBelow(2) === 0) {
+        drill.note('after the nodes were lost');
+        await Promise.all(installation.nodes.map((node) => node.killAll()));
+        await failOver();
+        return { keepsDatabase: true };
+      }
       await failOver();
       for (const node of new Set([installation.getNode(0), installation.getNode(-1)]))
         await assertLossReported(node);
-      return { keepsDatabase: true };
+      await drill.waitForRepeatedRevocation();
+      // The database now has a change that the backup lacks, so the manual requires an empty one.
+      return {};
     },
   },
   {
