@@ -75,8 +75,12 @@ const REPORT_LOST = buildNotice(
   'med',
   'select media_id from media where media_id = $1 and created_at <= $2',
 );
-/** An older file keeps its row, because the operator may still recover the contents, for example from a bucket's versions. */
-const DISCARD = `with gone as (delete from media where media_id = $1 and created_at > $2 returning uploader_id)
+/**
+ * An older file keeps its row, because the operator may still recover the contents, for example from a bucket's versions.
+ * So does a file whose loss was accepted, although backups list it as deleted.
+ */
+const DISCARD = `with gone as (delete from media where media_id = $1 and created_at > $2
+    and not exists (select from lost_files where media_id = $1) returning uploader_id)
   update users set picture_media_id = null, version = version + 1, updated_at = now()
   where user_id in (table gone) and picture_media_id = $1`;
 

@@ -6,7 +6,7 @@ import { assertLossReported } from '../health.ts';
 import { getManifestPath, groupParts, type Manifest } from './destination.ts';
 import type { Drill } from './drill.ts';
 
-/** What the restore must report. An empty object demands a whole restore. */
+/** The losses that the restore must report. An empty object demands a whole restore. */
 export interface Expectation {
   /** Set if an upload's part is unreadable. The features verify that exactly the listed file is gone. */
   readonly mayLoseFile?: boolean;

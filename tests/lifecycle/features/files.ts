@@ -91,7 +91,11 @@ export async function observeFile(
     );
   };
   if (!world.shared.lostFiles.includes(id)) return download();
-  await assert.rejects(download, /\b404\b/, `${id} is listed as lost, so it must not be found`);
+  await assert.rejects(
+    download,
+    /returned 404/,
+    `${id} is listed as lost, so only its download must fail`,
+  );
   return LOST;
 }
 
