@@ -5,9 +5,8 @@
 import { toParleyError } from '../../core/errors.ts';
 import type { Database, Statement } from '../database/database.ts';
 import { toUuid } from '../database/rows.ts';
-import { omitAcceptedFiles } from '../inventory/losses.ts';
 import { type RecordedFile, toRecordedFiles } from '../inventory/recorded-files.ts';
-import { readAnyRow } from '../inventory/store-contents.ts';
+import { isAcceptedAsLost } from '../inventory/store-contents.ts';
 import { encodePart, getEncodedSize } from '../media/adapters/part-file.ts';
 import {
   countParts,
@@ -134,9 +133,7 @@ async function isStillRecorded(
 ): Promise<boolean> {
   const rows = await database.query(FIND_MEDIA, [toUuid('med', mediaId)]);
   if (!rows.flatMap(toRecordedFiles).some((one) => one.file.key === file.key)) return false;
-  // A stopped server's database can predate this table.
-  if ((await readAnyRow(database, 'lost_files')) === undefined) return true;
-  return (await omitAcceptedFiles(database, [mediaId])).length > 0;
+  return !(await isAcceptedAsLost(database, mediaId));
 }
 
 class FileCopier {

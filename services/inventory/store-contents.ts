@@ -3,6 +3,7 @@ import type { Database, Row } from '../database/database.ts';
 import { readBytes } from '../database/rows.ts';
 import type { KeyWrap } from '../identity/ports.ts';
 import type { FileStore } from '../media/ports.ts';
+import { omitAcceptedFiles } from './losses.ts';
 import { listRecordedFiles } from './recorded-files.ts';
 
 /**
@@ -50,11 +51,17 @@ export async function sampleFiles(
 ): Promise<'none recorded' | 'newest' | 'older' | 'missing'> {
   if (!(await recordsFiles(database))) return 'none recorded';
   let missing = 0;
-  for await (const { file } of listRecordedFiles(database, { newestFirst: true })) {
+  for await (const { mediaId, file } of listRecordedFiles(database, { newestFirst: true })) {
     if (await files?.has(file)) return missing === 0 ? 'newest' : 'older';
+    if (await isAcceptedAsLost(database, mediaId)) continue;
     if (++missing === SAMPLE_FILES) break;
   }
   return missing === 0 ? 'none recorded' : 'missing';
+}
+
+export async function isAcceptedAsLost(database: Database, mediaId: string): Promise<boolean> {
+  if ((await readAnyRow(database, 'lost_files')) === undefined) return false;
+  return (await omitAcceptedFiles(database, [mediaId])).length === 0;
 }
 
 /** Returns false if the database records no files, or predates the columns that `listRecordedFiles` reads. */

@@ -11,7 +11,7 @@ import {
   toRecordedFiles,
   type RecordedFile,
 } from '../inventory/recorded-files.ts';
-import { readAnyRow, recordsFiles } from '../inventory/store-contents.ts';
+import { isAcceptedAsLost, readAnyRow, recordsFiles } from '../inventory/store-contents.ts';
 import type { FileRef, FileStore } from '../media/ports.ts';
 import { writeWholeFile } from '../media/write-file.ts';
 
@@ -124,7 +124,10 @@ async function visitFiles(
       if (await visit(recorded)) {
         totals.files++;
         totals.bytes += recorded.file.sizeBytes;
-      } else if (++totals.missing <= MISSING_IDS_MAX) totals.missingIds.push(recorded.mediaId);
+      } else if (!(await isAcceptedAsLost(database, recorded.mediaId))) {
+        totals.missing++;
+        if (totals.missing <= MISSING_IDS_MAX) totals.missingIds.push(recorded.mediaId);
+      }
   });
   await Promise.allSettled(workers);
   await Promise.all(workers);
