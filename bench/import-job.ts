@@ -139,7 +139,7 @@ async function uploadParts(
 /** Returns the CPU seconds of a process that only parses the local zip. It reads no attachments and validates no messages. */
 async function measureReader(path: string): Promise<number> {
   const quote = (name: string): string =>
-    JSON.stringify(getModuleUrl(`services/history/${name}.ts`));
+    JSON.stringify(getModuleUrl(`services/import-export/${name}.ts`));
   const program = `
     import { openArchive } from ${quote('archive')};
     import { ImportReport } from ${quote('import-report')};

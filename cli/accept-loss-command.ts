@@ -1,7 +1,7 @@
 /** Implements the `parley accept-loss` command. */
 import { Command } from 'commander';
 import { ParleyError } from '../core/errors.ts';
-import { ACCEPTED_IDS_MAX } from '../server/admin/health/contract.ts';
+import { ACCEPTED_IDS_MAX } from '../admin/health/contract.ts';
 import { findGateway, scanFiles } from './check-all-files.ts';
 import { callServer, printResult, withJson, type JsonOption } from './command-support.ts';
 import { formatProblem } from './findings.ts';

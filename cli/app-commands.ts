@@ -11,7 +11,7 @@ import {
   UpdateApplicationRequestSchema,
   type UpdateApplicationRequest,
 } from '../proto/gen/parley/server/v1/server_pb.ts';
-import { REMAINING_ACCESS } from '../server/admin/health/contract.ts';
+import { REMAINING_ACCESS } from '../admin/health/contract.ts';
 import {
   callServer,
   listAll,

@@ -1,7 +1,7 @@
 /** `parley audit …`: shows the audit log. */
 import { once } from 'node:events';
 import { Command, Option } from 'commander';
-import type { AdminCalls } from '../services/admin/admin-calls.ts';
+import type { AdminCalls } from '../platform/service/admin-calls.ts';
 import {
   callServer,
   listAll,

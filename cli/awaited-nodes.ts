@@ -2,11 +2,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { ParleyError } from '../core/errors.ts';
-import { withAdmin } from '../server/admin/admin-client.ts';
-import { readNodeNumber } from '../server/cluster/cluster-discovery.ts';
-import { findOwnerPid } from '../server/storage/data-directory.ts';
-import { readProcessState } from '../server/storage/process-state.ts';
-import type { AdminCalls } from '../services/admin/admin-calls.ts';
+import { withAdmin } from '../admin/admin-client.ts';
+import { readNodeNumber } from '../cluster/membership/cluster-discovery.ts';
+import { findOwnerPid } from '../platform/data-directory/data-directory.ts';
+import { readProcessState } from '../platform/data-directory/process-state.ts';
+import type { AdminCalls } from '../platform/service/admin-calls.ts';
 import { loadSettings } from './command-support.ts';
 import { formatProblem, type Finding } from './findings.ts';
 import { printMessage } from './output.ts';

@@ -6,8 +6,8 @@ import { ParleyError } from '../core/errors.ts';
 import { getCodec, type Plain } from '../proto/codec.ts';
 import type * as pb from '../proto/gen/parley/admin/v1/backup_pb.ts';
 import { BackupSchema, ListBackupsResponseSchema } from '../proto/gen/parley/admin/v1/backup_pb.ts';
-import type { Backup, BackupTest } from '../services/backup/contract.ts';
-import { embedCredentials } from '../services/backup/backup-location.ts';
+import type { Backup, BackupTest } from '../services/recovery/backup/contract.ts';
+import { embedCredentials } from '../services/recovery/backup/backup-location.ts';
 import { createLogger } from '../server/monitoring/log.ts';
 import { describeCondition, formatCoverage, formatTestReport } from './backup-report.ts';
 import { formatTimestamp, openBackupStore, PLACE, ProgressBar } from './backup-support.ts';
@@ -122,7 +122,7 @@ async function runLocally(
   act: 'make' | 'test',
 ): Promise<BackupResult> {
   const { config, node, backups } = await openBackupStore(command, given, act === 'make');
-  const { toBackupInfo } = await import('../services/backup/backup-runner.ts');
+  const { toBackupInfo } = await import('../services/recovery/backup/backup-runner.ts');
   const bar = new ProgressBar();
   const onProgress = bar.update;
   const shaped = (backup: Backup, tested?: BackupTest): BackupResult => {
@@ -134,14 +134,14 @@ async function runLocally(
     };
   };
   if (act === 'make') {
-    const { createBackup } = await import('../services/backup/create-backup.ts');
+    const { createBackup } = await import('../services/recovery/backup/create-backup.ts');
     if (config.clusterNodes.length > 0)
       printMessage(
         'This node is stopped, so the backup contains only its own shards, as they were when it stopped. To back up the cluster, use a running node.',
       );
     return shaped(await createBackup({ node, backups, onProgress }));
   }
-  const { testBackup } = await import('../services/backup/test-backup.ts');
+  const { testBackup } = await import('../services/recovery/backup/test-backup.ts');
   const log = createLogger(config.logLevel, 'backup');
   const readAll = command.getOptionValue('readAll') === true;
   const { backup, test: tested } = await testBackup({ node, backups, log, readAll, onProgress });
@@ -193,8 +193,8 @@ async function fetchBackups(
     });
     if (fromServer !== undefined && fromServer.place !== '') return fromServer;
   }
-  const { openBackups } = await import('../services/backup/open-backups.ts');
-  const { describeBackups } = await import('../services/backup/list-backups.ts');
+  const { openBackups } = await import('../services/recovery/backup/open-backups.ts');
+  const { describeBackups } = await import('../services/recovery/backup/list-backups.ts');
   const backups = await openBackups(
     { config: loadSettings(command), env: process.env },
     given,

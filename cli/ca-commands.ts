@@ -3,8 +3,8 @@
  * own CA.
  */
 import { Command } from 'commander';
-import type { Authority } from '../server/links/node-certificates.ts';
-import { REAL_CLOCK, REAL_RANDOM } from '../services/system/real-time.ts';
+import type { Authority } from '../cluster/links/node-certificates.ts';
+import { REAL_CLOCK, REAL_RANDOM } from '../platform/system/real-time.ts';
 import { loadSettings, parsePositiveInteger } from './command-support.ts';
 import { printMessage } from './output.ts';
 
@@ -27,7 +27,7 @@ function createCommand(): Command {
     .description('create a certificate authority (CA) for node certificates')
     .argument('<folder>', 'output directory for ca.pem and its key, ca-key.pem')
     .action(async (folder: string) => {
-      const { createAuthority } = await import('../server/links/certificate-files.ts');
+      const { createAuthority } = await import('../cluster/links/certificate-files.ts');
       const keyFile = await createAuthority(folder, REAL_CLOCK);
       printMessage(
         `Created a certificate authority. Keep ${keyFile} off the servers: anyone who has it can issue node certificates.`,
@@ -46,7 +46,7 @@ function issueCommand(): Command {
     .option('--days <number>', 'validity period in days', parsePositiveInteger, DAYS);
   return command.action(async (folder: string, { authority: place, days }: IssueOptions) => {
     const { loadAuthority, writeNodeCertificate } = await import(
-      '../server/links/certificate-files.ts'
+      '../cluster/links/certificate-files.ts'
     );
     const authority = await (place === undefined
       ? loadDefaultAuthority(command)
@@ -60,7 +60,7 @@ function issueCommand(): Command {
 
 /** Returns the CA that all nodes trust unless a different CA is configured. */
 async function loadDefaultAuthority(command: Command): Promise<Authority> {
-  const { deriveAuthority } = await import('../server/links/node-certificates.ts');
+  const { deriveAuthority } = await import('../cluster/links/node-certificates.ts');
   const { openKeyFile } = await import('../storage-engine/key-file.ts');
   const { keyFile } = loadSettings(command);
   const { secret } = openKeyFile(keyFile, { isDataDirectoryNew: false, random: REAL_RANDOM });

@@ -14,8 +14,8 @@ import {
 } from './capacity/usage-profile.ts';
 import { DEFAULT_CLUSTER, planCapacity, type PlanRequest } from './capacity/plan.ts';
 import type { TrialContext } from './capacity/trial-nodes.ts';
-import { CONFIG_TABLE } from '../server/config/config-table.ts';
-import { findOwnerPid } from '../server/storage/data-directory.ts';
+import { CONFIG_TABLE } from '../platform/config/config-table.ts';
+import { findOwnerPid } from '../platform/data-directory/data-directory.ts';
 import {
   bytesParser,
   countParser,

@@ -2,8 +2,8 @@
 import { ParleyError, toParleyError } from '../core/errors.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { CheckFilesResponse, HealthCheck } from '../proto/gen/parley/admin/v1/troubles_pb.ts';
-import { MISSING_FILES_ADVICE } from '../server/admin/health/contract.ts';
-import type { AdminCalls } from '../services/admin/admin-calls.ts';
+import { MISSING_FILES_ADVICE } from '../admin/health/contract.ts';
+import type { AdminCalls } from '../platform/service/admin-calls.ts';
 import { pluralize, printMessage } from './output.ts';
 
 const PROGRESS_MS = 5000;

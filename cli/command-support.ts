@@ -3,13 +3,13 @@ import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { InvalidArgumentError, type Command } from 'commander';
 import { ParleyError } from '../core/errors.ts';
-import type { AdminCalls } from '../services/admin/admin-calls.ts';
-import { withAdmin } from '../server/admin/admin-client.ts';
-import { loadConfig, type Config, type LoadedConfig } from '../server/config/config.ts';
-import { CONFIG_TABLE } from '../server/config/config-table.ts';
-import { getSettingsPath, readSettingsFile } from '../server/config/settings-file.ts';
+import type { AdminCalls } from '../platform/service/admin-calls.ts';
+import { withAdmin } from '../admin/admin-client.ts';
+import { loadConfig, type Config, type LoadedConfig } from '../platform/config/config.ts';
+import { CONFIG_TABLE } from '../platform/config/config-table.ts';
+import { getSettingsPath, readSettingsFile } from '../platform/config/settings-file.ts';
 import { formatJson, printOutput, printMessage } from './output.ts';
-import { applyProxySettings } from '../server/config/proxy-settings.ts';
+import { applyProxySettings } from '../platform/config/proxy-settings.ts';
 
 export interface JsonOption {
   readonly json?: boolean;

@@ -1,6 +1,6 @@
 /** `parley group …`: lists groups and their members. */
 import { Command } from 'commander';
-import type { AdminCalls } from '../services/admin/admin-calls.ts';
+import type { AdminCalls } from '../platform/service/admin-calls.ts';
 import { callServer, printResult, withJson, type JsonOption } from './command-support.ts';
 import {
   formatDate,

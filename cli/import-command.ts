@@ -3,24 +3,28 @@ import { writeFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Command, Option } from 'commander';
 import { ParleyError } from '../core/errors.ts';
-import type { AdminCalls } from '../services/admin/admin-calls.ts';
-import type { ImportLimits } from '../services/history/dry-run-port.ts';
-import { openArchive } from '../services/history/archive.ts';
+import type { AdminCalls } from '../platform/service/admin-calls.ts';
+import type { ImportLimits } from '../services/import-export/dry-run-port.ts';
+import { openArchive } from '../services/import-export/archive.ts';
 import {
   fetchLimits,
   rejectOwnExport,
   warnAboutRetention,
-} from '../services/history/import-checks.ts';
-import type { ImportPort } from '../services/history/import-port.ts';
-import { ImportReport } from '../services/history/import-report.ts';
-import { Importer, type ImportedUser, type ImporterOptions } from '../services/history/importer.ts';
-import { LinkFetcher } from '../services/history/link-fetcher.ts';
+} from '../services/import-export/import-checks.ts';
+import type { ImportPort } from '../services/import-export/import-port.ts';
+import { ImportReport } from '../services/import-export/import-report.ts';
+import {
+  Importer,
+  type ImportedUser,
+  type ImporterOptions,
+} from '../services/import-export/importer.ts';
+import { LinkFetcher } from '../services/import-export/link-fetcher.ts';
 import {
   HISTORY_KINDS,
   readHistory,
   type HistoryKind,
   type ParsedHistory,
-} from '../services/history/read-history.ts';
+} from '../services/import-export/read-history.ts';
 import {
   callServer,
   loadSettings,
@@ -147,7 +151,7 @@ async function dryRun(
   input: Input,
   { existing, configured }: ImportOptions & { readonly configured: ImportLimits },
 ): Promise<readonly ImportedUser[]> {
-  const { DryRunPort } = await import('../services/history/dry-run-port.ts');
+  const { DryRunPort } = await import('../services/import-export/dry-run-port.ts');
   const { running } = await admin.getStatus({});
   if (running)
     await checkServer(admin, input, existing).catch((thrown: unknown) => {

@@ -1,6 +1,6 @@
 /** `parley invite …`: manages the invite codes used with PARLEY_SIGNUP=invite. */
 import { Command } from 'commander';
-import { buildSignupLink } from '../services/identity/sign-in/redirects.ts';
+import { buildSignupLink } from '../services/accounts/identity/sign-in/redirects.ts';
 import { callServer, listAll, withPagination, printResult, withJson } from './command-support.ts';
 import type { JsonOption, ListOptions } from './command-support.ts';
 import { pluralize, formatDate, printOutput, printMessage, formatTable } from './output.ts';

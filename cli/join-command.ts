@@ -1,8 +1,8 @@
 /** `parley join <code>` and `parley start --join <code>`: set up this machine as a node of a running cluster. */
 import { existsSync } from 'node:fs';
 import { Command } from 'commander';
-import { getSettingsPath } from '../server/config/settings-file.ts';
-import { REAL_CLOCK } from '../services/system/real-time.ts';
+import { getSettingsPath } from '../platform/config/settings-file.ts';
+import { REAL_CLOCK } from '../platform/system/real-time.ts';
 import {
   assertSettingsFileIsRead,
   getGlobalFlags,
@@ -39,7 +39,7 @@ export async function joinBeforeStart(code: string, flags: readonly string[]): P
 async function redeemCode(code: string, flags: readonly string[]): Promise<void> {
   assertSettingsFileIsRead(flags);
   const config = loadSettingsWithFlags(flags);
-  const { joinCluster } = await import('../server/join/new-node.ts');
+  const { joinCluster } = await import('../cluster/join/new-node.ts');
   const { settings, settingsFile, keyFile } = await joinCluster(code, config, () =>
     REAL_CLOCK.nowMs(),
   );

@@ -5,7 +5,7 @@
 import { resolve } from 'node:path';
 import { Command } from 'commander';
 import { ParleyError } from '../core/errors.ts';
-import { REAL_RANDOM } from '../services/system/real-time.ts';
+import { REAL_RANDOM } from '../platform/system/real-time.ts';
 import { printMessage } from './output.ts';
 
 export function keyCommand(): Command {

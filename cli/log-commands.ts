@@ -4,8 +4,8 @@ import { Command } from 'commander';
 import { ParleyError } from '../core/errors.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { Logs, NodeLogs } from '../proto/gen/parley/admin/v1/logs_pb.ts';
-import type { AdminCalls } from '../services/admin/admin-calls.ts';
-import { getCleartextWarning } from '../server/config/cleartext-warnings.ts';
+import type { AdminCalls } from '../platform/service/admin-calls.ts';
+import { getCleartextWarning } from '../platform/config/cleartext-warnings.ts';
 import {
   callServer,
   loadSettings,

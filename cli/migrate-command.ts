@@ -1,8 +1,11 @@
 /** Implements `parley migrate` and `parley adopt`. */
 import { Argument, Command, Option } from 'commander';
 import { ParleyError } from '../core/errors.ts';
-import type { MigrationOptions, MigrationReport } from '../server/migration/migrate-node.ts';
-import type { StoreName } from '../server/ownership/wrong-store.ts';
+import type {
+  MigrationOptions,
+  MigrationReport,
+} from '../services/recovery/migration/migrate-node.ts';
+import type { StoreName } from '../services/recovery/ownership/wrong-store.ts';
 import {
   assertSettingsFileIsRead,
   getGlobalFlags,
@@ -48,7 +51,7 @@ export function migrateCommand(): Command {
   return withJson(command).action(
     async (options: Omit<MigrationOptions, 'startStage'> & JsonOption) => {
       assertSettingsFileIsRead(getGlobalFlags(command));
-      const { migrateNode } = await import('../server/migration/migrate-node.ts');
+      const { migrateNode } = await import('../services/recovery/migration/migrate-node.ts');
       let progress: Progress | undefined;
       const report = await migrateNode(loadSettings(command), loadSettingOrigins(command), {
         ...options,
@@ -117,7 +120,7 @@ export function adoptCommand(): Command {
         'BAD_FIELD',
         `this command copies nothing: ${CONSEQUENCES[store]}, and any other installation loses the store. To keep your data, use "parley migrate" or "parley restore". To continue, add --yes`,
       );
-    const { adoptStore } = await import('../server/migration/adopt-store.ts');
+    const { adoptStore } = await import('../services/recovery/migration/adopt-store.ts');
     await adoptStore(loadSettings(command), store);
     printMessage(
       `The configured ${store === 'files' ? 'file store' : store} now belongs to this installation. Start the server, and run "parley doctor".`,

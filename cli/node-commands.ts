@@ -4,7 +4,7 @@ import { Command } from 'commander';
 import { ParleyError } from '../core/errors.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { ClusterNode } from '../proto/gen/parley/admin/v1/admin_pb.ts';
-import type { AdminCalls } from '../services/admin/admin-calls.ts';
+import type { AdminCalls } from '../platform/service/admin-calls.ts';
 import { callCluster } from './awaited-nodes.ts';
 import { callServer, parseSmallNumber, printResult, withJson } from './command-support.ts';
 import type { JsonOption } from './command-support.ts';

@@ -1,6 +1,6 @@
 /** Defines the `parley` program and its commands. docs/reference/cli.md is generated from it. */
 import { Command } from 'commander';
-import { readProgramVersion } from '../server/monitoring/version.ts';
+import { readProgramVersion } from '../platform/system/version.ts';
 import { acceptLossCommand } from './accept-loss-command.ts';
 import { appCommand } from './app-commands.ts';
 import { auditCommand } from './audit-commands.ts';

@@ -2,7 +2,7 @@
 import { Command, InvalidArgumentError } from 'commander';
 import { toParleyError } from '../core/errors.ts';
 import type { Logger } from '../core/observe.ts';
-import type { Config } from '../server/config/config.ts';
+import type { Config } from '../platform/config/config.ts';
 import { createLogger } from '../server/monitoring/log.ts';
 import { loadSettings, printResult, withJson, type JsonOption } from './command-support.ts';
 import { printMessage } from './output.ts';
@@ -41,7 +41,7 @@ export function recoverCommand(): Command {
   return withJson(command).action(async (options: RecoverOptions) => {
     const config = loadSettings(command);
     const { assertNoLogEngine, fenceOldNodes, recoverNode } = await import(
-      '../server/cluster/recover.ts'
+      '../cluster/membership/recover.ts'
     );
     assertNoLogEngine(config);
     const log = createLogger(config.logLevel, 'recover');
@@ -79,7 +79,9 @@ export function recoverCommand(): Command {
 /** The new epoch has already begun, and a recovery must also work while the database is down. */
 async function fitDatabase(config: Config, log: Logger): Promise<void> {
   const { createBackupNode } = await import('../server/workers/backup-node.ts');
-  const { resetAfterRecovery } = await import('../services/backup/restore-database-positions.ts');
+  const { resetAfterRecovery } = await import(
+    '../services/recovery/backup/restore-database-positions.ts'
+  );
   await resetAfterRecovery(createBackupNode(config), log).catch((error: unknown) =>
     printMessage(
       `The database could not be adjusted to the recovered logs (${toParleyError(error).message}). Once the database is available, check event consumers with "parley doctor", and repeat any blocks and erasures that are newer than this data.`,

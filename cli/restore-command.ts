@@ -1,11 +1,11 @@
 /** `parley restore`. */
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { ParleyError } from '../core/errors.ts';
-import { parseNodeAddresses, type Config } from '../server/config/config.ts';
-import { formatNodeList } from '../server/config/node-lists.ts';
-import { getSettingsPath } from '../server/config/settings-file.ts';
+import { parseNodeAddresses, type Config } from '../platform/config/config.ts';
+import { formatNodeList } from '../platform/config/node-lists.ts';
+import { getSettingsPath } from '../platform/config/settings-file.ts';
 import { createLogger } from '../server/monitoring/log.ts';
-import type { RestoreResult } from '../services/backup/restore.ts';
+import type { RestoreResult } from '../services/recovery/backup/restore.ts';
 import { formatTimestamp, openBackupStore, PLACE, ProgressBar } from './backup-support.ts';
 import { printResult, withJson, type JsonOption } from './command-support.ts';
 import { confirm } from './confirm.ts';
@@ -69,7 +69,9 @@ export function restoreCommand(): Command {
     const { config, restored } = await runRestore(command, place, options);
     if (!restored.isWhole) process.exitCode = EXIT_PARTIAL;
     const { backup, untilMs, ...details } = restored;
-    const { describeMissingSegments } = await import('../services/backup/archived-history.ts');
+    const { describeMissingSegments } = await import(
+      '../services/recovery/backup/archived-history.ts'
+    );
     printResult(options, { backupId: backup.id, untilTimeMs: untilMs, dryRun, ...details }, () => {
       printMessage(
         `${dryRun ? 'Would restore' : 'Restored'} ${config.dataDir} to its state at ${formatTimestamp(untilMs)}.`,
@@ -117,8 +119,8 @@ async function runRestore(
   const { config, node, backups } = await openBackupStore(command, place);
   const restore =
     options.dryRun === true
-      ? (await import('../services/backup/dry-run.ts')).dryRunRestore
-      : (await import('../services/backup/restore.ts')).restoreBackup;
+      ? (await import('../services/recovery/backup/dry-run.ts')).dryRunRestore
+      : (await import('../services/recovery/backup/restore.ts')).restoreBackup;
   let bar: ProgressBar | undefined;
   const restored = await restore({
     ...{ ...options, node, log: createLogger(config.logLevel, 'restore') },
@@ -215,14 +217,14 @@ async function restoreHistory(
   options: RestoreOptions,
 ): Promise<void> {
   const { node, backups: all } = await openBackupStore(command, place);
-  const { PartRepair } = await import('../services/backup/parity.ts');
+  const { PartRepair } = await import('../services/recovery/backup/parity.ts');
   const { backups } = new PartRepair(all.withoutEpochs(options.ignoreEpoch ?? []));
-  const { assertNoFork } = await import('../services/backup/forks.ts');
+  const { assertNoFork } = await import('../services/recovery/backup/forks.ts');
   assertNoFork((await backups.list()).backups, options.at);
-  const { prepareRestore } = await import('../services/backup/restore.ts');
-  const { listAllFiles } = await import('../services/backup/restored-data.ts');
+  const { prepareRestore } = await import('../services/recovery/backup/restore.ts');
+  const { listAllFiles } = await import('../services/recovery/backup/restored-data.ts');
   const { describeMissingSegments, restoreArchive } = await import(
-    '../services/backup/archived-history.ts'
+    '../services/recovery/backup/archived-history.ts'
   );
   const { base, stores } = await prepareRestore({ node, backups, atMs: options.at });
   const files = listAllFiles(

@@ -1,7 +1,7 @@
 /** `parley settings …`: shows the current settings and changes them without a restart. */
 import { Command } from 'commander';
-import { formatLargerUnit } from '../server/config/config-text.ts';
-import type { AdminCalls } from '../services/admin/admin-calls.ts';
+import { formatLargerUnit } from '../platform/config/config-text.ts';
+import type { AdminCalls } from '../platform/service/admin-calls.ts';
 import { callServer, printResult, withJson } from './command-support.ts';
 import type { JsonOption } from './command-support.ts';
 import { formatUtcTime, printOutput, printMessage, formatTable } from './output.ts';

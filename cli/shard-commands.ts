@@ -5,7 +5,7 @@ import { SHARDS_MAX } from '../broker/placement/shard-map.ts';
 import { ParleyError, toParleyError } from '../core/errors.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { Follower } from '../proto/gen/parley/admin/v1/admin_pb.ts';
-import type { AdminCalls } from '../services/admin/admin-calls.ts';
+import type { AdminCalls } from '../platform/service/admin-calls.ts';
 import { callCluster } from './awaited-nodes.ts';
 import { callServer, parseSmallNumber, printResult, withJson } from './command-support.ts';
 import type { JsonOption } from './command-support.ts';

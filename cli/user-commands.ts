@@ -286,7 +286,9 @@ function copyCommand(): Command {
     'copy the embedded database of a stopped server to the empty one at PARLEY_POSTGRES_URL; "parley migrate" also moves the files',
   );
   return withJson(command).action(async (options: JsonOption) => {
-    const { copyEmbeddedAccounts } = await import('../server/migration/database-move.ts');
+    const { copyEmbeddedAccounts } = await import(
+      '../services/recovery/migration/database-move.ts'
+    );
     const users = await copyEmbeddedAccounts(loadSettings(command));
     printResult(options, { users }, () =>
       printMessage(

@@ -1,7 +1,7 @@
 /** `parley user-group …`: manages user groups, such as `@oncall`. */
 import { Command } from 'commander';
 import { ParleyError } from '../core/errors.ts';
-import type { AdminCalls } from '../services/admin/admin-calls.ts';
+import type { AdminCalls } from '../platform/service/admin-calls.ts';
 import { callServer, printResult, withJson, type JsonOption } from './command-support.ts';
 import { escapeControls, formatTable, pluralize, printMessage, printOutput } from './output.ts';
 

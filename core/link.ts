@@ -1,7 +1,7 @@
 /**
  * Link is the only transport on the hot path, for both gateway ↔ broker and node ↔ node traffic. It delivers slabs of
  * records in order, with credit-based flow control measured in bytes, and reports a reason when it closes. It is
- * implemented by MessagePortLink within a process and over TLS between processes (server/links/). Both implementations
+ * implemented by MessagePortLink within a process and over TLS between processes (cluster/links/). Both implementations
  * pass the tests in link-contract.ts in that directory.
  */
 import type { ParleyError } from './errors.ts';

@@ -1,7 +1,7 @@
 /** Connects a node's view of the cluster members to the components that start after it. */
-import type { ClusterService } from './admin/cluster-service.ts';
-import type { ClusterLinks } from './cluster/cluster-links.ts';
-import { Membership, type MembershipOptions } from './cluster/membership.ts';
+import type { ClusterService } from '../admin/cluster-service.ts';
+import type { ClusterLinks } from '../cluster/membership/cluster-links.ts';
+import { Membership, type MembershipOptions } from '../cluster/membership/membership.ts';
 
 interface Components extends Pick<MembershipOptions, 'store'> {
   readonly service: () => ClusterService;

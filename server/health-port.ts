@@ -7,9 +7,9 @@ import { createHttp1Server } from '../gateways/http/http1-server.ts';
 import { createListener } from '../gateways/http/node-http.ts';
 import { formatAddress, HTTP_LISTENER, listenOn } from '../gateways/http/listen.ts';
 import { Origins } from '../gateways/http/origins.ts';
-import type { Config } from './config/config-table.ts';
+import type { Config } from '../platform/config/config-table.ts';
 import { OpsPages, type OpsSources } from './monitoring/ops-page.ts';
-import { REAL_CLOCK } from '../services/system/real-time.ts';
+import { REAL_CLOCK } from '../platform/system/real-time.ts';
 import { toReachableHost } from './threads/web-socket-url.ts';
 
 interface HealthPortOptions extends OpsSources {

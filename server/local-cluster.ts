@@ -14,17 +14,21 @@ import { ParleyError } from '../core/errors.ts';
 import { formatAddress } from '../gateways/http/listen.ts';
 import { WEBSOCKET_PATH } from '../gateways/http/websocket-endpoint.ts';
 import { openKeyFile } from '../storage-engine/key-file.ts';
-import { lockDataDirectory, findOwnerPid, type DataDirectory } from './storage/data-directory.ts';
-import { releaseReserveIfFull } from './storage/disk-reserve.ts';
-import { EmbeddedPostgres, formatPostgresUrl } from './postgres/embedded-postgres.ts';
-import { isAlive, waitUntil } from './postgres/postmaster.ts';
-import { REAL_RANDOM } from '../services/system/real-time.ts';
+import {
+  lockDataDirectory,
+  findOwnerPid,
+  type DataDirectory,
+} from '../platform/data-directory/data-directory.ts';
+import { releaseReserveIfFull } from '../platform/data-directory/disk-reserve.ts';
+import { EmbeddedPostgres, formatPostgresUrl } from '../platform/postgres/embedded-postgres.ts';
+import { isAlive, waitUntil } from '../platform/postgres/postmaster.ts';
+import { REAL_RANDOM } from '../platform/system/real-time.ts';
 import { formatPublicUrlLine, runService, type Service, type ServiceOptions } from './run.ts';
 import { toReachableHost } from './threads/web-socket-url.ts';
-import { LoadBalancer } from './local-cluster/load-balancer.ts';
-import { LocalRegions } from './local-cluster/local-regions.ts';
-import { LOOPBACK, findNodePorts, type NodePorts } from './local-cluster/node-ports.ts';
-import { NodeProcess } from './local-cluster/node-process.ts';
+import { LoadBalancer } from '../cluster/local/load-balancer.ts';
+import { LocalRegions } from '../cluster/local/local-regions.ts';
+import { LOOPBACK, findNodePorts, type NodePorts } from '../cluster/local/node-ports.ts';
+import { NodeProcess } from '../cluster/local/node-process.ts';
 
 const NODES_MIN = 3;
 const NODES_MAX = 9;

@@ -18,62 +18,70 @@ import { ParleyError } from '../core/errors.ts';
 import { invariant } from '../core/invariant.ts';
 import type { Logger, MetricSample } from '../core/observe.ts';
 import type { Stores } from '../api/store-client/stores.ts';
-import { NodeDirectory } from '../services/applications/node-directory.ts';
-import { AuditWriter } from '../services/audit/audit-writer.ts';
-import type { VerificationKeys } from '../services/identity/contract.ts';
+import { NodeDirectory } from '../services/accounts/applications/node-directory.ts';
+import { AuditWriter } from '../services/accounts/audit/audit-writer.ts';
+import type { VerificationKeys } from '../services/accounts/identity/contract.ts';
 import { openKeyFile, type KeyEncryptionKey } from '../storage-engine/key-file.ts';
 import { loadRocks } from '../storage-engine/rocks.ts';
-import { recordSplit, warnIfShardsIgnored } from './storage/shard-count.ts';
+import { recordSplit, warnIfShardsIgnored } from '../platform/data-directory/shard-count.ts';
 import { AccountWatcher } from './workers/account-watcher.ts';
-import { AdminApi } from './admin/admin-api.ts';
-import { ClusterService } from './admin/cluster-service.ts';
-import { createListHandler } from './admin/settings-service.ts';
-import type { NodeState } from './admin/server-status.ts';
-import { type Cluster, formatIdentity, openCluster, saveFeatureLevel } from './storage/cluster.ts';
-import { ClusterLinks } from './cluster/cluster-links.ts';
-import type { Membership } from './cluster/membership.ts';
+import { AdminApi } from '../admin/admin-api.ts';
+import { ClusterService } from '../admin/cluster-service.ts';
+import { createListHandler } from '../admin/settings-service.ts';
+import type { NodeState } from '../admin/server-status.ts';
+import {
+  type Cluster,
+  formatIdentity,
+  openCluster,
+  saveFeatureLevel,
+} from '../platform/data-directory/cluster.ts';
+import { ClusterLinks } from '../cluster/membership/cluster-links.ts';
+import type { Membership } from '../cluster/membership/membership.ts';
 import { createMembership } from './create-membership.ts';
 import { decodeClusterMap } from '../broker/placement/cluster-map.ts';
-import { hasRole, type ConfigOrigins } from './config/config.ts';
-import { divideMemory } from './config/memory-budget.ts';
-import type { Config } from './config/config-table.ts';
-import type { Backups } from '../services/backup/backups.ts';
+import { hasRole, type ConfigOrigins } from '../platform/config/config.ts';
+import { divideMemory } from '../platform/config/memory-budget.ts';
+import type { Config } from '../platform/config/config-table.ts';
+import type { Backups } from '../services/recovery/backup/backups.ts';
 import { settleBoth } from './settle-both.ts';
-import { lockDataDirectory, type DataDirectory } from './storage/data-directory.ts';
-import { releaseReserveIfFull } from './storage/disk-reserve.ts';
+import {
+  lockDataDirectory,
+  type DataDirectory,
+} from '../platform/data-directory/data-directory.ts';
+import { releaseReserveIfFull } from '../platform/data-directory/disk-reserve.ts';
 import { StoreWatch } from './monitoring/store-watch.ts';
-import { GatewayLinks } from './links/gateway-links.ts';
+import { GatewayLinks } from '../cluster/links/gateway-links.ts';
 import type { HealthPort } from './health-port.ts';
-import { Members } from './join/members.ts';
-import { hasMarker, pinNodeNumber, removeMarker } from './cluster/cluster-discovery.ts';
-import { createSecretWrap, type SecretWrap } from './storage/key-wrap.ts';
+import { Members } from '../admin/members.ts';
+import { hasMarker, pinNodeNumber, removeMarker } from '../cluster/membership/cluster-discovery.ts';
+import { createSecretWrap, type SecretWrap } from '../platform/data-directory/key-wrap.ts';
 import { DeferredAccounts } from './accounts/deferred-accounts.ts';
-import { StoreGuard } from './accounts/store-guard.ts';
+import { StoreGuard } from '../services/recovery/ownership/store-guard.ts';
 import { NodeSettings } from './live/node-settings.ts';
 import { startMedia, type MediaRuntime } from './workers/media-runtime.ts';
 import { createMediaProxy } from '../services/media/media-proxy.ts';
-import { MainStores, type MainStoresOptions } from './broker-client/main-stores.ts';
+import { MainStores, type MainStoresOptions } from '../cluster/links/main-stores.ts';
 import { MetricsPage, collectWithTimeout } from './monitoring/metrics.ts';
 import { buildGatewayOptions, buildStoreOptions } from './threads/node-options.ts';
-import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../services/system/real-time.ts';
-import { markTransferable } from './links/rpc.ts';
+import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../platform/system/real-time.ts';
+import { markTransferable } from '../cluster/links/rpc.ts';
 import { startGrpcFrontend, type GrpcFrontend } from './grpc-frontend.ts';
 import type { NodeGateway } from './threads/gateway-fanout.ts';
 import type { NodeCalls } from './threads/gateway-thread.ts';
 import { GatewayThreads } from './threads/gateway-threads.ts';
 import type { StoreCalls } from './threads/store-host.ts';
-import { restoreClusterFile } from './cluster/restore-cluster.ts';
+import { restoreClusterFile } from '../cluster/membership/restore-cluster.ts';
 import { CLIENTS_SHARE, stopAccounts, stopWorkers } from './shutdown-budget.ts';
 import { spawnThread, type Thread } from './threads/spawn.ts';
 import { startStore } from './threads/start-store.ts';
-import { withLevel } from './cluster/upgrade.ts';
-import { recordUsedParts } from './storage/used-parts.ts';
+import { withLevel } from '../cluster/membership/upgrade.ts';
+import { recordUsedParts } from '../services/recovery/inventory/used-parts.ts';
 import { getAddresses, type Addresses } from './threads/web-socket-url.ts';
 import { Workers } from './workers/workers.ts';
 import { createBackups } from './workers/backups.ts';
-import { WorkProbe } from '../services/database/work-probe.ts';
-import { copyPolicies } from './accounts/policies.ts';
-import { LossWatch } from './losses/loss-watch.ts';
+import { WorkProbe } from '../platform/database/work-probe.ts';
+import { copyPolicies } from '../services/accounts/access/policies.ts';
+import { LossWatch } from '../services/recovery/losses/loss-watch.ts';
 
 export interface NodeOptions {
   readonly config: Config;

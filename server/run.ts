@@ -9,21 +9,21 @@ import { readFileSync } from 'node:fs';
 import { ParleyError } from '../core/errors.ts';
 import { InvariantViolation } from '../core/invariant.ts';
 import type { Logger } from '../core/observe.ts';
-import { getCleartextWarnings } from './config/cleartext-warnings.ts';
+import { getCleartextWarnings } from '../platform/config/cleartext-warnings.ts';
 import {
   createConfigCommand,
   hasRole,
   loadConfig,
   type Config,
   type ConfigOrigins,
-} from './config/config.ts';
-import { divideMemory, getMemoryWarnings } from './config/memory-budget.ts';
+} from '../platform/config/config.ts';
+import { divideMemory, getMemoryWarnings } from '../platform/config/memory-budget.ts';
 import { clearMainHeapFlag, limitHeapGrowth } from './threads/heap-flags.ts';
 import { createLogger } from './monitoring/log.ts';
-import { readSettingsFile } from './config/settings-file.ts';
-import { applyProxySettings, getProxyWarnings } from './config/proxy-settings.ts';
-import { readMachineResources } from '../services/system/machine-resources.ts';
-import { getPoolSizes } from '../services/system/pool-sizes.ts';
+import { readSettingsFile } from '../platform/config/settings-file.ts';
+import { applyProxySettings, getProxyWarnings } from '../platform/config/proxy-settings.ts';
+import { readMachineResources } from '../platform/system/machine-resources.ts';
+import { getPoolSizes } from '../platform/system/pool-sizes.ts';
 
 /** The service that the process runs. */
 export interface Service {

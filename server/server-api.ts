@@ -1,41 +1,41 @@
 /** Connects the handlers of the server-side API to the accounts and the stores. */
 import type { SearchPort, ServerApiPort } from '../api/runtime/ports.ts';
 import type { Stores } from '../api/store-client/stores.ts';
-import type { ConversationFinder } from '../services/queries/contract.ts';
-import type { AuditLog } from '../services/audit/contract.ts';
-import { createApplicationHandlers } from '../services/server-api/application-handlers.ts';
-import { BrokerAccess } from '../services/server-api/broker-access.ts';
-import { ServerApiDispatcher } from '../services/server-api/dispatcher.ts';
+import type { ConversationFinder } from '../services/indexes/queries/contract.ts';
+import type { AuditLog } from '../services/accounts/audit/contract.ts';
+import { createApplicationHandlers } from '../services/backend/server-api/application-handlers.ts';
+import { BrokerAccess } from '../services/backend/server-api/broker-access.ts';
+import { ServerApiDispatcher } from '../services/backend/server-api/dispatcher.ts';
 import {
   createConversationHandlers,
   createLifecycleHandlers,
   createMemberHandlers,
-} from '../services/server-api/conversation-handlers.ts';
-import { ConversationAccess } from '../services/server-api/conversation-access.ts';
-import { ConversationStore } from '../services/server-api/conversation-store.ts';
-import { GroupMembers } from '../services/server-api/group-members.ts';
-import { createMessageHandlers } from '../services/server-api/message-handlers.ts';
-import { MessageSender } from '../services/server-api/message-sender.ts';
-import { BackendFiles } from '../services/server-api/backend-files.ts';
-import { createUnreadHandlers } from '../services/server-api/unread-handlers.ts';
+} from '../services/backend/server-api/conversation-handlers.ts';
+import { ConversationAccess } from '../services/backend/server-api/conversation-access.ts';
+import { ConversationStore } from '../services/backend/server-api/conversation-store.ts';
+import { GroupMembers } from '../services/backend/server-api/group-members.ts';
+import { createMessageHandlers } from '../services/backend/server-api/message-handlers.ts';
+import { MessageSender } from '../services/backend/server-api/message-sender.ts';
+import { BackendFiles } from '../services/backend/server-api/backend-files.ts';
+import { createUnreadHandlers } from '../services/backend/server-api/unread-handlers.ts';
 import type { MediaService } from '../services/media/contract.ts';
-import { createModerationHandlers } from '../services/server-api/moderation-handlers.ts';
-import { createQueryHandlers } from '../services/server-api/query-handlers.ts';
-import { createSearchHandlers } from '../services/server-api/search-handlers.ts';
-import { UserDirectory } from '../services/server-api/user-directory.ts';
-import { createUserHandlers } from '../services/server-api/user-handlers.ts';
+import { createModerationHandlers } from '../services/backend/server-api/moderation-handlers.ts';
+import { createQueryHandlers } from '../services/backend/server-api/query-handlers.ts';
+import { createSearchHandlers } from '../services/backend/server-api/search-handlers.ts';
+import { UserDirectory } from '../services/backend/server-api/user-directory.ts';
+import { createUserHandlers } from '../services/backend/server-api/user-handlers.ts';
 import {
   createWebhookHandlers,
   type GetWebhooks,
-} from '../services/server-api/webhook-handlers.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../services/system/real-time.ts';
-import { createGroupMentionResolver } from '../services/workspace/user-groups/service-mentions.ts';
-import type { BackendGrace } from './accounts/backend-grace.ts';
+} from '../services/backend/server-api/webhook-handlers.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../platform/system/real-time.ts';
+import { createGroupMentionResolver } from '../services/team/user-groups/service-mentions.ts';
+import type { BackendGrace } from '../services/backend/server-api/backend-grace.ts';
 import type { DeferredAccounts } from './accounts/deferred-accounts.ts';
 import { IdentityGateway } from './accounts/identity-port.ts';
-import { createSendContext } from './broker-client/send-context.ts';
-import type { Config } from './config/config-table.ts';
-import type { Cluster } from './storage/cluster.ts';
+import { createSendContext } from '../platform/broker-client/send-context.ts';
+import type { Config } from '../platform/config/config-table.ts';
+import type { Cluster } from '../platform/data-directory/cluster.ts';
 import type { NameReservations } from '../api/conversations/channel-names.ts';
 import type { ApplicationWork } from '../api/admission/application-work.ts';
 import { CodecThreads } from './threads/codec-threads.ts';

@@ -6,7 +6,8 @@ import { fileURLToPath } from 'node:url';
 import { describe, it } from 'mocha';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
-const SERVER = '{api,broker,cli,core,gateways,server,services,storage-engine}/**/*.ts';
+const SERVER =
+  '{admin,api,broker,cli,cluster,core,gateways,platform,server,services,storage-engine}/**/*.ts';
 
 function findFiles(glob: string, pattern: RegExp): string[] {
   return globSync(glob, { cwd: ROOT })
@@ -21,7 +22,7 @@ describe('the resources of the host', () => {
   it('are read in one file: use getPoolSizes instead', () => {
     const readers =
       /\b(availableParallelism|hardwareConcurrency|totalmem|freemem|constrainedMemory|availableMemory)\b|\bcpus\(\)(?!\[0\])|proc\/(meminfo|cpuinfo)|fs\/cgroup/;
-    assert.deepEqual(findFiles(SERVER, readers), ['services/system/machine-resources.ts']);
+    assert.deepEqual(findFiles(SERVER, readers), ['platform/system/machine-resources.ts']);
   });
 
   it('are shared with child processes only through runProgram or a MemoryGuard', () => {
@@ -30,18 +31,18 @@ describe('the resources of the host', () => {
       findFiles(SERVER, /node:child_process/).filter((path) => !guarded.includes(path)),
       [
         // These start nodes, PostgreSQL and `ps`.
-        'server/local-cluster/node-process.ts',
-        'server/postgres/embedded-postgres.ts',
-        'server/postgres/postgres-cluster.ts',
-        'server/postgres/postmaster.ts',
-        'server/storage/process-state.ts',
+        'cluster/local/node-process.ts',
+        'platform/postgres/embedded-postgres.ts',
+        'platform/postgres/postgres-cluster.ts',
+        'platform/postgres/postmaster.ts',
+        'platform/data-directory/process-state.ts',
         // This starts a shell that removes a folder.
-        'services/backup/dry-run-folder.ts',
+        'services/recovery/backup/dry-run-folder.ts',
         // These run in a guarded process.
         'services/media/ffmpeg.ts',
         'services/media/process-file.ts',
         // The launcher is the guard of its children.
-        'services/system/launcher-client.ts',
+        'platform/system/launcher-client.ts',
       ],
     );
   });

@@ -36,7 +36,7 @@ describe('monitoring', () => {
     });
 
   it('`parley doctor` reads only metrics that exist', () => {
-    const named = read('server/admin/problems.ts').match(METRIC) ?? [];
+    const named = read('admin/problems.ts').match(METRIC) ?? [];
     assert.ok(named.length > 2);
     for (const name of named) assert.ok(known.has(name), name);
   });

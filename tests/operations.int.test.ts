@@ -9,12 +9,23 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, it } from 'mocha';
-import { loadConfig } from '../server/config/config.ts';
-import { createNodeCertificates } from '../server/links/node-certificates.ts';
-import { REAL_CLOCK } from '../services/system/real-time.ts';
+import { loadConfig } from '../platform/config/config.ts';
+import { createNodeCertificates } from '../cluster/links/node-certificates.ts';
+import { REAL_CLOCK } from '../platform/system/real-time.ts';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
-const ROOMS = ['server', 'storage-engine', 'broker', 'api', 'gateways', 'services', 'core'];
+const ROOMS = [
+  'server',
+  'storage-engine',
+  'broker',
+  'api',
+  'gateways',
+  'platform',
+  'services',
+  'cluster',
+  'admin',
+  'core',
+];
 /** The minimum length of a fragment between two ellipses. Shorter fragments are not checked. */
 const PIECE_CHARACTERS_MIN = 6;
 

@@ -5,12 +5,12 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { Readable } from 'node:stream';
 import { after, before, describe, it } from 'mocha';
-import { S3Storage } from '../services/backup/adapters/s3-storage.ts';
-import type { BackupNode } from '../services/backup/backup-node.ts';
-import { checkRestoreTargets } from '../services/backup/restore-database-checks.ts';
-import { storeFiles, type StoreFilesOptions } from '../services/backup/stored-files.ts';
-import type { Database } from '../services/database/database.ts';
-import { readId } from '../services/database/rows.ts';
+import { S3Storage } from '../services/recovery/backup/adapters/s3-storage.ts';
+import type { BackupNode } from '../services/recovery/backup/backup-node.ts';
+import { checkRestoreTargets } from '../services/recovery/backup/restore-database-checks.ts';
+import { storeFiles, type StoreFilesOptions } from '../services/recovery/backup/stored-files.ts';
+import type { Database } from '../platform/database/database.ts';
+import { readId } from '../platform/database/rows.ts';
 import { S3Store } from '../services/media/adapters/s3-store.ts';
 
 const CONTENT = 'contents';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import { after, before, describe, it } from 'mocha';
-import { S3Storage } from '../services/backup/adapters/s3-storage.ts';
+import { S3Storage } from '../services/recovery/backup/adapters/s3-storage.ts';
 import { S3Store } from '../services/media/adapters/s3-store.ts';
 
 const TIMEOUT_MS = 50;

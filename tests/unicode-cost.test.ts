@@ -6,10 +6,10 @@ import { foldText } from '../core/name-search.ts';
 import { normalizeUnicode } from '../core/normalize-unicode.ts';
 import { findMention } from '../core/notification-rules.ts';
 import { getSpellings } from '../core/search-normalization.ts';
-import { deriveUsername } from '../services/identity/imported-users.ts';
-import { normalizeCode } from '../services/identity/sign-in/codes.ts';
-import { normalizeEmail } from '../services/identity/sign-in/email.ts';
-import { checkPassword, getPasswordForms } from '../services/identity/text-rules.ts';
+import { deriveUsername } from '../services/accounts/identity/imported-users.ts';
+import { normalizeCode } from '../services/accounts/identity/sign-in/codes.ts';
+import { normalizeEmail } from '../services/accounts/identity/sign-in/email.ts';
+import { checkPassword, getPasswordForms } from '../services/accounts/identity/text-rules.ts';
 
 const READERS: Readonly<Record<string, (text: string) => unknown>> = {
   foldText,

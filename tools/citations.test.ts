@@ -79,11 +79,15 @@ describe('citations', () => {
   it('tests, shared suites, simulations and benches may cite; product code may not', () => {
     for (const path of [
       'core/ids.test.ts',
-      'server/links/link-contract.ts',
+      'cluster/links/link-contract.ts',
       'tests/sim/simulation.ts',
     ])
       assert.ok(shouldScan(path), path);
-    for (const path of ['core/ids.ts', 'tools/citations.ts', 'services/identity/profiles.ts'])
+    for (const path of [
+      'core/ids.ts',
+      'tools/citations.ts',
+      'services/accounts/identity/profiles.ts',
+    ])
       assert.ok(!shouldScan(path), path);
   });
 

@@ -5,13 +5,13 @@
  */
 import { encodeId, encodeUuid, newRawId } from '../core/ids.ts';
 import { findRunningDatabase, createKeyWrap } from '../server/accounts/accounts.ts';
-import { loadConfig } from '../server/config/config.ts';
-import { REAL_RANDOM } from '../services/system/real-time.ts';
-import { PgAuditStore } from '../services/audit/pg-audit-store.ts';
-import { Database } from '../services/database/database.ts';
-import { toEncryptedColumns } from '../services/identity/adapters/name-columns.ts';
-import { NameEncryption } from '../services/identity/adapters/name-encryption.ts';
-import type { FieldCipher } from '../services/database/field-cipher.ts';
+import { loadConfig } from '../platform/config/config.ts';
+import { REAL_RANDOM } from '../platform/system/real-time.ts';
+import { PgAuditStore } from '../services/accounts/audit/pg-audit-store.ts';
+import { Database } from '../platform/database/database.ts';
+import { toEncryptedColumns } from '../services/accounts/identity/adapters/name-columns.ts';
+import { NameEncryption } from '../services/accounts/identity/adapters/name-encryption.ts';
+import type { FieldCipher } from '../platform/database/field-cipher.ts';
 
 const AT_ONCE = 2000;
 const GIVEN_NAMES = ['Ana', 'Bo', 'Chiara', 'Dmitri', 'Eun-ji', 'Farid', 'Greta'];

@@ -10,7 +10,7 @@ import { getOption } from '@bufbuild/protobuf';
 import { canonicalEmoji } from '../core/emoji-forms.ts';
 import { loadEmojiNames } from '../core/markup/emoji-names.ts';
 import { reasons, type ReasonRule } from '../proto/gen/parley/v1/options_pb.ts';
-import { renderConfigDocument } from '../server/config/config-document.ts';
+import { renderConfigDocument } from '../platform/config/config-document.ts';
 import { generateApiTexts } from './api-texts.ts';
 import { cliDocument } from './references/cli.ts';
 import { metricsDocument } from './references/metrics.ts';

@@ -22,7 +22,7 @@ export async function generateMethodModules(): Promise<Map<string, string>> {
   ]);
 }
 
-/** Omits admin.v1, which has its own rules in server/admin/admin-rules.ts. */
+/** Omits admin.v1, which has its own rules in admin/admin-rules.ts. */
 async function loadFiles(): Promise<DescFile[]> {
   const paths = readdirSync('proto/gen/parley', { recursive: true, encoding: 'utf8' });
   const files: DescFile[] = [];

@@ -1,4 +1,4 @@
-/** The operations on channels that need the accounts database. services/workspace/channels implements them. */
+/** The operations on channels that need the accounts database. services/team/channels implements them. */
 import type { ConversationProperties, NameClaim } from '../../core/command.ts';
 import type { ParleyError } from '../../core/errors.ts';
 

@@ -5,7 +5,7 @@ import { COMMAND_KIND } from '../../core/command.ts';
 import { encodeId, newRawId } from '../../core/ids.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { ReadsPrivacy } from './reads-privacy.ts';
-import { REAL_TIMERS } from '../../services/system/real-time.ts';
+import { REAL_TIMERS } from '../../platform/system/real-time.ts';
 
 const [ann, bob] = [newRawId(1), newRawId(2)];
 

@@ -1,6 +1,6 @@
 /** Runs real load tests on one and three nodes. The costs are derived from the results. */
 import { cpus } from 'node:os';
-import { CONFIG_TABLE } from '../../server/config/config-table.ts';
+import { CONFIG_TABLE } from '../../platform/config/config-table.ts';
 import { computeUtilization, type Run, type Runs } from './fit.ts';
 import { measureLinks } from './link-trial.ts';
 import { measurePush } from './push-trial.ts';
@@ -8,7 +8,7 @@ import { DEFAULT_USAGE } from './usage-profile.ts';
 import { withTrial, type Step, type TrialOptions, type TrialRun } from './trial.ts';
 import { trialError } from './trial-device.ts';
 import type { TrialContext } from './trial-nodes.ts';
-import { readMachineResources } from '../../services/system/machine-resources.ts';
+import { readMachineResources } from '../../platform/system/machine-resources.ts';
 
 const SECONDS = 2;
 /** A saturated node is expected to use at least this fraction of a thread or of the CPU. */

@@ -1,10 +1,10 @@
 /** Counts the slabs, control frames and calls between nodes, per second. */
 import { DEFER_MS } from '../../core/record.ts';
-import { DISTANT_BROKERS_MIN } from '../../server/cluster/distant-peers.ts';
-import { POLL_MS, POLLED_NODES_MAX } from '../../server/cluster/gateway-directory.ts';
-import { CONFIG_TABLE } from '../../server/config/config-table.ts';
-import { PING_MS } from '../../server/links/link-keepalive.ts';
-import { HEARTBEAT_MS } from '../../server/links/link-router.ts';
+import { DISTANT_BROKERS_MIN } from '../../cluster/membership/distant-peers.ts';
+import { POLL_MS, POLLED_NODES_MAX } from '../../cluster/membership/gateway-directory.ts';
+import { CONFIG_TABLE } from '../../platform/config/config-table.ts';
+import { PING_MS } from '../../cluster/links/link-keepalive.ts';
+import { HEARTBEAT_MS } from '../../cluster/links/link-router.ts';
 
 /** The records per second in one direction of a Link. */
 export interface RecordRates {

@@ -18,7 +18,7 @@ import type { Limit } from './plan.ts';
 import { withTrial, type TrialRun } from './trial.ts';
 import type { TrialContext } from './trial-nodes.ts';
 import { PARTS, sumBy } from './work.ts';
-import { readMachineResources } from '../../services/system/machine-resources.ts';
+import { readMachineResources } from '../../platform/system/machine-resources.ts';
 
 /** `delay`: messages were late or rejected. `trial`: the trial ended before reaching a limit. */
 export type MachineLimit = Limit | 'files' | 'delay' | 'trial';

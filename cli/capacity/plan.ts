@@ -3,8 +3,8 @@
  * that can support that many users.
  */
 import { SHARDS_MAX } from '../../broker/placement/shard-map.ts';
-import { CONFIG_TABLE } from '../../server/config/config-table.ts';
-import { countGatewayThreads } from '../../server/config/gateway-thread-count.ts';
+import { CONFIG_TABLE } from '../../platform/config/config-table.ts';
+import { countGatewayThreads } from '../../platform/config/gateway-thread-count.ts';
 import { computeCores, maxIterationMs, countWaits, type Costs } from './costs.ts';
 import { roundSignificant } from './fit.ts';
 import {

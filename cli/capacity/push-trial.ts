@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ACK_WAIT_MS } from '../../services/push/decision.ts';
-import { LOOPBACK } from '../../server/local-cluster/node-ports.ts';
+import { LOOPBACK } from '../../cluster/local/node-ports.ts';
 import type { Costs, PushCost } from './costs.ts';
 import { roundSignificant } from './fit.ts';
 import { countRecipients } from './traffic.ts';

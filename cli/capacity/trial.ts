@@ -11,7 +11,7 @@ import {
   type TrialContext,
 } from './trial-nodes.ts';
 import { mapParts, type Part } from './work.ts';
-import { readMachineResources } from '../../services/system/machine-resources.ts';
+import { readMachineResources } from '../../platform/system/machine-resources.ts';
 
 export interface TrialOptions extends TrialNodesOptions {
   readonly groupMembers: number;

@@ -9,7 +9,7 @@ import { AUDIT_SHARE, CHECK_INTERVAL_MS } from '../../api/common/limits.ts';
 import { HEARTBEAT_MS as PRESENCE_MS } from '../../api/runtime/presence/local-users.ts';
 import { PROGRESS_MS } from '../../broker/runtime/store-bounds.ts';
 import { LAN_TICKS } from '../../broker/runtime/store-options.ts';
-import { DEFER_MS_MAX, ENTRIES_MAX } from '../../services/search/backlog.ts';
+import { DEFER_MS_MAX, ENTRIES_MAX } from '../../services/indexes/search/backlog.ts';
 import {
   LINK_PINGS,
   countBatches,
@@ -18,7 +18,7 @@ import {
   countSlabs,
 } from './link-work.ts';
 import type { Topology, Traffic } from './traffic.ts';
-import { CONFIG_TABLE } from '../../server/config/config-table.ts';
+import { CONFIG_TABLE } from '../../platform/config/config-table.ts';
 
 /**
  * A thread can use at most one core, and only `gateway` can have several instances. `nodes` is the cost of the Links to

@@ -19,7 +19,7 @@ import {
 import { BrokerService } from '../../proto/gen/parley/broker/v1/broker_pb.ts';
 import { ServerService } from '../../proto/gen/parley/server/v1/server_pb.ts';
 import { ErrorInfoSchema as ParleyInfoSchema } from '../../proto/gen/parley/v1/errors_pb.ts';
-import { REAL_TIMERS } from '../../services/system/real-time.ts';
+import { REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { createBackendAdmission } from '../testing/test-admission.ts';
 import type { Timers } from '../../core/clock.ts';
 import type { GrpcService } from './grpc-calls.ts';

@@ -7,7 +7,7 @@ import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { SessionBatchSchema } from '../../proto/gen/parley/broker/v1/sessions_pb.ts';
-import { REAL_TIMERS } from '../../services/system/real-time.ts';
+import { REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { asBuffer, SESSIONS_PATH } from '../edge/multiplexer.ts';
 import { SessionHost } from '../edge/session-host.ts';
 import type { Gateway } from '../live/gateway.ts';

@@ -11,8 +11,8 @@ import { connect, type TLSSocket } from 'node:tls';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { WebSocket } from 'ws';
 import { NOOP_LOGGER } from '../../core/observe.ts';
-import { createNodeCertificates } from '../../server/links/node-certificates.ts';
-import { REAL_CLOCK } from '../../services/system/real-time.ts';
+import { createNodeCertificates } from '../../cluster/links/node-certificates.ts';
+import { REAL_CLOCK } from '../../platform/system/real-time.ts';
 import { ListeningFixture } from '../testing/listening-fixture.ts';
 import { TlsCertificate } from './tls-certificate.ts';
 

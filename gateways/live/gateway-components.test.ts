@@ -7,7 +7,7 @@ import { KnownUsers } from '../../api/runtime/known-users.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { Origins } from '../http/origins.ts';
 import { RateLimiter } from '../../api/admission/request-rate.ts';
-import { REAL_TIMERS } from '../../services/system/real-time.ts';
+import { REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { Batch } from './wire.ts';
 import { TimingWheel } from './timing-wheel.ts';
 

@@ -8,7 +8,7 @@ import { Origins } from '../http/origins.ts';
 import type { MessageModerator } from '../../api/runtime/ports.ts';
 import { type ConnectionLimits } from '../../api/common/limits.ts';
 import { DEFAULT_LIMITS } from './default-limits.ts';
-import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../services/system/real-time.ts';
+import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { MEMORY_STORE, STORE_SHARDS } from './memory-store.ts';
 import { TestBroker } from './test-broker.ts';
 import { MATCH_ALL_INDEX } from './match-all-index.ts';

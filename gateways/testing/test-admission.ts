@@ -1,7 +1,7 @@
 /** Test helper: admission for a running gateway, or for a gRPC port. */
 import { Admission, type AdmissionOptions } from '../../api/admission/admission.ts';
 import { RateLimits } from '../../api/admission/rate-limits.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { DEFAULT_LIMITS } from './default-limits.ts';
 import type { RunningGateway } from './running-gateway.ts';
 import { ApplicationWork } from '../../api/admission/application-work.ts';

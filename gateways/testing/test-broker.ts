@@ -6,7 +6,7 @@ import { groupConversationRaw, newRawId } from '../../core/ids.ts';
 import type { Link } from '../../core/link.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { MemoryLink } from '../../core/testing/memory-link.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { Stores } from '../../api/store-client/stores.ts';
 import { MEMORY_STORE, STORE_SHARDS } from './memory-store.ts';
 

@@ -1,6 +1,6 @@
 /** Test helper: all transports of the live protocol on a single gateway. */
 import { NOOP_LOGGER } from '../../core/observe.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { HttpPort } from '../http/http-port.ts';
 import { HttpRouter } from '../http/http-router.ts';
 import { LongPoll } from '../long-poll/long-poll.ts';

@@ -1,7 +1,7 @@
 /** Test helper: a second gateway that receives requests from the first gateway's clients. */
 import type { Link } from '../../core/link.ts';
 import { MemoryLink } from '../../core/testing/memory-link.ts';
-import { REAL_TIMERS } from '../../services/system/real-time.ts';
+import { REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { ForwardedHandler } from '../live/sessions/forwarded-handler.ts';
 import { SessionForwarder } from '../live/sessions/session-forwarder.ts';
 import { startTransports, type AllTransports } from './transports.ts';

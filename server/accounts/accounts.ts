@@ -12,41 +12,49 @@ import { ParleyError, toParleyError } from '../../core/errors.ts';
 import { NOOP_LOGGER, type Logger } from '../../core/observe.ts';
 import { Tasks } from '../../core/tasks.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
-import type { NodeDirectory } from '../../services/applications/node-directory.ts';
-import { ApplicationRegistry } from '../../services/applications/registry.ts';
-import type { AuditWriter } from '../../services/audit/audit-writer.ts';
-import type { AuditStore } from '../../services/audit/contract.ts';
-import { ArgonPasswords } from '../../services/identity/adapters/argon-passwords.ts';
-import type { Database } from '../../services/database/database.ts';
-import { describeTlsRisk, type DatabaseTarget } from '../../services/database/database-target.ts';
-import type { PgSettings } from '../../services/identity/adapters/pg-settings.ts';
-import { PgStores } from '../../services/identity/adapters/pg-stores.ts';
-import { Administration } from '../../services/identity/administration.ts';
-import type { ContactChange, Revocation } from '../../services/identity/contract.ts';
-import { checkApplicationJwt } from '../../services/identity/app-users/jwt-settings.ts';
-import { Identity } from '../../services/identity/identity.ts';
-import type { KeyWrap } from '../../services/identity/ports.ts';
-import type { ProviderFailure } from '../../services/identity/sign-in/provider.ts';
-import { inspectDatabase } from '../../services/inventory/store-contents.ts';
-import { UserGroupTable } from '../../services/workspace/user-groups/user-group-table.ts';
-import { UserGroups } from '../../services/workspace/user-groups/user-groups.ts';
+import type { NodeDirectory } from '../../services/accounts/applications/node-directory.ts';
+import { ApplicationRegistry } from '../../services/accounts/applications/registry.ts';
+import type { AuditWriter } from '../../services/accounts/audit/audit-writer.ts';
+import type { AuditStore } from '../../services/accounts/audit/contract.ts';
+import { ArgonPasswords } from '../../services/accounts/identity/adapters/argon-passwords.ts';
+import type { Database } from '../../platform/database/database.ts';
+import { describeTlsRisk, type DatabaseTarget } from '../../platform/database/database-target.ts';
+import type { PgSettings } from '../../services/accounts/identity/adapters/pg-settings.ts';
+import { PgStores } from '../../services/accounts/identity/adapters/pg-stores.ts';
+import { Administration } from '../../services/accounts/identity/administration.ts';
+import type { ContactChange, Revocation } from '../../services/accounts/identity/contract.ts';
+import { checkApplicationJwt } from '../../services/accounts/identity/app-users/jwt-settings.ts';
+import { Identity } from '../../services/accounts/identity/identity.ts';
+import type { KeyWrap } from '../../services/accounts/identity/ports.ts';
+import type { ProviderFailure } from '../../services/accounts/identity/sign-in/provider.ts';
+import { inspectDatabase } from '../../services/recovery/inventory/store-contents.ts';
+import { UserGroupTable } from '../../services/team/user-groups/user-group-table.ts';
+import { UserGroups } from '../../services/team/user-groups/user-groups.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
-import { identitySlice } from '../config/config-slices.ts';
-import type { Config } from '../config/config-table.ts';
-import { readBuiltInJwt } from '../config/sign-in-settings.ts';
-import { lockDataDirectory } from '../storage/data-directory.ts';
+import { identitySlice } from '../../platform/config/config-slices.ts';
+import type { Config } from '../../platform/config/config-table.ts';
+import { readBuiltInJwt } from '../../platform/config/sign-in-settings.ts';
+import { lockDataDirectory } from '../../platform/data-directory/data-directory.ts';
 import {
   EmbeddedPostgres,
   findRunningPostgres,
   type PostgresConnection,
-} from '../postgres/embedded-postgres.ts';
-import { createSecretWrap, type SecretWrap } from '../storage/key-wrap.ts';
-import { CLUSTER_FILE, readCluster } from '../storage/cluster.ts';
-import { assertDatabaseSetting, checkDatabase, withDatabase } from './database-guard.ts';
-import { ProviderGroups } from './provider-groups.ts';
-import { REAL_CLOCK, REAL_RANDOM } from '../../services/system/real-time.ts';
-import { createJwtVerifiers, loadMailer, loadOidcProvider } from './sign-in-adapters.ts';
-import { getPoolSizes } from '../../services/system/pool-sizes.ts';
+} from '../../platform/postgres/embedded-postgres.ts';
+import { createSecretWrap, type SecretWrap } from '../../platform/data-directory/key-wrap.ts';
+import { CLUSTER_FILE, readCluster } from '../../platform/data-directory/cluster.ts';
+import {
+  assertDatabaseSetting,
+  checkDatabase,
+  withDatabase,
+} from '../../services/recovery/ownership/database-guard.ts';
+import { ProviderGroups } from '../../services/accounts/access/provider-groups.ts';
+import { REAL_CLOCK, REAL_RANDOM } from '../../platform/system/real-time.ts';
+import {
+  createJwtVerifiers,
+  loadMailer,
+  loadOidcProvider,
+} from '../../services/accounts/access/sign-in-adapters.ts';
+import { getPoolSizes } from '../../platform/system/pool-sizes.ts';
 
 export interface AccountsOptions {
   readonly config: Config;

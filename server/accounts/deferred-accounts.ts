@@ -7,17 +7,24 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { MetricSample } from '../../core/observe.ts';
-import type { ApplicationDirectory } from '../../services/applications/contract.ts';
-import { AppUsers } from '../../services/identity/app-users/app-users.ts';
-import type { IdentityService, VerificationKeys } from '../../services/identity/contract.ts';
-import { Identity } from '../../services/identity/identity.ts';
-import type { SignInService } from '../../services/identity/sign-in/contract.ts';
-import { SignIn } from '../../services/identity/sign-in/sign-in.ts';
+import type { ApplicationDirectory } from '../../services/accounts/applications/contract.ts';
+import { AppUsers } from '../../services/accounts/identity/app-users/app-users.ts';
+import type {
+  IdentityService,
+  VerificationKeys,
+} from '../../services/accounts/identity/contract.ts';
+import { Identity } from '../../services/accounts/identity/identity.ts';
+import type { SignInService } from '../../services/accounts/identity/sign-in/contract.ts';
+import { SignIn } from '../../services/accounts/identity/sign-in/sign-in.ts';
 import { startAccounts, type Accounts, type AccountsOptions } from './accounts.ts';
-import { cacheApplications } from './application-cache.ts';
-import { isWrongStore } from '../ownership/wrong-store.ts';
-import { ActiveUsers } from '../monitoring/active-users.ts';
-import { writeCachedKeys, readCachedKeys, type KeyCacheOptions } from './key-cache.ts';
+import { cacheApplications } from '../../services/accounts/access/application-cache.ts';
+import { isWrongStore } from '../../services/recovery/ownership/wrong-store.ts';
+import { ActiveUsers } from '../../services/accounts/access/active-users.ts';
+import {
+  writeCachedKeys,
+  readCachedKeys,
+  type KeyCacheOptions,
+} from '../../services/accounts/access/key-cache.ts';
 
 /** The maximum time that an unresponsive host can delay startup. */
 const FIRST_MS_MAX = 5000;

@@ -1,6 +1,6 @@
 /**
  * Implements the gateways' IdentityPort by adapting the identity service to the public API types. It runs on the
- * gateway's thread. The service itself may be on another thread (server/links/rpc.ts).
+ * gateway's thread. The service itself may be on another thread (cluster/links/rpc.ts).
  */
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
@@ -32,11 +32,14 @@ import type {
   Session,
   SignUpRequest,
   UserPatch,
-} from '../../services/identity/contract.ts';
-import type { WorkspaceCalls } from '../../services/workspace/contract.ts';
-import { readUntilCanceled } from '../../services/events/cancelable-read.ts';
-import type { TopicCalls } from '../../services/events/contract.ts';
-import type { SignInService, SignInMethods } from '../../services/identity/sign-in/contract.ts';
+} from '../../services/accounts/identity/contract.ts';
+import type { WorkspaceCalls } from '../../services/team/contract.ts';
+import { readUntilCanceled } from '../../services/backend/events/cancelable-read.ts';
+import type { TopicCalls } from '../../services/backend/events/contract.ts';
+import type {
+  SignInService,
+  SignInMethods,
+} from '../../services/accounts/identity/sign-in/contract.ts';
 import type { PushCalls } from '../../services/push/contract.ts';
 import {
   toAuthResponse,
@@ -45,14 +48,14 @@ import {
   omitEmpty,
   requireCaller,
   toApiUser,
-} from './identity-conversions.ts';
-import { RecentUsers } from './recent-users.ts';
-import { Relations } from './relations.ts';
-import { createSignInHandlers } from './sign-in-port.ts';
-import type { IdentityHandlers } from './identity-handlers.ts';
+} from '../../services/accounts/access/identity-conversions.ts';
+import { RecentUsers } from '../../services/accounts/access/recent-users.ts';
+import { Relations } from '../../services/accounts/access/relations.ts';
+import { createSignInHandlers } from '../../services/accounts/access/sign-in-port.ts';
+import type { IdentityHandlers } from '../../services/accounts/access/identity-handlers.ts';
 import { readTimePage } from '../../core/time-pages.ts';
-import { getDeviceList, getSessionList } from '../../services/identity/account-lists.ts';
-import { SEARCH_MAX } from '../../services/identity/profiles.ts';
+import { getDeviceList, getSessionList } from '../../services/accounts/identity/account-lists.ts';
+import { SEARCH_MAX } from '../../services/accounts/identity/profiles.ts';
 import type { ChannelOperations } from '../../api/conversations/channel-operations.ts';
 import type { Outreach, Standing } from '../../api/spam/spam-limits.ts';
 

@@ -4,8 +4,8 @@ import { checkServerIdentity, createSecureContext } from 'node:tls';
 import { credentials, type ChannelCredentials } from '@grpc/grpc-js';
 import { ParleyError } from '../../core/errors.ts';
 import { readPemFile, readPems } from '../../gateways/http/tls-certificate.ts';
-import type { Config } from '../config/config-table.ts';
-import { parseHost } from '../config/node-address.ts';
+import type { Config } from '../../platform/config/config-table.ts';
+import { parseHost } from '../../platform/config/node-address.ts';
 
 /** Reads the certificate files on every call. Throws BACKEND_UNAVAILABLE if they are unusable. */
 export function createUpstreamCredentials(url: string, config: Config): ChannelCredentials {

@@ -1,19 +1,19 @@
 /** Connects a node's runtime settings to their source and to the components that must be notified when they change. */
 import { invariant } from '../../core/invariant.ts';
 import type { Logger } from '../../core/observe.ts';
-import type { AuditLog } from '../../services/audit/contract.ts';
-import type { StoredSetting } from '../../services/identity/adapters/pg-settings.ts';
+import type { AuditLog } from '../../services/accounts/audit/contract.ts';
+import type { StoredSetting } from '../../services/accounts/identity/adapters/pg-settings.ts';
 import type { Accounts } from '../accounts/accounts.ts';
-import type { Cluster } from '../storage/cluster.ts';
-import { connectionSlice, getEnabledFeatures } from '../config/config-slices.ts';
-import { hasRole, type Config, type ConfigOrigins } from '../config/config.ts';
-import { REAL_TIMERS } from '../../services/system/real-time.ts';
+import type { Cluster } from '../../platform/data-directory/cluster.ts';
+import { connectionSlice, getEnabledFeatures } from '../../platform/config/config-slices.ts';
+import { hasRole, type Config, type ConfigOrigins } from '../../platform/config/config.ts';
+import { REAL_TIMERS } from '../../platform/system/real-time.ts';
 import type { GatewayCalls } from '../threads/gateway-thread.ts';
 import type { StoreCalls } from '../threads/store-host.ts';
-import { LiveSettings } from './live-settings.ts';
+import { LiveSettings } from '../../admin/live-settings.ts';
 import { SettingsWatcher } from './settings-watcher.ts';
 import { auditStartup } from './startup-audit.ts';
-import type { WorkProbe } from '../../services/database/work-probe.ts';
+import type { WorkProbe } from '../../platform/database/work-probe.ts';
 
 interface NodeSettingsOptions {
   readonly config: Config;

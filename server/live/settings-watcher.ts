@@ -8,10 +8,10 @@ import { join } from 'node:path';
 import type { Timer, Timers } from '../../core/clock.ts';
 import { toParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
-import type { StoredSetting } from '../../services/identity/adapters/pg-settings.ts';
-import { writeFileAtomic } from '../../services/system/atomic-write.ts';
-import { getVersion, type LiveSettings } from './live-settings.ts';
-import type { WorkProbe } from '../../services/database/work-probe.ts';
+import type { StoredSetting } from '../../services/accounts/identity/adapters/pg-settings.ts';
+import { writeFileAtomic } from '../../platform/system/atomic-write.ts';
+import { getVersion, type LiveSettings } from '../../admin/live-settings.ts';
+import type { WorkProbe } from '../../platform/database/work-probe.ts';
 
 interface SettingsWatcherOptions {
   readonly live: LiveSettings;

@@ -7,8 +7,8 @@ import type { Agent } from 'node:http';
 import { diag, DiagLogLevel, trace } from '@opentelemetry/api';
 import type * as Sdk from '@opentelemetry/sdk-trace';
 import type { Logger } from '../../core/observe.ts';
-import { readProgramVersion } from './version.ts';
-import { getOutboundProxy } from '../../services/outbound/proxy.ts';
+import { readProgramVersion } from '../../platform/system/version.ts';
+import { getOutboundProxy } from '../../platform/outbound/proxy.ts';
 
 type Environment = Readonly<Partial<Record<string, string>>>;
 
@@ -63,7 +63,7 @@ async function getProxyOptions(
   env: Environment,
 ): Promise<{ httpAgentOptions?: (protocol: string) => Agent }> {
   if (getOutboundProxy() === undefined) return {};
-  const { createProxyAgents } = await import('../../services/outbound/proxy-agents.ts');
+  const { createProxyAgents } = await import('../../platform/outbound/proxy-agents.ts');
   const read = (name: string): Buffer | undefined => {
     const path = env[`OTEL_EXPORTER_OTLP_TRACES_${name}`] || env[`OTEL_EXPORTER_OTLP_${name}`];
     try {

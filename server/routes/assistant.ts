@@ -9,18 +9,18 @@ import { jsonResponse } from '../../gateways/http/http-error.ts';
 import type { RateLimiter } from '../../api/admission/request-rate.ts';
 import { readBody, type Fields } from '../../gateways/rest/request-input.ts';
 import type { UnaryCalls } from '../../api/runtime/unary-calls.ts';
-import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../services/system/real-time.ts';
+import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import type {
   AssistantRequest,
   AssistantResult,
   AssistantSettings,
   Task,
-} from '../../services/assistant/contract.ts';
-import { Generation } from '../../services/assistant/generation.ts';
-import { ModelClient } from '../../services/assistant/model-client.ts';
-import { ModelError, toModelError } from '../../services/assistant/model-errors.ts';
+} from '../../services/team/assistant/contract.ts';
+import { Generation } from '../../services/team/assistant/generation.ts';
+import { ModelClient } from '../../services/team/assistant/model-client.ts';
+import { ModelError, toModelError } from '../../services/team/assistant/model-errors.ts';
 import { streamResult } from './result-stream.ts';
-import { readTranscript } from '../../services/assistant/transcript.ts';
+import { readTranscript } from '../../services/team/assistant/transcript.ts';
 
 export interface AssistantDependencies {
   readonly settings: AssistantSettings;

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { toParleyError } from '../../core/errors.ts';
 import type { HttpResponse } from '../../gateways/http/exchange.ts';
-import type { AssistantResult } from '../../services/assistant/contract.ts';
+import type { AssistantResult } from '../../services/team/assistant/contract.ts';
 
 const TICK_MS = 100;
 /** An unchanged result is repeated this often, so that proxies keep the response open while the model is silent. */

@@ -4,7 +4,7 @@ import { ANONYMOUS, type Admission } from '../../api/admission/admission.ts';
 import type { HttpExchange, HttpResponse, HttpService } from '../../gateways/http/exchange.ts';
 import { HttpError, jsonResponse } from '../../gateways/http/http-error.ts';
 import { readBody } from '../../gateways/rest/request-input.ts';
-import type { SetupCalls } from '../../services/workspace/setup/contract.ts';
+import type { SetupCalls } from '../../services/team/setup/contract.ts';
 import { toPeer } from '../../gateways/http/peer.ts';
 
 const PROFILE = '/v1/workspace';

@@ -1,5 +1,5 @@
-import { loadConfig } from '../config/config.ts';
-import type { Config } from '../config/config-table.ts';
+import { loadConfig } from '../../platform/config/config.ts';
+import type { Config } from '../../platform/config/config-table.ts';
 
 /** Returns the default configuration with a test's overrides applied. */
 export function defaultConfig(overrides: Partial<Config> = {}): Config {

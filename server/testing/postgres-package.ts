@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { findInstalledBinaries } from '../postgres/postgres-binaries.ts';
+import { findInstalledBinaries } from '../../platform/postgres/postgres-binaries.ts';
 
 /** Copies the package in the state that `npm ci --ignore-scripts` leaves it in, without its symlinks. */
 export function copyWithoutSymlinks(place: string): string {

@@ -15,10 +15,10 @@ import type { ServerApiCall } from '../../api/runtime/ports.ts';
 import { invariant } from '../../core/invariant.ts';
 import { encodeError } from '../../core/link-payload.ts';
 import { encodeRestRequest } from '../../gateways/rest/server-request.ts';
-import type { BodyCodec } from '../../services/server-api/contract.ts';
-import { computeFingerprint } from '../../services/server-api/stored-responses.ts';
-import type { Config } from '../config/config-table.ts';
-import { serveCalls } from '../links/rpc.ts';
+import type { BodyCodec } from '../../services/backend/server-api/contract.ts';
+import { computeFingerprint } from '../../services/backend/server-api/stored-responses.ts';
+import type { Config } from '../../platform/config/config-table.ts';
+import { serveCalls } from '../../cluster/links/rpc.ts';
 import { createLogger } from '../monitoring/log.ts';
 
 const NICENESS = 8;

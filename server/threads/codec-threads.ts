@@ -3,12 +3,12 @@ import { Worker } from 'node:worker_threads';
 import { ParleyError } from '../../core/errors.ts';
 import { FairPool } from '../../core/fair-pool.ts';
 import { resolveThreadFile } from '../../core/thread-file.ts';
-import type { BodyCodec, BodyCodecPool } from '../../services/server-api/contract.ts';
-import { getWorkContext } from '../../services/system/work-context.ts';
-import type { Config } from '../config/config-table.ts';
-import { createRpcClient } from '../links/rpc.ts';
-import { REAL_TIMERS } from '../../services/system/real-time.ts';
-import { getPoolSizes } from '../../services/system/pool-sizes.ts';
+import type { BodyCodec, BodyCodecPool } from '../../services/backend/server-api/contract.ts';
+import { getWorkContext } from '../../platform/system/work-context.ts';
+import type { Config } from '../../platform/config/config-table.ts';
+import { createRpcClient } from '../../cluster/links/rpc.ts';
+import { REAL_TIMERS } from '../../platform/system/real-time.ts';
+import { getPoolSizes } from '../../platform/system/pool-sizes.ts';
 
 interface CodecThread {
   readonly worker: Worker;

@@ -16,8 +16,8 @@ import { TestClient } from '../../gateways/testing/test-client.ts';
 import { TlsCertificate } from '../../gateways/http/tls-certificate.ts';
 import type { LoadedUws } from '../../gateways/websocket/uws-library.ts';
 import { WsTransport } from '../../gateways/websocket/ws-socket.ts';
-import { createNodeCertificates } from '../links/node-certificates.ts';
-import { REAL_CLOCK } from '../../services/system/real-time.ts';
+import { createNodeCertificates } from '../../cluster/links/node-certificates.ts';
+import { REAL_CLOCK } from '../../platform/system/real-time.ts';
 import { openFastPort } from './fast-port.ts';
 
 export function fastPortTlsSuite(uws: LoadedUws): void {

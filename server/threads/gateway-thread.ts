@@ -27,36 +27,36 @@ import type { ConnectionLimits } from '../../api/common/limits.ts';
 import type { Hop } from '../../gateways/live/quality/recent-hops.ts';
 import type { GatewayAddress } from '../../gateways/rest/gateway-list.ts';
 import { SessionForwarder } from '../../gateways/live/sessions/session-forwarder.ts';
-import { AccessTokenVerifier } from '../../services/identity/access-token-verifier.ts';
+import { AccessTokenVerifier } from '../../services/accounts/identity/access-token-verifier.ts';
 import type {
   IdentityService,
   Revocation,
   VerificationKeys,
   UserEvents,
-} from '../../services/identity/contract.ts';
-import type { SignInService } from '../../services/identity/sign-in/contract.ts';
+} from '../../services/accounts/identity/contract.ts';
+import type { SignInService } from '../../services/accounts/identity/sign-in/contract.ts';
 import type { MediaService } from '../../services/media/contract.ts';
-import type { ExportCalls } from '../../services/history/export-calls.ts';
-import type { PolicyChanges } from '../accounts/policies.ts';
-import { listRevokedSessions } from '../accounts/grace-revocations.ts';
+import type { ExportCalls } from '../../services/import-export/export-calls.ts';
+import type { PolicyChanges } from '../../services/accounts/access/policies.ts';
+import { listRevokedSessions } from '../../services/accounts/access/grace-revocations.ts';
 import { IdentityGateway, type UserWrite } from '../accounts/identity-port.ts';
-import { createLinkSource } from '../links/link-source.ts';
-import { MessagePortLink } from '../links/message-port-link.ts';
-import { StoreDialer } from '../links/store-dialer.ts';
+import { createLinkSource } from '../../cluster/links/link-source.ts';
+import { MessagePortLink } from '../../cluster/links/message-port-link.ts';
+import { StoreDialer } from '../../cluster/links/store-dialer.ts';
 import type { LiveConnection } from '../../services/push/live-users.ts';
 import { createLogger, type LogLevel } from '../monitoring/log.ts';
-import type { SetupCalls } from '../../services/workspace/setup/contract.ts';
+import type { SetupCalls } from '../../services/team/setup/contract.ts';
 import { CUT_OFF } from '../monitoring/ops-page.ts';
-import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../services/system/real-time.ts';
-import { RedisCounts } from '../redis/redis-counts.ts';
-import { RedisPresence } from '../redis/redis-presence.ts';
-import type { WorkspaceCalls } from '../../services/workspace/contract.ts';
-import type { TopicCalls } from '../../services/events/contract.ts';
+import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../platform/system/real-time.ts';
+import { RedisCounts } from '../../platform/redis/redis-counts.ts';
+import { RedisPresence } from '../../platform/redis/redis-presence.ts';
+import type { WorkspaceCalls } from '../../services/team/contract.ts';
+import type { TopicCalls } from '../../services/backend/events/contract.ts';
 import type { PushCalls } from '../../services/push/contract.ts';
-import { createRpcClient, serveCalls, markTransferable } from '../links/rpc.ts';
+import { createRpcClient, serveCalls, markTransferable } from '../../cluster/links/rpc.ts';
 import { sampleThreadTime } from '../monitoring/thread-time.ts';
 import { startTelemetry } from '../monitoring/telemetry.ts';
-import { LocalVerifier } from '../accounts/token-verifier.ts';
+import { LocalVerifier } from '../../services/accounts/access/token-verifier.ts';
 import {
   HttpFrontend,
   parseOrigins,

@@ -3,17 +3,17 @@ import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threa
 import { allocateNodeLimits } from '../../api/admission/node-limits.ts';
 import type { Logger } from '../../core/observe.ts';
 import { findFreePorts, HTTP_LISTENER, WEBSOCKET_LISTENER } from '../../gateways/http/listen.ts';
-import { REAL_RANDOM } from '../../services/system/real-time.ts';
-import type { Config } from '../config/config-table.ts';
-import { countGatewayThreads } from '../config/gateway-thread-count.ts';
-import { createRpcClient, serveCalls } from '../links/rpc.ts';
+import { REAL_RANDOM } from '../../platform/system/real-time.ts';
+import type { Config } from '../../platform/config/config-table.ts';
+import { countGatewayThreads } from '../../platform/config/gateway-thread-count.ts';
+import { createRpcClient, serveCalls } from '../../cluster/links/rpc.ts';
 import { combineGateways, type NodeGateway } from './gateway-fanout.ts';
 import type { CommonGatewayOptions, GatewayCalls, GatewayThreadOptions } from './gateway-thread.ts';
 import type { GatewayPorts } from './http-frontend.ts';
 import { RevocationBarrier } from './revocation-barrier.ts';
 import type { Thread } from './spawn.ts';
 import { attributeCalls } from './call-owners.ts';
-import { readMachineResources } from '../../services/system/machine-resources.ts';
+import { readMachineResources } from '../../platform/system/machine-resources.ts';
 
 interface GatewayThreadsOptions {
   readonly config: Config;

@@ -3,24 +3,24 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { LAN_TICKS } from '../../broker/runtime/store-options.ts';
 import { getElectionTimeoutMs } from '../../core/election-timeout.ts';
-import type { Revocation, VerificationKeys } from '../../services/identity/contract.ts';
+import type { Revocation, VerificationKeys } from '../../services/accounts/identity/contract.ts';
 import type { KeyEncryptionKey } from '../../storage-engine/key-file.ts';
 import { WAL_OPTIONS } from '../../storage-engine/wal/wal-writer.ts';
-import { formatIdentity, type Cluster } from '../storage/cluster.ts';
+import { formatIdentity, type Cluster } from '../../platform/data-directory/cluster.ts';
 import { getBrokers, type ClusterMap, type NodeList } from '../../broker/placement/cluster-map.ts';
-import { getConfiguredList } from '../config/node-lists.ts';
+import { getConfiguredList } from '../../platform/config/node-lists.ts';
 import {
   assistantSlice,
   connectionSlice,
   httpSlice,
   getEnabledFeatures,
-} from '../config/config-slices.ts';
-import type { Config } from '../config/config-table.ts';
-import { divideMemory } from '../config/memory-budget.ts';
-import { snapshotSlice } from '../snapshots/snapshot-storage.ts';
+} from '../../platform/config/config-slices.ts';
+import type { Config } from '../../platform/config/config-table.ts';
+import { divideMemory } from '../../platform/config/memory-budget.ts';
+import { snapshotSlice } from '../../services/recovery/snapshots/snapshot-storage.ts';
 import type { CommonGatewayOptions } from './gateway-thread.ts';
 import type { StoreThreadOptions } from './store-host.ts';
-import { getFileOrigins, getDirectorySlice } from '../config/media-settings.ts';
+import { getFileOrigins, getDirectorySlice } from '../../platform/config/media-settings.ts';
 
 interface StoreInputs {
   readonly config: Config;

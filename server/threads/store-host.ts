@@ -33,7 +33,7 @@ import type {
 } from '../../broker/runtime/store-options.ts';
 import { createQueryHandler } from '../../broker/service/query-service.ts';
 import { renderConversation } from '../../broker/service/render.ts';
-import { writeFileAtomic } from '../../services/system/atomic-write.ts';
+import { writeFileAtomic } from '../../platform/system/atomic-write.ts';
 import {
   ARCHIVE_MARKER,
   type SegmentTable,
@@ -48,21 +48,24 @@ import { RemoteWal } from '../../storage-engine/wal/remote-wal.ts';
 import { WAL_DIRECTORY } from '../../storage-engine/wal/segment.ts';
 import type { SyncReply, SyncRequest } from '../../storage-engine/wal/sync-loop.ts';
 import type { WalOptions } from '../../storage-engine/wal/wal-writer.ts';
-import { pinFiles, isSegment } from '../../services/backup/pin-files.ts';
-import { MessagePortLink } from '../links/message-port-link.ts';
+import { pinFiles, isSegment } from '../../services/recovery/backup/pin-files.ts';
+import { MessagePortLink } from '../../cluster/links/message-port-link.ts';
 import { createLogger, type LogLevel } from '../monitoring/log.ts';
-import { openLogEngine } from '../storage/open-log-engine.ts';
-import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../services/system/real-time.ts';
-import { createRpcClient, serveCalls } from '../links/rpc.ts';
-import { createSnapshotOptions, type SnapshotSlice } from '../snapshots/snapshot-storage.ts';
-import { createStoreFiles } from '../storage/store-storage.ts';
+import { openLogEngine } from '../../platform/data-directory/open-log-engine.ts';
+import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../platform/system/real-time.ts';
+import { createRpcClient, serveCalls } from '../../cluster/links/rpc.ts';
+import {
+  createSnapshotOptions,
+  type SnapshotSlice,
+} from '../../services/recovery/snapshots/snapshot-storage.ts';
+import { createStoreFiles } from '../../platform/data-directory/store-storage.ts';
 import { sampleThreadTime } from '../monitoring/thread-time.ts';
 import { toSyncPort } from './port.ts';
 import { ProposalRounds } from './proposal-rounds.ts';
 import type { SyncThreadOptions } from './sync-thread.ts';
 import { ARCHIVE_LIMITS, type ArchiveOptions } from '../../broker/runtime/archive/archiver.ts';
 import { EncryptedArchive } from '../../storage-engine/archive/encrypted-archive.ts';
-import { openHistoryTable } from '../storage/open-history.ts';
+import { openHistoryTable } from '../../platform/data-directory/open-history.ts';
 import { archiveMetrics } from '../../broker/runtime/store-metrics.ts';
 
 export interface StoreThreadOptions {

@@ -10,7 +10,7 @@ import { NodeDisk } from '../../storage-engine/node-disk.ts';
 import { SyncLoop, type SyncReply, type SyncRequest } from '../../storage-engine/wal/sync-loop.ts';
 import { WalWriter, type WalOptions } from '../../storage-engine/wal/wal-writer.ts';
 import { createLogger, type LogLevel } from '../monitoring/log.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { toSyncPort } from './port.ts';
 
 export interface SyncThreadOptions {

@@ -3,22 +3,22 @@ import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
-import { readChangeHorizon } from '../../services/database/change-horizon.ts';
-import type { Database } from '../../services/database/database.ts';
-import type { DatabaseTarget } from '../../services/database/database-target.ts';
+import { readChangeHorizon } from '../../platform/database/change-horizon.ts';
+import type { Database } from '../../platform/database/database.ts';
+import type { DatabaseTarget } from '../../platform/database/database-target.ts';
 import type {
   ContactChange,
   IdentityService,
   Revocation,
-} from '../../services/identity/contract.ts';
-import { REAL_TIMERS } from '../../services/system/real-time.ts';
-import { BackendGrace } from '../accounts/backend-grace.ts';
-import { listRevokedSessions } from '../accounts/grace-revocations.ts';
-import { OutageDetector, probeDatabase } from '../accounts/outage-detector.ts';
-import { UserWatcher } from '../accounts/user-watcher.ts';
-import { Revocations, appendRevocation } from '../accounts/revocations.ts';
+} from '../../services/accounts/identity/contract.ts';
+import { REAL_TIMERS } from '../../platform/system/real-time.ts';
+import { BackendGrace } from '../../services/backend/server-api/backend-grace.ts';
+import { listRevokedSessions } from '../../services/accounts/access/grace-revocations.ts';
+import { OutageDetector, probeDatabase } from '../../services/accounts/access/outage-detector.ts';
+import { UserWatcher } from '../../services/accounts/access/user-watcher.ts';
+import { Revocations, appendRevocation } from '../../services/accounts/access/revocations.ts';
 import type { GatewayCalls } from '../threads/gateway-thread.ts';
-import type { WorkProbe } from '../../services/database/work-probe.ts';
+import type { WorkProbe } from '../../platform/database/work-probe.ts';
 
 interface AccountWatcherDependencies {
   readonly identity: () => IdentityService;

@@ -4,13 +4,16 @@ import { COMMAND_KIND } from '../../core/command.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { ROLE } from '../../core/facts.ts';
 import { encodeId, parseId } from '../../core/ids.ts';
-import { ApplicationCleaner, type ApplicationData } from '../../services/applications/cleaner.ts';
-import type { IdResolver } from '../../services/applications/id-resolver.ts';
-import type { BrokerQueries } from '../../services/consumers/broker-queries.ts';
-import type { PrivacyOperations } from '../../services/privacy/contract.ts';
-import type { ApplicationConversations } from '../../services/queries/contract.ts';
-import { ConversationStore } from '../../services/server-api/conversation-store.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
+import {
+  ApplicationCleaner,
+  type ApplicationData,
+} from '../../services/accounts/applications/cleaner.ts';
+import type { IdResolver } from '../../services/accounts/applications/id-resolver.ts';
+import type { BrokerQueries } from '../../platform/broker-client/broker-queries.ts';
+import type { PrivacyOperations } from '../../services/accounts/privacy/contract.ts';
+import type { ApplicationConversations } from '../../services/indexes/queries/contract.ts';
+import { ConversationStore } from '../../services/backend/server-api/conversation-store.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import type { WorkersOptions } from './workers-options.ts';
 
 interface CleanupSources {

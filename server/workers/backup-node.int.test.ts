@@ -13,25 +13,25 @@ import { NOOP_LOGGER as log } from '../../core/observe.ts';
 import { MIB } from '../../core/units.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
-import { createBackup } from '../../services/backup/create-backup.ts';
-import { assertNoFork } from '../../services/backup/forks.ts';
+import { createBackup } from '../../services/recovery/backup/create-backup.ts';
+import { assertNoFork } from '../../services/recovery/backup/forks.ts';
 import {
   isKnownDestination,
   openBackups,
   openDestination,
-} from '../../services/backup/open-backups.ts';
-import { restoreBackup } from '../../services/backup/restore.ts';
-import { testBackup } from '../../services/backup/test-backup.ts';
-import { REAL_CLOCK, REAL_RANDOM } from '../../services/system/real-time.ts';
-import { Secret } from '../../services/system/secret.ts';
+} from '../../services/recovery/backup/open-backups.ts';
+import { restoreBackup } from '../../services/recovery/backup/restore.ts';
+import { testBackup } from '../../services/recovery/backup/test-backup.ts';
+import { REAL_CLOCK, REAL_RANDOM } from '../../platform/system/real-time.ts';
+import { Secret } from '../../platform/system/secret.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
-import { diagnoseFork } from '../admin/health/backup-check.ts';
-import { MainStores } from '../broker-client/main-stores.ts';
-import { pinNodeNumber } from '../cluster/cluster-discovery.ts';
-import { recoverNode } from '../cluster/recover.ts';
-import { markTransferable } from '../links/rpc.ts';
-import { openCluster } from '../storage/cluster.ts';
-import { createSecretWrap } from '../storage/key-wrap.ts';
+import { diagnoseFork } from '../../admin/health/backup-check.ts';
+import { MainStores } from '../../cluster/links/main-stores.ts';
+import { pinNodeNumber } from '../../cluster/membership/cluster-discovery.ts';
+import { recoverNode } from '../../cluster/membership/recover.ts';
+import { markTransferable } from '../../cluster/links/rpc.ts';
+import { openCluster } from '../../platform/data-directory/cluster.ts';
+import { createSecretWrap } from '../../platform/data-directory/key-wrap.ts';
 import { defaultConfig } from '../testing/default-config.ts';
 import { buildStoreOptions } from '../threads/node-options.ts';
 import { spawnThread } from '../threads/spawn.ts';

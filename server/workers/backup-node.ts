@@ -1,21 +1,21 @@
-/** Gives the backup and restore code (services/backup) access to a node's data, whether or not a server is running on it. */
-import type { BackupNode } from '../../services/backup/backup-node.ts';
-import { Secret } from '../../services/system/secret.ts';
+/** Gives the backup and restore code (services/recovery/backup) access to a node's data, whether or not a server is running on it. */
+import type { BackupNode } from '../../services/recovery/backup/backup-node.ts';
+import { Secret } from '../../platform/system/secret.ts';
 import { openAccountsDatabase, openOwnDatabase } from '../accounts/accounts.ts';
-import { withAdmin } from '../admin/admin-client.ts';
-import { assertNoLogEngine } from '../cluster/recover.ts';
-import { createRestoreAccess } from '../cluster/restored-node.ts';
-import type { Config } from '../config/config-table.ts';
-import { hasRole } from '../config/config.ts';
-import { readProgramVersion } from '../monitoring/version.ts';
-import { EmbeddedPostgres, formatPostgresUrl } from '../postgres/embedded-postgres.ts';
-import { CLUSTER_FILE, readCluster } from '../storage/cluster.ts';
-import { isUnused, lockDataDirectory } from '../storage/data-directory.ts';
-import { createSecretWrap } from '../storage/key-wrap.ts';
+import { withAdmin } from '../../admin/admin-client.ts';
+import { assertNoLogEngine } from '../../cluster/membership/recover.ts';
+import { createRestoreAccess } from '../../cluster/membership/restored-node.ts';
+import type { Config } from '../../platform/config/config-table.ts';
+import { hasRole } from '../../platform/config/config.ts';
+import { readProgramVersion } from '../../platform/system/version.ts';
+import { EmbeddedPostgres, formatPostgresUrl } from '../../platform/postgres/embedded-postgres.ts';
+import { CLUSTER_FILE, readCluster } from '../../platform/data-directory/cluster.ts';
+import { isUnused, lockDataDirectory } from '../../platform/data-directory/data-directory.ts';
+import { createSecretWrap } from '../../platform/data-directory/key-wrap.ts';
 import { createAccountsAccess } from './restored-accounts.ts';
 import { RestoredStore } from './restored-store.ts';
-import { openHistoryTable } from '../storage/open-history.ts';
-import { openStubs } from '../storage/open-stubs.ts';
+import { openHistoryTable } from '../../platform/data-directory/open-history.ts';
+import { openStubs } from '../../services/recovery/backup/open-stubs.ts';
 
 export function createBackupNode(config: Config): BackupNode {
   return {

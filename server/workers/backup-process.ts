@@ -1,30 +1,30 @@
-/** Creates or tests a backup for the server in a separate process (services/backup/backups.ts), and prints the outcome as one line. */
+/** Creates or tests a backup for the server in a separate process (services/recovery/backup/backups.ts), and prints the outcome as one line. */
 import { readFileSync } from 'node:fs';
 import { toParleyError } from '../../core/errors.ts';
-import { loadConfig } from '../config/config.ts';
+import { loadConfig } from '../../platform/config/config.ts';
 import { createLogger } from '../monitoring/log.ts';
 import {
   withoutLists,
   type BackupJob,
   type BackupOutcome,
-} from '../../services/backup/backup-job.ts';
+} from '../../services/recovery/backup/backup-job.ts';
 import {
   collectShares,
   contributeShare,
   ShareError,
-} from '../../services/backup/cluster-shares.ts';
-import { createBackup } from '../../services/backup/create-backup.ts';
+} from '../../services/recovery/backup/cluster-shares.ts';
+import { createBackup } from '../../services/recovery/backup/create-backup.ts';
 import {
   getOwnFolder,
   isKnownDestination,
   openBackups,
   openDestination,
   openNodeFolders,
-} from '../../services/backup/open-backups.ts';
-import { createProgressWriter } from '../../services/backup/backup-progress.ts';
-import { testBackup } from '../../services/backup/test-backup.ts';
+} from '../../services/recovery/backup/open-backups.ts';
+import { createProgressWriter } from '../../services/recovery/backup/backup-progress.ts';
+import { testBackup } from '../../services/recovery/backup/test-backup.ts';
 import { createBackupNode } from './backup-node.ts';
-import { applyProxySettings } from '../config/proxy-settings.ts';
+import { applyProxySettings } from '../../platform/config/proxy-settings.ts';
 
 async function runJob({
   act,

@@ -1,17 +1,17 @@
-/** Connects the backup schedule (services/backup) to a running node. */
+/** Connects the backup schedule (services/recovery/backup) to a running node. */
 import { hash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import type { ClusterMap } from '../../broker/placement/cluster-map.ts';
 import type { Logger } from '../../core/observe.ts';
 import { resolveThreadFile } from '../../core/thread-file.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
-import type { BackupPeers } from '../../services/backup/backup-coordinator.ts';
-import type { BackupProcess } from '../../services/backup/backup-runner.ts';
-import { Backups } from '../../services/backup/backups.ts';
-import { BrokerReader } from '../broker-client/broker-reader.ts';
-import type { Config } from '../config/config-table.ts';
-import { hasRole, toEnvName, getNonDefaultSettings } from '../config/config.ts';
-import type { Cluster } from '../storage/cluster.ts';
+import type { BackupPeers } from '../../services/recovery/backup/backup-coordinator.ts';
+import type { BackupProcess } from '../../services/recovery/backup/backup-runner.ts';
+import { Backups } from '../../services/recovery/backup/backups.ts';
+import { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
+import type { Config } from '../../platform/config/config-table.ts';
+import { hasRole, toEnvName, getNonDefaultSettings } from '../../platform/config/config.ts';
+import type { Cluster } from '../../platform/data-directory/cluster.ts';
 import type { StoreCalls } from '../threads/store-host.ts';
 
 const PROGRAM = fileURLToPath(resolveThreadFile('./backup-process', import.meta.url));

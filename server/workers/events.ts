@@ -1,11 +1,11 @@
 /** Connects the event topics to the accounts and the stores. */
-import { IdResolver } from '../../services/applications/id-resolver.ts';
-import type { DatabaseTarget } from '../../services/database/database-target.ts';
-import { ServiceTopics } from '../../services/events/topic-service.ts';
-import { KAFKA_GROUP } from '../../services/kafka/kafka-sink.ts';
-import { REAL_CLOCK } from '../../services/system/real-time.ts';
-import { getGroupName } from '../../services/webhooks/webhook-runner.ts';
-import type { BrokerReader } from '../broker-client/broker-reader.ts';
+import { IdResolver } from '../../services/accounts/applications/id-resolver.ts';
+import type { DatabaseTarget } from '../../platform/database/database-target.ts';
+import { ServiceTopics } from '../../services/backend/events/topic-service.ts';
+import { KAFKA_GROUP } from '../../services/backend/kafka/kafka-sink.ts';
+import { REAL_CLOCK } from '../../platform/system/real-time.ts';
+import { getGroupName } from '../../services/backend/webhooks/webhook-runner.ts';
+import type { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
 import type { WorkersOptions } from './workers-options.ts';
 
 interface TopicSources {

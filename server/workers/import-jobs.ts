@@ -1,36 +1,39 @@
-/** Connects import jobs (services/history/jobs) to a running node. */
+/** Connects import jobs (services/import-export/jobs) to a running node. */
 import { fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { ParleyError } from '../../core/errors.ts';
 import { resolveThreadFile } from '../../core/thread-file.ts';
 import { toRejection } from '../../gateways/grpc/grpc-calls.ts';
-import { ADMIN_METHODS } from '../../services/admin/admin-calls.ts';
-import { Database } from '../../services/database/database.ts';
-import type { DatabaseTarget } from '../../services/database/database-target.ts';
-import { FieldCipher } from '../../services/database/field-cipher.ts';
-import { findChannelConflicts } from '../../services/history/jobs/channel-conflicts.ts';
-import type { JobHost, JobProcess } from '../../services/history/jobs/contract.ts';
-import { ImportJobs, type ImportJobHandlers } from '../../services/history/jobs/import-jobs.ts';
-import { JobRunner } from '../../services/history/jobs/job-runner.ts';
-import { DUE_JOB, JobTable } from '../../services/history/jobs/job-table.ts';
+import { ADMIN_METHODS } from '../../platform/service/admin-calls.ts';
+import { Database } from '../../platform/database/database.ts';
+import type { DatabaseTarget } from '../../platform/database/database-target.ts';
+import { FieldCipher } from '../../platform/database/field-cipher.ts';
+import { findChannelConflicts } from '../../services/import-export/jobs/channel-conflicts.ts';
+import type { JobHost, JobProcess } from '../../services/import-export/jobs/contract.ts';
+import {
+  ImportJobs,
+  type ImportJobHandlers,
+} from '../../services/import-export/jobs/import-jobs.ts';
+import { JobRunner } from '../../services/import-export/jobs/job-runner.ts';
+import { DUE_JOB, JobTable } from '../../services/import-export/jobs/job-table.ts';
 import { FileDisk } from '../../services/media/file-disk.ts';
-import { inheritedEnvironment, stopIdleLauncher } from '../../services/system/launcher-client.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
-import type { BrokerReader } from '../broker-client/broker-reader.ts';
-import type { Config } from '../config/config-table.ts';
-import { hasRole } from '../config/config.ts';
-import { acceptsUploads } from '../config/media-settings.ts';
-import { divideMemory } from '../config/memory-budget.ts';
-import { serveCalls } from '../links/rpc.ts';
+import { inheritedEnvironment, stopIdleLauncher } from '../../platform/system/launcher-client.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
+import type { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
+import type { Config } from '../../platform/config/config-table.ts';
+import { hasRole } from '../../platform/config/config.ts';
+import { acceptsUploads } from '../../platform/config/media-settings.ts';
+import { divideMemory } from '../../platform/config/memory-budget.ts';
+import { serveCalls } from '../../cluster/links/rpc.ts';
 import { conserveHeaps } from '../threads/heap-flags.ts';
 import { describeStore } from './media-runtime.ts';
 import type { WorkersOptions } from './workers-options.ts';
-import { getOutboundProxy } from '../../services/outbound/proxy.ts';
-import { checkExpectedMemory } from '../../services/history/jobs/expected-memory.ts';
-import { pickChainVariables, usesCredentialChain } from '../../services/outbound/s3-access.ts';
-import { findContainerLimit, findMemoryLimit } from '../../services/system/machine-resources.ts';
-import { MemoryGuard } from '../../services/system/memory-guard.ts';
-import { getPoolSizes } from '../../services/system/pool-sizes.ts';
+import { getOutboundProxy } from '../../platform/outbound/proxy.ts';
+import { checkExpectedMemory } from '../../services/import-export/jobs/expected-memory.ts';
+import { pickChainVariables, usesCredentialChain } from '../../platform/outbound/s3-access.ts';
+import { findContainerLimit, findMemoryLimit } from '../../platform/system/machine-resources.ts';
+import { MemoryGuard } from '../../platform/system/memory-guard.ts';
+import { getPoolSizes } from '../../platform/system/pool-sizes.ts';
 
 const PROGRAM = fileURLToPath(resolveThreadFile('./import-process', import.meta.url));
 /** The import shares memory with the server's growing caches. A dry run does not, so it collects garbage less often. */

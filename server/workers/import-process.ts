@@ -3,9 +3,9 @@ import { flushCompileCache } from 'node:module';
 import { constants, setPriority } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import { MIB } from '../../core/units.ts';
-import type { JobHost } from '../../services/history/jobs/contract.ts';
-import { runJob } from '../../services/history/jobs/run-job.ts';
-import { createRpcClient } from '../links/rpc.ts';
+import type { JobHost } from '../../services/import-export/jobs/contract.ts';
+import { runJob } from '../../services/import-export/jobs/run-job.ts';
+import { createRpcClient } from '../../cluster/links/rpc.ts';
 
 const CALL_MS = 120_000;
 const GARBAGE_CHECK_MS = 20;

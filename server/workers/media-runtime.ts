@@ -5,8 +5,8 @@ import { toParleyError } from '../../core/errors.ts';
 import { SEQUENCE_MAX } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
-import { Database } from '../../services/database/database.ts';
-import type { DatabaseTarget } from '../../services/database/database-target.ts';
+import { Database } from '../../platform/database/database.ts';
+import type { DatabaseTarget } from '../../platform/database/database-target.ts';
 import { AttachmentScans } from '../../services/media/attachment-scans.ts';
 import type { MediaService } from '../../services/media/contract.ts';
 import { LinkPreviews } from '../../services/media/link-previews.ts';
@@ -18,20 +18,20 @@ import { PlaintextLinks } from '../../services/media/plaintext-links.ts';
 import type { FileStore } from '../../services/media/ports.ts';
 import { MediaProcessing } from '../../services/media/processing.ts';
 import { findRunningDatabase } from '../accounts/accounts.ts';
-import type { Config } from '../config/config-table.ts';
-import { BrokerReader } from '../broker-client/broker-reader.ts';
+import type { Config } from '../../platform/config/config-table.ts';
+import { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
 import {
   getMediaPriority,
   acceptsUploads,
   getDirectorySlice,
   openFileDisk,
-} from '../config/media-settings.ts';
+} from '../../platform/config/media-settings.ts';
 import { PreviewFetcher } from '../../services/media/preview-fetcher.ts';
 import type { ProcessJob } from '../../services/media/process-job.ts';
 import { createProcessRunner } from '../../services/media/process-runner.ts';
-import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../services/system/real-time.ts';
-import { getOutboundProxy } from '../../services/outbound/proxy.ts';
-import type { ApplicationDirectory } from '../../services/applications/contract.ts';
+import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../platform/system/real-time.ts';
+import { getOutboundProxy } from '../../platform/outbound/proxy.ts';
+import type { ApplicationDirectory } from '../../services/accounts/applications/contract.ts';
 import { StorageLimits } from '../../services/media/storage-limits.ts';
 
 interface MediaRuntimeOptions {

@@ -1,13 +1,13 @@
 /** Connects the admin API's moderation methods to the stores. */
-import type { GroupDeletion } from '../../services/privacy/contract.ts';
-import { ConversationStore } from '../../services/server-api/conversation-store.ts';
-import { GroupMembers } from '../../services/server-api/group-members.ts';
-import { MessageSender } from '../../services/server-api/message-sender.ts';
-import { REAL_CLOCK } from '../../services/system/real-time.ts';
+import type { GroupDeletion } from '../../services/accounts/privacy/contract.ts';
+import { ConversationStore } from '../../services/backend/server-api/conversation-store.ts';
+import { GroupMembers } from '../../services/backend/server-api/group-members.ts';
+import { MessageSender } from '../../services/backend/server-api/message-sender.ts';
+import { REAL_CLOCK } from '../../platform/system/real-time.ts';
 import { IdentityGateway } from '../accounts/identity-port.ts';
-import type { GroupService } from '../admin/groups.ts';
-import { ModerationService } from '../admin/moderation-service.ts';
-import { createSendContext } from '../broker-client/send-context.ts';
+import type { GroupService } from '../../admin/groups.ts';
+import { ModerationService } from '../../admin/moderation-service.ts';
+import { createSendContext } from '../../platform/broker-client/send-context.ts';
 import type { WorkersOptions } from './workers-options.ts';
 
 export function createModeration(options: WorkersOptions, groups: GroupService): ModerationService {

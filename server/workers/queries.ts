@@ -1,8 +1,8 @@
 /** Connects the conversation index to the accounts and the stores. */
-import { ConversationIndex } from '../../services/queries/conversation-index.ts';
-import { ConversationSource } from '../../services/queries/conversation-source.ts';
-import type { BrokerReader } from '../broker-client/broker-reader.ts';
-import { hasRole } from '../config/config.ts';
+import { ConversationIndex } from '../../services/indexes/queries/conversation-index.ts';
+import { ConversationSource } from '../../services/indexes/queries/conversation-source.ts';
+import type { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
+import { hasRole } from '../../platform/config/config.ts';
 import type { WorkersOptions } from './workers-options.ts';
 
 export function createConversationIndex(

@@ -3,15 +3,21 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
-import { MERGE_RULES } from '../../services/backup/restore-database-rules.ts';
-import { CREATE_NOTICES, readNotices } from '../../services/backup/restore-report.ts';
-import { createDurableTables, withDatabase } from '../../services/backup/stored-accounts.ts';
-import type { Database } from '../../services/database/database.ts';
-import { inTransaction, NO_TIMEOUT } from '../../services/database/migrate.ts';
-import { readAnyRow } from '../../services/inventory/store-contents.ts';
-import { CREATE_UNDONE_ERASURES, UNDONE_ERASURES } from '../../services/inventory/tables.ts';
-import { copyTables, verifyTables } from '../../services/migration/copy-tables.ts';
-import { EmbeddedPostgres } from '../postgres/embedded-postgres.ts';
+import { MERGE_RULES } from '../../services/recovery/backup/restore-database-rules.ts';
+import { CREATE_NOTICES, readNotices } from '../../services/recovery/backup/restore-report.ts';
+import {
+  createDurableTables,
+  withDatabase,
+} from '../../services/recovery/backup/stored-accounts.ts';
+import type { Database } from '../../platform/database/database.ts';
+import { inTransaction, NO_TIMEOUT } from '../../platform/database/migrate.ts';
+import { readAnyRow } from '../../services/recovery/inventory/store-contents.ts';
+import {
+  CREATE_UNDONE_ERASURES,
+  UNDONE_ERASURES,
+} from '../../services/recovery/inventory/tables.ts';
+import { copyTables, verifyTables } from '../../services/recovery/migration/copy-tables.ts';
+import { EmbeddedPostgres } from '../../platform/postgres/embedded-postgres.ts';
 
 describe('a restored database', function () {
   this.timeout(120_000);

@@ -1,4 +1,4 @@
-/** Supplies the keys, the file store and the log positions with which services/backup copies and restores accounts and files. */
+/** Supplies the keys, the file store and the log positions with which services/recovery/backup copies and restores accounts and files. */
 import { join } from 'node:path';
 import {
   decodeApplied,
@@ -8,18 +8,18 @@ import {
 } from '../../broker/runtime/flush/shard-meta.ts';
 import { hex } from '../../core/bytes.ts';
 import type { Logger } from '../../core/observe.ts';
-import type { BackupNode, BegunEpoch } from '../../services/backup/backup-node.ts';
+import type { BackupNode, BegunEpoch } from '../../services/recovery/backup/backup-node.ts';
 import { createFileNameCipher } from '../../services/media/name-encryption.ts';
-import { REAL_CLOCK, REAL_RANDOM } from '../../services/system/real-time.ts';
+import { REAL_CLOCK, REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { type KeyEncryptionKey, openKeyFile } from '../../storage-engine/key-file.ts';
 import { shardKey } from '../../storage-engine/keys.ts';
-import type { Config } from '../config/config-table.ts';
-import { buildDirectorySlice } from '../config/media-settings.ts';
-import { divideMemory } from '../config/memory-budget.ts';
-import { readCluster } from '../storage/cluster.ts';
-import { createSecretWrap } from '../storage/key-wrap.ts';
-import { openFileStore } from '../ownership/open-file-store.ts';
-import { createStoreFiles } from '../storage/store-storage.ts';
+import type { Config } from '../../platform/config/config-table.ts';
+import { buildDirectorySlice } from '../../platform/config/media-settings.ts';
+import { divideMemory } from '../../platform/config/memory-budget.ts';
+import { readCluster } from '../../platform/data-directory/cluster.ts';
+import { createSecretWrap } from '../../platform/data-directory/key-wrap.ts';
+import { openFileStore } from '../../services/recovery/ownership/open-file-store.ts';
+import { createStoreFiles } from '../../platform/data-directory/store-storage.ts';
 
 export function createAccountsAccess(
   config: Config,

@@ -4,19 +4,19 @@ import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threa
 import type { Logger } from '../../core/observe.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
-import { BrokerReader } from '../broker-client/broker-reader.ts';
-import { readCluster } from '../storage/cluster.ts';
-import type { Config } from '../config/config-table.ts';
-import { createSecretWrap } from '../storage/key-wrap.ts';
-import { MainStores } from '../broker-client/main-stores.ts';
+import { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
+import { readCluster } from '../../platform/data-directory/cluster.ts';
+import type { Config } from '../../platform/config/config-table.ts';
+import { createSecretWrap } from '../../platform/data-directory/key-wrap.ts';
+import { MainStores } from '../../cluster/links/main-stores.ts';
 import { buildStoreOptions } from '../threads/node-options.ts';
-import { REAL_RANDOM } from '../../services/system/real-time.ts';
-import { markTransferable } from '../links/rpc.ts';
+import { REAL_RANDOM } from '../../platform/system/real-time.ts';
+import { markTransferable } from '../../cluster/links/rpc.ts';
 import { spawnThread } from '../threads/spawn.ts';
 import { startStore } from '../threads/start-store.ts';
 import type { StoreCalls } from '../threads/store-host.ts';
 import { MIB } from '../../core/units.ts';
-import { STORE } from '../../services/backup/data-files.ts';
+import { STORE } from '../../services/recovery/backup/data-files.ts';
 
 /** Keep the cache small, because the data is only read once and the memory is better left to the running server. */
 const CACHE_BYTES: number = 8 * MIB;

@@ -1,8 +1,8 @@
 /** Starts recording usage on a node that serves clients. */
-import type { DatabaseTarget } from '../../services/database/database-target.ts';
-import { Database } from '../../services/database/database.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
-import { UsageHistory } from '../../services/workspace/usage/usage-history.ts';
+import type { DatabaseTarget } from '../../platform/database/database-target.ts';
+import { Database } from '../../platform/database/database.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
+import { UsageHistory } from '../../services/team/usage/usage-history.ts';
 import type { WorkersOptions } from './workers-options.ts';
 
 /** The last sample is saved during shutdown, which an unreachable database must not delay for long. */

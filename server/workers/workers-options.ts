@@ -1,18 +1,18 @@
 /** The dependencies that the background workers share. */
 import type { Logger } from '../../core/observe.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
-import type { ApplicationDirectory } from '../../services/applications/contract.ts';
-import type { AuditLog, AuditStore } from '../../services/audit/contract.ts';
-import type { IdentityService } from '../../services/identity/contract.ts';
-import type { KeyWrap } from '../../services/identity/ports.ts';
+import type { ApplicationDirectory } from '../../services/accounts/applications/contract.ts';
+import type { AuditLog, AuditStore } from '../../services/accounts/audit/contract.ts';
+import type { IdentityService } from '../../services/accounts/identity/contract.ts';
+import type { KeyWrap } from '../../services/accounts/identity/ports.ts';
 import type { MediaReader, MediaService } from '../../services/media/contract.ts';
 import type { FileStore } from '../../services/media/ports.ts';
-import type { AdminApi } from '../admin/admin-api.ts';
+import type { AdminApi } from '../../admin/admin-api.ts';
 import type { DeferredAccounts } from '../accounts/deferred-accounts.ts';
-import type { Config } from '../config/config-table.ts';
-import type { ClusterService } from '../admin/cluster-service.ts';
-import type { WorkProbe } from '../../services/database/work-probe.ts';
-import type { Cluster } from '../storage/cluster.ts';
+import type { Config } from '../../platform/config/config-table.ts';
+import type { ClusterService } from '../../admin/cluster-service.ts';
+import type { WorkProbe } from '../../platform/database/work-probe.ts';
+import type { Cluster } from '../../platform/data-directory/cluster.ts';
 
 export interface WorkersOptions {
   readonly config: Config;

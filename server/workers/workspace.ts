@@ -1,38 +1,38 @@
-/** Creates the services in services/workspace, which share one connection pool, and routes calls to them. */
+/** Creates the services in services/team, which share one connection pool, and routes calls to them. */
 import { hkdfSync } from 'node:crypto';
 import type { UserGateways } from '../../api/store-client/user-gateways.ts';
 import type { ShardCount } from '../../core/shard-count.ts';
-import type { DatabaseTarget } from '../../services/database/database-target.ts';
-import { Database } from '../../services/database/database.ts';
-import { FieldCipher } from '../../services/database/field-cipher.ts';
+import type { DatabaseTarget } from '../../platform/database/database-target.ts';
+import { Database } from '../../platform/database/database.ts';
+import { FieldCipher } from '../../platform/database/field-cipher.ts';
 import type {
   SendHint,
   WorkspaceCalls,
   WorkspaceHandlers,
   WorkspaceService,
-} from '../../services/workspace/contract.ts';
-import { EmojiService } from '../../services/workspace/emoji/emoji-service.ts';
-import { GroupDmBackfill } from '../../services/history/group-dm-backfill.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
-import { DefaultChannels } from '../../services/workspace/channels/default-channels.ts';
+} from '../../services/team/contract.ts';
+import { EmojiService } from '../../services/team/emoji/emoji-service.ts';
+import { GroupDmBackfill } from '../../services/import-export/group-dm-backfill.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
+import { DefaultChannels } from '../../services/team/channels/default-channels.ts';
 import type { CallPusher } from '../../services/push/contract.ts';
-import { CallService } from '../../services/workspace/calls/call-service.ts';
-import { Notifications } from '../../services/workspace/notifications/notifications.ts';
-import { UserData } from '../../services/workspace/user-data/user-data.ts';
-import type { UserGroups } from '../../services/workspace/user-groups/user-groups.ts';
-import { ScheduleService } from '../../services/workspace/scheduling/schedule-service.ts';
-import type { SendHooks } from '../../services/webhooks/send-hooks.ts';
-import { createSendContext } from '../broker-client/send-context.ts';
-import { ConversationStore } from '../../services/server-api/conversation-store.ts';
-import type { BrokerReader } from '../broker-client/broker-reader.ts';
+import { CallService } from '../../services/team/calls/call-service.ts';
+import { Notifications } from '../../services/team/notifications/notifications.ts';
+import { UserData } from '../../services/team/user-data/user-data.ts';
+import type { UserGroups } from '../../services/team/user-groups/user-groups.ts';
+import { ScheduleService } from '../../services/team/scheduling/schedule-service.ts';
+import type { SendHooks } from '../../services/backend/webhooks/send-hooks.ts';
+import { createSendContext } from '../../platform/broker-client/send-context.ts';
+import { ConversationStore } from '../../services/backend/server-api/conversation-store.ts';
+import type { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
 import type { WorkersOptions } from './workers-options.ts';
-import { createPolicyLookup } from '../accounts/policies.ts';
+import { createPolicyLookup } from '../../services/accounts/access/policies.ts';
 import type { ChannelOperations } from '../../api/conversations/channel-operations.ts';
-import { ChannelAuthority } from '../../services/workspace/channels/channel-authority.ts';
-import { PgSpamLedger } from '../../services/workspace/spam/pg-spam-ledger.ts';
+import { ChannelAuthority } from '../../services/team/channels/channel-authority.ts';
+import { PgSpamLedger } from '../../services/team/spam/pg-spam-ledger.ts';
 import { PolicyCache } from '../../api/policy/policy-cache.ts';
 import { FileDisk } from '../../services/media/file-disk.ts';
-import { listVisibleUsers } from '../../services/workspace/visible-users.ts';
+import { listVisibleUsers } from '../../services/team/visible-users.ts';
 
 interface WorkspaceOptions extends WorkersOptions {
   readonly target: DatabaseTarget;

@@ -9,7 +9,7 @@ import { FairPool } from '../../core/fair-pool.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { MediaRow, MediaTables } from './media-tables.ts';
 import type { ProcessPort } from './processing.ts';
-import { getPoolSizes } from '../system/pool-sizes.ts';
+import { getPoolSizes } from '../../platform/system/pool-sizes.ts';
 
 /** A file with the key that a message gives its readers. The key is empty if they use the stored bytes. */
 export interface KeyedFile {

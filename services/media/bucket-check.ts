@@ -9,8 +9,8 @@ import {
 } from '../../core/diagnosis.ts';
 import { S3Store } from './adapters/s3-store.ts';
 import { LINK_TTL_MS, type FileRef, type PartLink } from './ports.ts';
-import { outboundFetch } from '../outbound/outbound-fetch.ts';
-import { CREDENTIAL_FIXES } from '../outbound/s3-access.ts';
+import { outboundFetch } from '../../platform/outbound/outbound-fetch.ts';
+import { CREDENTIAL_FIXES } from '../../platform/outbound/s3-access.ts';
 
 const DEADLINE_MS = 4_000;
 const CONTENT = Buffer.from('A test file of parley doctor. You can delete it.');

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { ParleyError } from '../../core/errors.ts';
 import { FairPool } from '../../core/fair-pool.ts';
 import { resolveThreadFile } from '../../core/thread-file.ts';
-import { runProgram } from '../system/launcher-client.ts';
+import { runProgram } from '../../platform/system/launcher-client.ts';
 
 const PROGRAM = fileURLToPath(resolveThreadFile('./resize-emoji', import.meta.url));
 const RESIZE_MS_MAX = 10_000;

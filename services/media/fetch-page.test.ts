@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { brotliCompressSync, deflateSync, gzipSync } from 'node:zlib';
 import { describe, it } from 'mocha';
-import type { PublicResponse } from '../outbound/public-fetch.ts';
+import type { PublicResponse } from '../../platform/outbound/public-fetch.ts';
 import { fetchPage } from './fetch-page.ts';
 
 const PAGE = '<!DOCTYPE html><title>Tides</title>';

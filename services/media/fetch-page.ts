@@ -2,7 +2,7 @@
 import { promisify } from 'node:util';
 import { brotliDecompress, constants, unzip } from 'node:zlib';
 import { ParleyError } from '../../core/errors.ts';
-import type { PublicResponse, PublicRequest } from '../outbound/public-fetch.ts';
+import type { PublicResponse, PublicRequest } from '../../platform/outbound/public-fetch.ts';
 import { toSingleLine, type PageMetadata, extractMetadata } from './page-metadata.ts';
 
 /** An image re-encoded as WebP. */

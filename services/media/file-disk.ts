@@ -1,7 +1,7 @@
 /** Keeps files out of the disk space that messages need. */
 import { ParleyError } from '../../core/errors.ts';
 import { GIB, MINUTE } from '../../core/units.ts';
-import { getDiskSpace } from '../system/disk-usage.ts';
+import { getDiskSpace } from '../../platform/system/disk-usage.ts';
 
 export interface DiskRoom {
   readonly totalBytes: number;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
-import type { PublicResponse, PublicRequest } from '../outbound/public-fetch.ts';
+import type { PublicResponse, PublicRequest } from '../../platform/outbound/public-fetch.ts';
 import { LinkPreviews } from './link-previews.ts';
 import type { MediaRow } from './media-tables.ts';
 import { type PreviewImage, fetchPage } from './fetch-page.ts';

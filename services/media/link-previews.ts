@@ -14,7 +14,7 @@ import { isAllowed } from './media-types.ts';
 import type { PreviewImage, FetchedPage } from './fetch-page.ts';
 import type { FileStore } from './ports.ts';
 import { SharedCapacity } from '../../core/shared-capacity.ts';
-import { getWorkContext } from '../system/work-context.ts';
+import { getWorkContext } from '../../platform/system/work-context.ts';
 
 interface LinkPreviewOptions {
   readonly fetchPage: (url: string) => Promise<FetchedPage | undefined>;

@@ -1,5 +1,5 @@
 /** Stores file metadata and references in the accounts database (PostgreSQL). */
-import type { Database, Row, Statement, Value } from '../database/database.ts';
+import type { Database, Row, Statement, Value } from '../../platform/database/database.ts';
 import {
   readId,
   readNumber,
@@ -9,8 +9,8 @@ import {
   toUuid,
   orderFromPosition,
   toPositionValues,
-} from '../database/rows.ts';
-import { HAS_UNACCEPTED_ROLLBACK } from '../database/unaccepted-rollback.ts';
+} from '../../platform/database/rows.ts';
+import { HAS_UNACCEPTED_ROLLBACK } from '../../platform/database/unaccepted-rollback.ts';
 import { decodeUuid, encodeUuid } from '../../core/ids.ts';
 import type { ListedMedia } from './contract.ts';
 import type { NameEncryption } from './name-encryption.ts';

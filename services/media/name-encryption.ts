@@ -4,9 +4,9 @@
  * read both forms.
  */
 import { hkdfSync } from 'node:crypto';
-import type { Database, Row, Statement } from '../database/database.ts';
-import { readText } from '../database/rows.ts';
-import { FieldCipher } from '../database/field-cipher.ts';
+import type { Database, Row, Statement } from '../../platform/database/database.ts';
+import { readText } from '../../platform/database/rows.ts';
+import { FieldCipher } from '../../platform/database/field-cipher.ts';
 
 const MARKER = 'encrypted file names';
 const BATCH = 200;

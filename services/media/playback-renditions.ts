@@ -2,7 +2,7 @@
 import { text } from 'node:stream/consumers';
 import { runFfmpeg } from './ffmpeg.ts';
 import type { RenditionWriter } from './rendition-writer.ts';
-import { getPoolSizes } from '../system/pool-sizes.ts';
+import { getPoolSizes } from '../../platform/system/pool-sizes.ts';
 
 interface Size {
   readonly width: number;

@@ -2,9 +2,9 @@
 import { fileURLToPath } from 'node:url';
 import { resolveThreadFile } from '../../core/thread-file.ts';
 import type { PreviewImage, FetchedPage } from './fetch-page.ts';
-import { REAL_NETWORK } from '../outbound/public-address.ts';
-import { PublicFetch } from '../outbound/public-fetch.ts';
-import { runProgram } from '../system/launcher-client.ts';
+import { REAL_NETWORK } from '../../platform/outbound/public-address.ts';
+import { PublicFetch } from '../../platform/outbound/public-fetch.ts';
+import { runProgram } from '../../platform/system/launcher-client.ts';
 import type { ResizedImage } from './resize-image.ts';
 
 const PROGRAM = fileURLToPath(resolveThreadFile('./resize-image', import.meta.url));

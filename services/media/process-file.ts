@@ -22,7 +22,7 @@ import type { ProcessResult } from './processing.ts';
 import { enforceMemoryLimit, type ProcessJob, type ProcessOutput } from './process-job.ts';
 import { writeVideoRenditions, writeAudioRenditions } from './playback-renditions.ts';
 import { RenditionWriter } from './rendition-writer.ts';
-import { setOutboundProxy } from '../outbound/proxy.ts';
+import { setOutboundProxy } from '../../platform/outbound/proxy.ts';
 
 type Result = Omit<ProcessResult, 'renditions'>;
 

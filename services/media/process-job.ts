@@ -2,9 +2,9 @@
 import type { StoredRendition } from './media-tables.ts';
 import type { FileRef } from './ports.ts';
 import type { ProcessResult, ProcessStep } from './processing.ts';
-import type { ProxySettings } from '../outbound/proxy-settings.ts';
+import type { ProxySettings } from '../../platform/outbound/proxy-settings.ts';
 import { MIB } from '../../core/units.ts';
-import { getPoolSizes } from '../system/pool-sizes.ts';
+import { getPoolSizes } from '../../platform/system/pool-sizes.ts';
 
 /** Passed as JSON on the process's standard input. Bytes are Base64-encoded. */
 export interface ProcessJob {

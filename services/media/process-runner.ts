@@ -5,10 +5,10 @@ import { resolveThreadFile } from '../../core/thread-file.ts';
 import type { StoredRendition } from './media-tables.ts';
 import type { ProcessResult, ProcessPort } from './processing.ts';
 import { toFileRef, toServedRef } from './file-names.ts';
-import { runProgram } from '../system/launcher-client.ts';
+import { runProgram } from '../../platform/system/launcher-client.ts';
 import type { ProcessJob, ProcessOutput } from './process-job.ts';
 import { toErrorMessage } from '../../core/errors.ts';
-import { usesCredentialChain } from '../outbound/s3-access.ts';
+import { usesCredentialChain } from '../../platform/outbound/s3-access.ts';
 
 const PROGRAM = fileURLToPath(resolveThreadFile('./process-file', import.meta.url));
 const PROCESS_MS = 60_000;
@@ -62,7 +62,7 @@ function createStoreResolver(store: ProcessJob['store']): () => Promise<ProcessJ
   if (!('s3Url' in store) || !usesCredentialChain(store.s3Url)) return async () => store;
   let resolveUrl: (() => Promise<string>) | undefined;
   return async () => {
-    const { createUrlResolver } = await import('../outbound/s3-client.ts');
+    const { createUrlResolver } = await import('../../platform/outbound/s3-client.ts');
     resolveUrl ??= createUrlResolver(store.s3Url);
     return { ...store, s3Url: await resolveUrl() };
   };

@@ -7,7 +7,7 @@ import type { Clock, Timer, Timers } from '../../core/clock.ts';
 import { toErrorMessage, toParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { MediaTables, MediaRow, StoredRendition } from './media-tables.ts';
-import { getPoolSizes } from '../system/pool-sizes.ts';
+import { getPoolSizes } from '../../platform/system/pool-sizes.ts';
 
 /**
  * - `first`: scan, strip location metadata and convert images, at the configured CPU priority.

@@ -4,7 +4,7 @@ import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { FairPool } from '../../core/fair-pool.ts';
 import { GIB, KIB, MINUTE } from '../../core/units.ts';
-import type { Database } from '../database/database.ts';
+import type { Database } from '../../platform/database/database.ts';
 import { DISK_FULL, type FileDisk } from './file-disk.ts';
 import {
   readAccountUsage,

@@ -7,8 +7,8 @@ import {
 } from '../../core/application.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import { SYSTEM_USER, SYSTEM_USER_ID } from '../../core/system-user.ts';
-import type { Database, Statement } from '../database/database.ts';
-import { readNumber, toUuid } from '../database/rows.ts';
+import type { Database, Statement } from '../../platform/database/database.ts';
+import { readNumber, toUuid } from '../../platform/database/rows.ts';
 
 export type StorageScope = ApplicationId | 'server';
 

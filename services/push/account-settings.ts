@@ -1,8 +1,8 @@
 /** Reads the columns of the `notification_settings` table that decide whether a message notifies a user. */
 import type { NotifyLevel } from '../../core/notification-rules.ts';
-import type { Row } from '../database/database.ts';
-import type { FieldCipher } from '../database/field-cipher.ts';
-import { readText } from '../database/rows.ts';
+import type { Row } from '../../platform/database/database.ts';
+import type { FieldCipher } from '../../platform/database/field-cipher.ts';
+import { readText } from '../../platform/database/rows.ts';
 
 export interface AccountSettings {
   readonly level: NotifyLevel;

@@ -1,7 +1,7 @@
 /** Adds an application's own IDs to its users' notifications, so that its app can open the right screen. */
 import { BUILT_IN, getApplicationOfId } from '../../core/application.ts';
 import { encodeId } from '../../core/ids.ts';
-import type { IdResolver } from '../applications/id-resolver.ts';
+import type { IdResolver } from '../accounts/applications/id-resolver.ts';
 import type { Candidate } from './candidates.ts';
 import type { PushMessage, PushTarget } from './contract.ts';
 import { CONTENT_BYTES_MAX } from './providers/payload.ts';

@@ -1,7 +1,7 @@
 /** Push notification types, and the interfaces that the push worker depends on. */
 import type { Plain } from '../../proto/codec.ts';
 import type { NoticesAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
-import type { Caller, PushPreview, PushProvider } from '../identity/contract.ts';
+import type { Caller, PushPreview, PushProvider } from '../accounts/identity/contract.ts';
 
 /**
  * `message`: a new message. `read`: the message was read on another device, so its notification is removed. `notice`:

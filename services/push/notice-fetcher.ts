@@ -5,7 +5,7 @@ import { ParleyError } from '../../core/errors.ts';
 import type { Timers } from '../../core/clock.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Notice, NoticesAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
-import type { ShardChanges } from '../consumers/contract.ts';
+import type { ShardChanges } from '../../platform/journal/contract.ts';
 import type { Conversations, NoticeQuery } from './contract.ts';
 
 export interface FetchedNotice {

@@ -1,15 +1,15 @@
 /** Finds the recipient of a service's notification within the token's application. */
 import type { ApplicationId } from '../../core/application.ts';
 import { ParleyError } from '../../core/errors.ts';
-import type { ApplicationDirectory } from '../applications/contract.ts';
+import type { ApplicationDirectory } from '../accounts/applications/contract.ts';
 import {
   checkExternalId,
   isAppUser,
   isInScope,
   parseParleyReference,
-} from '../identity/app-users/app-user-rules.ts';
-import type { AppUsers } from '../identity/app-users/app-users.ts';
-import { parseUserId } from '../identity/new-ids.ts';
+} from '../accounts/identity/app-users/app-user-rules.ts';
+import type { AppUsers } from '../accounts/identity/app-users/app-users.ts';
+import { parseUserId } from '../accounts/identity/new-ids.ts';
 import type { NoticeRequest } from './contract.ts';
 
 export interface RecipientLookup {

@@ -1,6 +1,6 @@
 /** The content of notifications sent by services. It is stored encrypted in the database until it is sent. */
 import { decodeUuid, encodeId } from '../../core/ids.ts';
-import type { KeyWrap } from '../identity/ports.ts';
+import type { KeyWrap } from '../accounts/identity/ports.ts';
 import type { PushMessage } from './contract.ts';
 
 export interface NoticeText {

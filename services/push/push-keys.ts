@@ -5,9 +5,9 @@
  */
 import { generateVAPIDKeys } from 'web-push';
 import { ParleyError } from '../../core/errors.ts';
-import type { Database } from '../database/database.ts';
-import { readBytes, readText } from '../database/rows.ts';
-import type { KeyWrap } from '../identity/ports.ts';
+import type { Database } from '../../platform/database/database.ts';
+import { readBytes, readText } from '../../platform/database/rows.ts';
+import type { KeyWrap } from '../accounts/identity/ports.ts';
 import type { VapidKeys } from './providers/web-push.ts';
 
 const NAME = 'webpush-1';

@@ -6,8 +6,8 @@
 import type { Clock, Timer, Timers } from '../../core/clock.ts';
 import { encodeUuid, newRawId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
-import type { Database } from '../database/database.ts';
-import type { FieldCipher } from '../database/field-cipher.ts';
+import type { Database } from '../../platform/database/database.ts';
+import type { FieldCipher } from '../../platform/database/field-cipher.ts';
 import type { Deletion } from './deletions.ts';
 import { groupBy } from './group-by.ts';
 import {

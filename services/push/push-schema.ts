@@ -1,5 +1,5 @@
 /** The schema of the push ledger. */
-import type { Migration } from '../database/migrate.ts';
+import type { Migration } from '../../platform/database/migrate.ts';
 
 export const SCHEMA = 'parley_push';
 export const MIGRATIONS: readonly Migration[] = [

@@ -2,20 +2,20 @@
  * Reads recipients, and keeps the `deliveries` table, which is the queue of the push ledger (push-ledger.ts). For a
  * message and device, a row records the decisions made, the delivery attempts and when the next attempt is due.
  */
-import type { Database, DatabaseSession, Row, Value } from '../database/database.ts';
-import { migrate } from '../database/migrate.ts';
+import type { Database, DatabaseSession, Row, Value } from '../../platform/database/database.ts';
+import { migrate } from '../../platform/database/migrate.ts';
 import {
   CLEAR_PUSH,
   buildTokenCondition,
   PUSH_SESSION,
   hashPushToken,
   readPushToken,
-} from '../identity/adapters/push-columns.ts';
-import { readNumber, readOptionalTime, readText, readTime } from '../database/rows.ts';
+} from '../accounts/identity/adapters/push-columns.ts';
+import { readNumber, readOptionalTime, readText, readTime } from '../../platform/database/rows.ts';
 import type { QuietDay } from '../../core/quiet-time.ts';
-import type { PushPreview, PushProvider, QuietHours } from '../identity/contract.ts';
-import { parseQuietDays, parseQuietHours } from '../identity/quiet-hours.ts';
-import type { FieldCipher } from '../database/field-cipher.ts';
+import type { PushPreview, PushProvider, QuietHours } from '../accounts/identity/contract.ts';
+import { parseQuietDays, parseQuietHours } from '../accounts/identity/quiet-hours.ts';
+import type { FieldCipher } from '../../platform/database/field-cipher.ts';
 import { readAccountSettings, type AccountSettings } from './account-settings.ts';
 import type { PushKind, PushTarget } from './contract.ts';
 import { RETRACT_DELETED, type Deletion } from './deletions.ts';

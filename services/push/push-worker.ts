@@ -1,5 +1,5 @@
 /**
- * Sends push notifications. The worker follows the journals as a consumer (services/consumers). For each changed
+ * Sends push notifications. The worker follows the journals as a consumer (platform/journal). For each changed
  * conversation, it fetches the new messages and read markers, decides whether to notify each device, and writes the
  * decision to the ledger before sending anything. Pending ledger entries are re-evaluated when they become due.
  *
@@ -13,9 +13,14 @@ import { toParleyError } from '../../core/errors.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import { isQuietTime } from '../../core/quiet-time.ts';
 import type { Logger, Metered, MetricSample } from '../../core/observe.ts';
-import type { Consumer, Journal, PositionStore, ShardChanges } from '../consumers/contract.ts';
-import { JournalFollower } from '../consumers/journal-follower.ts';
-import type { KeyWrap } from '../identity/ports.ts';
+import type {
+  Consumer,
+  Journal,
+  PositionStore,
+  ShardChanges,
+} from '../../platform/journal/contract.ts';
+import { JournalFollower } from '../../platform/journal/journal-follower.ts';
+import type { KeyWrap } from '../accounts/identity/ports.ts';
 import type {
   Conversations,
   LiveUsers,
@@ -56,7 +61,7 @@ import { Settlements } from './settlements.ts';
 import { ThreadReads } from './thread-reads.ts';
 import { UnreadCounts } from './unread-counts.ts';
 import { findBlockedCandidates } from './blocked-pairs.ts';
-import type { WorkTrigger } from '../database/work-probe.ts';
+import type { WorkTrigger } from '../../platform/database/work-probe.ts';
 
 interface PushWorkerOptions {
   readonly journal: Journal;

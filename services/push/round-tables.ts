@@ -1,7 +1,7 @@
 /** The statements behind push-ledger.ts. Each one covers a whole round. */
-import { SCHEMA as CONSUMERS } from '../consumers/shared-positions.ts';
-import type { Database, Row, Value } from '../database/database.ts';
-import { readNumber, readOptionalTime, readText, readTime } from '../database/rows.ts';
+import { SCHEMA as CONSUMERS } from '../../platform/journal/shared-positions.ts';
+import type { Database, Row, Value } from '../../platform/database/database.ts';
+import { readNumber, readOptionalTime, readText, readTime } from '../../platform/database/rows.ts';
 import type { Member, MemberState } from './member-state.ts';
 import { SCHEMA } from './push-schema.ts';
 import {

@@ -1,7 +1,7 @@
 /** Passes notifications to their providers, with a separate concurrency limit for each destination. */
 import type { Clock, Random } from '../../core/clock.ts';
 import { counter, gauge, type Metered, type MetricSample } from '../../core/observe.ts';
-import type { PushProvider } from '../identity/contract.ts';
+import type { PushProvider } from '../accounts/identity/contract.ts';
 import type { Provider, PushResult, PushMessage, PushTarget } from './contract.ts';
 import { PushWindow } from './push-window.ts';
 

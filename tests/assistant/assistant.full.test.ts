@@ -1,17 +1,17 @@
-// @covers services/assistant clients/sdk/src/workspace/assistant
+// @covers services/team/assistant clients/sdk/src/workspace/assistant
 /** Tests the assistant against the stand-in. The SDK connects through a load balancer and an edge. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { getAssistantInfo, suggestReplies, summarize, type Client } from '@parley/sdk';
 import { after, afterEach, before, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { LoadBalancer } from '../../server/local-cluster/load-balancer.ts';
+import { LoadBalancer } from '../../cluster/local/load-balancer.ts';
 import {
   API_KEY,
   encodeChunk,
   FakeOpenAi,
   MODEL,
-} from '../../services/assistant/testing/fake-openai.ts';
+} from '../../services/team/assistant/testing/fake-openai.ts';
 import { createEdge, getGrpcAddress, readMetric } from '../edge/edge-fixture.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
 import type { Json } from '../system/rest-user.ts';

@@ -1,5 +1,5 @@
 // @requires chromium go
-// @covers docs/build/custom-ui services/server-api clients/sdk/src/app-login
+// @covers docs/build/custom-ui services/backend/server-api clients/sdk/src/app-login
 /**
  * Runs the code in docs/build/custom-ui.md. The same server then tests the SDK and the web client with an application's
  * users and groups.

@@ -1,11 +1,11 @@
 // @requires chromium
 // @group browser-2
-// @covers clients/react/src/assistant services/assistant
+// @covers clients/react/src/assistant services/team/assistant
 /** Tests summaries and suggested replies against the stand-in for a model endpoint. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { encodeChunk, FakeOpenAi } from '../../services/assistant/testing/fake-openai.ts';
+import { encodeChunk, FakeOpenAi } from '../../services/team/assistant/testing/fake-openai.ts';
 import { AssistantUser } from '../assistant/assistant-user.ts';
 import { checkAccessibility } from './accessibility-check.ts';
 import { logIn } from './api.ts';

@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-1
-// @covers services/bots gateways/rest/hooks
+// @covers services/team/bots gateways/rest/hooks
 /** Browser tests for bots: commands, buttons and group webhooks. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -1,5 +1,5 @@
 // @requires chromium coturn
-// @covers clients/web/src/calls clients/sdk/src/calls services/workspace/calls
+// @covers clients/web/src/calls clients/sdk/src/calls services/team/calls
 /** Calls between two Chromium instances with fake devices (R243). */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-2
-// @covers clients/web/src/channels clients/react/src/channels services/workspace/channels
+// @covers clients/web/src/channels clients/react/src/channels services/team/channels
 /** Tests creating, finding, previewing, linking and archiving channels. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

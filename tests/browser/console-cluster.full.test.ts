@@ -1,5 +1,5 @@
 // @requires chromium
-// @covers clients/web/src/admin server/admin
+// @covers clients/web/src/admin admin
 /**
  * Tests the console and `parley status` while nodes are drained, killed and restarted. A page that is left open must
  * keep updating.

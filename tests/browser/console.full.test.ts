@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-1
-// @covers clients/web/src/admin server/admin
+// @covers clients/web/src/admin admin
 /** Tests the admin console page by page, from the point of view of a new admin. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-1
-// @covers services/media services/outbound
+// @covers services/media platform/outbound
 /** Tests link previews, the camera, and user and group avatars. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-2
-// @covers clients/web/src/notifications services/workspace/notifications
+// @covers clients/web/src/notifications services/team/notifications
 /** Notification settings, group mentions and the Activity tab. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

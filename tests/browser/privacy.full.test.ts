@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-2
-// @covers clients/web/src/settings services/privacy
+// @covers clients/web/src/settings services/accounts/privacy
 /** Tests deleting an account from the settings page, and what the user's chat partners see afterward. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -8,8 +8,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { after, before, describe, it } from 'mocha';
-import { openArchive } from '../../services/history/archive.ts';
-import { readText } from '../../services/history/file-text.ts';
+import { openArchive } from '../../services/import-export/archive.ts';
+import { readText } from '../../platform/system/file-text.ts';
 import { BrowserFixture, type TestUser } from './browser-fixture.ts';
 import { checkAccessibility } from './accessibility-check.ts';
 import { openFromList, openDirect, pageErrors, PASSWORD, send } from './user-actions.ts';

@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-2
-// @covers clients/web/src/people clients/web/src/notifications/quiet-hours services/identity/profile
+// @covers clients/web/src/people clients/web/src/notifications/quiet-hours services/accounts/identity/profile
 /** Profile cards, statuses and quiet hours by weekday. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

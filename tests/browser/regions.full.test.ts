@@ -1,5 +1,5 @@
 // @requires chromium
-// @covers server/local-cluster clients/sdk/src/connection
+// @covers cluster/local clients/sdk/src/connection
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Browser } from 'playwright-core';

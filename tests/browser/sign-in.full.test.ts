@@ -1,5 +1,5 @@
 // @requires chromium
-// @covers clients/web/src/account services/identity/sign-in
+// @covers clients/web/src/account services/accounts/identity/sign-in
 /** Sign-in methods other than username and password, with a real identity provider and a real mail server. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

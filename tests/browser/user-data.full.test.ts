@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-2
-// @covers clients/web/src/user-data clients/react/src/user-data clients/web/src/later services/workspace/user-data
+// @covers clients/web/src/user-data clients/react/src/user-data clients/web/src/later services/team/user-data
 /** Tests synced drafts, saved messages and folders on a user's desktop and phone. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

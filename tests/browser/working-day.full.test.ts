@@ -1,5 +1,5 @@
 // @requires chromium
-// @covers services/history clients/web/src/channels clients/react/src/channels clients/web/src/threads clients/react/src/threads
+// @covers services/import-export clients/web/src/channels clients/react/src/channels clients/web/src/threads clients/react/src/threads
 /** A team of 30 moves from Slack to a new server and works there for a day, on a desktop and on touch phones. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'mocha';

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { checkHistoryTable } from '../../server/storage/open-history.ts';
+import { checkHistoryTable } from '../../platform/data-directory/open-history.ts';
 import { checkHistory } from '../checker/chat-checker.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
 import { createRandom, NEMESIS_ENV, startLoad } from '../system/nemesis-run.ts';

@@ -10,7 +10,7 @@ import { after, afterEach, before, describe, it } from 'mocha';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
 import { fetchMetric } from '../../bench/fleet.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { checkHistoryTable, openHistoryTable } from '../../server/storage/open-history.ts';
+import { checkHistoryTable, openHistoryTable } from '../../platform/data-directory/open-history.ts';
 import type { CassandraTable } from '../../storage-engine/archive/cassandra-table.ts';
 import { EncryptedArchive } from '../../storage-engine/archive/encrypted-archive.ts';
 import { BackupRunner } from '../system/backup-runner.ts';

@@ -1,13 +1,13 @@
-// @covers services/backup cli/backup server/workers/backup server/admin/health/backup
+// @covers services/recovery/backup cli/backup server/workers/backup admin/health/backup
 /** Damages the backups of a broker and a gateway. The broker coordinates, so the gateway's files are relayed. */
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { DirectoryStorage } from '../../services/backup/adapters/directory-storage.ts';
-import { BackupKey } from '../../services/backup/backup-key.ts';
-import { BackupStore, getPartPath } from '../../services/backup/backup-store.ts';
+import { DirectoryStorage } from '../../services/recovery/backup/adapters/directory-storage.ts';
+import { BackupKey } from '../../services/recovery/backup/backup-key.ts';
+import { BackupStore, getPartPath } from '../../services/recovery/backup/backup-store.ts';
 import { BackedUpCluster, WAIT } from './backed-up-cluster.ts';
 
 const [GATEWAY, BROKER] = [1, 2];

@@ -1,4 +1,4 @@
-// @covers services/backup cli/backup server/workers/backup server/cluster/restored server/cluster/assembled
+// @covers services/recovery/backup cli/backup server/workers/backup cluster/membership/restored cluster/membership/assembled
 // @no-rerun
 /** Backs up a cluster that grew to four brokers without a database and one gateway, and restores it in several shapes. */
 import assert from 'node:assert/strict';
@@ -6,9 +6,9 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { DirectoryStorage } from '../../services/backup/adapters/directory-storage.ts';
-import { BackupKey } from '../../services/backup/backup-key.ts';
-import { BackupStore, getPartPath } from '../../services/backup/backup-store.ts';
+import { DirectoryStorage } from '../../services/recovery/backup/adapters/directory-storage.ts';
+import { BackupKey } from '../../services/recovery/backup/backup-key.ts';
+import { BackupStore, getPartPath } from '../../services/recovery/backup/backup-store.ts';
 import { BackupRunner, waitForExit } from '../system/backup-runner.ts';
 import { BackedUpCluster, CONVERSATIONS, WAIT } from './backed-up-cluster.ts';
 

@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { formatProblem, listFindings } from '../../cli/findings.ts';
 import { waitForSuccess } from '../../core/testing/wait-for.ts';
-import { withAdmin } from '../../server/admin/admin-client.ts';
-import { EmbeddedPostgres, formatPostgresUrl } from '../../server/postgres/embedded-postgres.ts';
+import { withAdmin } from '../../admin/admin-client.ts';
+import { EmbeddedPostgres, formatPostgresUrl } from '../../platform/postgres/embedded-postgres.ts';
 import { defaultConfig } from '../../server/testing/default-config.ts';
-import type { AdminCalls } from '../../services/admin/admin-calls.ts';
-import { REAL_RANDOM } from '../../services/system/real-time.ts';
+import type { AdminCalls } from '../../platform/service/admin-calls.ts';
+import { REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 

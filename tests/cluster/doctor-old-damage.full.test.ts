@@ -1,4 +1,4 @@
-// @covers server/admin/health
+// @covers admin/health
 /** Lets 0.3.0 damage an installation, upgrades it, and follows the advice of `parley doctor`. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

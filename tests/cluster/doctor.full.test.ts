@@ -1,4 +1,4 @@
-// @covers server/admin/health server/admin/split cli/doctor cli/awaited-nodes cli/check-all-files cli/shard
+// @covers admin/health admin/split cli/doctor cli/awaited-nodes cli/check-all-files cli/shard
 /** Damages a cluster of nodes with different roles, and checks that every node reports the damage. */
 import assert from 'node:assert/strict';
 import { readdirSync, renameSync, rmSync, symlinkSync, mkdirSync, writeFileSync } from 'node:fs';
@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
-import { withDatabase } from '../../server/accounts/database-guard.ts';
+import { withDatabase } from '../../services/recovery/ownership/database-guard.ts';
 import { toStorageKey } from '../../services/media/file-names.ts';
 import { BackupRunner, waitForExit } from '../system/backup-runner.ts';
 import { MediaClient, createRandomBytes } from '../system/media-client.ts';

@@ -1,5 +1,5 @@
 // @group cluster
-// @covers services/history/jobs server/workers/import-
+// @covers services/import-export/jobs server/workers/import-
 /** Any node of a cluster accepts an import job's calls, and the job survives the loss of its node. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';

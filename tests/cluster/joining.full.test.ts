@@ -1,5 +1,5 @@
 // @no-rerun
-// @covers server/join server/links cli/join cli/node
+// @covers cluster/join cluster/links cli/join cli/node
 /**
  * Grows a cluster with `parley node add` and `parley start --join`, and shrinks it with `parley node remove`, while users are
  * sending messages.
@@ -14,8 +14,8 @@ import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { EmbeddedPostgres, formatPostgresUrl } from '../../server/postgres/embedded-postgres.ts';
-import { REAL_RANDOM } from '../../services/system/real-time.ts';
+import { EmbeddedPostgres, formatPostgresUrl } from '../../platform/postgres/embedded-postgres.ts';
+import { REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { CLEAN_ENV } from '../clean-env.ts';

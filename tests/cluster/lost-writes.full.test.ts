@@ -1,4 +1,4 @@
-// @covers server/losses server/admin/health/loss- services/inventory services/database/write- cli/accept-loss
+// @covers services/recovery/losses admin/health/loss- services/recovery/inventory platform/database/write- cli/accept-loss
 // @no-rerun
 /** Two nodes meet a lagging standby, and old and divided copies of their stores. The tests run in order. */
 import assert from 'node:assert/strict';
@@ -8,7 +8,7 @@ import { after, before, describe, it } from 'mocha';
 import { call } from '../../bench/accounts.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
-import { TOTAL_WRITES } from '../../services/inventory/write-counters.ts';
+import { TOTAL_WRITES } from '../../services/recovery/inventory/write-counters.ts';
 import { buildUrl, PostgresUnderTest } from '../log-engines/postgres-under-test.ts';
 import { query } from '../migration/external-postgres.ts';
 import { BackupRunner } from '../system/backup-runner.ts';

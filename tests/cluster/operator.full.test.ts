@@ -1,4 +1,4 @@
-// @covers cli/ server/admin
+// @covers cli/ admin
 /** Tests operator commands in a cluster. Each command is sent to one node, but applies to and reports on all nodes. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

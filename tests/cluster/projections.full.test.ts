@@ -1,4 +1,4 @@
-// @covers services/projections
+// @covers services/indexes/projections
 /** Tests the PostgreSQL projection tables with several nodes. One node populates them, and another picks up where it left off. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
@@ -6,7 +6,7 @@ import pg from 'pg';
 import { call } from '../../bench/accounts.ts';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { findRunningPostgres } from '../../server/postgres/embedded-postgres.ts';
+import { findRunningPostgres } from '../../platform/postgres/embedded-postgres.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 

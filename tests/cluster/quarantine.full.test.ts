@@ -1,5 +1,5 @@
 // @no-rerun
-// @covers broker/runtime/quarantine broker/runtime/shard server/admin/quarantine cli/quarantine api/conversations/channel-directory
+// @covers broker/runtime/quarantine broker/runtime/shard admin/quarantine cli/quarantine api/conversations/channel-directory
 /** Injects an exception into `apply` on three real nodes. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -1,4 +1,4 @@
-// @covers server/cluster server/storage cli/recover
+// @covers cluster/membership platform/data-directory cli/recover
 // @no-rerun
 /** `parley recover` in a cluster of real processes that store their own logs. */
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-// @covers services/backup cli/backup server/cluster/recover server/cluster/assembled
+// @covers services/recovery/backup cli/backup cluster/membership/recover cluster/membership/assembled
 // @no-rerun
 /** Restores the per-node backups that four nodes of version 0.3.0 made at different times. */
 import assert from 'node:assert/strict';

@@ -1,5 +1,5 @@
 // @no-rerun
-// @covers server/node server/threads server/links
+// @covers server/node server/threads cluster/links
 /** Separate roles: three brokers and two gateways, each in its own process. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

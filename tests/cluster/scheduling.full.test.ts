@@ -1,6 +1,6 @@
 // @group cluster
 // @no-rerun
-// @covers services/workspace/scheduling
+// @covers services/team/scheduling
 /** The schedule workers of three nodes compete for the same items. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';

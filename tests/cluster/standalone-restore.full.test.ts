@@ -1,5 +1,5 @@
 // @group cluster
-// @covers services/backup cli/backup server/workers/backup
+// @covers services/recovery/backup cli/backup server/workers/backup
 // @no-rerun
 /** Backs up one cluster node, then runs that backup, which contains the cluster map, as a standalone server. */
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-// @covers services/backup/restore server/cluster/assembled
+// @covers services/recovery/backup/restore cluster/membership/assembled
 // @no-rerun
 /** Restores a one-node cluster that began on version 0.2.0. An old copy of its data directory acts as a stopped node. */
 import assert from 'node:assert/strict';

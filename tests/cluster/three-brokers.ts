@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fetchMetric } from '../../bench/fleet.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { REAL_RANDOM } from '../../services/system/real-time.ts';
+import { REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 

@@ -1,4 +1,4 @@
-// @covers server/cluster server/storage cli/recover
+// @covers cluster/membership platform/data-directory cli/recover
 // @no-rerun
 /** Tests real processes that try to join a running cluster with the wrong data directory. */
 import assert from 'node:assert/strict';

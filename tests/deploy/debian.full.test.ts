@@ -20,7 +20,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, it } from 'mocha';
 import { waitForSuccess } from '../../core/testing/wait-for.ts';
-import { readProgramVersion } from '../../server/monitoring/version.ts';
+import { readProgramVersion } from '../../platform/system/version.ts';
 import { LATEST_RELEASE } from '../../tools/releases.ts';
 import { parseBlocks, ROOT } from '../manual/blocks.ts';
 import { buildDebianSystem, buildReleasedPackage } from './debian-cache.ts';

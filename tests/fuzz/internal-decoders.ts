@@ -59,7 +59,7 @@ import {
   encodePoll,
   encodeSubmit,
 } from '../../gateways/live/sessions/forwarding-records.ts';
-import { FramedLink, type FrameTransport } from '../../server/links/framed-link.ts';
+import { FramedLink, type FrameTransport } from '../../cluster/links/framed-link.ts';
 import { decodeBlock, encodeBlock } from '../../storage-engine/block.ts';
 import { decodeSparse, encodeSparse } from '../../storage-engine/sparse.ts';
 import { getFrameBody, FrameWriter, readRecords } from '../../storage-engine/wal/frame.ts';

@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
-import { readProgramVersion } from '../../server/monitoring/version.ts';
+import { readProgramVersion } from '../../platform/system/version.ts';
 import { assertLockedVersions, listInstalledPackages } from '../deploy/installed-packages.ts';
 import { assertChatSurvivesKill } from './running-server.ts';
 

@@ -1,14 +1,14 @@
 // @requires jdk maven openssl
 // @no-rerun
-// @covers services/kafka services/events
+// @covers services/backend/kafka services/backend/events
 /** Checks that all events reach a real Kafka (R177) as CloudEvents and in order, regardless of which process is killed. */
 import assert from 'node:assert/strict';
 import { Consumer, stringDeserializers } from '@platformatic/kafka';
 import { after, before, describe, it } from 'mocha';
 import { fetchMetric } from '../../bench/fleet.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { parseKafkaUrl } from '../../services/kafka/kafka-url.ts';
-import { checkKafka } from '../../services/kafka/tcp-producer.ts';
+import { parseKafkaUrl } from '../../platform/outbound/kafka-url.ts';
+import { checkKafka } from '../../services/backend/kafka/tcp-producer.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
 import { KILL_TEST_SETTINGS, KILLS, KILLS_MS_MAX, KillsUnderLoad } from '../system/events-kills.ts';
 import { RestUser } from '../system/rest-user.ts';

@@ -1,4 +1,4 @@
-// @covers services/privacy services/inventory services/database/migrations services/identity/adapters/pg-erasures services/push/push-schema tests/lifecycle docs/administer/retention-and-privacy
+// @covers services/accounts/privacy services/recovery/inventory platform/database/migrations services/accounts/identity/adapters/pg-erasures services/push/push-schema tests/lifecycle docs/administer/retention-and-privacy
 // @no-rerun
 /** Erases the users of a server that uses every feature, and scans every table for their IDs. */
 import assert from 'node:assert/strict';
@@ -10,8 +10,8 @@ import { after, before, describe, it } from 'mocha';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitForSuccess } from '../../core/testing/wait-for.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
-import { REAL_RANDOM } from '../../services/system/real-time.ts';
-import { readUserId } from '../../services/database/rows.ts';
+import { REAL_RANDOM } from '../../platform/system/real-time.ts';
+import { readUserId } from '../../platform/database/rows.ts';
 import type { Json } from '../system/rest-user.ts';
 import type { EventPage } from '../system/topic-reader.ts';
 import { CURRENT_VERSION } from '../upgrade/versions.ts';

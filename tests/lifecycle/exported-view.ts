@@ -9,8 +9,8 @@ import { FollowedThreadSchema } from '../../proto/gen/parley/client/v1/threads_p
 import { UserRecordSchema } from '../../proto/gen/parley/client/v1/user_data_pb.ts';
 import { UserGroupSchema } from '../../proto/gen/parley/client/v1/user_groups_pb.ts';
 import * as types from '../../proto/gen/parley/v1/types_pb.ts';
-import type { Omission } from '../../services/history/testing/export-coverage.ts';
-import { findCoverage } from '../../services/history/testing/coverage-lookup.ts';
+import type { Omission } from '../../services/import-export/testing/export-coverage.ts';
+import { findCoverage } from '../../services/import-export/testing/coverage-lookup.ts';
 import type { Json } from '../system/rest-user.ts';
 import { hashDownload } from './features/files.ts';
 import type { Caller, World } from './world.ts';

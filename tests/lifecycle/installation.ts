@@ -12,13 +12,13 @@ import {
 import { join } from 'node:path';
 import { listChildProcesses } from '../../core/testing/child-processes.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
-import { formatSettings, getSettingsPath } from '../../server/config/settings-file.ts';
+import { formatSettings, getSettingsPath } from '../../platform/config/settings-file.ts';
 import {
   EmbeddedPostgres,
   findRunningPostgres,
   formatPostgresUrl,
-} from '../../server/postgres/embedded-postgres.ts';
-import { Database, type DatabaseSession } from '../../services/database/database.ts';
+} from '../../platform/postgres/embedded-postgres.ts';
+import { Database, type DatabaseSession } from '../../platform/database/database.ts';
 import type { S3UnderTest } from '../s3/s3-under-test.ts';
 import { sendSignal, ServerUnderTest } from '../system/server-under-test.ts';
 import { WAIT_MS } from '../upgrade/upgrade-steps.ts';

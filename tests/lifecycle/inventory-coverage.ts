@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { classifyDataEntry, FILE_AREAS } from '../../services/inventory/files.ts';
-import { listExistingTables, SCHEMAS } from '../../services/inventory/tables.ts';
+import { classifyDataEntry, FILE_AREAS } from '../../services/recovery/inventory/files.ts';
+import { listExistingTables, SCHEMAS } from '../../services/recovery/inventory/tables.ts';
 import type { Installation } from './installation.ts';
 
 /** The durable tables that may be empty, each with the reason. */
@@ -22,7 +22,8 @@ export async function assertInventoryCovered(installation: Installation): Promis
   const problems: string[] = [];
   await installation.withDatabase(async (session) => {
     for (const { name, kind } of await listExistingTables(session))
-      if (kind === undefined) problems.push(`table ${name} is not declared in services/inventory`);
+      if (kind === undefined)
+        problems.push(`table ${name} is not declared in services/recovery/inventory`);
     for (const { schema, tables } of SCHEMAS)
       for (const [table, kind] of Object.entries(tables)) {
         const name = schema === '' ? table : `${schema}.${table}`;
@@ -37,7 +38,7 @@ export async function assertInventoryCovered(installation: Installation): Promis
     ...entries.filter((entry) => classifyDataEntry(entry) === undefined),
     ...files.filter((file) => !Object.values(FILE_AREAS).some(({ path }) => path.test(file))),
   ])
-    problems.push(`file ${name} is not declared in services/inventory`);
+    problems.push(`file ${name} is not declared in services/recovery/inventory`);
   assert.ok(problems.length === 0, problems.join('\n'));
 }
 

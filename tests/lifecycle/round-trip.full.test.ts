@@ -1,4 +1,4 @@
-// @covers services/history services/inventory services/workspace cli/export- cli/import- proto/parley/v1 tests/lifecycle
+// @covers services/import-export services/recovery/inventory services/team cli/export- cli/import- proto/parley/v1 tests/lifecycle
 // @no-rerun
 /** Exports a server that uses every feature, imports the file on a second server, and compares what users see. */
 import assert from 'node:assert/strict';
@@ -10,9 +10,9 @@ import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'mocha';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { openArchive } from '../../services/history/archive.ts';
-import { OMISSIONS } from '../../services/history/export-omissions.ts';
-import type { ReportEntry } from '../../services/history/import-report.ts';
+import { openArchive } from '../../services/import-export/archive.ts';
+import { OMISSIONS } from '../../services/import-export/export-omissions.ts';
+import type { ReportEntry } from '../../services/import-export/import-report.ts';
 import type { Json } from '../system/rest-user.ts';
 import { CURRENT_VERSION } from '../upgrade/versions.ts';
 import { listDifferences } from './differences.ts';

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { createDecipheriv, hkdfSync } from 'node:crypto';
 import { encodeUuid, parseId } from '../../core/ids.ts';
-import { createSecretWrap, type SecretWrap } from '../../server/storage/key-wrap.ts';
-import type { DatabaseSession } from '../../services/database/database.ts';
-import { readBytes } from '../../services/database/rows.ts';
+import { createSecretWrap, type SecretWrap } from '../../platform/data-directory/key-wrap.ts';
+import type { DatabaseSession } from '../../platform/database/database.ts';
+import { readBytes } from '../../platform/database/rows.ts';
 
 const TABLES = `select c.oid::regclass::text as name from pg_class c join pg_namespace n on n.oid = c.relnamespace
   where c.relkind in ('r', 'm') and n.nspname !~ '^(pg_|information_schema$)'`;

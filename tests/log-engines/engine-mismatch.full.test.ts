@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { REAL_RANDOM } from '../../services/system/real-time.ts';
+import { REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
 import { assertStartFails } from '../system/lifecycle-checks.ts';

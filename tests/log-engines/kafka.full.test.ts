@@ -14,7 +14,7 @@ import {
 import { after, before, describe, it } from 'mocha';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { openLogEngine } from '../../server/storage/open-log-engine.ts';
+import { openLogEngine } from '../../platform/data-directory/open-log-engine.ts';
 import type { Durability } from '../../storage-engine/log-engines/contract.ts';
 import {
   matchesError,

@@ -7,10 +7,13 @@ import { join } from 'node:path';
 import pg from 'pg';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { resolveAccount, chownRecursive } from '../../server/postgres/postgres-account.ts';
-import { findInstalledBinaries, prepareBinaries } from '../../server/postgres/postgres-binaries.ts';
-import { getSpawnSettings, createCluster } from '../../server/postgres/postgres-cluster.ts';
-import { findPostgresProcesses, removeStaleFiles } from '../../server/postgres/postmaster.ts';
+import { resolveAccount, chownRecursive } from '../../platform/postgres/postgres-account.ts';
+import {
+  findInstalledBinaries,
+  prepareBinaries,
+} from '../../platform/postgres/postgres-binaries.ts';
+import { getSpawnSettings, createCluster } from '../../platform/postgres/postgres-cluster.ts';
+import { findPostgresProcesses, removeStaleFiles } from '../../platform/postgres/postmaster.ts';
 
 export const PASSWORD = 'pass@word-of-the-log';
 const WAIT_MS_MAX = 120_000;

@@ -10,7 +10,7 @@ import { inspect } from 'node:util';
 import { after, afterEach, before, describe, it } from 'mocha';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { openLogEngine } from '../../server/storage/open-log-engine.ts';
+import { openLogEngine } from '../../platform/data-directory/open-log-engine.ts';
 import type { LogEngine } from '../../storage-engine/log-engines/contract.ts';
 import {
   matchesError,

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, describe, it } from 'mocha';
 import { migrateCommand } from '../../cli/migrate-command.ts';
-import { listConfigNames, toEnvName } from '../../server/config/config.ts';
+import { listConfigNames, toEnvName } from '../../platform/config/config.ts';
 import { isShell, readManualBlocks, parseBlocks, ROOT, type Block } from './blocks.ts';
 
 const COMMAND =

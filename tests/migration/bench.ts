@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { round } from '../../bench/fleet.ts';
 import { LOAD_SETTINGS } from '../../bench/server-process.ts';
 import { fillServer } from './stored-data.ts';
-import type { MigrationReport } from '../../server/migration/migrate-node.ts';
+import type { MigrationReport } from '../../services/recovery/migration/migrate-node.ts';
 import { BackupRunner, waitForExit } from '../system/backup-runner.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { ExternalPostgres } from './external-postgres.ts';

@@ -2,13 +2,13 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { withDatabase } from '../../server/accounts/database-guard.ts';
+import { withDatabase } from '../../services/recovery/ownership/database-guard.ts';
 import {
   EmbeddedPostgres,
   formatPostgresUrl,
   type PostgresConnection,
-} from '../../server/postgres/embedded-postgres.ts';
-import type { Row } from '../../services/database/database.ts';
+} from '../../platform/postgres/embedded-postgres.ts';
+import type { Row } from '../../platform/database/database.ts';
 
 export class ExternalPostgres {
   readonly #folder = mkdtempSync(join(tmpdir(), 'parley-pg-'));

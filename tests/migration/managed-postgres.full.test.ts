@@ -1,14 +1,14 @@
-// @covers services/database/migrate services/identity/adapters/accounts-dump services/backup/restore-database-checks server/migration/database-move
+// @covers platform/database/migrate services/accounts/identity/adapters/accounts-dump services/recovery/backup/restore-database-checks services/recovery/migration/database-move
 /** Tests backups, restores and migrations under the restrictions of a database that someone else administers. */
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { after, before, describe, it } from 'mocha';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
-import { withDatabase } from '../../server/accounts/database-guard.ts';
-import { formatPostgresUrl } from '../../server/postgres/embedded-postgres.ts';
-import { inTransaction, NO_TIMEOUT } from '../../services/database/migrate.ts';
-import { dumpAccounts } from '../../services/identity/adapters/accounts-dump.ts';
-import { Secret } from '../../services/system/secret.ts';
+import { withDatabase } from '../../services/recovery/ownership/database-guard.ts';
+import { formatPostgresUrl } from '../../platform/postgres/embedded-postgres.ts';
+import { inTransaction, NO_TIMEOUT } from '../../platform/database/migrate.ts';
+import { dumpAccounts } from '../../services/accounts/identity/adapters/accounts-dump.ts';
+import { Secret } from '../../platform/system/secret.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { ExternalPostgres, query } from './external-postgres.ts';

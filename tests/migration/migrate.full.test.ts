@@ -1,6 +1,6 @@
 // @requires minio
 // @no-rerun
-// @covers server/migration services/migration services/inventory cli/migrate-
+// @covers services/recovery/migration services/recovery/migration services/recovery/inventory cli/migrate-
 /** Moves one installation from its embedded stores to external ones, and then on to others. The tests run in order. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -11,18 +11,18 @@ import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { withDatabase } from '../../server/accounts/database-guard.ts';
-import { loadConfig } from '../../server/config/config.ts';
-import { readSettingsFile } from '../../server/config/settings-file.ts';
-import { Handover } from '../../server/migration/handover.ts';
+import { withDatabase } from '../../services/recovery/ownership/database-guard.ts';
+import { loadConfig } from '../../platform/config/config.ts';
+import { readSettingsFile } from '../../platform/config/settings-file.ts';
+import { Handover } from '../../services/recovery/migration/handover.ts';
 import {
   migrateNode,
   type MigrationOptions,
   type MigrationReport,
-} from '../../server/migration/migrate-node.ts';
-import { withConfiguredDatabase } from '../../server/migration/stopped-node.ts';
-import { readDatabaseOwner } from '../../services/inventory/ownership.ts';
-import { findUndeclaredState } from '../../services/inventory/testing/undeclared-state.ts';
+} from '../../services/recovery/migration/migrate-node.ts';
+import { withConfiguredDatabase } from '../../services/recovery/migration/stopped-node.ts';
+import { readDatabaseOwner } from '../../services/recovery/inventory/ownership.ts';
+import { findUndeclaredState } from '../../services/recovery/inventory/testing/undeclared-state.ts';
 import { toStorageKey } from '../../services/media/file-names.ts';
 import {
   ChatPair,

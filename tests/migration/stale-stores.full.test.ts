@@ -1,20 +1,26 @@
-// @covers server/accounts server/ownership server/migration services/migration services/inventory
+// @covers server/accounts services/recovery/ownership services/recovery/migration services/recovery/migration services/recovery/inventory
 /** Tests the stores that name the right installation but lack its data. Each test gets a copy of one stopped server. */
 import assert from 'node:assert/strict';
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, beforeEach, describe, it } from 'mocha';
 import { NOOP_LOGGER } from '../../core/observe.ts';
-import { withDatabase } from '../../server/accounts/database-guard.ts';
-import { StoreGuard } from '../../server/accounts/store-guard.ts';
-import { findUncopiedDatabase } from '../../server/admin/health/database-probes.ts';
-import { loadConfig, type LoadedConfig } from '../../server/config/config.ts';
-import { adoptStore } from '../../server/migration/adopt-store.ts';
-import { migrateNode, type MigrationReport } from '../../server/migration/migrate-node.ts';
-import { withConfiguredDatabase, withStoppedNode } from '../../server/migration/stopped-node.ts';
-import { claimFileStore } from '../../server/ownership/file-store-guard.ts';
-import { openFileStore } from '../../server/ownership/open-file-store.ts';
-import { writeDatabaseOwner } from '../../services/inventory/ownership.ts';
+import { withDatabase } from '../../services/recovery/ownership/database-guard.ts';
+import { StoreGuard } from '../../services/recovery/ownership/store-guard.ts';
+import { findUncopiedDatabase } from '../../admin/health/database-probes.ts';
+import { loadConfig, type LoadedConfig } from '../../platform/config/config.ts';
+import { adoptStore } from '../../services/recovery/migration/adopt-store.ts';
+import {
+  migrateNode,
+  type MigrationReport,
+} from '../../services/recovery/migration/migrate-node.ts';
+import {
+  withConfiguredDatabase,
+  withStoppedNode,
+} from '../../services/recovery/migration/stopped-node.ts';
+import { claimFileStore } from '../../services/recovery/ownership/file-store-guard.ts';
+import { openFileStore } from '../../services/recovery/ownership/open-file-store.ts';
+import { writeDatabaseOwner } from '../../services/recovery/inventory/ownership.ts';
 import { toStorageKey } from '../../services/media/file-names.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
 import { MediaClient, sha256 } from '../system/media-client.ts';

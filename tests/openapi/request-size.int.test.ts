@@ -4,7 +4,7 @@ import { SHARDS_MAX } from '../../core/shard-count.ts';
 import { SYNC_TOKEN_CHARS_MAX } from '../../api/sync/sync-token.ts';
 import { REQUEST_HEAD_BYTES_MAX } from '../../gateways/http/http1-server.ts';
 import { HttpFixture } from '../../gateways/testing/http-fixture.ts';
-import { encodePositions } from '../../services/events/topic-positions.ts';
+import { encodePositions } from '../../services/backend/events/topic-positions.ts';
 
 interface Schema {
   readonly type: string;

@@ -7,8 +7,11 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { checkSearchEngine, RestClient } from '../../services/search/opensearch/rest-client.ts';
-import { parseSearchUrl } from '../../services/search/opensearch/search-url.ts';
+import {
+  checkSearchEngine,
+  RestClient,
+} from '../../services/indexes/search/opensearch/rest-client.ts';
+import { parseSearchUrl } from '../../platform/outbound/search-url.ts';
 import { JVM_OPTIONS, MAVEN_ENV } from '../jvm-options.ts';
 
 const VERSIONS = { opensearch: '2.19.4', elasticsearch: '8.15.5' } as const;

@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { it } from 'mocha';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
-import { Backlog } from '../../services/search/backlog.ts';
-import type { buildFilter } from '../../services/search/bloom-filter.ts';
-import type { IndexStore, PartMatch, SearchScope } from '../../services/search/contract.ts';
-import { SearchIndexer } from '../../services/search/indexer.ts';
-import { PartBuilder, type ConversationState } from '../../services/search/part-builder.ts';
-import { compareNewestFirst } from '../../services/search/search-scope.ts';
-import { TokenHashes } from '../../services/search/token-hashes.ts';
+import { Backlog } from '../../services/indexes/search/backlog.ts';
+import type { buildFilter } from '../../services/indexes/search/bloom-filter.ts';
+import type { IndexStore, PartMatch, SearchScope } from '../../services/indexes/search/contract.ts';
+import { SearchIndexer } from '../../services/indexes/search/indexer.ts';
+import { PartBuilder, type ConversationState } from '../../services/indexes/search/part-builder.ts';
+import { compareNewestFirst } from '../../services/indexes/search/search-scope.ts';
+import { TokenHashes } from '../../services/indexes/search/token-hashes.ts';
 
 export interface StoreUnderTest {
   readonly store: IndexStore;

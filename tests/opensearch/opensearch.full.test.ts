@@ -1,5 +1,5 @@
 // @requires jdk maven openssl
-// @covers services/search
+// @covers services/indexes/search
 /** Tests search in a real OpenSearch. The soak tier adds Elasticsearch and the slow faults. */
 import assert from 'node:assert/strict';
 import { renameSync } from 'node:fs';
@@ -7,7 +7,7 @@ import { after, before, describe, it } from 'mocha';
 import pg from 'pg';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
-import { findRunningPostgres } from '../../server/postgres/embedded-postgres.ts';
+import { findRunningPostgres } from '../../platform/postgres/embedded-postgres.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
 import { testChannelSearch } from '../system/channel-search.ts';
 import { MediaClient } from '../system/media-client.ts';

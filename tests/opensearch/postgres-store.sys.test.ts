@@ -1,7 +1,7 @@
 import { after, before, describe } from 'mocha';
-import { Database } from '../../services/database/database.ts';
-import { buildFilter } from '../../services/search/bloom-filter.ts';
-import { SearchTables } from '../../services/search/search-tables.ts';
+import { Database } from '../../platform/database/database.ts';
+import { buildFilter } from '../../services/indexes/search/bloom-filter.ts';
+import { SearchTables } from '../../services/indexes/search/search-tables.ts';
 import { IdentityFixture } from '../system/identity-fixture.ts';
 import { IndexedConversation, testIndexStore } from './index-store-contract.ts';
 

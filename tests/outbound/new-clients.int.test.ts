@@ -6,7 +6,8 @@ import { fileURLToPath } from 'node:url';
 import { describe, it } from 'mocha';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const SOURCES = '{api,broker,cli,core,gateways,server,services,storage-engine}/**/*.ts';
+const SOURCES =
+  '{admin,api,broker,cli,cluster,core,gateways,platform,server,services,storage-engine}/**/*.ts';
 const NOT_SHIPPED = /\.test\.ts$|(-|websocket\/)contract\.ts$|\/(testing|test-kit)(\/|\.ts$)/;
 /** These connect only to servers that the same command has started on this machine. */
 const LOCAL_TOOLS = /^(cli\/capacity|server\/local-cluster)\//;
@@ -68,7 +69,7 @@ function findBypasses(path: string, text: string): string[] {
 }
 
 describe('outbound HTTP clients', () => {
-  it('are all connected to the proxy (services/outbound/README.md)', () => {
+  it('are all connected to the proxy (platform/outbound/README.md)', () => {
     const paths = globSync(SOURCES, { cwd: ROOT }).filter(
       (path) => !NOT_SHIPPED.test(path) && !LOCAL_TOOLS.test(path),
     );

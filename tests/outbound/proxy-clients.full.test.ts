@@ -1,5 +1,5 @@
 // @requires linux openssl tinyproxy
-// @covers services/outbound services/push/providers server/monitoring/telemetry
+// @covers platform/outbound services/push/providers server/monitoring/telemetry
 /** Tests the HTTP clients in this process against a real proxy. Every destination is a mock on loopback. */
 import assert from 'node:assert/strict';
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
@@ -21,23 +21,23 @@ import { NOOP_LOGGER } from '../../core/observe.ts';
 import { withSilentListener } from '../../core/testing/silent-listener.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { ServiceChecks } from '../../server/admin/service-checks.ts';
-import { loadConfig } from '../../server/config/config.ts';
-import { applyProxySettings } from '../../server/config/proxy-settings.ts';
+import { ServiceChecks } from '../../admin/service-checks.ts';
+import { loadConfig } from '../../platform/config/config.ts';
+import { applyProxySettings } from '../../platform/config/proxy-settings.ts';
 import { startTelemetry } from '../../server/monitoring/telemetry.ts';
-import { S3Storage } from '../../services/backup/adapters/s3-storage.ts';
-import { outboundFetch } from '../../services/outbound/outbound-fetch.ts';
-import { openTunnel, setOutboundProxy } from '../../services/outbound/proxy.ts';
-import { parseProxyUrl, type ProxySettings } from '../../services/outbound/proxy-settings.ts';
-import { REAL_NETWORK } from '../../services/outbound/public-address.ts';
-import { PublicFetch } from '../../services/outbound/public-fetch.ts';
+import { S3Storage } from '../../services/recovery/backup/adapters/s3-storage.ts';
+import { outboundFetch } from '../../platform/outbound/outbound-fetch.ts';
+import { openTunnel, setOutboundProxy } from '../../platform/outbound/proxy.ts';
+import { parseProxyUrl, type ProxySettings } from '../../platform/outbound/proxy-settings.ts';
+import { REAL_NETWORK } from '../../platform/outbound/public-address.ts';
+import { PublicFetch } from '../../platform/outbound/public-fetch.ts';
 import { TEST_MESSAGE } from '../../services/push/notice-text.ts';
 import { Apns } from '../../services/push/providers/apns.ts';
 import { Fcm } from '../../services/push/providers/fcm.ts';
 import { FakeApns } from '../../services/push/testing/fake-apns.ts';
 import { FakeFcm } from '../../services/push/testing/fake-fcm.ts';
-import { checkSearchEngine } from '../../services/search/opensearch/rest-client.ts';
-import { REAL_CLOCK } from '../../services/system/real-time.ts';
+import { checkSearchEngine } from '../../services/indexes/search/opensearch/rest-client.ts';
+import { REAL_CLOCK } from '../../platform/system/real-time.ts';
 import { createCertificate, MockSite } from './mock-site.ts';
 import { PROXY_PASSWORD, ProxyUnderTest } from './proxy-under-test.ts';
 

@@ -1,5 +1,5 @@
 // @requires linux minio openssl tinyproxy
-// @covers services/outbound server/config/proxy-
+// @covers platform/outbound platform/config/proxy-
 /** Tests that a real server uses the outbound proxy on every thread and in every child process. */
 import assert from 'node:assert/strict';
 import { connect, createServer, type AddressInfo } from 'node:net';
@@ -9,7 +9,7 @@ import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { after, before, describe, it } from 'mocha';
 import sharp from 'sharp';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { FakeOpenAi } from '../../services/assistant/testing/fake-openai.ts';
+import { FakeOpenAi } from '../../services/team/assistant/testing/fake-openai.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
 import { AssistantUser } from '../assistant/assistant-user.ts';
 import { S3UnderTest } from '../s3/s3-under-test.ts';

@@ -1,5 +1,5 @@
 // @requires linux lsof ps
-// @covers server/postgres server/storage/process-state server/storage/data-directory
+// @covers platform/postgres platform/data-directory/process-state platform/data-directory/data-directory
 /** Repeats the tests of process handling as on macOS: without /proc, and with a long temporary path behind a symlink. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -13,9 +13,9 @@ const MOCHA = ['node_modules/mocha/bin/mocha.js', '--exit', '--timeout', '120000
 /** The length of /var/folders/xx/…/T. */
 const TMPDIR_LENGTH = 48;
 const FILES = [
-  'server/storage/data-directory.int.test.ts',
-  'server/postgres/embedded-postgres.int.test.ts',
-  'server/postgres/orphaned-backend.full.test.ts',
+  'platform/data-directory/data-directory.int.test.ts',
+  'platform/postgres/embedded-postgres.int.test.ts',
+  'platform/postgres/orphaned-backend.full.test.ts',
 ];
 
 describe('on a system without /proc', () => {

@@ -1,4 +1,4 @@
-// @covers services/outbound services/push/providers
+// @covers platform/outbound services/push/providers
 /** Checks that every outbound client times out if a server accepts the connection but never completes a response. */
 import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
@@ -7,16 +7,16 @@ import { describe, it } from 'mocha';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { withSilentListener } from '../../core/testing/silent-listener.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { openRedis } from '../../server/redis/redis-connection.ts';
-import { diagnoseRedisError } from '../../server/redis/redis-errors.ts';
+import { openRedis } from '../../platform/redis/redis-connection.ts';
+import { diagnoseRedisError } from '../../platform/redis/redis-errors.ts';
 import { startTelemetry } from '../../server/monitoring/telemetry.ts';
-import { Database } from '../../services/database/database.ts';
-import { OpenIdProvider } from '../../services/identity/adapters/open-id.ts';
-import { SmtpMailer } from '../../services/identity/adapters/smtp-mailer.ts';
-import { parseKafkaUrl } from '../../services/kafka/kafka-url.ts';
-import { checkKafka, TcpProducer } from '../../services/kafka/tcp-producer.ts';
-import { REAL_NETWORK } from '../../services/outbound/public-address.ts';
-import { PublicFetch } from '../../services/outbound/public-fetch.ts';
+import { Database } from '../../platform/database/database.ts';
+import { OpenIdProvider } from '../../services/accounts/identity/adapters/open-id.ts';
+import { SmtpMailer } from '../../services/accounts/identity/adapters/smtp-mailer.ts';
+import { parseKafkaUrl } from '../../platform/outbound/kafka-url.ts';
+import { checkKafka, TcpProducer } from '../../services/backend/kafka/tcp-producer.ts';
+import { REAL_NETWORK } from '../../platform/outbound/public-address.ts';
+import { PublicFetch } from '../../platform/outbound/public-fetch.ts';
 import { KafkaBrokers } from '../../storage-engine/log-engines/kafka-brokers.ts';
 import { PostgresPrimary } from '../../storage-engine/log-engines/postgres-primary.ts';
 

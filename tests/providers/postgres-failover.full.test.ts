@@ -1,11 +1,11 @@
-// @covers services/database
+// @covers platform/database
 /** Tests a PARLEY_POSTGRES_URL with several hosts against a real primary and its streaming standby. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { checkDatabase } from '../../services/database/database-check.ts';
-import { Database } from '../../services/database/database.ts';
-import { migrate } from '../../services/database/migrate.ts';
+import { checkDatabase } from '../../platform/database/database-check.ts';
+import { Database } from '../../platform/database/database.ts';
+import { migrate } from '../../platform/database/migrate.ts';
 import { PASSWORD, PostgresUnderTest } from '../log-engines/postgres-under-test.ts';
 
 const MIGRATIONS = [{ number: 1, name: 'notes', sql: 'create table notes (note text)' }];

@@ -1,5 +1,5 @@
 // @requires pgbouncer
-// @covers services/database
+// @covers platform/database
 /** Tests common PostgreSQL setup mistakes against a real server and a real PgBouncer. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
@@ -10,9 +10,9 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { checkDatabase } from '../../services/database/database-check.ts';
-import { Database } from '../../services/database/database.ts';
-import { migrate } from '../../services/database/migrate.ts';
+import { checkDatabase } from '../../platform/database/database-check.ts';
+import { Database } from '../../platform/database/database.ts';
+import { migrate } from '../../platform/database/migrate.ts';
 import { PostgresUnderTest } from '../log-engines/postgres-under-test.ts';
 
 const MIGRATIONS = [{ number: 1, name: 'one', sql: 'create table one ()' }];

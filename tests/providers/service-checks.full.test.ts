@@ -1,11 +1,11 @@
-// @covers server/admin/service-checks cli/doctor
+// @covers admin/service-checks cli/doctor
 /** Tests the service checks in `parley doctor`, all within a single process. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { findFreePort } from '../../core/testing/free-port.ts';
-import { ServiceChecks } from '../../server/admin/service-checks.ts';
-import { loadConfig } from '../../server/config/config.ts';
-import type { Config } from '../../server/config/config-table.ts';
+import { ServiceChecks } from '../../admin/service-checks.ts';
+import { loadConfig } from '../../platform/config/config.ts';
+import type { Config } from '../../platform/config/config-table.ts';
 import { SsoProvider } from '../system/sso-provider.ts';
 import { Inbox } from '../system/inbox.ts';
 

@@ -1,11 +1,11 @@
 // @requires coturn
-// @covers services/workspace/calls deploy/coturn
+// @covers services/team/calls deploy/coturn
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { ServiceChecks } from '../../server/admin/service-checks.ts';
+import { ServiceChecks } from '../../admin/service-checks.ts';
 import { defaultConfig } from '../../server/testing/default-config.ts';
-import { Secret } from '../../services/system/secret.ts';
-import { checkTurnServer } from '../../services/workspace/calls/turn-check.ts';
+import { Secret } from '../../platform/system/secret.ts';
+import { checkTurnServer } from '../../services/team/calls/turn-check.ts';
 import { Coturn } from '../system/coturn.ts';
 
 describe('the TURN check of parley doctor, over UDP and TCP', () => {

@@ -1,5 +1,5 @@
 // @requires redis openssl
-// @covers server/redis
+// @covers platform/redis
 /** Tests a cluster whose nodes share rate limits through Redis over TLS, including what the operator sees. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';

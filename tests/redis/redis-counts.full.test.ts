@@ -1,5 +1,5 @@
 // @requires redis openssl
-// @covers server/redis
+// @covers platform/redis
 /** Two nodes that share rate limits through a real Redis and a real Redis Cluster. */
 import assert from 'node:assert/strict';
 import { createServer, type Server, type Socket } from 'node:net';
@@ -9,8 +9,8 @@ import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { RateLimiter } from '../../api/admission/request-rate.ts';
 import { SharedCountSync } from '../../api/admission/shared-count-sync.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
-import { RedisCounts } from '../../server/redis/redis-counts.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
+import { RedisCounts } from '../../platform/redis/redis-counts.ts';
 import { RedisUnderTest, startRedisCluster } from './redis-under-test.ts';
 
 const QUOTA = 600;

@@ -1,5 +1,5 @@
 // @requires redis openssl
-// @covers server/redis
+// @covers platform/redis
 /** Tests the presence data that external programs read from a real Redis. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
@@ -7,9 +7,9 @@ import { createClient } from 'redis';
 import { encodeId, newRawId } from '../../core/ids.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { REAL_TIMERS } from '../../services/system/real-time.ts';
-import { RedisCounts } from '../../server/redis/redis-counts.ts';
-import { RedisPresence } from '../../server/redis/redis-presence.ts';
+import { REAL_TIMERS } from '../../platform/system/real-time.ts';
+import { RedisCounts } from '../../platform/redis/redis-counts.ts';
+import { RedisPresence } from '../../platform/redis/redis-presence.ts';
 import { RedisUnderTest } from './redis-under-test.ts';
 
 describe('presence in Redis (R054, R057)', () => {

@@ -1,5 +1,5 @@
 // @requires redis
-// @covers server/redis
+// @covers platform/redis
 /** Tests common Redis setups: Sentinel, restricted users, and TLS routing by server name. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -8,9 +8,9 @@ import { createServer } from 'node:tls';
 import { afterEach, describe, it } from 'mocha';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { REAL_TIMERS } from '../../services/system/real-time.ts';
-import { openRedis } from '../../server/redis/redis-connection.ts';
-import { checkRedis, RedisCounts } from '../../server/redis/redis-counts.ts';
+import { REAL_TIMERS } from '../../platform/system/real-time.ts';
+import { openRedis } from '../../platform/redis/redis-connection.ts';
+import { checkRedis, RedisCounts } from '../../platform/redis/redis-counts.ts';
 import { RedisUnderTest } from './redis-under-test.ts';
 
 const AUTH = ['-a', 'secret'];

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { FakeOpenAi } from '../../services/assistant/testing/fake-openai.ts';
+import { FakeOpenAi } from '../../services/team/assistant/testing/fake-openai.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
 import { APP_JWT_SETTINGS } from '../system/server-api/app-jwt.ts';

@@ -22,7 +22,9 @@ function findSecrets(path: string, text: string): string[] {
         .filter((field) => SECRET_NAME.test(field) && !CURSOR_NAME.test(field))
         .map((field) => `${message}.${field}`),
     );
-  const steps = path.startsWith('services/identity/sign-in/') ? findCaptures(text, STEP_KIND) : [];
+  const steps = path.startsWith('services/accounts/identity/sign-in/')
+    ? findCaptures(text, STEP_KIND)
+    : [];
   return [
     ...findCaptures(text, TOKEN_PREFIX),
     ...steps.map((kind) => `step:${kind}`),
@@ -35,7 +37,17 @@ function findCaptures(text: string, pattern: RegExp): string[] {
 }
 
 function listProductFiles(): string[] {
-  return ['proto/parley', 'broker', 'api', 'gateways', 'server', 'services']
+  return [
+    'proto/parley',
+    'broker',
+    'api',
+    'gateways',
+    'platform',
+    'services',
+    'cluster',
+    'admin',
+    'server',
+  ]
     .flatMap((folder) =>
       readdirSync(new URL(folder, ROOT), { recursive: true, encoding: 'utf8' }).map(
         (name) => `${folder}/${name.replaceAll('\\', '/')}`,
@@ -81,7 +93,7 @@ describe('the inventory of secrets', () => {
   it('detects a new field, token prefix, generator and ticket', () => {
     const message = 'message Share {\n  string share_token = 1;\n  string page_token = 2;\n}';
     assert.deepEqual(findSecrets('share.proto', message), ['Share.share_token']);
-    const path = 'services/identity/sign-in/magic.ts';
+    const path = 'services/accounts/identity/sign-in/magic.ts';
     const source = "readonly is: 'magic'; 'pml_' + randomBytes(32).toString('base64url')";
     assert.deepEqual(findSecrets(path, source), ['pml_', 'step:magic', `${path}#1`]);
   });

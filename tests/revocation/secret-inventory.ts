@@ -10,11 +10,11 @@
 
 /** Secrets grouped by table row. Names are separated by whitespace. */
 export const SECRETS_BY_ROW: Readonly<Record<string, string>> = {
-  'Access token': 'Tokens.access_token services/identity/access-tokens.ts#1',
+  'Access token': 'Tokens.access_token services/accounts/identity/access-tokens.ts#1',
   'Refresh token': 'Tokens.refresh_token RefreshRequest.refresh_token prt_',
   'Live connection': 'Hello.token AuthAnswer.token',
   'Push subscription': 'DevicePush.token',
-  'Export link': 'services/history/export-links.ts#1',
+  'Export link': 'services/import-export/export-links.ts#1',
   'Download link': 'Media.url Media.plaintext_url Rendition.url services/media/file-directory.ts#1',
   'Upload link': 'PartLink.url',
   'Device keys': 'VaultEntry.sealed PutVaultRequest.sealed',
@@ -24,17 +24,18 @@ export const SECRETS_BY_ROW: Readonly<Record<string, string>> = {
     RemoveFactorRequest.password RenewRecoveryCodesRequest.password SetEmailRequest.password
     DeleteMeRequest.password`,
   'Password reset link': 'ResetPasswordRequest.ticket step:forgotten',
-  'Sign-in ticket': 'ContinueRequest.ticket step:factor services/identity/sign-in/steps.ts#1',
+  'Sign-in ticket':
+    'ContinueRequest.ticket step:factor services/accounts/identity/sign-in/steps.ts#1',
   'Second factor': `ContinueRequest.code ContinueRequest.passkey BeginFactorResponse.secret
     AddFactorRequest.code AddFactorRequest.passkey RecoveryCodes.recovery_codes AuthResponse.recovery_codes`,
   'Invitation link': `Invite.code InviteQuery.secret GetInviteRequest.code AcceptInviteRequest.code
     CreateGuestRequest.invite_code`,
   'Incoming webhook URL': 'phk_',
-  'Bot token': 'pbt_ services/identity/bots.ts#1',
+  'Bot token': 'pbt_ services/accounts/identity/bots.ts#1',
   'Application JWT': 'ExchangeTokenRequest.token',
-  'Service token': 'pst_ services/identity/service-tokens.ts#1',
+  'Service token': 'pst_ services/accounts/identity/service-tokens.ts#1',
   'Sign-up code': `CreateInviteResponse.code CreateInviteResponse.url SignUpRequest.invite_code
-    ContinueRequest.invite_code services/identity/accounts.ts#1`,
+    ContinueRequest.invite_code services/accounts/identity/accounts.ts#1`,
   "User's JWT": 'JwtSettings.secret JwtSettings.jwks_url',
   'Application webhook': 'CreateWebhookRequest.url CreateWebhookResponse.secret',
 };
@@ -49,19 +50,19 @@ export const EXEMPT_SECRETS: Readonly<Record<string, string>> = {
     AddWebhookRequest.url AddWebhookResponse.secret RotateWebhookResponse.secret SetBotUrlRequest.url
     SetBotUrlResponse.secret MoveLogsRequest.url StepLogMoveRequest.url`,
   'Sets only the first password of an imported account, and ends with RevokeClaim or that password':
-    'CreateClaimsResponse.codes services/identity/claims.ts#1',
+    'CreateClaimsResponse.codes services/accounts/identity/claims.ts#1',
   'Authenticates Parley to a backend, and gives no access to Parley':
     'SendHookSettings.url SendHookSettings.secret',
-  'Ends for good when the server gets its first admin': 'server/admin/setup-service.ts#1',
+  'Ends for good when the server gets its first admin': 'admin/setup-service.ts#1',
   'Expires after 10 minutes, and gives access to no data': 'TurnServer.credential',
   'Gives access to Slack only, and is discarded when the import ends':
     'StartImportJobRequest.slack_token',
   'Known only to the nodes, and ends with its backup': 'StepBackupRequest.token',
-  'Never leaves the server': `server/postgres/embedded-postgres.ts#1 services/media/open-store.ts#1
-    services/identity/accounts.ts#2`,
+  'Never leaves the server': `platform/postgres/embedded-postgres.ts#1 services/media/open-store.ts#1
+    services/accounts/identity/accounts.ts#2`,
   'Issued before an account is known': `BeginProviderResponse.ticket BeginProviderResponse.url
     ContinueRequest.returned_url BeginPasskeyResponse.ticket step:provider step:newcomer step:passkey
-    services/identity/sign-in/sign-in.ts#1`,
+    services/accounts/identity/sign-in/sign-in.ts#1`,
   'Works only together with an access token': `BeginFactorResponse.ticket AddFactorRequest.ticket
     SetEmailResponse.ticket ConfirmEmailRequest.ticket ConfirmEmailRequest.code step:email step:new-factor`,
 };

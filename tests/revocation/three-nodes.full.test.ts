@@ -1,4 +1,4 @@
-// @covers server/accounts services/identity
+// @covers server/accounts services/accounts/identity
 // @no-rerun
 import { join } from 'node:path';
 import { ClusterProcess } from '../../bench/cluster-process.ts';

@@ -1,14 +1,14 @@
 // @requires minio
-// @covers services/backup cli/backup server/workers/backup
+// @covers services/recovery/backup cli/backup server/workers/backup
 // @no-rerun
 /** Tests backups in an S3-compatible store. */
 import assert from 'node:assert/strict';
 import { renameSync } from 'node:fs';
 import { after, before, describe, it } from 'mocha';
-import { testBackupStorage } from '../../services/backup/adapters/backup-storage-contract.ts';
+import { testBackupStorage } from '../../services/recovery/backup/adapters/backup-storage-contract.ts';
 // The AWS library sets a global when it is first loaded.
-import '../../services/backup/adapters/s3-storage.ts';
-import { parseBackupLocation } from '../../services/backup/backup-location.ts';
+import '../../services/recovery/backup/adapters/s3-storage.ts';
+import { parseBackupLocation } from '../../services/recovery/backup/backup-location.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
 import { MediaClient } from '../system/media-client.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';

@@ -1,5 +1,5 @@
 // @requires minio curl
-// @covers services/outbound/s3- services/media/adapters/s3-store.ts services/media/bucket-check.ts services/media/process-runner.ts services/backup/backup-location.ts
+// @covers platform/outbound/s3- services/media/adapters/s3-store.ts services/media/bucket-check.ts services/media/process-runner.ts services/recovery/backup/backup-location.ts
 /** A mock of STS exchanges a service account's token for temporary credentials that MinIO issued. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -13,8 +13,8 @@ import { after, before, describe, it } from 'mocha';
 import sharp from 'sharp';
 import { MINUTE } from '../../core/units.ts';
 import { checkBucket } from '../../services/media/bucket-check.ts';
-import { parseS3Access } from '../../services/outbound/s3-access.ts';
-import { createS3Client } from '../../services/outbound/s3-client.ts';
+import { parseS3Access } from '../../platform/outbound/s3-access.ts';
+import { createS3Client } from '../../platform/outbound/s3-client.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
 import { createZip, ImportJobClient, makeAdmin } from '../system/import-job-client.ts';
 import { MediaClient } from '../system/media-client.ts';

@@ -1,6 +1,6 @@
 // @requires minio
 // @no-rerun
-// @covers server/snapshots broker/runtime/snapshots
+// @covers services/recovery/snapshots broker/runtime/snapshots
 /** Tests snapshots of engine-hosted logs in an S3-compatible store. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

@@ -8,7 +8,7 @@
 import { ParleyError } from '../../core/errors.ts';
 import type { Link, LinkEvents } from '../../core/link.ts';
 import { forEachRecord, Slab } from '../../core/record.ts';
-import type { RouteEvents } from '../../server/links/link-router.ts';
+import type { RouteEvents } from '../../cluster/links/link-router.ts';
 import type { SimRandom } from './sim-random.ts';
 import type { Scope } from './virtual-time.ts';
 

@@ -1,6 +1,6 @@
 /**
  * The network between the nodes. Each process dials through the production LinkRouter, so a Link runs either directly
- * or through a third node. This file simulates the sockets below the router (server/links/node-links.ts).
+ * or through a third node. This file simulates the sockets below the router (cluster/links/node-links.ts).
  */
 import { ParleyError } from '../../core/errors.ts';
 import {
@@ -9,7 +9,7 @@ import {
   LinkRouter,
   type Route,
   type RouteEvents,
-} from '../../server/links/link-router.ts';
+} from '../../cluster/links/link-router.ts';
 import type { Counters } from './counters.ts';
 import { getRegion } from './regions.ts';
 import { VirtualLink } from './virtual-link.ts';

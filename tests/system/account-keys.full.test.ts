@@ -1,9 +1,9 @@
-// @covers services/identity services/database
+// @covers services/accounts/identity platform/database
 /** Tests how end-to-end encryption keys and vaults are stored in the accounts database. */
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
-import type { Caller } from '../../services/identity/contract.ts';
-import type { Identity } from '../../services/identity/identity.ts';
+import type { Caller } from '../../services/accounts/identity/contract.ts';
+import type { Identity } from '../../services/accounts/identity/identity.ts';
 import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
 import { toCaller, type Node } from './identity-fixture.ts';
 import { captureRejection, assertRejected } from './rejection.ts';

@@ -1,4 +1,4 @@
-// @covers services/identity services/database
+// @covers services/accounts/identity platform/database
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -12,14 +12,14 @@ import { NOOP_LOGGER } from '../../core/observe.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { startAccounts, type Accounts } from '../../server/accounts/accounts.ts';
 import { defaultConfig } from '../../server/testing/default-config.ts';
-import type { Config } from '../../server/config/config-table.ts';
-import { lockDataDirectory } from '../../server/storage/data-directory.ts';
-import { findRunningPostgres } from '../../server/postgres/embedded-postgres.ts';
-import { createSecretWrap } from '../../server/storage/key-wrap.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
-import { Secret } from '../../services/system/secret.ts';
-import { NodeDirectory } from '../../services/applications/node-directory.ts';
-import { AuditWriter } from '../../services/audit/audit-writer.ts';
+import type { Config } from '../../platform/config/config-table.ts';
+import { lockDataDirectory } from '../../platform/data-directory/data-directory.ts';
+import { findRunningPostgres } from '../../platform/postgres/embedded-postgres.ts';
+import { createSecretWrap } from '../../platform/data-directory/key-wrap.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
+import { Secret } from '../../platform/system/secret.ts';
+import { NodeDirectory } from '../../services/accounts/applications/node-directory.ts';
+import { AuditWriter } from '../../services/accounts/audit/audit-writer.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
 import { formatKey } from '../../storage-engine/key-file.ts';
 

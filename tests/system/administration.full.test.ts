@@ -1,9 +1,9 @@
-// @covers services/identity services/database
+// @covers services/accounts/identity platform/database
 // @no-rerun
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
 import { newId } from '../../core/ids.ts';
-import { Administration } from '../../services/identity/administration.ts';
+import { Administration } from '../../services/accounts/identity/administration.ts';
 import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
 import { toCaller } from './identity-fixture.ts';
 import { assertRejected } from './rejection.ts';

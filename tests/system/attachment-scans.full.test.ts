@@ -1,4 +1,4 @@
-// @covers services/media api/media services/server-api/backend-files.ts server/routes/plaintext-files.ts clients/sdk/src/media clients/sdk/src/workspace/schedule.ts
+// @covers services/media api/media services/backend/server-api/backend-files.ts server/routes/plaintext-files.ts clients/sdk/src/media clients/sdk/src/workspace/schedule.ts
 /** Tests that files outside end-to-end encrypted conversations are scanned, and that backends can read them. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -1,4 +1,4 @@
-// @covers services/audit
+// @covers services/accounts/audit
 /**
  * Tests the audit log on a real PostgreSQL: what can be searched, what stays unreadable, and which kinds of tampering
  * are detected.
@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import type { AuditQuery, TimedAuditEvent } from '../../services/audit/contract.ts';
+import type { AuditQuery, TimedAuditEvent } from '../../services/accounts/audit/contract.ts';
 import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
 import { toCaller } from './identity-fixture.ts';
 

@@ -1,5 +1,5 @@
 // @no-rerun
-// @covers services/backup cli/backup server/workers/backup
+// @covers services/recovery/backup cli/backup server/workers/backup
 /** Creates backups while users send messages and processes are killed. The checker validates the backups' contents. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, renameSync } from 'node:fs';

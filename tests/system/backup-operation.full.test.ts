@@ -1,4 +1,4 @@
-// @covers services/backup cli/backup server/workers/backup
+// @covers services/recovery/backup cli/backup server/workers/backup
 /** Tests restores that must be rejected, and scheduled backups. */
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';

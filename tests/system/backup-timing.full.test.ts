@@ -1,4 +1,4 @@
-// @covers services/backup/backup- services/backup/store-share services/database/backup-signal services/workspace/scheduling
+// @covers services/recovery/backup/backup- services/recovery/backup/store-share platform/database/backup-signal services/team/scheduling
 // @no-rerun
 /** Tests what happens during a backup, and what causes one. */
 import assert from 'node:assert/strict';
@@ -6,12 +6,12 @@ import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { loadConfig } from '../../server/config/config.ts';
+import { loadConfig } from '../../platform/config/config.ts';
 import { createBackupNode } from '../../server/workers/backup-node.ts';
-import type { BackupNode } from '../../services/backup/backup-node.ts';
-import { createBackup } from '../../services/backup/create-backup.ts';
-import { openDestination } from '../../services/backup/open-backups.ts';
-import { withDatabase } from '../../services/backup/stored-accounts.ts';
+import type { BackupNode } from '../../services/recovery/backup/backup-node.ts';
+import { createBackup } from '../../services/recovery/backup/create-backup.ts';
+import { openDestination } from '../../services/recovery/backup/open-backups.ts';
+import { withDatabase } from '../../services/recovery/backup/stored-accounts.ts';
 import { BackupRunner } from './backup-runner.ts';
 import { ScheduleUser } from './schedule-user.ts';
 import { ServerUnderTest } from './server-under-test.ts';

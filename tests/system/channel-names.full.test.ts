@@ -1,16 +1,16 @@
-// @covers services/workspace/channels/channel-authority
+// @covers services/team/channels/channel-authority
 /** Tests the reservations of channel names against PostgreSQL. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
-import { EmbeddedPostgres, formatPostgresUrl } from '../../server/postgres/embedded-postgres.ts';
-import { Database } from '../../services/database/database.ts';
-import { migrate } from '../../services/database/migrate.ts';
-import { MIGRATIONS } from '../../services/identity/adapters/pg-stores.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
-import { ChannelAuthority } from '../../services/workspace/channels/channel-authority.ts';
+import { EmbeddedPostgres, formatPostgresUrl } from '../../platform/postgres/embedded-postgres.ts';
+import { Database } from '../../platform/database/database.ts';
+import { migrate } from '../../platform/database/migrate.ts';
+import { MIGRATIONS } from '../../services/accounts/identity/adapters/pg-stores.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
+import { ChannelAuthority } from '../../services/team/channels/channel-authority.ts';
 
 describe('the reservation of a channel name', () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'parley-names-'));

@@ -1,12 +1,12 @@
-// @covers services/identity/claim services/identity/imported- services/identity/adapters/pg-claims
+// @covers services/accounts/identity/claim services/accounts/identity/imported- services/accounts/identity/adapters/pg-claims
 // @no-rerun
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import type { UserId } from '../../core/ids.ts';
-import { Administration } from '../../services/identity/administration.ts';
-import type { ImportedUser } from '../../services/identity/imported-users.ts';
-import type { Email } from '../../services/identity/sign-in/email.ts';
+import { Administration } from '../../services/accounts/identity/administration.ts';
+import type { ImportedUser } from '../../services/accounts/identity/imported-users.ts';
+import type { Email } from '../../services/accounts/identity/sign-in/email.ts';
 import { CLIENT_ORIGIN, PASSWORD, useFreshIdentity } from './identity-setup.ts';
 import { toCaller } from './identity-fixture.ts';
 

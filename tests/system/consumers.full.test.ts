@@ -1,15 +1,15 @@
-// @covers services/consumers
+// @covers platform/journal
 // @no-rerun
 /** Tests workers that share a consumer's shards, against a real PostgreSQL. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { LeaseLostError } from '../../services/consumers/contract.ts';
-import { SharedPositions } from '../../services/consumers/shared-positions.ts';
-import { Database } from '../../services/database/database.ts';
-import type { DatabaseTarget } from '../../services/database/database-target.ts';
-import { ProjectedTables } from '../../services/projections/projected-tables.ts';
-import { SCHEMA } from '../../services/projections/table-definitions.ts';
+import { LeaseLostError } from '../../platform/journal/contract.ts';
+import { SharedPositions } from '../../platform/journal/shared-positions.ts';
+import { Database } from '../../platform/database/database.ts';
+import type { DatabaseTarget } from '../../platform/database/database-target.ts';
+import { ProjectedTables } from '../../services/indexes/projections/projected-tables.ts';
+import { SCHEMA } from '../../services/indexes/projections/table-definitions.ts';
 import { IdentityFixture } from './identity-fixture.ts';
 import { StallingDatabase } from './stalling-database.ts';
 

@@ -1,10 +1,14 @@
-// @covers services/identity services/database
+// @covers services/accounts/identity platform/database
 /** Tests how friends, blocks and reports are stored in the accounts database. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
-import type { Caller, ContactChange, ReportRequest } from '../../services/identity/contract.ts';
+import type {
+  Caller,
+  ContactChange,
+  ReportRequest,
+} from '../../services/accounts/identity/contract.ts';
 import { useFreshIdentity } from './identity-setup.ts';
 import { toCaller } from './identity-fixture.ts';
 import { assertRejected } from './rejection.ts';

@@ -1,6 +1,6 @@
 // @requires namespaces
 // @no-rerun
-// @covers server/storage server/postgres server/config
+// @covers platform/data-directory platform/postgres platform/config
 /**
  * Tests two containers that share a data directory, where the second cannot see the first one's processes. Acknowledged
  * data must survive any sequence of stops, kills and starts.
@@ -13,7 +13,7 @@ import { call } from '../../bench/accounts.ts';
 import { getProcessTree } from '../../bench/machine.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { readPostmaster } from '../../server/postgres/postmaster.ts';
+import { readPostmaster } from '../../platform/postgres/postmaster.ts';
 import { createUser, type Account } from './conformance/accounts.ts';
 import { runUntilExit } from './lifecycle-checks.ts';
 import { isAlive, ServerUnderTest } from './server-under-test.ts';

@@ -1,4 +1,4 @@
-// @covers services/workspace/emoji
+// @covers services/team/emoji
 /** Tests the image formats, limits and account rules of custom emoji against PostgreSQL. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -7,9 +7,9 @@ import sharp from 'sharp';
 import { PIXEL_GIF } from '../../conformance/cases/emoji.ts';
 import type { Caller } from '../../api/common/caller.ts';
 import type { MethodOf } from '../../api/methods/method-names.ts';
-import { Database } from '../../services/database/database.ts';
-import { FieldCipher } from '../../services/database/field-cipher.ts';
-import { EmojiService } from '../../services/workspace/emoji/emoji-service.ts';
+import { Database } from '../../platform/database/database.ts';
+import { FieldCipher } from '../../platform/database/field-cipher.ts';
+import { EmojiService } from '../../services/team/emoji/emoji-service.ts';
 import { useFreshIdentity } from './identity-setup.ts';
 import { assertRejected } from './rejection.ts';
 

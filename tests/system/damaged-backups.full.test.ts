@@ -1,15 +1,15 @@
-// @covers services/backup cli/restore-
+// @covers services/recovery/backup cli/restore-
 // @no-rerun
 /** Restores from a destination with two backups, after damage to each kind of part. */
 import assert from 'node:assert/strict';
 import { cpSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, beforeEach, describe, it } from 'mocha';
-import { DirectoryStorage } from '../../services/backup/adapters/directory-storage.ts';
-import { BackupKey } from '../../services/backup/backup-key.ts';
-import { BackupStore } from '../../services/backup/backup-store.ts';
-import type { Backup } from '../../services/backup/contract.ts';
-import type { RestoreResult } from '../../services/backup/restore.ts';
+import { DirectoryStorage } from '../../services/recovery/backup/adapters/directory-storage.ts';
+import { BackupKey } from '../../services/recovery/backup/backup-key.ts';
+import { BackupStore } from '../../services/recovery/backup/backup-store.ts';
+import type { Backup } from '../../services/recovery/backup/contract.ts';
+import type { RestoreResult } from '../../services/recovery/backup/restore.ts';
 import { toStorageKey } from '../../services/media/file-names.ts';
 import { BackupRunner } from './backup-runner.ts';
 import { createRandomBytes, MediaClient } from './media-client.ts';

@@ -1,12 +1,12 @@
-// @covers services/identity services/database
+// @covers services/accounts/identity platform/database
 /** Tests that names, contacts and device names are encrypted at rest in PostgreSQL but are still searchable (R115). */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'mocha';
-import type { PgStores } from '../../services/identity/adapters/pg-stores.ts';
-import type { Caller } from '../../services/identity/contract.ts';
-import type { Identity } from '../../services/identity/identity.ts';
+import type { PgStores } from '../../services/accounts/identity/adapters/pg-stores.ts';
+import type { Caller } from '../../services/accounts/identity/contract.ts';
+import type { Identity } from '../../services/accounts/identity/identity.ts';
 import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
 import { toCaller } from './identity-fixture.ts';
 import { captureRejection, assertRejected } from './rejection.ts';

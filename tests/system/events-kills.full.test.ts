@@ -1,5 +1,5 @@
 // @no-rerun
-// @covers services/events services/webhooks
+// @covers services/backend/events services/backend/webhooks
 /** Tests topics on a server that is killed repeatedly. The Kafka tests do the same with Kafka attached. */
 import { after, before, describe, it } from 'mocha';
 import { KILL_TEST_SETTINGS, KILLS, KILLS_MS_MAX, KillsUnderLoad } from './events-kills.ts';

@@ -1,4 +1,4 @@
-// @covers services/history/imported-group services/history/importer
+// @covers services/import-export/imported-group services/import-export/importer
 /** Tests the import of a group DM whose export lists no members, as some Slack export tools write it. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

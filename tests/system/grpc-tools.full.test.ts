@@ -15,9 +15,9 @@ import {
   Health,
   HealthCheckResponse_ServingStatus as Status,
 } from '../../proto/gen/grpc/health/v1/health_pb.ts';
-import { generateAuthority } from '../../server/links/node-certificates.ts';
-import { issueTestCertificate } from '../../server/links/testing/test-certificate.ts';
-import { REAL_CLOCK } from '../../services/system/real-time.ts';
+import { generateAuthority } from '../../cluster/links/node-certificates.ts';
+import { issueTestCertificate } from '../../cluster/links/testing/test-certificate.ts';
+import { REAL_CLOCK } from '../../platform/system/real-time.ts';
 import { createUsers } from './conformance/accounts.ts';
 import { goOnline } from './conformance/transports.ts';
 import { createServiceToken } from './server-api/backend.ts';

@@ -1,9 +1,9 @@
-// @covers services/privacy
+// @covers services/accounts/privacy
 /** Tests how the names of erased users under a legal hold appear in PostgreSQL and in a hold export. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import type { ExportSelection } from '../../services/history/exports.ts';
-import { withHeldNames } from '../../services/history/held-names.ts';
+import type { ExportSelection } from '../../services/import-export/exports.ts';
+import { withHeldNames } from '../../services/import-export/held-names.ts';
 import { useFreshIdentity } from './identity-setup.ts';
 import { toCaller } from './identity-fixture.ts';
 

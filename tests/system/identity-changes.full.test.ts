@@ -1,9 +1,9 @@
-// @covers services/identity services/database
+// @covers services/accounts/identity platform/database
 // @no-rerun
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { readChangeHorizon } from '../../services/database/change-horizon.ts';
+import { readChangeHorizon } from '../../platform/database/change-horizon.ts';
 import { toCaller } from './identity-fixture.ts';
 import { useFreshIdentity } from './identity-setup.ts';
 

@@ -7,27 +7,27 @@ import pg from 'pg';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { Tasks } from '../../core/tasks.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
-import { identitySlice, type IdentitySlice } from '../../server/config/config-slices.ts';
+import { identitySlice, type IdentitySlice } from '../../platform/config/config-slices.ts';
 import { defaultConfig } from '../../server/testing/default-config.ts';
 import {
   EmbeddedPostgres,
   type PostgresConnection,
-} from '../../server/postgres/embedded-postgres.ts';
-import { createSecretWrap } from '../../server/storage/key-wrap.ts';
-import { NodeDirectory } from '../../services/applications/node-directory.ts';
-import type { AuditEvent } from '../../services/audit/contract.ts';
-import { ArgonPasswords } from '../../services/identity/adapters/argon-passwords.ts';
-import type { DatabaseTarget } from '../../services/database/database-target.ts';
-import { PgStores } from '../../services/identity/adapters/pg-stores.ts';
+} from '../../platform/postgres/embedded-postgres.ts';
+import { createSecretWrap } from '../../platform/data-directory/key-wrap.ts';
+import { NodeDirectory } from '../../services/accounts/applications/node-directory.ts';
+import type { AuditEvent } from '../../services/accounts/audit/contract.ts';
+import { ArgonPasswords } from '../../services/accounts/identity/adapters/argon-passwords.ts';
+import type { DatabaseTarget } from '../../platform/database/database-target.ts';
+import { PgStores } from '../../services/accounts/identity/adapters/pg-stores.ts';
 import type {
   Caller,
   ContactChange,
   Revocation,
   Tokens,
-} from '../../services/identity/contract.ts';
-import { Identity } from '../../services/identity/identity.ts';
-import type { Mailer } from '../../services/identity/sign-in/email.ts';
-import type { ProviderUser } from '../../services/identity/sign-in/provider.ts';
+} from '../../services/accounts/identity/contract.ts';
+import { Identity } from '../../services/accounts/identity/identity.ts';
+import type { Mailer } from '../../services/accounts/identity/sign-in/email.ts';
+import type { ProviderUser } from '../../services/accounts/identity/sign-in/provider.ts';
 
 export interface Node {
   readonly identity: Identity;

@@ -1,11 +1,11 @@
-// @covers services/identity services/database
+// @covers services/accounts/identity platform/database
 // @no-rerun
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { AccessTokenVerifier } from '../../services/identity/access-token-verifier.ts';
-import { Database } from '../../services/database/database.ts';
-import { migrate, MIGRATION_LOCK } from '../../services/database/migrate.ts';
-import { MIGRATIONS } from '../../services/identity/adapters/pg-stores.ts';
+import { AccessTokenVerifier } from '../../services/accounts/identity/access-token-verifier.ts';
+import { Database } from '../../platform/database/database.ts';
+import { migrate, MIGRATION_LOCK } from '../../platform/database/migrate.ts';
+import { MIGRATIONS } from '../../services/accounts/identity/adapters/pg-stores.ts';
 import { toCaller } from './identity-fixture.ts';
 import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
 import { captureRejection, assertRejected } from './rejection.ts';

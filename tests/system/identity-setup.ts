@@ -3,9 +3,9 @@
  * it. All suites share one PostgreSQL server, which the first suite starts and the last one stops.
  */
 import { after, before, beforeEach } from 'mocha';
-import type { DatabaseTarget } from '../../services/database/database-target.ts';
-import type { PgStores } from '../../services/identity/adapters/pg-stores.ts';
-import type { SignInResult } from '../../services/identity/contract.ts';
+import type { DatabaseTarget } from '../../platform/database/database-target.ts';
+import type { PgStores } from '../../services/accounts/identity/adapters/pg-stores.ts';
+import type { SignInResult } from '../../services/accounts/identity/contract.ts';
 import { IdentityFixture, type Node } from './identity-fixture.ts';
 
 export const CLIENT_ORIGIN = { address: '203.0.113.7' } as const;

@@ -1,9 +1,9 @@
-// @covers services/identity services/database
+// @covers services/accounts/identity platform/database
 // @no-rerun
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { newId, type UserId } from '../../core/ids.ts';
-import { AccessTokenVerifier } from '../../services/identity/access-token-verifier.ts';
+import { AccessTokenVerifier } from '../../services/accounts/identity/access-token-verifier.ts';
 import { toCaller } from './identity-fixture.ts';
 import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
 import { captureRejection, assertRejected } from './rejection.ts';

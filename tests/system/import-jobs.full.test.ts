@@ -1,4 +1,4 @@
-// @covers services/history server/workers/import- server/admin/admin-rules
+// @covers services/import-export server/workers/import- admin/admin-rules
 // @no-rerun
 /** Imports uploaded exports through admin.v1, as the console does. */
 import assert from 'node:assert/strict';
@@ -11,8 +11,8 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { findRunningPostgres } from '../../server/postgres/embedded-postgres.ts';
-import { Database } from '../../services/database/database.ts';
+import { findRunningPostgres } from '../../platform/postgres/embedded-postgres.ts';
+import { Database } from '../../platform/database/database.ts';
 import { countImported, createZip, ImportJobClient, makeAdmin } from './import-job-client.ts';
 import { RestUser, type Json } from './rest-user.ts';
 import { ServerUnderTest } from './server-under-test.ts';

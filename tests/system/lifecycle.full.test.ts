@@ -24,7 +24,7 @@ import { TestClient } from '../../gateways/testing/test-client.ts';
 import {
   EmbeddedPostgres,
   type PostgresConnection,
-} from '../../server/postgres/embedded-postgres.ts';
+} from '../../platform/postgres/embedded-postgres.ts';
 import { formatKey, KEY_BYTES } from '../../storage-engine/key-file.ts';
 import { createUser, type Account } from './conformance/accounts.ts';
 import { closeAfterEach, goOnline, type ApiClient } from './conformance/transports.ts';

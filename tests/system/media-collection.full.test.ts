@@ -1,4 +1,4 @@
-// @covers services/media services/privacy/hold-manager services/inventory/losses
+// @covers services/media services/accounts/privacy/hold-manager services/recovery/inventory/losses
 /** Tests file garbage collection with a real PostgreSQL and a real directory, but a fake clock and fake messages. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -11,9 +11,9 @@ import { mp4WithLocation } from '../../core/testing/geotagged.ts';
 import { getCodec, type Plain } from '../../proto/codec.ts';
 import { CreateMediaRequestSchema } from '../../proto/gen/parley/client/v1/media_pb.ts';
 import { MessageSchema, type Message } from '../../proto/gen/parley/v1/types_pb.ts';
-import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../services/system/real-time.ts';
-import { Database } from '../../services/database/database.ts';
-import { toUuid } from '../../services/database/rows.ts';
+import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../platform/system/real-time.ts';
+import { Database } from '../../platform/database/database.ts';
+import { toUuid } from '../../platform/database/rows.ts';
 import { DirectoryStore } from '../../services/media/adapters/directory-store.ts';
 import { toStorageKey } from '../../services/media/file-names.ts';
 import { Media } from '../../services/media/media.ts';
@@ -22,8 +22,8 @@ import { GROUP_IMAGE, MediaTables } from '../../services/media/media-tables.ts';
 import { ReferenceTracker } from '../../services/media/reference-tracker.ts';
 import { NameEncryption } from '../../services/media/name-encryption.ts';
 import { SignedLinks } from '../../services/media/signed-links.ts';
-import { acceptLosses, recordLoss } from '../../services/inventory/losses.ts';
-import { HoldManager } from '../../services/privacy/hold-manager.ts';
+import { acceptLosses, recordLoss } from '../../services/recovery/inventory/losses.ts';
+import { HoldManager } from '../../services/accounts/privacy/hold-manager.ts';
 import { useFreshIdentity } from './identity-setup.ts';
 import { sha256 } from './media-client.ts';
 

@@ -1,5 +1,5 @@
 // @requires namespaces
-// @covers services/system services/history/jobs server/workers/import-jobs.ts
+// @covers platform/system services/import-export/jobs server/workers/import-jobs.ts
 /** Runs a server whose cgroup files this test writes. The kernel enforces no limit. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

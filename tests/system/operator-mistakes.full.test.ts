@@ -1,4 +1,4 @@
-// @covers cli/ server/admin
+// @covers cli/ admin
 /** Checks what the log and the CLI report about wrong service URLs and wrong split commands. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

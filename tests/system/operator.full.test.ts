@@ -1,5 +1,5 @@
 // @no-rerun
-// @covers cli/ server/admin
+// @covers cli/ admin
 /** Runs the admin commands the way an operator would, with and without a running server. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

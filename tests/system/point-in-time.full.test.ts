@@ -1,4 +1,4 @@
-// @covers services/backup/restore services/backup/stored- services/workspace/scheduling cli/restore-report
+// @covers services/recovery/backup/restore services/recovery/backup/stored- services/team/scheduling cli/restore-report
 // @no-rerun
 /** Undoes deletions and a split on a real server whose external database survives. */
 import assert from 'node:assert/strict';
@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import pg from 'pg';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { EmbeddedPostgres, formatPostgresUrl } from '../../server/postgres/embedded-postgres.ts';
+import { EmbeddedPostgres, formatPostgresUrl } from '../../platform/postgres/embedded-postgres.ts';
 import { BackupRunner, waitForExit } from './backup-runner.ts';
 import { createRandomBytes, type Json, MediaClient } from './media-client.ts';
 import { ScheduleUser } from './schedule-user.ts';

@@ -1,11 +1,11 @@
-// @covers services/identity services/database/migrations/0036
+// @covers services/accounts/identity platform/database/migrations/0036
 /** Titles, time zones, and statuses with an emoji and an expiry. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { IdentityGateway } from '../../server/accounts/identity-port.ts';
-import { toUuid } from '../../services/database/rows.ts';
-import type { Caller, User, UserPatch } from '../../services/identity/contract.ts';
-import { importUsers } from '../../services/identity/imported-users.ts';
+import { toUuid } from '../../platform/database/rows.ts';
+import type { Caller, User, UserPatch } from '../../services/accounts/identity/contract.ts';
+import { importUsers } from '../../services/accounts/identity/imported-users.ts';
 import { toCaller } from './identity-fixture.ts';
 import { useFreshIdentity } from './identity-setup.ts';
 import { assertRejected } from './rejection.ts';

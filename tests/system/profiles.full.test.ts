@@ -1,12 +1,12 @@
-// @covers services/identity services/database
+// @covers services/accounts/identity platform/database
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import pg from 'pg';
-import { USER_WORDS } from '../../services/database/migrations/0002-user-words.ts';
-import { SEARCH } from '../../services/identity/adapters/pg-accounts.ts';
-import { buildSearchValues } from '../../services/identity/adapters/pg-user-words.ts';
-import type { DatabaseTarget } from '../../services/database/database-target.ts';
-import { newUserId } from '../../services/identity/new-ids.ts';
+import { USER_WORDS } from '../../platform/database/migrations/0002-user-words.ts';
+import { SEARCH } from '../../services/accounts/identity/adapters/pg-accounts.ts';
+import { buildSearchValues } from '../../services/accounts/identity/adapters/pg-user-words.ts';
+import type { DatabaseTarget } from '../../platform/database/database-target.ts';
+import { newUserId } from '../../services/accounts/identity/new-ids.ts';
 import { toCaller } from './identity-fixture.ts';
 import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
 import { assertRejected } from './rejection.ts';

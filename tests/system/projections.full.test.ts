@@ -1,4 +1,4 @@
-// @covers services/projections
+// @covers services/indexes/projections
 /** Tests that a real server populates the PostgreSQL tables and that they match the plain API. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -9,8 +9,8 @@ import { call } from '../../bench/accounts.ts';
 import { decodeId, encodeUuid, type IdPrefix } from '../../core/ids.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { truncate } from '../../core/text-cleanup.ts';
-import { findRunningPostgres } from '../../server/postgres/embedded-postgres.ts';
-import { previewSql } from '../../services/projections/table-definitions.ts';
+import { findRunningPostgres } from '../../platform/postgres/embedded-postgres.ts';
+import { previewSql } from '../../services/indexes/projections/table-definitions.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 

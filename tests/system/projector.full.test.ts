@@ -1,4 +1,4 @@
-// @covers services/projections
+// @covers services/indexes/projections
 /** Populates the tables from a scripted journal, to cover cases that are rare in a real one. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, describe, it } from 'mocha';
@@ -12,14 +12,14 @@ import {
   StandingAnswerSchema,
   StoredAnswerSchema,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
-import { Database } from '../../services/database/database.ts';
-import type { DatabaseTarget } from '../../services/database/database-target.ts';
-import { ProjectedTables } from '../../services/projections/projected-tables.ts';
-import { Projector } from '../../services/projections/projector.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
+import { Database } from '../../platform/database/database.ts';
+import type { DatabaseTarget } from '../../platform/database/database-target.ts';
+import { ProjectedTables } from '../../services/indexes/projections/projected-tables.ts';
+import { Projector } from '../../services/indexes/projections/projector.ts';
 import { IdentityFixture } from './identity-fixture.ts';
 import { StallingDatabase } from './stalling-database.ts';
-import type { BrokerJournal } from '../../services/consumers/broker-queries.ts';
+import type { BrokerJournal } from '../../platform/broker-client/broker-queries.ts';
 
 const answers = {
   journal: getCodec(JournalAnswerSchema),

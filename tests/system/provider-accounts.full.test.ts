@@ -1,17 +1,17 @@
-// @covers services/identity services/database
+// @covers services/accounts/identity platform/database
 // @no-rerun
 /** Tests account handling for single sign-on users against a real PostgreSQL. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { ParleyError } from '../../core/errors.ts';
-import type { IdentitySlice } from '../../server/config/config-slices.ts';
-import type { SignInResult } from '../../services/identity/contract.ts';
+import type { IdentitySlice } from '../../platform/config/config-slices.ts';
+import type { SignInResult } from '../../services/accounts/identity/contract.ts';
 import {
   ProviderAccounts,
   deriveUsername,
   type ProviderRules,
-} from '../../services/identity/sign-in/provider-accounts.ts';
-import type { ProviderUser } from '../../services/identity/sign-in/provider.ts';
+} from '../../services/accounts/identity/sign-in/provider-accounts.ts';
+import type { ProviderUser } from '../../services/accounts/identity/sign-in/provider.ts';
 import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
 import { toCaller, type Node } from './identity-fixture.ts';
 import { assertRejected } from './rejection.ts';

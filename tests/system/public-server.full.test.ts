@@ -1,4 +1,4 @@
-// @covers services/privacy services/identity/privacy-actions server/admin/setup-service cli/signup- cli/spammer-
+// @covers services/accounts/privacy services/accounts/identity/privacy-actions admin/setup-service cli/signup- cli/spammer-
 // @no-rerun
 /** Sets up a public server, reviews sign-ups and removes spammers through the admin API and the CLI. */
 import assert from 'node:assert/strict';
@@ -9,7 +9,7 @@ import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { openArchive } from '../../services/history/archive.ts';
+import { openArchive } from '../../services/import-export/archive.ts';
 import { type Json, RestUser } from './rest-user.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 

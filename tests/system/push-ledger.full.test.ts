@@ -1,5 +1,5 @@
 // @no-rerun
-// @covers services/push services/identity/adapters/pg-erasures
+// @covers services/push services/accounts/identity/adapters/pg-erasures
 /** Tests the push ledger of several workers against PostgreSQL. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
@@ -7,10 +7,10 @@ import { afterEach, beforeEach, describe, it } from 'mocha';
 import { WRITTEN_ROWS } from '../../bench/written-rows.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
-import { SharedPositions } from '../../services/consumers/shared-positions.ts';
-import { Database, type Row } from '../../services/database/database.ts';
-import { toUuid } from '../../services/database/rows.ts';
-import { NameEncryption } from '../../services/identity/adapters/name-encryption.ts';
+import { SharedPositions } from '../../platform/journal/shared-positions.ts';
+import { Database, type Row } from '../../platform/database/database.ts';
+import { toUuid } from '../../platform/database/rows.ts';
+import { NameEncryption } from '../../services/accounts/identity/adapters/name-encryption.ts';
 import { PushLedger } from '../../services/push/push-ledger.ts';
 import { QUEUED, type DeliveryWrite, type UnreadCount } from '../../services/push/push-tables.ts';
 import { toCaller } from './identity-fixture.ts';

@@ -1,4 +1,4 @@
-// @covers services/backup cli/backup server/workers/backup
+// @covers services/recovery/backup cli/backup server/workers/backup
 // @no-rerun
 /** Tests a server restored from an older backup, with devices that have newer data than the server. */
 import assert from 'node:assert/strict';

@@ -1,10 +1,10 @@
-// @covers services/identity/adapters/pg-sessions services/identity/call-batcher
+// @covers services/accounts/identity/adapters/pg-sessions services/accounts/identity/call-batcher
 // @no-rerun
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { describe, it } from 'mocha';
-import { toUuid } from '../../services/database/rows.ts';
-import type { Tokens } from '../../services/identity/contract.ts';
+import { toUuid } from '../../platform/database/rows.ts';
+import type { Tokens } from '../../services/accounts/identity/contract.ts';
 import { toCaller } from './identity-fixture.ts';
 import { useFreshIdentity } from './identity-setup.ts';
 

@@ -12,7 +12,10 @@ import pg from 'pg';
 import { call } from '../../bench/accounts.ts';
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { EmbeddedPostgres, findRunningPostgres } from '../../server/postgres/embedded-postgres.ts';
+import {
+  EmbeddedPostgres,
+  findRunningPostgres,
+} from '../../platform/postgres/embedded-postgres.ts';
 import { RELEASES, type Release } from '../../tools/releases.ts';
 import {
   SdkDevice,

@@ -1,4 +1,4 @@
-// @covers services/backup/dry-run services/backup/restore cli/restore- cli/confirm
+// @covers services/recovery/backup/dry-run services/recovery/backup/restore cli/restore- cli/confirm
 // @requires python
 // @no-rerun
 /** Compares dry runs beside a running server with real restores, and restores without the saved settings. */
@@ -9,9 +9,9 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import pg from 'pg';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { EmbeddedPostgres, formatPostgresUrl } from '../../server/postgres/embedded-postgres.ts';
-import { isPostgresOn, readPostmaster } from '../../server/postgres/postmaster.ts';
-import { readProcessState } from '../../server/storage/process-state.ts';
+import { EmbeddedPostgres, formatPostgresUrl } from '../../platform/postgres/embedded-postgres.ts';
+import { isPostgresOn, readPostmaster } from '../../platform/postgres/postmaster.ts';
+import { readProcessState } from '../../platform/data-directory/process-state.ts';
 import { BackupRunner, waitForExit, type CliResult } from './backup-runner.ts';
 import { createRandomBytes, type Json, MediaClient } from './media-client.ts';
 import { ServerUnderTest } from './server-under-test.ts';

@@ -1,4 +1,4 @@
-// @covers services/backup/restore- services/backup/stored- services/inventory services/database/migrations
+// @covers services/recovery/backup/restore- services/recovery/backup/stored- services/recovery/inventory platform/database/migrations
 // @no-rerun
 /** Tests how backups copy, and restores merge, a real PostgreSQL database and file store. No logs are involved. */
 import assert from 'node:assert/strict';
@@ -11,45 +11,48 @@ import { BUILT_IN } from '../../core/application.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { UserId } from '../../core/ids.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
-import { createSecretWrap } from '../../server/storage/key-wrap.ts';
+import { createSecretWrap } from '../../platform/data-directory/key-wrap.ts';
 import { defaultConfig } from '../../server/testing/default-config.ts';
 import { createBackupNode } from '../../server/workers/backup-node.ts';
-import { DirectoryStorage } from '../../services/backup/adapters/directory-storage.ts';
-import { BackupKey } from '../../services/backup/backup-key.ts';
-import type { BackupNode } from '../../services/backup/backup-node.ts';
-import { BackupStore, getPartPath } from '../../services/backup/backup-store.ts';
-import type { Backup } from '../../services/backup/contract.ts';
-import { FileIndex } from '../../services/backup/file-index.ts';
-import { LineChunker } from '../../services/backup/line-chunker.ts';
+import { DirectoryStorage } from '../../services/recovery/backup/adapters/directory-storage.ts';
+import { BackupKey } from '../../services/recovery/backup/backup-key.ts';
+import type { BackupNode } from '../../services/recovery/backup/backup-node.ts';
+import { BackupStore, getPartPath } from '../../services/recovery/backup/backup-store.ts';
+import type { Backup } from '../../services/recovery/backup/contract.ts';
+import { FileIndex } from '../../services/recovery/backup/file-index.ts';
+import { LineChunker } from '../../services/recovery/backup/line-chunker.ts';
 import {
   type RestoreAccountsOptions,
   restoreAccountsAndFiles,
-} from '../../services/backup/restore-database.ts';
-import { resetAfterRecovery } from '../../services/backup/restore-database-positions.ts';
-import { MERGE_RULES } from '../../services/backup/restore-database-rules.ts';
-import type { RestoreReport } from '../../services/backup/restore-report.ts';
+} from '../../services/recovery/backup/restore-database.ts';
+import { resetAfterRecovery } from '../../services/recovery/backup/restore-database-positions.ts';
+import { MERGE_RULES } from '../../services/recovery/backup/restore-database-rules.ts';
+import type { RestoreReport } from '../../services/recovery/backup/restore-report.ts';
 import {
   createDurableTables,
   storeAccountsAndFiles,
   verifyAccountsAndFiles,
   withDatabase,
-} from '../../services/backup/stored-accounts.ts';
-import type { DatabaseTarget } from '../../services/database/database-target.ts';
-import { migrate } from '../../services/database/migrate.ts';
-import { readId, toUuid } from '../../services/database/rows.ts';
-import { MIGRATIONS } from '../../services/identity/adapters/pg-stores.ts';
-import { Administration } from '../../services/identity/administration.ts';
-import type { AppUser } from '../../services/identity/app-users/app-user-store.ts';
-import type { Tokens } from '../../services/identity/contract.ts';
-import { writeDatabaseOwner, writeFileStoreOwner } from '../../services/inventory/ownership.ts';
-import { SCHEMAS } from '../../services/inventory/tables.ts';
-import { raiseCounter, recordRollback } from '../../services/inventory/write-counters.ts';
+} from '../../services/recovery/backup/stored-accounts.ts';
+import type { DatabaseTarget } from '../../platform/database/database-target.ts';
+import { migrate } from '../../platform/database/migrate.ts';
+import { readId, toUuid } from '../../platform/database/rows.ts';
+import { MIGRATIONS } from '../../services/accounts/identity/adapters/pg-stores.ts';
+import { Administration } from '../../services/accounts/identity/administration.ts';
+import type { AppUser } from '../../services/accounts/identity/app-users/app-user-store.ts';
+import type { Tokens } from '../../services/accounts/identity/contract.ts';
+import {
+  writeDatabaseOwner,
+  writeFileStoreOwner,
+} from '../../services/recovery/inventory/ownership.ts';
+import { SCHEMAS } from '../../services/recovery/inventory/tables.ts';
+import { raiseCounter, recordRollback } from '../../services/recovery/inventory/write-counters.ts';
 import { openDirectoryStore } from '../../services/media/file-directory.ts';
 import { createFileNameCipher } from '../../services/media/name-encryption.ts';
 import { type FileRef, type FileStore, PART_BYTES } from '../../services/media/ports.ts';
 import { writeWholeFile } from '../../services/media/write-file.ts';
-import { Secret } from '../../services/system/secret.ts';
-import { UserGroupTable } from '../../services/workspace/user-groups/user-group-table.ts';
+import { Secret } from '../../platform/system/secret.ts';
+import { UserGroupTable } from '../../services/team/user-groups/user-group-table.ts';
 import { IdentityFixture, type Node, toCaller } from './identity-fixture.ts';
 
 const SECRET = new Uint8Array(32).fill(7);

@@ -1,5 +1,5 @@
 // @no-rerun
-// @covers services/workspace/scheduling
+// @covers services/team/scheduling
 /** Tests that a scheduled message is sent once, or that its author learns why not, for each way in which it can fail. */
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
@@ -14,7 +14,7 @@ import { encodeId } from '../../core/ids.ts';
 import { SCHEDULE_OUTBOX_ID } from '../../core/schedule-outbox.ts';
 import { deriveKeyedGroup } from '../../core/system-user.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { toUuid } from '../../services/database/rows.ts';
+import { toUuid } from '../../platform/database/rows.ts';
 import { ApplicationsFixture } from './applications/fixture.ts';
 import { MediaClient } from './media-client.ts';
 import { ScheduleUser } from './schedule-user.ts';

@@ -1,5 +1,5 @@
 // @no-rerun
-// @covers services/workspace/scheduling
+// @covers services/team/scheduling
 /** Tests scheduled messages and reminders against a real server, including a kill in each phase of a send. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -12,8 +12,8 @@ import pg from 'pg';
 import { encodeId } from '../../core/ids.ts';
 import { deriveKeyedGroup } from '../../core/system-user.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { findRunningPostgres } from '../../server/postgres/embedded-postgres.ts';
-import { toUuid } from '../../services/database/rows.ts';
+import { findRunningPostgres } from '../../platform/postgres/embedded-postgres.ts';
+import { toUuid } from '../../platform/database/rows.ts';
 import { ScheduleUser } from './schedule-user.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 

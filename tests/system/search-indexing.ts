@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import pg from 'pg';
 import { fetchMetric } from '../../bench/fleet.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { findRunningPostgres } from '../../server/postgres/embedded-postgres.ts';
+import { findRunningPostgres } from '../../platform/postgres/embedded-postgres.ts';
 
 const WAIT = { timeoutMs: 100_000, intervalMs: 200 };
 

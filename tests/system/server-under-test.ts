@@ -9,7 +9,7 @@ import { waitForReadyUrl } from '../../bench/server-process.ts';
 import { listChildProcesses } from '../../core/testing/child-processes.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { readProcessState } from '../../server/storage/process-state.ts';
+import { readProcessState } from '../../platform/data-directory/process-state.ts';
 
 const MAIN = fileURLToPath(new URL('../../server/main.ts', import.meta.url));
 

@@ -1,13 +1,13 @@
-// @covers services/identity/accounts services/identity/sign-in services/identity/adapters/pg-signup-requests
+// @covers services/accounts/identity/accounts services/accounts/identity/sign-in services/accounts/identity/adapters/pg-signup-requests
 // @no-rerun
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
-import type { SignupCheck } from '../../services/identity/contract.ts';
-import { ApprovalQueue } from '../../services/identity/sign-in/approval-queue.ts';
-import type { Email } from '../../services/identity/sign-in/email.ts';
-import type { ProviderUser } from '../../services/identity/sign-in/provider.ts';
-import { SignupApprovals } from '../../services/identity/sign-in/signup-approvals.ts';
+import type { SignupCheck } from '../../services/accounts/identity/contract.ts';
+import { ApprovalQueue } from '../../services/accounts/identity/sign-in/approval-queue.ts';
+import type { Email } from '../../services/accounts/identity/sign-in/email.ts';
+import type { ProviderUser } from '../../services/accounts/identity/sign-in/provider.ts';
+import { SignupApprovals } from '../../services/accounts/identity/sign-in/signup-approvals.ts';
 import type { Node } from './identity-fixture.ts';
 import { CLIENT_ORIGIN, PASSWORD, useFreshIdentity } from './identity-setup.ts';
 

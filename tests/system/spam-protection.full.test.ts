@@ -1,13 +1,16 @@
-// @covers api/spam services/workspace/spam
+// @covers api/spam services/team/spam
 /** Tests spam protection and the channel restrictions on a real server with two gateway threads. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'mocha';
 import { DAY } from '../../core/units.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { findRunningPostgres, formatPostgresUrl } from '../../server/postgres/embedded-postgres.ts';
-import { Database } from '../../services/database/database.ts';
-import { toUuid } from '../../services/database/rows.ts';
+import {
+  findRunningPostgres,
+  formatPostgresUrl,
+} from '../../platform/postgres/embedded-postgres.ts';
+import { Database } from '../../platform/database/database.ts';
+import { toUuid } from '../../platform/database/rows.ts';
 import { loadCurrentSdk, loadReleasedSdk, SdkDevice } from '../compat/sdk-device.ts';
 import type { Json } from './rest-user.ts';
 import { buildMessage, SpamFixture, SpamUser } from './spam-fixture.ts';

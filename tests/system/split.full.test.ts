@@ -1,5 +1,5 @@
 // @no-rerun
-// @covers broker/runtime/split server/admin/split cli/shard
+// @covers broker/runtime/split admin/split cli/shard
 /** Runs `parley shard split` on a real server while users send messages. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

@@ -1,5 +1,5 @@
 /** A database wrapper that lets a test stall a node in the middle of a transaction, while it is still holding its locks. */
-import { Database, type DatabaseSession } from '../../services/database/database.ts';
+import { Database, type DatabaseSession } from '../../platform/database/database.ts';
 
 export class StallingDatabase extends Database {
   #beforeCommit = (): Promise<void> => Promise.resolve();

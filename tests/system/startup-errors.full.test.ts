@@ -1,5 +1,5 @@
 // @no-rerun
-// @covers server/storage server/postgres server/config
+// @covers platform/data-directory platform/postgres platform/config
 /**
  * When startup fails, the server must report an actionable error, and must not serve requests, leave processes running
  * or change any data. Once the problem is fixed, it must start normally on the same data.

@@ -1,4 +1,4 @@
-// @covers server/monitoring server/trace
+// @covers server/monitoring admin/trace
 /**
  * Tests that spans are exported over OTLP when the operator configures a receiver through the standard OpenTelemetry
  * variables.

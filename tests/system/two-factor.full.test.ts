@@ -1,4 +1,4 @@
-// @covers services/identity services/database
+// @covers services/accounts/identity platform/database
 // @no-rerun
 /** Tests 2FA on a real PostgreSQL: the authenticator app, recovery codes and operator actions. */
 import assert from 'node:assert/strict';
@@ -6,9 +6,12 @@ import { randomUUID } from 'node:crypto';
 import { describe, it } from 'mocha';
 import { Secret, TOTP } from 'otpauth';
 import type { ParleyError } from '../../core/errors.ts';
-import type { Identity } from '../../services/identity/identity.ts';
-import { SignInAdminService } from '../../services/identity/sign-in/sign-in-admin.ts';
-import type { ContinueRequest, Entered } from '../../services/identity/sign-in/contract.ts';
+import type { Identity } from '../../services/accounts/identity/identity.ts';
+import { SignInAdminService } from '../../services/accounts/identity/sign-in/sign-in-admin.ts';
+import type {
+  ContinueRequest,
+  Entered,
+} from '../../services/accounts/identity/sign-in/contract.ts';
 import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
 import { toCaller } from './identity-fixture.ts';
 import { assertRejected } from './rejection.ts';

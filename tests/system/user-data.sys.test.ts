@@ -18,8 +18,8 @@ import { nodeWebSocket } from '@parley/sdk/node';
 import { after, before, describe, it } from 'mocha';
 import pg from 'pg';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { findRunningPostgres } from '../../server/postgres/embedded-postgres.ts';
-import { openArchive } from '../../services/history/archive.ts';
+import { findRunningPostgres } from '../../platform/postgres/embedded-postgres.ts';
+import { openArchive } from '../../services/import-export/archive.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const ACCOUNT = { username: 'ana', password: 'correct horse battery' };

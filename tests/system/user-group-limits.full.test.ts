@@ -1,11 +1,11 @@
-// @covers services/workspace/user-groups
+// @covers services/team/user-groups
 /** Tests the limits of user groups against PostgreSQL, also under concurrent requests. */
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { hashUsername } from '../../services/identity/adapters/name-columns.ts';
-import { buildAccountRow } from '../../services/identity/accounts.ts';
-import { UserGroupTable } from '../../services/workspace/user-groups/user-group-table.ts';
+import { hashUsername } from '../../services/accounts/identity/adapters/name-columns.ts';
+import { buildAccountRow } from '../../services/accounts/identity/accounts.ts';
+import { UserGroupTable } from '../../services/team/user-groups/user-group-table.ts';
 import { IdentityFixture, type Node } from './identity-fixture.ts';
 
 const EMPTY = { name: '', ssoGroup: '', userIds: [], replace: false };

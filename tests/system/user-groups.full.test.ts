@@ -1,4 +1,4 @@
-// @covers services/workspace/user-groups api/messages/group-mentions.ts cli/user-group- clients/sdk/src/encrypted/group-mentions.ts
+// @covers services/team/user-groups api/messages/group-mentions.ts cli/user-group- clients/sdk/src/encrypted/group-mentions.ts
 // @no-rerun
 /** Tests user groups and their mentions on a real server, through every send path. */
 import assert from 'node:assert/strict';
@@ -15,7 +15,7 @@ import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { getCodec } from '../../proto/codec.ts';
 import * as brokerPb from '../../proto/gen/parley/broker/v1/broker_pb.ts';
-import { CuttableProxy } from '../../server/links/testing/cuttable-proxy.ts';
+import { CuttableProxy } from '../../cluster/links/testing/cuttable-proxy.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
 import { loadCurrentSdk, loadReleasedSdk, SdkDevice } from '../compat/sdk-device.ts';
 import { PASSWORD, PostgresUnderTest } from '../log-engines/postgres-under-test.ts';

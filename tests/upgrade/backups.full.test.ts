@@ -1,5 +1,5 @@
 // @requires git-history
-// @covers services/backup services/database/migrations tools/releases
+// @covers services/recovery/backup platform/database/migrations tools/releases
 // @no-rerun
 /** The current version restores the backups that released versions made. Version 0.1.0 has no backup command. */
 import assert from 'node:assert/strict';

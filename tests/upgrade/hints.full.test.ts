@@ -1,5 +1,5 @@
 // @requires git-history
-// @covers api/store-client/user-gateways broker/runtime/links services/push/live-users server/links
+// @covers api/store-client/user-gateways broker/runtime/links services/push/live-users cluster/links
 /** Drafts, call signals and push on three nodes, before and after the last node is upgraded from 0.3.0. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -10,9 +10,9 @@ import { fetchMetric } from '../../bench/fleet.ts';
 import { LOAD_SETTINGS } from '../../bench/server-process.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { EmbeddedPostgres, formatPostgresUrl } from '../../server/postgres/embedded-postgres.ts';
+import { EmbeddedPostgres, formatPostgresUrl } from '../../platform/postgres/embedded-postgres.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
-import { REAL_RANDOM } from '../../services/system/real-time.ts';
+import { REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { RELEASES } from '../../tools/releases.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';

@@ -1,7 +1,7 @@
 // @requires git-history
 // @no-rerun
-// @covers server/cluster/upgrade services/database/migrations tools/releases
-// @covers broker/conversation core/command storage-engine/ server/links proto/
+// @covers cluster/membership/upgrade platform/database/migrations tools/releases
+// @covers broker/conversation core/command storage-engine/ cluster/links proto/
 /** Upgrades one node from each release before the latest. */
 import { fileURLToPath } from 'node:url';
 import { describe, it } from 'mocha';

@@ -5,7 +5,10 @@
 import assert from 'node:assert/strict';
 import { after, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { findRunningPostgres, formatPostgresUrl } from '../../server/postgres/embedded-postgres.ts';
+import {
+  findRunningPostgres,
+  formatPostgresUrl,
+} from '../../platform/postgres/embedded-postgres.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
 import { query } from '../migration/external-postgres.ts';
 import { RestUser } from '../system/rest-user.ts';

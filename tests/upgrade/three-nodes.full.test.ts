@@ -1,7 +1,7 @@
 // @requires git-history
 // @no-rerun
-// @covers server/cluster/upgrade services/database/migrations tools/releases
-// @covers broker/conversation core/command storage-engine/ server/links proto/
+// @covers cluster/membership/upgrade platform/database/migrations tools/releases
+// @covers broker/conversation core/command storage-engine/ cluster/links proto/
 /** Upgrades three nodes from the latest release. */
 import { describe } from 'mocha';
 import { LATEST_RELEASE } from '../../tools/releases.ts';

@@ -32,7 +32,9 @@ Nodes also export the standard \`process_*\` and \`nodejs_*\` metrics for memory
 and without the prefix \`parley_process_\`.`;
 
 export function metricsDocument(): string {
-  const found = globSync('{api,broker,core,gateways,server,services,storage-engine}/**/*.ts')
+  const found = globSync(
+    '{admin,api,broker,cluster,core,gateways,platform,server,services,storage-engine}/**/*.ts',
+  )
     .filter((path) => !/\.test\.ts$|\/testing\//.test(path))
     .flatMap(findMetrics);
   const metrics = [...new Map(found.map((metric) => [metric.name, metric])).values()].toSorted(

@@ -1,7 +1,7 @@
 /** Assembles the server with the dependencies of the lock file. The npm package, the Debian package and the image all contain it. */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { prepareBinaries } from '../../server/postgres/postgres-binaries.ts';
+import { prepareBinaries } from '../../platform/postgres/postgres-binaries.ts';
 import { NPM } from '../npm.mjs';
 import { log, readManifest, ROOT, run, unpack, writeJson } from './commands.ts';
 import { formatNotices, NOTICES } from './notices.ts';

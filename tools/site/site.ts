@@ -14,7 +14,7 @@ import {
 } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { readProgramVersion } from '../../server/monitoring/version.ts';
+import { readProgramVersion } from '../../platform/system/version.ts';
 import { renderLayout, buildMenu } from './layout.ts';
 import { HOME, renderPage, toSitePath, type Page } from './page.ts';
 

@@ -14,7 +14,7 @@ const FILES = Object.entries({
   'tests/a/long.full.test.ts': '// @covers services/push',
   'tests/a/push.full.test.ts': '// @covers services/push cli/push-',
   'tests/a/short.full.test.ts': '// @covers services/push',
-  'tests/b/redis.full.test.ts': '// @covers server/redis\n// @requires redis',
+  'tests/b/redis.full.test.ts': '// @covers platform/redis\n// @requires redis',
   'tests/c/other.full.test.ts': '',
   'tests/c/other.soak.test.ts': '',
 }).map(([path, text]) => parseTestFile(path, text));
@@ -55,7 +55,7 @@ describe('the selection by changed paths', () => {
   });
 
   it('defers soak files, and files whose programs are not installed', () => {
-    assert.deepEqual(select(180, 'server/redis/a.ts', 'tests/c/fixture.ts'), [
+    assert.deepEqual(select(180, 'platform/redis/a.ts', 'tests/c/fixture.ts'), [
       'other',
       'redis: needs redis',
       'other: soak tier',

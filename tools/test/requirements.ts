@@ -33,7 +33,7 @@ export const REQUIREMENTS: Readonly<Record<string, Requirement>> = {
   ),
   'assistant-model': {
     isMet: () => existsSync(process.env['ASSISTANT_GGUF'] ?? ''),
-    fix: 'set ASSISTANT_GGUF as services/assistant/README.md describes',
+    fix: 'set ASSISTANT_GGUF as services/team/assistant/README.md describes',
   },
   buildah: createProgramRequirement('buildah --version', 'apt-get install buildah'),
   caddy: createProgramRequirement('caddy version', 'apt-get install caddy'),

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { readProcessState } from '../../server/storage/process-state.ts';
+import { readProcessState } from '../../platform/data-directory/process-state.ts';
 import { createState, listPaths, readState, runNightly } from './nightly-run.ts';
 import { Retries } from './retries.ts';
 import { findTestFiles } from './test-files.ts';

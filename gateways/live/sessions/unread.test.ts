@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'mocha';
 import type { Timers } from '../../../core/clock.ts';
-import { REAL_TIMERS } from '../../../services/system/real-time.ts';
+import { REAL_TIMERS } from '../../../platform/system/real-time.ts';
 import type { ConnectionLimits } from '../../../api/common/limits.ts';
 import { runGateway, type RunningGateway } from '../../testing/running-gateway.ts';
 import { createReader } from '../../testing/stream-socket.ts';

@@ -37,8 +37,8 @@ import {
   type ServeOptions,
 } from '../ports.ts';
 import { ProxyError } from '../../../core/diagnosis.ts';
-import { parseS3Access } from '../../outbound/s3-access.ts';
-import { createS3Client } from '../../outbound/s3-client.ts';
+import { parseS3Access } from '../../../platform/outbound/s3-access.ts';
+import { createS3Client } from '../../../platform/outbound/s3-client.ts';
 
 export interface S3StoreOptions {
   /** The timeout for each response, and for each chunk of a download. */

@@ -5,7 +5,7 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { ApnsClient, ApnsError, Notification, Priority, PushType } from 'apns2';
 import { diagnoseNetworkError } from '../../../core/diagnosis.ts';
-import { createPool } from '../../outbound/proxy-pools.ts';
+import { createPool } from '../../../platform/outbound/proxy-pools.ts';
 import type { Provider, PushResult, PushMessage, PushTarget } from '../contract.ts';
 
 export interface ApnsKeys {

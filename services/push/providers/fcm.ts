@@ -7,9 +7,9 @@ import { importPKCS8, SignJWT } from 'jose';
 import type { Clock } from '../../../core/clock.ts';
 import { diagnoseNetworkError } from '../../../core/diagnosis.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import { parseRetryAfter } from '../../outbound/public-fetch.ts';
+import { parseRetryAfter } from '../../../platform/outbound/public-fetch.ts';
 import type { Provider, PushResult, PushMessage, PushTarget } from '../contract.ts';
-import { outboundFetch } from '../../outbound/outbound-fetch.ts';
+import { outboundFetch } from '../../../platform/outbound/outbound-fetch.ts';
 
 /** The fields needed from a service account key file. */
 export interface FcmAccount {

@@ -5,7 +5,7 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { describe, it } from 'mocha';
 import { generateVAPIDKeys } from 'web-push';
-import { REAL_NETWORK } from '../../outbound/public-address.ts';
+import { REAL_NETWORK } from '../../../platform/outbound/public-address.ts';
 import type { PushResult } from '../contract.ts';
 import { TEST_MESSAGE } from '../notice-text.ts';
 import { defaultContact, WebPush } from './web-push.ts';

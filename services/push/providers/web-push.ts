@@ -6,8 +6,12 @@
 import { generateRequestDetails, getVapidHeaders } from 'web-push';
 import type { Clock } from '../../../core/clock.ts';
 import { toParleyError } from '../../../core/errors.ts';
-import type { AddressRules } from '../../outbound/public-address.ts';
-import { PublicFetch, parseRetryAfter, type PublicResponse } from '../../outbound/public-fetch.ts';
+import type { AddressRules } from '../../../platform/outbound/public-address.ts';
+import {
+  PublicFetch,
+  parseRetryAfter,
+  type PublicResponse,
+} from '../../../platform/outbound/public-fetch.ts';
 import type { Provider, PushResult, PushMessage, PushTarget } from '../contract.ts';
 import { encodePayload } from './payload.ts';
 

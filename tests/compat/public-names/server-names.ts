@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import type { DescFile } from '@bufbuild/protobuf';
 import { PlainApi } from '../../../gateways/rest/plain/plain-api.ts';
 import { RouteTable } from '../../../gateways/rest/routes.ts';
-import { CONFIG_TABLE } from '../../../server/config/config-table.ts';
-import { listConfigNames, toEnvName } from '../../../server/config/config.ts';
+import { CONFIG_TABLE } from '../../../platform/config/config-table.ts';
+import { listConfigNames, toEnvName } from '../../../platform/config/config.ts';
 import { ROOT } from './source-files.ts';
 
 /** Parameter names are left out, because clients do not send them. */

@@ -1,7 +1,7 @@
 /** Collects the public names from the source, and reads and extends the committed snapshot. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { REASONS } from '../../../core/reasons.ts';
-import { createConfigCommand } from '../../../server/config/config.ts';
+import { createConfigCommand } from '../../../platform/config/config.ts';
 import { listFlags, listJsonKeys, loadCommands } from './cli-names.ts';
 import {
   LIBRARY_ENTRY_POINTS,

@@ -1,7 +1,7 @@
 /** The faults that can precede a restore. Each stages two backups with writes between them, and says what may be lost. */
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
-import { getSettingsPath } from '../../../server/config/settings-file.ts';
+import { getSettingsPath } from '../../../platform/config/settings-file.ts';
 import { assertLossReported } from '../health.ts';
 import { getManifestPath, groupParts, type Manifest } from './destination.ts';
 import type { Drill } from './drill.ts';

@@ -5,7 +5,7 @@ import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { openArchive } from '../../../services/history/archive.ts';
+import { openArchive } from '../../../services/import-export/archive.ts';
 import { RestUser, type Json } from '../../system/rest-user.ts';
 import { ANONYMOUS, PASSWORD, WAIT, type Caller, type Feature, type World } from '../world.ts';
 import { upload } from './files.ts';

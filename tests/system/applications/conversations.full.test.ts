@@ -1,4 +1,4 @@
-// @covers broker/conversation services/server-api/conversation- services/server-api/group- services/server-api/moderation-
+// @covers broker/conversation services/backend/server-api/conversation- services/backend/server-api/group- services/backend/server-api/moderation-
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'mocha';
@@ -7,9 +7,9 @@ import { deriveKeyedGroup, SYSTEM_USER_ID } from '../../../core/system-user.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import type { Backend } from '../server-api/backend.ts';
 import { ApplicationsFixture, type TestApplication, type TestUser } from './fixture.ts';
-import { findRunningPostgres } from '../../../server/postgres/embedded-postgres.ts';
-import { Database } from '../../../services/database/database.ts';
-import { toUuid } from '../../../services/database/rows.ts';
+import { findRunningPostgres } from '../../../platform/postgres/embedded-postgres.ts';
+import { Database } from '../../../platform/database/database.ts';
+import { toUuid } from '../../../platform/database/rows.ts';
 
 interface Conversation extends Record<string, unknown> {
   readonly conversationId: string;

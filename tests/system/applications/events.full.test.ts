@@ -1,4 +1,4 @@
-// @covers services/events services/webhooks services/applications/id-resolver services/server-api/webhook-handlers broker/service/log-reads
+// @covers services/backend/events services/backend/webhooks services/accounts/applications/id-resolver services/backend/server-api/webhook-handlers broker/service/log-reads
 // @no-rerun
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';

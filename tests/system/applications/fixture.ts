@@ -5,10 +5,10 @@ import type { UserId } from '../../../core/ids.ts';
 import { ANY, type Permission } from '../../../core/permissions.ts';
 import type { Fields } from '../../../proto/codec.ts';
 import type { UpdateApplicationRequest } from '../../../proto/gen/parley/server/v1/server_pb.ts';
-import { createAdminCalls, type AdminCalls } from '../../../services/admin/admin-calls.ts';
-import { findRunningPostgres } from '../../../server/postgres/embedded-postgres.ts';
-import { Database, type Row } from '../../../services/database/database.ts';
-import type { Tokens } from '../../../services/identity/contract.ts';
+import { createAdminCalls, type AdminCalls } from '../../../platform/service/admin-calls.ts';
+import { findRunningPostgres } from '../../../platform/postgres/embedded-postgres.ts';
+import { Database, type Row } from '../../../platform/database/database.ts';
+import type { Tokens } from '../../../services/accounts/identity/contract.ts';
 import { Backend, createServiceToken } from '../server-api/backend.ts';
 import { ServerUnderTest } from '../server-under-test.ts';
 

@@ -1,4 +1,4 @@
-// @covers services/history services/privacy
+// @covers services/import-export services/accounts/privacy
 // @no-rerun
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
@@ -9,11 +9,11 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { after, before, describe, it } from 'mocha';
 import { SYSTEM_USER_ID } from '../../../core/system-user.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { openArchive } from '../../../services/history/archive.ts';
-import { ImportReport } from '../../../services/history/import-report.ts';
-import { Importer } from '../../../services/history/importer.ts';
-import { readHistory } from '../../../services/history/read-history.ts';
-import { createMemoryArchive } from '../../../services/history/testing/memory-archive.ts';
+import { openArchive } from '../../../services/import-export/archive.ts';
+import { ImportReport } from '../../../services/import-export/import-report.ts';
+import { Importer } from '../../../services/import-export/importer.ts';
+import { readHistory } from '../../../services/import-export/read-history.ts';
+import { createMemoryArchive } from '../../../services/import-export/testing/memory-archive.ts';
 import { ApplicationsFixture, type TestApplication, type TestUser } from './fixture.ts';
 import { MediaClient } from '../media-client.ts';
 

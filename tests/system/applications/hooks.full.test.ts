@@ -1,5 +1,5 @@
 // @no-rerun
-// @covers services/webhooks/send-hook api/messages/send- api/messages/visible- gateways/grpc services/server-api/broker-access services/server-api/sender-cache services/push/application-ids services/push/notice-recipient
+// @covers services/backend/webhooks/send-hook api/messages/send- api/messages/visible- gateways/grpc services/backend/server-api/broker-access services/backend/server-api/sender-cache services/push/application-ids services/push/notice-recipient
 /** Tests that send hooks, broker.v1 and notifications use an application's IDs and stay within its boundary. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
@@ -13,7 +13,7 @@ import { findFreePort } from '../../../core/testing/free-port.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { listen } from '../../../services/push/testing/fake-service.ts';
 import { FakeWebPush } from '../../../services/push/testing/fake-web-push.ts';
-import type { HookRequest } from '../../../services/webhooks/send-hook.ts';
+import type { HookRequest } from '../../../services/backend/webhooks/send-hook.ts';
 import { BrokerClient } from './broker-client.ts';
 import { ApplicationsFixture, type TestApplication, type TestUser } from './fixture.ts';
 

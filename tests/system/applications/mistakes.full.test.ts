@@ -1,4 +1,4 @@
-// @covers services/server-api server/admin/health server/admin/groups.ts cli/app-commands.ts cli/doctor-command.ts
+// @covers services/backend/server-api admin/health admin/groups.ts cli/app-commands.ts cli/doctor-command.ts
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';

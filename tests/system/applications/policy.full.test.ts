@@ -1,4 +1,4 @@
-// @covers api/policy api/methods api/admission services/workspace
+// @covers api/policy api/methods api/admission services/team
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, afterEach, before, beforeEach, describe, it } from 'mocha';

@@ -1,4 +1,4 @@
-// @covers services/applications server/admin/application-service.ts server/workers/applications.ts cli/app-commands.ts
+// @covers services/accounts/applications admin/application-service.ts server/workers/applications.ts cli/app-commands.ts
 // @no-rerun
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -10,8 +10,8 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { Database } from '../../../services/database/database.ts';
-import { openArchive } from '../../../services/history/archive.ts';
+import { Database } from '../../../platform/database/database.ts';
+import { openArchive } from '../../../services/import-export/archive.ts';
 import { CLEAN_ENV } from '../../clean-env.ts';
 import { PASSWORD, PostgresUnderTest } from '../../log-engines/postgres-under-test.ts';
 import { Backend } from '../server-api/backend.ts';

@@ -1,4 +1,4 @@
-// @covers services/media/storage- server/admin/health/storage- server/admin/application-service
+// @covers services/media/storage- admin/health/storage- admin/application-service
 import assert from 'node:assert/strict';
 import { request } from 'node:http';
 import { after, before, describe, it } from 'mocha';

@@ -1,4 +1,4 @@
-// @covers services/identity services/server-api server/accounts
+// @covers services/accounts/identity services/backend/server-api server/accounts
 import assert from 'node:assert/strict';
 import { generateKeyPairSync, randomBytes, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
@@ -8,9 +8,9 @@ import { decodeJwt, SignJWT } from 'jose';
 import { after, before, describe, it } from 'mocha';
 import { BUILT_IN, getApplicationOfId } from '../../../core/application.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { toUuid } from '../../../services/database/rows.ts';
-import type { Tokens } from '../../../services/identity/contract.ts';
-import { newUserId } from '../../../services/identity/new-ids.ts';
+import { toUuid } from '../../../platform/database/rows.ts';
+import type { Tokens } from '../../../services/accounts/identity/contract.ts';
+import { newUserId } from '../../../services/accounts/identity/new-ids.ts';
 import { APP_JWT_SETTINGS, signAppJwt } from '../server-api/app-jwt.ts';
 import { ApplicationsFixture, type TestApplication, type TestUser } from './fixture.ts';
 

@@ -1,4 +1,4 @@
-// @covers api/admission services/server-api server/threads/codec- server/threads/call-owners gateways/grpc services/events/cancelable-read.ts services/database/database.ts
+// @covers api/admission services/backend/server-api server/threads/codec- server/threads/call-owners gateways/grpc services/backend/events/cancelable-read.ts platform/database/database.ts
 import assert from 'node:assert/strict';
 import { createClient, type Transport } from '@connectrpc/connect';
 import {
@@ -10,9 +10,9 @@ import {
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { ServerService } from '../../../proto/gen/parley/server/v1/server_pb.ts';
-import { findRunningPostgres } from '../../../server/postgres/embedded-postgres.ts';
-import { Database } from '../../../services/database/database.ts';
-import { runInWorkContext } from '../../../services/system/work-context.ts';
+import { findRunningPostgres } from '../../../platform/postgres/embedded-postgres.ts';
+import { Database } from '../../../platform/database/database.ts';
+import { runInWorkContext } from '../../../platform/system/work-context.ts';
 import { BrokerClient } from './broker-client.ts';
 import { ApplicationsFixture, type TestApplication } from './fixture.ts';
 

@@ -1,6 +1,6 @@
 // @requires mount
 // @no-rerun
-// @covers storage-engine/ server/storage
+// @covers storage-engine/ platform/data-directory
 /** Tests what happens when the disk that holds the data directory fills up. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';

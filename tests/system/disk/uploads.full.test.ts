@@ -1,5 +1,5 @@
 // @requires mount
-// @covers services/media server/routes/file-pages server/admin/health/storage-
+// @covers services/media server/routes/file-pages admin/health/storage-
 /** Tests that files leave room for messages on a small disk. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';

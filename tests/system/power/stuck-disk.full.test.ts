@@ -1,5 +1,5 @@
 // @requires cc
-// @covers storage-engine/ server/storage
+// @covers storage-engine/ platform/data-directory
 // @no-rerun
 import assert from 'node:assert/strict';
 import { after, describe, it } from 'mocha';

@@ -1,11 +1,11 @@
-// @covers server/accounts services/server-api server/workers/account-watcher.ts
+// @covers server/accounts services/backend/server-api server/workers/account-watcher.ts
 // @no-rerun
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'mocha';
 import { findFreePort } from '../../../core/testing/free-port.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { CuttableProxy } from '../../../server/links/testing/cuttable-proxy.ts';
+import { CuttableProxy } from '../../../cluster/links/testing/cuttable-proxy.ts';
 import { PASSWORD, PostgresUnderTest } from '../../log-engines/postgres-under-test.ts';
 import { ServerUnderTest } from '../server-under-test.ts';
 import { Backend, createServiceToken } from './backend.ts';

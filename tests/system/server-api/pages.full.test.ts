@@ -1,11 +1,11 @@
-// @covers services/server-api/pages.ts core/time-pages.ts gateways/rest/plain services/identity/key-rotation.ts
+// @covers services/backend/server-api/pages.ts core/time-pages.ts gateways/rest/plain services/accounts/identity/key-rotation.ts
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { newId } from '../../../core/ids.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { findRunningPostgres } from '../../../server/postgres/embedded-postgres.ts';
-import { Database } from '../../../services/database/database.ts';
-import { toUuid } from '../../../services/database/rows.ts';
+import { findRunningPostgres } from '../../../platform/postgres/embedded-postgres.ts';
+import { Database } from '../../../platform/database/database.ts';
+import { toUuid } from '../../../platform/database/rows.ts';
 import { RestUser, type Json } from '../rest-user.ts';
 import { ServerUnderTest } from '../server-under-test.ts';
 import { Backend, createServiceToken } from './backend.ts';

@@ -1,4 +1,4 @@
-// @covers services/server-api api/codecs/server-headers.ts gateways/http/safety-headers.ts
+// @covers services/backend/server-api api/codecs/server-headers.ts gateways/http/safety-headers.ts
 // @no-rerun
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
@@ -9,10 +9,10 @@ import { getHeaderRule } from '../../../api/codecs/server-headers.ts';
 import { findFreePort } from '../../../core/testing/free-port.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { ServerService } from '../../../proto/gen/parley/server/v1/server_pb.ts';
-import { findRunningPostgres } from '../../../server/postgres/embedded-postgres.ts';
-import { Database } from '../../../services/database/database.ts';
-import { FieldCipher } from '../../../services/database/field-cipher.ts';
-import { PgKeyedRequests } from '../../../services/identity/adapters/pg-keyed-requests.ts';
+import { findRunningPostgres } from '../../../platform/postgres/embedded-postgres.ts';
+import { Database } from '../../../platform/database/database.ts';
+import { FieldCipher } from '../../../platform/database/field-cipher.ts';
+import { PgKeyedRequests } from '../../../services/accounts/identity/adapters/pg-keyed-requests.ts';
 import { RestUser } from '../rest-user.ts';
 import { ServerUnderTest } from '../server-under-test.ts';
 import { createServiceToken } from './backend.ts';

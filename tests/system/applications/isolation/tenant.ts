@@ -9,7 +9,7 @@ import { TestClient } from '../../../../gateways/testing/test-client.ts';
 import type { FakeWebPush } from '../../../../services/push/testing/fake-web-push.ts';
 import { MediaClient } from '../../media-client.ts';
 import { APP_JWT_SETTINGS, signAppJwt } from '../../server-api/app-jwt.ts';
-import type { Tokens } from '../../../../services/identity/contract.ts';
+import type { Tokens } from '../../../../services/accounts/identity/contract.ts';
 import { TestUser, type ApplicationsFixture, type TestApplication } from '../fixture.ts';
 import type { MethodClient, Request } from './method-client.ts';
 

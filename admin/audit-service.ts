@@ -1,0 +1,106 @@
+/** The admin.v1 handlers for the audit log. Entries are returned with users' current names. */
+import { decodeId, decodeUuid, type UserId } from '../core/ids.ts';
+import { ParleyError } from '../core/errors.ts';
+import type { AuditEntry, AuditStore } from '../services/accounts/audit/contract.ts';
+import type { Administration } from '../services/accounts/identity/administration.ts';
+import { listRoutineReads } from './admin-rules.ts';
+import type { AdminHandlers } from '../platform/service/admin-calls.ts';
+
+interface AuditServiceDependencies {
+  /** Both functions reject while the accounts database is unavailable. */
+  readonly administration: () => Promise<Administration>;
+  readonly log: () => Promise<AuditStore>;
+}
+
+const PAGE_MAX = 500;
+/** PostgreSQL supports later dates than JavaScript does. */
+const FOREVER_MS = Date.UTC(9999, 0);
+const TOKEN = 'token ';
+
+export function auditHandlers({
+  administration,
+  log,
+}: AuditServiceDependencies): Pick<AdminHandlers, 'listAudit' | 'verifyAudit'> {
+  return {
+    listAudit: async (request) => {
+      const { by, about, act, sinceTimeMs, untilTimeMs, after, limit } = request;
+      const accounts = await administration();
+      const shown = limit > 0 ? Math.min(limit, PAGE_MAX) : PAGE_MAX;
+      const found = await (await log()).list({
+        by: await resolveIdentifiers(accounts, by),
+        about: await resolveIdentifiers(accounts, about),
+        act: act.trim(),
+        hiddenActs: request.hideRoutineReads ? listRoutineReads() : [],
+        sinceMs: sinceTimeMs,
+        untilMs: untilTimeMs === 0 ? FOREVER_MS : untilTimeMs,
+        after: parseEntryId(after),
+        limit: shown + 1,
+      });
+      const entries = found.slice(0, shown);
+      const names = await resolveNames(accounts, entries);
+      return {
+        hasMore: found.length > shown,
+        entries: entries.map(({ details, ...entry }) => ({
+          ...entry,
+          byName: names.get(entry.by) ?? '',
+          aboutName: names.get(entry.about) ?? '',
+          details: JSON.stringify(details),
+        })),
+      };
+    },
+    verifyAudit: async ({ after, holds }) => {
+      const store = await log();
+      if (holds === '') return store.verify(parseEntryId(after));
+      if (!/^[0-9a-f]{32}$/.test(holds))
+        throw new ParleyError(
+          'BAD_FIELD',
+          'the hash must be 32 hexadecimal digits, as printed by "audit verify"',
+          {
+            field: 'holds',
+          },
+        );
+      const isThere = await store.holds(holds);
+      return { hash: holds, fault: isThere ? '' : 'the entry with this hash no longer exists' };
+    },
+  };
+}
+
+function parseEntryId(after: string): string {
+  if (after === '' || decodeUuid(after) !== undefined) return after.toLowerCase();
+  throw new ParleyError('BAD_FIELD', 'after is not a valid entry ID', { field: 'after' });
+}
+
+/** Returns every identifier that the audit log may have used for this name. */
+async function resolveIdentifiers(
+  accounts: Administration,
+  named: string,
+): Promise<readonly string[]> {
+  const name = named.trim();
+  if (name === '') return [];
+  const found = await accounts.user(name).catch((error: unknown) => {
+    if (error instanceof ParleyError && error.retryAfterMs !== undefined) throw error;
+    return undefined;
+  });
+  const tokens = await listTokens(accounts);
+  const named_ = tokens.filter((token) => token.name === name).map(({ tokenId }) => tokenId);
+  const others = [name, ...named_].map((tokenId) => TOKEN + tokenId);
+  return [name, `system ${name}`, ...others, ...(found === undefined ? [] : [found.userId])];
+}
+
+async function resolveNames(
+  accounts: Administration,
+  entries: readonly AuditEntry[],
+): Promise<ReadonlyMap<string, string>> {
+  const all = new Set(entries.flatMap(({ by, about }) => [by, about]));
+  const users = [...all].filter((id): id is UserId => decodeId('usr', id) !== undefined);
+  const names = new Map(await accounts.getNames(users));
+  if ([...all].some((id) => id.startsWith(TOKEN)))
+    for (const { tokenId, name } of await listTokens(accounts)) names.set(TOKEN + tokenId, name);
+  return names;
+}
+
+async function listTokens(
+  accounts: Administration,
+): Promise<readonly { readonly tokenId: string; readonly name: string }[]> {
+  return (await accounts.listTokens({ after: '', limit: 0 })).items;
+}

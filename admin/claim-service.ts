@@ -1,0 +1,36 @@
+/** The admin.v1 handlers for the invitations of imported accounts. */
+import type { AdminHandlers } from '../platform/service/admin-calls.ts';
+import type { Administration } from '../services/accounts/identity/administration.ts';
+import type { SetupCalls } from '../services/team/setup/contract.ts';
+
+export function claimHandlers(
+  administration: () => Promise<Administration>,
+  workspace: Pick<SetupCalls, 'getWorkspaceProfile'> | undefined,
+): Pick<
+  AdminHandlers,
+  'createClaims' | 'listClaims' | 'mailClaims' | 'revokeClaim' | 'setClaimEmail'
+> {
+  return {
+    createClaims: async ({ userIds }) => ({
+      codes: await (await administration()).claims.createCodes(userIds),
+    }),
+    listClaims: async (request) => {
+      const accounts = await administration();
+      const { items, hasMore } = await accounts.listClaims(request);
+      return { claims: items, hasMore, ...(await accounts.claims.summarize()) };
+    },
+    mailClaims: async (request) => {
+      const { claims } = await administration();
+      const workspaceName = (await workspace?.getWorkspaceProfile())?.name ?? '';
+      return { results: await claims.mail({ ...request, workspaceName }) };
+    },
+    revokeClaim: async ({ userId }) => {
+      await (await administration()).claims.revoke(userId);
+      return {};
+    },
+    setClaimEmail: async ({ userId, email }) => {
+      await (await administration()).claims.setEmail(userId, email);
+      return {};
+    },
+  };
+}

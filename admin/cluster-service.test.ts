@@ -1,0 +1,183 @@
+import assert from 'node:assert/strict';
+import { fromBinary, toBinary } from '@bufbuild/protobuf';
+import { BinaryReader } from '@bufbuild/protobuf/wire';
+import { describe, it } from 'mocha';
+import { FEATURE_LEVEL_MAX } from '../broker/conversation/features.ts';
+import { ParleyError } from '../core/errors.ts';
+import { getCodec } from '../proto/codec.ts';
+import {
+  FeatureLevelSchema,
+  NodeReportSchema,
+  NodeStateSchema,
+} from '../proto/gen/parley/admin/v1/admin_pb.ts';
+import type { Config } from '../platform/config/config-table.ts';
+import { defaultConfig } from '../server/testing/default-config.ts';
+import { createUnconnectedMembership } from '../cluster/membership/testing/unconnected-membership.ts';
+import { ClusterService, type ClusterServiceOptions } from './cluster-service.ts';
+import { NODE_METHODS } from '../cluster/links/node-methods.ts';
+
+/** The last field number of NodeState in the first version that supported clustering. */
+const LAST_FIELD_BEFORE = 15;
+
+/** Creates the service for node 1 of a two-node cluster, or for a standalone node. `answer` is the other node's response. */
+function createService(
+  answer: Uint8Array | ParleyError,
+  isAlone = false,
+  more: Partial<Config> = {},
+  level: number = FEATURE_LEVEL_MAX,
+): ClusterService {
+  const id = new Uint8Array(16);
+  const cluster = {
+    clusterId: id,
+    hashKey: id,
+    epoch: 1,
+    shards: 1,
+    isRecovered: false,
+    beginsOnEngine: false,
+    encryptionDefault: 'off' as const,
+    level,
+  };
+  const clusterNodes = isAlone ? [] : ['1=127.0.0.1:1', '2=127.0.0.1:2'];
+  const store: ReturnType<ClusterServiceOptions['store']> = {
+    report: () => Promise.resolve({ shards: [], lacking: 0, silentMs: 0 }),
+    getHistoryMetrics: () => Promise.resolve([]),
+    getSlowOperations: () => Promise.resolve([]),
+    drain: () => Promise.resolve(),
+    transferShard: () => Promise.resolve(),
+    engineReport: () => Promise.resolve(undefined),
+    stepLogMove: () => Promise.resolve(),
+    prepareSplit: () => Promise.resolve(0),
+    beginSplit: () => Promise.resolve(),
+  };
+  const config = { ...defaultConfig({ dataDir: '/nowhere' }), clusterNodes, ...more };
+  return new ClusterService({
+    providerFailure: () => undefined,
+    config,
+    membership: createUnconnectedMembership(config),
+    cluster: () => cluster,
+    state: () =>
+      Promise.resolve({ notReady: [], connections: 0, addresses: { url: 'http://10.0.0.1:8080' } }),
+    identity: () => undefined,
+    store: () => store,
+    gateway: () => undefined,
+    workers: () => undefined,
+    links: () => ({
+      call: () =>
+        answer instanceof ParleyError ? Promise.reject(answer) : Promise.resolve(answer),
+      notifyGatewayChange: () => Promise.resolve(),
+      sendHint: () => Promise.resolve(),
+      getLinkedNodes: () => Promise.resolve([]),
+      getRejections: () => Promise.resolve(new Map()),
+    }),
+    storedData: () => undefined,
+    nowMs: () => 0,
+    listSettings: () => Promise.resolve({}),
+  });
+}
+
+describe('cluster admin service', () => {
+  it('rejects a map change with an invalid address or label', async () => {
+    const service = createService(new Uint8Array());
+    for (const fields of [{ address: 'b' }, { region: 'a\nb' }, { zone: 'a b' }]) {
+      const change = JSON.stringify({ kind: 'update', id: 2, address: 'b:1', ...fields });
+      await assert.rejects(async () => service.syncClusterMap({ change }), /change is not valid/);
+    }
+  });
+
+  it('uses the known fields when a newer node reports fields that this node cannot read', async () => {
+    const unreachable = async (answer: number[]): Promise<string | undefined> => {
+      const { nodes = [] } = await createService(Uint8Array.from(answer)).getCluster({});
+      const [, other] = nodes;
+      return other !== undefined && 'unreachable' in other ? other.unreachable : undefined;
+    };
+    const connections = [10, 2, 32, 5];
+    const unknownField = [122, 0];
+    assert.equal(await unreachable([...connections, ...unknownField]), undefined);
+    assert.equal(await unreachable([10, 9]), 'it runs an incompatible version');
+  });
+
+  it('sends reports that the previous version can read, so that it can find a node to drain to', async () => {
+    const [getNode] = NODE_METHODS;
+    assert.ok(getNode !== undefined);
+    const answer = await createService(new Uint8Array()).handle(getNode.name, new Uint8Array());
+    const { state } = fromBinary(NodeReportSchema, answer);
+    assert.ok(state !== undefined);
+    const reader = new BinaryReader(toBinary(NodeStateSchema, state));
+    while (reader.pos < reader.len) {
+      const [field, wire] = reader.tag();
+      assert.ok(field <= LAST_FIELD_BEFORE, `field ${field}`);
+      reader.skip(wire, field);
+    }
+  });
+
+  it('does not drain the last node that serves clients', async () => {
+    const unavailable = new ParleyError('SHARD_UNAVAILABLE', 'nobody answers');
+    await assert.rejects(
+      async () => createService(unavailable).drainNode({ node: 1 }),
+      /no other node currently serves/,
+    );
+    await assert.rejects(
+      async () => createService(unavailable, true).drainNode({ node: 1 }),
+      /no other node currently serves/,
+    );
+  });
+
+  it('does not drain a gateway while the only other node stores conversations but serves no clients', async () => {
+    const roles = ['broker'];
+    const state = { notReady: [], drained: false, roles };
+    const broker = getCodec(NodeReportSchema).encode({ state });
+    const gateway: Partial<Config> = { roles: ['gateway'], clusterNodes: ['2=127.0.0.1:2'] };
+    const service = createService(broker, false, {
+      ...gateway,
+      clusterGateways: ['1=127.0.0.1:1'],
+    });
+    await assert.rejects(
+      async () => service.drainNode({ node: 1 }),
+      /no other node currently serves clients, so node 1/,
+    );
+    const both = getCodec(NodeReportSchema).encode({ state: { ...state, roles: [] } });
+    const other = createService(both, false, { ...gateway, clusterGateways: ['1=127.0.0.1:1'] });
+    assert.deepEqual(await other.drainNode({ node: 1 }), { changed: true });
+  });
+
+  it('delays a new feature level for nodes that do not support it or do not respond', async () => {
+    const encodeLevel = (level: number): Uint8Array =>
+      getCodec(FeatureLevelSchema).encode({ level });
+    const old = new ParleyError('PROTOCOL_UNSUPPORTED', 'no method GetFeatureLevel');
+    const answers = [encodeLevel(FEATURE_LEVEL_MAX), encodeLevel(FEATURE_LEVEL_MAX - 1), old];
+    const known = answers.map((answer) => createService(answer).haveAllReached(FEATURE_LEVEL_MAX));
+    assert.deepEqual(await Promise.all(known), [true, false, false]);
+  });
+
+  it('delays a new feature level while a node holds the upgrade, even a standalone node', async () => {
+    const other = getCodec(FeatureLevelSchema).encode({ level: FEATURE_LEVEL_MAX });
+    for (const isAlone of [false, true]) {
+      const held = createService(other, isAlone, {}, FEATURE_LEVEL_MAX - 1);
+      assert.deepEqual(await held.getFeatureLevel({}), { level: FEATURE_LEVEL_MAX - 1 });
+      assert.equal(await held.haveAllReached(FEATURE_LEVEL_MAX), false);
+    }
+  });
+
+  it('repeats a feature level check only with the node that was behind', async () => {
+    const service = createService(getCodec(FeatureLevelSchema).encode({ level: 1 }));
+    const getCalls = service.getCalls.bind(service);
+    const called: number[] = [];
+    service.getCalls = (node) => {
+      called.push(node);
+      return getCalls(node);
+    };
+    for (let i = 0; i < 3; i++) assert.equal(await service.haveAllReached(2), false);
+    assert.deepEqual(called, [1, 2, 2, 2]);
+  });
+
+  it('does not advertise an address that the operator has not configured', async () => {
+    const getUrl = async (more: Partial<Config>): Promise<string | undefined> => {
+      const { state } = await createService(new Uint8Array(), true, more).getNode({});
+      return state !== undefined && 'gatewayUrl' in state ? state.gatewayUrl : undefined;
+    };
+    assert.equal(await getUrl({ host: '0.0.0.0' }), '');
+    assert.equal(await getUrl({ publicUrl: 'https://chat.example' }), 'https://chat.example');
+    const own = { publicUrl: 'https://chat.example', gatewayUrl: 'https://gw1.example' };
+    assert.equal(await getUrl(own), 'https://gw1.example');
+  });
+});

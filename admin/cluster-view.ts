@@ -1,0 +1,72 @@
+/** Assembles a view of the whole cluster from each node's report on itself and the shards that it leads. */
+import type { Fields, Plain } from '../proto/codec.ts';
+import type * as pb from '../proto/gen/parley/admin/v1/admin_pb.ts';
+
+/** The result of querying one node. */
+export interface NodeResult {
+  readonly node: number;
+  readonly address: string;
+  /** The response, or the reason why the node did not respond. */
+  readonly answer: Plain<pb.NodeReport> | string;
+  /** When the request was sent and the response was received, according to the querying node's clock. */
+  readonly askedMs: number;
+  readonly answeredMs: number;
+}
+
+export interface ClusterView {
+  readonly nodes: readonly Fields<pb.ClusterNode>[];
+  readonly shards: readonly Plain<pb.ClusterShard>[];
+}
+
+/** The replica count to assume if a node does not report `cluster_replicas`. */
+export const DEFAULT_REPLICAS = 3;
+
+export function buildClusterView(results: readonly NodeResult[]): ClusterView {
+  const shards = collectShards(results);
+  const nodes = results.map((one): Fields<pb.ClusterNode> => {
+    const { node, address, answer } = one;
+    const behind = shards.flatMap(({ followers }) =>
+      followers.filter((each) => each.node === node),
+    );
+    const seen = {
+      node,
+      address,
+      entriesBehind: behind.reduce((sum, { entriesBehind }) => sum + entriesBehind, 0),
+      shardsLed: shards.filter(({ leader }) => leader === node).length,
+    };
+    if (typeof answer === 'string') return { ...seen, unreachable: answer };
+    const { state, replicas } = answer;
+    return {
+      ...seen,
+      shardsHeld: replicas.length - (state?.shardsLacking ?? 0),
+      clockAheadMs: clockAheadMs(one, state?.timeMs ?? 0),
+      state,
+    };
+  });
+  return { nodes, shards };
+}
+
+function collectShards(results: readonly NodeResult[]): Plain<pb.ClusterShard>[] {
+  const shards = new Map<number, Plain<pb.ClusterShard>>();
+  for (const { node, answer } of results) {
+    if (typeof answer === 'string') continue;
+    for (const { shard, leader, stopped, followers } of answer.replicas) {
+      const known = shards.get(shard) ?? { shard, leader: 0, stoppedNodes: [], followers: [] };
+      const stoppedNodes = stopped ? [...known.stoppedNodes, node] : known.stoppedNodes;
+      // The leader's own report takes precedence. If the leader is unreachable, rely on its followers to identify it.
+      const isLeading = leader === node && !stopped;
+      if (isLeading) shards.set(shard, { shard, stoppedNodes, leader, followers });
+      else shards.set(shard, { ...known, stoppedNodes, leader: known.leader || leader });
+    }
+  }
+  return [...shards.values()].toSorted((a, b) => a.shard - b.shard);
+}
+
+/**
+ * The node read its clock at some point between the request and the response, so only count the offset that falls
+ * outside that interval.
+ */
+function clockAheadMs({ askedMs: requestedMs, answeredMs }: NodeResult, timeMs: number): number {
+  if (timeMs > answeredMs) return timeMs - answeredMs;
+  return timeMs < requestedMs ? timeMs - requestedMs : 0;
+}

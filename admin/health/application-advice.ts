@@ -1,0 +1,45 @@
+/** Advice about applications. A server that ignores it works as configured, so it never fails a check. */
+import { BUILT_IN } from '../../core/application.ts';
+import type { Application } from '../../services/accounts/applications/contract.ts';
+import type { Database, Statement } from '../../platform/database/database.ts';
+import { VARIABLE_NAMES } from '../../services/accounts/identity/app-users/jwt-setting-names.ts';
+import { getJwtWarnings } from '../../services/accounts/identity/app-users/jwt-warnings.ts';
+import type { Config } from '../../platform/config/config-table.ts';
+import { readBuiltInJwt } from '../../platform/config/sign-in-settings.ts';
+import type { ConversationStore } from '../../services/backend/server-api/conversation-store.ts';
+import { listRemainingAccess } from './remaining-access.ts';
+
+/** The IDs of a named application's users start with a0 (core/application.ts). */
+const FIND_BUILT_IN_USE: Statement = {
+  name: 'health_built_in_use',
+  text: `select 1 where exists (select from service_tokens where application_id = 0 and revoked_at is null
+      and scopes ~ '(^| )(server|moderate|users:|conversations:|messages:)')
+    or exists (select from users where external_key is not null and user_id < 'a0000000-0000-0000-0000-000000000000')`,
+  isRead: true,
+};
+const WARNINGS_MAX = 20;
+
+export async function listApplicationAdvice(
+  database: Pick<Database, 'query'>,
+  applications: readonly Application[],
+  config: Config,
+  store: ConversationStore | undefined,
+): Promise<string[]> {
+  const configured = readBuiltInJwt(config);
+  const inherited = configured ? getJwtWarnings(configured, VARIABLE_NAMES) : [];
+  const warnings = applications.flatMap(({ id, name, jwt }) =>
+    (jwt ? getJwtWarnings(jwt) : id === BUILT_IN ? inherited : []).map(
+      (warning) => `Unsafe JWT settings in application ${name}: ${warning}.`,
+    ),
+  );
+  const notes = warnings.toSorted().slice(0, WARNINGS_MAX);
+  if (warnings.length > WARNINGS_MAX)
+    notes.push(`${warnings.length - WARNINGS_MAX} more JWT warnings are not shown.`);
+  if (applications.every(({ isConfined }) => isConfined))
+    notes.push(...(await listRemainingAccess(database, config, store)));
+  else if ((await database.query(FIND_BUILT_IN_USE, [])).length > 0)
+    notes.push(
+      'The built-in application is in use, and its tokens and users can reach the workspace. To confine them, run "parley app tighten" (see docs/build/applications.md).',
+    );
+  return notes;
+}

@@ -1,0 +1,100 @@
+/** Authorizes admin.v1 calls over the publicly reachable HTTP port. */
+import type { DescMethod } from '@bufbuild/protobuf';
+import type { Clock } from '../core/clock.ts';
+import { ParleyError } from '../core/errors.ts';
+import { decodeId } from '../core/ids.ts';
+import type { OperatorCall, OperatorPort } from '../api/runtime/ports.ts';
+import type { Administration } from '../services/accounts/identity/administration.ts';
+import type { IdentityService } from '../services/accounts/identity/contract.ts';
+import { ADMIN_METHODS } from '../platform/service/admin-calls.ts';
+import { EMPTY } from '../core/bytes.ts';
+import type { AdminDispatcher, Operator } from './admin-dispatcher.ts';
+import { getRule } from './admin-rules.ts';
+
+interface OperatorAuthorizerDependencies {
+  readonly desk: AdminDispatcher;
+  readonly identity: () => Pick<IdentityService, 'verifyServiceToken'>;
+  /** Throws while the accounts database is unavailable. */
+  readonly administration: () => Pick<Administration, 'user'>;
+  readonly clock: Clock;
+}
+
+/**
+ * If the user signed in longer ago than this, the session can still view data but cannot grant access or erase
+ * anything. This limits the risk of leaving a screen unlocked.
+ */
+const FRESH_MS = 15 * 60_000;
+
+interface AuthResult {
+  readonly operator: Operator;
+  readonly refusal?: ParleyError;
+}
+
+export class OperatorAuthorizer implements OperatorPort {
+  readonly #deps: OperatorAuthorizerDependencies;
+
+  constructor(deps: OperatorAuthorizerDependencies) {
+    this.#deps = deps;
+  }
+
+  /** An admin whose sign-in is too old passes, so that the audit entry of that rejection can describe the request. */
+  async authorizeOperatorCall(head: Omit<OperatorCall, 'request'>): Promise<void> {
+    const { refusal: rejection, ...attempt } = await this.#authorize({ ...head, request: EMPTY });
+    if (rejection !== undefined && rejection.reason !== 'STEP_UP_REQUIRED')
+      await this.#deps.desk.reject(attempt, EMPTY, rejection);
+  }
+
+  async handleOperatorCall(call: OperatorCall): Promise<Uint8Array> {
+    const { desk: dispatcher } = this.#deps;
+    const { method, operator, refusal: rejection } = await this.#authorize(call);
+    if (rejection !== undefined)
+      return dispatcher.reject({ method, operator }, call.request, rejection);
+    return dispatcher.handle(method, call.request, operator);
+  }
+
+  async #authorize(call: OperatorCall): Promise<AuthResult & { readonly method: DescMethod }> {
+    const method = ADMIN_METHODS.find(({ name }) => name === call.method);
+    if (method === undefined)
+      throw new ParleyError('PROTOCOL_UNSUPPORTED', `unknown method ${call.method}`);
+    const result =
+      call.serviceToken === '' ? this.#authorizeUser(method, call) : this.#authorizeService(call);
+    return { method, ...(await result) };
+  }
+
+  async #authorizeService({ serviceToken, address }: OperatorCall): Promise<AuthResult> {
+    const { tokenId, name, scopes } = await this.#deps.identity().verifyServiceToken(serviceToken);
+    const operator = { by: `token ${tokenId}`, from: address, name };
+    if (scopes.includes('admin')) return { operator };
+    const text = 'the token does not have the admin scope';
+    return { operator, refusal: new ParleyError('SCOPE_REQUIRED', text, { scope: 'admin' }) };
+  }
+
+  async #authorizeUser(method: DescMethod, call: OperatorCall): Promise<AuthResult> {
+    const { userId, address } = call;
+    const { role, disableTimeMs, username } = await this.#deps.administration().user(userId);
+    const operator = { by: userId, from: address, name: username };
+    const isAdmin = role === 'admin' && disableTimeMs === undefined;
+    if (!isAdmin) return { operator, refusal: notAdminError() };
+    if (!getRule(method).isGrave || this.#isRecentSignIn(call)) return { operator };
+    return { operator, refusal: staleSignInError() };
+  }
+
+  /** Each sign-in creates a session whose ID starts with its creation time. */
+  #isRecentSignIn({ sessionId }: OperatorCall): boolean {
+    const raw = decodeId('ses', sessionId);
+    if (raw === undefined) return false;
+    const signedInMs = Buffer.from(raw).readUIntBE(0, 6);
+    return this.#deps.clock.nowMs() - signedInMs <= FRESH_MS;
+  }
+}
+
+function notAdminError(): ParleyError {
+  return new ParleyError('ROLE_REQUIRED', 'this requires the admin role');
+}
+
+function staleSignInError(): ParleyError {
+  return new ParleyError(
+    'STEP_UP_REQUIRED',
+    'this action grants access or cannot be undone: sign in again, and retry within 15 minutes',
+  );
+}

@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import type { Diagnosis } from '../core/diagnosis.ts';
+import { diagnoseHosts } from '../platform/database/database-check.ts';
+import { describeProblem } from './service-checks.ts';
+
+const REFUSED = { cause: 'the connection was refused', fix: 'start it' };
+
+function describeHosts(...problems: (Diagnosis | undefined)[]): string {
+  const diagnosis = diagnoseHosts(
+    problems.map((problem, i) => ({ host: { url: `postgresql://db${i}:5432/parley` }, problem })),
+  );
+  assert.ok(diagnosis !== undefined);
+  return describeProblem('PostgreSQL', diagnosis).what;
+}
+
+describe('the check of a database with several hosts', () => {
+  it('reports a standby problem if the primary works', () => {
+    assert.equal(
+      describeHosts(undefined, REFUSED),
+      'PostgreSQL: a standby is unavailable (db1:5432: the connection was refused), but the primary db0:5432 works',
+    );
+  });
+
+  it('reports the database as unusable if there is no primary', () => {
+    assert.match(describeHosts(REFUSED, REFUSED), /^cannot use PostgreSQL: no host/);
+  });
+});

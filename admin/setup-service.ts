@@ -1,0 +1,128 @@
+/** Issues and redeems setup links, and serves the workspace's name and logo. */
+import { hash, randomBytes } from 'node:crypto';
+import type { Clock } from '../core/clock.ts';
+import { ParleyError } from '../core/errors.ts';
+import type { Logger } from '../core/observe.ts';
+import { requireOneOf } from '../api/common/field-errors.ts';
+import type { AdminHandlers } from '../platform/service/admin-calls.ts';
+import type { AuditLog } from '../services/accounts/audit/contract.ts';
+import { usernameTaken } from '../services/accounts/identity/accounts.ts';
+import type {
+  SetupCalls,
+  SetupRequest,
+  WorkspaceProfile,
+} from '../services/team/setup/contract.ts';
+import { checkProfile } from '../services/team/setup/profile-rules.ts';
+import type { Accounts } from '../server/accounts/accounts.ts';
+import type { NodeSettings } from '../server/live/node-settings.ts';
+
+interface SetupServiceOptions {
+  /** Throws while the accounts database is unavailable. */
+  readonly accounts: () => Pick<Accounts, 'setup' | 'administration'>;
+  readonly settings: NodeSettings;
+  readonly audit: AuditLog;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+type CachedProfile = WorkspaceProfile & { readonly logo: Uint8Array };
+
+/** Anyone can request the profile, so requests must not each cause a query. */
+const PROFILE_CACHE_MS = 1000;
+
+export class SetupService implements SetupCalls {
+  readonly #options: SetupServiceOptions;
+  #cache: { readonly profile: Promise<CachedProfile>; readonly untilMs: number } | undefined;
+
+  constructor(options: SetupServiceOptions) {
+    this.#options = options;
+  }
+
+  /** Returns '' if the server needs no setup, or if nobody could sign in with the password that setup asks for. */
+  async createSetupCode(): Promise<string> {
+    const { accounts, settings, log } = this.#options;
+    if (settings.live.config.passwords === 'off') return '';
+    const code = randomBytes(24).toString('base64url');
+    try {
+      return (await accounts().setup.addCode(code)) ? code : '';
+    } catch (error) {
+      log.info('could not check whether the server needs a setup link', { cause: String(error) });
+      return '';
+    }
+  }
+
+  async checkSetup(code: string): ReturnType<SetupCalls['checkSetup']> {
+    const { config, origins } = this.#options.settings.live;
+    if (config.passwords === 'off' || !(await this.#options.accounts().setup.isValidCode(code)))
+      throw invalidLinkError();
+    return {
+      ...(origins.signup !== 'default' && { fixedSignup: config.signup }),
+      ...(origins.workspaceType !== 'default' && { fixedWorkspaceType: config.workspaceType }),
+    };
+  }
+
+  async completeSetup(request: SetupRequest, from: string): Promise<{ readonly userId: string }> {
+    const { fixedSignup, fixedWorkspaceType } = await this.checkSetup(request.code);
+    const { setup, administration } = this.#options.accounts();
+    const signup =
+      fixedSignup ?? requireOneOf(request.signup, ['open', 'invite', 'closed'], 'signup');
+    const settings = new Map<string, string>(
+      fixedSignup === undefined ? [['PARLEY_SIGNUP', signup]] : [],
+    );
+    if (signup === 'open' && this.#options.settings.live.origins.spamProtection === 'default')
+      settings.set('PARLEY_SPAM_PROTECTION', 'on');
+    if (fixedWorkspaceType === undefined && request.workspaceType !== '')
+      settings.set(
+        'PARLEY_WORKSPACE_TYPE',
+        requireOneOf(request.workspaceType, ['team', 'friends'], 'workspaceType'),
+      );
+    const isTeam = (fixedWorkspaceType ?? request.workspaceType) === 'team';
+    const profile = checkProfile(request);
+    const admin = await administration.office.prepare(request);
+    const outcome = await setup.complete(request.code, { admin, profile, settings, isTeam });
+    if (outcome !== 'made') throw outcome === 'taken' ? usernameTaken() : invalidLinkError();
+    const { userId } = admin;
+    this.#options.audit.enqueue({
+      act: 'setup',
+      by: userId,
+      from,
+      about: userId,
+      outcome: 'done',
+      details: { signup },
+    });
+    this.#cache = undefined;
+    await this.#options.settings.reload();
+    return { userId };
+  }
+
+  readonly updateWorkspace: AdminHandlers['updateWorkspace'] = async (request) => {
+    await this.#options.accounts().setup.writeProfile(checkProfile(request));
+    this.#cache = undefined;
+    return {};
+  };
+
+  async getWorkspaceProfile(): Promise<WorkspaceProfile> {
+    const { name, logoVersion } = await this.getWorkspaceLogo();
+    return { name, logoVersion };
+  }
+
+  getWorkspaceLogo(): Promise<CachedProfile> {
+    const nowMs = this.#options.clock.monotonicMs();
+    if (this.#cache === undefined || nowMs >= this.#cache.untilMs)
+      this.#cache = { profile: this.#loadProfile(), untilMs: nowMs + PROFILE_CACHE_MS };
+    return this.#cache.profile;
+  }
+
+  async #loadProfile(): Promise<CachedProfile> {
+    const { name = '', logo = '' } = await this.#options.accounts().setup.readProfile();
+    const logoVersion = logo && hash('sha256', logo).slice(0, 16);
+    return { name, logoVersion, logo: new Uint8Array(Buffer.from(logo, 'base64')) };
+  }
+}
+
+function invalidLinkError(): ParleyError {
+  return new ParleyError(
+    'STEP_EXPIRED',
+    'this setup link is invalid, expired or already used: sign in, or restart the server for a new link if it has no admin yet',
+  );
+}

@@ -1,0 +1,42 @@
+/** The admin.v1 handlers for sign-in methods. */
+import type { Administration } from '../services/accounts/identity/administration.ts';
+import type { AdminHandlers } from '../platform/service/admin-calls.ts';
+
+export function signInHandlers(
+  administration: () => Promise<Administration>,
+): Pick<
+  AdminHandlers,
+  | 'getSignIn'
+  | 'removeFactors'
+  | 'unlinkUser'
+  | 'mailInvites'
+  | 'listSignups'
+  | 'approveSignup'
+  | 'rejectSignups'
+> {
+  return {
+    getSignIn: async ({ user }) => {
+      const accounts = await administration();
+      const { userId } = await accounts.user(user);
+      return accounts.signIn.getMethods(userId);
+    },
+    removeFactors: async ({ user }) => {
+      const accounts = await administration();
+      const { userId } = await accounts.user(user);
+      return { removed: await accounts.signIn.removeFactors(userId) };
+    },
+    unlinkUser: async ({ user }) => {
+      const accounts = await administration();
+      const { userId } = await accounts.user(user);
+      return { changed: await accounts.signIn.unlink(userId) };
+    },
+    listSignups: async ({ after, limit }) => (await administration()).signups.list(after, limit),
+    approveSignup: async ({ requestId }) => (await administration()).signups.approve(requestId),
+    rejectSignups: async ({ requestIds }) => ({
+      rejected: await (await administration()).signups.reject(requestIds),
+    }),
+    mailInvites: async ({ emails, language }) => ({
+      invites: await (await administration()).signIn.mailInvites(emails, language),
+    }),
+  };
+}

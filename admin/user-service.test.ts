@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import type { Administration } from '../services/accounts/identity/administration.ts';
+import type { Config } from '../platform/config/config-table.ts';
+import { createUserHandlers } from './user-service.ts';
+import type { SettingsServiceDependencies } from './settings-service.ts';
+
+const ANN = { username: 'ann', displayName: '' };
+
+describe('an account created by the operator', () => {
+  /** Returns whether the new account is given a password. */
+  async function made(config: Pick<Config, 'passwords' | 'oidcLink'>): Promise<unknown> {
+    let hasPassword: unknown;
+    const create = async (wanted: { hasPassword: boolean }): Promise<object> => {
+      ({ hasPassword } = wanted);
+      return {};
+    };
+    await createUserHandlers({
+      administration: async () => ({ office: { create } }) as unknown as Administration,
+      settings: { live: { config } } as SettingsServiceDependencies,
+    }).createUser(ANN);
+    return hasPassword;
+  }
+
+  it('has no password if passwords are disabled, and is rejected if SSO cannot link to it either', async () => {
+    assert.equal(await made({ passwords: 'on', oidcLink: 'off' }), true);
+    assert.equal(await made({ passwords: 'off', oidcLink: 'username' }), false);
+    await assert.rejects(made({ passwords: 'off', oidcLink: 'email' }), {
+      reason: 'FEATURE_DISABLED',
+      message: /PARLEY_OIDC_LINK/,
+    });
+  });
+});

@@ -1,0 +1,104 @@
+/** The definition of a setting: its type, unit, bounds and description (config-table.ts). */
+import type { Secret } from '../system/secret.ts';
+
+const ANY = /^.*$/s;
+/** The URL cannot have a path, because pages, scripts and the API are served from the root of the host. */
+const SITE_OR_EMPTY = /^$|^https?:\/\/[^\s/?#]+\/?$/;
+
+interface EntryBase {
+  readonly unit: string;
+  readonly doc: string;
+  /** Whether the setting can be changed without restarting the server. */
+  readonly reloadable: boolean;
+}
+
+export interface IntegerEntry extends EntryBase {
+  readonly type: 'integer';
+  readonly default: number;
+  readonly min: number;
+  readonly max: number;
+}
+export interface ChoiceEntry<T extends string> extends EntryBase {
+  readonly type: 'choice';
+  readonly default: T;
+  readonly choices: readonly T[];
+}
+/** A `path` is resolved against the working directory. A `text` is used as is. */
+export interface TextEntry extends EntryBase {
+  readonly type: 'text' | 'path';
+  readonly default: string;
+  readonly pattern: RegExp;
+  /** Completes the advice `use …` in the error message. */
+  readonly hint?: string;
+}
+export interface ListEntry extends EntryBase {
+  readonly type: 'list';
+  readonly default: readonly string[];
+  /** Every item must match this pattern. */
+  readonly pattern: Pick<RegExp, 'test'>;
+  /** Completes the error message `"item" is not …`. */
+  readonly expected: string;
+}
+/**
+ * A secret can also be read from the file named by `<NAME>_FILE`. Secrets do not have command-line flags, because flags
+ * are visible in `ps`.
+ */
+export interface SecretEntry extends EntryBase {
+  readonly type: 'secret';
+  readonly default: '';
+  readonly pattern: Pick<RegExp, 'test'>;
+  /** Completes the error message `must be …`. */
+  readonly expected: string;
+  /** If true, line breaks become spaces, so that `parley join` can write the value to a settings file. */
+  readonly joinsLines?: boolean;
+}
+export type ConfigEntry = IntegerEntry | ChoiceEntry<string> | TextEntry | ListEntry | SecretEntry;
+
+/** Maps a setting's value type to its entry type. */
+export type EntryForType<T> = T extends number
+  ? IntegerEntry
+  : T extends Secret
+    ? SecretEntry
+    : T extends readonly string[]
+      ? ListEntry
+      : string extends T
+        ? TextEntry
+        : T extends string
+          ? ChoiceEntry<string>
+          : never;
+
+interface Bounds {
+  readonly min: number;
+  readonly max: number;
+}
+
+export function integer(value: number, unit: string, bounds: Bounds, doc: string): IntegerEntry {
+  const { min, max } = bounds;
+  return { type: 'integer', default: value, unit, min, max, doc, reloadable: false };
+}
+
+export function choice<T extends string>(
+  choices: readonly [T, ...T[]],
+  doc: string,
+): ChoiceEntry<T> {
+  return { type: 'choice', default: choices[0], unit: '', choices, doc, reloadable: false };
+}
+
+export function text(value: string, pattern: RegExp, unit: string, doc: string): TextEntry {
+  return { type: 'text', default: value, unit, pattern, doc, reloadable: false };
+}
+
+export function siteUrl(doc: string): TextEntry {
+  return text('', SITE_OR_EMPTY, 'URL without a path', doc);
+}
+
+export function path(value: string, doc: string): TextEntry {
+  return { type: 'path', default: value, unit: 'path', pattern: ANY, doc, reloadable: false };
+}
+
+export const PORT: Bounds = { min: 0, max: 65_535 };
+
+/** Marks a setting as reloadable at runtime (server/live/). */
+export function reloadable<E extends ConfigEntry>(entry: E): E {
+  return { ...entry, reloadable: true };
+}

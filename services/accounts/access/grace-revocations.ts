@@ -1,0 +1,103 @@
+/**
+ * Checks sessions in their grace period against the revocations in the account log. A node that is cut off from the
+ * accounts database cannot poll for revocations, but the other nodes still append them to that log.
+ */
+import { BoundedMap } from '../../../core/bounded-map.ts';
+import { sameBytes } from '../../../core/bytes.ts';
+import type { Clock } from '../../../core/clock.ts';
+import { NO_ID } from '../../../core/command.ts';
+import { ParleyError } from '../../../core/errors.ts';
+import { splitRawIds } from '../../../core/ids.ts';
+import { QUERY } from '../../../core/query.ts';
+import type { Caller } from '../../../api/common/caller.ts';
+import type { Stores } from '../../../api/store-client/stores.ts';
+import { getCodec } from '../../../proto/codec.ts';
+import {
+  DirectoryAnswerSchema,
+  DirectoryQuerySchema,
+} from '../../../proto/gen/parley/broker/v1/link_pb.ts';
+
+interface GraceRevocationsOptions {
+  readonly listRevokedSessions: (user: Uint8Array) => Promise<readonly Uint8Array[]>;
+  readonly onRevoked: (session: Uint8Array) => void;
+  readonly clock: Clock;
+}
+
+type CheckedSession = Pick<Caller, 'user' | 'session' | 'sessionId'>;
+
+interface CachedCheck {
+  readonly done: Promise<void>;
+  readonly untilMs: number;
+}
+
+const CACHE_MS = 60_000;
+const CACHED_MAX = 100_000;
+/** These queries share the gateway's limit on pending store requests with messages. */
+const IN_FLIGHT_MAX = 1_000;
+
+export class GraceRevocations {
+  readonly #options: GraceRevocationsOptions;
+  readonly #cache = new BoundedMap<string, CachedCheck>(CACHED_MAX);
+  #inFlight = 0;
+
+  constructor(options: GraceRevocationsOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Calls `onRevoked` before it resolves if the session was revoked. Rejects with BACKEND_UNAVAILABLE if the log cannot
+   * be read. Concurrent checks of a session share one query, and failures are not cached.
+   */
+  check(caller: CheckedSession): Promise<void> {
+    const nowMs = this.#options.clock.monotonicMs();
+    const cached = this.#cache.get(caller.sessionId);
+    if (cached !== undefined && cached.untilMs > nowMs) return cached.done;
+    if (this.#inFlight >= IN_FLIGHT_MAX) return Promise.reject(uncheckedError());
+    const done = this.#query(caller).catch((cause: unknown) => {
+      this.#cache.delete(caller.sessionId);
+      throw uncheckedError(cause);
+    });
+    this.#cache.set(caller.sessionId, { done, untilMs: nowMs + CACHE_MS });
+    return done;
+  }
+
+  async #query({ user, session }: CheckedSession): Promise<void> {
+    this.#inFlight++;
+    try {
+      const revoked = await this.#options.listRevokedSessions(user);
+      if (revoked.some((id) => sameBytes(id, session))) this.#options.onRevoked(session);
+    } finally {
+      this.#inFlight--;
+    }
+  }
+}
+
+/** Returns the user's most recently revoked sessions from the account log. Needs no other shard. */
+export async function listRevokedSessions(
+  stores: Stores,
+  user: Uint8Array,
+  allowQuarantined = false,
+): Promise<readonly Uint8Array[]> {
+  const header = { number: QUERY['Link.Directory'], key: user, user, device: NO_ID };
+  const read = (skipDeliveryWait: boolean): Promise<Uint8Array> =>
+    new Promise((resolve, reject) => {
+      const request = getCodec(DirectoryQuerySchema).encode(
+        skipDeliveryWait ? { skipDeliveryWait, allowQuarantined } : {},
+      );
+      stores.query(header, request, (outcome) => {
+        if (outcome instanceof ParleyError) reject(outcome);
+        else resolve(outcome.bytes);
+      });
+    });
+  const bytes = await read(true).catch((error: unknown) => {
+    // An older store rejects the field.
+    if (error instanceof ParleyError && error.reason === 'UNKNOWN_FIELD') return read(false);
+    throw error;
+  });
+  return splitRawIds(getCodec(DirectoryAnswerSchema).decodeResponse(bytes).revokedSessions);
+}
+
+function uncheckedError(cause?: unknown): ParleyError {
+  const text = 'the access token has expired and its session cannot be checked right now: retry';
+  return new ParleyError('BACKEND_UNAVAILABLE', text, {}, { cause, retryAfterMs: 1000 });
+}

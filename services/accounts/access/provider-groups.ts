@@ -1,0 +1,156 @@
+/**
+ * Syncs group membership during single sign-on. Users are added to the groups that the operator has mapped to their
+ * identity provider groups, and removed from groups that they no longer belong to. The log only allows members to
+ * change a group, so each change is made on behalf of the group's longest-standing owner.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { sameBytes } from '../../../core/bytes.ts';
+import { COMMAND_KIND } from '../../../core/command.ts';
+import { encodeCommand } from '../../../core/command-codec.ts';
+import { ParleyError, toParleyError } from '../../../core/errors.ts';
+import { ROLE } from '../../../core/facts.ts';
+import { parseId, type UserId } from '../../../core/ids.ts';
+import type { Logger } from '../../../core/observe.ts';
+import { Tasks } from '../../../core/tasks.ts';
+import type { Stores } from '../../../api/store-client/stores.ts';
+import type { AuditLog } from '../audit/contract.ts';
+import { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
+import { parseChatGroup, type Config } from '../../../platform/config/config-table.ts';
+
+interface ProviderGroupsOptions {
+  readonly config: Pick<Config, 'oidcChatGroups'>;
+  /** Returns undefined while the node is starting. */
+  readonly chats: () => Stores | undefined;
+  readonly audit: Pick<AuditLog, 'enqueue'>;
+  readonly log: Logger;
+}
+
+interface Membership {
+  readonly userId: UserId;
+  readonly conversationId: string;
+  readonly belongs: boolean;
+}
+
+/** How long a sign-in waits for the group sync. If the sync takes longer, it continues in the background. */
+const WAIT_MS = 2_000;
+const SIGN_INS_MAX = 200;
+
+export class ProviderGroups {
+  readonly #options: ProviderGroupsOptions;
+  readonly #tasks: Tasks;
+
+  constructor(options: ProviderGroupsOptions) {
+    this.#options = options;
+    this.#tasks = new Tasks({ max: SIGN_INS_MAX, log: options.log });
+  }
+
+  /**
+   * `groups` lists all groups that the provider reports. Never rejects. Failures are recorded and retried at the next
+   * sign-in.
+   */
+  async sync(userId: UserId, groups: readonly string[]): Promise<void> {
+    const places = this.#getMemberships(userId, groups);
+    if (places.length === 0) return;
+    const settled = new Promise<unknown>((done) => {
+      this.#tasks.run('SSO group sync', async () =>
+        done(await Promise.all(places.map((place) => this.#reconcile(place)))),
+      );
+    }).catch((thrown: unknown) => {
+      for (const place of places) this.#onFailure(place, thrown);
+    });
+    await Promise.race([settled, sleep(WAIT_MS, undefined, { ref: false })]);
+  }
+
+  /** Waits for in-flight work, which finishes when the node's Links close. */
+  stop(): Promise<void> {
+    return this.#tasks.stop();
+  }
+
+  /** Several provider groups may map to one local group, and membership in any of them is enough. */
+  #getMemberships(userId: UserId, groups: readonly string[]): readonly Membership[] {
+    const pairs = this.#options.config.oidcChatGroups.flatMap((text) => parseChatGroup(text) ?? []);
+    const theirs = pairs.filter(({ group }) => groups.includes(group));
+    return [...new Set(pairs.map((pair) => pair.conversationId))].map((conversationId) => ({
+      userId,
+      conversationId,
+      belongs: theirs.some((pair) => pair.conversationId === conversationId),
+    }));
+  }
+
+  async #reconcile(membership: Membership): Promise<void> {
+    try {
+      if (await this.#applyMembership(membership)) this.#audit(membership, 'done');
+    } catch (thrown) {
+      // If the group does not exist, there is nothing to remove the user from.
+      if (membership.belongs || toParleyError(thrown).reason !== 'CONVERSATION_UNKNOWN')
+        this.#onFailure(membership, thrown);
+    }
+  }
+
+  /** Returns false if no change was needed. */
+  async #applyMembership({ userId, conversationId, belongs }: Membership): Promise<boolean> {
+    const stores = this.#options.chats();
+    if (stores === undefined) throw new ParleyError('BACKEND_UNAVAILABLE', 'the node is starting');
+    const broker = new BrokerReader(stores);
+    const key = parseId('cnv', conversationId, 'conversationId');
+    if ((await broker.isMember(key, userId)) === belongs) return false;
+    const user = parseId('usr', userId, 'userId');
+    const head = { timeMs: 0, key, caller: await findActingOwner(broker, key, user, belongs) };
+    const command = encodeCommand(
+      belongs
+        ? { ...head, kind: COMMAND_KIND.addMembers, users: [user], role: ROLE.member }
+        : { ...head, kind: COMMAND_KIND.removeMember, user },
+    );
+    await new Promise<void>((done, fail) =>
+      stores.command(command, (outcome) =>
+        outcome instanceof ParleyError ? fail(outcome) : done(),
+      ),
+    );
+    return true;
+  }
+
+  #onFailure(membership: Membership, thrown: unknown): void {
+    const { reason, message: cause } = toParleyError(thrown);
+    const { userId, conversationId } = membership;
+    this.#audit(membership, reason);
+    this.#options.log.warn(
+      'cannot sync a group with the identity provider (PARLEY_OIDC_CHAT_GROUPS)',
+      {
+        userId,
+        conversationId,
+        reason,
+        cause,
+      },
+    );
+  }
+
+  #audit({ userId, conversationId, belongs }: Membership, outcome: string): void {
+    const act = belongs ? 'user.group.added' : 'user.group.removed';
+    const details = { group: conversationId };
+    this.#options.audit.enqueue({ act, by: '', from: 'provider', about: userId, outcome, details });
+  }
+}
+
+/**
+ * Returns the owner on whose behalf the user will be added or removed. Rejects if the server is not allowed to make the
+ * change.
+ */
+async function findActingOwner(
+  broker: BrokerReader,
+  key: Uint8Array,
+  user: Uint8Array,
+  isAdding: boolean,
+): Promise<Uint8Array> {
+  const found = await broker.standing.standing(key, { through: 0, changesThrough: 0 });
+  if (found?.conversation?.kind !== 'group')
+    throw new ParleyError('CONVERSATION_UNKNOWN', 'group not found');
+  // Removing a user is still allowed. Otherwise a group admin could stop a user from losing access by turning on
+  // encryption.
+  if (isAdding && found.conversation.encryption === 'mls')
+    throw new ParleyError('ENCRYPTION_MISMATCH', 'only members can change an encrypted group');
+  const [owner] = found.members
+    .filter((member) => member.role === 'owner' && !sameBytes(member.user, user))
+    .toSorted((a, b) => a.joinTimeMs - b.joinTimeMs);
+  if (owner === undefined) throw new ParleyError('LAST_OWNER', 'the group has no other owner');
+  return owner.user;
+}

@@ -1,0 +1,224 @@
+/**
+ * Publishes session revocations to this node's gateway, which rejects the sessions' tokens and closes their
+ * connections, and to the users' account logs. A revocation stays pending until both have received it. Failures are
+ * retried in the next sweep, and duplicates are harmless. Any node can revoke a session and then clear the pending
+ * entry in its own sweep, so every node also polls for recent revocations.
+ */
+import type { Clock } from '../../../core/clock.ts';
+import { COMMAND_KIND, NO_ID } from '../../../core/command.ts';
+import { encodeCommand } from '../../../core/command-codec.ts';
+import { ParleyError, toParleyError } from '../../../core/errors.ts';
+import { decodeId, type SessionId } from '../../../core/ids.ts';
+import { invariant } from '../../../core/invariant.ts';
+import type { Logger } from '../../../core/observe.ts';
+import type { Stores } from '../../../api/store-client/stores.ts';
+import type { Revocation } from '../identity/contract.ts';
+import { ChangeCursor } from './change-cursor.ts';
+import type { OutageDetector } from './outage-detector.ts';
+
+interface RevocationOptions {
+  /** Returns the revocations that have not been published yet, oldest first. */
+  readonly listPending: (limit: number) => Promise<readonly Revocation[]>;
+  readonly markAnnounced: (sessionIds: readonly SessionId[]) => Promise<void>;
+  /** Returns all sessions revoked since the given time, whether or not the revocation has been published. */
+  readonly listRevokedSince: (timeMs: number, horizon?: number) => Promise<readonly Revocation[]>;
+  readonly readHorizon: () => Promise<number>;
+  /** Makes the gateway reject the tokens and close the connections. */
+  readonly rejectSessions: (revocations: readonly Revocation[]) => Promise<void>;
+  /** Returns false if the revocation might not have reached the account log. */
+  readonly append: (revocation: Revocation) => Promise<boolean>;
+  /** Receives the result of each poll. */
+  readonly outages?: Pick<OutageDetector, 'onPollSuccess' | 'onPollFailure'>;
+  readonly clock: Clock;
+  /** The access token lifetime. The first poll looks back this far. */
+  readonly tokenTtlMs: number;
+  readonly log: Logger;
+}
+
+const PER_SWEEP_MAX = 500;
+/**
+ * The maximum delay before a row written by another node becomes visible. This allows for a slow write and for that
+ * node's clock being behind.
+ */
+const LATE_MS = 60_000;
+/** A slower poll finds the revocations of a node whose clock is behind by up to this much. */
+const SKEW_MS_MAX = 3_600_000;
+const SKEW_POLL_MS = 10_000;
+/** Enough time for every node to have polled at least once. */
+const PROPAGATION_MS = 3_000;
+/** The minimum interval between logging failures. Retries still happen every second. */
+const FAILED_MS = 60_000;
+
+export class Revocations {
+  readonly #options: RevocationOptions;
+  readonly #cursor: ChangeCursor;
+  #sweeping: Promise<void> | undefined;
+  #polling: Promise<void> | undefined;
+  /** This node has seen all revocations before this time. */
+  #polledMs: number;
+  /** Sessions revoked since `#polledMs` minus LATE_MS that were reported to the gateway, with their revocation times. */
+  readonly #reported = new Map<SessionId, number>();
+  /** True if a session was revoked after the current sweep fetched the pending revocations. */
+  #needsSweep = false;
+  #skewPoll: Promise<void> | undefined;
+  #skewPolledMs = -Infinity;
+  #skewHorizon: number | undefined;
+  #hasPollSucceeded = false;
+  #isStopped = false;
+  #failedMs = -Infinity;
+
+  constructor(options: RevocationOptions) {
+    this.#options = options;
+    this.#cursor = new ChangeCursor(options);
+    this.#polledMs = options.clock.nowMs() - options.tokenTtlMs;
+  }
+
+  /** Publishes revocations that have been durably stored. Never throws, because the sessions are revoked either way. */
+  announce(revocations: readonly Revocation[]): void {
+    this.#options.rejectSessions(revocations).catch((error: unknown) => this.#logFailure(error));
+    this.sweep();
+  }
+
+  /** Publishes pending revocations. Only one sweep runs at a time. Call this periodically. Never throws. */
+  sweep(): void {
+    this.#needsSweep = true;
+    if (this.#isStopped || this.#sweeping !== undefined) return;
+    this.#sweeping = this.#run()
+      .catch((error: unknown) => this.#logFailure(error))
+      .finally(() => {
+        this.#sweeping = undefined;
+      });
+  }
+
+  /**
+   * Makes the gateway reject sessions that were revoked on other nodes. Runs independently of the sweep, which can
+   * block on leaderless shards. Call it periodically. Never throws.
+   */
+  poll(): void {
+    if (this.#isStopped || this.#polling !== undefined) return;
+    const { clock, outages } = this.#options;
+    const startMs = clock.nowMs();
+    this.#hasPollSucceeded = false;
+    this.#polling = this.#cursor
+      .advance((horizon) => this.#rejectNewlyRevoked(horizon))
+      .then(() => outages?.onPollSuccess())
+      .catch((error: unknown) => {
+        this.#logFailure(error);
+        // Neither the next poll nor a shutdown waits for the probe.
+        if (!this.#isStopped) void outages?.onPollFailure(startMs);
+      })
+      .finally(() => {
+        this.#polling = undefined;
+      });
+  }
+
+  /** `latestMs` is the time of the newest revocation. A failed poll is always repeated, because only a poll ends an outage. */
+  needsPoll(latestMs: number): boolean {
+    return !this.#hasPollSucceeded || latestMs >= this.#sinceMs;
+  }
+
+  /** `latestMs` is the time of the newest revocation. */
+  needsSkewPoll(latestMs: number): boolean {
+    return latestMs >= this.#sinceMs - SKEW_MS_MAX;
+  }
+
+  /** Makes the gateway reject newly revoked sessions whose revocation times are too old for `poll`. Never throws. */
+  pollSkewed(): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    if (this.#isStopped || nowMs - this.#skewPolledMs < SKEW_POLL_MS) return;
+    this.#skewPolledMs = nowMs;
+    this.#skewPoll ??= this.#rejectSkewed()
+      .catch((error: unknown) => this.#logFailure(error))
+      .finally(() => {
+        this.#skewPoll = undefined;
+      });
+  }
+
+  async #rejectSkewed(): Promise<void> {
+    const { readHorizon, listRevokedSince, rejectSessions } = this.#options;
+    const [previous = Infinity, next] = [this.#skewHorizon, await readHorizon()];
+    const horizon = previous <= next ? previous : undefined;
+    const found = await listRevokedSince(this.#sinceMs - SKEW_MS_MAX, horizon);
+    const missed = found.filter(({ sessionId }) => !this.#reported.has(sessionId));
+    if (missed.length > 0) await rejectSessions(missed);
+    this.#skewHorizon = next;
+  }
+
+  /** The clock may have been set back since the last poll. */
+  get #sinceMs(): number {
+    return Math.min(this.#polledMs, this.#options.clock.nowMs()) - LATE_MS;
+  }
+
+  /** Prevents new work from starting and waits for in-flight work to finish. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await Promise.all([this.#sweeping, this.#polling, this.#skewPoll]);
+  }
+
+  async #rejectNewlyRevoked(horizon: number | undefined): Promise<void> {
+    const { listRevokedSince, rejectSessions, clock } = this.#options;
+    const nowMs = clock.nowMs();
+    const sinceMs = this.#sinceMs;
+    const found = await listRevokedSince(sinceMs, horizon);
+    const fresh = found.filter(({ sessionId }) => !this.#reported.has(sessionId));
+    if (fresh.length > 0) await rejectSessions(fresh);
+    for (const { sessionId, timeMs } of fresh) this.#reported.set(sessionId, timeMs);
+    for (const [sessionId, timeMs] of this.#reported)
+      if (timeMs < sinceMs) this.#reported.delete(sessionId);
+    this.#polledMs = nowMs;
+    this.#hasPollSucceeded = true;
+  }
+
+  async #run(): Promise<void> {
+    const { listPending, markAnnounced, rejectSessions, append, clock } = this.#options;
+    while (this.#needsSweep && !this.#isStopped) {
+      this.#needsSweep = false;
+      const found = await listPending(PER_SWEEP_MAX);
+      if (found.length === 0) continue;
+      await rejectSessions(found);
+      // Appending to the account log also closes connections, but without giving a reason. If the revocation has a
+      // reason, delay the append so that the gateways on all nodes can report the reason first.
+      const nowMs = clock.nowMs();
+      const known = found.filter(
+        ({ reason, timeMs }) => reason === undefined || Math.abs(nowMs - timeMs) >= PROPAGATION_MS,
+      );
+      const held = await Promise.all(known.map(append));
+      await markAnnounced(known.filter((_, i) => held[i]).map(({ sessionId }) => sessionId));
+      // A full page means that there may be more. If nothing on this page could be published, leave the retry to the
+      // next sweep.
+      if (found.length === PER_SWEEP_MAX && held.includes(true)) this.#needsSweep = true;
+    }
+  }
+
+  #logFailure(error: unknown): void {
+    const { reason } = toParleyError(error);
+    const nowMs = this.#options.clock.monotonicMs();
+    if (nowMs - this.#failedMs < FAILED_MS) return;
+    this.#failedMs = nowMs;
+    this.#options.log.warn('publishing session revocations failed and will be retried', { reason });
+  }
+}
+
+/**
+ * Appends the revocation to the user's account log, which also closes connections. Returns false if the append may have
+ * failed.
+ */
+export function appendRevocation(
+  stores: Stores | undefined,
+  { userId, sessionId }: Pick<Revocation, 'userId' | 'sessionId'>,
+): Promise<boolean> {
+  if (stores === undefined) return Promise.resolve(false);
+  const user = decodeId('usr', userId);
+  const session = decodeId('ses', sessionId);
+  invariant(user !== undefined && session !== undefined, 'revocations.has-ids');
+  const command = encodeCommand({
+    kind: COMMAND_KIND.accountSessionRevoked,
+    timeMs: 0,
+    key: user,
+    caller: NO_ID,
+    session,
+  });
+  return new Promise((done) =>
+    stores.command(command, (outcome) => done(!(outcome instanceof ParleyError))),
+  );
+}

@@ -1,0 +1,61 @@
+/** External dependencies of sign-in: the SSO provider, the mail server and the application's JWT keys. Each is optional. */
+import type { Clock } from '../../../core/clock.ts';
+import type { Logger } from '../../../core/observe.ts';
+import type { ApplicationDirectory } from '../applications/contract.ts';
+import type { OpenIdProvider } from '../identity/adapters/open-id.ts';
+import type { SmtpMailer } from '../identity/adapters/smtp-mailer.ts';
+import { VARIABLE_NAMES } from '../identity/app-users/jwt-setting-names.ts';
+import { ApplicationVerifiers } from '../identity/app-users/application-verifiers.ts';
+import { getJwtWarnings } from '../identity/app-users/jwt-warnings.ts';
+import { REAL_NETWORK } from '../../../platform/outbound/public-address.ts';
+import { PublicFetch } from '../../../platform/outbound/public-fetch.ts';
+import type { Config } from '../../../platform/config/config-table.ts';
+import { readBuiltInJwt } from '../../../platform/config/sign-in-settings.ts';
+
+export async function loadOidcProvider(
+  config: Config,
+  log: Logger,
+  clock: Clock,
+): Promise<OpenIdProvider | undefined> {
+  const { oidcIssuer: issuer, oidcClientId: clientId, oidcGroupsClaim: groupsClaim } = config;
+  if (issuer === '') return undefined;
+  const adapter = await import('../identity/adapters/open-id.ts');
+  const clientSecret = config.oidcClientSecret.reveal();
+  const { oidcClientAuth: clientAuth, oidcTrustedEmailDomains: trustedEmailDomains } = config;
+  const settings = { issuer, clientId, clientSecret, clientAuth, groupsClaim, trustedEmailDomains };
+  return new adapter.OpenIdProvider(settings, log, clock);
+}
+
+export function createJwtVerifiers(
+  {
+    config,
+    clock,
+    log,
+    applications,
+  }: {
+    readonly config: Config;
+    readonly clock: Clock;
+    readonly log: Logger;
+    readonly applications: ApplicationDirectory;
+  },
+  stopping: AbortSignal,
+): ApplicationVerifiers {
+  const configured = readBuiltInJwt(config);
+  if (configured !== undefined)
+    for (const warning of getJwtWarnings(configured, VARIABLE_NAMES)) log.warn(warning);
+  const allowsPrivate = config.webhookPrivate === 'on';
+  const fetcher = new PublicFetch({
+    ...REAL_NETWORK,
+    allowsPrivate,
+    setting: 'PARLEY_WEBHOOK_PRIVATE',
+  });
+  stopping.addEventListener('abort', () => fetcher.stop());
+  return new ApplicationVerifiers({ applications, configured, fetcher, clock });
+}
+
+export async function loadMailer(config: Config, log: Logger): Promise<SmtpMailer | undefined> {
+  if (config.smtpUrl.isEmpty()) return undefined;
+  const adapter = await import('../identity/adapters/smtp-mailer.ts');
+  const { smtpUrl, mailFrom: from, publicUrl } = config;
+  return new adapter.SmtpMailer({ url: smtpUrl.reveal(), from, publicUrl }, log);
+}

@@ -1,0 +1,57 @@
+/** Sign-in methods other than passwords, defined in terms of the public API types. */
+import type { SignInService } from '../identity/sign-in/contract.ts';
+import { toAuthResponse, toDeviceInput, requireCaller } from './identity-conversions.ts';
+import type { IdentityHandlers } from './identity-handlers.ts';
+
+export function createSignInHandlers(service: () => SignInService): IdentityHandlers<'SignIn'> {
+  return {
+    'SignIn.BeginProvider': async (request) => ({
+      ...(await service().beginProvider(request)),
+    }),
+    'SignIn.BeginPasskey': async () => ({ ...(await service().beginPasskey()) }),
+    'SignIn.Continue': async (request, { address }) => {
+      const { device, ...step } = request;
+      const entered = await service().continueSignIn(
+        { ...step, ...toDeviceInput(device) },
+        { address },
+      );
+      return { ...toAuthResponse(entered), recoveryCodes: entered.recoveryCodes };
+    },
+    'SignIn.ForgotPassword': async (request, { address }) => {
+      await service().forgotPassword(request, { address });
+      return {};
+    },
+    'SignIn.ResetPassword': async (request, { address }) => {
+      const { device, ...reset } = request;
+      return toAuthResponse(
+        await service().resetForgottenPassword({ ...reset, ...toDeviceInput(device) }, { address }),
+      );
+    },
+    'SignIn.GetOwn': async (_request, context) => ({
+      ...(await service().getAccountMethods(requireCaller(context))),
+    }),
+    'SignIn.SetEmail': async (request, context) => ({
+      ticket: await service().setEmail(requireCaller(context), request),
+    }),
+    'SignIn.ConfirmEmail': async (request, context) => {
+      await service().confirmEmail(requireCaller(context), request);
+      return {};
+    },
+    'SignIn.BeginFactor': async (request, context) => ({
+      ...(await service().beginFactor(requireCaller(context), request)),
+    }),
+    'SignIn.AddFactor': async (request, context) => ({
+      recoveryCodes: await service().addFactor(requireCaller(context), request),
+    }),
+    'SignIn.RemoveFactor': async (request, context) => {
+      await service().removeFactor(requireCaller(context), request);
+      return {};
+    },
+    'SignIn.RenewRecoveryCodes': async (request, context) => ({
+      recoveryCodes: await service().regenerateRecoveryCodes(
+        requireCaller(context),
+        request.password,
+      ),
+    }),
+  };
+}

@@ -1,0 +1,149 @@
+/**
+ * Propagates user changes from the accounts database, no matter which node made them. Contact changes are written to
+ * the log of the conversation between the two users, and all changes are forwarded to this node's gateway. Every node
+ * polls for changes on its own, so this does not rely on messages between nodes.
+ */
+import type { Clock } from '../../../core/clock.ts';
+import { COMMAND_KIND } from '../../../core/command.ts';
+import { encodeCommand } from '../../../core/command-codec.ts';
+import { ParleyError, toParleyError } from '../../../core/errors.ts';
+import { directConversationRaw, parseId } from '../../../core/ids.ts';
+import type { Logger } from '../../../core/observe.ts';
+import type { Stores } from '../../../api/store-client/stores.ts';
+import type { ContactChange, IdentityService, UserEvents } from '../identity/contract.ts';
+import { ChangeCursor } from './change-cursor.ts';
+
+interface UserWatcherDependencies {
+  readonly identity: () => Pick<IdentityService, 'listEventsSince' | 'reconcileContacts'>;
+  readonly readHorizon: () => Promise<number>;
+  readonly stores: () => Pick<Stores, 'command'> | undefined;
+  readonly notifyGateway: (changes: UserEvents) => Promise<void>;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/**
+ * The maximum delay before a row written by another node becomes visible. This allows for a slow write and for that
+ * node's clock being behind.
+ */
+const LATE_MS = 60_000;
+const SETTLE_MS = 60_000;
+/** Failures are retried every second, but only logged once per this interval. */
+const FAILED_MS = 60_000;
+
+export class UserWatcher {
+  readonly #deps: UserWatcherDependencies;
+  readonly #cursor: ChangeCursor;
+  /** This node has seen all changes made before this time. */
+  #polledMs: number;
+  /**
+   * The changes that have already been sent to the gateway, with their timestamps. Each is retained for as long as a
+   * poll could return it again.
+   */
+  readonly #notified = new Map<string, number>();
+  #polling: Promise<void> | undefined;
+  #isPollRequested = false;
+  #settledMs: number;
+  #failedMs = -Infinity;
+  #isStopped = false;
+
+  constructor(deps: UserWatcherDependencies) {
+    this.#deps = deps;
+    this.#cursor = new ChangeCursor(deps);
+    this.#polledMs = deps.clock.nowMs();
+    this.#settledMs = deps.clock.monotonicMs();
+  }
+
+  /** Resolves once the change has been written to the log, and rejects if the write cannot be confirmed. Safe to retry. */
+  async propagateContact({ ownerId, userId, state }: ContactChange): Promise<void> {
+    const caller = parseId('usr', ownerId, 'ownerId');
+    const peer = parseId('usr', userId, 'userId');
+    const command = encodeCommand({
+      kind: COMMAND_KIND.setBlock,
+      timeMs: 0,
+      key: directConversationRaw(caller, peer),
+      caller,
+      peer,
+      blocked: state === 'blocked',
+    });
+    const stores = this.#deps.stores();
+    if (stores === undefined)
+      throw new ParleyError('BACKEND_UNAVAILABLE', 'the server is starting: try again in a moment');
+    await new Promise<void>((done, fail) =>
+      stores.command(command, (outcome) => {
+        if (outcome instanceof ParleyError) fail(outcome);
+        else done();
+      }),
+    );
+    this.poll();
+  }
+
+  /** Polls for changes and notifies the gateway. Call it periodically. Never throws. */
+  poll(): void {
+    this.#isPollRequested = true;
+    if (this.#isStopped || this.#polling !== undefined) return;
+    this.#polling = this.#run()
+      .catch((error: unknown) => this.#logFailure(error))
+      .finally(() => {
+        this.#polling = undefined;
+      });
+  }
+
+  /** `latestMs` is the time of the newest change to a profile or contact. */
+  needsPoll(latestMs: number): boolean {
+    return (
+      latestMs >= this.#sinceMs || this.#deps.clock.monotonicMs() - this.#settledMs >= SETTLE_MS
+    );
+  }
+
+  /** The clock may have been set back since the last poll. */
+  get #sinceMs(): number {
+    return Math.min(this.#polledMs, this.#deps.clock.nowMs()) - LATE_MS;
+  }
+
+  /** Prevents new work from starting and waits for in-flight work to finish. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#polling;
+  }
+
+  async #run(): Promise<void> {
+    const { identity, clock } = this.#deps;
+    while (this.#isPollRequested && !this.#isStopped) {
+      this.#isPollRequested = false;
+      await this.#cursor.advance((horizon) => this.#notifyChanges(horizon));
+    }
+    if (clock.monotonicMs() - this.#settledMs < SETTLE_MS) return;
+    this.#settledMs = clock.monotonicMs();
+    await identity().reconcileContacts();
+  }
+
+  async #notifyChanges(horizon: number | undefined): Promise<void> {
+    const { identity, notifyGateway, clock } = this.#deps;
+    const nowMs = clock.nowMs();
+    const sinceMs = this.#sinceMs;
+    const changes = await identity().listEventsSince(sinceMs, horizon);
+    const isNew = (name: string, timeMs: number): boolean => this.#notified.get(name) !== timeMs;
+    const contacts = changes.contacts.filter((one) => isNew(contactKey(one), one.updateTimeMs));
+    const profiles = changes.profiles.filter((one) => isNew(one.userId, one.updateTimeMs));
+    if (contacts.length + profiles.length > 0) await notifyGateway({ contacts, profiles });
+    for (const one of contacts) this.#notified.set(contactKey(one), one.updateTimeMs);
+    for (const { userId, updateTimeMs } of profiles) this.#notified.set(userId, updateTimeMs);
+    for (const [name, timeMs] of this.#notified) if (timeMs < sinceMs) this.#notified.delete(name);
+    this.#polledMs = nowMs;
+  }
+
+  #logFailure(error: unknown): void {
+    const { reason } = toParleyError(error);
+    const nowMs = this.#deps.clock.monotonicMs();
+    if (nowMs - this.#failedMs < FAILED_MS) return;
+    this.#failedMs = nowMs;
+    this.#deps.log.warn('publishing contact and name changes failed and will be retried', {
+      reason,
+    });
+  }
+}
+
+function contactKey({ ownerId, userId }: ContactChange): string {
+  return `${ownerId} ${userId}`;
+}

@@ -1,0 +1,355 @@
+/**
+ * Stores the audit log in PostgreSQL. Identifying data is encrypted at rest, and `by` and `about` are looked up by
+ * keyed hashes. The chain hashes are keyed too, so someone who has the database but not the key file cannot change or
+ * remove an entry without `verify` detecting it.
+ */
+import { createHash } from 'node:crypto';
+import { decodeUuid, encodeUuid, newRawId } from '../../../core/ids.ts';
+import { invariant } from '../../../core/invariant.ts';
+import type {
+  Database,
+  DatabaseSession,
+  Row,
+  Statement,
+} from '../../../platform/database/database.ts';
+import { inTransaction } from '../../../platform/database/migrate.ts';
+import { readBytes, readText, readTime } from '../../../platform/database/rows.ts';
+import type { FieldCipher } from '../../../platform/database/field-cipher.ts';
+import type {
+  AuditEvent,
+  AuditEntry,
+  AuditVerification,
+  AuditQuery,
+  AuditStore,
+  TimedAuditEvent,
+} from './contract.ts';
+
+/** The encrypted fields of an entry. */
+type EncryptedFields = Pick<AuditEntry, 'by' | 'from' | 'about' | 'details'>;
+
+interface Head {
+  /** The hash of the entry that preceded the oldest remaining entry. */
+  readonly begins: Uint8Array;
+  /** Hash of the newest entry. */
+  readonly ends: Uint8Array;
+}
+
+const COLUMNS =
+  'entry_id, acted_at, act, outcome, by_key, about_key, closes, sealed, hash_before, hash';
+
+/** Uses a separate statement for each combination of filters, so that the planner can pick the right index for each. */
+function buildListStatement({ by, about, act }: AuditQuery): Statement {
+  const filters = [
+    // `/` sorts right after `.`. The last condition excludes actions that share the prefix but are neither an exact
+    // match nor followed by `.`.
+    [
+      'act',
+      act !== '',
+      `act >= $7 and act < $7 || '/' and (act = $7 or starts_with(act, $7 || '.'))`,
+    ],
+    ['by', by.length > 0, 'by_key = any($5)'],
+    ['about', about.length > 0, 'about_key = any($6)'],
+  ] as const;
+  const used = filters.filter(([, isUsed]) => isUsed);
+  return {
+    name: ['audit_list', ...used.map(([name]) => name)].join('_'),
+    text: `select ${COLUMNS} from audit_log e
+      where entry_id < $1 and entry_id >= $2 and acted_at >= $3 and acted_at < $4
+        and $5::bytea[] is not null and $6::bytea[] is not null and $7::text is not null
+        ${used.map(([, , condition]) => `and ${condition}`).join(' ')}
+        and not (outcome = 'done' and act = any($9::text[]))
+        and not (outcome = 'begun' and exists (select 1 from audit_log c where c.closes = e.entry_id))
+      order by entry_id desc limit $8`,
+    isRead: true,
+  };
+}
+
+/**
+ * The range includes the given entry, because the next entry depends on its hash. This is a single statement so that no
+ * write can happen partway through.
+ */
+const STRETCH: Statement = {
+  name: 'audit_stretch',
+  text: `select e.*, begins, ends, h.hash as head_hash from audit_head h left join lateral
+      (select ${COLUMNS} from audit_log where entry_id >= $1 order by entry_id limit $2) e on true
+    order by entry_id`,
+  isRead: true,
+};
+const HOLDS: Statement = {
+  name: 'audit_holds',
+  text: 'select 1 from audit_log where hash = $1',
+  isRead: true,
+};
+const INSERT = `insert into audit_log (${COLUMNS}) select * from unnest($1::uuid[], $2::timestamptz[],
+  $3::text[], $4::text[], $5::bytea[], $6::bytea[], $7::uuid[], $8::bytea[], $9::bytea[], $10::bytea[])`;
+
+const FIRST_ID = '00000000-0000-0000-0000-000000000000';
+const LAST_ID = 'ffffffff-ffff-ffff-ffff-ffffffffffff';
+/** The initial hash, used as the predecessor of the first entry. */
+const NOTHING = new Uint8Array(16);
+/** If another session holds the lock for longer than this, the database is treated as unavailable. */
+const LOCK_MS = 5_000;
+const STRETCH_ENTRIES = 5_000;
+const PRUNED_AT_ONCE = 10_000;
+/**
+ * An entry is written some time after the action it records. The gap is at most the clock skew or the length of a
+ * database outage.
+ */
+const LATE_MS = 60_000;
+
+export class PgAuditStore implements AuditStore {
+  readonly #database: Database;
+  readonly #sealer: FieldCipher;
+
+  constructor(database: Database, sealer: FieldCipher) {
+    this.#database = database;
+    this.#sealer = sealer;
+  }
+
+  append(acts: readonly TimedAuditEvent[]): Promise<readonly string[]> {
+    return this.#withHead(async (session, head) => {
+      const [newest] = await session.run(
+        'select entry_id from audit_log order by entry_id desc limit 1',
+      );
+      let last = newest === undefined ? FIRST_ID : readText(newest, 'entry_id');
+      let before = head.ends;
+      const rows = acts.map((act) => {
+        last = nextId(last, act.timeMs);
+        const row = this.#toRow(last, act, before);
+        before = row.hash;
+        return row;
+      });
+      await session.run(INSERT, [
+        rows.map(({ entryId }) => entryId),
+        rows.map(({ timeMs }) => new Date(timeMs)),
+        rows.map(({ act }) => act),
+        rows.map(({ outcome }) => outcome),
+        rows.map(({ byKey }) => byKey),
+        rows.map(({ aboutKey }) => aboutKey),
+        rows.map(({ closes }) => closes),
+        rows.map(({ sealed }) => sealed),
+        rows.map(({ hashBefore }) => hashBefore),
+        rows.map(({ hash }) => hash),
+      ]);
+      await this.#setHead(session, { ...head, ends: before });
+      return rows.map(({ entryId }) => entryId);
+    });
+  }
+
+  async list(query: AuditQuery): Promise<readonly AuditEntry[]> {
+    const { sinceMs, untilMs, after, act, limit } = query;
+    const keys = (domain: string, names: readonly string[]): Buffer[] =>
+      names.map((name) => this.#hashLookupKey(domain, name));
+    const rows = await this.#database.query(buildListStatement(query), [
+      after === '' ? LAST_ID : after,
+      getLowestId(sinceMs - LATE_MS),
+      new Date(sinceMs),
+      new Date(untilMs),
+      keys('by', query.by),
+      keys('about', query.about),
+      act,
+      limit,
+      query.hiddenActs ?? [],
+    ]);
+    return rows.map((row) => this.#toEntry(row));
+  }
+
+  async verify(after: string): Promise<AuditVerification> {
+    const from = after === '' ? FIRST_ID : after;
+    const found = await this.#database.query(STRETCH, [from, STRETCH_ENTRIES + 1]);
+    const [first] = found;
+    const proof = { entries: 0, fault: '', last: after, hash: '', hasMore: false };
+    // Either nothing has been written yet, or both tables were wiped.
+    if (first === undefined) return proof;
+    const head = { begins: readBytes(first, 'begins'), ends: readBytes(first, 'ends') };
+    if (!bytesEqual(this.#hashHead(head), readBytes(first, 'head_hash')))
+      return { ...proof, fault: 'the record of the log’s first and last entries was changed' };
+    const rows = first['entry_id'] === null ? [] : found;
+    const known = after !== '' && rows[0]?.['entry_id'] === after ? 1 : 0;
+    if (after !== '' && known === 0)
+      return { ...proof, fault: `entry ${after} was removed during verification` };
+    const hasMore = rows.length > STRETCH_ENTRIES;
+    const toVerify = rows.slice(known);
+    let before = known === 1 ? readBytes(rows[0] ?? {}, 'hash') : head.begins;
+    for (const row of toVerify) {
+      const fault = this.#verifyRow(row, before);
+      const last = readText(row, 'entry_id');
+      if (fault !== '') return { ...proof, entries: toVerify.indexOf(row), fault, last };
+      before = readBytes(row, 'hash');
+    }
+    const last = rows.at(-1) === undefined ? after : readText(rows.at(-1) ?? {}, 'entry_id');
+    const isWhole = hasMore || bytesEqual(before, head.ends);
+    return {
+      entries: toVerify.length,
+      fault: isWhole ? '' : 'the newest entries are missing',
+      last,
+      hash: Buffer.from(before).toString('hex'),
+      hasMore,
+    };
+  }
+
+  async holds(hash: string): Promise<boolean> {
+    return (await this.#database.query(HOLDS, [Buffer.from(hash, 'hex')])).length > 0;
+  }
+
+  async prune(beforeMs: number): Promise<void> {
+    for (;;) {
+      const removed = await this.#withHead(async (session, head) => {
+        const rows = await session.run(
+          `delete from audit_log where entry_id in
+            (select entry_id from audit_log where entry_id < $1 order by entry_id limit $2)
+            returning entry_id, hash`,
+          [getLowestId(beforeMs), PRUNED_AT_ONCE],
+        );
+        const newest = rows.toSorted((a, b) =>
+          readText(a, 'entry_id') < readText(b, 'entry_id') ? -1 : 1,
+        );
+        const last = newest.at(-1);
+        if (last !== undefined)
+          await this.#setHead(session, { ...head, begins: readBytes(last, 'hash') });
+        return rows.length;
+      });
+      if (removed < PRUNED_AT_ONCE) return;
+    }
+  }
+
+  /** Serializes writers across all nodes. */
+  #withHead<T>(work: (session: DatabaseSession, head: Head) => Promise<T>): Promise<T> {
+    return this.#database.shortSession((session) =>
+      inTransaction(session, async () => {
+        await session.run(`set local lock_timeout = ${LOCK_MS}`);
+        const begins = { begins: NOTHING, ends: NOTHING };
+        await session.run(
+          `insert into audit_head (head_id, begins, ends, hash) values (1, $1, $2, $3)
+            on conflict (head_id) do nothing`,
+          [begins.begins, begins.ends, this.#hashHead(begins)],
+        );
+        const [row = {}] = await session.run('select begins, ends from audit_head for update');
+        return work(session, { begins: readBytes(row, 'begins'), ends: readBytes(row, 'ends') });
+      }),
+    );
+  }
+
+  async #setHead(session: DatabaseSession, head: Head): Promise<void> {
+    await session.run('update audit_head set begins = $1, ends = $2, hash = $3', [
+      head.begins,
+      head.ends,
+      this.#hashHead(head),
+    ]);
+  }
+
+  #toRow(entryId: string, given: TimedAuditEvent, hashBefore: Uint8Array) {
+    const { timeMs, act, outcome, by, from, about, details = {}, closes = null } = given;
+    const sealed = this.#sealer.seal(getEncryptionContext(entryId), {
+      by,
+      from,
+      about,
+      details,
+    } satisfies EncryptedFields);
+    const row = {
+      ...{ entryId, timeMs, act, outcome, closes, sealed, hashBefore },
+      byKey: this.#hashLookupKey('by', by),
+      aboutKey: this.#hashLookupKey('about', about),
+    };
+    return { ...row, hash: this.#hashRow(row) };
+  }
+
+  #toEntry(row: Row): AuditEntry {
+    const entryId = readText(row, 'entry_id');
+    const { closes } = row;
+    // Encrypted values are created only by `#toRow`.
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+    const opened = this.#sealer.open(
+      getEncryptionContext(entryId),
+      readBytes(row, 'sealed'),
+    ) as EncryptedFields;
+    return {
+      ...opened,
+      entryId,
+      timeMs: readTime(row, 'acted_at'),
+      act: readText(row, 'act'),
+      outcome: readText(row, 'outcome'),
+      ...(typeof closes === 'string' ? { closes } : {}),
+    };
+  }
+
+  #verifyRow(row: Row, before: Uint8Array): string {
+    const entryId = readText(row, 'entry_id');
+    const hashBefore = readBytes(row, 'hash_before');
+    if (!bytesEqual(hashBefore, before))
+      return `entries before ${entryId} are missing or were changed`;
+    const { closes } = row;
+    const made = this.#hashRow({
+      entryId,
+      hashBefore,
+      timeMs: readTime(row, 'acted_at'),
+      act: readText(row, 'act'),
+      outcome: readText(row, 'outcome'),
+      closes: typeof closes === 'string' ? closes : null,
+      sealed: readBytes(row, 'sealed'),
+      byKey: readBytes(row, 'by_key'),
+      aboutKey: readBytes(row, 'about_key'),
+    });
+    return bytesEqual(made, readBytes(row, 'hash')) ? '' : `entry ${entryId} was changed`;
+  }
+
+  #hashRow(row: HashedRow): Buffer {
+    const { entryId, timeMs, act, outcome, closes } = row;
+    const bytes = [row.byKey, row.aboutKey, sha256(row.sealed), row.hashBefore];
+    const hex = bytes.map((each) => Buffer.from(each).toString('hex'));
+    const text = JSON.stringify([entryId, timeMs, act, outcome, closes, ...hex]);
+    return this.#sealer.hash('audit entry', text);
+  }
+
+  #hashHead({ begins, ends }: Head): Buffer {
+    const text = [begins, ends].map((each) => Buffer.from(each).toString('hex')).join(' ');
+    return this.#sealer.hash('audit head', text);
+  }
+
+  #hashLookupKey(domain: string, name: AuditEvent['by']): Buffer {
+    return this.#sealer.hash(`audit ${domain}`, name);
+  }
+}
+
+interface HashedRow {
+  readonly entryId: string;
+  readonly timeMs: number;
+  readonly act: string;
+  readonly outcome: string;
+  readonly closes: string | null;
+  readonly byKey: Uint8Array;
+  readonly aboutKey: Uint8Array;
+  readonly sealed: Uint8Array;
+  readonly hashBefore: Uint8Array;
+}
+
+function getEncryptionContext(entryId: string): string {
+  return `audit ${entryId}`;
+}
+
+function bytesEqual(a: Uint8Array, b: Uint8Array): boolean {
+  return Buffer.compare(a, b) === 0;
+}
+
+function sha256(bytes: Uint8Array): Buffer {
+  return createHash('sha256').update(bytes).digest();
+}
+
+/** Returns a new ID for this timestamp, or the ID right after `last` if the previous writer's clock was ahead. */
+function nextId(last: string, timeMs: number): string {
+  const made = encodeUuid(newRawId(timeMs));
+  if (made > last) return made;
+  const raw = decodeUuid(last);
+  invariant(raw !== undefined, 'audit.id-form');
+  for (let i = raw.length - 1; i > 8; i--) {
+    const next = ((raw[i] ?? 0) + 1) & 255;
+    raw[i] = next;
+    if (next !== 0) break;
+  }
+  return encodeUuid(raw);
+}
+
+/** Returns a lower bound for all IDs created at or after this time. */
+function getLowestId(timeMs: number): string {
+  return encodeUuid(newRawId(Math.max(0, timeMs), (count) => new Uint8Array(count)));
+}

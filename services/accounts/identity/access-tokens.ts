@@ -1,0 +1,74 @@
+/**
+ * Issues access tokens: EdDSA JWTs of type `at+jwt` (RFC 9068), valid for a few minutes. Signing is synchronous (50
+ * µs), because the libuv pool is reserved for the state store.
+ */
+import { createPrivateKey, randomBytes, sign, type KeyObject } from 'node:crypto';
+import { invariant } from '../../../core/invariant.ts';
+import type { Caller } from './contract.ts';
+
+export const ACCESS_TOKEN_TYPE = 'at+jwt';
+export const ACCESS_TOKEN_AUDIENCE = 'parley';
+
+/** The claims of a verified access token. */
+export interface AccessClaims extends Caller {
+  /** Scopes, separated by spaces. */
+  readonly scope: string;
+  /** An application user's role when the token was issued. Older versions omit it. */
+  readonly appRole?: string;
+  readonly tokenId: string;
+  readonly issueTimeMs: number;
+  readonly expireTimeMs: number;
+}
+
+export interface SigningKey {
+  readonly keyId: string;
+  /** PKCS#8. */
+  readonly privateKey: Uint8Array;
+}
+
+interface AccessTokenRequest extends Caller {
+  readonly scope: string;
+  readonly appRole?: string | undefined;
+  readonly nowMs: number;
+  readonly ttlMs: number;
+}
+
+export class AccessTokenIssuer {
+  readonly #issuer: string;
+  readonly #header: string;
+  readonly #key: KeyObject;
+
+  constructor(issuer: string, key: SigningKey) {
+    this.#issuer = issuer;
+    this.#header = encode({ alg: 'EdDSA', typ: ACCESS_TOKEN_TYPE, kid: key.keyId });
+    this.#key = createPrivateKey({
+      key: Buffer.from(key.privateKey),
+      format: 'der',
+      type: 'pkcs8',
+    });
+    invariant(this.#key.asymmetricKeyType === 'ed25519', 'access-tokens.key-type');
+  }
+
+  /** Token times are whole seconds (RFC 7519 §2), so the lifetime is rounded down, to a minimum of one second. */
+  issue(request: AccessTokenRequest): string {
+    const issued = Math.floor(request.nowMs / 1000);
+    const claims = {
+      iss: this.#issuer,
+      aud: ACCESS_TOKEN_AUDIENCE,
+      sub: request.userId,
+      did: request.deviceId,
+      sid: request.sessionId,
+      scope: request.scope,
+      ...(request.appRole !== undefined && { rol: request.appRole }),
+      iat: issued,
+      exp: issued + Math.max(1, Math.floor(request.ttlMs / 1000)),
+      jti: randomBytes(12).toString('base64url'),
+    };
+    const signed = `${this.#header}.${encode(claims)}`;
+    return `${signed}.${sign(null, Buffer.from(signed), this.#key).toString('base64url')}`;
+  }
+}
+
+function encode(part: Readonly<Record<string, string | number>>): string {
+  return Buffer.from(JSON.stringify(part)).toString('base64url');
+}

@@ -1,0 +1,31 @@
+/** An account's sessions and devices, as lists that are read in pages, most recently used first. */
+import type { TimeList } from '../../../core/time-pages.ts';
+import type { Caller, Device, IdentityService, Session } from './contract.ts';
+
+export const ACCOUNT_PAGE_SIZE = 200;
+
+export function getSessionList(
+  identity: Pick<IdentityService, 'listSessions'>,
+  caller: Caller,
+): TimeList<Session> {
+  return {
+    prefix: 'ses',
+    owner: caller.userId,
+    limit: ACCOUNT_PAGE_SIZE,
+    read: (after) => identity.listSessions(caller, after),
+    getPosition: ({ lastSeenTimeMs, sessionId }) => ({ timeMs: lastSeenTimeMs, id: sessionId }),
+  };
+}
+
+export function getDeviceList(
+  identity: Pick<IdentityService, 'listDevices'>,
+  caller: Caller,
+): TimeList<Device> {
+  return {
+    prefix: 'dev',
+    owner: caller.userId,
+    limit: ACCOUNT_PAGE_SIZE,
+    read: (after) => identity.listDevices(caller, after),
+    getPosition: ({ lastSeenTimeMs = 0, deviceId }) => ({ timeMs: lastSeenTimeMs, id: deviceId }),
+  };
+}

@@ -1,0 +1,550 @@
+/** Handles sign-up, sign-in and passwords. */
+import { createHash, randomBytes } from 'node:crypto';
+import type { Clock } from '../../../core/clock.ts';
+import { ParleyError } from '../../../core/errors.ts';
+import { CallBatcher } from './call-batcher.ts';
+import type { UserId } from '../../../core/ids.ts';
+import type { AccountAudit } from './account-audit.ts';
+import { getAppRole, isAppUser, rejectAppUser } from './app-users/app-user-rules.ts';
+import { rejectCommonPassword } from './common-passwords.ts';
+import type {
+  Caller,
+  DeviceInput,
+  LogInRequest,
+  Origin,
+  SignInResult,
+  SignupTerms,
+  SignUpRequest,
+} from './contract.ts';
+import type { Devices } from './devices.ts';
+import { type KeyRotationStores, removeKeyHolders } from './key-rotation.ts';
+import type { LoginThrottle } from './login-throttle.ts';
+import { newUserId } from './new-ids.ts';
+import type { AccountRow, AccountStore, PasswordHasher } from './ports.ts';
+import { toUser } from './profiles.ts';
+import type { Sessions } from './sessions.ts';
+import { notApprovedError, type ApprovalQueue } from './sign-in/approval-queue.ts';
+import { getRequirement, type AdmissionRules, type SignupPolicy } from './sign-in/signup-policy.ts';
+import type { TwoFactorService } from './sign-in/two-factor.ts';
+import type { PasswordResetStep, SignupStep } from './sign-in/steps.ts';
+import { checkName, checkPassword, checkUsername, getPasswordForms } from './text-rules.ts';
+
+interface AccountsOptions {
+  readonly store: AccountStore;
+  readonly passwords: PasswordHasher;
+  readonly throttle: LoginThrottle;
+  readonly sessions: Sessions;
+  readonly devices: Devices;
+  readonly keyStores: KeyRotationStores;
+  readonly clock: Clock;
+  readonly settings: AdmissionRules & {
+    readonly oidcLink?: string;
+    readonly workspaceType?: string;
+  };
+  /** `off` means that users sign in through an identity provider. */
+  readonly passwordsAre: 'on' | 'off';
+  readonly newcomers: SignupPolicy;
+  readonly approvals: Pick<ApprovalQueue, 'find' | 'add'>;
+  readonly factors: Pick<TwoFactorService, 'enforce'>;
+  readonly acts: Pick<AccountAudit, 'recordSignUp'>;
+  /** Called after the code with this hash has set an imported account's first password. */
+  readonly onClaimed?: (userId: UserId, codeHash: Uint8Array) => Promise<void>;
+  /**
+   * A dummy password hash with the current cost parameters. We verify against it when the username is unknown, so that
+   * the response time does not reveal whether the account exists.
+   */
+  readonly nobodysHash: string;
+}
+
+const SIGNUP_CODE_USES_MAX = 1_000_000;
+/**
+ * The maximum length of a username, and the maximum length of a password in UTF-16 code units under any Unicode
+ * normalization form.
+ */
+const USERNAME_MAX = 50;
+const PASSWORD_UNITS_MAX = 1_024;
+
+export class Accounts {
+  /** Sessions that were rotated together also read their accounts together. */
+  readonly #reads = new CallBatcher({
+    sizeMax: 100,
+    intervalMs: 0,
+    run: (userIds: readonly Caller['userId'][]) => this.#options.store.findAccounts(userIds),
+  });
+  readonly #options: AccountsOptions;
+  /** Accounts are never removed, so we can stop querying the database once the first account exists. */
+  #hasAccounts = false;
+
+  constructor(options: AccountsOptions) {
+    this.#options = options;
+  }
+
+  async signUp(
+    request: SignUpRequest,
+    origin: Origin,
+  ): Promise<SignInResult & { readonly created: boolean }> {
+    const { store, settings, throttle } = this.#options;
+    const { signup } = settings;
+    this.assertPasswordsEnabled();
+    const username = checkUsername(request.username);
+    const password = checkPassword(request.password);
+    const displayName = checkName(request.displayName ?? '', 'displayName');
+    if (signup === 'closed' && !request.inviteCode) throw signupClosed();
+    const found = await store.findByUsername(username);
+    if (found !== undefined) throttle.check(found.userId, origin);
+    const claimed = await this.#claimAccount(found, password, request);
+    if (claimed !== undefined) return this.#finishSignUp(claimed, request, origin);
+    if (signup === 'closed') throw signupClosed();
+    if (found !== undefined) {
+      const row = await this.#verifyRepeatedSignUp(found, password, origin);
+      return { ...(await this.#continueSignIn(row, request.device)), created: false };
+    }
+    const needs = getRequirement(settings, request.inviteCode);
+    if (needs === 'approval') await this.#rejectRepeatedRequest({ username, password }, origin);
+    // Do this after the retry check, so that a retried sign-up can sign in to the existing account even if its password
+    // is a common one.
+    rejectCommonPassword(password, { username });
+    const code = needs === 'invitation' ? requireInviteHash(request.inviteCode) : undefined;
+    const passwordHash = await this.#options.passwords.hash(password);
+    const given = { username, displayName, passwordHash };
+    await this.#options.newcomers.admit(given, request, origin);
+    if (needs === 'approval') {
+      const queued = await this.#options.approvals.add(
+        { ...given, email: '', language: '' },
+        origin,
+      );
+      if (queued.passwordHash === passwordHash) throw notApprovedError(queued);
+      await this.#rejectRepeatedRequest({ username, password }, origin);
+      throw usernameTaken();
+    }
+    const row = this.#buildSelfRegistered(given);
+    const outcome = await store.insertAccount(row, code);
+    if (outcome === 'made') return this.#finishSignUp(row, request, origin);
+    // A concurrent call for the same sign-up may have won the race and used up the code.
+    const winner = await store.findByUsername(username);
+    if (winner === undefined) throw outcome === 'taken' ? usernameTaken() : inviteCodeRequired();
+    await this.#verifyRepeatedSignUp(winner, password, origin);
+    return { ...(await this.#continueSignIn(winner, request.device)), created: false };
+  }
+
+  /** If a sign-up request has this username, rejects with its state, or with USERNAME_TAKEN if the password is wrong. */
+  async #rejectRepeatedRequest(
+    { username, password }: LogInRequest,
+    origin: Origin,
+  ): Promise<void> {
+    const { approvals, throttle } = this.#options;
+    const queued = await approvals.find({ username });
+    if (queued === undefined) return;
+    const target = { unknownUsername: username };
+    throttle.check(target, origin);
+    const isRight = await this.#matchesHash(queued.passwordHash, password);
+    throttle.check(target, origin);
+    if (isRight) throw notApprovedError(queued);
+    throttle.recordFailure(target, origin);
+    throw usernameTaken();
+  }
+
+  /**
+   * By turning on linking by username, the operator vouches for the usernames that exist at that time, but not for
+   * usernames registered later.
+   */
+  #buildSelfRegistered(given: SignupStep['account']): AccountRow {
+    const { clock, settings } = this.#options;
+    const isUsernameChosen = settings.oidcLink === 'username';
+    return { ...buildAccountRow(given, clock.nowMs()), isUsernameChosen };
+  }
+
+  async #finishSignUp(
+    row: AccountRow,
+    { device }: SignUpRequest,
+    origin: Origin,
+  ): Promise<SignInResult & { readonly created: boolean }> {
+    this.#options.acts.recordSignUp(row.userId, origin);
+    this.#options.throttle.recordSuccess(row.userId, origin);
+    return { ...(await this.#continueSignIn(row, device)), created: true };
+  }
+
+  /**
+   * Sets the initial password for an imported account, if the caller has the account's code. Returns undefined if the
+   * account was not imported, is disabled or already has a password, or if the code is invalid.
+   */
+  async #claimAccount(
+    row: AccountRow | undefined,
+    password: string,
+    { inviteCode }: SignUpRequest,
+  ): Promise<AccountRow | undefined> {
+    if (row === undefined || row.passwordHash !== '' || row.isSuspended || !inviteCode)
+      return undefined;
+    const { store, passwords } = this.#options;
+    rejectCommonPassword(password, { username: row.username });
+    const codeHash = hashClaimCode(row.userId, inviteCode);
+    if (!(await store.consumeSignupCode(codeHash, row.userId))) return undefined;
+    const passwordHash = await passwords.hash(password);
+    const isFirst = await store.setPasswordHash(row.userId, { replaced: '', passwordHash });
+    if (isFirst) await this.#options.onClaimed?.(row.userId, codeHash);
+    return isFirst ? { ...row, passwordHash } : undefined;
+  }
+
+  async getSignupPolicy(): Promise<SignupTerms> {
+    const { store, settings } = this.#options;
+    this.#hasAccounts ||= (await store.listFirstAccounts(1)).length > 0;
+    const terms = { mode: settings.signup, isFirst: !this.#hasAccounts };
+    const check = getRequirement(settings);
+    return check === 'email' || check === 'approval' ? { ...terms, check } : terms;
+  }
+
+  async logIn(request: LogInRequest, origin: Origin): Promise<SignInResult> {
+    const { store, throttle, nobodysHash } = this.#options;
+    this.assertPasswordsEnabled();
+    const { password } = request;
+    if (typeof request.username !== 'string' || typeof password !== 'string') throw loginFailed();
+    // Phone keyboards capitalize the first letter and append a space. Usernames never contain capital letters or
+    // spaces.
+    const username = request.username.trim().toLowerCase();
+    // No account can have a username or password this long, so skip the hashing.
+    if (username.length > USERNAME_MAX || password.length > PASSWORD_UNITS_MAX) throw loginFailed();
+    // Both queries always run, so that the response time does not reveal whether the account exists.
+    const [row, queued] = await Promise.all([
+      store.findByUsername(username),
+      this.#options.settings.signupCheck === 'approval'
+        ? this.#options.approvals.find({ username })
+        : undefined,
+    ]);
+    // Unknown usernames are throttled too, so that throttling does not reveal which accounts exist.
+    const target = row?.userId ?? { unknownUsername: username };
+    throttle.check(target, origin);
+    const hasPassword = row !== undefined && row.passwordHash !== '';
+    const hash = hasPassword ? row.passwordHash : (queued?.passwordHash ?? nobodysHash);
+    const isRight = await this.#matchesHash(hash, password);
+    // Check again, because several concurrent guesses could all have passed the first check.
+    throttle.check(target, origin);
+    if (!hasPassword && queued !== undefined && isRight) throw notApprovedError(queued);
+    if (!hasPassword || !isRight) {
+      throttle.recordFailure(target, origin);
+      throw loginFailed();
+    }
+    throttle.recordSuccess(target, origin);
+    return this.#continueSignIn(row, request.device);
+  }
+
+  /**
+   * Issues new tokens for the caller's session and revokes all other sessions, including any held by an attacker. A
+   * retry is allowed to succeed, because the first response may have been lost and anyone who knows the new password
+   * could sign in with it anyway. The retry revokes the sessions and issues tokens again, because the first call may
+   * have failed partway through.
+   */
+  async changePassword(
+    caller: Caller,
+    request: { readonly oldPassword: string; readonly newPassword: string },
+  ): Promise<SignInResult> {
+    const { sessions, throttle } = this.#options;
+    this.assertPasswordsEnabled();
+    const next = checkPassword(request.newPassword, 'newPassword');
+    const row = await this.#requireAccount(caller);
+    rejectAppUser(row, 'have a password');
+    rejectCommonPassword(next, { field: 'newPassword', username: row.username });
+    const origin = { address: caller.sessionId, isSignedIn: true };
+    throttle.check(row.userId, origin);
+    const isOld = await this.#isCorrectPassword(row, request.oldPassword);
+    const isDone = !isOld && (await this.#isCorrectPassword(row, next));
+    throttle.check(row.userId, origin);
+    if (!isOld && !isDone) {
+      // Two passwords were checked, so this counts as two guesses.
+      throttle.recordFailure(row.userId, origin);
+      throttle.recordFailure(row.userId, origin);
+      throw loginFailed();
+    }
+    if (isOld) await this.#replacePassword(row, next);
+    throttle.clearTrustedAddresses(row.userId);
+    await sessions.revoke({ userId: caller.userId, exceptSessionId: caller.sessionId });
+    await removeKeyHolders(this.#options.keyStores, caller.userId, caller.deviceId);
+    const tokens = await sessions.renew(caller);
+    return { tokens, user: toUser(row, caller.userId, this.#options.clock.nowMs()) };
+  }
+
+  /** Completes a sign-up that was waiting for a code. Rejects with USERNAME_TAKEN if someone else took the name first. */
+  async completeSignUp(
+    { account, inviteCode, email, language = '' }: Omit<SignupStep, 'is' | 'code'>,
+    origin: Origin,
+  ): Promise<AccountRow> {
+    const { signup } = this.#options.settings;
+    // The operator may have closed sign-up while the email was in transit.
+    if (signup === 'closed') throw signupClosed();
+    const needs = getRequirement(this.#options.settings, inviteCode);
+    if (needs === 'approval') {
+      if (await this.#options.store.findByUsername(account.username)) throw usernameTaken();
+      const queued = await this.#options.approvals.add({ ...account, email, language }, origin);
+      throw queued.passwordHash === account.passwordHash
+        ? notApprovedError(queued)
+        : usernameTaken();
+    }
+    const code = needs === 'invitation' ? requireInviteHash(inviteCode) : undefined;
+    const row = this.#buildSelfRegistered(account);
+    const outcome = await this.#options.store.insertAccount(row, code);
+    if (outcome !== 'made') throw outcome === 'taken' ? usernameTaken() : inviteCodeRequired();
+    this.#options.acts.recordSignUp(row.userId, origin);
+    return row;
+  }
+
+  /** Throws WEAK_PASSWORD if the password is too weak. */
+  hashNewPassword(newPassword: string): Promise<string> {
+    this.assertPasswordsEnabled();
+    const password = checkPassword(newPassword, 'newPassword');
+    rejectCommonPassword(password, { field: 'newPassword' });
+    return this.#options.passwords.hash(password);
+  }
+
+  /**
+   * Resets the password via a link and revokes all sessions. Rejects with STEP_EXPIRED if the password has changed
+   * since the link was created.
+   */
+  async resetPassword(link: PasswordResetStep, passwordHash: string): Promise<AccountRow> {
+    const { store, sessions, throttle } = this.#options;
+    const { userId, passwordHash: replaced } = link;
+    assertNotSuspended(await this.getAccount(userId));
+    if (!(await store.setPasswordHash(userId, { replaced, passwordHash })))
+      throw new ParleyError(
+        'STEP_EXPIRED',
+        'the password has changed since this link was sent: request a new link',
+      );
+    await sessions.revoke({ userId });
+    await removeKeyHolders(this.#options.keyStores, userId);
+    throttle.clearFailures(userId);
+    return this.getAccount(userId);
+  }
+
+  getAccount(userId: UserId): Promise<AccountRow> {
+    return this.#requireAccount({ userId });
+  }
+
+  /** Rejects with SECOND_FACTOR_REQUIRED if the password alone is not enough. */
+  async #continueSignIn(row: AccountRow, device: DeviceInput | undefined): Promise<SignInResult> {
+    assertNotSuspended(row);
+    await this.#options.factors.enforce(row);
+    return this.#signInAfterPassword(row, device);
+  }
+
+  /** Continues a sign-in after the password was verified in some other way. */
+  signInWithPassword(row: AccountRow, device: DeviceInput | undefined): Promise<SignInResult> {
+    return this.#continueSignIn(row, device);
+  }
+
+  /** Completes a sign-in once all of its steps are done. The caller must have verified that the user owns the account. */
+  completeSignIn(row: AccountRow, device: DeviceInput | undefined): Promise<SignInResult> {
+    return this.#signInAfterPassword(row, device);
+  }
+
+  /** Rejects with LOGIN_FAILED, or with STEP_UP_REQUIRED if the account has no password and the session is not recent. */
+  async reauthenticate(caller: Caller, password: string): Promise<AccountRow> {
+    const { sessions, throttle, passwordsAre } = this.#options;
+    const row = await this.#requireAccount(caller);
+    rejectAppUser(row, 'change its sign-in methods or delete itself');
+    // A guest who joined through a link cannot sign in again.
+    if (row.kind === 'guest') return row;
+    if (row.passwordHash === '' || passwordsAre === 'off') {
+      await sessions.requireRecentSignIn(caller.sessionId);
+      return row;
+    }
+    const origin = { address: caller.sessionId, isSignedIn: true };
+    throttle.check(row.userId, origin);
+    const isRight = await this.#isCorrectPassword(row, password);
+    // Check again, because several concurrent guesses could all have passed the first check.
+    throttle.check(row.userId, origin);
+    if (isRight) return row;
+    throttle.recordFailure(row.userId, origin);
+    throw loginFailed();
+  }
+
+  async refresh(refreshToken: string): Promise<SignInResult> {
+    const tokens = await this.#options.sessions.refresh(refreshToken);
+    const rows = await this.#reads.add(tokens.userId);
+    const row =
+      rows.find(({ userId }) => userId === tokens.userId) ?? (await this.#requireAccount(tokens));
+    assertNotSuspended(row);
+    const user = toUser(row, row.userId, this.#options.clock.nowMs());
+    if (isAppUser(row))
+      return { tokens: this.#options.sessions.toAppUserTokens(tokens, getAppRole(row)), user };
+    // Guest tokens have fewer permissions, so the access token is reissued.
+    const isGuest = row.kind === 'guest';
+    return {
+      tokens: isGuest ? this.#options.sessions.toGuestTokens(tokens) : tokens,
+      user,
+    };
+  }
+
+  /**
+   * Also succeeds if a concurrent call has just set the same password. If it set a different one, the given old
+   * password is treated as incorrect.
+   */
+  async #replacePassword(row: AccountRow, next: string): Promise<void> {
+    const { store, passwords } = this.#options;
+    const hashes = { replaced: row.passwordHash, passwordHash: await passwords.hash(next) };
+    if (await store.setPasswordHash(row.userId, hashes)) return;
+    if (!(await this.#isCorrectPassword(await this.#requireAccount(row), next)))
+      throw loginFailed();
+  }
+
+  async #isCorrectPassword(row: AccountRow, password: unknown): Promise<boolean> {
+    if (typeof password !== 'string' || row.passwordHash === '') return false;
+    return this.#matchesHash(row.passwordHash, password);
+  }
+
+  /** Tries every Unicode normalization form that a keyboard could have produced, either now or when the hash was created. */
+  async #matchesHash(passwordHash: string, password: string): Promise<boolean> {
+    for (const form of getPasswordForms(password))
+      if (await this.#options.passwords.verify(passwordHash, form)) return true;
+    return false;
+  }
+
+  /**
+   * Handles a sign-up for a username that is already taken. If the password is correct, the request is a retry and is
+   * treated as a sign-in. Otherwise, it is rejected.
+   */
+  async #verifyRepeatedSignUp(
+    row: AccountRow,
+    password: string,
+    origin: Origin,
+  ): Promise<AccountRow> {
+    const { throttle } = this.#options;
+    const isRight = await this.#isCorrectPassword(row, password);
+    throttle.check(row.userId, origin);
+    if (isRight) return row;
+    // Counts as a failed sign-in. Otherwise sign-up could be used to guess passwords without limit.
+    throttle.recordFailure(row.userId, origin);
+    throw usernameTaken();
+  }
+
+  /**
+   * Signs in after a password check. If the password is changed or the account is suspended during the check, only the
+   * sessions that exist at that point are revoked, so we check again after creating the new session and revoke it if
+   * necessary.
+   */
+  async #signInAfterPassword(
+    row: AccountRow,
+    device: DeviceInput | undefined,
+  ): Promise<SignInResult> {
+    const signedIn = await this.#signIn(row, device);
+    const now = await this.#requireAccount(row);
+    if (now.passwordHash === row.passwordHash && !now.isSuspended) return signedIn;
+    const { sessionId } = signedIn.tokens;
+    await this.#options.sessions.revoke({ userId: row.userId, sessionId });
+    assertNotSuspended(now);
+    throw loginFailed();
+  }
+
+  async #signIn(row: AccountRow, device: DeviceInput = {}): Promise<SignInResult> {
+    assertNotSuspended(row);
+    rejectAppUser(row, 'sign in directly');
+    const deviceId = await this.#options.devices.signIn(row.userId, device);
+    if (this.#options.settings.workspaceType === 'team')
+      await this.#options.store.applyTeamDefaults(row.userId);
+    const tokens = await this.#options.sessions.open(row.userId, deviceId);
+    return { tokens, user: toUser(row, row.userId, this.#options.clock.nowMs()) };
+  }
+
+  /** Throws FEATURE_DISABLED if users sign in through an external provider. */
+  assertPasswordsEnabled(): void {
+    if (this.#options.passwordsAre === 'off')
+      throw new ParleyError(
+        'FEATURE_DISABLED',
+        'password sign-in is disabled: use the identity provider listed in `signIn` of /v1/meta',
+        { feature: 'passwords' },
+      );
+  }
+
+  async #requireAccount(caller: Pick<Caller, 'userId'>): Promise<AccountRow> {
+    const [row] = await this.#options.store.findAccounts([caller.userId]);
+    if (row === undefined) throw new ParleyError('USER_UNKNOWN', 'this account no longer exists');
+    return row;
+  }
+}
+
+/** Creates a sign-up code for PARLEY_SIGNUP=invite that can be used for `uses` new accounts. */
+export async function createSignupCode(
+  store: AccountStore,
+  clock: Clock,
+  uses: number,
+): Promise<string> {
+  if (!Number.isInteger(uses) || uses < 1 || uses > SIGNUP_CODE_USES_MAX)
+    throw new ParleyError(
+      'BAD_FIELD',
+      `uses must be an integer from 1 to ${SIGNUP_CODE_USES_MAX}`,
+      {
+        field: 'uses',
+      },
+    );
+  // Avoid a leading dash, which an operator command would parse as an option.
+  const code = randomBytes(12).toString('base64url').replace(/^-/, '_');
+  await store.insertSignupCode(hashInviteCode(code), uses, clock.nowMs());
+  return code;
+}
+
+/** Created once at startup, with the configured cost parameters. */
+export function createDummyHash(passwords: PasswordHasher): Promise<string> {
+  return passwords.hash(randomBytes(24).toString('base64url'));
+}
+
+/** Throws SIGNUP_CLOSED if there is no code. */
+export function requireInviteHash(code: string | undefined): Uint8Array {
+  if (typeof code !== 'string' || code === '') throw inviteCodeRequired();
+  return hashInviteCode(code);
+}
+
+function inviteCodeRequired(): ParleyError {
+  return new ParleyError('SIGNUP_CLOSED', 'sign-up requires a valid invite code', {
+    field: 'inviteCode',
+  });
+}
+
+/** The hash under which an invite code is stored. */
+export function hashInviteCode(code: string): Uint8Array {
+  return createHash('sha256').update('parley.signup-code.v1\0').update(code.trim()).digest();
+}
+
+/** Hashes a code that is valid only for this account. */
+export function hashClaimCode(userId: UserId, code: string): Uint8Array {
+  return hashInviteCode(`${userId} ${code.trim()}`);
+}
+
+export function buildAccountRow(
+  given: Pick<AccountRow, 'username' | 'displayName' | 'passwordHash'>,
+  nowMs: number,
+): AccountRow {
+  return {
+    ...given,
+    userId: newUserId(nowMs),
+    kind: 'person',
+    pictureMediaId: '',
+    pictureUrl: '',
+    status: 'online',
+    statusText: '',
+    details: {},
+    hidesTimeZone: false,
+    readsPrivacy: 'all',
+    lastSeenPrivacy: 'all',
+    quietHours: '',
+    commands: '',
+    role: '',
+    createTimeMs: nowMs,
+    updateTimeMs: nowMs,
+    lastSeenTimeMs: undefined,
+    version: 1,
+    isSuspended: false,
+  };
+}
+
+function assertNotSuspended(row: AccountRow): void {
+  if (row.isSuspended) throw new ParleyError('ACCOUNT_SUSPENDED', 'this account is suspended');
+}
+
+export function signupClosed(): ParleyError {
+  return new ParleyError('SIGNUP_CLOSED', 'sign-up is closed on this server');
+}
+
+export function usernameTaken(): ParleyError {
+  return new ParleyError('USERNAME_TAKEN', 'this username is already taken');
+}
+
+function loginFailed(): ParleyError {
+  return new ParleyError('LOGIN_FAILED', 'incorrect username or password');
+}

@@ -1,0 +1,255 @@
+/** Tests complete sign-ins against in-memory providers. Each profile cites the documentation that it is based on. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { NOOP_LOGGER } from '../../../../core/observe.ts';
+import type { ProviderUser } from '../sign-in/provider.ts';
+import { OpenIdProvider, type OpenIdSettings } from './open-id.ts';
+
+interface Profile {
+  readonly issuer: string;
+  readonly discovery?: object;
+  readonly idToken: object;
+  readonly userInfo?: object;
+  /** Replaces the token endpoint's response. */
+  readonly tokenError?: () => Response;
+}
+
+const SECRETS = { state: 'state', nonce: 'nonce', verifier: 'v'.repeat(43) };
+const RETURN_URL = 'https://chat.example.org/sign-in';
+
+// https://developers.google.com/identity/protocols/oauth2/openid-connect
+const GOOGLE: Profile = {
+  issuer: 'https://accounts.google.com',
+  discovery: {
+    scopes_supported: ['openid', 'email', 'profile'],
+    token_endpoint_auth_methods_supported: ['client_secret_post', 'client_secret_basic'],
+  },
+  idToken: { email: 'vera@example.org', email_verified: true, hd: 'example.org', name: 'Vera' },
+};
+// https://learn.microsoft.com/en-us/entra/identity-platform/id-token-claims-reference
+// https://learn.microsoft.com/en-us/entra/identity-platform/optional-claims-reference
+const GROUP_ID = '0760b6cf-170e-4a14-91b3-4b78e0739963';
+const ENTRA: Profile = {
+  issuer: 'https://login.microsoftonline.com/aaaabbbb-0000-cccc-1111-dddd2222eeee/v2.0',
+  idToken: {
+    name: 'Vera',
+    preferred_username: 'vera@example.org',
+    email: 'vera@example.org',
+    xms_edov: true,
+    groups: [GROUP_ID],
+  },
+  userInfo: { name: 'Vera', email: 'vera@example.org' },
+};
+// https://support.okta.com/help/s/article/Okta-Groups-or-Attribute-Missing-from-Id-Token
+const OKTA: Profile = {
+  issuer: 'https://example.okta.com',
+  discovery: { scopes_supported: ['openid', 'email', 'profile', 'groups'] },
+  idToken: { name: 'Vera', preferred_username: 'vera@example.org', email: 'vera@example.org' },
+  userInfo: { email: 'vera@example.org', email_verified: true, groups: ['Everyone', 'crew'] },
+};
+// https://github.com/keycloak/keycloak/blob/main/services/src/main/java/org/keycloak/protocol/oidc/mappers/GroupMembershipMapper.java
+const KEYCLOAK: Profile = {
+  issuer: 'https://login.example.org/realms/staff',
+  idToken: {
+    name: 'Vera',
+    preferred_username: 'vera',
+    email: 'vera@example.org',
+    email_verified: true,
+    groups: ['/staff/crew'],
+  },
+};
+// https://github.com/goauthentik/authentik/blob/main/blueprints/system/providers-oauth2.yaml
+const AUTHENTIK: Profile = {
+  issuer: 'https://login.example.org/application/o/parley/',
+  idToken: {
+    name: 'Vera',
+    preferred_username: 'vera',
+    email: 'vera@example.org',
+    email_verified: false,
+    groups: ['crew'],
+  },
+};
+
+const withClaims = (profile: Profile, claims: object): Profile => ({
+  ...profile,
+  idToken: { ...profile.idToken, ...claims },
+});
+
+class Fixture {
+  readonly provider: OpenIdProvider;
+  readonly warnings: string[] = [];
+  readonly infos: string[] = [];
+  tokenRequest = { basic: '', body: '' };
+
+  constructor(profile: Profile, settings: Partial<OpenIdSettings> = {}) {
+    const { issuer } = profile;
+    const { origin } = new URL(issuer);
+    const clientId = settings.clientId ?? 'parley';
+    const now = Math.floor(Date.now() / 1000);
+    const claims = { iss: issuer, aud: clientId, sub: '1', iat: now, exp: now + 3600 };
+    // The library does not verify the signature of a token from the token endpoint, because it relies on TLS instead.
+    const idToken = [{ alg: 'RS256' }, { ...claims, nonce: SECRETS.nonce, ...profile.idToken }, '']
+      .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
+      .join('.');
+    const fetch: OpenIdSettings['fetch'] = async (url, { headers, body }) => {
+      if (url.endsWith('/userinfo')) return Response.json({ sub: '1', ...profile.userInfo });
+      if (url.endsWith('/token')) {
+        const basic = atob(headers['authorization']?.replace('Basic ', '') ?? '');
+        this.tokenRequest = { basic, body: body instanceof URLSearchParams ? body.toString() : '' };
+        const tokens = { access_token: 'a', token_type: 'Bearer', id_token: idToken };
+        return profile.tokenError?.() ?? Response.json(tokens);
+      }
+      if (url !== `${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`)
+        return new Response('Not found', { status: 404 });
+      return Response.json({
+        issuer,
+        authorization_endpoint: `${origin}/authorize`,
+        token_endpoint: `${origin}/token`,
+        userinfo_endpoint: `${origin}/userinfo`,
+        ...profile.discovery,
+      });
+    };
+    const warn = (...line: unknown[]): void => void this.warnings.push(JSON.stringify(line));
+    const info = (...line: unknown[]): void => void this.infos.push(JSON.stringify(line));
+    this.provider = new OpenIdProvider(
+      {
+        ...{ issuer, clientId, clientSecret: 'secret', clientAuth: 'auto', fetch },
+        ...{ groupsClaim: 'groups', trustedEmailDomains: [], ...settings },
+      },
+      { ...NOOP_LOGGER, warn, info },
+      { nowMs: () => 0 },
+    );
+  }
+
+  signIn(): Promise<ProviderUser> {
+    return this.provider.person(`${RETURN_URL}?code=c&state=${SECRETS.state}`, SECRETS);
+  }
+}
+
+const signIn = (profile: Profile, settings?: Partial<OpenIdSettings>): Promise<ProviderUser> =>
+  new Fixture(profile, settings).signIn();
+
+describe('OpenID Connect providers', () => {
+  for (const [name, profile, ...expected] of [
+    ['Google', GOOGLE, '', true, []],
+    ['Entra ID', ENTRA, 'vera@example.org', true, [GROUP_ID]],
+    ['Okta', OKTA, 'vera@example.org', true, ['Everyone', 'crew']],
+    ['Keycloak', KEYCLOAK, 'vera', true, ['/staff/crew']],
+    ['Authentik', AUTHENTIK, 'vera', false, ['crew']],
+  ] as const)
+    it(`${name}: a sign-in yields the username, address and groups`, async () => {
+      const { displayName, email, username, isEmailVerified, groups } = await signIn(profile);
+      assert.deepEqual([displayName, email], ['Vera', 'vera@example.org']);
+      assert.deepEqual([username, isEmailVerified, groups], expected);
+    });
+
+  it('requests the groups scope only from a provider that lists it', async () => {
+    const scopeAt = async (profile: Profile): Promise<string | null> =>
+      new URL(await new Fixture(profile).provider.page(RETURN_URL, SECRETS)).searchParams.get(
+        'scope',
+      );
+    assert.equal(await scopeAt(OKTA), 'openid profile email groups');
+    assert.equal(await scopeAt(GOOGLE), 'openid profile email');
+  });
+
+  // https://github.com/panva/oauth4webapi/issues/165
+  it('sends Google credentials unescaped, and escapes only ambiguous characters', async () => {
+    const requestWith = async (settings: Partial<OpenIdSettings>, profile = GOOGLE) => {
+      const fixture = new Fixture(profile, settings);
+      await fixture.signIn();
+      return fixture.tokenRequest;
+    };
+    const google = { clientId: '12-a.apps.googleusercontent.com', clientSecret: 'GOCSPX-a_b~' };
+    assert.equal((await requestWith(google)).basic, `${google.clientId}:${google.clientSecret}`);
+    const odd = { clientId: 'urn:chat', clientSecret: 'a+b %ü/=' };
+    assert.equal((await requestWith(odd)).basic, 'urn%3Achat:a%2Bb+%25%C3%BC/=');
+    const discovery = { token_endpoint_auth_methods_supported: ['client_secret_post'] };
+    for (const { basic, body } of [
+      await requestWith({ clientAuth: 'post' }),
+      await requestWith({}, { ...KEYCLOAK, discovery }),
+    ])
+      assert.deepEqual([basic, new URLSearchParams(body).get('client_secret')], ['', 'secret']);
+  });
+
+  it('Google vouches only for Workspace accounts and Gmail addresses', async () => {
+    const read = async (claims: object, profile = GOOGLE): Promise<unknown[]> => {
+      const { hostedDomain, isEmailVerified } = await signIn(withClaims(profile, claims));
+      return [hostedDomain, isEmailVerified];
+    };
+    assert.deepEqual(await read({}), ['example.org', true]);
+    assert.deepEqual(await read({ hd: undefined, email: 'ada@gmail.com' }), ['gmail.com', true]);
+    assert.deepEqual(await read({ hd: undefined }), ['', false]);
+    assert.deepEqual(await read({}, KEYCLOAK), [undefined, true]);
+  });
+
+  it('an address is verified only if the provider or the operator vouches for it', async () => {
+    const trusted = { trustedEmailDomains: ['example.org'] };
+    const common = 'https://login.microsoftonline.com/common/v2.0';
+    const cases: [Profile, Partial<OpenIdSettings>, boolean][] = [
+      [AUTHENTIK, trusted, true],
+      [withClaims(AUTHENTIK, { email: 'vera@other.example' }), trusted, false],
+      [withClaims(AUTHENTIK, { email: 'vera@other.example@example.org' }), trusted, false],
+      [withClaims(ENTRA, { xms_edov: undefined }), {}, false],
+      [withClaims(ENTRA, { xms_edov: undefined }), trusted, true],
+      [withClaims(ENTRA, { xms_edov: false }), trusted, false],
+      [{ ...ENTRA, issuer: common }, trusted, false],
+      [withClaims(OKTA, { email: 'boss@example.org' }), {}, false],
+    ];
+    for (const [index, [profile, settings, expected]] of cases.entries())
+      assert.equal((await signIn(profile, settings)).isEmailVerified, expected, `case ${index}`);
+  });
+
+  it('Entra ID: a group overage makes the groups unknown, and is logged', async () => {
+    const overage = { groups: undefined, oid: 'object-1', _claim_names: { groups: 'src1' } };
+    const fixture = new Fixture(withClaims(ENTRA, overage));
+    assert.equal((await fixture.signIn()).groups, undefined);
+    assert.match(fixture.warnings.join(), /omitted the groups.*object-1/);
+    assert.deepEqual(
+      (await signIn(withClaims(ENTRA, overage), { groupsClaim: 'roles' })).groups,
+      [],
+    );
+    assert.deepEqual((await signIn(withClaims(ENTRA, { groups: undefined }))).groups, []);
+  });
+
+  it('logs the provider’s reason for rejecting the client', async () => {
+    const expired = { error: 'invalid_client', error_description: 'AADSTS7000222: expired' };
+    const challenge = { 'www-authenticate': 'Basic realm="staff", error="invalid_client"' };
+    for (const [tokenError, expected] of [
+      [() => Response.json(expired, { status: 401 }), /invalid_client: AADSTS7000222/],
+      [() => new Response(null, { status: 401, headers: challenge }), /returned invalid_client/],
+    ] as const) {
+      const fixture = new Fixture({ ...ENTRA, tokenError });
+      await assert.rejects(fixture.signIn(), { reason: 'BACKEND_UNAVAILABLE' });
+      assert.match(fixture.warnings.join(), expected);
+      assert.match(fixture.warnings.join(), /PARLEY_OIDC_CLIENT_SECRET/);
+    }
+  });
+
+  // https://github.com/karakeep-app/karakeep/issues/516
+  it('Authentik: logs that the ID token is encrypted', async () => {
+    const tokens = { access_token: 'a', token_type: 'Bearer', id_token: 'a.b.c.d.e' };
+    const fixture = new Fixture({ ...AUTHENTIK, tokenError: () => Response.json(tokens) });
+    await assert.rejects(fixture.signIn(), { reason: 'BACKEND_UNAVAILABLE' });
+    assert.match(fixture.warnings.join(), /encrypted ID token.*encryption key/);
+  });
+
+  // https://github.com/oauth2-proxy/oauth2-proxy/issues/1448
+  it('Keycloak: logs the fix for a rejected scope', async () => {
+    const { provider, infos } = new Fixture(KEYCLOAK);
+    const returned = `${RETURN_URL}?error=invalid_scope&state=${SECRETS.state}`;
+    await assert.rejects(provider.person(returned, SECRETS), { reason: 'NOT_ADMITTED' });
+    assert.match(infos.join(), /invalid_scope.*PARLEY_OIDC_GROUPS_CLAIM/);
+    assert.equal(provider.failure, undefined);
+  });
+
+  it('the discovery check reports a wrong issuer', async () => {
+    const check = async (issuer: string): Promise<string | undefined> =>
+      (await new Fixture(AUTHENTIK, { issuer }).provider.check())?.cause;
+    assert.equal(await check(AUTHENTIK.issuer), undefined);
+    assert.equal(
+      await check(AUTHENTIK.issuer.slice(0, -1)),
+      `the provider's issuer is ${AUTHENTIK.issuer}`,
+    );
+    assert.match((await check('https://login.example.org')) ?? '', /HTTP 404/);
+  });
+});

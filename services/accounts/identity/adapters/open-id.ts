@@ -1,0 +1,232 @@
+/**
+ * An OpenID Connect provider, configured through discovery and used with PKCE, state and nonce. The provider is not
+ * contacted until a user signs in, so an outage does not affect startup or users who are already signed in.
+ */
+import * as client from 'openid-client';
+import type { Clock } from '../../../../core/clock.ts';
+import type { Diagnosis } from '../../../../core/diagnosis.ts';
+import { toParleyError, ParleyError } from '../../../../core/errors.ts';
+import type { Logger } from '../../../../core/observe.ts';
+import type { Provider, ProviderFailure, ProviderUser } from '../sign-in/provider.ts';
+import type { ProviderSecrets } from '../sign-in/steps.ts';
+import { mergeClaims, toProviderUser, type ClaimSettings } from './open-id-claims.ts';
+import { diagnoseProviderError } from './open-id-errors.ts';
+import { outboundFetch } from '../../../../platform/outbound/outbound-fetch.ts';
+
+export interface OpenIdSettings extends ClaimSettings {
+  readonly clientId: string;
+  /** '' for a public client, which the provider identifies only by its redirect URLs. */
+  readonly clientSecret: string;
+  /** How to send the client secret in the token request: `basic` uses the Authorization header, and `post` uses the body. */
+  readonly clientAuth: 'auto' | 'basic' | 'post';
+  /** The deadline for each request, including the response body. */
+  readonly deadlineMs?: number;
+  readonly fetch?: client.CustomFetch;
+}
+
+type Step = 'page' | 'person';
+
+/** The deadline for one request. A sign-in takes several requests, and clients wait for 15 s. */
+const REQUEST_MS = 4_000;
+const SCOPE = 'openid profile email';
+/** Printable ASCII (RFC 6749 §A.11), short enough that a proxy in front of the provider will not reject it. */
+const CODE = /^[ -~]{1,4096}$/;
+/** Response parameters that belong to flows that this server never requests. */
+const OTHER_FLOWS = ['response', 'id_token', 'token'];
+/** The errors that providers return for an unknown or already used code (RFC 6749 §5.2). */
+const BAD_CODE: ReadonlySet<string> = new Set(['invalid_grant', 'invalid_request']);
+
+const fetchFromProvider: client.CustomFetch = (url, options) =>
+  outboundFetch(url, options as RequestInit);
+
+export class OpenIdProvider implements Provider {
+  readonly #settings: OpenIdSettings;
+  readonly #log: Logger;
+  readonly #clock: Pick<Clock, 'nowMs'>;
+  #cachedConfig: client.Configuration | undefined;
+  #lastFailure: (ProviderFailure & { readonly step: Step }) | undefined;
+
+  constructor(settings: OpenIdSettings, log: Logger, clock: Pick<Clock, 'nowMs'>) {
+    this.#settings = settings;
+    this.#log = log;
+    this.#clock = clock;
+  }
+
+  /** The latest failure, unless the failed step has succeeded since. */
+  get failure(): ProviderFailure | undefined {
+    return this.#lastFailure;
+  }
+
+  page(returnUrl: string, { state, nonce, verifier }: ProviderSecrets): Promise<string> {
+    return this.#runStep('page', async () => {
+      // Always fetch this first, so that we do not redirect the user to a provider that is down.
+      const configuration = await this.#discover();
+      const { groupsClaim } = this.#settings;
+      const { scopes_supported: scopes = [] } = configuration.serverMetadata();
+      // Some providers only return groups if a scope with that name is requested, while others reject unknown scopes.
+      const more = groupsClaim !== '' && scopes.includes(groupsClaim) ? ` ${groupsClaim}` : '';
+      const url = client.buildAuthorizationUrl(configuration, {
+        redirect_uri: returnUrl,
+        scope: SCOPE + more,
+        state,
+        nonce,
+        code_challenge: await client.calculatePKCECodeChallenge(verifier),
+        code_challenge_method: 'S256',
+      });
+      return url.href;
+    });
+  }
+
+  person(returnedUrl: string, secrets: ProviderSecrets): Promise<ProviderUser> {
+    return this.#runStep('person', async () => {
+      // Another node may have started this sign-in.
+      const configuration = this.#cachedConfig ?? (await this.#discover());
+      const returned = new URL(returnedUrl);
+      const flaw = findCallbackProblem(
+        returned.searchParams,
+        secrets.state,
+        configuration.serverMetadata(),
+      );
+      if (flaw !== undefined) throw this.#rejectCallback(flaw);
+      const tokens = await client.authorizationCodeGrant(configuration, returned, {
+        pkceCodeVerifier: secrets.verifier,
+        expectedState: secrets.state,
+        expectedNonce: secrets.nonce,
+        idTokenExpected: true,
+      });
+      const claims = tokens.claims();
+      if (claims === undefined)
+        throw new ParleyError('NOT_ADMITTED', 'the identity provider returned no ID token');
+      const more =
+        configuration.serverMetadata().userinfo_endpoint === undefined
+          ? {}
+          : await client.fetchUserInfo(configuration, tokens.access_token, claims.sub);
+      const user = toProviderUser(mergeClaims(claims, more), this.#settings);
+      if (user.groups === undefined)
+        this.#log.warn('the identity provider omitted the groups of a user who has too many', {
+          objectId: typeof claims['oid'] === 'string' ? claims['oid'] : claims.sub,
+          fix: 'emit only the groups that are assigned to the application; until then, this user’s role and chat groups are not updated',
+        });
+      return user;
+    });
+  }
+
+  /** Fetches the discovery document. Returns undefined on success. The client secret can only be tested by an actual sign-in. */
+  check(): Promise<Diagnosis | undefined> {
+    return this.#discover().then(() => undefined, diagnoseProviderError);
+  }
+
+  async #runStep<T>(step: Step, request: () => Promise<T>): Promise<T> {
+    try {
+      const answer = await request();
+      // A successful `page` step does not clear a failure of the next step, because only that step uses the client
+      // secret.
+      if (step === 'person' || this.#lastFailure?.step === 'page') this.#lastFailure = undefined;
+      return answer;
+    } catch (thrown) {
+      throw this.#toRejection(step, thrown);
+    }
+  }
+
+  async #discover(): Promise<client.Configuration> {
+    const { issuer, clientId, deadlineMs = REQUEST_MS, fetch = fetchFromProvider } = this.#settings;
+    // The operator opted in to unencrypted HTTP by configuring an http: issuer URL.
+    // oxlint-disable-next-line typescript/no-deprecated -- the library marks it deprecated only to make it stand out
+    const execute = issuer.startsWith('http:') ? [client.allowInsecureRequests] : [];
+    this.#cachedConfig = await client.discovery(
+      new URL(issuer),
+      clientId,
+      undefined,
+      selectClientAuth(this.#settings),
+      { timeout: deadlineMs / 1000, execute, [client.customFetch]: fetch },
+    );
+    return this.#cachedConfig;
+  }
+
+  /** The details are logged for the operator. The user-facing error only explains what to do next. */
+  #toRejection(step: Step, thrown: unknown): ParleyError {
+    if (thrown instanceof ParleyError) return thrown;
+    // Log at `info` level only, because anyone can put this error in the callback URL.
+    if (thrown instanceof client.AuthorizationResponseError && thrown.error === 'invalid_scope')
+      this.#log.info('a sign-in returned from the identity provider with invalid_scope', {
+        fix: `allow this client the scopes ${SCOPE} and, if the provider has it, the scope named by PARLEY_OIDC_GROUPS_CLAIM`,
+      });
+    if (thrown instanceof client.AuthorizationResponseError)
+      return new ParleyError(
+        'NOT_ADMITTED',
+        `the identity provider denied the sign-in: ${thrown.error}`,
+        { provider: thrown.error },
+        { cause: thrown },
+      );
+    const { cause, fix } = diagnoseProviderError(thrown);
+    if (thrown instanceof client.ResponseBodyError && BAD_CODE.has(thrown.error))
+      return this.#rejectCallback(cause);
+    this.#lastFailure = { step, cause, timeMs: this.#clock.nowMs() };
+    this.#log.warn('cannot use the identity provider (PARLEY_OIDC_ISSUER)', { cause, fix });
+    return new ParleyError(
+      'BACKEND_UNAVAILABLE',
+      'the identity provider is temporarily unavailable',
+      {},
+      { cause: toParleyError(thrown), retryAfterMs: 5_000 },
+    );
+  }
+
+  /** Anyone can send arbitrary callback parameters, so this does not count as a provider failure. */
+  #rejectCallback(cause: string): ParleyError {
+    this.#log.info('a sign-in returned from the identity provider with an invalid response', {
+      cause,
+    });
+    return new ParleyError(
+      'STEP_EXPIRED',
+      'the identity provider’s response has expired or belongs to another sign-in: start again',
+    );
+  }
+}
+
+/**
+ * Returns the reason why this is not a valid response to the sign-in, or undefined if it looks valid. The library
+ * performs the same checks, but its errors are indistinguishable from a misbehaving provider.
+ */
+function findCallbackProblem(
+  answer: URLSearchParams,
+  state: string,
+  server: client.ServerMetadata,
+): string | undefined {
+  const names = [...answer.keys()];
+  if (new Set(names).size < names.length) return 'a parameter is duplicated';
+  if (OTHER_FLOWS.some((name) => answer.has(name))) return 'the response belongs to another flow';
+  if (answer.get('state') !== state) return 'the state does not match this sign-in';
+  const isNamed = answer.has('iss') || server.authorization_response_iss_parameter_supported;
+  if (isNamed && answer.get('iss') !== server.issuer) return 'the issuer is missing or incorrect';
+  return answer.get('error') || CODE.test(answer.get('code') ?? '')
+    ? undefined
+    : 'the code is missing';
+}
+
+/**
+ * `auto` uses the header, which is the default in the spec (OpenID Connect Core §9), unless the provider only supports
+ * the body.
+ */
+function selectClientAuth({
+  clientId,
+  clientSecret,
+  clientAuth,
+}: OpenIdSettings): client.ClientAuth {
+  if (clientSecret === '') return client.None();
+  const credentials = btoa(`${escapeCredential(clientId)}:${escapeCredential(clientSecret)}`);
+  return (server, metadata, body, headers) => {
+    const methods = server.token_endpoint_auth_methods_supported ?? ['client_secret_basic'];
+    if (clientAuth === 'auto' ? methods.includes('client_secret_basic') : clientAuth === 'basic')
+      headers.set('authorization', `Basic ${credentials}`);
+    else client.ClientSecretPost(clientSecret)(server, metadata, body, headers);
+  };
+}
+
+/**
+ * RFC 6749 §2.3.1 requires both parts of the header to be form-encoded, but Google does not decode them, and the
+ * library escapes even `-`, `.` and `_`. Escaping only the ambiguous characters works whether or not the provider
+ * decodes them.
+ */
+function escapeCredential(text: string): string {
+  return text.replaceAll(/[%+:]|[^ -~]/gu, encodeURIComponent).replaceAll(' ', '+');
+}

@@ -1,0 +1,200 @@
+/** Stores the invitations of imported accounts in PostgreSQL. Addresses are encrypted at rest. */
+import type { UserId } from '../../../../core/ids.ts';
+import type { Database, Row, Statement, Value } from '../../../../platform/database/database.ts';
+import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
+import { inTransaction } from '../../../../platform/database/migrate.ts';
+import {
+  readNumber,
+  readOptionalTime,
+  readText,
+  readUserId,
+  toUuid,
+} from '../../../../platform/database/rows.ts';
+import type { ClaimCode, ClaimRecord, ClaimStore } from '../claim-store.ts';
+import { readNames } from './name-columns.ts';
+
+/** The IDs of imported accounts have the timestamp 0. */
+export const HAS_IMPORTED_ID = `users.user_id < '00000000-0001-0000-0000-000000000000'`;
+const CAN_SIGN_IN = `kind = 'person' and suspended_at is null and external_key is null`;
+const HAS_ARRIVED = `(password_hash <> ''
+  or exists (select from provider_accounts p where p.user_id = users.user_id))`;
+/** A condition on `users`. */
+export const IS_UNCLAIMED: string = `(${HAS_IMPORTED_ID} and ${CAN_SIGN_IN} and not ${HAS_ARRIVED})`;
+
+/** Accounts that older versions imported have no row in `account_claims`. */
+const INVITEES = `users left join account_claims c using (user_id) where ${CAN_SIGN_IN} and user_id in
+  (select user_id from users where ${HAS_IMPORTED_ID} union select user_id from account_claims)`;
+const COLUMNS = `user_id, username, display_name, profile_pic_url, status_text, sealed,
+  encrypted_email, mailed_at, mail_error, revoked_at, ${HAS_ARRIVED} as has_arrived,
+  exists (select from signup_codes s
+    where s.user_id = users.user_id and uses_left > 0 and s.revoked_at is null) as has_code`;
+/** Repeated downloads must not grow the table without limit. Emailed codes are counted separately. */
+const CODES_MAX = 10;
+/** Longer than an SMTP session can take. */
+const SENDING_MS = 30_000;
+/** Unlike null, this value keeps a later import from restoring an address that an admin removed. */
+const REMOVED_EMAIL = Buffer.alloc(0);
+
+const COUNT: Statement = {
+  name: 'claims_count',
+  text: `select count(*) as total, count(*) filter (where ${HAS_ARRIVED}) as arrived from ${INVITEES}`,
+  isRead: true,
+};
+const LIST: Statement = {
+  name: 'claims_list',
+  text: `select ${COLUMNS} from ${INVITEES} and ($1::uuid is null or user_id > $1)
+    order by user_id limit $2`,
+  isRead: true,
+};
+const FIND: Statement = {
+  name: 'claims_find',
+  text: `select ${COLUMNS} from ${INVITEES} and user_id = $1`,
+  isRead: true,
+};
+/** The row lock ensures that no write follows an erasure. */
+const REGISTER: Statement = {
+  name: 'claims_register',
+  text: `insert into account_claims as c (user_id, encrypted_email)
+    select user_id, case when not ${HAS_ARRIVED} then $2::bytea end
+    from users where user_id = $1 and kind = 'person' for share
+    on conflict (user_id) do update set encrypted_email = excluded.encrypted_email
+      where c.encrypted_email is null`,
+};
+const STORE_CODE = `pruned as (delete from signup_codes where code_hash in (
+    select code_hash from signup_codes where user_id in (select user_id from target)
+      and is_mailed = (select is_mailed from target) order by created_at desc offset ${CODES_MAX - 1})),
+  stored as (insert into signup_codes (code_hash, uses_left, uses, created_at, user_id, is_mailed)
+    select $2, 1, 1, $3, user_id, is_mailed from target)`;
+const ADD_CODE: Statement = {
+  name: 'claims_add_code',
+  text: `with target as (select user_id, false as is_mailed from users
+      where user_id = $1 and ${CAN_SIGN_IN} and not ${HAS_ARRIVED}),
+    ${STORE_CODE} select user_id from target`,
+};
+const BEGIN_MAIL: Statement = {
+  name: 'claims_begin_mail',
+  text: `with target as (update account_claims set sending_until = $4
+      where user_id = $1 and length(encrypted_email) > 0 and (mailed_at is null or mailed_at < $5)
+        and (sending_until is null or sending_until < $3)
+      returning user_id, encrypted_email, true as is_mailed),
+    ${STORE_CODE} select encrypted_email from target`,
+};
+/** The code is gone if the invitation was revoked while the email was being sent. */
+const END_MAIL: Statement = {
+  name: 'claims_end_mail',
+  text: `with failed as (delete from signup_codes where code_hash = $2 and $4::text <> '')
+    update account_claims set sending_until = null, mail_error = $4,
+      mailed_at = case when $4 = '' then $3 else mailed_at end
+    where user_id = $1 and exists (select from signup_codes where code_hash = $2)`,
+};
+const FINISH: Statement = {
+  name: 'claims_finish',
+  text: `with codes as (delete from signup_codes where user_id = $1 returning code_hash, is_mailed),
+    cleared as (update account_claims set encrypted_email = null where user_id = $1)
+    select encrypted_email from account_claims
+    where user_id = $1 and exists (select from codes where code_hash = $2 and is_mailed)`,
+};
+const RESET = `update account_claims set mailed_at = null, mail_error = '', sending_until = null,
+  old_codes_ended = true`;
+
+export class PgClaims implements ClaimStore {
+  readonly #database: Database;
+  readonly #cipher: FieldCipher;
+
+  constructor(database: Database, cipher: FieldCipher) {
+    this.#database = database;
+    this.#cipher = cipher;
+  }
+
+  async register(userId: UserId, email: string): Promise<void> {
+    await this.#database.query(REGISTER, [toUuid('usr', userId), this.#encrypt(userId, email)]);
+  }
+
+  async count(): Promise<{ readonly total: number; readonly arrived: number }> {
+    const [row = {}] = await this.#database.query(COUNT, []);
+    return { total: readNumber(row, 'total'), arrived: readNumber(row, 'arrived') };
+  }
+
+  async list(after: UserId | undefined, limit: number): Promise<readonly ClaimRecord[]> {
+    const values = [after === undefined ? null : toUuid('usr', after), limit];
+    return (await this.#database.query(LIST, values)).map((row) => this.#toRecord(row));
+  }
+
+  async find(userId: UserId): Promise<ClaimRecord | undefined> {
+    const [row] = await this.#database.query(FIND, [toUuid('usr', userId)]);
+    return row && this.#toRecord(row);
+  }
+
+  async addCode(code: ClaimCode): Promise<boolean> {
+    return (await this.#database.query(ADD_CODE, toValues(code))).length === 1;
+  }
+
+  async beginMail(code: ClaimCode, mailedBeforeMs: number): Promise<string | undefined> {
+    const times = [new Date(code.timeMs + SENDING_MS), new Date(mailedBeforeMs)];
+    const [row] = await this.#database.query(BEGIN_MAIL, [...toValues(code), ...times]);
+    return this.#decrypt(code.userId, row);
+  }
+
+  async endMail(code: ClaimCode, error: string): Promise<void> {
+    await this.#database.query(END_MAIL, [...toValues(code), error]);
+  }
+
+  revoke(userId: UserId, timeMs: number): Promise<void> {
+    return this.#reset(userId, 'revoked_at = $2', new Date(timeMs));
+  }
+
+  setEmail(userId: UserId, email: string): Promise<void> {
+    const assignments = 'encrypted_email = $2, revoked_at = null';
+    return this.#reset(userId, assignments, this.#encrypt(userId, email) ?? REMOVED_EMAIL);
+  }
+
+  async finish(userId: UserId, codeHash: Uint8Array): Promise<string | undefined> {
+    const [row] = await this.#database.query(FINISH, [toUuid('usr', userId), codeHash]);
+    return this.#decrypt(userId, row);
+  }
+
+  /** The update waits for a concurrent `beginMail`, so the separate delete also sees that call's code. */
+  async #reset(userId: UserId, assignments: string, value: Value): Promise<void> {
+    const id = toUuid('usr', userId);
+    await this.register(userId, '');
+    await this.#database.shortSession((session) =>
+      inTransaction(session, async () => {
+        await session.run(`${RESET}, ${assignments} where user_id = $1`, [id, value]);
+        await session.run('delete from signup_codes where user_id = $1', [id]);
+      }),
+    );
+  }
+
+  #toRecord(row: Row): ClaimRecord {
+    const userId = readUserId(row);
+    const { username, displayName } = readNames(this.#cipher, row);
+    const state = getState(row);
+    return {
+      ...{ userId, username, displayName, state },
+      email: state === 'arrived' ? '' : (this.#decrypt(userId, row) ?? ''),
+      mailTimeMs: readOptionalTime(row, 'mailed_at'),
+      mailError: state === 'failed' ? readText(row, 'mail_error') : '',
+    };
+  }
+
+  #encrypt(userId: UserId, email: string): Uint8Array | null {
+    return email === '' ? null : this.#cipher.seal(`claim email ${userId}`, email);
+  }
+
+  #decrypt(userId: UserId, row: Row | undefined): string | undefined {
+    const bytes = row?.['encrypted_email'];
+    if (!(bytes instanceof Uint8Array) || bytes.length === 0) return undefined;
+    return String(this.#cipher.open(`claim email ${userId}`, bytes));
+  }
+}
+
+function toValues({ userId, codeHash, timeMs }: ClaimCode): Value[] {
+  return [toUuid('usr', userId), codeHash, new Date(timeMs)];
+}
+
+function getState(row: Row): ClaimRecord['state'] {
+  if (row['has_arrived'] === true) return 'arrived';
+  if (row['mail_error']) return 'failed';
+  if (row['has_code'] === true) return row['mailed_at'] === null ? 'linked' : 'mailed';
+  return row['revoked_at'] === null ? 'new' : 'revoked';
+}

@@ -1,0 +1,148 @@
+/** Stores public keys and key packages in PostgreSQL. */
+import type { UserId } from '../../../../core/ids.ts';
+import type { AccountKeys, ClaimedPackage } from '../key-types.ts';
+import type { KeysQuery, KeysWrite, PublicKeyStore } from '../key-stores.ts';
+import type {
+  Database,
+  DatabaseSession,
+  Statement,
+} from '../../../../platform/database/database.ts';
+import { inTransaction } from '../../../../platform/database/migrate.ts';
+import {
+  readBytes,
+  readNumber,
+  readTime,
+  readUserId,
+  toUuid,
+} from '../../../../platform/database/rows.ts';
+
+/** Locks the row until the transaction ends, which serializes key uploads from two devices. */
+const PUT_KEY = `insert into account_keys as known (user_id, account_key, last_package, since_at)
+  values ($1, $2, $3, $4)
+  on conflict (user_id) do update set
+    account_key = case when $5 then excluded.account_key else known.account_key end,
+    last_package = case
+      when $5 or (known.account_key = excluded.account_key and excluded.last_package <> '')
+      then excluded.last_package else known.last_package end,
+    since_at = case
+      when $5 and known.account_key <> excluded.account_key
+      then excluded.since_at else known.since_at end
+  returning account_key = $2 as is_same`;
+/** Keep the rows for claimed packages, so that a retried call cannot make them available again. */
+const DROP_PACKAGES = 'delete from key_packages where user_id = $1 and package is not null';
+const DROP_DEVICES = 'delete from keyed_devices where user_id = $1';
+const PUT_PACKAGES = `insert into key_packages (user_id, package_hash, package, changed_at)
+  select $1, sha256(package), package, $3 from unnest($2::bytea[]) package on conflict do nothing`;
+const PRUNE_PACKAGES = `delete from key_packages where user_id = $1 and (
+    (package is null and changed_at < $2)
+    or (package is not null and package_hash in (select package_hash from key_packages
+      where user_id = $1 and package is not null order by changed_at desc, package_hash offset $3)))`;
+/** If the device is being removed concurrently, this waits for the removal and then skips the insert. */
+const PUT_DEVICE = `insert into keyed_devices (device_id, user_id)
+  select device_id, user_id from devices where device_id = $1 and user_id = $2 for key share
+  on conflict do nothing`;
+const LEFT =
+  'select count(*) as packages from key_packages where user_id = $1 and package is not null';
+
+/**
+ * Ended sessions are ignored when checking devices. A bot is never considered ready for encryption, so its direct
+ * conversations stay unencrypted, which keeps its buttons, hidden commands and other tokens working.
+ */
+const FIND: Statement = {
+  name: 'account_keys_find',
+  text: `select k.user_id, k.account_key, k.since_at,
+      not exists (select 1 from users u where u.user_id = k.user_id and u.kind = 'bot')
+      and not exists (select 1 from sessions s join devices d on d.device_id = s.device_id
+        where s.user_id = k.user_id and s.revoked_at is null
+          and s.refresh_expires_at > $3 and s.expires_at > $3
+          and greatest(s.last_seen_at, d.last_seen_at) > $4
+          and not exists (select 1 from keyed_devices m where m.device_id = d.device_id)) as is_ready,
+      case when k.user_id = $2 then (select count(*) from key_packages p
+        where p.user_id = k.user_id and p.package is not null) else 0 end as packages
+    from account_keys k where k.user_id = any($1::uuid[])`,
+  isRead: true,
+};
+/** Concurrent claims skip each other's packages instead of blocking. */
+const CLAIM: Statement = {
+  name: 'key_packages_claim',
+  text: `with asked as (select k.user_id, k.last_package from account_keys k
+      where k.user_id = any($1::uuid[]) and (k.last_package <> '' or exists (
+        select 1 from key_packages p where p.user_id = k.user_id and p.package is not null))),
+    oldest as (select a.user_id, p.package_hash, p.package from asked a
+      cross join lateral (select package_hash, package from key_packages
+        where user_id = a.user_id and package is not null
+        order by changed_at, package_hash limit 1 for update skip locked) p
+      where (select count(*) from asked) = cardinality($1::uuid[])),
+    taken as (update key_packages p set package = null, changed_at = $2 from oldest o
+      where p.user_id = o.user_id and p.package_hash = o.package_hash)
+    select a.user_id, case when (select count(*) from asked) = cardinality($1::uuid[])
+        then coalesce(o.package, a.last_package) else '' end as package
+    from asked a left join oldest o on o.user_id = a.user_id`,
+};
+
+export class PgPublicKeys implements PublicKeyStore {
+  readonly #database: Database;
+
+  constructor(database: Database) {
+    this.#database = database;
+  }
+
+  putKeys(put: KeysWrite): Promise<number | 'other-key'> {
+    return this.#database.shortSession((session) =>
+      inTransaction(session, () => putInSession(session, put)),
+    );
+  }
+
+  async findKeys(request: KeysQuery): Promise<readonly AccountKeys[]> {
+    const rows = await this.#database.query(FIND, [
+      request.userIds.map((userId) => toUuid('usr', userId)),
+      toUuid('usr', request.callerId),
+      new Date(request.timeMs),
+      new Date(request.activeSinceMs),
+    ]);
+    return rows.map((row) => ({
+      userId: readUserId(row),
+      accountKey: new Uint8Array(readBytes(row, 'account_key')),
+      ready: row['is_ready'] === true,
+      sinceTimeMs: readTime(row, 'since_at'),
+      packages: readNumber(row, 'packages'),
+    }));
+  }
+
+  async claimPackages(
+    userIds: readonly UserId[],
+    timeMs: number,
+  ): Promise<readonly ClaimedPackage[]> {
+    const users = userIds.map((userId) => toUuid('usr', userId));
+    const rows = await this.#database.query(CLAIM, [users, new Date(timeMs)]);
+    return rows.map((row) => ({
+      userId: readUserId(row),
+      package: new Uint8Array(readBytes(row, 'package')),
+    }));
+  }
+}
+
+async function putInSession(
+  session: DatabaseSession,
+  put: KeysWrite,
+): Promise<number | 'other-key'> {
+  const user = toUuid('usr', put.userId);
+  const time = new Date(put.timeMs);
+  const [key] = await session.run(PUT_KEY, [
+    user,
+    put.accountKey,
+    put.lastPackage,
+    time,
+    put.replace,
+  ]);
+  if (key?.['is_same'] !== true) return 'other-key';
+  if (put.replace) {
+    await session.run(DROP_PACKAGES, [user]);
+    await session.run(DROP_DEVICES, [user]);
+  }
+  if (put.packages.length > 0) await session.run(PUT_PACKAGES, [user, put.packages, time]);
+  await session.run(PRUNE_PACKAGES, [user, new Date(put.claimsKeptSinceMs), put.packagesMax]);
+  await session.run(PUT_DEVICE, [toUuid('dev', put.deviceId), user]);
+  const [left] = await session.run(LEFT, [user]);
+  return left === undefined ? 0 : readNumber(left, 'packages');
+}

@@ -1,0 +1,54 @@
+/** Tests rejections from hosted mail services, replayed by a scripted server. */
+import assert from 'node:assert/strict';
+import { createInterface } from 'node:readline';
+import { describe, it } from 'mocha';
+import { NOOP_LOGGER } from '../../../../core/observe.ts';
+import { withSilentListener } from '../../../../core/testing/silent-listener.ts';
+import { SmtpMailer } from './smtp-mailer.ts';
+
+const REPLIES: Readonly<Record<string, string>> = {
+  EHLO: '250-mail.example\r\n250 AUTH PLAIN',
+  AUTH: '235 OK',
+};
+
+/** Returns the warnings that are logged when the server responds to `command` with `reply`. */
+async function sendRejected(command: string, reply: string): Promise<string> {
+  const warnings: unknown[] = [];
+  const log = { ...NOOP_LOGGER, warn: (...line: unknown[]): void => void warnings.push(line) };
+  await withSilentListener(
+    async ({ address }) => {
+      const settings = { from: 'chat@example.org', publicUrl: 'https://chat.example.org' };
+      const mailer = new SmtpMailer({ ...settings, url: `smtp://chat:secret@${address}` }, log);
+      await assert.rejects(mailer.send({ to: 'ada@example.org', subject: 's', text: 't' }), {
+        reason: 'BACKEND_UNAVAILABLE',
+      });
+    },
+    (socket) => {
+      socket.write('220 mail.example\r\n');
+      createInterface({ input: socket })
+        .on('error', () => undefined)
+        .on('line', (line) => {
+          const name = line.slice(0, 4);
+          socket.write(`${name === command ? reply : (REPLIES[name] ?? '250 OK')}\r\n`);
+        });
+    },
+  );
+  return JSON.stringify(warnings);
+}
+
+describe('hosted mail services', () => {
+  it('Microsoft 365: disabled password login is not reported as a wrong password', async () => {
+    for (const reply of [
+      '535 5.7.139 Authentication unsuccessful, SmtpClientAuthentication is disabled for the Tenant.',
+      '550 5.7.30 Basic authentication is not supported for Client Submission.',
+    ])
+      assert.match(await sendRejected('AUTH', reply), /enable SMTP AUTH/);
+    const wrong = '535 5.7.139 Authentication unsuccessful, the user credentials were incorrect.';
+    assert.match(await sendRejected('AUTH', wrong), /check the username and password/);
+  });
+
+  it('Amazon SES: names the fix for an unverified identity', async () => {
+    const reply = '554 Message rejected: Email address is not verified.';
+    assert.match(await sendRejected('DATA', reply), /verify PARLEY_MAIL_FROM/);
+  });
+});

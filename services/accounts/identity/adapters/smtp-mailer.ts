@@ -1,0 +1,196 @@
+/**
+ * Submits emails to a mail server. Each call waits for the server's response, so the caller learns if the email cannot
+ * be sent.
+ */
+import { once } from 'node:events';
+import { connect, isIPv4 } from 'node:net';
+import { createTransport, type Transporter } from 'nodemailer';
+import {
+  diagnoseNetworkError,
+  diagnoseTimeout,
+  type Diagnosis,
+} from '../../../../core/diagnosis.ts';
+import { ParleyError } from '../../../../core/errors.ts';
+import type { Logger } from '../../../../core/observe.ts';
+import type { Email, Mailer } from '../sign-in/email.ts';
+
+export interface SmtpSettings {
+  /** An smtp: or smtps: URL, with a username and password if the mail server requires them. */
+  readonly url: string;
+  readonly from: string;
+  /** The host of this URL is used as the EHLO name. Relays reject `[127.0.0.1]`, which is the library's default in a container. */
+  readonly publicUrl: string;
+  /** The deadline for an entire SMTP session. */
+  readonly deadlineMs?: number;
+}
+
+interface SmtpError {
+  readonly code?: string;
+  readonly message?: string;
+  readonly command?: string;
+  readonly response?: string;
+  readonly responseCode?: number;
+}
+
+/** Clients wait only 15 s for the request that sends the email. */
+const DEADLINE_MS = 13_000;
+const SMTP_PORT = 587;
+const SMTPS_PORT = 465;
+const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/;
+const REPLY_CHARS_MAX = 300;
+
+/** Suggested fixes, matched by command and reply. Postfix reports a rejected client, HELO name or sender only at RCPT TO. */
+const FIXES: readonly (readonly [RegExp, string])[] = [
+  [/^STARTTLS|STARTTLS command/i, 'enable STARTTLS on the mail server, or use smtps://'],
+  [
+    /\b5\.7\.139\b(?!.*credentials)|basic authentication is (not supported|disabled)/i,
+    'allow password login in Microsoft 365 (enable SMTP AUTH, check the sign-in policies), or use a relay; Parley does not support OAuth',
+  ],
+  [
+    /address is not verified/i,
+    'verify PARLEY_MAIL_FROM with your mail provider; in the Amazon SES sandbox, verify the recipients too',
+  ],
+  [/^AUTH|: 53[045]\b|authenticat/i, 'check the username and password in PARLEY_SMTP_URL'],
+  [/\b(helo|ehlo)\b/i, 'allow the host name of PARLEY_PUBLIC_URL on the mail server'],
+  [/^MAIL FROM|sender|\b5\.1\.[78]\b/i, 'set PARLEY_MAIL_FROM to an address that may send'],
+  [
+    /relay(?! recipient)|client host/i,
+    'add credentials to PARLEY_SMTP_URL, or allow this host to relay on the mail server',
+  ],
+];
+
+export class SmtpMailer implements Mailer {
+  readonly #settings: SmtpSettings;
+  readonly #log: Logger;
+
+  constructor(settings: SmtpSettings, log: Logger) {
+    this.#settings = settings;
+    this.#log = log;
+  }
+
+  async send({ to, subject, text }: Email): Promise<void> {
+    try {
+      await this.#withTransporter((transporter) =>
+        transporter.sendMail({
+          from: this.#settings.from,
+          to: { name: '', address: to },
+          subject,
+          text,
+          // Auto-responders ignore emails with this header (RFC 3834 §5).
+          headers: { 'auto-submitted': 'auto-generated' },
+        }),
+      );
+    } catch (cause) {
+      throw this.#convertError(cause as SmtpError);
+    }
+  }
+
+  /** Connects, starts TLS and authenticates without sending an email. Returns undefined on success. */
+  check(): Promise<Diagnosis | undefined> {
+    return this.#withTransporter((transporter) => transporter.verify()).then(
+      () => undefined,
+      (error: SmtpError) => this.#diagnose(error),
+    );
+  }
+
+  /** Manages the socket directly, because the library supports only idle timeouts, which a slow reply resets with every byte. */
+  async #withTransporter(work: (transporter: Transporter) => Promise<unknown>): Promise<void> {
+    const { url, publicUrl, deadlineMs = DEADLINE_MS } = this.#settings;
+    const { protocol, hostname, port: givenPort, username, password } = new URL(url);
+    const isSecure = protocol === 'smtps:';
+    const host = hostname.replace(/^\[|\]$/g, '');
+    const port = givenPort === '' ? (isSecure ? SMTPS_PORT : SMTP_PORT) : Number(givenPort);
+    const signal = AbortSignal.timeout(deadlineMs);
+    const connection = connect({ host, port, signal }).on('error', () => undefined);
+    try {
+      await once(connection, 'connect');
+      const transporter = createTransport({
+        host,
+        port,
+        connection,
+        secure: isSecure,
+        name: getEhloName(publicUrl),
+        // A local Postfix offers STARTTLS with a self-signed certificate. For other hosts, TLS is required if a
+        // password is used.
+        ...(!isSecure && LOOPBACK.test(hostname)
+          ? { opportunisticTLS: true, tls: { rejectUnauthorized: false } }
+          : { requireTLS: !isSecure && username !== '' }),
+        ...(username === ''
+          ? {}
+          : { auth: { user: decodeURIComponent(username), pass: decodeURIComponent(password) } }),
+        // Email content is generated by this server and never needs to load a file or URL.
+        disableFileAccess: true,
+        disableUrlAccess: true,
+      });
+      const expired = once(signal, 'abort').then(() => signal.throwIfAborted());
+      await Promise.race([work(transporter), expired]);
+    } catch (error) {
+      connection.destroy();
+      throw signal.aborted ? new ParleyError('DEADLINE', 'the SMTP session timed out') : error;
+    }
+  }
+
+  #convertError(cause: SmtpError): ParleyError {
+    if (isRecipientRejected(cause)) {
+      this.#log.info('the mail server rejected a recipient', { cause: describeReply(cause) });
+      const message = 'the mail server does not accept this address';
+      return new ParleyError('BAD_FIELD', message, { field: 'email' }, { cause });
+    }
+    this.#log.warn('cannot send email (PARLEY_SMTP_URL)', { ...this.#diagnose(cause) });
+    return new ParleyError(
+      'BACKEND_UNAVAILABLE',
+      'email cannot be sent right now',
+      {},
+      { cause, retryAfterMs: 30_000 },
+    );
+  }
+
+  #diagnose(error: SmtpError): Diagnosis {
+    if (error instanceof ParleyError) {
+      const { cause, fix } = diagnoseTimeout(this.#settings.deadlineMs ?? DEADLINE_MS);
+      return { cause, fix: `${fix}; port 465 needs smtps://` };
+    }
+    if (error.response !== undefined) {
+      const cause = describeReply(error);
+      return { cause, fix: findFix(cause) ?? 'read the log of the mail server' };
+    }
+    return (
+      diagnoseNetworkError(error) ?? {
+        cause: redact(error.message ?? 'unknown error'),
+        fix: 'check PARLEY_SMTP_URL (smtp:// for STARTTLS, smtps:// for port 465), and set NODE_EXTRA_CA_CERTS if a private CA signed the certificate',
+      }
+    );
+  }
+}
+
+/** True only for a permanent rejection of the address itself. Class 5.7 indicates a policy rejection (RFC 3463 §3.8). */
+function isRecipientRejected(error: SmtpError): boolean {
+  const { command, responseCode = 0 } = error;
+  if (command !== 'RCPT TO' || responseCode < 500) return false;
+  const reply = describeReply(error);
+  return !/\b5\.7\.\d/.test(reply) && findFix(reply) === undefined;
+}
+
+function findFix(reply: string): string | undefined {
+  return FIXES.find(([pattern]) => pattern.test(reply))?.[1];
+}
+
+function describeReply({ command = 'CONN', response = '' }: SmtpError): string {
+  return `${command === 'CONN' ? 'the connection' : command} was rejected: ${redact(response)}`;
+}
+
+/** A reply may include the recipient's address, and a spam filter may quote a link that contains a token. */
+function redact(reply: string): string {
+  return reply
+    .slice(0, 2 * REPLY_CHARS_MAX)
+    .split(/\s+/)
+    .map((word) => (word.includes('://') ? '<link>' : word.includes('@') ? '<address>' : word))
+    .join(' ')
+    .slice(0, REPLY_CHARS_MAX);
+}
+
+/** An IP address is written as an address literal (RFC 5321 §4.1.3). */
+function getEhloName(publicUrl: string): string {
+  const { hostname } = new URL(publicUrl);
+  return isIPv4(hostname) ? `[${hostname}]` : hostname.replace(/^\[/, '[IPv6:');
+}

@@ -1,0 +1,601 @@
+/**
+ * The identity service's interface: accounts, sign-in, sessions, devices, profiles and tokens. Gateways translate it to
+ * their own protocols. User requests include the caller, which the gateway has already verified. All errors are
+ * ParleyErrors with reasons from the shared table. Changes are durable by the time a method returns. If a method fails
+ * with BACKEND_UNAVAILABLE, the change may or may not have been applied, so retry it.
+ */
+import type { QuietDay } from '../../../core/quiet-time.ts';
+import type { ApplicationId } from '../../../core/application.ts';
+import type { CONTACT_STATES } from '../../../core/field-limits.ts';
+import type { DeviceId, SessionId, UserId } from '../../../core/ids.ts';
+import type { JsonObject } from '../../../proto/json-value.ts';
+import type {
+  AccountKeys,
+  ClaimedPackage,
+  GetVaultRequest,
+  PutKeysRequest,
+  VaultEntry,
+  VaultPage,
+} from './key-types.ts';
+import type { TimePosition } from '../../../core/time-pages.ts';
+
+/** The caller of a request, as identified by a verified access token. */
+export interface Caller {
+  readonly userId: UserId;
+  readonly deviceId: DeviceId;
+  readonly sessionId: SessionId;
+}
+
+/** The origin of a request. Failed sign-ins are counted per username and address. */
+export interface Origin {
+  readonly address: string;
+}
+
+/** `deleted` means that the account has been erased. */
+export type UserKind = 'person' | 'bot' | 'guest' | 'service' | 'deleted';
+/** An empty string means no role. */
+export type UserRole = '' | 'admin';
+export type UserStatus = 'online' | 'away' | 'busy' | 'invisible';
+export type ReadsPrivacy = 'all' | 'none';
+export interface UserPresence {
+  readonly userId: UserId;
+  /** `hidden` means that the status is not revealed to other users. */
+  readonly status: UserStatus | 'hidden';
+  /** 0 if the user has never been seen or hides their last-seen time. */
+  readonly lastSeenTimeMs: number;
+  /** True if only this user's friends may see their presence. */
+  readonly friendsOnly: boolean;
+  readonly version: number;
+}
+
+export type LastSeenPrivacy = 'all' | 'contacts' | 'none';
+
+export interface Privacy {
+  readonly reads: ReadsPrivacy;
+  readonly lastSeen: LastSeenPrivacy;
+}
+
+/** The daily time range during which notifications are silent. */
+export interface QuietHours {
+  readonly from: string;
+  readonly to: string;
+  readonly timeZone: string;
+}
+
+/** The optional parts of a profile. */
+export interface ProfileDetails {
+  readonly title?: string;
+  /** An IANA name. */
+  readonly timeZone?: string;
+  /** One emoji, or `:name:` for a custom emoji. */
+  readonly statusEmoji?: string;
+  /** The status text and emoji are cleared at this time. */
+  readonly statusExpireTimeMs?: number;
+}
+
+/** A user. An absent field has its default value. `privacy` is present only in the caller's own profile. */
+export interface User extends ProfileDetails {
+  readonly userId: UserId;
+  readonly kind: UserKind;
+  readonly username: string;
+  /** Defaults to the username. */
+  readonly displayName: string;
+  readonly pictureMediaId?: string;
+  readonly pictureUrl?: string;
+  readonly statusText?: string;
+  /** Visible to everyone who can see the profile. */
+  readonly disabled?: true;
+  readonly lastSeenTimeMs?: number;
+  readonly privacy?: Privacy;
+  /** Present only in the caller's own profile. */
+  readonly quietHours?: QuietHours;
+  /** Present only in the caller's own profile. */
+  readonly timeZoneHidden?: true;
+  /** Present only in the caller's own profile. Absent if the user has no role. */
+  readonly role?: UserRole;
+  /** A bot's commands. Absent if there are none. */
+  readonly commands?: readonly BotCommand[];
+  /** Data that an application set through the server-side API. */
+  readonly custom?: JsonObject;
+  /** Present only in a named application. Backends of the built-in application rely on their IDs staying private. */
+  readonly externalId?: string;
+  readonly createTimeMs: number;
+  readonly updateTimeMs: number;
+  /** Changes whenever any field that is editable through `updateMe` changes. */
+  readonly etag: string;
+}
+
+export interface BotCommand {
+  readonly name: string;
+  readonly description: string;
+  /** If true, the command is sent only to the bot and is not posted as a message. */
+  readonly hidden: boolean;
+}
+
+/** The identity that a bot token authenticates as. */
+export interface BotSession extends Caller {
+  readonly scope: 'chat' | 'send' | 'hook';
+  /** For a webhook, the only conversation that it can post to. Otherwise empty. */
+  readonly conversationId: string;
+  /** The user who created the webhook. Empty for a bot. */
+  readonly creatorId: string;
+}
+
+export type DisabledFilter = { readonly among: readonly UserId[] } | { readonly sinceMs: number };
+
+/** The URL that receives updates for a bot that does not keep a connection open. */
+export interface BotUrl {
+  readonly userId: UserId;
+  readonly url: string;
+  readonly secret: string;
+}
+
+export interface HookTarget {
+  readonly userId: UserId;
+  readonly conversationId: string;
+}
+
+/** An incoming webhook, which is a URL that posts to a single conversation. */
+export interface Hook {
+  /** The user that the hook's messages are sent as. */
+  readonly hookId: UserId;
+  readonly name: string;
+  /** Only returned when the webhook is created. Empty in later responses. */
+  readonly path: string;
+  readonly creatorUserId: string;
+  readonly createTimeMs: number;
+}
+
+export type ContactState = (typeof CONTACT_STATES)[number];
+
+/** A user's contact entry for another user. */
+export interface Contact {
+  readonly userId: UserId;
+  readonly state: ContactState;
+  readonly updateTimeMs: number;
+}
+
+/** A contact entry together with its owner. */
+export interface ContactChange extends Contact {
+  readonly ownerId: UserId;
+}
+
+export interface ListContactsRequest {
+  /** The `syncToken` from an earlier response. If it is '' or too old, all contacts are returned. */
+  readonly since: string;
+  readonly pageSize: number;
+  readonly pageToken: string;
+}
+
+export interface ContactsPage {
+  readonly contacts: readonly Contact[];
+  /** Empty on the last page. Only the last page includes a sync token. */
+  readonly nextPageToken: string;
+  readonly syncToken: string;
+  /** True if the result contains all contacts rather than only changes. */
+  readonly whole: boolean;
+}
+
+/** The relationship between two users, based on their contact lists. Only includes what affects visibility. */
+export interface Relation {
+  readonly userId: UserId;
+  /** True if either user has blocked the other. */
+  readonly isBlocked: boolean;
+  /** True if this user has added the viewer as a friend. */
+  readonly isFriend: boolean;
+}
+
+/** The changes in the accounts database that other nodes need to know about. */
+export interface UserEvents {
+  readonly contacts: readonly ContactChange[];
+  /** The users whose profiles changed, with the time of each change. */
+  readonly profiles: readonly { readonly userId: UserId; readonly updateTimeMs: number }[];
+}
+
+/** A snapshot of a message at the time it was reported. */
+export interface ReportedMessage {
+  readonly sequence: number;
+  readonly timeMs: number;
+  readonly text: string;
+  /** Only set for an encrypted message whose text was disclosed by the reporter's device. */
+  readonly proof?: SignatureStatus;
+}
+
+/** Whether the sender signed the message. `unknown` means that this cannot be verified because the sender's keys have changed. */
+export type SignatureStatus = 'holds' | 'fails' | 'unknown';
+
+/** The content of an encrypted message as disclosed by a reader's device, and the context that its encryption was bound to. */
+export interface DisclosedContent {
+  readonly bound: string;
+  readonly content: Uint8Array;
+  readonly signature: Uint8Array;
+}
+
+export interface ReportRequest {
+  /** A UUID chosen by the reporter. Requests with the same ID refer to the same report. */
+  readonly requestId: string;
+  readonly userId: string;
+  /** Empty if the report is about the user rather than specific messages. */
+  readonly conversationId: string;
+  readonly messages: readonly (ReportedMessage & { readonly shown?: DisclosedContent })[];
+  readonly text: string;
+}
+
+export interface CreatedReport {
+  readonly reportId: string;
+  readonly createTimeMs: number;
+}
+
+/** A user's status, which is stored with the account. An invisible user appears offline to others. */
+export interface Status {
+  readonly userId: UserId;
+  readonly status: UserStatus | 'offline';
+  readonly statusText: string;
+  readonly lastSeenTimeMs?: number;
+}
+
+export interface Device {
+  readonly deviceId: DeviceId;
+  readonly name: string;
+  readonly platform: string;
+  readonly lastSeenTimeMs?: number;
+  readonly createTimeMs: number;
+  readonly updateTimeMs: number;
+  readonly etag: string;
+  /** Absent if the device does not receive push notifications. The token is never returned. */
+  readonly push?: Omit<DevicePush, 'token'>;
+}
+
+export type PushProvider = 'apns' | 'fcm' | 'webpush' | 'unified';
+/** How much a notification shows: the sender and text, only the sender, or neither. */
+export type PushPreview = 'full' | 'sender' | 'none';
+
+/** The destination of a device's push notifications. */
+export interface DevicePush {
+  readonly provider: PushProvider;
+  readonly token: string;
+  readonly preview: PushPreview;
+}
+
+/** A sign-in session on one device. */
+export interface Session {
+  readonly sessionId: SessionId;
+  readonly deviceId: DeviceId;
+  readonly deviceName: string;
+  readonly platform: string;
+  readonly current: boolean;
+  readonly createTimeMs: number;
+  readonly lastSeenTimeMs: number;
+}
+
+export interface Tokens {
+  readonly accessToken: string;
+  readonly refreshToken: string;
+  readonly expiresInMs: number;
+  readonly userId: UserId;
+  readonly deviceId: DeviceId;
+  readonly sessionId: SessionId;
+}
+
+export interface SignInResult {
+  readonly tokens: Tokens;
+  readonly user: User;
+}
+
+/**
+ * Includes the ID that the device was assigned at an earlier sign-in. If the ID is absent, unknown or belongs to
+ * another user, a new device is created.
+ */
+export interface DeviceInput {
+  readonly deviceId?: string;
+  readonly name?: string;
+  readonly platform?: string;
+}
+
+export interface SignUpRequest {
+  readonly username: string;
+  readonly password: string;
+  readonly displayName?: string;
+  readonly inviteCode?: string;
+  readonly email?: string;
+  /** The language of the email, as a browser language tag. */
+  readonly language?: string;
+  readonly device?: DeviceInput;
+}
+
+/** A user without an account who joins a group through a link. */
+export interface GuestRequest {
+  readonly displayName: string;
+  /** A secret UUID. Retrying the request with the same UUID returns the same guest. */
+  readonly requestId?: string;
+  readonly device?: DeviceInput;
+}
+
+export type SignupMode = 'open' | 'invite' | 'closed';
+/** The check for an open sign-up without an invitation. */
+export type SignupCheck = 'none' | 'email' | 'approval';
+
+/** The information that a sign-up page needs before the first sign-in. */
+export interface SignupTerms {
+  readonly mode: SignupMode;
+  /** Absent if no check applies. */
+  readonly check?: Exclude<SignupCheck, 'none'>;
+  /** True if there are no accounts yet. */
+  readonly isFirst: boolean;
+}
+
+export interface LogInRequest {
+  readonly username: string;
+  readonly password: string;
+  readonly device?: DeviceInput;
+}
+
+export interface ExchangeRequest {
+  /** A JWT that the application signed. */
+  readonly token: string;
+  readonly device: string;
+  /** The application's name, or empty for the built-in application. */
+  readonly application: string;
+}
+
+/** Uses PATCH semantics. Only the keys that are present are updated, and null clears a value. */
+export interface UserPatch {
+  readonly username?: string;
+  readonly displayName?: string | null;
+  readonly pictureMediaId?: string | null;
+  readonly pictureUrl?: string | null;
+  readonly title?: string | null;
+  readonly timeZone?: string | null;
+  readonly timeZoneHidden?: boolean | null;
+  /** A different text without `statusEmoji` and `statusExpireTimeMs` replaces the whole status. */
+  readonly statusText?: string | null;
+  readonly statusEmoji?: string | null;
+  readonly statusExpireTimeMs?: number | null;
+  readonly status?: UserStatus | null;
+  readonly privacy?: { readonly reads?: string | null; readonly lastSeen?: string | null } | null;
+  /** All three fields must be set together. */
+  readonly quietHours?: Partial<QuietHours> | null;
+  /** Replaces the quiet hours by weekday. */
+  readonly quietDays?: readonly QuietDay[];
+}
+
+export interface DevicePatch {
+  readonly name?: string | null;
+  readonly platform?: string | null;
+  /** Absent keys are left unchanged. */
+  readonly push?: {
+    readonly provider?: string;
+    readonly token?: string;
+    readonly preview?: string;
+  } | null;
+}
+
+export interface SearchUsersRequest {
+  readonly query: string;
+  /** Defaults to 50, which is also the maximum. */
+  readonly pageSize?: number;
+}
+
+/** A revoked session whose revocation may not be in the user's account log yet. */
+export interface Revocation {
+  readonly userId: UserId;
+  readonly sessionId: SessionId;
+  readonly timeMs: number;
+  /** The reason sent to the session's connections. Absent if the session was signed out. */
+  readonly reason?: 'DEVICE_UNKNOWN' | 'ACCOUNT_SUSPENDED';
+}
+
+/** A public key in the form that gateways need. The private key never leaves this service. */
+export interface VerificationKey {
+  readonly keyId: string;
+  /** The `x` of an Ed25519 JWK (RFC 8037 §2). */
+  readonly publicKey: string;
+}
+
+/**
+ * Everything that a gateway needs to verify access tokens locally. It is plain data because it is sent to the gateway's
+ * thread.
+ */
+export interface VerificationKeys {
+  readonly issuer: string;
+  readonly audience: string;
+  readonly keys: readonly VerificationKey[];
+}
+
+export const SERVICE_SCOPES = [
+  'chat',
+  'act_as',
+  'import',
+  'broker',
+  'edge',
+  'events:read',
+  'notify',
+  'admin',
+  'server',
+  'users:read',
+  'users:write',
+  'users:tokens',
+  'conversations:read',
+  'conversations:write',
+  'messages:read',
+  'messages:send',
+  'moderate',
+  'application:read',
+  'application:write',
+] as const;
+export type ServiceScope = (typeof SERVICE_SCOPES)[number];
+
+/** Metadata for an opaque token that belongs to a bot or internal service. Does not include the token itself. */
+export interface ServiceToken {
+  readonly tokenId: string;
+  readonly name: string;
+  readonly scopes: readonly ServiceScope[];
+  readonly application: ApplicationId;
+  readonly createTimeMs: number;
+  readonly revokeTimeMs?: number;
+}
+
+export interface Seen {
+  readonly userId: UserId;
+  readonly deviceId: DeviceId;
+  readonly timeMs: number;
+}
+
+export interface IdentityService {
+  /**
+   * Creates an account and signs in. If the call is repeated with the same password, it just signs in and returns
+   * `created: false`.
+   */
+  signUp(
+    request: SignUpRequest,
+    origin: Origin,
+  ): Promise<SignInResult & { readonly created: boolean }>;
+  getSignupPolicy(): Promise<SignupTerms>;
+  logIn(request: LogInRequest, origin: Origin): Promise<SignInResult>;
+  /** Creates a guest and signs in. Other users cannot find, add or message a guest. */
+  createGuest(request: GuestRequest, origin: Origin): Promise<SignInResult>;
+  /** Ends all sessions for any of these users who are guests. */
+  revokeGuestSessions(userIds: readonly UserId[]): Promise<void>;
+  /** Returns the users whose accounts an application manages. */
+  findAppUsers(userIds: readonly UserId[]): Promise<readonly UserId[]>;
+  /** Like `findAppUsers`, with the role that the application gave each user. */
+  findAppRoles(
+    userIds: readonly UserId[],
+  ): Promise<readonly { readonly userId: UserId; readonly role: string }[]>;
+  /** Returns disabled and erased users. */
+  findDisabledUsers(filter: DisabledFilter): Promise<readonly UserId[]>;
+  /**
+   * Exchanges a refresh token for a new access token and the next refresh token. Each refresh token has exactly one
+   * successor.
+   */
+  refresh(refreshToken: string): Promise<SignInResult>;
+  checkSession(request: {
+    readonly userId: string;
+    readonly sessionId: string;
+  }): Promise<{ revoked: boolean; erased: boolean }>;
+  /** Signs in with an application's JWT, and creates the user if necessary. */
+  exchangeToken(request: ExchangeRequest, origin: Origin): Promise<Tokens>;
+  /** Returns the application's ID for the caller, or undefined if no application manages the account. */
+  getExternalId(caller: Caller): Promise<string | undefined>;
+  /** Also ends all of the user's other sessions. */
+  changePassword(
+    caller: Caller,
+    request: { readonly oldPassword: string; readonly newPassword: string },
+  ): Promise<SignInResult>;
+
+  /**
+   * Permanently deletes the account. Rejects with LOGIN_FAILED for a wrong password, and with STEP_UP_REQUIRED if the
+   * account has no password and the caller did not sign in recently.
+   */
+  deleteMe(
+    caller: Caller,
+    request: { readonly password: string; readonly messages: string },
+  ): Promise<void>;
+
+  listSessions(caller: Caller, after?: TimePosition): Promise<readonly Session[]>;
+  /** Accepts `current` or one of the caller's session IDs. Idempotent. */
+  revokeSession(caller: Caller, sessionId: string): Promise<void>;
+  /** Returns the revocations that have not been written to the account log yet, oldest first. A sweep appends them to the log. */
+  listPendingRevocations(limit: number): Promise<readonly Revocation[]>;
+  markAnnounced(sessionIds: readonly SessionId[]): Promise<void>;
+  /**
+   * Returns all sessions revoked since the given time. A gateway that is starting up must reject their tokens until
+   * they expire. A `horizon` (change-horizon.ts) omits the changes of older transactions.
+   */
+  listRevokedSince(timeMs: number, horizon?: number): Promise<readonly Revocation[]>;
+
+  listDevices(caller: Caller, after?: TimePosition): Promise<readonly Device[]>;
+  updateDevice(
+    caller: Caller,
+    deviceId: string,
+    patch: DevicePatch,
+    ifMatch?: string,
+  ): Promise<Device>;
+  /** Also ends the device's sessions. */
+  removeDevice(caller: Caller, deviceId: string): Promise<void>;
+
+  /**
+   * Publishes keys for other users to fetch, and records that the caller's device can read encrypted content. Rejects
+   * with VERSION_CONFLICT if the account already has a different key.
+   */
+  putKeys(caller: Caller, request: PutKeysRequest): Promise<{ readonly packages: number }>;
+  /** Accepts up to 200 IDs. Pass an empty list to get the caller's own keys. Users who don't have keys are omitted. */
+  findKeys(caller: Caller, userIds: readonly string[]): Promise<readonly AccountKeys[]>;
+  /** Exclusively claims one key package for each of up to 200 users. Rejects with KEYS_EXHAUSTED if any of them has run out. */
+  claimKeys(caller: Caller, userIds: readonly string[]): Promise<readonly ClaimedPackage[]>;
+  /**
+   * Only writes the entry if the version matches. Otherwise rejects with VERSION_CONFLICT, which includes the current
+   * version.
+   */
+  putVault(caller: Caller, entry: VaultEntry): Promise<{ readonly version: number }>;
+  getVault(caller: Caller, request: GetVaultRequest): Promise<VaultPage>;
+
+  /** Accepts `me` or an ID. */
+  getUser(caller: Caller, userId: string): Promise<User>;
+  /** Accepts at most 200 IDs. Unknown IDs are omitted. */
+  getUsers(caller: Caller, userIds: readonly string[]): Promise<readonly User[]>;
+  /** Omits the users whom an application's boundary hides. Every call with a caller treats them as unknown. */
+  filterVisibleUsers(viewer: UserId, userIds: readonly UserId[]): Promise<readonly UserId[]>;
+  searchUsers(caller: Caller, request: SearchUsersRequest): Promise<readonly User[]>;
+  updateMe(caller: Caller, patch: UserPatch, ifMatch?: string): Promise<User>;
+  getStatus(caller: Caller, userId: string): Promise<Status>;
+  setStatus(
+    caller: Caller,
+    request: { readonly status?: string; readonly statusText?: string },
+  ): Promise<Status>;
+  /** Returns the IDs that do not belong to any account. Concurrent calls share one query. */
+  findUnknownUsers(userIds: readonly UserId[]): Promise<readonly UserId[]>;
+  /** Returns the subset of the given users (at most 500) who hide their read receipts (`privacy.reads` is none). */
+  findHidingReads(userIds: readonly UserId[]): Promise<readonly UserId[]>;
+  /** Returns the presence settings of at most 500 users. Unknown users are omitted. */
+  getPresenceSettings(userIds: readonly UserId[]): Promise<readonly UserPresence[]>;
+  /** By the time this returns, the change is durable and in effect, so the log is already enforcing any new block. */
+  setContact(caller: Caller, userId: string, state: string): Promise<Contact>;
+  listContacts(caller: Caller, request: ListContactsRequest): Promise<ContactsPage>;
+  /**
+   * Returns the viewer's relationship with each of the given users (at most 500). Users who have no relationship with
+   * the viewer are omitted.
+   */
+  getRelations(viewer: UserId, userIds: readonly UserId[]): Promise<readonly Relation[]>;
+  /** Returns the changes since the given time. Each change is timestamped by the node that made it. */
+  listEventsSince(timeMs: number, horizon?: number): Promise<UserEvents>;
+  /** Propagates any blocks that did not reach the log because the original call was interrupted. */
+  reconcileContacts(): Promise<void>;
+  /** Rejects with RATE_LIMITED after a few reports per hour. */
+  report(caller: Caller, request: ReportRequest): Promise<CreatedReport>;
+  /** Updates last-seen times. They never move backward, and they are not updated for invisible users. */
+  recordLastSeen(seen: readonly Seen[]): Promise<void>;
+
+  getVerificationKeys(): Promise<VerificationKeys>;
+
+  /** The token is returned only once, and only its hash is stored. */
+  createServiceToken(request: {
+    readonly name: string;
+    readonly scopes: readonly string[];
+  }): Promise<{ readonly token: string; readonly serviceToken: ServiceToken }>;
+  listServiceTokens(): Promise<readonly ServiceToken[]>;
+  revokeServiceToken(tokenId: string): Promise<ServiceToken>;
+  /** Rejects with TOKEN_INVALID unless the token is active. */
+  verifyServiceToken(token: string): Promise<ServiceToken>;
+
+  /** Returns the session for a bot or hook token. Rejects with TOKEN_INVALID or SESSION_REVOKED. */
+  getBotSession(token: string): Promise<BotSession>;
+  /** Rejects with SCOPE_REQUIRED if the caller is not a bot. */
+  setCommands(caller: Caller, commands: readonly BotCommand[]): Promise<User>;
+  /** The caller is responsible for checking that the user is allowed to manage the conversation's webhooks. */
+  createHook(
+    caller: Caller,
+    request: { readonly conversationId: string; readonly name: string },
+  ): Promise<Hook>;
+  /** Returns the conversation's webhooks, newest first. */
+  listHooks(conversationId: string): Promise<readonly Hook[]>;
+  revokeHook(conversationId: string, hookId: string): Promise<void>;
+  listHookTargets(): Promise<readonly HookTarget[]>;
+  listBotUrls(): Promise<readonly BotUrl[]>;
+
+  /** Creates an invite code for PARLEY_SIGNUP=invite that can be used to create `uses` accounts. */
+  createSignupCode(uses: number): Promise<string>;
+
+  /** Removes expired data. Call it about once an hour. Concurrent calls are safe. */
+  maintain(): Promise<void>;
+}

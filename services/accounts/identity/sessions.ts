@@ -1,0 +1,221 @@
+/**
+ * A session is one sign-in on a device, with a sequence of numbered refresh tokens. One token is current, and
+ * presenting it makes its successor current. Until the current token is presented, presenting the previous token
+ * returns the current token again. There is no time limit on this, because the response may have been lost and the
+ * device may not retry until its network is back. If an older token is presented, or if every token is presented twice
+ * (token-reuse-detector.ts), the token has been copied. Either case ends the session.
+ */
+import type { Clock } from '../../../core/clock.ts';
+import { ParleyError } from '../../../core/errors.ts';
+import type { DeviceId, SessionId, UserId } from '../../../core/ids.ts';
+import type { AccessTokenIssuer } from './access-tokens.ts';
+import type { Caller, Revocation, Session, Tokens } from './contract.ts';
+import { TokenReuseDetector } from './token-reuse-detector.ts';
+import { newSessionId, parseSessionId } from './new-ids.ts';
+import type { RevokeMatch, SessionRow, SessionStore } from './ports.ts';
+import type { RefreshTokens } from './refresh-tokens.ts';
+import type { TimePosition } from '../../../core/time-pages.ts';
+
+export interface SessionLimits {
+  readonly accessTokenTtlMs: number;
+  readonly refreshTtlMs: number;
+  readonly refreshTotalTtlMs: number;
+}
+
+interface SessionOptions {
+  readonly store: SessionStore;
+  readonly clock: Clock;
+  readonly limits: SessionLimits;
+  readonly issuer: AccessTokenIssuer;
+  readonly refreshTokens: RefreshTokens;
+  /**
+   * Called once the row has been durably written. If this call fails or never happens, the revocation stays pending and
+   * is retried.
+   */
+  readonly onRevoked: (revocations: readonly Revocation[]) => void;
+  /** Called when we detect that this session's tokens have been copied. */
+  readonly onTokenReuse: (session: SessionRow) => void;
+}
+
+/** The token scopes for users and for guests. */
+const PERSON_SCOPE = 'chat';
+/** Irreversible actions require the user to have signed in within this time. */
+const NEW_MS = 15 * 60_000;
+const GUEST_SCOPE = 'guest';
+/**
+ * The window in which the same token may legitimately be presented more than once, either by several tabs on one device
+ * or by a retried request.
+ */
+const TOGETHER_MS = 10_000;
+
+export class Sessions {
+  readonly #options: SessionOptions;
+  readonly #reuseDetector = new TokenReuseDetector();
+
+  constructor(options: SessionOptions) {
+    this.#options = options;
+  }
+
+  async open(userId: UserId, deviceId: DeviceId): Promise<Tokens> {
+    const row = this.buildSession(userId, deviceId);
+    await this.#options.store.insertSession(row);
+    return this.issueTokens(row);
+  }
+
+  /** Returns a new session without storing it. */
+  buildSession(userId: UserId, deviceId: DeviceId): SessionRow {
+    const nowMs = this.#options.clock.nowMs();
+    const { refreshTtlMs, refreshTotalTtlMs } = this.#options.limits;
+    return {
+      sessionId: newSessionId(nowMs),
+      userId,
+      deviceId,
+      refreshCount: 1,
+      rotateTimeMs: nowMs,
+      refreshExpireTimeMs: nowMs + Math.min(refreshTtlMs, refreshTotalTtlMs),
+      expireTimeMs: nowMs + refreshTotalTtlMs,
+      createTimeMs: nowMs,
+      lastSeenTimeMs: nowMs,
+      isRevoked: false,
+    };
+  }
+
+  async requireRecentSignIn(sessionId: SessionId): Promise<void> {
+    const row = await this.#options.store.findSession(sessionId);
+    if (this.#options.clock.nowMs() - (row?.createTimeMs ?? 0) <= NEW_MS) return;
+    throw new ParleyError(
+      'STEP_UP_REQUIRED',
+      'this action cannot be undone and requires a recent sign-in: sign in again',
+    );
+  }
+
+  async refresh(refreshToken: string): Promise<Tokens> {
+    const { store, clock, limits, refreshTokens } = this.#options;
+    const presented = refreshTokens.parse(refreshToken);
+    const timeMs = clock.nowMs();
+    const { sessionId, count: refreshCount } = presented;
+    const rotation = { sessionId, refreshCount, timeMs, refreshTtlMs: limits.refreshTtlMs };
+    const rotated = await store.rotate(rotation);
+    if (rotated !== undefined) return this.issueTokens(rotated);
+    return this.issueTokens(await this.#checkOldToken(sessionId, refreshCount));
+  }
+
+  /**
+   * Invalidates all refresh tokens issued so far. Used after a password change. One token number is skipped, because
+   * otherwise the previous token would still be accepted as a retry after a lost response.
+   */
+  async renew({ sessionId }: Caller): Promise<Tokens> {
+    const { store, clock, limits } = this.#options;
+    const renewal = { sessionId, timeMs: clock.nowMs(), refreshTtlMs: limits.refreshTtlMs };
+    // If nothing was updated, the session has ended, and `#requireLive` throws an error with the reason.
+    return this.issueTokens(
+      (await store.skipToken(renewal)) ?? (await this.#requireLive(sessionId)),
+    );
+  }
+
+  /** Returns the same tokens, but with a guest-scoped access token. */
+  toGuestTokens(tokens: Tokens): Tokens {
+    return this.#reissue(tokens, GUEST_SCOPE);
+  }
+
+  toAppUserTokens(tokens: Tokens, appRole: string): Tokens {
+    return this.#reissue(tokens, PERSON_SCOPE, appRole);
+  }
+
+  #reissue(tokens: Tokens, scope: string, appRole?: string): Tokens {
+    const { userId, deviceId, sessionId, expiresInMs: ttlMs } = tokens;
+    const nowMs = this.#options.clock.nowMs();
+    const request = { userId, deviceId, sessionId, scope, appRole, nowMs, ttlMs };
+    return { ...tokens, accessToken: this.#options.issuer.issue(request) };
+  }
+
+  count(userId: UserId): ReturnType<SessionStore['countSessions']> {
+    return this.#options.store.countSessions(userId);
+  }
+
+  async list(caller: Caller, after?: TimePosition): Promise<readonly Session[]> {
+    const rows = await this.#options.store.listSessions(
+      caller.userId,
+      this.#options.clock.nowMs(),
+      after,
+    );
+    return rows.map((row) => ({
+      sessionId: row.sessionId,
+      deviceId: row.deviceId,
+      deviceName: row.deviceName,
+      platform: row.platform,
+      current: row.sessionId === caller.sessionId,
+      createTimeMs: row.createTimeMs,
+      lastSeenTimeMs: row.lastSeenTimeMs,
+    }));
+  }
+
+  /**
+   * Ends one of the caller's own sessions. Passing another user's session ID or an unknown ID has no effect, and the
+   * response is the same in both cases.
+   */
+  async revokeOne(caller: Caller, sessionId: string): Promise<void> {
+    const id = sessionId === 'current' ? caller.sessionId : parseSessionId(sessionId, 'sessionId');
+    await this.revoke({ userId: caller.userId, sessionId: id });
+  }
+
+  async revoke(match: RevokeMatch): Promise<void> {
+    const { store, clock, onRevoked } = this.#options;
+    const revocations = await store.revoke(match, clock.nowMs());
+    if (revocations.length > 0) onRevoked(revocations);
+  }
+
+  /**
+   * Returns the session row if this token immediately precedes the current one. Otherwise throws, and revokes the
+   * session if the token was copied.
+   */
+  async #checkOldToken(sessionId: SessionId, count: number): Promise<SessionRow> {
+    const row = await this.#requireLive(sessionId);
+    // If the next token had already been used, the current token number would be higher.
+    if (count === row.refreshCount - 1 && !this.#isShared(row, count)) return row;
+    // A token number higher than the current one means that the database was restored from a backup. The token was not
+    // stolen, but it is still invalid.
+    if (count >= row.refreshCount)
+      throw new ParleyError('TOKEN_INVALID', 'unknown refresh token: sign in again');
+    await this.revoke({ userId: row.userId, sessionId });
+    this.#options.onTokenReuse(row);
+    throw new ParleyError(
+      'REFRESH_REUSED',
+      'an old refresh token was reused: the session was signed out',
+    );
+  }
+
+  #isShared({ sessionId, rotateTimeMs }: SessionRow, count: number): boolean {
+    const isLate = this.#options.clock.nowMs() - rotateTimeMs > TOGETHER_MS;
+    return isLate && this.#reuseDetector.isShared(sessionId, count);
+  }
+
+  async #requireLive(sessionId: SessionId): Promise<SessionRow> {
+    const row = await this.#options.store.findSession(sessionId);
+    if (row === undefined || row.isRevoked) throw revokedError();
+    const nowMs = this.#options.clock.nowMs();
+    if (row.refreshExpireTimeMs <= nowMs || row.expireTimeMs <= nowMs)
+      throw new ParleyError('TOKEN_EXPIRED', 'the session has expired: sign in again');
+    return row;
+  }
+
+  issueTokens(row: SessionRow, appRole?: string): Tokens {
+    const { clock, limits, issuer, refreshTokens } = this.#options;
+    const nowMs = clock.nowMs();
+    const ttlMs = Math.min(limits.accessTokenTtlMs, Math.max(0, row.expireTimeMs - nowMs));
+    const { userId, deviceId, sessionId } = row;
+    const scope = PERSON_SCOPE;
+    return {
+      accessToken: issuer.issue({ userId, deviceId, sessionId, scope, appRole, nowMs, ttlMs }),
+      refreshToken: refreshTokens.create(sessionId, row.refreshCount),
+      expiresInMs: ttlMs,
+      userId,
+      deviceId,
+      sessionId,
+    };
+  }
+}
+
+function revokedError(): ParleyError {
+  return new ParleyError('SESSION_REVOKED', 'this session was signed out: sign in again');
+}

@@ -1,0 +1,120 @@
+/**
+ * Sends a password reset link to the account's email address. Neither the response nor its timing reveals whether the
+ * account exists.
+ */
+import { ParleyError } from '../../../../core/errors.ts';
+import type { UserId } from '../../../../core/ids.ts';
+import type { AccountAudit } from '../account-audit.ts';
+import type { Accounts } from '../accounts.ts';
+import { rejectCommonPassword } from '../common-passwords.ts';
+import type { DeviceInput, Origin, SignInResult } from '../contract.ts';
+import type { AccountRow, AccountStore } from '../ports.ts';
+import type { EmailCodes } from './email-codes.ts';
+import { type ResetLink, getEmailTemplates } from './email-templates.ts';
+import type { SignInStore } from './sign-in-store.ts';
+import type { Steps } from './steps.ts';
+
+interface PasswordResetOptions {
+  readonly accounts: Accounts;
+  readonly acts: Pick<AccountAudit, 'recordPasswordReset'>;
+  readonly store: SignInStore;
+  readonly accountStore: AccountStore;
+  readonly steps: Steps;
+  readonly codes: EmailCodes;
+  readonly background: (name: string, work: () => Promise<void>) => void;
+  readonly host: string;
+  readonly publicUrl: string;
+}
+
+export interface ForgotPasswordRequest {
+  /** A username or an email address. */
+  readonly account: string;
+  readonly language: string;
+}
+
+export interface ResetRequest {
+  readonly ticket: string;
+  readonly newPassword: string;
+  readonly device?: DeviceInput;
+}
+
+const LINK_MS = 60 * 60_000;
+/** A user with several accounts receives a link for each account. */
+const ACCOUNTS_MAX = 5;
+
+export class PasswordResetService {
+  readonly #options: PasswordResetOptions;
+
+  constructor(options: PasswordResetOptions) {
+    this.#options = options;
+  }
+
+  requestLink(request: ForgotPasswordRequest, origin: Origin): void {
+    this.#options.accounts.assertPasswordsEnabled();
+    this.#options.background('sending a password reset link', () => this.#send(request, origin));
+  }
+
+  /** Resets the password and revokes all sessions. Reusing the link fails with STEP_EXPIRED. */
+  async reset(request: ResetRequest, origin: Origin): Promise<SignInResult> {
+    const { accounts, steps, store, acts } = this.#options;
+    const passwordHash = await accounts.hashNewPassword(request.newPassword);
+    const step = await steps.attempt(request.ticket, ['forgotten']);
+    const { username } = await accounts.getAccount(step.userId);
+    rejectCommonPassword(request.newPassword, { field: 'newPassword', username });
+    await steps.complete(request.ticket);
+    const email = (await store.findEmail(step.userId)) ?? '';
+    // The address may have been changed because someone else has access to the old mailbox.
+    if (email !== step.email)
+      throw new ParleyError(
+        'STEP_EXPIRED',
+        'the email address has changed since this link was sent: request a new link',
+      );
+    const row = await accounts.resetPassword(step, passwordHash);
+    acts.recordPasswordReset(row.userId, origin);
+    return accounts.signInWithPassword(row, request.device);
+  }
+
+  async #send({ account, language }: ForgotPasswordRequest, { address }: Origin): Promise<void> {
+    const { store, codes, host } = this.#options;
+    const name = account.trim();
+    const isEmail = name.includes('@');
+    const userIds = isEmail ? await store.findUsersByEmail(name, ACCOUNTS_MAX) : [];
+    const rows = isEmail ? await this.#findAccounts(userIds) : await this.#findByUsername(name);
+    // The lookup ignores case, but addresses that differ in case may be different mailboxes (RFC 5321 §2.4).
+    const linksByEmail = new Map<string, ResetLink[]>();
+    for (const row of rows) {
+      const to = await store.findEmail(row.userId);
+      if (to !== undefined)
+        linksByEmail.set(to, [...(linksByEmail.get(to) ?? []), await this.#createLink(row, to)]);
+    }
+    await Promise.all(
+      [...linksByEmail].map(([to, links]) =>
+        codes.deliver({ to, ...getEmailTemplates(language).reset(links, host) }, address),
+      ),
+    );
+  }
+
+  async #createLink(
+    { userId, username, passwordHash }: AccountRow,
+    email: string,
+  ): Promise<ResetLink> {
+    const { steps, publicUrl } = this.#options;
+    const ticket = await steps.begin({ is: 'forgotten', userId, email, passwordHash }, LINK_MS);
+    // The ticket goes in the URL fragment, so that it does not appear in any request log.
+    return { username, url: `${new URL('/new-password', publicUrl).href}#${ticket}` };
+  }
+
+  async #findByUsername(username: string): Promise<readonly AccountRow[]> {
+    const row = await this.#options.accountStore.findByUsername(username.toLowerCase());
+    return row === undefined ? [] : [row].filter(hasPassword);
+  }
+
+  async #findAccounts(userIds: readonly UserId[]): Promise<readonly AccountRow[]> {
+    return (await this.#options.accountStore.findAccounts(userIds)).filter(hasPassword);
+  }
+}
+
+/** An account that signs in through SSO does not have a password to reset. */
+function hasPassword({ passwordHash, isSuspended }: AccountRow): boolean {
+  return passwordHash !== '' && !isSuspended;
+}

@@ -1,0 +1,303 @@
+/**
+ * Implements sign-in methods other than a plain password. Each method consists of one or more steps, and the last step
+ * creates the session.
+ */
+import { randomBytes } from 'node:crypto';
+import { ParleyError } from '../../../../core/errors.ts';
+import { decodeUuid } from '../../../../core/ids.ts';
+import type { AccountAudit } from '../account-audit.ts';
+import type { Accounts } from '../accounts.ts';
+import type { Caller, Origin, SignInResult } from '../contract.ts';
+import type { IdentityStores } from '../ports.ts';
+import type { Sessions } from '../sessions.ts';
+import { verifyCode } from './codes.ts';
+import type {
+  ContinueRequest,
+  Entered,
+  AccountSignInMethods,
+  PasskeyChallenge,
+  ProviderPage,
+  SignInService,
+  SignInMethods,
+} from './contract.ts';
+import { buildFactorAddedEmail } from './email-templates.ts';
+import {
+  PasswordResetService,
+  type ForgotPasswordRequest,
+  type ResetRequest,
+} from './password-reset.ts';
+import type { SignupRules } from './signup-policy.ts';
+import { AccountEmail, type SetEmailRequest } from './account-email.ts';
+import { checkReturnUrl, type RedirectRules } from './redirects.ts';
+import { ProviderAccounts, type ProviderRules } from './provider-accounts.ts';
+import type { SyncGroups, Provider } from './provider.ts';
+import type { SignInTools } from './sign-in-tools.ts';
+import type { FactorStep, SignupStep, PasskeyStep, ProviderStep } from './steps.ts';
+import type { AddFactorRequest, FactorRules, NewFactor } from './two-factor.ts';
+
+export interface SignInRules extends RedirectRules, ProviderRules, SignupRules, FactorRules {
+  readonly passwords: 'on' | 'off';
+  readonly oidcName: string;
+}
+
+interface SignInOptions extends SignInTools {
+  readonly accounts: Accounts;
+  readonly sessions: Pick<Sessions, 'revoke'>;
+  readonly acts: AccountAudit;
+  readonly stores: IdentityStores;
+  /** Undefined if no provider is configured. */
+  readonly provider: Provider | undefined;
+  readonly syncGroups?: SyncGroups | undefined;
+  readonly rules: SignInRules;
+}
+
+const SECRET_BYTES = 32;
+
+export class SignIn implements SignInService {
+  readonly #options: SignInOptions;
+  readonly #providerAccounts: ProviderAccounts;
+  readonly #accountEmail: AccountEmail;
+  readonly #passwordReset: PasswordResetService;
+
+  constructor(options: SignInOptions) {
+    const { stores, acts, clock, rules } = options;
+    const { signIn: store, accounts: accountStore, administration: roles } = stores;
+    this.#options = options;
+    this.#providerAccounts = new ProviderAccounts({
+      accounts: accountStore,
+      store,
+      roles,
+      approvals: options.approvals,
+      policy: options.newcomers,
+      clock,
+      onRoleChanged: (userId, role) => acts.recordRoleChange(userId, role),
+      onCreated: (userId) => acts.recordSignUp(userId, { address: 'provider' }),
+      revokeSessions: (userId) => options.sessions.revoke({ userId }),
+      onSessionsRevoked: (userId, cause) => acts.recordProviderSignOut(userId, cause),
+      rules,
+    });
+    this.#accountEmail = new AccountEmail({ ...options, store });
+    const { publicUrl } = rules;
+    this.#passwordReset = new PasswordResetService({ ...options, store, accountStore, publicUrl });
+  }
+
+  async getSignInMethods(): Promise<SignInMethods> {
+    const { provider, rules, codes } = this.#options;
+    return {
+      passwords: rules.passwords === 'on',
+      ...(provider === undefined ? {} : { provider: { name: rules.oidcName } }),
+      emails: codes.isOffered,
+      signupDomains: rules.signupDomains,
+    };
+  }
+
+  async beginProvider(request: { readonly returnUrl: string }): Promise<ProviderPage> {
+    const { steps, rules } = this.#options;
+    const returnUrl = checkReturnUrl(request.returnUrl, rules);
+    const secrets = {
+      state: generateSecret(),
+      nonce: generateSecret(),
+      verifier: generateSecret(),
+    };
+    const url = await this.#requireProvider().page(returnUrl, secrets);
+    return { url, ticket: await steps.begin({ is: 'provider', returnUrl, secrets }) };
+  }
+
+  async beginPasskey(): Promise<PasskeyChallenge> {
+    const { steps, passkeys, rules } = this.#options;
+    if (rules.passwords === 'off')
+      throw new ParleyError('FEATURE_DISABLED', 'this server requires single sign-on', {
+        feature: 'passwords',
+      });
+    const { challenge, options } = await passkeys.beginAuthentication([]);
+    return { options, ticket: await steps.begin({ is: 'passkey', challenge }) };
+  }
+
+  async continueSignIn(request: ContinueRequest, origin: Origin): Promise<Entered> {
+    const { steps, acts } = this.#options;
+    const kinds = ['provider', 'newcomer', 'factor', 'passkey'] as const;
+    const step = await steps.attempt(request.ticket, kinds);
+    const about = step.is === 'factor' ? step.userId : '';
+    return acts.recordAlternativeSignIn(
+      { way: step.is, about },
+      origin,
+      this.#continueStep(step, request, origin),
+    );
+  }
+
+  async #continueStep(
+    step: ProviderStep | SignupStep | FactorStep | PasskeyStep,
+    request: ContinueRequest,
+    origin: Origin,
+  ): Promise<Entered> {
+    if (step.is === 'factor') return this.#completeFactor(step, request);
+    const signedIn = await (step.is === 'provider'
+      ? this.#completeProvider(step, request, origin)
+      : step.is === 'newcomer'
+        ? this.#completeSignup(step, request, origin)
+        : this.#completePasskey(step, request));
+    return { ...signedIn, recoveryCodes: [] };
+  }
+
+  async #completeFactor(step: FactorStep, request: ContinueRequest): Promise<Entered> {
+    const { steps, accounts, factors } = this.#options;
+    const row = await accounts.getAccount(step.userId);
+    if (row.passwordHash !== step.passwordHash)
+      throw new ParleyError(
+        'STEP_EXPIRED',
+        'the password was changed in the meantime: sign in again',
+      );
+    const recoveryCodes = await factors.verify(step, row, request);
+    await steps.complete(request.ticket);
+    return { ...(await accounts.completeSignIn(row, request.device)), recoveryCodes };
+  }
+
+  async #completePasskey(
+    { challenge }: PasskeyStep,
+    request: ContinueRequest,
+  ): Promise<SignInResult> {
+    const { steps, accounts, factors } = this.#options;
+    const { userId } = await factors.identifyPasskey(request.passkey, challenge);
+    await steps.complete(request.ticket);
+    return accounts.completeSignIn(await accounts.getAccount(userId), request.device);
+  }
+
+  async #completeProvider(
+    step: ProviderStep,
+    request: ContinueRequest,
+    origin: Origin,
+  ): Promise<SignInResult> {
+    const { steps, accounts } = this.#options;
+    // Consume the step before calling the provider, because the provider also only lets its response be redeemed once.
+    await steps.complete(request.ticket);
+    const returned = new URL(step.returnUrl);
+    returned.search = extractQuery(request.returnedUrl);
+    const user = await this.#requireProvider().person(returned.href, step.secrets);
+    const rejectedUserId = await this.#providerAccounts.revokeIfRejected(user);
+    if (rejectedUserId !== undefined) await this.#options.syncGroups?.(rejectedUserId, []);
+    const row = await this.#providerAccounts.resolveAccount(user, request.inviteCode, origin);
+    // Sign in first, because that step rejects suspended accounts, which must not be added to any groups.
+    const signedIn = await accounts.completeSignIn(row, request.device);
+    if (user.groups !== undefined) await this.#options.syncGroups?.(row.userId, user.groups);
+    return signedIn;
+  }
+
+  async #completeSignup(
+    step: SignupStep,
+    { ticket, code, device }: ContinueRequest,
+    origin: Origin,
+  ): Promise<SignInResult> {
+    const { steps, accounts, stores } = this.#options;
+    verifyCode(code, step.code);
+    await steps.complete(ticket);
+    this.#options.newcomers.admitVerifiedEmail(step.email, step.inviteCode);
+    const row = await accounts.completeSignUp(step, origin);
+    await stores.signIn.setEmail(row.userId, step.email);
+    return accounts.signInWithPassword(row, device);
+  }
+
+  async forgotPassword(request: ForgotPasswordRequest, origin: Origin): Promise<void> {
+    this.#passwordReset.requestLink(request, origin);
+  }
+
+  resetForgottenPassword(request: ResetRequest, origin: Origin): Promise<SignInResult> {
+    const signedIn = this.#passwordReset.reset(request, origin);
+    return this.#options.acts.recordAlternativeSignIn({ way: 'forgotten' }, origin, signedIn);
+  }
+
+  async getAccountMethods({ userId }: Caller): Promise<AccountSignInMethods> {
+    const { accounts, stores, rules } = this.#options;
+    const { passwordHash } = await accounts.getAccount(userId);
+    const factors = await stores.factors.listFactors(userId);
+    return {
+      email: (await stores.signIn.findEmail(userId)) ?? '',
+      hasPassword: passwordHash !== '' && rules.passwords === 'on',
+      factors: factors.map(({ factorId, name, proof, createTimeMs, useTimeMs = 0 }) => ({
+        ...{ factorId, name, createTimeMs, useTimeMs, kind: proof.kind },
+      })),
+      recoveryCodesLeft: await stores.factors.countRecoveryCodes(userId),
+    };
+  }
+
+  setEmail(caller: Caller, request: SetEmailRequest): Promise<string> {
+    return this.#accountEmail.set(caller, request);
+  }
+
+  async confirmEmail(
+    caller: Caller,
+    request: { readonly ticket: string; readonly code: string },
+  ): Promise<void> {
+    await this.#accountEmail.confirm(caller, request);
+    this.#options.acts.recordSignInChange(caller, 'email.changed');
+  }
+
+  async beginFactor(
+    caller: Caller,
+    { kind, password }: { readonly kind: string; readonly password: string },
+  ): Promise<NewFactor> {
+    const { accounts, factors } = this.#options;
+    return factors.begin(await accounts.reauthenticate(caller, password), kind);
+  }
+
+  async addFactor(caller: Caller, request: AddFactorRequest): Promise<readonly string[]> {
+    const { factors, acts } = this.#options;
+    const codes = await factors.add(caller, request);
+    acts.recordSignInChange(caller, 'factor.added');
+    this.#notifyFactorAdded(caller);
+    return codes;
+  }
+
+  #notifyFactorAdded({ userId }: Caller): void {
+    const { accounts, stores, codes, background, host } = this.#options;
+    if (!codes.isOffered) return;
+    background('sending the notice of a new two-factor method', async () => {
+      const to = await stores.signIn.findEmail(userId);
+      if (to === undefined) return;
+      const { username } = await accounts.getAccount(userId);
+      await codes.deliver({ to, ...buildFactorAddedEmail(username, host) }, userId);
+    });
+  }
+
+  async removeFactor(
+    caller: Caller,
+    { factorId, password }: { readonly factorId: string; readonly password: string },
+  ): Promise<void> {
+    const { accounts, factors, acts } = this.#options;
+    if (decodeUuid(factorId) === undefined)
+      throw new ParleyError('BAD_ID', 'factorId is not a UUID', { field: 'factorId' });
+    await accounts.reauthenticate(caller, password);
+    await factors.remove(caller.userId, factorId);
+    acts.recordSignInChange(caller, 'factor.removed');
+  }
+
+  async regenerateRecoveryCodes(caller: Caller, password: string): Promise<readonly string[]> {
+    const { accounts, factors, stores, acts } = this.#options;
+    await accounts.reauthenticate(caller, password);
+    if ((await stores.factors.listFactors(caller.userId)).length === 0)
+      throw new ParleyError(
+        'BAD_FIELD',
+        'recovery codes require two-factor authentication to be set up',
+      );
+    const codes = await factors.newCodes(caller.userId);
+    acts.recordSignInChange(caller, 'recovery-codes.changed');
+    return codes;
+  }
+
+  #requireProvider(): Provider {
+    const { provider } = this.#options;
+    if (provider !== undefined) return provider;
+    throw new ParleyError('FEATURE_DISABLED', 'single sign-on is not configured on this server', {
+      feature: 'provider',
+    });
+  }
+}
+
+function generateSecret(): string {
+  return randomBytes(SECRET_BYTES).toString('base64url');
+}
+
+/** The provider's response is in the query string, so the rest of the URL is ignored. */
+function extractQuery(returnedUrl: string): string {
+  const begin = returnedUrl.indexOf('?');
+  return begin < 0 ? '' : (returnedUrl.slice(begin).split('#')[0] ?? '');
+}

@@ -1,0 +1,236 @@
+import assert from 'node:assert/strict';
+import { beforeEach, describe, it } from 'mocha';
+import {
+  directConversationRaw,
+  encodeId,
+  encodeUuid,
+  newRawId,
+  type UserId,
+} from '../../../core/ids.ts';
+import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { VirtualTime } from '../../../core/testing/virtual-time.ts';
+import type { ErasureRow, ErasureStore } from '../identity/erasure-store.ts';
+import type { HoldRow } from '../identity/hold-store.ts';
+import { Eraser } from './eraser.ts';
+import { quarantinedError } from '../../../core/quarantine-error.ts';
+
+const ANA = 'usr_ana' as UserId;
+const CHATS = ['a', 'b', 'c'];
+const HELD_CHAT = directConversationRaw(newRawId(1), newRawId(2));
+const MINUTE = 60_000;
+
+describe('erasing an account', () => {
+  let time: VirtualTime;
+  let row: ErasureRow;
+  let held: HoldRow[];
+  let done: string[];
+  /** The conversation at which to simulate the server being killed. */
+  let diesAt: string;
+  let quarantined = '';
+  let noted: string[];
+  let isBusy: boolean;
+  let chatsOf: Record<string, readonly string[]>;
+
+  const store: ErasureStore = {
+    begin: async () => false,
+    find: async () => row,
+    restart: async () => false,
+    markSpammer: async () => undefined,
+    list: async () => [row],
+    claim: async (nowMs, untilMs) => {
+      if (row.dueMs === undefined || row.dueMs > nowMs) return undefined;
+      row = { ...row, dueMs: untilMs };
+      return row;
+    },
+    save: async (next, claimedMs) => {
+      if (row.dueMs !== claimedMs) return false;
+      row = next;
+      return true;
+    },
+    eraseAccount: async (_, options) => {
+      done.push(options.keepsName ? 'account without name' : 'account');
+      return [
+        { what: 'profile and password', count: 1 },
+        { what: 'devices', count: 2 },
+      ];
+    },
+    findHeldNames: async () => [],
+    eraseRemainder: async () => {
+      done.push('rest');
+    },
+    purgeTraces: async () => {
+      done.push('traces');
+      if (isBusy) throw new Error('a table is in use');
+      row = { ...row, stage: 'done', dueMs: undefined };
+      return [ANA];
+    },
+  };
+
+  function newEraser(): Eraser {
+    const eraser = new Eraser({
+      whenDue: (fire) => time.every(1_000, fire),
+      redactWebhooks: async () => undefined,
+      deleteIfCreated: async (_, conversation) => done.push(`delete ${conversation}`) > 0,
+      eraseReferences: async () => undefined,
+      prepare: async () => undefined,
+      store,
+      holds: { listHolds: async () => held },
+      chats: {
+        list: async (userId) => chatsOf[userId] ?? [],
+        leave: (_, conversation) => {
+          // A killed process never responds.
+          if (conversation === diesAt) return new Promise(() => undefined);
+          if (conversation === quarantined) return Promise.reject(quarantinedError('conversation'));
+          done.push(conversation);
+          return Promise.resolve({ messages: 10, isLeft: true });
+        },
+        deleteDirectory: async () => {
+          done.push('list');
+        },
+      },
+      audit: { enqueue: ({ act, about }) => noted.push(`${act} ${about}`) },
+      clock: time,
+      timers: time,
+      log: NOOP_LOGGER,
+    });
+    eraser.start();
+    return eraser;
+  }
+
+  beforeEach(() => {
+    time = new VirtualTime();
+    const requestTimeMs = time.nowMs();
+    const request = {
+      userId: ANA,
+      askedBy: 'self',
+      askTimeMs: requestTimeMs,
+      messages: true,
+      parts: [],
+      walked: '',
+    };
+    row = {
+      ...request,
+      stage: 'chats',
+      dueMs: requestTimeMs,
+      endTimeMs: requestTimeMs + 28 * MINUTE,
+    };
+    [held, done, noted, diesAt, isBusy] = [[], [], [], '', false];
+    chatsOf = { [ANA]: CHATS };
+  });
+
+  it('leaves the other conversations while one is quarantined, and finishes after its release', async () => {
+    quarantined = 'a';
+    newEraser();
+    await time.advance(2000);
+    const before = [...new Set(done)];
+    quarantined = '';
+    assert.deepEqual(before, ['b', 'c']);
+    await time.advance(10 * MINUTE);
+    assert.ok(done.includes('a') && done.includes('account'));
+  });
+
+  it('resumes deleting a spammer’s groups after a kill', async () => {
+    row = { ...row, isSpammer: true };
+    diesAt = 'b';
+    newEraser();
+    await time.advance(MINUTE);
+    assert.deepEqual(done.splice(0), ['delete a', 'a', 'delete b']);
+    diesAt = '';
+    newEraser();
+    await time.advance(6 * MINUTE);
+    assert.deepEqual(done, ['delete b', 'b', 'delete c', 'c', 'account']);
+  });
+
+  it('resumes after the last conversation following a kill, on any server', async () => {
+    diesAt = 'b';
+    newEraser();
+    await time.advance(MINUTE);
+    assert.deepEqual(done, ['a']);
+    diesAt = '';
+    newEraser();
+    await time.advance(MINUTE);
+    assert.deepEqual(done, ['a'], 'the first one may still be at it');
+    await time.advance(5 * MINUTE);
+    assert.deepEqual(done, ['a', 'b', 'c', 'account']);
+    assert.deepEqual(
+      row.parts.map(({ what, count }) => [what, count]),
+      [
+        ['messages', 30],
+        ['conversations left', 3],
+        ['profile and password', 1],
+        ['devices', 2],
+      ],
+    );
+  });
+
+  it('erases the name and traces at the end of the waiting period, and records that in the audit log', async () => {
+    newEraser();
+    await time.advance(MINUTE);
+    assert.equal(row.stage, 'rest');
+    done = [];
+    await time.advance(26 * MINUTE);
+    assert.deepEqual(done, []);
+    await time.advance(3 * MINUTE);
+    assert.deepEqual(done, [...CHATS, 'list', 'rest', 'traces']);
+    assert.deepEqual(noted, [`account.erased ${ANA}`]);
+  });
+
+  it('does not repeatedly block users on table locks', async () => {
+    row = { ...row, stage: 'traces' };
+    isBusy = true;
+    newEraser();
+    await time.advance(9 * MINUTE);
+    assert.deepEqual(done, ['traces']);
+    isBusy = false;
+    await time.advance(5 * MINUTE);
+    assert.deepEqual([done.length, row.stage], [2, 'done']);
+  });
+
+  it('keeps the database records during a legal hold', async () => {
+    held = [{ heldId: ANA, reason: '', addedBy: '', addTimeMs: 0 }];
+    newEraser();
+    await time.advance(10 * MINUTE);
+    assert.deepEqual([done, row.stage], [CHATS, 'account']);
+    held = [];
+    await time.advance(2 * MINUTE);
+    assert.deepEqual([done.at(-1), row.stage], ['account', 'rest']);
+  });
+
+  it('keeps the list of conversations for a hold that began after the account was erased', async () => {
+    newEraser();
+    await time.advance(MINUTE);
+    assert.equal(row.stage, 'rest');
+    done = [];
+    held = [{ heldId: ANA, reason: '', addedBy: '', addTimeMs: 0 }];
+    await time.advance(40 * MINUTE);
+    assert.deepEqual([done, row.stage], [[], 'rest']);
+    held = [];
+    await time.advance(3 * MINUTE);
+    assert.deepEqual(done, [...CHATS, 'list', 'rest', 'traces']);
+  });
+
+  for (const [what, heldId] of [
+    ['a conversation', encodeId('cnv', HELD_CHAT)],
+    ['another member', 'usr_bo'],
+  ] as const) {
+    it(`keeps only the name during a hold on ${what}`, async () => {
+      chatsOf = { [ANA]: [encodeUuid(HELD_CHAT)], usr_bo: [encodeUuid(HELD_CHAT)] };
+      held = [{ heldId, reason: '', addedBy: '', addTimeMs: 0 }];
+      newEraser();
+      await time.advance(10 * MINUTE);
+      assert.deepEqual([done.slice(1), row.stage], [['account without name'], 'account']);
+      held = [];
+      await time.advance(2 * MINUTE);
+      assert.deepEqual([done.slice(2), row.stage], [['account'], 'rest']);
+      assert.equal(row.parts.at(-1)?.what, 'name, after a legal hold');
+    });
+
+    it(`erases the name of a user who is not affected by a hold on ${what}`, async () => {
+      chatsOf['usr_bo'] = [encodeUuid(HELD_CHAT)];
+      held = [{ heldId, reason: '', addedBy: '', addTimeMs: 0 }];
+      newEraser();
+      await time.advance(MINUTE);
+      assert.deepEqual([done.at(-1), row.stage], ['account', 'rest']);
+    });
+  }
+});

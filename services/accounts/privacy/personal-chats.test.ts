@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
+import { getSequence, Shard } from '../../../broker/conversation/test-kit.ts';
+import type { ConversationProperties } from '../../../core/command.ts';
+import { encodeId, encodeUuid, newRawId } from '../../../core/ids.ts';
+import { parseUserId } from '../identity/new-ids.ts';
+import { LoggedChats } from './personal-chats.ts';
+
+const [OWNER, OTHER] = [newRawId(1), newRawId(2)];
+
+/** Erases a group's owner. `kind` is the kind of the only other member, if there is one. */
+async function eraseOwner(properties: Partial<ConversationProperties>, kind?: string) {
+  const shard = new Shard();
+  shard.settings({ featureLevel: FEATURE_LEVEL.hardening });
+  const { id } = shard.createGroup(OWNER, kind === undefined ? [] : [OTHER]);
+  const head = getSequence(shard.update(id, OWNER, { properties }));
+  const userId = parseUserId(encodeId('usr', OWNER), 'userId');
+  const others =
+    kind === undefined ? [] : [{ userId: encodeId('usr', OTHER), role: 'member', kind }];
+  let hasFiles = true;
+  const chats = new LoggedChats({
+    broker: {
+      requireLevel: async () => undefined,
+      standing: {
+        standing: async () => ({
+          conversation: { kind: 'group', head, lockedProperties: [], ...properties },
+        }),
+      },
+      listMembers: async () => [{ userId, role: 'owner' }, ...others],
+      pages: { messages: async () => ({ messages: [{}] }) },
+    },
+    stores: {
+      command: (bytes: Uint8Array, done: (commit: object) => void) =>
+        done({ sequence: getSequence(shard.apply(bytes)) }),
+    },
+    identity: { getUsers: async () => others },
+    erasures: { releaseFiles: async () => (hasFiles = false) },
+  } as never);
+  await chats.leave(userId, encodeUuid(id), false);
+  return { view: shard.machine.view(id) ?? assert.fail(), hasFiles };
+}
+
+describe('erasing a group’s owner', () => {
+  for (const kind of [undefined, 'bot'])
+    it(`keeps a channel open and complete (remaining member: ${kind ?? 'none'})`, async () => {
+      const { view, hasFiles } = await eraseOwner({ channel: true }, kind);
+      assert.deepEqual([view.closed, view.firstKept > 1, hasFiles], [false, false, true]);
+      assert.notEqual(view.getMembership(OWNER), 'member');
+    });
+
+  it('clears the topic of a private group that nobody can read', async () => {
+    const { view, hasFiles } = await eraseOwner({ topic: 'secret', archived: true });
+    assert.deepEqual([view.properties.topic, hasFiles], ['', false]);
+  });
+});

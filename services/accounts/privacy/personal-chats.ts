@@ -1,0 +1,236 @@
+/** Removes an erased user from the conversation log. */
+import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
+import { COMMAND_KIND, NO_ID, type Command, type SendCommand } from '../../../core/command.ts';
+import { encodeCommand } from '../../../core/command-codec.ts';
+import { ParleyError } from '../../../core/errors.ts';
+import { ROLE } from '../../../core/facts.ts';
+import {
+  decodeUuid,
+  encodeId,
+  encodeUuid,
+  ID_BYTES,
+  parseId,
+  type UserId,
+} from '../../../core/ids.ts';
+import { getMediaIds } from '../../../core/message-media.ts';
+import type { Commit } from '../../../api/common/caller.ts';
+import { encodeMarkerCommand } from '../../../api/messages/mark-command.ts';
+import type { Stores } from '../../../api/store-client/stores.ts';
+import type { Plain } from '../../../proto/codec.ts';
+import type { Member, Message } from '../../../proto/gen/parley/v1/types_pb.ts';
+import type { PgErasures } from '../identity/adapters/pg-erasures.ts';
+import type { IdentityService } from '../identity/contract.ts';
+import type { MediaService } from '../../media/contract.ts';
+import type { LeaveResult, UserConversations } from './contract.ts';
+import { ANONYMOUS_CALLER } from '../identity/nobody.ts';
+import type { BrokerQueries } from '../../../platform/broker-client/broker-queries.ts';
+import { SYSTEM_USER_ID } from '../../../core/system-user.ts';
+import { quarantinedError } from '../../../core/quarantine-error.ts';
+
+interface PersonalChatsDependencies {
+  readonly broker: BrokerQueries;
+  readonly stores: Pick<Stores, 'command'>;
+  readonly identity: Pick<IdentityService, 'getUsers'>;
+  readonly files: Pick<MediaService, 'mediaChanged'>;
+  readonly erasures: Pick<PgErasures, 'releaseFiles'>;
+}
+
+type Change = Exclude<Command, SendCommand>;
+
+const PAGE = 200;
+/** The number of rows to trim per log entry. */
+const ROWS_AT_ONCE = 256;
+const COMMANDS_AT_ONCE = 32;
+const NEWEST = { through: 2 ** 40 - 2, changesThrough: 2 ** 40 - 1 };
+
+export class LoggedChats implements UserConversations {
+  readonly #deps: PersonalChatsDependencies;
+
+  constructor(deps: PersonalChatsDependencies) {
+    this.#deps = deps;
+  }
+
+  async list(userId: UserId): Promise<readonly string[]> {
+    const places = await this.#deps.broker.listConversations(parseId('usr', userId, 'userId'));
+    return [...new Set(places.map(encodeUuid))].sort();
+  }
+
+  async leave(userId: UserId, conversation: string, deletes: boolean): Promise<LeaveResult> {
+    const { broker } = this.#deps;
+    const key = decodeUuid(conversation) ?? new Uint8Array(ID_BYTES);
+    const user = parseId('usr', userId, 'userId');
+    await broker.requireLevel(key, FEATURE_LEVEL.kept);
+    const state = await broker.standing.standing(key, NEWEST);
+    if (state?.conversation === undefined) return { messages: 0, isLeft: false };
+    const { kind, closed, channel, creatorUserId, lockedProperties } = state.conversation;
+    let messages = deletes ? await this.#deleteMessages(key, userId, state.held) : 0;
+    const members = await broker.listMembers(key);
+    // An application's group does not need an owner, and the application decides who gets the role.
+    if (kind === 'group' && !closed && creatorUserId !== SYSTEM_USER_ID)
+      await this.#transferOwnership(
+        key,
+        user,
+        members,
+        channel || lockedProperties.includes('closed'),
+      );
+    const forgotten = await this.#submitChange({
+      ...commandBase(key, NO_ID),
+      kind: COMMAND_KIND.forgetMember,
+      user,
+    });
+    const others = members.map((member) => member.userId).filter((id) => id !== userId);
+    // Non-members can still read an open channel.
+    const isPublic = channel && !closed;
+    if (!isPublic && !(await this.#hasLiveReader(others))) {
+      messages += await this.#deleteAll(key, kind === 'direct' ? members : []);
+      if (!state.held) await this.#deps.erasures.releaseFiles(key);
+    }
+    return { messages, isLeft: !forgotten.replayed };
+  }
+
+  async deleteDirectory(userId: UserId): Promise<void> {
+    const key = parseId('usr', userId, 'userId');
+    await this.#deps.broker.requireLevel(key, FEATURE_LEVEL.kept);
+    // A release could add the user or their messages to a conversation that the directory does not list yet.
+    if (await this.#deps.broker.hasQuarantinedCommands(key)) throw quarantinedError('conversation');
+    await this.#submitChange({ ...commandBase(key, NO_ID), kind: COMMAND_KIND.accountForgotten });
+  }
+
+  /**
+   * If the user is the last owner, promotes a successor first, just as when an owner leaves normally. An admin is
+   * chosen if there is one, otherwise the longest-standing member.
+   */
+  async #transferOwnership(
+    key: Uint8Array,
+    user: Uint8Array,
+    members: readonly Plain<Member>[],
+    staysOpen: boolean,
+  ): Promise<void> {
+    const userId = encodeId('usr', user);
+    const owners = members.filter(({ role }) => role === 'owner');
+    if (owners.length !== 1 || owners[0]?.userId !== userId || members.length === 1) return;
+    const users = await this.#filterByKind(members.map((member) => member.userId));
+    const rank = ({ role, joinSequence }: Plain<Member>): number =>
+      (role === 'admin' ? 0 : 2 ** 40) + joinSequence;
+    const [heir] = members
+      .filter((one) => one.userId !== userId && one.role !== 'guest' && users.has(one.userId))
+      .sort((a, b) => rank(a) - rank(b));
+    // Bots and guests cannot be owners. A channel stays open, because a server admin can appoint a user who joins later.
+    if (heir === undefined) {
+      if (staysOpen) return;
+      await this.#submitChange({ ...commandBase(key, user), kind: COMMAND_KIND.closeConversation });
+      return;
+    }
+    const next = { user: parseId('usr', heir.userId, 'userId'), role: ROLE.owner };
+    await this.#submitChange({ ...commandBase(key, user), kind: COMMAND_KIND.setRole, ...next });
+  }
+
+  async #hasLiveReader(users: readonly string[]): Promise<boolean> {
+    return users.length > 0 && (await this.#filterByKind(users, 'deleted')).size < users.length;
+  }
+
+  async #filterByKind(users: readonly string[], kind = 'person'): Promise<ReadonlySet<string>> {
+    const found = new Set<string>();
+    for (let at = 0; at < users.length; at += PAGE)
+      for (const user of await this.#deps.identity.getUsers(
+        ANONYMOUS_CALLER,
+        users.slice(at, at + PAGE),
+      ))
+        if (user.kind === kind) found.add(user.userId);
+    return found;
+  }
+
+  async #deleteMessages(key: Uint8Array, userId: string, isHeld: boolean): Promise<number> {
+    const conversationId = encodeId('cnv', key);
+    let count = 0;
+    for (let after = 0; ; ) {
+      const { messages } = await this.#deps.broker.pages.messages(key, {
+        conversationId,
+        after,
+        limit: PAGE,
+      });
+      const own = messages.filter((one) => one.senderUserId === userId && isContent(one));
+      for (let at = 0; at < own.length; at += COMMANDS_AT_ONCE)
+        await Promise.all(
+          own.slice(at, at + COMMANDS_AT_ONCE).map((message) => this.#delete(key, message, isHeld)),
+        );
+      count += own.length;
+      const last = messages.at(-1);
+      if (last === undefined) return count;
+      after = last.sequence;
+    }
+  }
+
+  async #delete(key: Uint8Array, message: Plain<Message>, isHeld: boolean): Promise<void> {
+    const { sequence, content } = message;
+    await this.#trim(key, { deletes: true, from: sequence, through: sequence });
+    if (getMediaIds(content).length === 0) return;
+    if (isHeld) await this.#deps.files.mediaChanged({ conversation: key, sequence });
+    else await this.#deps.erasures.releaseFiles(key, message);
+  }
+
+  /**
+   * Deletes all messages when no one is left to read them. They are marked as read first, because unread messages would
+   * be retained.
+   */
+  async #deleteAll(key: Uint8Array, members: readonly Plain<Member>[]): Promise<number> {
+    const { broker } = this.#deps;
+    const first = { conversationId: encodeId('cnv', key), after: 0, limit: 1 };
+    if ((await broker.pages.messages(key, first)).messages.length === 0) return 0;
+    const state = await broker.standing.standing(key, NEWEST);
+    const { head = 0, messageCount = 0, name = '', topic = '' } = state?.conversation ?? {};
+    for (const { userId } of members)
+      await this.#submitCommand(
+        encodeMarkerCommand(parseId('usr', userId, 'userId'), key, head, head),
+      );
+    for (let from = Math.max(1, state?.first ?? 1); from <= head; from += ROWS_AT_ONCE) {
+      const through = Math.min(head, from + ROWS_AT_ONCE - 1);
+      await this.#trim(key, { deletes: false, from, through });
+    }
+    const update = {
+      ...commandBase(key, NO_ID),
+      kind: COMMAND_KIND.updateConversation,
+      ifVersion: 0,
+    };
+    if (topic !== '') await this.#submitChange({ ...update, properties: { topic: '' } });
+    if (name !== '')
+      await this.#submitChange({ ...update, name: '', description: '', pictureMediaId: '' });
+    return messageCount;
+  }
+
+  async #trim(
+    key: Uint8Array,
+    rows: { readonly deletes: boolean; readonly from: number; readonly through: number },
+  ): Promise<void> {
+    await this.#submitChange({
+      ...commandBase(key, NO_ID),
+      kind: COMMAND_KIND.trim,
+      dueMs: 0,
+      ...rows,
+    });
+  }
+
+  #submitChange(change: Change): Promise<Commit> {
+    return this.#submitCommand(encodeCommand(change));
+  }
+
+  #submitCommand(bytes: Uint8Array): Promise<Commit> {
+    return new Promise((done, fail) =>
+      this.#deps.stores.command(bytes, (outcome) =>
+        outcome instanceof ParleyError ? fail(outcome) : done(outcome),
+      ),
+    );
+  }
+}
+
+function commandBase(
+  key: Uint8Array,
+  caller: Uint8Array,
+): Pick<Change, 'timeMs' | 'key' | 'caller'> {
+  return { timeMs: 0, key, caller };
+}
+
+/** Key updates in an encrypted group are kept, because other members could not decrypt anything without them. */
+function isContent({ deleted, content }: Plain<Message>): boolean {
+  return !deleted && (content?.message !== undefined || content?.sealed?.kind === 'app');
+}

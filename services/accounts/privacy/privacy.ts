@@ -1,0 +1,138 @@
+/** Handles account erasure and legal holds on a node that serves clients. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { getSettingsKey } from '../../../broker/placement/shard-settings.ts';
+import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
+import { COMMAND_KIND, NO_ID } from '../../../core/command.ts';
+import { encodeCommand } from '../../../core/command-codec.ts';
+import { ParleyError } from '../../../core/errors.ts';
+import { decodeUuid, parseId, type UserId } from '../../../core/ids.ts';
+import type { Logger } from '../../../core/observe.ts';
+import type { Commit } from '../../../api/common/caller.ts';
+import type { Stores } from '../../../api/store-client/stores.ts';
+import type { AuditLog } from '../audit/contract.ts';
+import type { DatabaseTarget } from '../../../platform/database/database-target.ts';
+import { PgStores } from '../identity/adapters/pg-stores.ts';
+import type { IdentityService } from '../identity/contract.ts';
+import type { KeyWrap } from '../identity/ports.ts';
+import type { MediaService } from '../../media/contract.ts';
+import { CreatedGroups } from './created-groups.ts';
+import { Eraser } from './eraser.ts';
+import { HoldManager } from './hold-manager.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
+import { LoggedChats } from './personal-chats.ts';
+import type { GroupDeletion, PrivacyOperations, RemovalPreview } from './contract.ts';
+import type { BrokerQueries } from '../../../platform/broker-client/broker-queries.ts';
+import type { WorkProbe } from '../../../platform/database/work-probe.ts';
+
+interface PrivacyOptions {
+  readonly target: DatabaseTarget;
+  readonly keyWrap: KeyWrap;
+  readonly broker: BrokerQueries;
+  readonly stores: Stores;
+  readonly deletion: GroupDeletion;
+  readonly identity: IdentityService;
+  readonly files: MediaService;
+  readonly audit: Pick<AuditLog, 'enqueue'>;
+  readonly cluster: { readonly shards: number; readonly epoch: number };
+  readonly redactWebhooks: (userId: string) => Promise<void>;
+  readonly eraseReferences: (userId: UserId) => Promise<void>;
+  readonly probe: WorkProbe;
+  readonly log: Logger;
+}
+
+const STOP_MS = 1_000;
+
+export class Privacy implements PrivacyOperations {
+  readonly #options: PrivacyOptions;
+  readonly #database: PgStores;
+  readonly #eraser: Eraser;
+  readonly #groups: CreatedGroups;
+  readonly #holds: HoldManager;
+  #prepared: Promise<void> | undefined;
+
+  /** Background work starts as soon as the object is constructed. */
+  constructor(options: PrivacyOptions) {
+    this.#options = options;
+    this.#database = new PgStores({ ...options, poolMax: 2 });
+    const { erasures, holds } = this.#database;
+    const times = { clock: REAL_CLOCK, timers: REAL_TIMERS };
+    const prepare = (): Promise<void> => this.#prepare();
+    const chats = new LoggedChats({ ...options, erasures });
+    const shared = { ...options, ...times, prepare, chats };
+    const { probe } = options;
+    const whenDue = probe.whenTime(
+      'select min(due_at) from erasures',
+      (dueMs) => dueMs <= REAL_CLOCK.nowMs(),
+    );
+    this.#groups = new CreatedGroups(options);
+    const deleteIfCreated = (userId: UserId, conversation: string): Promise<boolean> =>
+      this.#groups.deleteIfCreated(userId, decodeUuid(conversation) ?? NO_ID);
+    this.#eraser = new Eraser({ ...shared, store: erasures, holds, whenDue, deleteIfCreated });
+    this.#holds = new HoldManager({
+      ...shared,
+      store: holds,
+      whenUsed: probe.whenExists('(select from holds union all select from hold_shards) as used'),
+      shards: () => options.cluster.shards,
+      epoch: options.cluster.epoch,
+      writeHolds: (shard, held) => this.#sendHolds(shard, held),
+    });
+    this.#eraser.start();
+    this.#holds.start();
+  }
+
+  async stop(): Promise<void> {
+    const ended = Promise.all([this.#eraser.stop(), this.#holds.stop()]);
+    await Promise.race([ended, sleep(STOP_MS, undefined, { ref: false })]);
+    await Promise.race([this.#database.stop(), sleep(STOP_MS, undefined, { ref: false })]);
+  }
+
+  requireRemovalSupport(): Promise<void> {
+    return this.#options.broker.requireLevel(getSettingsKey(0), FEATURE_LEVEL.spammerRemoval);
+  }
+
+  previewRemoval(userId: UserId): Promise<RemovalPreview> {
+    return this.#groups.preview(userId);
+  }
+
+  syncHolds(): Promise<boolean> {
+    return this.#holds.sync();
+  }
+
+  async setRetention(conversationId: string, keepMs: number): Promise<boolean> {
+    const key = parseId('cnv', conversationId, 'conversationId');
+    await this.#options.broker.requireLevel(key, FEATURE_LEVEL.kept);
+    const kind = COMMAND_KIND.updateConversation;
+    const change = { kind, timeMs: 0, key, caller: NO_ID, ifVersion: 0, keepMs };
+    return !(await this.#submitCommand(encodeCommand(change))).replayed;
+  }
+
+  async #sendHolds(shard: number, held: Uint8Array): Promise<boolean> {
+    const key = getSettingsKey(shard);
+    try {
+      await this.#options.broker.requireLevel(key, FEATURE_LEVEL.kept);
+      const kind = COMMAND_KIND.holds;
+      await this.#submitCommand(encodeCommand({ kind, timeMs: 0, key, caller: NO_ID, held }));
+      return true;
+    } catch (thrown) {
+      if (thrown instanceof ParleyError) return false;
+      throw thrown;
+    }
+  }
+
+  #submitCommand(bytes: Uint8Array): Promise<Commit> {
+    return new Promise((done, fail) =>
+      this.#options.stores.command(bytes, (outcome) =>
+        outcome instanceof ParleyError ? fail(outcome) : done(outcome),
+      ),
+    );
+  }
+
+  /** A failure is not cached, so the next call retries. */
+  #prepare(): Promise<void> {
+    this.#prepared ??= this.#database.start().catch((thrown: unknown) => {
+      this.#prepared = undefined;
+      throw thrown;
+    });
+    return this.#prepared;
+  }
+}

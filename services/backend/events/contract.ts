@@ -1,0 +1,127 @@
+/** Types for the topics that other services consume, including their events, readers and sources. */
+import type { ApplicationId } from '../../../core/application.ts';
+import type { Plain } from '../../../proto/codec.ts';
+import type { LoggedAnswer } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
+import type { ConversationIds } from '../../accounts/applications/id-resolver.ts';
+
+export const ACTION_TOPIC = 'action-events';
+
+/** An event belongs to the owner of its conversation or, if it has none, of its user. */
+export type EventOwner = ApplicationId | 'workspace';
+
+/** Returns whether a reader may see this owner's events. */
+export type Audience = (owner: EventOwner) => boolean;
+
+export interface TopicEvent {
+  /** The ID stays the same when an event is redelivered. */
+  readonly eventId: string;
+  readonly topic: string;
+  readonly type: string;
+  /** Events with the same key are delivered in order. */
+  readonly key: string;
+  readonly timeMs: number;
+  readonly data: Readonly<Record<string, string>>;
+  /** Set when the event is selected for a reader. It never leaves the server. */
+  readonly owner?: EventOwner;
+}
+
+export interface SourceEvent extends TopicEvent {
+  /** Its `type` is empty if the shard's leader runs an older version. */
+  readonly conversation?: ConversationIds;
+}
+
+export interface ButtonPress {
+  readonly conversationId: string;
+  readonly sequence: number;
+  readonly userId: string;
+  readonly buttonId: string;
+  readonly label: string;
+  readonly requestId: string;
+}
+
+export interface TopicPage {
+  readonly events: readonly TopicEvent[];
+  /** The position after the last event, which the reader should commit. */
+  readonly position: string;
+}
+
+export interface ReadOptions {
+  /**
+   * The position to continue reading after, whether or not it was committed. Use '' to continue after the last
+   * committed position.
+   */
+  readonly after?: string;
+  /** Where to start if the group has not committed anything yet: '' for new events only, or `earliest` for the oldest event. */
+  readonly from?: string;
+  /** The reader's name, if several readers share the group's shards. Use '' to read all shards. */
+  readonly member?: string;
+  /** Ends the wait for events early. */
+  readonly signal?: AbortSignal;
+}
+
+/** A group's progress in one shard of a topic. */
+export interface GroupPosition {
+  readonly shard: number;
+  /** An epoch of 0 matches any epoch, and is used for a position at the very beginning. */
+  readonly epoch: number;
+  readonly position: number;
+}
+
+export interface SourcePage {
+  readonly events: readonly SourceEvent[];
+  /** The position after the last entry that was scanned. */
+  readonly next: GroupPosition;
+  readonly hasMore: boolean;
+}
+
+/** Provides the events for one or more topics. While the source is unavailable, every call rejects with a ParleyError. */
+export interface EventSource {
+  readonly topics: readonly string[];
+  readonly shards: number;
+  /** The number of shards before the first split. Absent if the source never splits. */
+  readonly initialShards?: number | undefined;
+  read(topic: string, at: GroupPosition): Promise<SourcePage>;
+  /** Returns the position after which new events will appear. */
+  getEnd(shard: number): Promise<GroupPosition>;
+  /** Waits briefly, then returns the end position of each shard. All waiting readers share a single query. */
+  pollEnds(): Promise<ReadonlyMap<number, number>>;
+}
+
+/** Reads the entries that a shard appended after an index (LoggedQuery in link.proto). */
+export interface ShardLogs {
+  readLogged(
+    shard: number,
+    range: {
+      readonly after: number;
+      readonly epoch: number;
+      readonly kinds: number;
+      readonly marks: boolean;
+    },
+  ): Promise<Plain<LoggedAnswer>>;
+}
+
+/**
+ * The methods that gateways call. Those that take a token reject with SCOPE_REQUIRED unless the token is
+ * allowed to read events.
+ */
+export interface TopicCalls {
+  /** The caller must have checked that the user can see the button. */
+  recordButtonPress(press: ButtonPress): Promise<void>;
+  recordReport(reportId: string): Promise<void>;
+  listTopics(serviceToken: string): Promise<readonly string[]>;
+  readTopic(
+    serviceToken: string,
+    request: Omit<ReadOptions, 'signal'> & {
+      readonly topic: string;
+      readonly group: string;
+      readonly waitMs: number;
+    },
+    readId: string,
+  ): Promise<TopicPage>;
+  /** Ends the wait of a read, unless the read has already returned. */
+  cancelTopicRead(readId: string): Promise<void>;
+  commitTopic(
+    serviceToken: string,
+    done: { readonly topic: string; readonly group: string; readonly position: string },
+  ): Promise<void>;
+}

@@ -1,0 +1,54 @@
+/**
+ * Divides a group's shards fairly among its members. If a member is inactive for a few seconds, its shards are
+ * reassigned to the other members.
+ */
+import { BoundedMap } from '../../../core/bounded-map.ts';
+import type { Clock } from '../../../core/clock.ts';
+import type { ShardCount } from '../../../core/shard-count.ts';
+import { RENEW_MS, type PositionStore } from '../../../platform/journal/contract.ts';
+
+interface Member {
+  readonly lease: Pick<PositionStore, 'prepare' | 'acquire'>;
+  shards: readonly number[];
+  heldMs: number;
+}
+
+interface GroupMembersDependencies {
+  readonly clock: Clock;
+  /** Returns this member's leases on the group's shards. */
+  readonly createLease: (
+    group: string,
+    member: string,
+    shards: ShardCount,
+  ) => Pick<PositionStore, 'prepare' | 'acquire'>;
+}
+
+const MEMBERS_MAX = 10_000;
+
+export class GroupMembers {
+  readonly #deps: GroupMembersDependencies;
+  /** Ordered from least to most recently active. */
+  readonly #members = new BoundedMap<string, Member>(MEMBERS_MAX);
+
+  constructor(deps: GroupMembersDependencies) {
+    this.#deps = deps;
+  }
+
+  /** Returns the shards that are currently assigned to this member. */
+  async getShards(group: string, member: string, shards: ShardCount): Promise<readonly number[]> {
+    const key = `${group} ${member}`;
+    const { clock, createLease } = this.#deps;
+    let known = this.#members.get(key);
+    if (known === undefined) {
+      known = { lease: createLease(group, member, shards), shards: [], heldMs: -Infinity };
+      await known.lease.prepare();
+    }
+    this.#members.set(key, known);
+    const nowMs = clock.monotonicMs();
+    if (nowMs - known.heldMs < RENEW_MS) return known.shards;
+    const held = await known.lease.acquire();
+    known.shards = held.map((one) => (typeof one === 'number' ? one : one.shard));
+    known.heldMs = nowMs;
+    return known.shards;
+  }
+}

@@ -1,0 +1,159 @@
+/** Serves events to other services (services/backend/events), which must present a token to read them. */
+import { BUILT_IN, type ApplicationId } from '../../../core/application.ts';
+import { ParleyError } from '../../../core/errors.ts';
+import type { ApplicationDirectory } from '../../accounts/applications/contract.ts';
+import type { ShardCount } from '../../../core/shard-count.ts';
+import { Database } from '../../../platform/database/database.ts';
+import type { DatabaseTarget } from '../../../platform/database/database-target.ts';
+import type { IdentityService } from '../../accounts/identity/contract.ts';
+import type { Logger } from '../../../core/observe.ts';
+import { SharedPositions } from '../../../platform/journal/shared-positions.ts';
+import { ActionEvents, type ActionEventsOptions } from './action-events.ts';
+import { ApplicationGroups } from './application-groups.ts';
+import type { Audience, TopicCalls, ShardLogs } from './contract.ts';
+import { selectEvents } from './event-audience.ts';
+import { ACTIVE_GROUPS, EventTables } from './event-tables.ts';
+import { GroupMembers } from './group-members.ts';
+import { LogSource } from './log-source.ts';
+import { RecordedSource, STATUS_TOPIC } from './recorded-source.ts';
+import { StatusRecorder, type StatusSource } from './status-recorder.ts';
+import { Topics } from './topics.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
+import { requireScope } from '../../accounts/identity/service-scope.ts';
+import type { Journal } from '../../../platform/journal/contract.ts';
+import type { Conversations } from '../../push/contract.ts';
+import type { WorkProbe } from '../../../platform/database/work-probe.ts';
+
+interface ServiceTopicsOptions extends Omit<ActionEventsOptions, 'tables'> {
+  readonly applications: ApplicationDirectory;
+  /** Whether the server itself reads under this group name, in which case a token must not move that position. */
+  readonly isReservedGroup: (group: string) => boolean;
+  readonly target: DatabaseTarget;
+  readonly broker: {
+    readonly logs: ShardLogs;
+    createEventSource(shards: ShardCount): Journal & Conversations;
+    createPresenceBoard(shards: ShardCount): StatusSource;
+  };
+  readonly shards: ShardCount;
+  readonly initialShards: number;
+  readonly identity: Pick<IdentityService, 'verifyServiceToken'>;
+  /** A name for this node that is unique within the cluster. */
+  readonly worker: string;
+  readonly probe: WorkProbe;
+  readonly log: Logger;
+}
+
+export class ServiceTopics implements TopicCalls {
+  readonly #options: ServiceTopicsOptions;
+  readonly #actions: ActionEvents;
+  readonly #groups: ApplicationGroups;
+  readonly #tables: EventTables;
+  readonly #recorder: StatusRecorder;
+  readonly #reads = new Map<string, AbortController>();
+  /** For internal server components, which do not need a token. */
+  readonly topics: Topics;
+
+  constructor(options: ServiceTopicsOptions) {
+    const { target, broker, shards, initialShards, worker, probe, log } = options;
+    const database = new Database({ target, poolMax: 3 });
+    const tables = new EventTables(database);
+    const lease = { database, isHelper: false };
+    this.#options = options;
+    this.#actions = new ActionEvents({ ...options, tables });
+    this.#groups = new ApplicationGroups({ database, tables, clock: REAL_CLOCK });
+    this.#tables = tables;
+    const logs = new LogSource({
+      logs: broker.logs,
+      conversations: broker.createEventSource(shards),
+      shards,
+      initialShards,
+      clock: REAL_CLOCK,
+      timers: REAL_TIMERS,
+    });
+    this.topics = new Topics({
+      tables,
+      sources: [logs, new RecordedSource(tables, this.#actions)],
+      select: (events, audience) => selectEvents(options, events, audience),
+      members: new GroupMembers({
+        clock: REAL_CLOCK,
+        createLease: (group, member, count) =>
+          new SharedPositions({
+            ...lease,
+            consumer: `events ${group}`,
+            worker: member,
+            shards: count,
+          }),
+      }),
+      clock: REAL_CLOCK,
+    });
+    this.#recorder = new StatusRecorder({
+      tables,
+      lease: new SharedPositions({ ...lease, consumer: 'statuses', worker, shards: 1 }),
+      whenFollowed: probe.whenExists(`${ACTIVE_GROUPS} and name like '${STATUS_TOPIC} %'`),
+      board: broker.createPresenceBoard(shards),
+      clock: REAL_CLOCK,
+      timers: REAL_TIMERS,
+      log,
+    });
+    this.#recorder.start();
+  }
+
+  async stop(): Promise<void> {
+    await this.#recorder.stop();
+    await this.#tables.stop();
+  }
+
+  /** Deletes the consumer groups of a deleted application. */
+  removeApplication(application: ApplicationId): Promise<void> {
+    return this.#groups.removeAll(application);
+  }
+
+  recordButtonPress: TopicCalls['recordButtonPress'] = (press) =>
+    this.#actions.recordButtonPress(press);
+
+  recordReport: TopicCalls['recordReport'] = (reportId) => this.#actions.recordReport(reportId);
+
+  listTopics: TopicCalls['listTopics'] = async (serviceToken) =>
+    (await this.#authorize(serviceToken, '')).list();
+
+  readTopic: TopicCalls['readTopic'] = async (serviceToken, request, readId) => {
+    const { topic, group, waitMs, ...options } = request;
+    const canceled = new AbortController();
+    this.#reads.set(readId, canceled);
+    try {
+      const topics = await this.#authorize(serviceToken, group);
+      return await topics.read(topic, group, waitMs, { ...options, signal: canceled.signal });
+    } finally {
+      this.#reads.delete(readId);
+    }
+  };
+
+  cancelTopicRead: TopicCalls['cancelTopicRead'] = async (readId) =>
+    this.#reads.get(readId)?.abort();
+
+  commitTopic: TopicCalls['commitTopic'] = async (serviceToken, { topic, group, position }) =>
+    (await this.#authorize(serviceToken, group)).commit(topic, group, position);
+
+  /** Returns the topics with the token's events and groups. */
+  async #authorize(serviceToken: string, group: string): Promise<Topics> {
+    const { identity, applications, isReservedGroup } = this.#options;
+    const { application } = await requireScope(identity, serviceToken, 'events:read');
+    if ((await applications.find(application)) === undefined)
+      throw new ParleyError(
+        'TOKEN_INVALID',
+        "the token's application was deleted: use another token",
+      );
+    const namespace = String(application);
+    if (application !== BUILT_IN)
+      return this.topics.withReader({
+        audience: (owner) => owner === application,
+        namespace,
+        admit: (name, member) => this.#groups.admit(name, member),
+      });
+    // Tightening also applies to a read that is already waiting.
+    const audience: Audience = (owner) =>
+      owner === BUILT_IN ||
+      (owner === 'workspace' && applications.get(BUILT_IN)?.isConfined === false);
+    return this.topics.withReader(isReservedGroup(group) ? { audience, namespace } : { audience });
+  }
+}

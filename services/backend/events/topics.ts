@@ -1,0 +1,281 @@
+/**
+ * Topics that other services can consume. Each group's position is stored under the group's name, and uncommitted
+ * events are redelivered with the same IDs. Each topic has a source that provides its events.
+ */
+import { BUILT_IN } from '../../../core/application.ts';
+import type { Clock } from '../../../core/clock.ts';
+import { ParleyError, toParleyError } from '../../../core/errors.ts';
+import { CONSUMER_NAME_PATTERN } from '../../../core/field-limits.ts';
+import type {
+  Audience,
+  EventSource,
+  GroupPosition,
+  ReadOptions,
+  SourceEvent,
+  SourcePage,
+  TopicEvent,
+  TopicPage,
+} from './contract.ts';
+import type { EventTables } from './event-tables.ts';
+import type { GroupMembers } from './group-members.ts';
+import {
+  decodePositions,
+  encodePositions,
+  inheritPosition,
+  unknownSplitError,
+} from './topic-positions.ts';
+
+interface TopicsDependencies {
+  readonly tables: Pick<EventTables, 'getPositions' | 'save' | 'initPositions' | 'deleteGroup'>;
+  readonly sources: readonly EventSource[];
+  readonly members: Pick<GroupMembers, 'getShards'>;
+  readonly select: (
+    events: readonly SourceEvent[],
+    audience: Audience,
+  ) => Promise<readonly TopicEvent[]>;
+  readonly clock: Clock;
+}
+
+export interface TopicReader {
+  readonly audience: Audience;
+  /** Separates this reader's groups from other groups with the same names. */
+  readonly namespace?: string;
+  /** Can reject a group, given its stored name, before anything is stored for it. */
+  readonly admit?: (name: string, member: string) => Promise<void>;
+}
+
+/** Sees the workspace and the built-in application. */
+const DEFAULT_READER: TopicReader = {
+  audience: (owner) => owner === 'workspace' || owner === BUILT_IN,
+};
+
+/** A read in progress. */
+interface ReadState {
+  readonly topic: string;
+  readonly source: EventSource;
+  readonly at: Map<number, GroupPosition>;
+  readonly events: TopicEvent[];
+}
+
+const WAIT_MS_MAX = 25_000;
+/** A member's wait is capped so that it does not appear to be alive for long after it has disconnected. */
+const MEMBER_WAIT_MS_MAX = 2_000;
+/**
+ * How long to keep scanning past entries that do not contain any events for the group, even if the reader did not ask
+ * to wait.
+ */
+const SCAN_MS = 5_000;
+/** Once a response reaches this size, the remaining shards are left for the next response. */
+const EVENTS_ENOUGH = 1_000;
+const BYTES_ENOUGH = 400_000;
+/** gRPC clients accept 4 MiB by default, and the pages that are read together can exceed that. */
+const BYTES_MAX = 3_500_000;
+const SHARDS_AT_ONCE = 4;
+/**
+ * If a read skips more than this many entries without finding any events, the group's position is saved automatically,
+ * so that those entries are not scanned again.
+ */
+const SKIPPED_ENOUGH = 10_000;
+
+export class Topics {
+  readonly #deps: TopicsDependencies;
+  /** Rotates which shard is read first, so that a busy shard does not starve the others. */
+  #rotation = { next: 0 };
+  #reader = DEFAULT_READER;
+
+  constructor(deps: TopicsDependencies) {
+    this.#deps = deps;
+  }
+
+  /** Returns the same topics with another reader's events and groups. */
+  withReader(reader: TopicReader): Topics {
+    const topics = new Topics(this.#deps);
+    topics.#reader = reader;
+    topics.#rotation = this.#rotation;
+    return topics;
+  }
+
+  list(): readonly string[] {
+    return this.#deps.sources.flatMap(({ topics }) => topics).toSorted();
+  }
+
+  /** Returns as soon as there are events, or returns an empty result after `waitMs` (at most 25 s, or 2 s for a member). */
+  async read(
+    topic: string,
+    group: string,
+    waitMs: number,
+    options: ReadOptions = {},
+  ): Promise<TopicPage> {
+    const { clock, tables } = this.#deps;
+    const source = this.#getSource(topic);
+    const name = this.#toGroupKey(topic, group);
+    const beganMs = clock.monotonicMs();
+    const waitMsMax = options.member ? MEMBER_WAIT_MS_MAX : WAIT_MS_MAX;
+    const untilMs = beganMs + Math.min(Math.max(0, waitMs), waitMsMax);
+    const { shards } = source;
+    const begun = await this.#loadPositions(name, source, options);
+    const reading = { topic, source, at: new Map(begun), events: [] };
+    for (let due = [...begun.keys()]; ; ) {
+      due = await this.#readShards(reading, due).catch((error: unknown) => {
+        // The broker rejects a query for conversations that a split has just separated.
+        if (source.shards === shards) throw error;
+        return [];
+      });
+      // After a split, a parent's position must not advance until its child has taken over that position.
+      if (source.shards !== shards)
+        return this.read(topic, group, untilMs - clock.monotonicMs(), options);
+      if (reading.events.length > 0 || options.signal?.aborted === true) break;
+      const isLate = clock.monotonicMs() >= untilMs;
+      if (due.length > 0 && (!isLate || clock.monotonicMs() < beganMs + SCAN_MS)) continue;
+      if (isLate) break;
+      const ends = await source.pollEnds();
+      due = [...reading.at.values()]
+        .filter(({ shard, position }) => (ends.get(shard) ?? 0) > position)
+        .map(({ shard }) => shard);
+    }
+    const { events, at } = reading;
+    const positions = [...at.values()];
+    const skipped = positions.reduce(
+      (sum, { shard, position }) => sum + position - (begun.get(shard)?.position ?? 0),
+      0,
+    );
+    if (events.length === 0 && !options.after && skipped > SKIPPED_ENOUGH)
+      await tables.save(name, positions);
+    return {
+      events,
+      position: encodePositions(positions, { shards, initialShards: source.initialShards }),
+    };
+  }
+
+  /** Marks everything up to the position as processed. */
+  async commit(topic: string, group: string, position: string): Promise<void> {
+    const source = this.#getSource(topic);
+    const name = this.#toGroupKey(topic, group);
+    const positions = decodePositions(position, source);
+    await this.#reader.admit?.(name, '');
+    await this.#deps.tables.save(name, positions);
+  }
+
+  /** Returns the position after the newest event. */
+  async getEnd(topic: string): Promise<string> {
+    const source = this.#getSource(topic);
+    const { shards, initialShards } = source;
+    const ends = await Promise.all(
+      Array.from({ length: shards }, (_, shard) => source.getEnd(shard)),
+    );
+    return encodePositions(ends, { shards, initialShards });
+  }
+
+  /** Removes a group that will not read the topic again. */
+  async deleteGroup(topic: string, group: string): Promise<void> {
+    await this.#deps.tables.deleteGroup(this.#toGroupKey(topic, group));
+  }
+
+  #toGroupKey(topic: string, group: string): string {
+    assertName(group, 'group');
+    const { namespace } = this.#reader;
+    return namespace === undefined ? `${topic} ${group}` : `${topic} ${namespace}/${group}`;
+  }
+
+  #getSource(topic: string): EventSource {
+    const source = this.#deps.sources.find(({ topics }) => topics.includes(topic));
+    if (source !== undefined) return source;
+    throw new ParleyError('TOPIC_UNKNOWN', `valid topics are ${this.list().join(', ')}`, { topic });
+  }
+
+  /** Returns the group's positions, initializing them if the group is new. */
+  async #loadPositions(
+    name: string,
+    source: EventSource,
+    { after = '', from = '', member = '' }: ReadOptions,
+  ): Promise<ReadonlyMap<number, GroupPosition>> {
+    if (from !== '' && from !== 'earliest')
+      throw new ParleyError('BAD_FIELD', 'from must be earliest or omitted', { field: 'from' });
+    const { tables, members } = this.#deps;
+    const given = after === '' ? [] : decodePositions(after, source);
+    const all = Array.from({ length: source.shards }, (_, shard) => shard);
+    if (member !== '') assertName(member, 'member');
+    await this.#reader.admit?.(name, member);
+    const own = new Set(
+      member === '' ? all : await members.getShards(name, member, () => source.shards),
+    );
+    let known = indexByShard(await tables.getPositions(name));
+    if (known.size >= 2 * source.shards && source.initialShards !== undefined)
+      throw unknownSplitError();
+    const missing = all.filter((shard) => !known.has(shard));
+    if (missing.length > 0) {
+      const begun = await Promise.all(
+        missing.map(
+          async (shard) =>
+            inheritPosition(shard, known, source) ??
+            (from === 'earliest' ? { shard, epoch: 0, position: 0 } : source.getEnd(shard)),
+        ),
+      );
+      await tables.initPositions(name, begun);
+      known = indexByShard(await tables.getPositions(name));
+    }
+    for (const position of given) known.set(position.shard, position);
+    return new Map([...known].filter(([shard]) => own.has(shard)));
+  }
+
+  /** Reads these shards until there are enough events. Returns the shards that have more events. */
+  async #readShards(
+    { topic, source, at, events }: ReadState,
+    due: readonly number[],
+  ): Promise<number[]> {
+    const first = this.#rotation.next++ % Math.max(1, due.length);
+    const shards = [...due.slice(first), ...due.slice(0, first)];
+    const more: number[] = [];
+    let bytes = 0;
+    let failure: ParleyError | undefined;
+    let answered = 0;
+    while (shards.length > 0) {
+      const isEnough = events.length >= EVENTS_ENOUGH || bytes >= BYTES_ENOUGH;
+      if (isEnough) return [...more, ...shards];
+      const some = shards.splice(0, SHARDS_AT_ONCE);
+      const pages = await Promise.allSettled(
+        some.map(async (shard) => {
+          const page = await source.read(topic, at.get(shard) ?? { shard, epoch: 0, position: 0 });
+          return { ...page, events: await this.#deps.select(page.events, this.#reader.audience) };
+        }),
+      );
+      for (const page of pages) {
+        if (page.status === 'rejected') {
+          failure = toParleyError(page.reason);
+          continue;
+        }
+        answered++;
+        const { next, hasMore } = page.value;
+        bytes += estimateBytes(page.value);
+        const fits = events.length === 0 || bytes <= BYTES_MAX;
+        if (hasMore || !fits) more.push(next.shard);
+        if (!fits) continue;
+        at.set(next.shard, next);
+        for (const event of page.value.events) events.push(event);
+      }
+    }
+    // Only fail if every shard failed, so that one shard without a leader does not block the others.
+    if (answered === 0 && failure !== undefined) throw failure;
+    return more;
+  }
+}
+
+function estimateBytes({ events }: SourcePage): number {
+  let bytes = 0;
+  for (const { data } of events) {
+    bytes += 120;
+    for (const name in data) bytes += 6 + name.length + Buffer.byteLength(data[name] ?? '');
+  }
+  return bytes;
+}
+
+function indexByShard(positions: readonly GroupPosition[]): Map<number, GroupPosition> {
+  return new Map(positions.map((one) => [one.shard, one]));
+}
+
+function assertName(given: string, field: string): void {
+  if (!CONSUMER_NAME_PATTERN.test(given))
+    throw new ParleyError('BAD_FIELD', `${field} must have 1 to 50 characters from a-z 0-9 . _ -`, {
+      field,
+    });
+}

@@ -1,0 +1,67 @@
+/** Lets a backend read and change the settings of its own application. */
+import type { ApplicationId } from '../../../core/application.ts';
+import { ParleyError } from '../../../core/errors.ts';
+import { SharedCapacity } from '../../../core/shared-capacity.ts';
+import type { Fields } from '../../../proto/codec.ts';
+import type * as pb from '../../../proto/gen/parley/server/v1/server_pb.ts';
+import type { Application } from '../../accounts/applications/contract.ts';
+import type { ApplicationRegistry } from '../../accounts/applications/registry.ts';
+import { getEtag, getGrantWarnings } from '../../accounts/applications/settings.ts';
+import { getJwtWarnings } from '../../accounts/identity/app-users/jwt-warnings.ts';
+import type { ServerHandlers } from './contract.ts';
+
+/** Half of the registry's queue. The rest is reserved for operators. */
+const UPDATES_MAX = 128;
+
+/** `getRegistry` throws while the accounts database is unavailable. */
+export function createApplicationHandlers(
+  getRegistry: () => Pick<ApplicationRegistry, 'get' | 'update'>,
+): Pick<ServerHandlers, 'getApplication' | 'updateApplication'> {
+  const updates = new SharedCapacity<ApplicationId>(UPDATES_MAX);
+  return {
+    // The node's copy can lack a change that the caller just made on another node.
+    getApplication: async (_, call) =>
+      formatApplication((await getRegistry().get(call.application.id)).application),
+    updateApplication: async (request, call) => {
+      const { id, name } = call.application;
+      call.addTarget(name);
+      // A JWT creates and signs in any user, and a hook reads and rewrites every message.
+      if (request.jwt !== undefined) {
+        call.requireScope('users:tokens');
+        call.requireScope('users:write');
+      }
+      if (request.sendHook !== undefined) {
+        call.requireScope('messages:read');
+        call.requireScope('moderate');
+      }
+      if (!updates.canTake(id)) {
+        const message = 'too many changes to settings are in flight: send one at a time';
+        throw new ParleyError('OVERLOADED', message, {}, { retryAfterMs: 1000 });
+      }
+      updates.take(id);
+      try {
+        return formatApplication((await getRegistry().update(id, request)).application);
+      } finally {
+        updates.release(id);
+      }
+    },
+  };
+}
+
+/** Omits the secrets. */
+export function formatApplication(application: Application): Fields<pb.Application> {
+  const { name, grants, jwt, sendHook, requestsPerMinute, createTimeMs } = application;
+  return {
+    name,
+    number: application.id,
+    confined: application.isConfined,
+    policy: { grants },
+    jwt: jwt && { ...jwt, secret: '' },
+    sendHook: sendHook && { ...sendHook, secret: '' },
+    staff: application.staff.map((userId) => `parley:${userId}`),
+    requestsPerMinute,
+    warnings: [...(jwt ? getJwtWarnings(jwt) : []), ...getGrantWarnings(grants)],
+    etag: getEtag(application),
+    createTimeMs,
+  };
+}

@@ -1,0 +1,219 @@
+/**
+ * Lets backends keep sending while the accounts database is unavailable. It remembers the service tokens and users that
+ * calls have looked up, and tracks their revocation and disabling. It uses them only if a lookup fails or is slow.
+ */
+import { hash } from 'node:crypto';
+import { BoundedMap, BoundedSet } from '../../../core/bounded-map.ts';
+import type { Clock, Timers } from '../../../core/clock.ts';
+import { ParleyError, toParleyError } from '../../../core/errors.ts';
+import {
+  decodeUuid,
+  encodeId,
+  encodeUuid,
+  type SessionId,
+  type UserId,
+} from '../../../core/ids.ts';
+import { invariant } from '../../../core/invariant.ts';
+import { SYSTEM_USER, SYSTEM_USER_ID } from '../../../core/system-user.ts';
+import type {
+  IdentityService,
+  Revocation,
+  ServiceToken,
+} from '../../accounts/identity/contract.ts';
+import type { ResolvedUser, UserFallback } from './contract.ts';
+import { GraceRevocations } from '../../accounts/access/grace-revocations.ts';
+import { GRACE_MS } from '../../accounts/access/token-grace.ts';
+
+interface BackendGraceOptions {
+  readonly identity: () => Pick<
+    IdentityService,
+    'verifyServiceToken' | 'listServiceTokens' | 'findDisabledUsers'
+  >;
+  /** Appends to an account log. Returns false if the append may have failed. */
+  readonly append: (revocation: Pick<Revocation, 'userId' | 'sessionId'>) => Promise<boolean>;
+  readonly listRevokedSessions: (user: Uint8Array) => Promise<readonly Uint8Array[]>;
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
+
+type Resolved = readonly (ResolvedUser | ParleyError)[];
+
+const TOKENS_MAX = 10_000;
+const USERS_MAX = 50_000;
+const SLOW_MS = 1_000;
+/** Long enough for the outage detector to confirm that a frozen database is unavailable. */
+const UNCONFIRMED_MS = 30_000;
+/** Polls overlap by this much, to allow for a slow write and for another node's clock being behind. */
+const LATE_MS = 60_000;
+
+export class BackendGrace implements UserFallback {
+  readonly #options: BackendGraceOptions;
+  /** By the token's hash. A revoked token stays, because only a definite rejection ends its open streams. */
+  readonly #tokens = new BoundedMap<string, ServiceToken | 'revoked'>(TOKENS_MAX);
+  readonly #revoked = new BoundedSet<string>(TOKENS_MAX);
+  readonly #announced = new BoundedSet<string>(TOKENS_MAX);
+  readonly #userIds = new BoundedMap<string, UserId>(USERS_MAX);
+  readonly #users = new BoundedMap<UserId, ResolvedUser>(USERS_MAX);
+  readonly #logged: GraceRevocations;
+  /** This node knows of every token that was revoked and every user who was disabled before this time. */
+  #syncedMs: number;
+  #isPolling = false;
+  #isOutage = false;
+
+  constructor(options: BackendGraceOptions) {
+    this.#options = options;
+    this.#syncedMs = options.clock.nowMs();
+    this.#logged = new GraceRevocations({
+      ...options,
+      onRevoked: (session) => this.#markRevoked(encodeUuid(session)),
+    });
+  }
+
+  setOutage(isOutage: boolean): void {
+    this.#isOutage = isOutage;
+  }
+
+  verifyServiceToken(token: string): Promise<ServiceToken> {
+    const key = hash('sha256', token, 'base64');
+    const lookUp = async (): Promise<ServiceToken> => {
+      try {
+        const found = await this.#options.identity().verifyServiceToken(token);
+        this.#tokens.set(key, this.#revoked.has(found.tokenId) ? 'revoked' : found);
+        return found;
+      } catch (thrown) {
+        if (toParleyError(thrown).reason === 'TOKEN_INVALID' && this.#tokens.has(key))
+          this.#tokens.set(key, 'revoked');
+        throw thrown;
+      }
+    };
+    const known = this.#tokens.get(key);
+    if (known === undefined) return lookUp();
+    return this.#withFallback(lookUp, async () => {
+      if (known === 'revoked') throw revokedError();
+      await this.#logged.check(toSession(known.tokenId)).catch(() => {
+        throw unavailableError('the service token cannot be checked');
+      });
+      if (this.#tokens.get(key) === 'revoked' || this.#revoked.has(known.tokenId))
+        throw revokedError();
+      return known;
+    });
+  }
+
+  remember(reference: string, user: ResolvedUser | undefined): void {
+    if (user === undefined || user.isDisabled) {
+      if (user !== undefined) this.forgetUser(user.userId);
+      this.#userIds.delete(reference);
+      return;
+    }
+    this.#userIds.set(reference, user.userId);
+    this.#users.set(user.userId, user);
+  }
+
+  forgetUser(userId: UserId): void {
+    this.#users.delete(userId);
+  }
+
+  resolve(references: readonly string[], lookUp: () => Promise<Resolved>): Promise<Resolved> {
+    // A database that is merely slow must not fail the sends of users who are not remembered.
+    if (!this.#isOutage && references.some((one) => this.#recall(one) === undefined))
+      return lookUp();
+    return this.#withFallback(lookUp, () => {
+      const unknown = unavailableError('this node has not looked up the user recently');
+      return references.map((one) => this.#recall(one) ?? unknown);
+    });
+  }
+
+  /** Also writes the revocation to the log, for nodes that are cut off from the database. Never rejects. */
+  async revokeToken(tokenId: string): Promise<void> {
+    this.#markRevoked(tokenId);
+    if (this.#announced.has(tokenId)) return;
+    this.#announced.add(tokenId);
+    const { sessionId } = toSession(tokenId);
+    if (!(await this.#options.append({ userId: SYSTEM_USER_ID, sessionId })))
+      this.#announced.delete(tokenId);
+  }
+
+  /** Takes the time of the newest revocation or disabling, just read from the database. Returns true if a poll is due. */
+  onProbe(latestMs: number): boolean {
+    if (latestMs >= this.#sinceMs) return true;
+    this.#syncedMs = this.#options.clock.nowMs();
+    return false;
+  }
+
+  /** Never rejects. */
+  async poll(): Promise<void> {
+    if (this.#isPolling) return;
+    this.#isPolling = true;
+    const { identity, clock } = this.#options;
+    const [startMs, sinceMs] = [clock.nowMs(), this.#sinceMs];
+    try {
+      for (const { tokenId, revokeTimeMs } of await identity().listServiceTokens())
+        if (revokeTimeMs !== undefined && revokeTimeMs >= sinceMs) void this.revokeToken(tokenId);
+      if (this.#users.size > 0)
+        for (const userId of await identity().findDisabledUsers({ sinceMs }))
+          this.forgetUser(userId);
+      this.#syncedMs = startMs;
+    } catch {
+      // The next poll covers this period too, and the outage detector reports the cause.
+    } finally {
+      this.#isPolling = false;
+    }
+  }
+
+  get #sinceMs(): number {
+    return Math.min(this.#syncedMs, this.#options.clock.nowMs()) - LATE_MS;
+  }
+
+  #recall(reference: string): ResolvedUser | undefined {
+    const userId = this.#userIds.get(reference);
+    return userId && this.#users.get(userId);
+  }
+
+  #markRevoked(tokenId: string): void {
+    this.#revoked.add(tokenId);
+    for (const [key, token] of this.#tokens)
+      if (token !== 'revoked' && token.tokenId === tokenId) this.#tokens.set(key, 'revoked');
+  }
+
+  async #withFallback<T extends object>(
+    lookUp: () => Promise<T>,
+    recall: () => T | Promise<T>,
+  ): Promise<T> {
+    const { clock, timers } = this.#options;
+    if (clock.nowMs() - this.#syncedMs >= (this.#isOutage ? GRACE_MS : UNCONFIRMED_MS))
+      return lookUp();
+    if (this.#isOutage) return recall();
+    const found = await new Promise<T | undefined>((resolve, reject) => {
+      const timer = timers.after(SLOW_MS, () => resolve(undefined));
+      void lookUp()
+        .then(resolve, (thrown: unknown) => {
+          const error = toParleyError(thrown);
+          if (error.reason === 'BACKEND_UNAVAILABLE') resolve(undefined);
+          else reject(error);
+        })
+        .finally(() => timer.cancel());
+    });
+    return found ?? recall();
+  }
+}
+
+/** In the account log, a service token is a session of the system user. */
+function toSession(tokenId: string): {
+  user: Uint8Array;
+  session: Uint8Array;
+  sessionId: SessionId;
+} {
+  const session = decodeUuid(tokenId);
+  invariant(session !== undefined, 'backend-grace.token-id');
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+  return { user: SYSTEM_USER, session, sessionId: encodeId('ses', session) as SessionId };
+}
+
+function unavailableError(detail: string): ParleyError {
+  const text = `the accounts database is unavailable, and ${detail}: retry later`;
+  return new ParleyError('BACKEND_UNAVAILABLE', text, {}, { retryAfterMs: 1000 });
+}
+
+function revokedError(): ParleyError {
+  return new ParleyError('TOKEN_INVALID', 'this service token is unknown or revoked');
+}

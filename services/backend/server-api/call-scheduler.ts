@@ -1,0 +1,117 @@
+/**
+ * Shares the main thread between the backends' calls and everything else. A call starts when its application has work
+ * budget, and then runs in short time slices.
+ */
+import { performance } from 'node:perf_hooks';
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
+import type { ApplicationWork } from '../../../api/admission/application-work.ts';
+import type { ServerMethod } from '../../../api/codecs/server-methods.ts';
+import type { ApplicationId } from '../../../core/application.ts';
+import { ParleyError } from '../../../core/errors.ts';
+import { FairPool } from '../../../core/fair-pool.ts';
+import { runInWorkContext, type WorkContext } from '../../../platform/system/work-context.ts';
+import { BURST_MS } from '../../../api/admission/work-budget.ts';
+import { REAL_TIMERS } from '../../../platform/system/real-time.ts';
+
+/** Calls in progress spend the budget at up to this multiple of its rate, unless the application is in debt. */
+const PEAK_FACTOR = 2;
+/** A call that would be late shortens its pauses by up to this factor. It never skips them, however many calls are late. */
+const HURRY_FACTOR = 2;
+/** One pause delays all of the application's long calls. Its work budget still pays the full cost. */
+const PAUSE_MS_MAX = 1000;
+/** Calls try to finish within this time, because their clients wait for 30 seconds. */
+const LATE_MS = 20_000;
+/** The cost of a batch or a page is known only afterwards, so more calls in flight would escape the budget. */
+const LISTS_AT_ONCE = 8;
+const START_COST = 256 * 1024;
+const LIST_WAIT_MS_MAX = 10_000;
+
+/** Such a call can be abandoned at any point. */
+export function isReadOnly({ scope }: ServerMethod): boolean {
+  return scope.endsWith(':read');
+}
+
+export class CallScheduler {
+  readonly #work: ApplicationWork;
+  /** The dispatcher limits the total. */
+  readonly #lists = new FairPool({
+    slots: Infinity,
+    slotsPerOwner: LISTS_AT_ONCE,
+    waitingMax: Infinity,
+    timeout: { ms: LIST_WAIT_MS_MAX, timers: REAL_TIMERS },
+    createFullError: () =>
+      new ParleyError(
+        'OVERLOADED',
+        `the application has ${LISTS_AT_ONCE} calls of this method in flight: retry with fewer concurrent calls`,
+        {},
+        { retryAfterMs: 1000 },
+      ),
+  });
+  readonly #pauses = new FairPool({
+    slots: Infinity,
+    slotsPerOwner: 1,
+    waitingMax: Infinity,
+    createFullError: () => new ParleyError('OVERLOADED', 'too many calls are in flight'),
+  });
+
+  constructor(work: ApplicationWork) {
+    this.#work = work;
+  }
+
+  run<T>(application: ApplicationId, method: ServerMethod, call: () => Promise<T>): Promise<T> {
+    const lateMs = performance.now() + LATE_MS;
+    const start = async (): Promise<T> => {
+      await this.#work.waitForApplication(application);
+      return runInWorkContext(this.#createContext(application, method, lateMs), call);
+    };
+    const { name, output } = method.descriptor;
+    const returnsList = output.fields.some((one) => one.fieldKind === 'list' && one.message);
+    return returnsList && this.#work.isLimited(application)
+      ? this.#lists.run(`${application} ${name}`, async () => {
+          // Calls that start together would run their first slices without a pause between them.
+          if (this.#pauses.isRunning(String(application)))
+            await this.#pause(application, START_COST, 0);
+          return start();
+        })
+      : start();
+  }
+
+  #createContext(application: ApplicationId, method: ServerMethod, lateMs: number): WorkContext {
+    const work = this.#work;
+    const owner = `backend of ${application}`;
+    if (!work.isLimited(application)) return { owner };
+    const pacer = {
+      spent: 0,
+      capacity: BURST_MS * work.costPerMs,
+      pause: async (cost: number, shareMax: number) => {
+        const leftMs = lateMs - performance.now();
+        if (leftMs < 0 && isReadOnly(method)) throw work.createError(application);
+        await this.#pause(application, cost, leftMs * shareMax);
+      },
+      checkDeadline: (marginMs = 0) =>
+        performance.now() + marginMs < lateMs ? undefined : work.createError(application),
+    };
+    const charge = (cost: number): void => {
+      pacer.spent += cost;
+      work.chargeApplication(application, cost);
+    };
+    return { owner, charge, pacer };
+  }
+
+  /**
+   * An application's pauses run one after another. Independent timers would expire together on a busy thread, and the
+   * slices of all its calls would then run without a gap.
+   */
+  async #pause(application: ApplicationId, cost: number, waitMsMax: number): Promise<void> {
+    const fullMs = cost / this.#work.costPerMs / PEAK_FACTOR;
+    const untilMs = performance.now() + waitMsMax;
+    await this.#pauses.run(String(application), async () => {
+      // The slice that the previous pause released runs first.
+      await setImmediate();
+      const pauseMs = this.#work.isInDebt(application)
+        ? fullMs * PEAK_FACTOR
+        : Math.max(fullMs / HURRY_FACTOR, Math.min(fullMs, untilMs - performance.now()));
+      await sleep(Math.min(pauseMs, PAUSE_MS_MAX));
+    });
+  }
+}

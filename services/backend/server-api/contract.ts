@@ -1,0 +1,109 @@
+/** The interfaces between the dispatcher of the server-side API and its handlers. */
+import type { MessageShape } from '@bufbuild/protobuf';
+import type { ParleyError } from '../../../core/errors.ts';
+import type { UserId } from '../../../core/ids.ts';
+import type { Fields, Plain } from '../../../proto/codec.ts';
+import type { ServerService } from '../../../proto/gen/parley/server/v1/server_pb.ts';
+import type { Application } from '../../accounts/applications/contract.ts';
+import type { ApplicationScope } from '../../accounts/identity/app-users/app-user-rules.ts';
+import type { ServiceScope } from '../../accounts/identity/contract.ts';
+import type { ServerApiCall } from '../../../api/runtime/ports.ts';
+
+type Methods = typeof ServerService.method;
+
+/** A call whose token has the scope that the method declares. */
+export interface ServerCallContext {
+  /** The token's application. */
+  readonly application: Application;
+  /** Throws SCOPE_REQUIRED if the token lacks an additional scope. */
+  requireScope(scope: ServiceScope): void;
+  /**
+   * Adds a Parley ID to the call's audit entry. Never pass an application's own ID, which can be an email address.
+   */
+  addTarget(id: string): void;
+}
+
+export type ServerHandlers = {
+  readonly [N in keyof Methods]: (
+    request: Plain<MessageShape<Methods[N]['input']>>,
+    call: ServerCallContext,
+  ) => Promise<Fields<MessageShape<Methods[N]['output']>>>;
+};
+
+/** The fields of any handler's response that the dispatcher reads. */
+export interface HandlerResponse {
+  readonly etag?: string;
+  readonly replayed?: boolean;
+  readonly results?: readonly { readonly error?: { readonly code: string } }[];
+}
+
+/** Converts large bodies on another thread. */
+export interface BodyCodec {
+  checkRequest(call: ServerApiCall): Promise<CheckedRequest>;
+  /** Converts a response to JSON text. */
+  formatResponse(method: string, response: Uint8Array): Promise<Uint8Array>;
+}
+
+export interface CheckedRequest {
+  /** The cost to the work budget, which an invalid request also has. */
+  readonly cost: number;
+  /** An encoded ParleyError, if the request is invalid. */
+  readonly error?: Uint8Array;
+  /** The protobuf encoding of a JSON request. */
+  readonly converted?: Uint8Array;
+  /** Set if the response will be stored under an idempotency key. */
+  readonly fingerprint?: string;
+}
+
+export interface BodyCodecPool {
+  /** Runs `work` on its owner's turn. Rejects with OVERLOADED. */
+  use<T>(work: (codec: BodyCodec) => Promise<T>): Promise<T>;
+}
+
+export type UserHandlers = Pick<
+  ServerHandlers,
+  | 'upsertUser'
+  | 'batchUpsertUsers'
+  | 'getUser'
+  | 'batchGetUsers'
+  | 'listUsers'
+  | 'deleteUser'
+  | 'batchDeleteUsers'
+  | 'issueTokens'
+  | 'batchIssueTokens'
+  | 'revokeTokens'
+>;
+
+export interface ResolvedUser {
+  readonly userId: UserId;
+  readonly isDisabled: boolean;
+  readonly isGuest: boolean;
+  /** False for a workspace account. */
+  readonly isAppUser: boolean;
+}
+
+/** Remembers users, so that sends can resolve them while the accounts database is unavailable. */
+export interface UserFallback {
+  /** Pass undefined if the reference no longer names a user. */
+  remember(reference: string, user: ResolvedUser | undefined): void;
+  forgetUser(userId: UserId): void;
+  resolve(
+    references: readonly string[],
+    lookUp: () => Promise<readonly (ResolvedUser | ParleyError)[]>,
+  ): Promise<readonly (ResolvedUser | ParleyError)[]>;
+}
+
+/** Translates user references, which are an application's own IDs or `parley:usr_…`. Results are in request order. */
+export interface UserReferences {
+  /** Returns USER_UNKNOWN or BAD_FIELD in place of a user who cannot be resolved or is outside the application. */
+  resolve(
+    references: readonly string[],
+    application: ApplicationScope,
+  ): Promise<readonly (ResolvedUser | ParleyError)[]>;
+  /** Like `resolve`, but uses remembered users during a database outage. */
+  resolveForSend(
+    references: readonly string[],
+    application: ApplicationScope,
+  ): Promise<readonly (ResolvedUser | ParleyError)[]>;
+  format(userIds: readonly UserId[], application: ApplicationScope): Promise<readonly string[]>;
+}

@@ -1,0 +1,106 @@
+/** The handlers for sending and reading messages and their files. */
+import { ParleyError } from '../../../core/errors.ts';
+import { listMessageUsers } from '../../../core/message-users.ts';
+import { badField } from '../../../api/common/field-errors.ts';
+import type { Fields, Plain } from '../../../proto/codec.ts';
+import type {
+  SendMessageRequest,
+  SendResult,
+} from '../../../proto/gen/parley/server/v1/server_pb.ts';
+import type { BackendFiles } from './backend-files.ts';
+import type { ServerCallContext, ServerHandlers, UserReferences } from './contract.ts';
+import type { ConversationAccess } from './conversation-access.ts';
+import type { ConversationStore } from './conversation-store.ts';
+import type { MessageSender } from './message-sender.ts';
+import { findMessage, readHistoryPage, readThreadPage } from './pages.ts';
+import { checkBatch, toFailedItem } from './request-rules.ts';
+import { formatUsers, loadUsers, type UserLookup } from './request-targets.ts';
+import { listSendUsers, resolveSend } from './send-request.ts';
+import { mapChunks, mapInSlices } from '../../../platform/system/time-slices.ts';
+
+interface MessageDependencies {
+  readonly access: ConversationAccess;
+  readonly files: BackendFiles;
+  readonly store: ConversationStore;
+  readonly sender: MessageSender;
+  readonly users: UserReferences;
+}
+
+export function createMessageHandlers(
+  deps: MessageDependencies,
+): Pick<
+  ServerHandlers,
+  | 'sendMessage'
+  | 'batchSendMessages'
+  | 'listMessages'
+  | 'getMessage'
+  | 'getThread'
+  | 'uploadFile'
+  | 'getFile'
+> {
+  const { store, access, files, users } = deps;
+  const parties = { resolve: users.resolveForSend.bind(users) };
+  return {
+    async sendMessage(request, call) {
+      const lookUp = await loadUsers(parties, listSendUsers(request, call), call);
+      const propose = await prepareMessage(deps, request, lookUp, call);
+      return propose();
+    },
+    async batchSendMessages({ messages }, call) {
+      checkBatch(messages, 'messages');
+      const references = await mapInSlices(messages, (request) => listSendUsers(request, call));
+      const lookUp = await loadUsers(parties, references.flat(), call);
+      const results = await mapChunks(
+        messages,
+        async (chunk): Promise<Fields<SendResult>[]> => {
+          // Validation can finish in any order, so nothing is proposed until the whole chunk is ready.
+          const prepared = await Promise.allSettled(
+            chunk.map((request) => prepareMessage(deps, request, lookUp, call)),
+          );
+          const sent = prepared.map(async (item) =>
+            item.status === 'rejected'
+              ? toFailedItem(item.reason)
+              : item.value().then((commit) => ({ commit }), toFailedItem),
+          );
+          return Promise.all(sent);
+        },
+        toFailedItem,
+      );
+      return { results };
+    },
+    async listMessages(request, call) {
+      if (request.before !== undefined && request.after !== undefined)
+        throw badField('before', 'cannot be combined with after');
+      const raw = await access.resolve(request.conversation, call);
+      const page = await readHistoryPage(store, raw, request);
+      const named = page.messages.flatMap(listMessageUsers);
+      return { ...page, users: await formatUsers(users, named, call) };
+    },
+    async getMessage({ conversation, sequence }, call) {
+      if (sequence < 1) throw badField('sequence', 'must be at least 1');
+      const message = await findMessage(store, await access.resolve(conversation, call), sequence);
+      if (message === undefined)
+        throw new ParleyError('MESSAGE_UNKNOWN', 'message not found: check the sequence');
+      return { message, users: await formatUsers(users, listMessageUsers(message), call) };
+    },
+    async getThread(request, call) {
+      if (request.root < 1) throw badField('root', 'must be at least 1');
+      const raw = await access.resolve(request.conversation, call);
+      const page = await readThreadPage(store, raw, request);
+      const named = [page.root ?? [], page.replies].flat().flatMap(listMessageUsers);
+      return { ...page, users: await formatUsers(users, named, call) };
+    },
+    uploadFile: (request, call) => files.upload(request, call),
+    getFile: (request, call) => files.get(request, call),
+  };
+}
+
+async function prepareMessage(
+  { access, files, sender }: MessageDependencies,
+  request: Plain<SendMessageRequest>,
+  lookUp: UserLookup,
+  call: ServerCallContext,
+): ReturnType<MessageSender['prepare']> {
+  const resolved = await resolveSend(request, lookUp, access, call);
+  return sender.prepare(resolved, (send) => files.retain(send, resolved.sender, call));
+}

@@ -1,0 +1,129 @@
+/** Sends messages as a user or as the system, with the validation and deduplication that apply to clients. */
+import type { ApplicationId } from '../../../core/application.ts';
+import { ParleyError, toParleyError, type Reason } from '../../../core/errors.ts';
+import { encodeId, messageIdRaw } from '../../../core/ids.ts';
+import { getSystemUser, SYSTEM_USER_ID } from '../../../core/system-user.ts';
+import type { Content } from '../../../api/common/contract.ts';
+import { FEATURES } from '../../../api/methods/features.ts';
+import { badField } from '../../../api/common/field-errors.ts';
+import { toPollShape } from '../../../core/poll-shape.ts';
+import { ignoreUnreadable } from '../../../api/messages/poll.ts';
+import { matchExistingForm } from '../../../api/messages/reaction-forms.ts';
+import { prepareSend, type PreparedSend } from '../../../api/messages/send.ts';
+import { resolveCaller, type PublishDependencies } from '../../../api/runtime/service-send.ts';
+import { getCodec, type Fields } from '../../../proto/codec.ts';
+import type { Commit } from '../../../proto/gen/parley/client/v1/messages_pb.ts';
+import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
+import type { MediaService } from '../../media/contract.ts';
+import type { ResolvedUser } from './contract.ts';
+import { unknownConversationError, type ConversationStore } from './conversation-store.ts';
+import { findMessage } from './pages.ts';
+import { deriveRequestId } from './request-rules.ts';
+
+/** Proposes a validated message. Messages to one conversation are stored in the order of these calls. */
+type Proposal = () => Promise<Fields<Commit>>;
+
+/** A send whose conversation and users are within the application. */
+export interface ResolvedSend {
+  readonly application: ApplicationId;
+  readonly to: string;
+  /** Undefined for the system. */
+  readonly sender: ResolvedUser | undefined;
+  readonly body: Content;
+  readonly idempotencyKey: string;
+}
+
+interface MessageSenderOptions extends Pick<PublishDependencies, 'resolveGroupMentions'> {
+  readonly store: ConversationStore;
+  readonly context: PublishDependencies['surroundings'];
+  readonly media: Pick<MediaService, 'mediaChanged'> | undefined;
+}
+
+const NO_OUTBOX = { outboxId: '', clientSeq: 0, after: 0 };
+
+export class MessageSender {
+  readonly #options: MessageSenderOptions;
+
+  constructor(options: MessageSenderOptions) {
+    this.#options = options;
+  }
+
+  async prepare(
+    { application, to, sender, body, idempotencyKey }: ResolvedSend,
+    retainFiles: (send: PreparedSend) => Promise<Reason | undefined>,
+  ): Promise<Proposal> {
+    const { store, context, resolveGroupMentions } = this.#options;
+    if (body.sealed !== undefined) throw encryptedError();
+    const senderId = sender?.userId ?? encodeId('usr', getSystemUser(application));
+    const caller = resolveCaller(senderId, ['import']);
+    const clientMessageId = deriveRequestId(senderId, idempotencyKey);
+    const send = prepareSend({ ...NO_OUTBOX, to, clientMessageId, body }, caller, context);
+    if (sender === undefined || send.isImported) await store.requireUpgrade(send.conversation);
+    if (sender === undefined && body.delete !== undefined) {
+      const target = await findMessage(store, send.conversation, send.changes);
+      if (target?.senderUserId !== SYSTEM_USER_ID)
+        throw badField(
+          'body.delete',
+          'must name a system message: delete other messages with DeleteMessage',
+        );
+    }
+    // The rejection passes through the log, so that a retry of an accepted message still gets its original response.
+    const isSuspended = sender?.isDisabled === true && !send.isImported;
+    const veto = isSuspended ? 'ACCOUNT_SUSPENDED' : await retainFiles(send);
+    const reactedTo = send.isVariantReaction
+      ? await findMessage(store, send.conversation, body.reaction?.target?.sequence ?? 0)
+      : undefined;
+    const changed = reactedTo && matchExistingForm(send.content, reactedTo.reactions);
+    const groups = send.mentionsGroups ? await resolveGroupMentions?.(send, caller) : undefined;
+    const target =
+      send.pollTarget > 0
+        ? await findMessage(store, send.conversation, send.pollTarget).catch(ignoreUnreadable)
+        : undefined;
+    const shape = toPollShape(target?.content?.message?.poll);
+    return () =>
+      this.#commit(send, send.command(veto ?? groups?.veto, changed ?? groups?.changed, shape));
+  }
+
+  /** Deletes any message, even if the server does not let users delete theirs. */
+  async delete(
+    conversation: Uint8Array,
+    sequence: number,
+    application: ApplicationId,
+  ): Promise<void> {
+    const { store, context } = this.#options;
+    const body = getCodec(ContentSchema).fromJson({ delete: { target: { sequence } } });
+    const request = { ...NO_OUTBOX, to: encodeId('cnv', conversation), clientMessageId: '', body };
+    const caller = resolveCaller(encodeId('usr', getSystemUser(application)), []);
+    const send = prepareSend(request, caller, { ...context, features: FEATURES });
+    await store.requireUpgrade(conversation);
+    await this.#commit(send, send.command());
+  }
+
+  async #commit(send: PreparedSend, command: Uint8Array): Promise<Fields<Commit>> {
+    const { store, media } = this.#options;
+    const { conversation, conversationId } = send;
+    const commit = await store.propose(command).catch(async (thrown: unknown) => {
+      const { reason } = toParleyError(thrown);
+      if (reason === 'ENCRYPTION_MISMATCH') throw encryptedError();
+      if (reason !== 'CONVERSATION_UNKNOWN' && reason !== 'NOT_A_MEMBER') throw thrown;
+      // The broker hides a conversation from non-members. This query fails only if the conversation does not exist.
+      if ((await store.readDetails(conversation)).deleted) throw unknownConversationError();
+      throw new ParleyError(
+        'NOT_A_MEMBER',
+        'the sender is not a member of this conversation: add them with UpsertMembers',
+      );
+    });
+    // An edit or a deletion can release files. If this report fails, a periodic scan releases them.
+    if (send.changes > 0)
+      await media?.mediaChanged({ conversation, sequence: send.changes }).catch(() => undefined);
+    const messageId = encodeId('msg', messageIdRaw(commit.timeMs, commit.sequence, conversation));
+    return { ...commit, conversationId, messageId };
+  }
+}
+
+function encryptedError(): ParleyError {
+  return new ParleyError(
+    'ENCRYPTION_MISMATCH',
+    'a backend has no encryption keys, so it cannot send to an end-to-end encrypted conversation: send from a client',
+  );
+}

@@ -1,0 +1,186 @@
+/** Implements SearchMessages by running the clients' search over the conversations that a backend can reach. */
+import { decodeContent } from '../../../api/codecs/request-codecs.ts';
+import type { Caller } from '../../../api/common/caller.ts';
+import { checkFields } from '../../../api/common/field-rule.ts';
+import type { Routine, RoutineRequest } from '../../../api/common/routine.ts';
+import { REQUEST_RULES } from '../../../api/methods/request-rules.ts';
+import type { SearchPort } from '../../../api/runtime/ports.ts';
+import { searchWithin } from '../../../api/search/search-calls.ts';
+import { joinIds } from '../../../api/sync/changes.ts';
+import { BUILT_IN, getApplication } from '../../../core/application.ts';
+import { sameBytes } from '../../../core/bytes.ts';
+import { NO_ID } from '../../../core/command.ts';
+import { ParleyError } from '../../../core/errors.ts';
+import { encodeId, parseId, splitRawIds } from '../../../core/ids.ts';
+import { invariant } from '../../../core/invariant.ts';
+import { getSystemUser } from '../../../core/system-user.ts';
+import type { Fields, Plain } from '../../../proto/codec.ts';
+import type { SearchHit } from '../../../proto/gen/parley/client/v1/messages_pb.ts';
+import type * as pb from '../../../proto/gen/parley/server/v1/server_pb.ts';
+import { isReminderGroup } from '../../indexes/queries/conversation-source.ts';
+import type { ServerCallContext, ServerHandlers } from './contract.ts';
+import type { QueryDependencies } from './query-handlers.ts';
+import { formatConversation, formatUsers, loadUser } from './request-targets.ts';
+import { getWorkContext } from '../../../platform/system/work-context.ts';
+import { pauseAfter } from '../../../platform/system/time-slices.ts';
+
+interface SearchDependencies extends QueryDependencies {
+  readonly search: SearchPort;
+}
+
+interface SearchScope {
+  readonly conversations: readonly Uint8Array[];
+  readonly epoch: number;
+  readonly incomplete: boolean;
+}
+
+const CONVERSATIONS_MAX = 10_000;
+const SEARCHES_PER_APPLICATION_MAX = 8;
+/** The costs of matching to the work budget. */
+const SLICE_COST = 32_768;
+const ENTITY_COST = 256;
+const SLICES_EXPECTED = 4;
+
+export function createSearchHandlers(
+  deps: SearchDependencies,
+): Pick<ServerHandlers, 'searchMessages'> {
+  const running = new Set<ServerCallContext>();
+  return {
+    async searchMessages(request, call) {
+      checkFields(request, REQUEST_RULES.ServerSearchMessagesRequest);
+      const own = [...running].filter(({ application }) => application.id === call.application.id);
+      if (own.length >= SEARCHES_PER_APPLICATION_MAX)
+        throw new ParleyError(
+          'OVERLOADED',
+          `the application has ${own.length} searches in flight: retry when one has finished`,
+          {},
+          { retryAfterMs: 100 },
+        );
+      running.add(call);
+      return searchMessages(deps, request, call).finally(() => running.delete(call));
+    },
+  };
+}
+
+async function searchMessages(
+  deps: SearchDependencies,
+  { conversation, user, sender, ...filters }: Plain<pb.SearchMessagesRequest>,
+  call: ServerCallContext,
+): Promise<Fields<pb.SearchMessagesResponse>> {
+  const named = conversation === '' ? undefined : await deps.access.resolve(conversation, call);
+  const member = user === '' ? undefined : (await loadUser(deps.users, user, call)).raw;
+  const request = {
+    ...filters,
+    order: 'newest',
+    includeChannels: false,
+    conversationId: named === undefined ? '' : encodeId('cnv', named),
+    senderUserId: sender === '' ? '' : (await loadUser(deps.users, sender, call)).userId,
+  };
+  const scope = await findScope(deps, { named, member }, call);
+  const { id } = call.application;
+  // An older leader does not let the built-in application's system user read.
+  const reader = member ?? (id === BUILT_IN ? NO_ID : getSystemUser(id));
+  const directory = { open: joinIds(scope.conversations), epoch: scope.epoch };
+  const { response } = await runSearch(
+    searchWithin(request, toCaller(reader), { ...directory, decodeContent }),
+    deps,
+  );
+  return {
+    hits: await describeHits(deps, response.hits, call),
+    nextPageToken: response.nextPageToken,
+    incomplete: response.incomplete || scope.incomplete,
+  };
+}
+
+async function findScope(
+  { store, index }: SearchDependencies,
+  { named, member }: Readonly<Record<'named' | 'member', Uint8Array | undefined>>,
+  { application: { id: application } }: ServerCallContext,
+): Promise<SearchScope> {
+  // The system user's directory is empty, and only provides the epoch.
+  const owner = member ?? getSystemUser(application);
+  const { open, epoch } = await store.query('Link.Directory', owner, {}, owner);
+  const among = member && splitRawIds(open);
+  if (named !== undefined)
+    return {
+      conversations: among?.filter((id) => sameBytes(id, named)) ?? [named],
+      epoch,
+      incomplete: false,
+    };
+  // Unlike staff, a named application's user has no conversations outside it.
+  if (among !== undefined && getApplication(owner) !== BUILT_IN)
+    return { conversations: among, epoch, incomplete: false };
+  const { candidates, next, incomplete } = await index.find({
+    application,
+    among,
+    terms: [],
+    activeFromMs: 0,
+    activeUntilMs: Number.MAX_SAFE_INTEGER,
+    isByActivity: true,
+    limit: CONVERSATIONS_MAX,
+  });
+  return { conversations: candidates, epoch, incomplete: incomplete || next !== undefined };
+}
+
+async function runSearch<T>(
+  routine: Routine<T>,
+  { store, search }: SearchDependencies,
+): Promise<T> {
+  const execute = async (step: RoutineRequest): Promise<unknown> => {
+    if (step.ask === 'search-turn') {
+      const cost = SLICE_COST + step.entitiesRead * ENTITY_COST;
+      getWorkContext().charge?.(cost);
+      return pauseAfter(cost, SLICES_EXPECTED);
+    }
+    if (step.ask === 'search') return search.findParts(step.wanted);
+    invariant(
+      step.ask === 'query' &&
+        (step.method === 'Link.Scan' ||
+          step.method === 'Messages.List' ||
+          step.method === 'Conversations.Get'),
+      'server-api.search-step-known',
+    );
+    return store.query(step.method, step.key, step.request, step.caller.user);
+  };
+  let state = routine.next([]);
+  while (state.done !== true)
+    state = await Promise.all(state.value.map(execute)).then(
+      (results) => routine.next(results),
+      (error: unknown) => routine.throw(error),
+    );
+  return state.value;
+}
+
+async function describeHits(
+  { access, users }: SearchDependencies,
+  hits: readonly Plain<SearchHit>[],
+  call: ServerCallContext,
+): Promise<Fields<pb.MessageHit>[]> {
+  const references = new Map<string, string>();
+  const describe = async (conversationId: string): Promise<void> => {
+    const details = await access.find(
+      parseId('cnv', conversationId, 'conversation'),
+      call.application,
+    );
+    if (details === undefined || isReminderGroup(details)) return;
+    call.addTarget(conversationId);
+    references.set(conversationId, formatConversation({ key: details.key, conversationId }));
+  };
+  await Promise.all(Array.from(new Set(hits.map((hit) => hit.conversationId)), describe));
+  const senders = await formatUsers(
+    users,
+    hits.map((hit) => hit.senderUserId),
+    call,
+  );
+  return hits.flatMap(({ media: _media, channelName: _name, ...hit }) => {
+    const conversation = references.get(hit.conversationId);
+    return conversation === undefined
+      ? []
+      : [{ ...hit, conversation, sender: senders[hit.senderUserId] }];
+  });
+}
+
+function toCaller(user: Uint8Array): Caller {
+  const session = { deviceId: '', device: NO_ID, sessionId: '', session: NO_ID };
+  return { ...session, user, userId: encodeId('usr', user), scopes: [], expiresAtMs: Infinity };
+}

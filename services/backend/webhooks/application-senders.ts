@@ -1,0 +1,88 @@
+/** Runs the senders of the applications' webhooks, each only while it has due events and independently of the others. */
+import { BoundedMap, BoundedSet } from '../../../core/bounded-map.ts';
+import { toParleyError } from '../../../core/errors.ts';
+import type { Logger } from '../../../core/observe.ts';
+import type { KeyedWebhook } from './contract.ts';
+import type { WebhookSender } from './webhook-sender.ts';
+
+type Sender = Pick<WebhookSender, 'sendDue' | 'isBackingOff'>;
+
+interface ApplicationSendersOptions {
+  /** Returns undefined if the webhook or its application was deleted. */
+  readonly findWebhook: (webhookId: string) => Promise<KeyedWebhook | undefined>;
+  readonly createSender: (webhook: KeyedWebhook) => Sender;
+  readonly log: Logger;
+}
+
+const ROUNDS_AT_ONCE = 256;
+const WEBHOOKS_MAX = 50_000;
+/** After this time, a round yields to other webhooks and checks that its webhook still exists. */
+const ROUND_MS = 2_000;
+
+export class ApplicationSenders {
+  readonly #options: ApplicationSendersOptions;
+  /** A sender remembers its receiver's failures between rounds. */
+  readonly #senders = new BoundedMap<string, Sender>(WEBHOOKS_MAX);
+  /** The worker wakes every webhook with due events periodically, so an evicted entry is only delayed. */
+  readonly #waiting = new BoundedSet<string>(WEBHOOKS_MAX);
+  readonly #rounds = new Map<string, Promise<void>>();
+  #isRunning = false;
+  #lastError = '';
+
+  constructor(options: ApplicationSendersOptions) {
+    this.#options = options;
+  }
+
+  start(): void {
+    this.#isRunning = true;
+  }
+
+  wake(webhookIds: readonly string[]): void {
+    if (!this.#isRunning) return;
+    for (const id of webhookIds)
+      if (!this.#waiting.has(id) && this.#senders.get(id)?.isBackingOff !== true)
+        this.#waiting.add(id);
+    for (const id of this.#waiting) {
+      if (this.#rounds.size >= ROUNDS_AT_ONCE) return;
+      if (this.#rounds.has(id)) continue;
+      this.#waiting.delete(id);
+      this.#rounds.set(id, this.#runRound(id));
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#isRunning = false;
+    this.#waiting.clear();
+    this.#senders.clear();
+    await Promise.all(this.#rounds.values());
+  }
+
+  async #runRound(id: string): Promise<void> {
+    let sent = 0;
+    try {
+      sent = await this.#sendDue(id);
+      this.#lastError = '';
+    } catch (thrown) {
+      const { message: cause } = toParleyError(thrown);
+      if (cause !== this.#lastError && this.#isRunning)
+        this.#options.log.warn('webhook delivery is delayed; messaging is not affected', {
+          webhook: id,
+          cause,
+        });
+      this.#lastError = cause;
+    }
+    this.#rounds.delete(id);
+    this.wake(sent > 0 ? [id] : []);
+  }
+
+  async #sendDue(id: string): Promise<number> {
+    const webhook = await this.#options.findWebhook(id);
+    if (webhook === undefined || webhook.pausedMs !== undefined) {
+      this.#senders.delete(id);
+      return 0;
+    }
+    const sender = this.#senders.get(id) ?? this.#options.createSender(webhook);
+    this.#senders.set(id, sender);
+    return sender.sendDue(webhook, ROUND_MS);
+  }
+}

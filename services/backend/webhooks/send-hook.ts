@@ -1,0 +1,158 @@
+/**
+ * A webhook that applies the rules of the operator or an application to user messages. It is called before each message is sent, while the
+ * sender waits. For that reason the deadline is short, and a hook that stops responding is paused.
+ */
+import { randomUUID } from 'node:crypto';
+import type { Clock } from '../../../core/clock.ts';
+import { ParleyError } from '../../../core/errors.ts';
+import type { Logger } from '../../../core/observe.ts';
+import { SharedCapacity } from '../../../core/shared-capacity.ts';
+import type { ModeratedMessage, Verdict } from '../../../api/common/routine.ts';
+import { getCodec } from '../../../proto/codec.ts';
+import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
+import type { PublicResponse, PublicRequest } from '../../../platform/outbound/public-fetch.ts';
+import { parseSecret, buildSignedHeaders } from '../../../platform/outbound/signature.ts';
+import type { Secret } from '../../../platform/system/secret.ts';
+
+export interface HookRequest extends ModeratedMessage {
+  readonly application?: string;
+  readonly conversationKind?: string;
+  readonly conversationType?: string;
+  readonly conversationKey?: string;
+  readonly senderExternalId?: string;
+  readonly receiverExternalId?: string;
+}
+
+type Outcome = (typeof OUTCOMES)[number] | 'overloaded';
+export type OutcomeCounts = Map<Outcome, number>;
+
+interface SendHookOptions {
+  /** Identifies the hook in the log. */
+  readonly name: string;
+  readonly pauseMs: number;
+  readonly inFlightMax: number;
+  readonly counts: OutcomeCounts;
+  readonly url: string;
+  readonly secret: Secret;
+  readonly deadlineMs: number;
+  /** How to handle messages while the hook is not responding. */
+  readonly unanswered: 'send' | 'refuse';
+  /** Treats the action `reject` as `refuse`, because an application's `onFailure` setting uses that word. */
+  readonly acceptsReject?: boolean;
+  readonly fetch: (request: PublicRequest) => Promise<PublicResponse>;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+const ANSWER_BYTES_MAX = 64 * 1024;
+const MISSES_MAX = 3;
+const LOG_INTERVAL_MS = 60_000;
+const ALLOW: Verdict = { is: 'allow' };
+export const OUTCOMES = ['allow', 'refuse', 'change', 'unanswered', 'paused'] as const;
+
+export class SendHook {
+  readonly #options: SendHookOptions;
+  readonly #slots: SharedCapacity<string>;
+  /** The number of consecutive calls that did not receive a response. */
+  #misses = 0;
+  #pausedUntilMs = -Infinity;
+  #loggedMs = -Infinity;
+
+  constructor(options: SendHookOptions) {
+    this.#options = options;
+    this.#slots = new SharedCapacity(options.inFlightMax);
+  }
+
+  async moderate(message: HookRequest): Promise<Verdict> {
+    const restMs = this.#pausedUntilMs - this.#options.clock.monotonicMs();
+    if (restMs > 0) return this.#fallBack('paused', Math.ceil(restMs));
+    if (!this.#slots.canTake(message.senderUserId)) {
+      // The failure mode does not apply, because a burst of messages must not bypass the hook.
+      this.#count('overloaded');
+      return { is: 'later', retryAfterMs: this.#options.deadlineMs };
+    }
+    this.#slots.take(message.senderUserId);
+    try {
+      const verdict = await this.#callHook(message);
+      this.#misses = 0;
+      this.#count(verdict.is === 'later' ? 'unanswered' : verdict.is);
+      return verdict;
+    } catch (thrown) {
+      // Even a malformed response counts as the hook being reachable. Otherwise users could disable the hook by sending
+      // text that breaks it.
+      if (thrown instanceof ParleyError) this.#recordMiss(thrown.message);
+      else this.#logBadResponse(thrown);
+      return this.#fallBack('unanswered', this.#options.deadlineMs);
+    } finally {
+      this.#slots.release(message.senderUserId);
+    }
+  }
+
+  get isPaused(): boolean {
+    return this.#pausedUntilMs > this.#options.clock.monotonicMs();
+  }
+
+  async #callHook(message: HookRequest): Promise<Verdict> {
+    const { url, secret, fetch, clock, deadlineMs } = this.#options;
+    const timeMs = clock.nowMs();
+    const content = getCodec(ContentSchema).toJson(message.body);
+    const body = JSON.stringify({ type: 'message.sending', timeMs, ...message, body: content });
+    // Receivers deduplicate by ID, and a sender can reuse a client message ID with other content.
+    const signed = buildSignedHeaders({ id: randomUUID(), timeMs, body }, [
+      parseSecret(secret.reveal()),
+    ]);
+    const answer = await fetch({
+      ...{ url, method: 'POST', body, headers: { 'content-type': 'application/json', ...signed } },
+      ...{ bytesMax: ANSWER_BYTES_MAX, deadlineMs },
+    });
+    // The sender chooses the size, so a request that is too large must not bypass the hook.
+    if (answer.status === 413)
+      return { is: 'refuse', text: 'This message is too large to be checked. Shorten it.' };
+    if (answer.status < 200 || answer.status > 299) throw new Error(`status ${answer.status}`);
+    return parseVerdict(answer.body.toString('utf8'), this.#options.acceptsReject);
+  }
+
+  #recordMiss(cause: string): void {
+    this.#misses++;
+    if (this.#misses < MISSES_MAX) return;
+    const { clock, log, name, pauseMs, unanswered } = this.#options;
+    this.#misses = 0;
+    this.#pausedUntilMs = clock.monotonicMs() + pauseMs;
+    const meanwhile = unanswered === 'send' ? 'bypass it' : 'are rejected';
+    log.warn(`${name} is not responding: messages ${meanwhile} for ${pauseMs / 1000} s`, {
+      cause,
+    });
+  }
+
+  /** Logs at most once a minute. */
+  #logBadResponse(thrown: unknown): void {
+    const { clock, log, name } = this.#options;
+    this.#misses = 0;
+    if (clock.monotonicMs() < this.#loggedMs + LOG_INTERVAL_MS) return;
+    this.#loggedMs = clock.monotonicMs();
+    const cause = thrown instanceof SyntaxError ? 'the response is not JSON' : String(thrown);
+    log.warn(`${name} returned an invalid response`, { cause });
+  }
+
+  #fallBack(outcome: 'unanswered' | 'paused', retryAfterMs: number): Verdict {
+    this.#count(outcome);
+    return this.#options.unanswered === 'send' ? ALLOW : { is: 'later', retryAfterMs };
+  }
+
+  #count(outcome: Outcome): void {
+    const { counts } = this.#options;
+    counts.set(outcome, (counts.get(outcome) ?? 0) + 1);
+  }
+}
+
+/** An empty body allows the message. Throws if the body is not a valid verdict. */
+function parseVerdict(body: string, acceptsReject = false): Verdict {
+  if (body.trim() === '') return ALLOW;
+  const { action, text = '' } = JSON.parse(body) as { action?: unknown; text?: unknown };
+  if (action === 'allow') return ALLOW;
+  if (acceptsReject && action === 'reject' && typeof text === 'string')
+    return { is: 'refuse', text };
+  if ((action === 'refuse' || action === 'change') && typeof text === 'string')
+    return { is: action, text };
+  throw new Error('the response has no valid action: allow, refuse or change');
+}

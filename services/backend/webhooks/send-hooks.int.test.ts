@@ -1,0 +1,84 @@
+import assert from 'node:assert/strict';
+import { createServer } from 'node:http';
+import { after, before, describe, it } from 'mocha';
+import type { ModeratedMessage } from '../../../api/common/routine.ts';
+import { BUILT_IN, newApplicationUser } from '../../../core/application.ts';
+import { ParleyError } from '../../../core/errors.ts';
+import { encodeId } from '../../../core/ids.ts';
+import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { UNCHANGED_BUILT_IN } from '../../accounts/applications/application-table.ts';
+import { listen } from '../../push/testing/fake-service.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
+import { Secret } from '../../../platform/system/secret.ts';
+import { SendHooks } from './send-hooks.ts';
+
+type Options = ConstructorParameters<typeof SendHooks>[0];
+
+const SHOP = 7;
+
+describe('SendHooks', () => {
+  const receiver = createServer((_request, response) => response.end('{"action":"refuse"}'));
+  let url = '';
+  before(async () => {
+    url = `http://127.0.0.1:${await listen(receiver)}/`;
+  });
+  after(() => {
+    receiver.closeAllConnections();
+    receiver.close();
+  });
+
+  /** Returns `refuse` if a hook received the reaction. */
+  async function moderate(
+    id: number,
+    config: Partial<Options['config']>,
+    ids?: Partial<Options['ids']>,
+  ): Promise<string> {
+    const sendHook = { url, secret: 'secret', timeoutMs: 30_000, onFailure: 'reject' } as const;
+    const hooks = new SendHooks({
+      config: {
+        ...{ sendHookUrl: url, sendHookSecret: new Secret('secret'), sendHookTimeoutMs: 30_000 },
+        sendHookContent: 'all',
+        sendHookUnanswered: 'send',
+        webhookPrivate: 'on',
+        ...config,
+      },
+      applications: {
+        get: () => ({ ...UNCHANGED_BUILT_IN, id, ...(id === SHOP && { sendHook }) }),
+      },
+      ids: {
+        getCachedUsers: () => undefined,
+        resolveUsers: async () => new Map(),
+        findConversation: async () => undefined,
+        ...ids,
+      },
+      ...{ clock: REAL_CLOCK, timers: REAL_TIMERS, log: NOOP_LOGGER },
+    });
+    const message: ModeratedMessage = {
+      kind: 'reaction',
+      senderUserId: encodeId('usr', newApplicationUser(id, 1)),
+      ...{ conversationId: 'cnv_a', clientMessageId: '0f3c', text: '👍' },
+      ...{ fallback: '', body: {}, links: [], attachments: [] },
+    };
+    return (await hooks.moderate(message)).is;
+  }
+
+  it("sends new kinds of content to the server's hook only if it opts in", async () => {
+    assert.equal(await moderate(BUILT_IN, { sendHookContent: 'messages' }), 'allow');
+    assert.equal(await moderate(BUILT_IN, { sendHookContent: 'all' }), 'refuse');
+  });
+
+  it("applies the address rules only to an application's hook", async () => {
+    assert.equal(await moderate(SHOP, { webhookPrivate: 'on' }), 'refuse');
+    assert.equal(await moderate(SHOP, { webhookPrivate: 'off' }), 'later');
+    assert.equal(await moderate(BUILT_IN, { webhookPrivate: 'off' }), 'refuse');
+  });
+
+  it("still calls the server's hook with an old store and without a database", async () => {
+    const ids = {
+      resolveUsers: () => Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'down')),
+      findConversation: () => Promise.reject(new ParleyError('PROTOCOL_UNSUPPORTED', 'old')),
+    };
+    assert.equal(await moderate(BUILT_IN, {}, ids), 'refuse');
+    assert.equal(await moderate(SHOP, {}, ids), 'later');
+  });
+});

@@ -1,0 +1,265 @@
+/** Handles requests from operators and users to import and export conversations on a node. */
+import { ParleyError } from '../../core/errors.ts';
+import { parseId, type DeviceId, type SessionId, splitRawIds } from '../../core/ids.ts';
+import { hex } from '../../core/bytes.ts';
+import type { Logger } from '../../core/observe.ts';
+import { countShards, type ShardCount } from '../../core/shard-count.ts';
+import type { Stores } from '../../api/store-client/stores.ts';
+import type { AuditLog, AuditStore } from '../accounts/audit/contract.ts';
+import { Database } from '../../platform/database/database.ts';
+import type { DatabaseTarget } from '../../platform/database/database-target.ts';
+import type { Caller, IdentityService } from '../accounts/identity/contract.ts';
+import { parseUserId } from '../accounts/identity/new-ids.ts';
+import { ANONYMOUS_CALLER } from '../accounts/identity/nobody.ts';
+import type { MediaReader, MediaService } from '../media/contract.ts';
+import { REAL_CLOCK } from '../../platform/system/real-time.ts';
+import type { ExportCalls, ExportOwner } from './export-calls.ts';
+import { ExportLinks } from './export-links.ts';
+import { findConversationOwner, findUserOwners, type OwnerSources } from './export-owners.ts';
+import { Exports, type ExportSelection } from './exports.ts';
+import { withHeldNames, type HeldNames } from './held-names.ts';
+import { Imports, type ImportHandlers } from './imports.ts';
+import { storeItems } from './imported-items.ts';
+import { exportItems } from './item-lines.ts';
+import type { WorkspacePort } from './workspace-port.ts';
+import { exportAccount } from './account-export.ts';
+import type { AdminHandlers } from '../../platform/service/admin-calls.ts';
+import type { BrokerQueries } from '../../platform/broker-client/broker-queries.ts';
+import type { PublishDependencies } from '../../api/runtime/service-send.ts';
+import type { NameReservations } from '../../api/conversations/channel-names.ts';
+import type { SlotOwner } from './export-slots.ts';
+
+export interface HistoryHandlers
+  extends ImportHandlers,
+    Pick<AdminHandlers, 'readExport' | 'importItems'> {
+  /** `gone` returns the disabled accounts. */
+  startExport(
+    request: Parameters<AdminHandlers['startExport']>[0],
+    gone: () => Promise<ReadonlySet<string>>,
+    heldNames: HeldNames,
+  ): ReturnType<AdminHandlers['startExport']>;
+}
+
+interface HistoryOptions extends OwnerSources {
+  readonly target: DatabaseTarget;
+  /** Identifies this server in exports. */
+  readonly server: string;
+  readonly shards: ShardCount;
+  readonly surroundings: PublishDependencies['surroundings'];
+  readonly stores: Stores;
+  readonly channelNames: NameReservations;
+  readonly broker: BrokerQueries &
+    OwnerSources['broker'] & {
+      createEventSource(shards: ShardCount): {
+        listConversations(user: Uint8Array): Promise<readonly Uint8Array[]>;
+      };
+    };
+  readonly identity: IdentityService;
+  readonly files: MediaService & MediaReader;
+  /** Returns undefined until the workspace services have started. */
+  readonly getWorkspace: () => WorkspacePort | undefined;
+  /** The secret that export links are derived from. */
+  readonly secret: Uint8Array;
+  readonly audit: Pick<AuditLog, 'enqueue'> & Pick<AuditStore, 'list'>;
+  readonly log: Logger;
+}
+
+const NO_DEVICE = '' as DeviceId;
+const NO_SESSION = '' as SessionId;
+
+export class History implements HistoryHandlers, ExportCalls {
+  readonly #options: HistoryOptions;
+  readonly #imports: Imports;
+  readonly #exports: Exports;
+  readonly #database: Database;
+  readonly #links: ExportLinks;
+
+  constructor(options: HistoryOptions) {
+    this.#options = options;
+    const { files, secret } = options;
+    this.#imports = new Imports({ ...options, media: files });
+    this.#exports = new Exports(options);
+    this.#database = new Database({ target: options.target, poolMax: 1 });
+    this.#links = new ExportLinks(this.#database, secret, REAL_CLOCK);
+  }
+
+  async stop(): Promise<void> {
+    this.#exports.stop();
+    await this.#database.stop();
+  }
+
+  readonly importConversation: HistoryHandlers['importConversation'] = (request) =>
+    this.#imports.importConversation(request);
+  readonly importRows: HistoryHandlers['importRows'] = (request) =>
+    this.#imports.importRows(request);
+  readonly importFile: HistoryHandlers['importFile'] = (request) =>
+    this.#imports.importFile(request);
+  readonly importItems: HistoryHandlers['importItems'] = async (request) =>
+    storeItems({ ...this.#options, workspace: this.#workspace, clock: REAL_CLOCK }, request);
+  readonly endImport: HistoryHandlers['endImport'] = (request) => this.#imports.endImport(request);
+
+  readonly startExport: HistoryHandlers['startExport'] = async (request, gone, heldNames) => {
+    const { conversationId, user, held } = request;
+    if (user !== '') {
+      const own = held ? this.#selectHeldData(user) : this.#selectUserData(user);
+      const getUsers = markDisabled(own.getUsers, gone);
+      return { exportId: this.#exports.start(withHeldNames({ ...own, getUsers }, heldNames)) };
+    }
+    const one =
+      conversationId === '' ? undefined : parseId('cnv', conversationId, 'conversationId');
+    if (one !== undefined && !(await this.#canExport(one, held)))
+      throw new ParleyError('CONVERSATION_UNKNOWN', 'conversation not found');
+    const conversations = one === undefined ? () => this.#listAllConversations() : () => [one];
+    const sources = { database: this.#database, workspace: this.#workspace };
+    const wanted: ExportSelection = {
+      ...{ conversations, getUsers: this.#createUserLookup(gone), held },
+      ...(one === undefined && { items: (named) => exportItems(sources, named) }),
+    };
+    return { exportId: this.#exports.start(withHeldNames(wanted, heldNames)) };
+  };
+
+  readonly readExport: HistoryHandlers['readExport'] = async ({ exportId }) => ({
+    data: await this.#exports.read(exportId),
+  });
+
+  async createExportLink(owner: ExportOwner): Promise<string> {
+    const { userId } = owner;
+    // A client can show this error, but not the error of a browser's download.
+    this.#exports.requireSlot(await this.#findSlotOwner(userId));
+    this.#options.audit.enqueue({
+      ...{ act: 'export.own', by: userId, from: '', about: userId, outcome: 'done' },
+    });
+    return this.#links.create(owner);
+  }
+
+  async openExport(query: string): Promise<string> {
+    const owner = await this.#links.redeem(query);
+    const authorize = (): Promise<void> => this.#links.checkSession(owner);
+    const by = await this.#findSlotOwner(owner.userId);
+    return this.#exports.start({ ...this.#selectUserData(owner.userId), authorize }, by);
+  }
+
+  readExportChunk(id: string): Promise<Uint8Array> {
+    return this.#exports.read(id);
+  }
+
+  async closeExport(id: string): Promise<void> {
+    this.#exports.end(id);
+  }
+
+  async #findSlotOwner(userId: string): Promise<SlotOwner> {
+    const application = (await findUserOwners(this.#options, [userId])).get(userId);
+    if (application !== undefined) return { userId, group: `application ${application.name}` };
+    const [user] = await this.#options.identity.getUsers(ANONYMOUS_CALLER, [userId]);
+    return { userId, group: user?.kind === 'guest' ? 'guests' : 'workspace' };
+  }
+
+  get #workspace(): WorkspacePort {
+    const workspace = this.#options.getWorkspace();
+    if (workspace !== undefined) return workspace;
+    throw new ParleyError('BACKEND_UNAVAILABLE', 'the server is starting: try again shortly');
+  }
+
+  /** Selects everything that the user can read, plus the user's own data. */
+  #selectUserData(userId: string): ExportSelection {
+    const { identity, broker, shards, audit } = this.#options;
+    const reader = parseId('usr', userId, 'user');
+    const caller: Caller = {
+      userId: parseUserId(userId, 'user'),
+      deviceId: NO_DEVICE,
+      sessionId: NO_SESSION,
+    };
+    const changes = broker.createEventSource(shards);
+    return {
+      reader,
+      conversations: async function* () {
+        yield* await changes.listConversations(reader);
+      },
+      account: async () => ({
+        ...(await exportAccount(identity, audit, caller)),
+        ...(await this.#workspace.exportUser(userId)),
+      }),
+      // A message can mention any ID, which must not reveal a profile that the API hides.
+      getUsers: async (ids) =>
+        identity.getUsers(caller, await this.#workspace.listVisibleUsers(userId, ids)),
+    };
+  }
+
+  /** Selects all content from conversations that the user is or was a member of, whether or not the user could read it. */
+  #selectHeldData(user: string): ExportSelection {
+    const raw = parseId('usr', user, 'user');
+    const { broker, identity } = this.#options;
+    const conversations = async function* (): AsyncGenerator<Uint8Array> {
+      yield* await broker.listConversations(raw);
+    };
+    return {
+      held: true,
+      getUsers: (ids) => identity.getUsers(ANONYMOUS_CALLER, ids),
+      conversations,
+    };
+  }
+
+  #createUserLookup(gone: () => Promise<ReadonlySet<string>>): ExportSelection['getUsers'] {
+    return markDisabled((ids) => this.#options.identity.getUsers(ANONYMOUS_CALLER, ids), gone);
+  }
+
+  /** A deleted conversation can still have held content. */
+  async #canExport(raw: Uint8Array, held: boolean): Promise<boolean> {
+    const state = await this.#options.broker.standing.standing(raw, {
+      through: 0,
+      changesThrough: 0,
+    });
+    if (state === undefined) return false;
+    return held || (await findConversationOwner(this.#options, raw)) !== 'deleted';
+  }
+
+  /** Yields the stored conversations first, then any that have changed since they were last stored. */
+  async *#listAllConversations(): AsyncGenerator<Uint8Array> {
+    const { broker, shards } = this.#options;
+    const journal = broker.standing;
+    const count = countShards(shards);
+    for (let shard = 0; shard < count || count !== countShards(shards); shard++) {
+      if (count !== countShards(shards))
+        throw new ParleyError(
+          'SHARD_UNAVAILABLE',
+          'the shards were split while conversations were being listed: run the command again',
+        );
+      const seen = new Set<string>();
+      let position = Infinity;
+      let after: Uint8Array = new Uint8Array(0);
+      for (let last: Uint8Array | undefined = after; last !== undefined; after = last ?? after) {
+        const { conversations, through } = await journal.stored(shard, after);
+        position = Math.min(position, through);
+        yield* filterUnseen(conversations, seen);
+        last = splitRawIds(conversations).at(-1);
+      }
+      for (let hasMore = true; hasMore; ) {
+        const changed = await journal.readChanges(shard, position);
+        yield* filterUnseen(changed.conversations, seen);
+        ({ through: position, hasMore } = changed);
+      }
+    }
+  }
+}
+
+/** Marks disabled users in operator exports. A user's own export does not reveal which users are disabled. */
+function markDisabled(
+  people: ExportSelection['getUsers'],
+  gone: () => Promise<ReadonlySet<string>>,
+): ExportSelection['getUsers'] {
+  let disabled: Promise<ReadonlySet<string>> | undefined;
+  return async (ids) => {
+    disabled ??= gone();
+    const users = await people(ids);
+    const known = await disabled;
+    return users.map((user) => ({ ...user, isGone: known.has(user.userId) }));
+  };
+}
+
+function* filterUnseen(bytes: Uint8Array, seen: Set<string>): Generator<Uint8Array> {
+  for (const id of splitRawIds(bytes)) {
+    const name = hex(id);
+    if (!seen.has(name)) yield id;
+    seen.add(name);
+  }
+}

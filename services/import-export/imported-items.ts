@@ -1,0 +1,110 @@
+/** Stores imported items through the services that own them, which apply their usual checks. */
+import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
+import { splitIntoChunks } from '../../core/chunks.ts';
+import type { Clock } from '../../core/clock.ts';
+import { COMMAND_KIND } from '../../core/command.ts';
+import { encodeCommand } from '../../core/command-codec.ts';
+import { ParleyError, toParleyError } from '../../core/errors.ts';
+import { decodeUuid, encodeId, newRawId, parseId } from '../../core/ids.ts';
+import type { Caller } from '../../api/common/caller.ts';
+import { badField } from '../../api/common/field-errors.ts';
+import { resolveCaller } from '../../api/runtime/service-send.ts';
+import type { Stores } from '../../api/store-client/stores.ts';
+import type { Fields, Plain } from '../../proto/codec.ts';
+import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
+import type { UpdateThreadRequest } from '../../proto/gen/parley/client/v1/threads_pb.ts';
+import type { BrokerQueries } from '../../platform/broker-client/broker-queries.ts';
+import { IMPORT_SESSION } from '../team/scheduling/schedule-table.ts';
+import type { NewUserGroup, UserGroupStore } from '../team/user-groups/contract.ts';
+import { EMOJI_BYTES_MAX } from './contract.ts';
+import { isTemporary } from './import-port.ts';
+import { callWorkspace, type WorkspacePort } from './workspace-port.ts';
+
+interface ItemDependencies {
+  readonly workspace: WorkspacePort;
+  readonly broker: Pick<BrokerQueries, 'requireLevel'>;
+  readonly stores: Pick<Stores, 'command'>;
+  readonly clock: Clock;
+}
+
+const ITEMS_MAX = 500;
+const FOLLOWS_IN_FLIGHT_MAX = 64;
+
+export async function storeItems(
+  deps: ItemDependencies,
+  { items }: Plain<admin.ImportItemsRequest>,
+): Promise<Fields<admin.ImportItemsResponse>> {
+  if (items.length > ITEMS_MAX) throw badField('items', `must have at most ${ITEMS_MAX} items`);
+  const refused: Fields<admin.RefusedRow>[] = [];
+  const userGroupIds = items.map(() => '');
+  const store = async ([row, item]: [number, Plain<admin.ImportedItem>]): Promise<void> => {
+    try {
+      if (item.userGroup === undefined) await storeItem(deps, item);
+      else
+        userGroupIds[row] = await ensureUserGroup(deps.workspace.getUserGroups(), item.userGroup);
+    } catch (thrown) {
+      if (isTemporary(thrown)) throw thrown;
+      const { reason, message } = toParleyError(thrown);
+      refused.push({ row, reason, message });
+    }
+  };
+  // Other items are stored in turn, which keeps their order.
+  const atOnce = items.every(({ thread }) => thread !== undefined) ? FOLLOWS_IN_FLIGHT_MAX : 1;
+  for (const some of splitIntoChunks([...items.entries()], atOnce))
+    await Promise.all(some.map(store));
+  return { refused, userGroupIds };
+}
+
+async function ensureUserGroup(store: UserGroupStore, group: NewUserGroup): Promise<string> {
+  try {
+    return await store.create({ ...group, replace: false });
+  } catch (thrown) {
+    ignore('USERNAME_TAKEN')(thrown);
+    const existing = (await store.list()).find(({ handle }) => handle === group.handle);
+    if (existing === undefined) throw thrown;
+    return existing.userGroupId;
+  }
+}
+
+async function storeItem(deps: ItemDependencies, item: Plain<admin.ImportedItem>): Promise<void> {
+  const { workspace, clock } = deps;
+  const { userId, thread, userData, scheduled, emoji } = item;
+  const caller = resolveCaller(userId, []);
+  // A follower may have left, or may be an imported author who was never a member.
+  if (thread !== undefined)
+    await followThread(deps, thread, caller).catch(ignore('NOT_A_MEMBER', 'CONVERSATION_UNKNOWN'));
+  if ((emoji?.image.length ?? 0) > EMOJI_BYTES_MAX)
+    throw badField('image', `must have at most ${EMOJI_BYTES_MAX} bytes`);
+  if (emoji !== undefined) await workspace.emoji.importOne(emoji, userId);
+  if (userData !== undefined)
+    await callWorkspace(workspace, 'UserData.Put', { ...userData, ifRevision: 0 }, caller).catch(
+      ignore('VERSION_CONFLICT'),
+    );
+  if (scheduled === undefined) return;
+  // The other server may have sent an overdue message. With an unknown session, it fails and keeps its content.
+  const nowMs = Math.floor(clock.nowMs());
+  const session = scheduled.dueTimeMs > nowMs ? decodeUuid(IMPORT_SESSION) : undefined;
+  const sessionId = encodeId('ses', session ?? newRawId(nowMs));
+  await callWorkspace(workspace, 'Schedule.Create', scheduled, { ...caller, sessionId });
+}
+
+async function followThread(
+  { broker, stores }: ItemDependencies,
+  { conversationId, root, following }: Plain<UpdateThreadRequest>,
+  { user: caller }: Caller,
+): Promise<void> {
+  if (root < 1) throw badField('root', 'must be at least 1');
+  const key = parseId('cnv', conversationId, 'conversationId');
+  await broker.requireLevel(key, FEATURE_LEVEL.hardening);
+  const header = { kind: COMMAND_KIND.updateThread, timeMs: 0, key, caller };
+  const command = encodeCommand({ ...header, root, following, readThrough: 0 });
+  await new Promise<void>((done, fail) =>
+    stores.command(command, (outcome) => (outcome instanceof ParleyError ? fail(outcome) : done())),
+  );
+}
+
+function ignore(...reasons: readonly string[]): (thrown: unknown) => void {
+  return (thrown) => {
+    if (!reasons.includes(toParleyError(thrown).reason)) throw thrown;
+  };
+}

@@ -1,0 +1,246 @@
+/** Parses an export from any supported application into users, conversations and a spool of messages. */
+import { isDeepStrictEqual } from 'node:util';
+import { ParleyError } from '../../core/errors.ts';
+import type { Archive } from './archive.ts';
+import {
+  countItems,
+  type SkipInfo,
+  type SourceConversation,
+  type SourceEmoji,
+  type SourceItem,
+  type SourceMessage,
+  type SourceUser,
+  type SourceUserGroup,
+  type HistorySink,
+} from './contract.ts';
+import { readLines } from '../../platform/system/file-text.ts';
+import { getDepth, findHistoryFiles, readFirstLineType } from './history-files.ts';
+import type { ImportReport } from './import-report.ts';
+import { readMattermost } from './mattermost.ts';
+import { readNativeLines } from './native-format.ts';
+import { rejectPackedFiles } from './packed-files.ts';
+import { parseReminder, References } from './references.ts';
+import { TIME_US_MAX } from './row-names.ts';
+import { hasSlackLists, hasSlackUsers, isSlack, readSlack } from './slack.ts';
+import { Spool } from './spool.ts';
+
+export const HISTORY_KINDS = ['slack', 'mattermost', 'parley'] as const;
+export type HistoryKind = (typeof HISTORY_KINDS)[number];
+
+const PARLEY_TYPES =
+  /^(history|emoji|user_data|user_group|scheduled|(application_)?(person|conversation|message))$/;
+const MATTERMOST_TYPES = /^(version|team|channel|user|post|direct_channel|direct_post)$/;
+
+const SAMPLE_LINKS_MAX = 5;
+/** Limits the memory that made-up reactions can use. */
+const REACTION_EMOJI_MAX = 10_000;
+
+export class ParsedHistory implements HistorySink {
+  readonly people: Map<string, SourceUser> = new Map();
+  readonly conversations: Map<string, SourceConversation> = new Map();
+  readonly spool: Spool = new Spool();
+  readonly userGroups: SourceUserGroup[] = [];
+  readonly items: SourceItem[] = [];
+  readonly references: References = new References();
+  readonly customEmoji: Map<string, SourceEmoji> = new Map();
+  /** The custom emoji that reactions use, as `:name:`. */
+  readonly reactionEmoji: Set<string> = new Set();
+  /** The download URLs of the first linked files. */
+  readonly sampleLinks: string[] = [];
+  isSlack = false;
+  /** The server that wrote the export, if it was a Parley server. */
+  fromServer = '';
+  readonly report: ImportReport;
+  readonly #reactors = new Set<string>();
+
+  constructor(report: ImportReport) {
+    this.report = report;
+  }
+
+  person(user: SourceUser): void {
+    const earlier = this.people.get(user.key);
+    if (earlier !== undefined) {
+      const what = 'users with the id of a different user (the first description is used)';
+      if (!isDeepStrictEqual(earlier, user))
+        this.reportSkipped(what, user.key, { isExpected: true });
+      return;
+    }
+    this.people.set(user.key, user);
+    this.report.add('read', { people: 1 });
+    if (user.photo?.link !== undefined) this.report.linked.photos.found++;
+  }
+
+  conversation(conversation: SourceConversation): void {
+    const earlier = this.conversations.get(conversation.key);
+    if (earlier === undefined) this.report.add('read', { conversations: 1 });
+    else if (!isDeepStrictEqual(earlier, conversation)) {
+      const what =
+        'conversations with the id of a different one (merged, with the members of the last one)';
+      this.reportSkipped(what, conversation.key, { isExpected: true });
+    }
+    this.conversations.set(conversation.key, conversation);
+  }
+
+  message(conversation: string, message: SourceMessage): void {
+    if (message.timeUs > TIME_US_MAX)
+      return this.reportSkipped('messages with a time after 2040', message.where, {
+        kind: 'messages',
+      });
+    this.spool.add(conversation, message);
+    this.references.add(parseReminder(message));
+    this.report.add('read', countItems(message));
+    for (const { emoji, people: users } of message.reactions) {
+      for (const user of users) if (user !== '') this.#reactors.add(user);
+      if (emoji.startsWith(':') && this.reactionEmoji.size < REACTION_EMOJI_MAX)
+        this.reactionEmoji.add(emoji);
+    }
+    for (const link of message.files.flatMap((file) => file.link ?? [])) {
+      this.report.linked.files.found++;
+      this.report.linkedBytes += link.sizeBytes ?? 0;
+      if (this.sampleLinks.length < SAMPLE_LINKS_MAX) this.sampleLinks.push(link.url);
+    }
+  }
+
+  /** The first emoji with a name is kept. */
+  emoji(emoji: SourceEmoji): void {
+    if (this.customEmoji.has(emoji.name)) return;
+    this.customEmoji.set(emoji.name, emoji);
+    if (emoji.url !== undefined) this.report.linked.emoji.found++;
+  }
+
+  userGroup(group: SourceUserGroup): void {
+    this.userGroups.push(group);
+  }
+
+  item(item: SourceItem): void {
+    this.items.push(item);
+    if (item.type !== 'emoji') this.references.add(item.about);
+  }
+
+  server(id: string): void {
+    this.fromServer ||= id;
+  }
+
+  /** Called by the format readers to record skipped items. Skipped items are also counted as read. */
+  reportSkipped(what: string, where: string, loss: SkipInfo = {}): void {
+    if (loss.kind !== undefined) this.report.add('read', { [loss.kind]: loss.count ?? 1 });
+    this.report.note(what, where, loss);
+  }
+
+  /**
+   * Adds the conversations and users that the export references but does not define. If `listsUsers` is true, the
+   * source lists all of its users, so any unlisted member must be external or deleted and is not given an active
+   * account.
+   */
+  complete({ listsUsers = false }: { readonly listsUsers?: boolean } = {}): void {
+    const isGone = listsUsers || this.fromServer !== '';
+    for (const conversation of this.conversations.values()) {
+      for (const { person: user } of conversation.members ?? []) {
+        const what =
+          'members that the export does not describe (their id becomes an active account)';
+        if (!isGone && !this.people.has(user)) this.reportSkipped(what, user, { isExpected: true });
+        this.#ensureUser(user, { isGone });
+      }
+      if (this.fromServer !== '' && conversation.kind === 'group')
+        this.#completeExported(conversation);
+    }
+    for (const key of this.spool.conversations) {
+      if (!this.conversations.has(key)) {
+        const what = 'conversations that the export does not describe (imported without members)';
+        this.reportSkipped(what, key, { isExpected: true });
+        const unknown = { description: '', members: [], creator: '', timeMs: 0 };
+        this.conversation({ key, kind: 'group', name: key, isClosed: false, ...unknown });
+      }
+      // A sender who is not a member of any conversation may have left long ago.
+      for (const sender of this.spool.getSenders(key)) this.#ensureUser(sender, { isGone: true });
+    }
+    for (const user of this.#reactors) this.#ensureUser(user, { isGone: true });
+  }
+
+  /**
+   * Uses the oldest time in the export for conversations that have neither messages nor a creation time. Use this only
+   * for exports of a whole workspace, because a later import cannot add messages that predate their conversation.
+   */
+  dateEmptyConversations(): void {
+    const all = [...this.conversations.values()];
+    const oldestMs = all
+      .flatMap(({ key, timeMs }) => [timeMs, this.spool.getFirstTimeUs(key) / 1000])
+      .reduce((oldest, time) => (time > 0 ? Math.min(oldest, time) : oldest), Infinity);
+    for (const each of all)
+      if (each.timeMs <= 0 && this.spool.getCount(each.key) === 0 && oldestMs < Infinity)
+        this.conversations.set(each.key, { ...each, timeMs: oldestMs });
+  }
+
+  /** A server's export omits the member list if it is empty, and version 0.2.0 did not write settings. */
+  #completeExported(group: SourceConversation): void {
+    this.conversations.set(group.key, { ...group, members: group.members ?? [] });
+    const what = 'groups exported without settings (all members can read all history and post)';
+    if (group.settings === undefined) this.reportSkipped(what, group.name, { isExpected: true });
+  }
+
+  #ensureUser(key: string, { isGone }: Pick<SourceUser, 'isGone'>): void {
+    if (this.people.has(key)) return;
+    this.person({ key, username: key, displayName: key, isBot: false, isGone });
+  }
+}
+
+/** Rejects with BAD_FIELD if the archive is not a known export format. */
+export async function readHistory(
+  archive: Archive,
+  given: HistoryKind | undefined,
+  report: ImportReport,
+): Promise<{ readonly kind: HistoryKind; readonly history: ParsedHistory }> {
+  if ([...archive.files.values()].every((bytes) => bytes === 0))
+    throw new ParleyError('BAD_FIELD', 'the export is empty: create or download it again');
+  if (archive.files.size === 1) await rejectPackedFiles(archive);
+  const found = given === 'slack' ? [] : await findHistoryFiles(archive);
+  const kind = given ?? (await detectKind(archive, found));
+  const lines = kind === 'mattermost' ? withoutDataFolder(found) : found;
+  const history = new ParsedHistory(report);
+  history.isSlack = kind === 'slack';
+  try {
+    if (kind === 'slack') await readSlack(archive, history);
+    else if (lines.length === 0)
+      throw new ParleyError(
+        'BAD_FIELD',
+        `it contains no .jsonl file, which ${kind} exports require`,
+      );
+    for (const path of kind === 'slack' ? [] : lines) {
+      const read = readLines(await archive.open(path));
+      if (kind === 'mattermost') await readMattermost(read, { archive, path }, history);
+      else await readNativeLines(read, path, history);
+    }
+    history.complete({
+      listsUsers: kind === 'mattermost' || (kind === 'slack' && hasSlackUsers(archive)),
+    });
+    if (kind !== 'parley') history.dateEmptyConversations();
+    return { kind, history };
+  } catch (thrown) {
+    history.spool.close();
+    throw thrown;
+  }
+}
+
+/** Mattermost stores attachments in `data/` next to its history file, including some that no post references. */
+function withoutDataFolder(paths: readonly string[]): readonly string[] {
+  const [first = ''] = paths;
+  const folder = `${first.slice(0, first.lastIndexOf('/') + 1)}data/`;
+  return paths.filter((path) => !path.startsWith(folder));
+}
+
+async function detectKind(archive: Archive, lines: readonly string[]): Promise<HistoryKind> {
+  // Attachments are stored in subfolders, so only top-level files determine the format.
+  const top = hasSlackLists(archive) ? 0 : getDepth(lines[0] ?? '');
+  for (const path of lines.filter((each) => getDepth(each) === top)) {
+    const type = await readFirstLineType(archive, path);
+    if (MATTERMOST_TYPES.test(type)) return 'mattermost';
+    if (PARLEY_TYPES.test(type)) return 'parley';
+  }
+  if (isSlack(archive)) return 'slack';
+  await rejectPackedFiles(archive);
+  throw new ParleyError(
+    'BAD_FIELD',
+    `this is not a Slack, Mattermost or Parley export. History files need one JSON object per line: convert a JSON array with jq -c '.[]'. See docs/administer/import-and-export.md, or name the format with --from`,
+    { rule: 'unknown-format' },
+  );
+}

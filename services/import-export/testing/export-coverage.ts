@@ -1,0 +1,137 @@
+/**
+ * Declares whether each table and each field of the API's resources survives an export and an import. When you add a
+ * table or a field, either add it to the export format or name the omission that covers it.
+ */
+import type { OMISSIONS } from '../export-omissions.ts';
+
+export type Omission = keyof typeof OMISSIONS;
+export type Coverage = 'exported' | Omission;
+
+/** Lists names, separated by spaces, under their coverage. */
+type Names = Readonly<Partial<Record<Coverage, string>>>;
+
+/** The tables of services/recovery/inventory, by schema. The log engine's tables hold the conversations, which `RESOURCES` covers. */
+export const TABLES: Readonly<Record<string, Names>> = {
+  '': {
+    exported:
+      'users media media_uses custom_emoji scheduled_items user_data user_groups user_group_members',
+    credentials: `bot_tokens devices factors identity_keys provider_accounts push_keys recovery_codes sealing_keys
+      service_tokens sessions setup_codes sign_in_steps signup_codes signup_requests user_mails account_claims`,
+    preferences: 'contacts notification_settings',
+    encryption: 'account_keys key_packages keyed_devices vault_entries',
+    integrations: 'bot_urls',
+    applications: 'app_revocations applications',
+    administration: `audit_head audit_log erasures hold_shards holds live_settings media_quotas report_acts reports
+      usage_samples workspace_profile losses lost_files write_counters`,
+    recreated:
+      'backfills calls channel_name_claims import_jobs keyed_requests spam_counts user_words',
+  },
+  parley_events: { integrations: 'groups recorded statuses' },
+  parley_webhooks: { integrations: 'webhooks deliveries' },
+  parley_consumers: { recreated: 'positions workers' },
+  parley_push: { recreated: 'unread changes counted rounds deliveries notices' },
+  parley_queries: { recreated: 'conversations postings' },
+  parley_search: { recreated: 'parts conversations filters progress generations' },
+  parley_tables: {
+    recreated: 'projection projection_shards names conversations_N members_N messages_N',
+  },
+};
+
+/** The protobuf messages that the client API's read methods return. A single omission covers a whole message. */
+export const RESOURCES: Readonly<Record<string, Names | Omission>> = {
+  User: {
+    exported: 'userId kind username displayName disabled title timeZone',
+    profiles:
+      'pictureMediaId pictureUrl statusText statusEmoji statusExpireTimeMs lastSeenTimeMs role',
+    preferences: 'privacy quietHours timeZoneHidden',
+    integrations: 'commands',
+    applications: 'custom externalId',
+    recreated: 'createTimeMs updateTimeMs etag',
+  },
+  Conversation: {
+    exported: `conversationId kind name creatorUserId settings closed pins me peerUserId createTimeMs description keepMs
+      keptByOperator channel topic archived messageTimerMs groupDm membersCanPin membersCanSetTopic`,
+    profiles: 'pictureMediaId',
+    readState: 'messageCount peerDeliveredThrough peerReadThrough',
+    encryption: 'encryption mlsEpoch mlsCommit encryptedFrom',
+    applications: 'custom key type lockedProperties',
+    recreated: 'memberCount memberUserIds membersMax epoch head lastMessage updateTimeMs etag',
+  },
+  ConversationSettings: { exported: 'history send add slowModeMs' },
+  Me: {
+    exported: 'role historyFrom',
+    readState: `readThrough deliveredThrough unreadCount mentionCount notify muteUntilMs archived pinned markedUnread
+      clearedThrough hidden notifyOverride`,
+  },
+  Member: { exported: 'userId role', changes: 'joinTimeMs joinSequence invitedBy' },
+  Channel: {
+    exported: 'conversationId name topic description joined archived isDefault announcementOnly',
+    recreated: 'memberCount',
+  },
+  Message: {
+    exported: 'sequence timeMs senderUserId content editTimeMs deleted reactions thread',
+    changes: 'editCount threadRoot',
+    recreated: 'senderDeviceId outboxId clientSeq clientMessageId changeSequence messageId',
+  },
+  Content: {
+    exported: 'message',
+    changes: 'edit delete reaction pin created member update trim',
+    encryption: 'sealed',
+  },
+  TextMessage: {
+    exported: `text attachments replyTo forwardOf custom fallback expireAfterMs card origin threadRoot threadBroadcast
+      poll forwardUserId`,
+    readState: 'silent',
+    integrations: 'buttons event',
+  },
+  Text: { exported: 'body entities' },
+  Entity: { exported: 'type offset length userId url conversationId language userGroupId userIds' },
+  Attachment: {
+    exported: 'mediaId name width height preview mimeType durationMs waveform',
+    recreated: 'key digest sizeBytes',
+  },
+  Custom: { exported: 'schema data' },
+  LinkCard: { exported: 'url title description', messageDetails: 'picture' },
+  Origin: { exported: 'sender', recreated: 'timeMs' },
+  Poll: { exported: 'question options multiple' },
+  ReactionCount: { exported: 'emoji count me' },
+  Reactor: { exported: 'userId emojis' },
+  Thread: {
+    exported: 'replyCount lastSequence lastTimeMs participantUserIds following',
+    readState: 'readThrough unreadCount',
+  },
+  FollowedThread: { exported: 'conversationId root lastReply' },
+  CustomEmoji: { exported: 'name creatorUserId', recreated: 'createTimeMs' },
+  EmojiImage: { exported: 'name image' },
+  ScheduledItem: {
+    exported: 'conversationId message sequence dueTimeMs state',
+    recreated: 'itemId failureReason failureText version',
+  },
+  UserGroup: { exported: 'userGroupId handle name memberCount userIds' },
+  UserRecord: { exported: 'kind key value', recreated: 'revision' },
+  PermissionGrant: 'applications',
+  AccountKeys: 'encryption',
+  ActivityItem: 'readState',
+  CallState: 'recreated',
+  Contact: 'preferences',
+  Cursor: 'recreated',
+  Device: 'credentials',
+  Hole: 'recreated',
+  Hook: 'integrations',
+  Invite: 'credentials',
+  InvitePreview: 'credentials',
+  Media: 'recreated',
+  NotificationSettings: 'preferences',
+  OwnSignIn: 'credentials',
+  Receipt: 'readState',
+  ReceiptCounts: 'readState',
+  RecentMessages: 'recreated',
+  Row: 'changes',
+  Sample: 'recreated',
+  SearchHit: 'recreated',
+  Session: 'credentials',
+  TopicEvent: 'integrations',
+  Unavailable: 'recreated',
+  UserPresence: 'profiles',
+  VaultEntry: 'encryption',
+};

@@ -1,0 +1,54 @@
+/** The record types and interfaces of the conversation index. */
+import type { ApplicationId } from '../../../core/application.ts';
+
+export interface ApplicationConversations {
+  /**
+   * Yields the raw IDs of all of a named application's conversations, including DMs, in batches that can overlap. It reads the broker,
+   * so it does not depend on the index being current. It throws while a shard has no leader.
+   */
+  listAll(application: ApplicationId): AsyncGenerator<readonly Uint8Array[]>;
+}
+
+/** The state of an application's conversation that queries can select. */
+export interface ConversationEntry {
+  readonly conversation: Uint8Array;
+  readonly application: ApplicationId;
+  readonly epoch: number;
+  /** Increases with every change to the other fields. */
+  readonly revision: number;
+  readonly createTimeMs: number;
+  readonly activeTimeMs: number;
+  readonly terms: readonly string[];
+}
+
+/** A conversation's place in a query's order. */
+export interface ListPosition {
+  readonly conversation: Uint8Array;
+  readonly timeMs: number;
+}
+
+export interface ConversationQuery {
+  readonly application: ApplicationId;
+  readonly terms: readonly string[];
+  /** If set, only these conversations can match. */
+  readonly among?: readonly Uint8Array[] | undefined;
+  /** Both bounds are inclusive. */
+  readonly activeFromMs: number;
+  readonly activeUntilMs: number;
+  readonly isByActivity: boolean;
+  readonly after?: ListPosition | undefined;
+  readonly limit: number;
+}
+
+export interface CandidatePage {
+  /** Newest first. The index can be behind, so check each candidate against the broker. */
+  readonly candidates: readonly Uint8Array[];
+  /** Undefined on the last page. */
+  readonly next: ListPosition | undefined;
+}
+
+export interface ConversationFinder {
+  find(query: ConversationQuery): Promise<CandidatePage & { readonly incomplete: boolean }>;
+  /** Indexes the conversation ahead of the journal, at the latest before this node's next query. */
+  markChanged(conversation: Uint8Array): void;
+}

@@ -1,0 +1,146 @@
+/** Reads the applications' conversations from the broker. */
+import { BUILT_IN, type ApplicationId } from '../../../core/application.ts';
+import { EMPTY } from '../../../core/bytes.ts';
+import { isApplicationOwned, REMINDER_KEY_PREFIX } from '../../../core/conversation-owner.ts';
+import { ParleyError, toParleyError } from '../../../core/errors.ts';
+import { splitRawIds, type UserId } from '../../../core/ids.ts';
+import { invariant } from '../../../core/invariant.ts';
+import { countShards, type ShardCount } from '../../../core/shard-count.ts';
+import type { Plain } from '../../../proto/codec.ts';
+import type { DetailsAnswer } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
+import type { Journal } from '../../../platform/journal/contract.ts';
+import type { AppUsers } from '../../accounts/identity/app-users/app-users.ts';
+import type { ConversationEntry } from './contract.ts';
+import { listConversationTerms } from './terms.ts';
+
+type Details = Plain<DetailsAnswer>;
+
+interface SourceOptions {
+  readonly journal: Journal;
+  readonly broker: { readDetails(conversation: Uint8Array): Promise<Details> };
+  readonly appUsers: Pick<AppUsers, 'findIncludingErased'>;
+  readonly shards: ShardCount;
+}
+
+interface Loaded {
+  readonly id: Uint8Array;
+  /** Undefined if the conversation does not exist or was deleted. */
+  readonly details: Details | undefined;
+}
+
+const READS_AT_ONCE = 128;
+
+export class ConversationSource {
+  readonly journal: Journal;
+  readonly #options: SourceOptions;
+
+  constructor(options: SourceOptions) {
+    this.journal = options.journal;
+    this.#options = options;
+  }
+
+  /** Yields batches. `deleted` also has the conversations that queries must not return, such as the workspace's. */
+  async *read(
+    ids: readonly Uint8Array[],
+  ): AsyncGenerator<{ entries: ConversationEntry[]; deleted: Uint8Array[] }> {
+    for await (const batch of this.#load(ids)) {
+      const appUsers = await this.#findBuiltInFounders(batch);
+      const entries: ConversationEntry[] = [];
+      const deleted: Uint8Array[] = [];
+      for (const { id, details } of batch)
+        if (
+          details !== undefined &&
+          !isReminderGroup(details) &&
+          isApplicationOwned(details, (user) => appUsers.has(user))
+        )
+          entries.push(toEntry(id, details));
+        else deleted.push(id);
+      yield { entries, deleted };
+    }
+  }
+
+  async *listAll(application: ApplicationId): AsyncGenerator<readonly Uint8Array[]> {
+    invariant(application !== BUILT_IN, 'queries.application-named');
+    // A split adds shards at the end, so the loop still reaches the conversations that moved.
+    for (let shard = 0; shard < countShards(this.#options.shards); shard++)
+      for await (const ids of this.#scanShard(shard))
+        for await (const batch of this.#load(splitRawIds(ids))) {
+          const own = batch.filter(({ details }) => details?.application === application);
+          if (own.length > 0) yield own.map(({ id }) => id);
+        }
+  }
+
+  /** Yields the stored conversations, and then those that the shard had not flushed. */
+  async *#scanShard(shard: number): AsyncGenerator<Uint8Array> {
+    let position = Infinity;
+    for (let after: Uint8Array | undefined = EMPTY; after !== undefined; ) {
+      const { conversations, through } = await this.journal.stored(shard, after);
+      position = Math.min(position, through);
+      after = splitRawIds(conversations).at(-1);
+      yield conversations;
+    }
+    for (;;) {
+      const { conversations, through, trimmed, hasMore } = await this.journal.readChanges(
+        shard,
+        position,
+      );
+      if (trimmed)
+        throw new ParleyError(
+          'SHARD_UNAVAILABLE',
+          'the journal was trimmed during the scan: try again',
+          { shard },
+        );
+      yield conversations;
+      if (!hasMore) return;
+      position = through;
+    }
+  }
+
+  async *#load(ids: readonly Uint8Array[]): AsyncGenerator<readonly Loaded[]> {
+    const load = async (id: Uint8Array): Promise<Loaded> => {
+      const details = await this.#options.broker.readDetails(id).catch((thrown: unknown) => {
+        if (toParleyError(thrown).reason === 'CONVERSATION_UNKNOWN') return undefined;
+        throw thrown;
+      });
+      return { id, details: details?.deleted === true ? undefined : details };
+    };
+    for (let at = 0; at < ids.length; at += READS_AT_ONCE)
+      yield await Promise.all(ids.slice(at, at + READS_AT_ONCE).map(load));
+  }
+
+  async #findBuiltInFounders(batch: readonly Loaded[]): Promise<ReadonlySet<string>> {
+    if (batch.some(({ details }) => details?.key === '' && details.founderUserIds.length === 0))
+      throw new ParleyError(
+        'SHARD_UNAVAILABLE',
+        "a shard's leader runs an older version, which does not report the application of a conversation: upgrade every node",
+      );
+    const founders = batch.flatMap(({ details }) =>
+      details?.application === BUILT_IN && details.key === '' ? details.founderUserIds : [],
+    );
+    if (founders.length === 0) return new Set();
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the broker returns only valid IDs
+    const userIds = [...new Set(founders)] as UserId[];
+    const accounts = await this.#options.appUsers.findIncludingErased(userIds);
+    return new Set(accounts.map(({ userId }) => userId));
+  }
+}
+
+export function isReminderGroup({ key }: Details): boolean {
+  return key.startsWith(REMINDER_KEY_PREFIX);
+}
+
+export function toEntry(id: Uint8Array, { application, conversation }: Details): ConversationEntry {
+  invariant(conversation !== undefined, 'queries.details-have-conversation');
+  const { epoch, head, etag, createTimeMs, updateTimeMs, type, kind, closed, custom } =
+    conversation;
+  return {
+    conversation: id,
+    application,
+    epoch,
+    revision: head + Number(etag),
+    createTimeMs,
+    activeTimeMs: updateTimeMs,
+    // A leader that runs an older version returns no type.
+    terms: listConversationTerms({ type: type || kind, closed, custom }),
+  };
+}

@@ -1,0 +1,126 @@
+/** The default search index, in the accounts database. */
+import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
+import { ID_BYTES } from '../../../core/ids.ts';
+import { countShards } from '../../../core/shard-count.ts';
+import type { IndexQuery } from '../../../api/search/search-parts.ts';
+import type { BrokerQueries } from '../../../platform/broker-client/broker-queries.ts';
+import type { SharedPositions } from '../../../platform/journal/shared-positions.ts';
+import { REAL_CLOCK } from '../../../platform/system/real-time.ts';
+import type { IndexCoverage, IndexStatus, PartMatch, SearchIndex } from './contract.ts';
+import { IndexUpgrade } from './index-upgrade.ts';
+import { IndexWorker, type IndexDependencies } from './index-worker.ts';
+import { LegacyIndex } from './legacy-index.ts';
+import { PartBuilder } from './part-builder.ts';
+import { SearchTables } from './search-tables.ts';
+
+/** Nodes running 0.2.0 maintain the legacy index as the consumer `search`, and divide all shards among themselves. */
+const CONSUMER = 'search-filters';
+
+export class PostgresIndex implements SearchIndex {
+  readonly name = 'PostgreSQL';
+  readonly #dependencies: IndexDependencies;
+  readonly #tables: SearchTables;
+  readonly #legacy: LegacyIndex;
+  readonly #positions: SharedPositions;
+  readonly #builder: PartBuilder;
+  readonly #upgrade: IndexUpgrade;
+  #worker: IndexWorker | undefined;
+
+  constructor(dependencies: IndexDependencies) {
+    const { database, broker, hashes, shards } = dependencies;
+    this.#dependencies = dependencies;
+    this.#tables = new SearchTables(database);
+    this.#legacy = new LegacyIndex(database, hashes);
+    this.#positions = dependencies.createPositions(CONSUMER);
+    this.#builder = new PartBuilder(broker.standing, hashes);
+    this.#upgrade = new IndexUpgrade({
+      hashes,
+      shards,
+      builder: this.#builder,
+      tables: this.#tables,
+      legacy: this.#legacy,
+      getOwnedShards: () => this.#worker?.shards ?? [],
+      areNodesUpgraded: () => areNodesUpgraded(broker),
+      throttle: async (workedMs) => this.#worker?.pause(workedMs),
+      clock: REAL_CLOCK,
+    });
+  }
+
+  get lagMs(): number | undefined {
+    return this.#worker?.lagMs;
+  }
+
+  maintain(): Promise<void> {
+    this.#worker ??= new IndexWorker({
+      ...this.#dependencies,
+      store: this.#tables,
+      builder: this.#builder,
+      positions: this.#positions,
+      onEpochChange: (shard) => this.#positions.reset(shard),
+      upgrade: () => this.#upgrade.advance(),
+    });
+    return Promise.resolve();
+  }
+
+  async stopIndexing(): Promise<void> {
+    await this.#worker?.stop();
+  }
+
+  find(wanted: IndexQuery): Promise<readonly PartMatch[]> {
+    return this.#upgrade.find(wanted.query, wanted.labels, wanted);
+  }
+
+  getCoverage(): Promise<IndexCoverage> {
+    return Promise.resolve({
+      listPositions: () => this.#positions.list(),
+      readProgress: (conversations) => this.#tables.through(conversations),
+    });
+  }
+
+  async getStatus(): Promise<IndexStatus> {
+    const total = countShards(this.#dependencies.shards);
+    const { shards, shardsWhole } = await this.#positions.walked();
+    const backfilled = total - (await this.#tables.countBackfillShards(total));
+    return {
+      ...(await this.#tables.size()),
+      shards,
+      shardsWhole: Math.min(shardsWhole, backfilled),
+    };
+  }
+
+  async rebuild(): Promise<void> {
+    // Reset the positions before clearing, so that a crash cannot leave an empty index that is marked complete. Reset
+    // them again afterwards, because a scan that started in between would have found nothing to index.
+    await this.#positions.reset();
+    await this.#tables.clear();
+    await this.#positions.reset();
+  }
+
+  async exists(): Promise<boolean> {
+    return !(await this.#tables.isEmpty());
+  }
+
+  async isCaughtUp(): Promise<boolean> {
+    return (await this.#worker?.isCaughtUp()) === true;
+  }
+
+  async isInUse(): Promise<boolean> {
+    return (
+      (await this.#positions.hasLiveWorkers()) ||
+      !(await areNodesUpgraded(this.#dependencies.broker))
+    );
+  }
+
+  async remove(): Promise<void> {
+    await this.#legacy.clear();
+    await this.rebuild();
+  }
+}
+
+/** The first shard reaches this level only after every node has finished the upgrade. */
+function areNodesUpgraded(broker: BrokerQueries): Promise<boolean> {
+  return broker.requireLevel(new Uint8Array(ID_BYTES), FEATURE_LEVEL.hardening).then(
+    () => true,
+    () => false,
+  );
+}

@@ -1,0 +1,71 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { findSnippet, parseQuery, toSearchableTexts } from '../../../core/message-query.ts';
+import { SEARCH_CASES, textMessage } from '../../../core/testing/search-cases.ts';
+import { seededRandom } from '../../../core/testing/seeded-random.ts';
+import { deriveSeed } from '../../../core/testing/test-seed.ts';
+import { TokenHashes } from './token-hashes.ts';
+import { tokenizeText } from './tokens.ts';
+
+const HASHES = new TokenHashes(new Uint8Array(32));
+
+function isCandidate(query: string, text: string): boolean {
+  const hashes = new Set<number>();
+  HASHES.addMessage(textMessage(text), hashes);
+  return HASHES.hashQuery(query, []).every((forms) =>
+    forms.some((form) => form.every((hash) => hashes.has(hash))),
+  );
+}
+
+describe('search index tokens', () => {
+  it('gives a plain word the same tokens as when it needs normalizing', () => {
+    for (const word of ['a', 'ab', 'abc', 'meeting', '7', '2026', 'v2x10'])
+      assert.deepEqual(tokenizeText(word), tokenizeText(`(${word.toUpperCase()})`));
+  });
+
+  it('cover every example that a query must find', () => {
+    for (const [query, matches] of Object.values(SEARCH_CASES).flat())
+      for (const text of matches) assert.ok(isCandidate(query, text), `${query} in ${text}`);
+  });
+
+  it('cover every random text that a query matches, and highlights stay inside the text', () => {
+    const random = seededRandom(deriveSeed(7)).unit;
+    const alphabets = [
+      'abes -.1',
+      `aäßéİ 会議ガｶﾞ책을🎉👨‍👩🇳🇴الكبהשם कि ﬁ½\n.,-'"(+*1٢𐐀\u200c\u00ad\u0308`,
+    ];
+    let matched = 0;
+    for (let turn = 0; turn < 600; turn++) {
+      const letters = Array.from(alphabets[turn % 2] ?? '');
+      const chars = Array.from(
+        { length: 20 },
+        () => letters[Math.floor(random() * letters.length)],
+      );
+      const from = Math.floor(random() * chars.length);
+      const part = chars.slice(from, from + 1 + Math.floor(random() * 7)).join('');
+      const [query, text] = [random() < 0.2 ? `"${part}"` : part, chars.join('')];
+      const hit = findSnippet(parseQuery(query), toSearchableTexts(textMessage(text)));
+      if (hit === undefined) continue;
+      matched++;
+      const context = JSON.stringify({ query, text });
+      assert.ok(isCandidate(query, text), context);
+      let end = 0;
+      for (const { offset, length } of hit.highlights) {
+        assert.ok(offset >= end && length > 0, context);
+        end = offset + length;
+      }
+      assert.ok(end <= text.length, context);
+    }
+    assert.ok(matched > 200, `${matched} matches`);
+  });
+
+  it('exclude texts that only resemble the query', () => {
+    for (const [query, text] of [
+      ['internal', 'international interview'],
+      ['cars', 'card'],
+      ['C++', 'C and C#'],
+      ['10.0.0.1', '10.1.0.0'],
+    ] as const)
+      assert.ok(!isCandidate(query, text), `${query} in ${text}`);
+  });
+});

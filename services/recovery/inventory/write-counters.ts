@@ -1,0 +1,108 @@
+/**
+ * Each node raises its own counter in the database after it changes durable data. An older copy has a lower counter,
+ * however much other nodes write to it (docs/decisions/0115-nodes-remember-their-writes.md).
+ */
+import type { Database, DatabaseSession, Row } from '../../../platform/database/database.ts';
+import { inTransaction } from '../../../platform/database/migrate.ts';
+import { acceptLosses, recordLoss } from './losses.ts';
+import { SCHEMAS } from './tables.ts';
+
+type Queries = Pick<Database, 'query'>;
+
+/** By node ID. */
+export type WriteCounters = Readonly<Record<string, number>>;
+
+export const TOTAL_WRITES = 'select coalesce(sum(counter), 0) from write_counters';
+
+/** These tables also change on an idle server, or with every message. */
+const UNCOUNTED = /^(write_counters|usage_samples|hold_shards|parley_events\..*|.*\.deliveries)$/;
+const COUNTED: ReadonlySet<string> = new Set(
+  SCHEMAS.flatMap(({ schema, tables }) =>
+    Object.keys(tables)
+      .filter((table) => tables[table] === 'durable')
+      .map((table) => (schema === '' ? table : `${schema}.${table}`)),
+  ).filter((name) => !UNCOUNTED.test(name)),
+);
+/** The event numbers to skip for each lost count, because consumers may have seen them. */
+const SKIPPED_EVENTS = 1_000_000;
+const POSITIONS = 'parley_consumers.positions';
+/** An indexer runs ahead of its saved position, and returns to that position only if it decreases. */
+const REWIND_INDEXES = `update ${POSITIONS} set position = position - 1 where consumer ~ '^(search|queries)' and position > 0`;
+
+export function isCounted(table: string): boolean {
+  return COUNTED.has(table);
+}
+
+export async function readCounters(database: Queries): Promise<WriteCounters> {
+  const text = 'select node, counter from write_counters';
+  return toCounters(await database.query({ name: 'counters_read', text, isRead: true }, []));
+}
+
+/** Returns the raised counter. A counter below `known` stays unchanged, because it is the evidence of a rollback. */
+export async function raiseCounter(
+  database: Queries,
+  node: number,
+  known: WriteCounters,
+): Promise<WriteCounters> {
+  const text = `insert into write_counters as c (node, counter) values ($1, ($2::bigint = 0)::integer)
+    on conflict (node) do update set counter = c.counter + 1 where c.counter >= $2 returning node, counter`;
+  return toCounters(
+    await database.query({ name: 'counters_raise', text }, [node, known[node] ?? 0]),
+  );
+}
+
+/** Returns the number of counted writes that `found` lacks. */
+export function countMissing({ known, found }: Record<'known' | 'found', WriteCounters>): number {
+  return sumCounters(mergeCounters([known, found])) - sumCounters(found);
+}
+
+export function mergeCounters(all: readonly WriteCounters[]): WriteCounters {
+  const highest: Record<string, number> = {};
+  for (const [node, counter] of all.flatMap((one) => Object.entries(one)))
+    highest[node] = Math.max(highest[node] ?? 0, counter);
+  return highest;
+}
+
+export function sumCounters(counters: WriteCounters): number {
+  return Object.values(counters).reduce((sum, counter) => sum + counter, 0);
+}
+
+/** Records the loss and raises the counters to `known`, so that other nodes do not record the same loss. */
+export function recordRollback(
+  database: Pick<Database, 'shortSession'>,
+  known: WriteCounters,
+  isAccepted: boolean,
+): Promise<void> {
+  const record = async (session: DatabaseSession): Promise<void> => {
+    const queries: Queries = { query: (statement, values) => session.run(statement, values) };
+    await session.run('lock table write_counters in exclusive mode');
+    const found = await readCounters(queries);
+    const [missing, total] = [countMissing({ known, found }), sumCounters(known)];
+    if (missing === 0) return;
+    const lossId = await recordLoss(queries, {
+      kind: 'database',
+      description: `the database went back in time and lost acknowledged changes (its write count fell from ${total} to ${total - missing})`,
+    });
+    await session.run('update losses set kept_writes = $2 where loss_id = $1', [
+      lossId,
+      total - missing,
+    ]);
+    if (isAccepted) await acceptLosses(queries, { lossIds: [lossId], mediaIds: [] });
+    await session.run(
+      `insert into write_counters as c (node, counter) select key::integer, value::bigint from json_each_text($1)
+       on conflict (node) do update set counter = greatest(c.counter, excluded.counter)`,
+      [JSON.stringify(known)],
+    );
+    await session.run(
+      `select setval(s, nextval(s) + $1) from pg_get_serial_sequence(to_regclass('parley_events.recorded')::text, 'number') s`,
+      [missing * SKIPPED_EVENTS],
+    );
+    if ((await session.run(`select where to_regclass('${POSITIONS}') is not null`)).length > 0)
+      await session.run(REWIND_INDEXES);
+  };
+  return database.shortSession((session) => inTransaction(session, () => record(session)));
+}
+
+export function toCounters(rows: readonly Row[]): WriteCounters {
+  return Object.fromEntries(rows.map((row) => [String(row['node']), Number(row['counter'])]));
+}

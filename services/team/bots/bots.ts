@@ -1,0 +1,159 @@
+/**
+ * Handles this node's share of the deliveries to bots that are not connected. Does not start until at least one such
+ * bot exists.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Timer } from '../../../core/clock.ts';
+import { toParleyError } from '../../../core/errors.ts';
+import { encodeId, parseId } from '../../../core/ids.ts';
+import type { Logger, MetricSample } from '../../../core/observe.ts';
+import type { ShardCount } from '../../../core/shard-count.ts';
+import { BotDispatcher } from './bot-dispatcher.ts';
+import type { CallbackBot, PostCallback, Poster, UserChats } from './contract.ts';
+import { JournalFollower } from '../../../platform/journal/journal-follower.ts';
+import { SharedPositions } from '../../../platform/journal/shared-positions.ts';
+import { Database } from '../../../platform/database/database.ts';
+import type { DatabaseTarget } from '../../../platform/database/database-target.ts';
+import type { IdentityService } from '../../accounts/identity/contract.ts';
+import { REAL_NETWORK } from '../../../platform/outbound/public-address.ts';
+import { PublicFetch } from '../../../platform/outbound/public-fetch.ts';
+import { parseSecret, buildSignedHeaders } from '../../../platform/outbound/signature.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
+import type { Journal } from '../../../platform/journal/contract.ts';
+import type { WorkProbe } from '../../../platform/database/work-probe.ts';
+
+interface BotsOptions {
+  readonly target: DatabaseTarget;
+  readonly identity: IdentityService;
+  readonly broker: {
+    createEventSource(shards: ShardCount): Journal & {
+      listConversations: UserChats['list'];
+      getShard(conversation: Uint8Array): number;
+    };
+    createUserChats(of: UserChats['list']): UserChats;
+  };
+  readonly shards: ShardCount;
+  /** Identifies this node across the cluster. */
+  readonly worker: string;
+  /** A helper node only does this work when a dedicated node is not available. */
+  readonly isHelper: boolean;
+  /** Whether bot URLs may point to private networks. */
+  readonly allowsPrivate: boolean;
+  readonly probe: WorkProbe;
+  readonly log: Logger;
+}
+
+/** Has a row if a bot has a callback URL or an incoming webhook. */
+const BOTS_TO_SERVE = `(select from bot_urls join users using (user_id) where suspended_at is null
+  union all select from bot_tokens join sessions using (session_id)
+    where conversation_id is not null and revoked_at is null) as bots`;
+const STOP_MS = 1_000;
+const DEADLINE_MS = 10_000;
+const ANSWER_BYTES_MAX = 64 * 1024;
+
+export class Bots {
+  readonly #options: BotsOptions;
+  readonly #publicFetch: PublicFetch;
+  #pollTimer: Timer | undefined;
+  #dispatcher: BotDispatcher | undefined;
+  #follower: JournalFollower | undefined;
+  #isStopped = false;
+  /** URLs that were blocked locally, as opposed to rejected by the remote host. Each one is only logged once. */
+  readonly #rejectedUrls = new Set<string>();
+
+  /** Most servers do not have any such bots. In that case the journal is not tailed. */
+  constructor(options: BotsOptions) {
+    const { allowsPrivate } = options;
+    const setting = 'PARLEY_WEBHOOK_PRIVATE';
+    this.#options = options;
+    this.#publicFetch = new PublicFetch({ ...REAL_NETWORK, allowsPrivate, setting });
+    this.#schedulePoll();
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#pollTimer?.cancel();
+    this.#dispatcher?.stop();
+    await Promise.race([this.#follower?.stop(), sleep(STOP_MS, undefined, { ref: false })]);
+    this.#publicFetch.stop();
+  }
+
+  metrics(): readonly MetricSample[] {
+    return this.#dispatcher?.metrics() ?? [];
+  }
+
+  #schedulePoll(): void {
+    this.#pollTimer = this.#options.probe.whenExists(BOTS_TO_SERVE)(() => {
+      this.#pollTimer?.cancel();
+      Promise.all([this.#listPosters(), this.#listCallbackBots()]).then(
+        ([posters, called]) => {
+          if (this.#isStopped) return;
+          if (posters.length + called.length > 0) this.#start();
+          else this.#schedulePoll();
+        },
+        // The accounts service is unavailable.
+        () => {
+          if (!this.#isStopped) this.#schedulePoll();
+        },
+      );
+    });
+  }
+
+  #start(): void {
+    const { target, broker, shards, worker, isHelper, log } = this.#options;
+    const events = broker.createEventSource(shards);
+    const database = new Database({ target, poolMax: 1 });
+    const positions = new SharedPositions({ database, consumer: 'bots', worker, isHelper, shards });
+    const follower: JournalFollower = new JournalFollower({
+      ...{ name: 'bot event delivery', journal: events, positions },
+      consumer: (this.#dispatcher = new BotDispatcher({
+        chats: broker.createUserChats((user) => events.listConversations(user)),
+        post: this.#post,
+        listPosters: () => this.#listPosters(),
+        listCallbackBots: () => this.#listCallbackBots(),
+        getShards: () => follower.shards,
+        getShard: (conversation) => events.getShard(conversation),
+        ...{ clock: REAL_CLOCK, timers: REAL_TIMERS },
+      })),
+      ...{ clock: REAL_CLOCK, timers: REAL_TIMERS, log },
+    });
+    this.#follower = follower;
+    follower.start();
+  }
+
+  async #listPosters(): Promise<readonly Poster[]> {
+    const places = await this.#options.identity.listHookTargets();
+    return places.map(({ userId, conversationId }) => ({
+      user: parseId('usr', userId, 'userId'),
+      conversation: parseId('cnv', conversationId, 'conversationId'),
+    }));
+  }
+
+  async #listCallbackBots(): Promise<readonly CallbackBot[]> {
+    const urls = await this.#options.identity.listBotUrls();
+    return urls.map(({ userId, ...at }) => ({ user: parseId('usr', userId, 'userId'), ...at }));
+  }
+
+  readonly #post: PostCallback = async ({ user, url, secret }, id, body) => {
+    const signed = buildSignedHeaders({ id, timeMs: REAL_CLOCK.nowMs(), body }, [
+      parseSecret(secret),
+    ]);
+    try {
+      const { status } = await this.#publicFetch.fetch({
+        ...{ url, method: 'POST', body, bytesMax: ANSWER_BYTES_MAX, deadlineMs: DEADLINE_MS },
+        headers: { 'content-type': 'application/json', ...signed },
+      });
+      return status >= 200 && status < 300;
+    } catch (thrown) {
+      const { reason, message: cause } = toParleyError(thrown);
+      if (reason === 'BAD_FIELD' && !this.#rejectedUrls.has(url)) {
+        this.#rejectedUrls.add(url);
+        this.#options.log.warn('cannot deliver events to a bot', {
+          bot: encodeId('usr', user),
+          cause,
+        });
+      }
+      return false;
+    }
+  };
+}

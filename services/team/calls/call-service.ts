@@ -1,0 +1,328 @@
+/** Serves the Calls methods. Any node can serve any request, because the state is in PostgreSQL. */
+import type { Timer, Timers } from '../../../core/clock.ts';
+import { getReasonRule, ParleyError, toParleyError } from '../../../core/errors.ts';
+import { encodeId, splitRawIds } from '../../../core/ids.ts';
+import type { Logger } from '../../../core/observe.ts';
+import { CALL_RULES } from '../../../api/workspace/call-rules.ts';
+import type { Caller } from '../../../api/common/caller.ts';
+import { checkFields } from '../../../api/common/field-rule.ts';
+import { shouldRing } from '../../../api/messages/call-ringing.ts';
+import { readDirectory } from '../../../api/sync/directory.ts';
+import type { Plain } from '../../../proto/codec.ts';
+import type * as pb from '../../../proto/gen/parley/client/v1/calls_pb.ts';
+import type { Conversation } from '../../../proto/gen/parley/v1/types_pb.ts';
+import type { WorkProbe } from '../../../platform/database/work-probe.ts';
+import { WindowLimiter } from '../../accounts/identity/sign-in/window-limiter.ts';
+import type { CallPusher } from '../../push/contract.ts';
+import type { SendHint, WorkspaceHandlers, WorkspaceService } from '../contract.ts';
+import { runRoutine } from '../scheduling/send-routines.ts';
+import { CallPermissions, type PermissionDependencies } from './call-permissions.ts';
+import {
+  addParticipant,
+  type Call,
+  createEndedError,
+  declineCall,
+  endCall,
+  isLive,
+  listAudience,
+  listResponsive,
+  type Participant,
+  removeParticipants,
+  resumeCall,
+  RING_MS,
+  toCallState,
+} from './call-state.ts';
+import { CallTable, EXPIRED_CALLS, LISTED_MAX, type TableDependencies } from './call-table.ts';
+import { HINTED_MEMBERS_MAX, MemberHints } from './member-hints.ts';
+import { createTurnCredential, type TurnSettings } from './turn-credential.ts';
+
+interface CallDependencies extends PermissionDependencies, TableDependencies {
+  readonly config: TurnSettings;
+  readonly sendHint: SendHint;
+  readonly getPush: () => CallPusher | undefined;
+  readonly probe: WorkProbe;
+  readonly timers: Timers;
+  readonly log: Logger;
+}
+
+type ParticipantRequest = Plain<pb.CallParticipantRequest>;
+
+const START_LIMIT = { max: 10, windowMs: 60_000, what: 'calls: wait a minute' };
+
+export class CallService implements WorkspaceService {
+  readonly #deps: CallDependencies;
+  readonly #table: CallTable;
+  readonly #starts: WindowLimiter;
+  readonly #hints: MemberHints;
+  #trigger: Timer | undefined;
+  #pruning: Promise<void> | undefined;
+
+  constructor(deps: CallDependencies) {
+    this.#deps = deps;
+    this.#table = new CallTable(deps);
+    this.#starts = new WindowLimiter(deps.clock, START_LIMIT);
+    this.#hints = new MemberHints(deps);
+  }
+
+  readonly handlers: WorkspaceHandlers<'Calls'> = {
+    'Calls.Join': (request, caller) => this.#join(request, caller),
+    'Calls.Heartbeat': (request, caller) => this.#renewLease(request, caller),
+    'Calls.Leave': (request, caller) => this.#leave(request, caller),
+    'Calls.Signal': (request, caller) => this.#relaySignal(request, caller),
+    'Calls.List': (_, caller) => this.#list(caller),
+  };
+
+  /** The other participants learn of the change from their next heartbeat. */
+  eraseUser(userId: string): Promise<void> {
+    return this.#table.eraseUser(userId);
+  }
+
+  start(): void {
+    this.#trigger ??= this.#deps.probe.whenExists(EXPIRED_CALLS)(() => {
+      // The probe fires again after a failure.
+      this.#pruning ??= this.#table
+        .prune()
+        .catch(() => undefined)
+        .finally(() => (this.#pruning = undefined));
+    });
+  }
+
+  async stop(): Promise<void> {
+    this.#trigger?.cancel();
+    this.#hints.stop();
+    await this.#pruning;
+  }
+
+  async #join(request: Plain<pb.JoinCallRequest>, caller: Caller): Promise<object> {
+    checkFields(request, CALL_RULES.JoinCallRequest);
+    const { conversationId, participantId, callId } = request;
+    const { userId, deviceId } = caller;
+    const permissions = new CallPermissions(this.#deps, conversationId, caller);
+    const conversation = await permissions.requireAccess();
+    await permissions.requireUnrestricted();
+    const joiner = { participantId, userId, deviceId, heartbeatMs: this.#deps.clock.nowMs() };
+    const { before, call } = await this.#table.update(conversationId, async (current) => {
+      if (current?.callId === participantId) return current;
+      const isRunning =
+        current &&
+        listResponsive(current, joiner.heartbeatMs).some((each) => each.deviceId !== deviceId);
+      if (callId === '' && !isRunning) {
+        // Checked first, so that the client does not post a start message for a call that cannot start.
+        this.#starts.check(userId);
+        await permissions.requireGrant(conversation);
+        await permissions.requireStartMessage(request.startSequence, current?.startSequence ?? 0);
+        return this.#createCall(request, joiner, conversation, permissions);
+      }
+      const running = requireCall(current, callId || current?.callId);
+      await permissions.requireUnblocked(running.participants.map((each) => each.userId));
+      return addParticipant(running, joiner);
+    });
+    if (call !== before) this.#announce(call, caller);
+    if (call.callId !== before?.callId) this.#push(call, conversation);
+    else this.#retractPush(before, call, userId);
+    return this.#grantAccess(call, request, caller);
+  }
+
+  async #createCall(
+    { conversationId, startSequence, video }: Plain<pb.JoinCallRequest>,
+    starter: Participant,
+    conversation: Plain<Conversation>,
+    permissions: CallPermissions,
+  ): Promise<Call> {
+    const { settings, me } = conversation;
+    if (settings?.send === 'admins' && me?.role === 'member')
+      throw new ParleyError(
+        'ROLE_REQUIRED',
+        'only owners and admins can start a call in this group',
+      );
+    this.#starts.take(starter.userId);
+    const invited = await permissions.listInvitees(conversation);
+    const callees = invited.filter((id) => id !== starter.userId);
+    const [muted, busy] = await Promise.all([
+      Promise.all(callees.map((id) => permissions.hasMuted(id))),
+      Promise.all(callees.map((id) => this.#isBusy(id, conversationId))),
+    ]);
+    const call: Call = {
+      // Reusing this ID makes a retried request find its own call.
+      callId: starter.participantId,
+      conversationId,
+      callerUserId: starter.userId,
+      isDirect: conversation.kind === 'direct',
+      ...(!shouldRing(conversation) && { isSilent: true, memberCount: conversation.memberCount }),
+      video,
+      startMs: starter.heartbeatMs,
+      startSequence,
+      invited,
+      ringing: callees.filter((_, i) => !muted[i] && !busy[i]),
+      participants: [starter],
+    };
+    return call.isDirect && busy.includes(true) ? endCall(call, 'busy') : call;
+  }
+
+  async #isBusy(userId: string, exceptConversationId: string): Promise<boolean> {
+    return (await this.#table.list(userId))
+      .filter(({ conversationId }) => conversationId !== exceptConversationId)
+      .flatMap((call) => listResponsive(call, this.#deps.clock.nowMs()))
+      .some((participant) => participant.userId === userId);
+  }
+
+  /** Also checks the other participants, so that removing a member does not depend on that member's client. */
+  async #renewLease(request: ParticipantRequest, caller: Caller): Promise<object> {
+    checkFields(request, CALL_RULES.CallParticipantRequest);
+    const permissions = new CallPermissions(this.#deps, request.conversationId, caller);
+    const { memberCount } = await permissions.requireAccess();
+    const isOwn = matchParticipant(request, caller);
+    const { before, call } = await this.#table.update(request.conversationId, async (current) => {
+      const running = requireCall(current, request.callId);
+      if (!running.participants.some(isOwn)) return running;
+      const excluded = await permissions.listExcluded(running);
+      const heartbeatMs = this.#deps.clock.nowMs();
+      const participants = running.participants.map((each) =>
+        isOwn(each) ? { ...each, heartbeatMs } : each,
+      );
+      return removeParticipants(
+        {
+          ...resumeCall(running, heartbeatMs),
+          participants,
+          ...(running.isSilent && { memberCount }),
+        },
+        ({ userId }) => excluded.includes(userId),
+      );
+    });
+    const hasChanged =
+      before?.participants.length !== call.participants.length ||
+      before.memberCount !== call.memberCount;
+    if (before && hasChanged) this.#announce(before, caller);
+    return this.#grantAccess(call, request, caller);
+  }
+
+  async #leave(request: ParticipantRequest, caller: Caller): Promise<object> {
+    checkFields(request, CALL_RULES.CallParticipantRequest);
+    const { conversationId, callId, participantId } = request;
+    const isOwn = matchParticipant(request, caller);
+    const { before, call } = await this.#table.update(conversationId, async (current) => {
+      // A participant who has lost access can still hang up.
+      if (!current?.participants.some(isOwn))
+        await new CallPermissions(this.#deps, conversationId, caller).requireAccess();
+      const running = requireCall(current, callId);
+      return participantId === ''
+        ? declineCall(running, caller.userId)
+        : removeParticipants(running, isOwn);
+    });
+    if (before && call !== before) this.#announce(before, caller);
+    this.#retractPush(before, call, caller.userId);
+    return toCallState(call, caller.userId, this.#deps.clock.nowMs());
+  }
+
+  async #relaySignal(request: Plain<pb.SignalCallRequest>, caller: Caller): Promise<object> {
+    checkFields(request, CALL_RULES.SignalCallRequest);
+    const { conversationId, callId, participantId, recipientId, payload } = request;
+    await new CallPermissions(this.#deps, conversationId, caller).requireAccess();
+    const { participants } = requireCall(await this.#table.find(conversationId), callId);
+    const recipient = participants.find((each) => each.participantId === recipientId);
+    if (recipient === undefined || !participants.some(matchParticipant(request, caller)))
+      throw createEndedError();
+    const { userId, deviceId } = recipient;
+    const data = `${participantId} ${recipientId} ${payload}`;
+    this.#deps.sendHint({ userId, deviceId, topic: 'callSignal', data });
+    return {};
+  }
+
+  async #list(caller: Caller): Promise<object> {
+    const nowMs = this.#deps.clock.nowMs();
+    const found = await this.#table.list(caller.userId, await this.#findSilentCalls(caller));
+    const listed = found.filter((call) => isLive(call, nowMs));
+    const allowed = await Promise.all(
+      listed.map((call) =>
+        new CallPermissions(this.#deps, call.conversationId, caller)
+          .requireAccess()
+          .catch(rethrowTransient),
+      ),
+    );
+    const calls = listed.filter((_, i) => allowed[i] !== undefined);
+    return {
+      calls: calls.map((call) => toCallState(call, caller.userId, nowMs)),
+      truncated: listed.length === LISTED_MAX,
+    };
+  }
+
+  /** Returns the IDs of the caller's conversations that have a silent call. */
+  async #findSilentCalls(caller: Caller): Promise<readonly string[]> {
+    const running = await this.#table.listSilent();
+    if (running.length === 0) return [];
+    const read = readDirectory(caller, 0, { skipDeliveryWait: true });
+    const { open } = await runRoutine(read, this.#deps);
+    const joined = new Set<string>(splitRawIds(open).map((id) => encodeId('cnv', id)));
+    return running.filter((id) => joined.has(id));
+  }
+
+  #grantAccess(call: Call, request: ParticipantRequest, caller: Caller): object {
+    const { config, clock } = this.#deps;
+    const hasTurn =
+      config.turnUrls.length > 0 &&
+      call.participants.length > 1 &&
+      call.participants.some(matchParticipant(request, caller));
+    return {
+      call: toCallState(call, caller.userId, clock.nowMs()),
+      turn: hasTurn
+        ? {
+            urls: config.turnUrls,
+            ...createTurnCredential(config.turnSecret, caller.userId, clock.nowMs()),
+          }
+        : undefined,
+      relayOnly: config.turnRelayOnly === 'on',
+    };
+  }
+
+  #announce(call: Call, caller: Caller): void {
+    for (const userId of listAudience(call)) this.#deps.sendHint({ userId, topic: 'calls' });
+    const { conversationId, isSilent, memberCount = 0 } = call;
+    if (!isSilent || memberCount > HINTED_MEMBERS_MAX) return;
+    const permissions = new CallPermissions(this.#deps, conversationId, caller);
+    this.#hints.send(conversationId, () => permissions.listMemberIds(HINTED_MEMBERS_MAX));
+  }
+
+  #retractPush(before: Call | undefined, call: Call, userId: string): void {
+    if (!before?.ringing.includes(userId) || call.ringing.includes(userId)) return;
+    // If this fails, the notification stays until the user dismisses it.
+    this.#deps
+      .getPush()
+      ?.retractCall(call.conversationId, userId)
+      .catch(() => undefined);
+  }
+
+  #push(call: Call, { name, encryption }: Plain<Conversation>): void {
+    const { getPush, log } = this.#deps;
+    getPush()
+      ?.pushCall({
+        ...call,
+        groupName: name,
+        isEncrypted: encryption === 'mls',
+        lifeMs: RING_MS,
+      })
+      .catch((thrown: unknown) =>
+        log.warn('a call rings only on connected devices because push failed', {
+          reason: toParleyError(thrown).reason,
+        }),
+      );
+  }
+}
+
+function rethrowTransient(thrown: unknown): undefined {
+  const { retry } = getReasonRule(toParleyError(thrown).reason);
+  if (retry !== 'never' && retry !== 'fix') throw thrown;
+  return undefined;
+}
+
+function requireCall(call: Call | undefined, callId: string | undefined): Call {
+  if (call === undefined || call.callId !== callId) throw createEndedError();
+  return call;
+}
+
+function matchParticipant(
+  { participantId }: ParticipantRequest,
+  { userId, deviceId }: Caller,
+): (each: Participant) => boolean {
+  return (each) =>
+    each.participantId === participantId && each.userId === userId && each.deviceId === deviceId;
+}

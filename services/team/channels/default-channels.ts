@@ -1,0 +1,207 @@
+/** Lets server admins choose the default channels, and adds each new user to them once. */
+import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
+import type { Timers } from '../../../core/clock.ts';
+import { COMMAND_KIND, NO_ID } from '../../../core/command.ts';
+import { encodeCommand } from '../../../core/command-codec.ts';
+import { ParleyError } from '../../../core/errors.ts';
+import { parseId } from '../../../core/ids.ts';
+import type { Logger } from '../../../core/observe.ts';
+import type { ShardCount } from '../../../core/shard-count.ts';
+import type { Caller } from '../../../api/common/caller.ts';
+import type { Stores } from '../../../api/store-client/stores.ts';
+import type { Plain } from '../../../proto/codec.ts';
+import type { SetDefaultChannelRequest } from '../../../proto/gen/parley/client/v1/channels_pb.ts';
+import type { BrokerQueries } from '../../../platform/broker-client/broker-queries.ts';
+import { WorkLoops } from '../../../platform/jobs/work-loops.ts';
+import type { Database, Statement } from '../../../platform/database/database.ts';
+import { readUserId, toUuid } from '../../../platform/database/rows.ts';
+import type { WorkProbe } from '../../../platform/database/work-probe.ts';
+import type { WorkspaceHandlers, WorkspaceService } from '../contract.ts';
+import { isQuarantinedError } from '../../../core/quarantine-error.ts';
+import { isServerAdmin } from './channel-authority.ts';
+import {
+  clearSkipped,
+  countSkipped,
+  listSkipped,
+  markSkipped,
+  SKIPPED_USERS,
+} from './skipped-users.ts';
+
+interface DefaultChannelsOptions {
+  readonly database: Database;
+  readonly stores: Pick<Stores, 'command'>;
+  readonly broker: Pick<
+    BrokerQueries,
+    'requireLevel' | 'findChannels' | 'standing' | 'isQuarantined'
+  >;
+  readonly shards: ShardCount;
+  readonly isEnabled: () => boolean;
+  readonly probe: WorkProbe;
+  readonly timers: Timers;
+  readonly log: Logger;
+}
+
+export const DEFAULTS_MAX = 20;
+const USERS_AT_ONCE = 100;
+const RETRY_MS = 3_000;
+/** A position past the end of any log, so that the response has no members. */
+const END = { through: 2 ** 40, changesThrough: 2 ** 40 };
+/** Retrying would not help after these errors: the channel is private or archived, or the user is banned. */
+const FINAL_REASONS: ReadonlySet<string> = new Set([
+  'CONVERSATION_UNKNOWN',
+  'CONVERSATION_CLOSED',
+  'MESSAGE_REFUSED',
+  'NOT_A_MEMBER',
+]);
+
+const NEW_USERS = `users where awaits_channels and kind = 'person' and external_key is null and suspended_at is null`;
+const LIST_NEW: Statement = {
+  name: 'channels_new_users',
+  text: `select user_id from ${NEW_USERS} limit ${USERS_AT_ONCE}`,
+  isRead: true,
+};
+const MARK_JOINED: Statement = {
+  name: 'channels_mark_joined',
+  text: `update users set awaits_channels = false where user_id in
+    (select user_id from users where user_id = any($1::uuid[]) for no key update skip locked)`,
+};
+
+export class DefaultChannels implements WorkspaceService {
+  readonly handlers: WorkspaceHandlers<'Channels'> = {
+    'Channels.SetDefault': (request, caller) => this.#setDefault(request, caller),
+  };
+  readonly #options: DefaultChannelsOptions;
+  readonly #loops: WorkLoops;
+
+  constructor(options: DefaultChannelsOptions) {
+    const { timers, log } = options;
+    this.#options = options;
+    this.#loops = new WorkLoops({ name: 'joining default channels', max: 2, timers, log });
+  }
+
+  start(): void {
+    const trigger = this.#options.probe.whenExists(NEW_USERS);
+    this.#loops.repeat(async () => ((await this.#addNewUsers()) === USERS_AT_ONCE ? 0 : trigger));
+    const whenSkipped = this.#options.probe.whenExists(SKIPPED_USERS);
+    this.#loops.repeat(async () => (await this.#addSkippedUsers()) ?? whenSkipped);
+  }
+
+  stop(): Promise<void> {
+    return this.#loops.stop();
+  }
+
+  async #setDefault(
+    { conversationId, isDefault }: Plain<SetDefaultChannelRequest>,
+    caller: Caller,
+  ): Promise<object> {
+    const { database, broker } = this.#options;
+    const key = parseId('cnv', conversationId, 'conversationId');
+    if (!(await isServerAdmin(database, caller.userId)))
+      throw new ParleyError('ROLE_REQUIRED', 'only server admins can choose default channels');
+    await broker.requireLevel(key, FEATURE_LEVEL.hardening);
+    const defaults = isDefault ? await this.#listDefaults() : [];
+    if (defaults.length >= DEFAULTS_MAX && !defaults.includes(conversationId))
+      throw new ParleyError(
+        'QUOTA_EXCEEDED',
+        `a server can have at most ${DEFAULTS_MAX} default channels: remove one first`,
+      );
+    const header = { timeMs: 0, key, caller: NO_ID, ifVersion: 0 };
+    await this.#commit(
+      encodeCommand({
+        kind: COMMAND_KIND.updateConversation,
+        ...header,
+        properties: { isDefault },
+      }),
+    );
+    return {};
+  }
+
+  /** Returns the number of users. Nodes may repeat each other's work, because an automatic join skips former members. */
+  async #addNewUsers(): Promise<number> {
+    const { database, isEnabled, log } = this.#options;
+    const users = (await database.query(LIST_NEW, [])).map((row) => readUserId(row));
+    if (users.length === 0) return 0;
+    for (const conversationId of isEnabled() ? await this.#listDefaults() : []) {
+      const done = await this.#joinAll(conversationId, users);
+      const skipped = users.filter((userId) => !done.includes(userId));
+      if (skipped.length === 0) continue;
+      await markSkipped(database, conversationId, skipped);
+      log.warn(
+        'a default channel is full or quarantined, so new users will join it later: run parley doctor',
+        { conversationId, users: skipped.length },
+      );
+    }
+    await database.query(MARK_JOINED, [users.map((userId) => toUuid('usr', userId))]);
+    return users.length;
+  }
+
+  /** Returns the delay until the next attempt, or undefined if nobody is waiting. */
+  async #addSkippedUsers(): Promise<number | undefined> {
+    const { database, isEnabled, log } = this.#options;
+    const channels = await countSkipped(database);
+    if (channels.length === 0) return undefined;
+    const defaults = isEnabled() ? await this.#listDefaults() : [];
+    let delayMs = RETRY_MS;
+    for (const { conversationId } of channels) {
+      const isDefault = defaults.includes(conversationId);
+      const limit = isDefault ? await this.#countFreePlaces(conversationId) : USERS_AT_ONCE;
+      if (limit <= 0) continue;
+      const users = await listSkipped(database, conversationId, Math.min(limit, USERS_AT_ONCE));
+      const done = isDefault ? await this.#joinAll(conversationId, users) : users;
+      if (done.length === 0) continue;
+      await clearSkipped(database, conversationId, done);
+      if (isDefault)
+        log.info('added waiting users to a default channel', {
+          conversationId,
+          users: done.length,
+        });
+      delayMs = 0;
+    }
+    return delayMs;
+  }
+
+  /** Every rejected join would add an entry to the shard's log. */
+  async #countFreePlaces(conversationId: string): Promise<number> {
+    const { broker } = this.#options;
+    const key = parseId('cnv', conversationId, 'conversationId');
+    if (await broker.isQuarantined(key)) return 0;
+    const { membersMax = 0, memberCount = 0 } =
+      (await broker.standing.standing(key, END))?.conversation ?? {};
+    return membersMax - memberCount;
+  }
+
+  /** Returns the users who need no further attempt. */
+  async #joinAll(conversationId: string, users: readonly string[]): Promise<readonly string[]> {
+    const key = parseId('cnv', conversationId, 'conversationId');
+    const isDone = await Promise.all(users.map((userId) => this.#join(key, userId)));
+    return users.filter((_, i) => isDone[i]);
+  }
+
+  async #join(key: Uint8Array, userId: string): Promise<boolean> {
+    const header = { timeMs: 0, key, caller: parseId('usr', userId, 'userId') };
+    try {
+      await this.#commit(
+        encodeCommand({ kind: COMMAND_KIND.joinChannel, ...header, isAutomatic: true }),
+      );
+    } catch (error) {
+      if (!(error instanceof ParleyError)) throw error;
+      // Retrying here would keep new users out of the other default channels.
+      if (isQuarantinedError(error) || error.reason === 'GROUP_FULL') return false;
+      if (!FINAL_REASONS.has(error.reason)) throw error;
+    }
+    return true;
+  }
+
+  #listDefaults(): Promise<readonly string[]> {
+    const { broker, shards } = this.#options;
+    return broker.findChannels(shards, { defaultsOnly: true, limit: DEFAULTS_MAX });
+  }
+
+  #commit(command: Uint8Array): Promise<void> {
+    return new Promise((done, fail) =>
+      this.#options.stores.command(command, (outcome) =>
+        outcome instanceof ParleyError ? fail(outcome) : done(),
+      ),
+    );
+  }
+}

@@ -1,0 +1,184 @@
+/** Sends one claimed item exactly once (docs/decisions/0066-scheduled-messages.md). */
+import type { Clock } from '../../../core/clock.ts';
+import {
+  getReasonRule,
+  ParleyError,
+  toParleyError,
+  TRANSIENT_REASONS,
+} from '../../../core/errors.ts';
+import { encodeId } from '../../../core/ids.ts';
+import { SCHEDULE_OUTBOX_ID } from '../../../core/schedule-outbox.ts';
+import { getSystemUser } from '../../../core/system-user.ts';
+import type { Caller } from '../../../api/common/caller.ts';
+import { perform, type Routine, runCommand } from '../../../api/common/routine.ts';
+import { unknownUserError } from '../../../api/conversations/conversation-calls.ts';
+import {
+  checkSend,
+  type SendDecision,
+  toSenderError,
+  toVeto,
+} from '../../../api/messages/send-checks.ts';
+import { type PreparedSend, prepareSend } from '../../../api/messages/send.ts';
+import { type PublishDependencies, resolveCaller } from '../../../api/runtime/service-send.ts';
+import { getCodec } from '../../../proto/codec.ts';
+import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
+import type { ConversationStore } from '../../backend/server-api/conversation-store.ts';
+import { deriveMessageId, maybeSentError, reconcileLane } from './forgotten-sends.ts';
+import { buildReminder, ensureReminderGroup } from './reminder-group.ts';
+import {
+  type Claim,
+  type Item,
+  LEASE_MS,
+  REVOKED_TEXT,
+  type ScheduleTable,
+} from './schedule-table.ts';
+import { type RoutineDependencies, runRoutine } from './send-routines.ts';
+import { type PolicyContext, requireApplication } from '../../../api/policy/confinement.ts';
+import { canReachPeer, hasDirect } from '../../../api/policy/direct-access.ts';
+import { requirePermission } from '../../../api/policy/grants.ts';
+import { authorizeFiles } from '../../../api/policy/send-policy.ts';
+import { getApplication, getApplicationOfId } from '../../../core/application.ts';
+import type { SpamContext } from '../../../api/spam/outreach.ts';
+import { applySendLimits, needsSendLimits } from '../../../api/spam/send-limits.ts';
+
+export interface SenderDependencies extends RoutineDependencies, SpamContext {
+  readonly store: ConversationStore;
+  readonly context: PublishDependencies['surroundings'];
+  readonly config: { readonly publicUrl: string };
+  readonly clock: Clock;
+}
+
+/** The log forgets an outbox that is idle for 90 days. */
+const DEDUPLICATION_MS = 89 * 86_400_000;
+
+const PASSED_TEXT =
+  "a scheduled message with a later time was already sent here: send this one yourself, and ask your admin to check the server's clock";
+const ENCRYPTED_TEXT =
+  'the conversation is now end-to-end encrypted: copy the text and send it yourself';
+const PLACEHOLDER = getCodec(ContentSchema).fromJson({ message: { text: { body: '-' } } });
+
+/** Returns undefined if the item is in the log, or the rejection if it is not. Throws if the outcome is unknown. */
+export async function sendItem(
+  claim: Claim,
+  deps: SenderDependencies & { readonly table: ScheduleTable },
+): Promise<ParleyError | undefined> {
+  const { message, clientSeq, userId } = claim;
+  const { clock } = deps;
+  if (clock.nowMs() - clientSeq / 1000 > DEDUPLICATION_MS) return maybeSentError();
+  const deadlineMs = clock.monotonicMs() + LEASE_MS / 2;
+  const systemUserId = encodeId('usr', getSystemUser(getApplicationOfId(userId)));
+  const caller = resolveCaller(message ? userId : systemUserId, []);
+  const to = message
+    ? getAddress(claim)
+    : await ensureReminderGroup(deps.store, userId).catch(toPermanentError);
+  if (to instanceof ParleyError) return to;
+  const request = {
+    to,
+    body: message ? { message } : buildReminder(claim, deps.config.publicUrl),
+    outboxId: SCHEDULE_OUTBOX_ID,
+    clientSeq,
+    clientMessageId: deriveMessageId(claim),
+  };
+  const prepare = (after: number): PreparedSend =>
+    prepareSend({ ...request, after }, caller, deps.context);
+  let checked: SendDecision;
+  try {
+    checked = await checkItem(claim, prepare(0), caller, deps);
+  } catch (thrown) {
+    checked = toVeto(toParleyError(thrown));
+    // The content may violate a rule that was added after it was scheduled. A veto does not need it.
+    request.body = PLACEHOLDER;
+  }
+  const send = prepare(0);
+  const propose = async (prepared: PreparedSend): Promise<ParleyError | undefined> => {
+    if (clock.monotonicMs() > deadlineMs)
+      throw new ParleyError('BACKEND_UNAVAILABLE', 'the claim is about to expire');
+    const command = prepared.command(checked.veto, checked.changed);
+    return runRoutine(runCommand(command), deps).then(() => undefined, toParleyError);
+  };
+  let error = await propose(send);
+  if (error?.reason === 'OUT_OF_ORDER') {
+    const lastAccepted = Number(error.details['lastAccepted']);
+    const outbox = { conversationId: send.conversationId, senderId: caller.userId, lastAccepted };
+    const state = await reconcileLane(claim, outbox, deps);
+    if (state !== 'unsent') return state === 'sent' ? undefined : maybeSentError();
+    if (!isPassed(error, claim)) error = await propose(prepare(lastAccepted));
+  }
+  if (error === undefined) return undefined;
+  // Only this item uses the number, so a conflict means that it was sent, for example with another public URL. A restore
+  // repeats sent items. If later items have pushed this number out of the window, the log has it too.
+  const isUsed = error.reason === 'IDEMPOTENCY_CONFLICT' || error.reason === 'TOO_OLD';
+  if (isUsed && !claim.isFirstAttempt) return undefined;
+  if (isUsed || isPassed(error, claim)) return new ParleyError('OUT_OF_ORDER', PASSED_TEXT);
+  if (error.reason === 'ENCRYPTION_MISMATCH') return new ParleyError(error.reason, ENCRYPTED_TEXT);
+  if (error.reason === checked.veto) return toSenderError(checked, error, send);
+  if (error.reason === 'OUT_OF_ORDER' || (isTemporary(error) && error.reason !== 'SLOW_MODE'))
+    throw error;
+  return error;
+}
+
+export function getAddress({
+  conversationId,
+  peerId,
+}: Pick<Item, 'conversationId' | 'peerId'>): string {
+  return peerId === '' ? conversationId : `direct:${peerId}`;
+}
+
+/** Whether the log lacks the claim's number and has accepted a higher one, so that it can never accept the claim's. */
+function isPassed({ reason, details }: ParleyError, { clientSeq }: Claim): boolean {
+  return reason === 'OUT_OF_ORDER' && Number(details['lastAccepted']) >= clientSeq;
+}
+
+export function isTemporary({ reason }: ParleyError): boolean {
+  const { code, retry } = getReasonRule(reason);
+  return (
+    code === 'unavailable' ||
+    retry === 'wait' ||
+    retry === 'backoff' ||
+    TRANSIENT_REASONS.has(reason)
+  );
+}
+
+/** Throws the error again if a retry can succeed. FEATURE_DISABLED lasts only until every replica is upgraded. */
+function toPermanentError(thrown: unknown): ParleyError {
+  const error = toParleyError(thrown);
+  if (isTemporary(error) || error.reason === 'FEATURE_DISABLED') throw error;
+  return error;
+}
+
+async function checkItem(
+  claim: Claim,
+  send: PreparedSend,
+  caller: Caller,
+  deps: SenderDependencies,
+): Promise<SendDecision> {
+  // The user must still find the notice after the account or the feature is enabled again.
+  if (claim.isNotice) return {};
+  if (claim.isSuspended) return { veto: 'ACCOUNT_SUSPENDED' };
+  if (claim.isRevoked) throw new ParleyError('SESSION_REVOKED', REVOKED_TEXT);
+  if (!deps.context.features.includes('scheduling')) return { veto: 'FEATURE_DISABLED' };
+  if (claim.message !== undefined) await runRoutine(checkPolicy(send, caller, deps), deps);
+  const hasSendHook = (): boolean => claim.message !== undefined;
+  const decision = await runRoutine(checkSend(send, caller, { hasSendHook }), deps);
+  if (claim.message && decision.veto === undefined && needsSendLimits(send, caller, deps)) {
+    const appRole = await runRoutine(perform({ ask: 'app-role', user: caller.user }), deps);
+    await runRoutine(applySendLimits(send, { ...caller, appRole }, deps, decision.changed), deps);
+  }
+  return decision;
+}
+
+/** The user's role, grants and admission as staff may have changed since the message was scheduled. */
+function* checkPolicy(send: PreparedSend, sender: Caller, context: PolicyContext): Routine<void> {
+  if (context.getPolicy(getApplication(sender.user))?.isConfined === false) return;
+  requireApplication(sender, context);
+  const caller = { ...sender, appRole: yield* perform({ ask: 'app-role', user: sender.user }) };
+  const { peer } = send;
+  const isNewDirect = peer !== undefined && !(yield* hasDirect(send.conversation, caller));
+  if (isNewDirect) {
+    yield* requirePermission('start_dms', 'direct', caller, context);
+    if (!(yield* canReachPeer(peer, caller, context)))
+      throw unknownUserError(encodeId('usr', peer));
+  }
+  yield* requirePermission('schedule', isNewDirect ? 'direct' : send, caller, context);
+  yield* authorizeFiles(send, caller, context, isNewDirect);
+}

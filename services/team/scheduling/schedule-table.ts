@@ -1,0 +1,349 @@
+/** Reads and writes the `scheduled_items` table. Every state change is one conditional statement. */
+import { randomUUID } from 'node:crypto';
+import { ParleyError } from '../../../core/errors.ts';
+import { getMessageMediaIds } from '../../../core/message-media.ts';
+import type { Caller } from '../../../api/common/caller.ts';
+import { getCodec, type Plain } from '../../../proto/codec.ts';
+import type * as pb from '../../../proto/gen/parley/client/v1/schedule_pb.ts';
+import { TextMessageSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
+import { IS_BACKUP_PENDING } from '../../../platform/database/backup-signal.ts';
+import type { Database, Row, Value } from '../../../platform/database/database.ts';
+import type { FieldCipher } from '../../../platform/database/field-cipher.ts';
+import { inTransaction } from '../../../platform/database/migrate.ts';
+import {
+  readBytes,
+  readId,
+  readNumber,
+  readText,
+  readTime,
+  readUserId,
+  toUuid,
+} from '../../../platform/database/rows.ts';
+
+export interface Item extends Plain<pb.ScheduledItem> {
+  /** The other user, if the message must create its direct conversation. Otherwise empty. */
+  readonly peerId: string;
+  /** When the item was first postponed for its `failureReason`, or 0. */
+  readonly delayTimeMs: number;
+}
+
+export interface ItemKey {
+  readonly userId: string;
+  readonly itemId: string;
+}
+
+/** An item that this node is sending. */
+export interface Claim extends Item {
+  readonly userId: string;
+  /** The time of the first claim in microseconds. It stays the same until the log accepts or rejects the item. */
+  readonly clientSeq: number;
+  /** False if an earlier claim or a restore has used `clientSeq`, in which case the log may already have the item. */
+  readonly isFirstAttempt: boolean;
+  /** Identifies this claim, so that it cannot release the claim of a node that took over. */
+  readonly lease: string;
+  readonly isNotice: boolean;
+  readonly isSuspended: boolean;
+  readonly isRevoked: boolean;
+}
+
+export interface LaneItem extends ItemKey, Pick<Claim, 'version' | 'dueTimeMs' | 'clientSeq'> {
+  readonly createTimeMs: number;
+  readonly isOpen: boolean;
+}
+
+/** Matches the sent messages that keep their content, because a backup may have pinned the logs without them. */
+export const IS_KEPT = `attempt_at = 'infinity'`;
+/** After this time, another node may take over a claim. */
+export const LEASE_MS = 30_000;
+export const REVOKED_TEXT =
+  'the session that scheduled this message was signed out: schedule the message again';
+/** The failure of an item that a restore brought back without sending it. */
+const RESTORED = [
+  'CURSOR_TRUNCATED',
+  'the server was restored from a backup: schedule this item again if you still need it',
+];
+/** The session of an imported message, which has no session that could be revoked. */
+export const IMPORT_SESSION = '00000000-0000-7000-8000-696d706f7274';
+const ITEMS_MAX = 200;
+const PAGE_BYTES = 128 * 1024;
+
+const KEY = 'user_id = $1 and item_id = $2';
+const IS_OPEN = `state not in ('sent', 'canceled') and kind <> 'notice'`;
+/** The log may already have an item that a restore repeats, so it cannot change until the worker has checked. */
+const IS_UNSENT = `state in ('pending', 'failed') and client_seq >= 0`;
+const IS_CLAIMED = `state = 'sending' and attempt_at = $3::text::timestamptz`;
+const NOW_US = '(extract(epoch from clock_timestamp()) * 1000000)::bigint';
+const CLEAR = `encrypted = null, failure = null, media_ids = '{}', session_id = null, attempt_at = null`;
+const COLUMNS = `i.*, kind = 'message' and session_id is distinct from '${IMPORT_SESSION}'
+  and not exists (select 1 from sessions s
+  where s.session_id = i.session_id and revoked_at is null) as is_revoked`;
+const LOCK = `select 1 from users where user_id = $1 and kind <> 'deleted' for no key update`;
+const INSERT = `insert into scheduled_items
+    (user_id, item_id, kind, conversation_id, lane, sequence, session_id, due_at, attempt_at, encrypted, media_ids, peer_id)
+  select $1, $2, $3, $4, $5, $6, $7, greatest($8, now()), greatest($8, now()), $9, coalesce($10::uuid[], '{}'), $11
+  where (select count(*) from scheduled_items where user_id = $1 and ${IS_OPEN}) < ${ITEMS_MAX}
+  on conflict do nothing`;
+/** The latest finished items are kept without their content, so that a repeated Create does not send twice. */
+const PRUNE = `delete from scheduled_items where user_id = $1 and item_id in (select item_id from scheduled_items
+  where user_id = $1 and attempt_at is null and not (${IS_OPEN}) order by created_at desc offset ${ITEMS_MAX})`;
+const SQL = {
+  find: `select ${COLUMNS} from scheduled_items i where ${KEY}`,
+  list: `select * from (select ${COLUMNS}, count(*) over () as total,
+      sum(length(encrypted)) over (order by item_id rows between unbounded preceding and 1 preceding) as bytes
+    from scheduled_items i where user_id = $1 and ($2::uuid is null or item_id > $2) and ${IS_OPEN}) page
+    where coalesce(bytes, 0) < ${PAGE_BYTES} order by item_id`,
+  update: `update scheduled_items i set state = 'pending', failure = null, version = version + 1, session_id = $4,
+      due_at = greatest(coalesce($5, due_at), now()), attempt_at = greatest(coalesce($5, due_at), now()),
+      encrypted = coalesce($6, encrypted), media_ids = coalesce($7, media_ids)
+    where ${KEY} and $3::bigint in (0, version) and ${IS_UNSENT} returning ${COLUMNS}`,
+  cancel: `update scheduled_items i set state = 'canceled', client_seq = ${NOW_US}, ${CLEAR}
+    where ${KEY} and (state = 'canceled' or ${IS_UNSENT}) returning ${COLUMNS}`,
+  // The outer condition is checked again after a concurrent claim, edit or cancellation commits. A new number exceeds
+  // the lane's others even if the clock has moved back, and a postponed message holds back the messages after it.
+  claim: `update scheduled_items i set state = 'sending', attempt_at = now() + interval '${LEASE_MS} ms',
+      client_seq = case when state = 'sending' or client_seq < 0 then abs(client_seq) else greatest(${NOW_US},
+        (select max(abs(client_seq)) + 1 from scheduled_items o where o.user_id = i.user_id and o.lane = i.lane)) end
+    where attempt_at <= now() and (user_id, item_id) = (select user_id, item_id from scheduled_items d
+      where attempt_at <= now() and not exists (select 1 from scheduled_items o
+        where o.user_id = d.user_id and o.lane = d.lane and o.item_id <> d.item_id and (o.state = 'sending' or
+          (o.kind = 'message' and o.state = 'pending' and o.failure is not null
+            and d.state = 'pending' and d.failure is null and d.client_seq >= 0)))
+      order by attempt_at, created_at limit 1)
+    returning ${COLUMNS}, attempt_at::text as lease,
+      (select suspended_at is not null from users u where u.user_id = i.user_id) as is_suspended,
+      (select abs(client_seq) <> i.client_seq from scheduled_items o
+        where o.user_id = i.user_id and o.item_id = i.item_id) as is_first`,
+  keep: `update scheduled_items set state = 'sent', failure = null, attempt_at = 'infinity'
+    where ${KEY} and client_seq = $3 and kind = 'message' and ${IS_BACKUP_PENDING} returning 1`,
+  clearKept: `update scheduled_items set ${CLEAR} where ${IS_KEPT} and not ${IS_BACKUP_PENDING}`,
+  complete: `update scheduled_items set state = 'sent', ${CLEAR} where ${KEY} and client_seq = $3`,
+  lane: `with items as (select item_id, version, due_at, created_at, abs(client_seq) as client_seq,
+      state not in ('sent', 'canceled') and client_seq >= 0 as is_open
+    from scheduled_items where user_id = $1 and lane = (select lane from scheduled_items where ${KEY}))
+    select * from items where not exists (select from items where client_seq = $3)`,
+  markSent: `update scheduled_items set state = 'sent', client_seq = found.number, ${CLEAR}
+    from unnest($2::uuid[], $3::bigint[]) found (id, number) where user_id = $1 and item_id = found.id`,
+  postpone: `update scheduled_items set state = $4, attempt_at = now() + $5 * interval '1 ms',
+      failure = case when kind = 'notice' then failure else $6 end
+    where ${KEY} and ${IS_CLAIMED}`,
+  fail: buildFailure(IS_CLAIMED),
+  abandon: buildFailure(`version = $3 and state in ('pending', 'sending')`),
+};
+
+export class ScheduleTable {
+  readonly #database: Database;
+  readonly #cipher: FieldCipher;
+
+  constructor(deps: { readonly database: Database; readonly cipher: FieldCipher }) {
+    this.#database = deps.database;
+    this.#cipher = deps.cipher;
+  }
+
+  async create(
+    request: Plain<pb.CreateScheduledRequest> & Pick<Item, 'peerId'>,
+    caller: Caller,
+  ): Promise<Item> {
+    const { requestId: itemId, message, sequence } = request;
+    const key = { userId: caller.userId, itemId };
+    const user = toUuid('usr', caller.userId);
+    const conversation = toUuid('cnv', request.conversationId);
+    const values = [
+      ...[
+        user,
+        itemId,
+        message ? 'message' : 'reminder',
+        conversation,
+        message ? conversation : user,
+      ],
+      ...[sequence, toUuid('ses', caller.sessionId), new Date(request.dueTimeMs)],
+      ...this.#encodeMessage(key, message),
+      request.peerId === '' ? null : toUuid('usr', request.peerId),
+    ];
+    const hasAccount = await this.#database.shortSession((session) =>
+      inTransaction(session, async () => {
+        // The lock makes the limit exact, and prevents a write after an erasure.
+        if ((await session.run(LOCK, [user])).length === 0) return false;
+        await session.run(INSERT, values);
+        await session.run(PRUNE, [user]);
+        return true;
+      }),
+    );
+    if (!hasAccount) throw new ParleyError('SESSION_REVOKED', 'this account was deleted');
+    const item = await this.find(key);
+    if (item !== undefined) return item;
+    throw new ParleyError(
+      'QUOTA_EXCEEDED',
+      `you can have at most ${ITEMS_MAX} scheduled messages and reminders: cancel one first`,
+    );
+  }
+
+  find(key: ItemKey): Promise<Item | undefined> {
+    return this.#queryItem('find', key);
+  }
+
+  async list(userId: string, afterItemId = ''): Promise<{ items: Item[]; hasMore: boolean }> {
+    const rows = await this.#query('list', [toUuid('usr', userId), afterItemId || null]);
+    return {
+      items: rows.map((row) => this.#toItem(row)),
+      hasMore: rows.length < Number(rows[0]?.['total']),
+    };
+  }
+
+  /** Returns undefined if the item's state or version does not allow the change. */
+  update(request: Plain<pb.UpdateScheduledRequest>, caller: Caller): Promise<Item | undefined> {
+    const key = { userId: caller.userId, itemId: request.itemId };
+    const dueAt = request.dueTimeMs === 0 ? null : new Date(request.dueTimeMs);
+    return this.#queryItem('update', key, [
+      request.version,
+      toUuid('ses', caller.sessionId),
+      dueAt,
+      ...this.#encodeMessage(key, request.message),
+    ]);
+  }
+
+  cancel(key: ItemKey): Promise<Item | undefined> {
+    return this.#queryItem('cancel', key);
+  }
+
+  async claim(): Promise<Claim | undefined> {
+    const [row] = await this.#query('claim', []);
+    if (row === undefined) return undefined;
+    return {
+      ...this.#toItem(row),
+      userId: readUserId(row),
+      clientSeq: readNumber(row, 'client_seq'),
+      isFirstAttempt: row['is_first'] === true,
+      lease: readText(row, 'lease'),
+      isNotice: row['kind'] === 'notice',
+      isSuspended: row['is_suspended'] !== false,
+      isRevoked: row['is_revoked'] === true,
+    };
+  }
+
+  async complete(claim: Claim): Promise<void> {
+    const values = [toUuid('usr', claim.userId), claim.itemId, claim.clientSeq];
+    if ((await this.#query('keep', values)).length === 0) await this.#query('complete', values);
+  }
+
+  async clearKept(): Promise<void> {
+    await this.#query('clearKept', []);
+  }
+
+  /** Returns the items of the claim's lane, or nothing if one of them has the log's last number. */
+  async listLaneIfBehind({ userId, itemId }: Claim, lastAccepted: number): Promise<LaneItem[]> {
+    const rows = await this.#query('lane', [toUuid('usr', userId), itemId, lastAccepted]);
+    return rows.map((row) => ({
+      userId,
+      itemId: readText(row, 'item_id'),
+      version: readNumber(row, 'version'),
+      dueTimeMs: readTime(row, 'due_at'),
+      createTimeMs: readTime(row, 'created_at'),
+      clientSeq: readNumber(row, 'client_seq'),
+      isOpen: row['is_open'] === true,
+    }));
+  }
+
+  /** Takes the `clientSeq` under which the log has each item, by item ID. */
+  async markSent(userId: string, numbers: ReadonlyMap<string, number>): Promise<void> {
+    const columns = [[...numbers.keys()], [...numbers.values()].map(String)];
+    await this.#query('markSent', [toUuid('usr', userId), ...columns]);
+  }
+
+  /** If `keepsClaim` is true, the next attempt repeats the `clientSeq`, and the user cannot change the item until then. */
+  async postpone(
+    claim: Claim,
+    { reason, message }: ParleyError,
+    retry: { readonly delayMs: number; readonly delayTimeMs: number; readonly keepsClaim: boolean },
+  ): Promise<void> {
+    await this.#queryItem('postpone', claim, [
+      claim.lease,
+      retry.keepsClaim ? 'sending' : 'pending',
+      retry.delayMs,
+      this.#cipher.seal(getCipherContext(claim, 'failure'), [reason, message, retry.delayTimeMs]),
+    ]);
+  }
+
+  /** Keeps the content, and queues a notice for the user. */
+  async fail(claim: Claim, error: ParleyError): Promise<void> {
+    await this.#queryItem('fail', claim, [claim.lease, ...this.#encodeFailure(claim, error)]);
+  }
+
+  /** Like `fail`, but needs no claim. */
+  async abandon(item: LaneItem, error: ParleyError): Promise<void> {
+    await this.#queryItem('abandon', item, [item.version, ...this.#encodeFailure(item, error)]);
+  }
+
+  /** Returns the item's `failure`, and the ID and `failure` of its notice. */
+  #encodeFailure(item: ItemKey, { reason, message }: ParleyError): Value[] {
+    const notice = { userId: item.userId, itemId: randomUUID() };
+    const encrypt = (key: ItemKey): Value =>
+      this.#cipher.seal(getCipherContext(key, 'failure'), [reason, message]);
+    return [encrypt(item), notice.itemId, encrypt(notice)];
+  }
+
+  #query(name: keyof typeof SQL, values: readonly Value[]): Promise<readonly Row[]> {
+    const isRead = name === 'find' || name === 'list';
+    return this.#database.query({ name: `schedule_${name}`, text: SQL[name], isRead }, values);
+  }
+
+  async #queryItem(
+    name: keyof typeof SQL,
+    key: ItemKey,
+    values: readonly Value[] = [],
+  ): Promise<Item | undefined> {
+    const [row] = await this.#query(name, [toUuid('usr', key.userId), key.itemId, ...values]);
+    return row && this.#toItem(row);
+  }
+
+  /** Returns the values of `encrypted` and `media_ids`. */
+  #encodeMessage(key: ItemKey, message: Item['message']): Value[] {
+    if (message === undefined) return [null, null];
+    const json = getCodec(TextMessageSchema).toJson(message);
+    return [
+      this.#cipher.seal(getCipherContext(key, 'encrypted'), json),
+      getMessageMediaIds(message).map((id) => toUuid('med', id)),
+    ];
+  }
+
+  #toItem(row: Row): Item {
+    const key = { userId: readUserId(row), itemId: readText(row, 'item_id') };
+    const decrypt = (column: string): unknown =>
+      row[column] === null
+        ? undefined
+        : this.#cipher.open(getCipherContext(key, column), readBytes(row, column));
+    const message = row['state'] === 'sent' ? undefined : decrypt('encrypted');
+    // Report a revocation right away, so that the user can act before the message is due.
+    const willFail = row['state'] === 'pending' && row['is_revoked'] === true;
+    const stored = decrypt('failure') ?? (row['state'] === 'failed' ? RESTORED : undefined);
+    const failure = willFail ? ['SESSION_REVOKED', REVOKED_TEXT] : stored;
+    const [failureReason = '', failureText = '', delayTimeMs = 0] = Array.isArray(failure)
+      ? failure.map(String)
+      : [];
+    return {
+      itemId: key.itemId,
+      conversationId: readId('cnv', row, 'conversation_id'),
+      message: message === undefined ? undefined : getCodec(TextMessageSchema).fromJson(message),
+      sequence: readNumber(row, 'sequence'),
+      dueTimeMs: readTime(row, 'due_at'),
+      state: willFail ? 'failed' : readText(row, 'state'),
+      failureReason,
+      failureText,
+      version: readNumber(row, 'version'),
+      peerId: row['peer_id'] === null ? '' : readUserId(row, 'peer_id'),
+      delayTimeMs: Number(delayTimeMs),
+    };
+  }
+}
+
+function buildFailure(condition: string): string {
+  return `with failed as (update scheduled_items set state = 'failed', failure = $4, attempt_at = null
+      where ${KEY} and ${condition} returning *)
+    insert into scheduled_items (user_id, item_id, kind, conversation_id, lane, due_at, attempt_at, failure)
+    select user_id, $5, 'notice', conversation_id, user_id, now(), now(), $6 from failed
+    where kind = 'message' and (select count(*) from scheduled_items
+      where user_id = $1 and kind = 'notice' and attempt_at is not null) < ${ITEMS_MAX}`;
+}
+
+function getCipherContext({ userId, itemId }: ItemKey, column: string): string {
+  return `scheduled item ${userId} ${itemId.toLowerCase()} ${column}`;
+}

@@ -1,0 +1,138 @@
+/** Saves this gateway's usage every five minutes, and reads the history of all gateways. */
+import { randomUUID } from 'node:crypto';
+import type { Clock, Timer, Timers } from '../../../core/clock.ts';
+import type { Logger } from '../../../core/observe.ts';
+import { MINUTE } from '../../../core/units.ts';
+import { badField } from '../../../api/common/field-errors.ts';
+import type { Fields } from '../../../proto/codec.ts';
+import type { GetUsageResponse } from '../../../proto/gen/parley/admin/v1/workspace_pb.ts';
+import type { Database, Statement } from '../../../platform/database/database.ts';
+import { readNumber, readTime } from '../../../platform/database/rows.ts';
+import { toUsagePoint } from './usage-points.ts';
+
+interface UsageHistoryOptions {
+  readonly database: Pick<Database, 'query' | 'stop'>;
+  /** Returns the number of sends in each latency bucket since this process started. */
+  readonly getSendCounts: () => Promise<readonly number[]>;
+  readonly accessTokenTtlMs: number;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly log: Logger;
+}
+
+const SAMPLE_MS = 5 * MINUTE;
+const UNSAVED_MAX = 288;
+const STEP_MINUTES_BY_HOURS: Readonly<Record<number, number>> = { 3: 5, 24: 15, 168: 120 };
+
+/** Each process overwrites its own rows, so a retry cannot count a message twice. */
+const SAVE: Statement = {
+  name: 'usage_save',
+  text: `with pruned as (delete from usage_samples where started_at < $1::timestamptz - interval '7 days')
+    insert into usage_samples (started_at, run_id, send_counts, active_users)
+    values ($1, $2, $3, case when $4::timestamptz is not null then
+      (select count(distinct user_id) from sessions join users using (user_id)
+        where sessions.last_seen_at > $4 and kind = 'person') end)
+    on conflict (started_at, run_id) do update set send_counts = excluded.send_counts,
+      active_users = greatest(usage_samples.active_users, excluded.active_users)`,
+};
+const READ: Statement = {
+  name: 'usage_read',
+  text: 'select started_at, send_counts, active_users from usage_samples where started_at >= $1',
+  isRead: true,
+};
+
+export class UsageHistory {
+  readonly #options: UsageHistoryOptions;
+  readonly #runId = randomUUID();
+  /** Send counts by interval start. They accumulate while the database is unavailable. */
+  readonly #unsaved = new Map<number, readonly number[]>();
+  #startMs = 0;
+  #countsAtStart: readonly number[] = [];
+  #timer: Timer | undefined;
+  #sampling: Promise<void> = Promise.resolve();
+
+  constructor(options: UsageHistoryOptions) {
+    this.#options = options;
+  }
+
+  start(): void {
+    if (this.#timer !== undefined) return;
+    this.#startMs = roundDown(this.#options.clock.nowMs(), SAMPLE_MS);
+    this.#schedule();
+  }
+
+  async stop(): Promise<void> {
+    this.#timer?.cancel();
+    await this.#enqueueSample({ skipsIdle: true });
+    await this.#options.database.stop();
+  }
+
+  async read(requestedHours: number): Promise<Fields<GetUsageResponse>> {
+    const { database, clock } = this.#options;
+    const hours = requestedHours || 24;
+    const minutes = STEP_MINUTES_BY_HOURS[hours];
+    if (minutes === undefined) throw badField('hours', 'must be 3, 24 or 168');
+    await this.#enqueueSample();
+    const stepMs = minutes * MINUTE;
+    const length = (hours * 60) / minutes;
+    const fromMs = roundDown(clock.nowMs(), stepMs) - (length - 1) * stepMs;
+    const samples = (await database.query(READ, [new Date(fromMs)])).map((row) => ({
+      timeMs: roundDown(readTime(row, 'started_at'), stepMs),
+      sendCounts: [row['send_counts']].flat().map(Number),
+      activeUsers: row['active_users'] === null ? undefined : readNumber(row, 'active_users'),
+    }));
+    const points = Array.from({ length }, (_, i) => {
+      const timeMs = fromMs + i * stepMs;
+      return toUsagePoint(
+        timeMs,
+        samples.filter((sample) => sample.timeMs === timeMs),
+      );
+    });
+    return { stepMs, points, activeWindowMs: this.#activeWindowMs };
+  }
+
+  /** Every connected device renews its token within this time. */
+  get #activeWindowMs(): number {
+    return this.#options.accessTokenTtlMs + SAMPLE_MS;
+  }
+
+  #schedule(): void {
+    const { clock, timers } = this.#options;
+    this.#timer = timers.after(SAMPLE_MS - (clock.nowMs() % SAMPLE_MS), () => {
+      this.#schedule();
+      void this.#enqueueSample();
+    });
+  }
+
+  #enqueueSample({ skipsIdle = false } = {}): Promise<void> {
+    this.#sampling = this.#sampling
+      .then(() => this.#sample(skipsIdle))
+      .catch((error: unknown) =>
+        this.#options.log.debug('could not save the usage history', { cause: String(error) }),
+      );
+    return this.#sampling;
+  }
+
+  async #sample(skipsIdle: boolean): Promise<void> {
+    const { database, clock, getSendCounts } = this.#options;
+    const totals = await getSendCounts();
+    const nowMs = clock.nowMs();
+    const sampledMs = this.#startMs;
+    const counts = totals.map((total, i) => total - (this.#countsAtStart[i] ?? 0));
+    if (skipsIdle && counts.every((count) => count === 0)) return;
+    this.#unsaved.set(sampledMs, counts);
+    if (this.#unsaved.size > UNSAVED_MAX) this.#unsaved.delete(Math.min(...this.#unsaved.keys()));
+    this.#startMs = roundDown(nowMs, SAMPLE_MS);
+    if (this.#startMs !== sampledMs) this.#countsAtStart = totals;
+    for (const [startMs, unsaved] of this.#unsaved) {
+      // Active users cannot be counted retroactively.
+      const activeSince = startMs === sampledMs ? new Date(nowMs - this.#activeWindowMs) : null;
+      await database.query(SAVE, [new Date(startMs), this.#runId, unsaved, activeSince]);
+      this.#unsaved.delete(startMs);
+    }
+  }
+}
+
+function roundDown(timeMs: number, stepMs: number): number {
+  return timeMs - (timeMs % stepMs);
+}

@@ -1,0 +1,145 @@
+/** Serves user groups to clients and to the send path, and keeps SSO-linked groups in sync. */
+import { BUILT_IN } from '../../../core/application.ts';
+import { sameBytes } from '../../../core/bytes.ts';
+import { toParleyError } from '../../../core/errors.ts';
+import type { Logger } from '../../../core/observe.ts';
+import { getSystemUser } from '../../../core/system-user.ts';
+import type { Caller } from '../../../api/common/caller.ts';
+import { checkFields } from '../../../api/common/field-rule.ts';
+import { isGuest } from '../../../api/conversations/guests.ts';
+import { REQUEST_RULES } from '../../../api/methods/request-rules.ts';
+import { getCallerApplication } from '../../../api/policy/confinement.ts';
+import type { Plain } from '../../../proto/codec.ts';
+import type * as pb from '../../../proto/gen/parley/client/v1/user_groups_pb.ts';
+import type { AuditLog } from '../../accounts/audit/contract.ts';
+import type { NewUserGroup, UserGroup, UserGroupChange, UserGroupStore } from './contract.ts';
+import type { UserGroupTable } from './user-group-table.ts';
+
+interface UserGroupsDependencies {
+  readonly table: UserGroupTable;
+  readonly isEnabled: () => boolean;
+  readonly audit: Pick<AuditLog, 'enqueue'>;
+  readonly log: Logger;
+}
+
+const SNAPSHOT_INTERVAL_MS = 60_000;
+
+export class UserGroups implements UserGroupStore {
+  readonly #deps: UserGroupsDependencies;
+  /** All groups as last read, so that `@oncall` still notifies during a database outage. */
+  #snapshot: readonly UserGroup[] | undefined;
+  #snapshotsStarted = 0;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(deps: UserGroupsDependencies) {
+    this.#deps = deps;
+  }
+
+  async start(): Promise<void> {
+    this.#timer ??= setInterval(() => void this.#takeSnapshot(), SNAPSHOT_INTERVAL_MS).unref();
+    await this.#takeSnapshot();
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+
+  list(userGroupIds?: readonly string[]): Promise<readonly UserGroup[]> {
+    return this.#deps.table.list(userGroupIds);
+  }
+
+  async create(group: NewUserGroup): Promise<string> {
+    const userGroupId = await this.#deps.table.create(group);
+    await this.#refreshSnapshot([userGroupId]);
+    return userGroupId;
+  }
+
+  async update(change: UserGroupChange): Promise<void> {
+    await this.#deps.table.update(change);
+    await this.#refreshSnapshot([change.userGroupId]);
+  }
+
+  async delete(userGroupId: string): Promise<void> {
+    await this.#deps.table.delete(userGroupId);
+    await this.#refreshSnapshot([userGroupId]);
+  }
+
+  /** Implements UserGroups.List. The send path also calls it, so it checks the caller and the feature itself. */
+  async listVisible(
+    request: Plain<pb.ListUserGroupsRequest>,
+    caller: Caller,
+  ): Promise<Plain<pb.ListUserGroupsResponse>> {
+    checkFields(request, REQUEST_RULES.ListUserGroupsRequest);
+    if (!this.#deps.isEnabled() || isGuest(caller) || getCallerApplication(caller) !== undefined)
+      return { userGroups: [] };
+    const ids = request.userGroupIds.length > 0 ? request.userGroupIds : undefined;
+    const groups = await this.#readGroups(ids, caller);
+    return {
+      userGroups: groups.map(({ userGroupId, handle, name, enabledUserIds }) => ({
+        ...{ userGroupId, handle, name, memberCount: enabledUserIds.length },
+        userIds: ids === undefined ? [] : [...enabledUserIds],
+      })),
+    };
+  }
+
+  async exportUser(userId: string): Promise<object> {
+    const own = (await this.list()).filter(({ userIds }) => userIds.includes(userId));
+    return own.length === 0 ? {} : { userGroups: own.map(({ handle }) => handle) };
+  }
+
+  /** `ssoGroups` lists all groups that the provider reports. Never rejects, because the next sign-in tries again. */
+  async syncSsoGroups(userId: string, ssoGroups: readonly string[]): Promise<void> {
+    const { table, audit, log } = this.#deps;
+    try {
+      const changes = await table.syncSsoGroups(userId, ssoGroups);
+      for (const { userGroupId, isAdded, isFull } of changes) {
+        const act = isAdded ? 'user.user-group.added' : 'user.user-group.removed';
+        const outcome = isFull ? 'QUOTA_EXCEEDED' : 'done';
+        const details = { userGroupId };
+        audit.enqueue({ act, by: '', from: 'provider', about: userId, outcome, details });
+        if (isFull)
+          log.warn('cannot add an SSO user to a full user group', { userId, userGroupId });
+      }
+      if (changes.length > 0)
+        await this.#refreshSnapshot(changes.map(({ userGroupId }) => userGroupId));
+    } catch (thrown) {
+      const { reason, message: cause } = toParleyError(thrown);
+      log.warn('cannot sync user groups with the identity provider', { userId, reason, cause });
+    }
+  }
+
+  async #readGroups(
+    ids: readonly string[] | undefined,
+    caller: Caller,
+  ): Promise<readonly UserGroup[]> {
+    const { table } = this.#deps;
+    // A token shows whether its user is a guest or an application's user. A service that sends as a user has no such token.
+    const isKnownReader =
+      caller.sessionId !== '' || sameBytes(caller.user, getSystemUser(BUILT_IN));
+    if (!isKnownReader && !(await table.isReader(caller.userId))) return [];
+    try {
+      return await table.list(ids);
+    } catch (thrown) {
+      if (this.#snapshot === undefined || toParleyError(thrown).reason !== 'BACKEND_UNAVAILABLE')
+        throw thrown;
+      return this.#snapshot.filter(({ userGroupId }) => ids?.includes(userGroupId) ?? true);
+    }
+  }
+
+  /** Keeps the previous snapshot if the database is unavailable. */
+  async #takeSnapshot(): Promise<void> {
+    const number = ++this.#snapshotsStarted;
+    const groups = await this.list().catch(() => undefined);
+    if (groups !== undefined && number === this.#snapshotsStarted) this.#snapshot = groups;
+  }
+
+  async #refreshSnapshot(ids: readonly string[]): Promise<void> {
+    if (this.#snapshot === undefined) return this.#takeSnapshot();
+    // A snapshot that is in progress may have missed this change.
+    this.#snapshotsStarted++;
+    const changed = await this.list(ids).catch(() => undefined);
+    if (changed === undefined) return;
+    const others = this.#snapshot.filter(({ userGroupId }) => !ids.includes(userGroupId));
+    this.#snapshot = [...others, ...changed].toSorted((a, b) => (a.handle < b.handle ? -1 : 1));
+  }
+}
