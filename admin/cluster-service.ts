@@ -13,7 +13,7 @@ import { splitIds, joinIds } from '../api/sync/changes.ts';
 import { computeLoad, type GatewayAddress } from '../gateways/rest/gateway-list.ts';
 import type { Fields, Plain } from '../proto/codec.ts';
 import { DecodeError } from '../proto/decode-error.ts';
-import type { StoredSetting } from '../services/accounts/identity/adapters/pg-settings.ts';
+import type { StoredSetting } from '../platform/config/pg-settings.ts';
 import type { FindHopsRequest, FindHopsResponse } from '../proto/gen/parley/admin/v1/trace_pb.ts';
 import type { Trouble } from '../proto/gen/parley/admin/v1/troubles_pb.ts';
 import type { IdentityService } from '../services/accounts/identity/contract.ts';

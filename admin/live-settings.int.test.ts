@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, it } from 'mocha';
 import { ParleyError } from '../core/errors.ts';
 import { NOOP_LOGGER } from '../core/observe.ts';
 import { VirtualTime } from '../core/testing/virtual-time.ts';
-import type { StoredSetting } from '../services/accounts/identity/adapters/pg-settings.ts';
+import type { StoredSetting } from '../platform/config/pg-settings.ts';
 import { createListHandler } from '../admin/settings-service.ts';
 import type { ConfigOrigins } from '../platform/config/config.ts';
 import { identitySlice } from '../platform/config/config-slices.ts';

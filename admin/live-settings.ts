@@ -5,7 +5,7 @@
  */
 import { ParleyError } from '../core/errors.ts';
 import type { Logger } from '../core/observe.ts';
-import type { StoredSetting } from '../services/accounts/identity/adapters/pg-settings.ts';
+import type { StoredSetting } from '../platform/config/pg-settings.ts';
 import {
   applyConfigChanges,
   listConfigNames,

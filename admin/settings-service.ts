@@ -2,7 +2,7 @@
 import type { Clock } from '../core/clock.ts';
 import type { Fields } from '../proto/codec.ts';
 import type * as pb from '../proto/gen/parley/admin/v1/settings_pb.ts';
-import type { PgSettings } from '../services/accounts/identity/adapters/pg-settings.ts';
+import type { PgSettings } from '../platform/config/pg-settings.ts';
 import { CONFIG_TABLE, type Config } from '../platform/config/config-table.ts';
 import { toPlainText } from '../platform/config/config-text.ts';
 import { listConfigNames, toEnvName, formatValue } from '../platform/config/config.ts';

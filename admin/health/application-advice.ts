@@ -2,7 +2,7 @@
 import { BUILT_IN } from '../../core/application.ts';
 import type { Application } from '../../services/accounts/applications/contract.ts';
 import type { Database, Statement } from '../../platform/database/database.ts';
-import { VARIABLE_NAMES } from '../../services/accounts/identity/app-users/jwt-setting-names.ts';
+import { VARIABLE_NAMES } from '../../platform/config/jwt/jwt-setting-names.ts';
 import { getJwtWarnings } from '../../services/accounts/identity/app-users/jwt-warnings.ts';
 import type { Config } from '../../platform/config/config-table.ts';
 import { readBuiltInJwt } from '../../platform/config/sign-in-settings.ts';

@@ -5,10 +5,7 @@
  */
 import { isAddressRange } from '../../gateways/http/client-addresses.ts';
 import { FEATURES } from '../../api/methods/features.ts';
-import {
-  JWKS_URL_PATTERN,
-  JWT_SECRET_PATTERN,
-} from '../../services/accounts/identity/app-users/jwt-settings.ts';
+import { JWKS_URL_PATTERN, JWT_SECRET_PATTERN } from './jwt/jwt-settings.ts';
 import {
   PORT,
   choice,

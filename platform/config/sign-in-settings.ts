@@ -1,7 +1,7 @@
 /** Checks that the sign-in settings are consistent with each other. */
 import type { ApplicationJwt } from '../../services/accounts/applications/contract.ts';
-import { VARIABLE_NAMES } from '../../services/accounts/identity/app-users/jwt-setting-names.ts';
-import { findJwtProblems } from '../../services/accounts/identity/app-users/jwt-settings.ts';
+import { VARIABLE_NAMES } from './jwt/jwt-setting-names.ts';
+import { findJwtProblems } from './jwt/jwt-settings.ts';
 import { isMultiTenantIssuer } from '../../services/accounts/identity/sign-in/provider.ts';
 import type { Config } from './config-table.ts';
 

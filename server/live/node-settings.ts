@@ -2,7 +2,7 @@
 import { invariant } from '../../core/invariant.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { AuditLog } from '../../services/accounts/audit/contract.ts';
-import type { StoredSetting } from '../../services/accounts/identity/adapters/pg-settings.ts';
+import type { StoredSetting } from '../../platform/config/pg-settings.ts';
 import type { Accounts } from '../accounts/accounts.ts';
 import type { Cluster } from '../../platform/data-directory/cluster.ts';
 import { connectionSlice, getEnabledFeatures } from '../../platform/config/config-slices.ts';

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import type { Timer, Timers } from '../../core/clock.ts';
 import { toParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
-import type { StoredSetting } from '../../services/accounts/identity/adapters/pg-settings.ts';
+import type { StoredSetting } from '../../platform/config/pg-settings.ts';
 import { writeFileAtomic } from '../../platform/system/atomic-write.ts';
 import { getVersion, type LiveSettings } from '../../admin/live-settings.ts';
 import type { WorkProbe } from '../../platform/database/work-probe.ts';

@@ -4,7 +4,7 @@ import type { Logger } from '../../../core/observe.ts';
 import type { ApplicationDirectory } from '../applications/contract.ts';
 import type { OpenIdProvider } from '../identity/adapters/open-id.ts';
 import type { SmtpMailer } from '../identity/adapters/smtp-mailer.ts';
-import { VARIABLE_NAMES } from '../identity/app-users/jwt-setting-names.ts';
+import { VARIABLE_NAMES } from '../../../platform/config/jwt/jwt-setting-names.ts';
 import { ApplicationVerifiers } from '../identity/app-users/application-verifiers.ts';
 import { getJwtWarnings } from '../identity/app-users/jwt-warnings.ts';
 import { REAL_NETWORK } from '../../../platform/outbound/public-address.ts';

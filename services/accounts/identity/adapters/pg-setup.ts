@@ -6,7 +6,7 @@ import { readBytes, readText, toUuid } from '../../../../platform/database/rows.
 import type { AccountRow, InsertOutcome } from '../ports.ts';
 import type { NameEncryption } from './name-encryption.ts';
 import { PgAccounts } from './pg-accounts.ts';
-import { PgSettings } from './pg-settings.ts';
+import { PgSettings } from '../../../../platform/config/pg-settings.ts';
 
 export interface StoredProfile {
   readonly name?: string;

@@ -64,7 +64,7 @@ import { PgReports } from './pg-reports.ts';
 import { PgKeys, PgServiceTokens } from './pg-secrets.ts';
 import { PgSessions } from './pg-sessions.ts';
 import { PgSignIn } from './pg-sign-in.ts';
-import { PgSettings } from './pg-settings.ts';
+import { PgSettings } from '../../../../platform/config/pg-settings.ts';
 import { PgSetup } from './pg-setup.ts';
 import { PgSignupRequests } from './pg-signup-requests.ts';
 import { SIGNUP_REQUESTS } from '../../../../platform/database/migrations/0045-signup-requests.ts';

@@ -10,8 +10,8 @@ import type {
   ApplicationJwt,
 } from '../../applications/contract.ts';
 import type { JwksFetcher } from './jwks-cache.ts';
-import { FIELD_NAMES, VARIABLE_NAMES } from './jwt-setting-names.ts';
-import { isJwtConflict } from './jwt-settings.ts';
+import { FIELD_NAMES, VARIABLE_NAMES } from '../../../../platform/config/jwt/jwt-setting-names.ts';
+import { isJwtConflict } from '../../../../platform/config/jwt/jwt-settings.ts';
 import { AppJwtVerifier } from './jwt-verifier.ts';
 
 interface VerifiersOptions {

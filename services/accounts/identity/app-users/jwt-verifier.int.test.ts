@@ -5,8 +5,8 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { CompactSign, UnsecuredJWT, type CompactJWSHeaderParameters } from 'jose';
 import { describe, it } from 'mocha';
-import { parseJwtKey } from './jwt-key.ts';
-import { VARIABLE_NAMES } from './jwt-setting-names.ts';
+import { parseJwtKey } from '../../../../platform/config/jwt/jwt-key.ts';
+import { VARIABLE_NAMES } from '../../../../platform/config/jwt/jwt-setting-names.ts';
 import { AppJwtVerifier, type AppJwtSettings } from './jwt-verifier.ts';
 
 const NOW = 1_800_000_000;

@@ -6,11 +6,16 @@ import { getErrorCode, ParleyError, toErrorMessage } from '../../../../core/erro
 import { invariant } from '../../../../core/invariant.ts';
 import type { ApplicationJwt } from '../../applications/contract.ts';
 import { checkExternalId } from './app-user-rules.ts';
-import { findBrokenRule, isAnonymous, readClaimRules, type ClaimRule } from './claim-rules.ts';
+import {
+  findBrokenRule,
+  isAnonymous,
+  readClaimRules,
+  type ClaimRule,
+} from '../../../../platform/config/jwt/claim-rules.ts';
 import { JwksCache, type JwksFetcher } from './jwks-cache.ts';
-import { parseJwtKey, PUBLIC_KEY_ALGORITHMS } from './jwt-key.ts';
-import type { JwtSettingNames } from './jwt-setting-names.ts';
-import { listAudiences } from './jwt-settings.ts';
+import { parseJwtKey, PUBLIC_KEY_ALGORITHMS } from '../../../../platform/config/jwt/jwt-key.ts';
+import type { JwtSettingNames } from '../../../../platform/config/jwt/jwt-setting-names.ts';
+import { listAudiences } from '../../../../platform/config/jwt/jwt-settings.ts';
 
 export interface AppJwtSettings extends ApplicationJwt {
   readonly names: JwtSettingNames;

@@ -6,8 +6,11 @@ import {
   isUserEditable,
   listRequiredValues,
   readClaimRules,
-} from './claim-rules.ts';
-import { FIELD_NAMES, type JwtSettingNames } from './jwt-setting-names.ts';
+} from '../../../../platform/config/jwt/claim-rules.ts';
+import {
+  FIELD_NAMES,
+  type JwtSettingNames,
+} from '../../../../platform/config/jwt/jwt-setting-names.ts';
 
 export function getJwtWarnings(
   settings: Pick<ApplicationJwt, 'issuer' | 'jwksUrl' | 'claims' | 'allowAnonymous'>,

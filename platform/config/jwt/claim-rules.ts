@@ -1,5 +1,5 @@
 /** Rules for the claims of an application JWT. A valid signature alone does not prove that a user has fully signed in. */
-import { invariant } from '../../../../core/invariant.ts';
+import { invariant } from '../../../core/invariant.ts';
 
 export interface ClaimRule {
   readonly name: string;

@@ -1,7 +1,7 @@
 /** Validates JWT settings, which come from an application's `jwt` field or from the PARLEY_APP_JWT_* variables. */
-import { ParleyError } from '../../../../core/errors.ts';
-import type { Logger } from '../../../../core/observe.ts';
-import type { ApplicationJwt, NamedJwt } from '../../applications/contract.ts';
+import { ParleyError } from '../../../core/errors.ts';
+import type { Logger } from '../../../core/observe.ts';
+import type { ApplicationJwt, NamedJwt } from '../../../services/accounts/applications/contract.ts';
 import {
   forbidsValue,
   isUserEditable,

@@ -1,6 +1,6 @@
 /** Stores the cluster-wide settings that take effect without a restart in PostgreSQL. They are interpreted in server/live/. */
-import type { Database, Row, Statement } from '../../../../platform/database/database.ts';
-import { readText, readTime } from '../../../../platform/database/rows.ts';
+import type { Database, Row, Statement } from '../database/database.ts';
+import { readText, readTime } from '../database/rows.ts';
 
 export interface StoredSetting {
   /** The environment variable name. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { findBrokenRule, parseClaimRules } from './claim-rules.ts';
-import { getJwtWarnings } from './jwt-warnings.ts';
+import { getJwtWarnings } from '../../../services/accounts/identity/app-users/jwt-warnings.ts';
 
 function check(text: string, claims: object): string | undefined {
   const parsed = parseClaimRules(text);
