@@ -4,7 +4,7 @@ import { beforeEach, describe, it } from 'mocha';
 import { ParleyError, toParleyError } from '../core/errors.ts';
 import { newId, type UserId } from '../core/ids.ts';
 import { VirtualTime } from '../core/testing/virtual-time.ts';
-import type { OperatorCall } from '../api/runtime/ports.ts';
+import type { OperatorCall } from '../api/routines/ports.ts';
 import type { AuditEvent } from '../services/accounts/audit/contract.ts';
 import type { Administration } from '../services/accounts/identity/administration.ts';
 import type { ServiceToken } from '../services/accounts/identity/contract.ts';

@@ -4,7 +4,7 @@
  */
 import type { Logger } from '../core/observe.ts';
 import { ParleyError } from '../core/errors.ts';
-import type { OperatorCall, OperatorPort } from '../api/runtime/ports.ts';
+import type { OperatorCall, OperatorPort } from '../api/routines/ports.ts';
 import type { AuditLog } from '../services/accounts/audit/contract.ts';
 import type { Accounts } from '../server/accounts/accounts.ts';
 import { hasRole } from '../platform/config/config.ts';

@@ -1,5 +1,5 @@
 /** The admin.v1 handlers for applications. */
-import { badField } from '../api/common/field-errors.ts';
+import { badField } from '../api/validation/field-errors.ts';
 import { BUILT_IN, getApplicationOfId, type ApplicationId } from '../core/application.ts';
 import type { UserId } from '../core/ids.ts';
 import type { Fields, Plain } from '../proto/codec.ts';

@@ -3,7 +3,7 @@ import { COMMAND_KIND } from '../core/command.ts';
 import { ParleyError, toParleyError } from '../core/errors.ts';
 import { ROLE } from '../core/facts.ts';
 import { parseId } from '../core/ids.ts';
-import { badField, requireOneOf } from '../api/common/field-errors.ts';
+import { badField, requireOneOf } from '../api/validation/field-errors.ts';
 import type { Fields } from '../proto/codec.ts';
 import type { Report } from '../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { ReportRecord } from '../services/accounts/identity/administration.ts';

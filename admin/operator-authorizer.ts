@@ -3,7 +3,7 @@ import type { DescMethod } from '@bufbuild/protobuf';
 import type { Clock } from '../core/clock.ts';
 import { ParleyError } from '../core/errors.ts';
 import { decodeId } from '../core/ids.ts';
-import type { OperatorCall, OperatorPort } from '../api/runtime/ports.ts';
+import type { OperatorCall, OperatorPort } from '../api/routines/ports.ts';
 import type { Administration } from '../services/accounts/identity/administration.ts';
 import type { IdentityService } from '../services/accounts/identity/contract.ts';
 import { ADMIN_METHODS } from '../platform/service/admin-calls.ts';

@@ -14,7 +14,7 @@ import { readUntilCanceled } from '../services/backend/events/cancelable-read.ts
 import type { TopicCalls } from '../services/backend/events/contract.ts';
 import { TlsCertificate } from '../gateways/http/tls-certificate.ts';
 import { KnownUsers } from '../api/runtime/known-users.ts';
-import type { SearchPort, ServerApiPort } from '../api/runtime/ports.ts';
+import type { SearchPort, ServerApiPort } from '../api/routines/ports.ts';
 import type { Stores } from '../api/store-client/stores.ts';
 import type { ConversationFinder } from '../services/indexes/queries/contract.ts';
 import type { AuditLog } from '../services/accounts/audit/contract.ts';

@@ -1,5 +1,5 @@
 /** Connects the handlers of the server-side API to the accounts and the stores. */
-import type { SearchPort, ServerApiPort } from '../api/runtime/ports.ts';
+import type { SearchPort, ServerApiPort } from '../api/routines/ports.ts';
 import type { Stores } from '../api/store-client/stores.ts';
 import type { ConversationFinder } from '../services/indexes/queries/contract.ts';
 import type { AuditLog } from '../services/accounts/audit/contract.ts';

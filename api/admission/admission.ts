@@ -8,12 +8,8 @@ import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';
 import { countDecodedElements } from '../codecs/decode-request.ts';
-import type { Caller } from '../common/caller.ts';
-import {
-  authorizeApplicationToken,
-  authorizeCall,
-  tokenExpiredError,
-} from '../methods/authorize.ts';
+import type { Caller } from '../methods/caller.ts';
+import { authorizeApplicationToken, authorizeCall, tokenExpiredError } from '../roles/authorize.ts';
 import type { AnyMethodName } from '../methods/method-names.ts';
 import { METHOD_RULES, type MethodRule } from '../methods/method-table.ts';
 import type {
@@ -21,7 +17,7 @@ import type {
   ServerApiCall,
   ServerApiPort,
   TokenVerifier,
-} from '../runtime/ports.ts';
+} from '../routines/ports.ts';
 import type { CallerContext } from '../runtime/unary-calls.ts';
 import type { RateLimits } from './rate-limits.ts';
 import { requireGranted, WINDOW_MS } from './request-rate.ts';
@@ -32,8 +28,8 @@ import {
   computeResponseCost,
   type WorkBudget,
 } from './work-budget.ts';
-import type { GatewayContext } from '../common/contract.ts';
-import { getCallerApplication, isConfined, workspaceOnlyError } from '../policy/confinement.ts';
+import type { GatewayContext } from '../methods/contract.ts';
+import { getCallerApplication, isConfined, workspaceOnlyError } from '../roles/confinement.ts';
 import type { ApplicationWorkPort } from './application-work.ts';
 import { EventReaders } from './event-readers.ts';
 

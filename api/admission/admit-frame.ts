@@ -1,13 +1,13 @@
 /** The steps of admission that remain for a send or call on a live connection, which its hello has authenticated. */
 import { ParleyError } from '../../core/errors.ts';
-import type { Caller } from '../common/caller.ts';
-import { authorizeCall, needsRenewal } from '../methods/authorize.ts';
+import type { Caller } from '../methods/caller.ts';
+import { authorizeCall, needsRenewal } from '../roles/authorize.ts';
 import type { MethodName } from '../methods/method-names.ts';
 import { METHOD_RULES } from '../methods/method-table.ts';
 import type { RateLimits } from './rate-limits.ts';
 import { requireGranted } from './request-rate.ts';
-import type { GatewayContext } from '../common/contract.ts';
-import { getCallerApplication } from '../policy/confinement.ts';
+import type { GatewayContext } from '../methods/contract.ts';
+import { getCallerApplication } from '../roles/confinement.ts';
 import { countApplicationRequest, type ApplicationRateHost } from './application-rate.ts';
 
 interface FrameHost extends ApplicationRateHost {

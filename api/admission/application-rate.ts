@@ -1,7 +1,7 @@
 /** An application's per-minute limit. Its tokens are counted separately, so that users cannot lock out the backend. */
 import type { ApplicationId } from '../../core/application.ts';
 import { ParleyError } from '../../core/errors.ts';
-import type { PolicyContext } from '../policy/confinement.ts';
+import type { PolicyContext } from '../roles/confinement.ts';
 import type { RateLimits } from './rate-limits.ts';
 
 export interface ApplicationRateHost {

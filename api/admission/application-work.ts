@@ -4,7 +4,7 @@
  */
 import { BUILT_IN, type ApplicationId } from '../../core/application.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
-import type { ConnectionLimits } from '../common/limits.ts';
+import type { ConnectionLimits } from '../validation/limits.ts';
 import { WorkBudget } from './work-budget.ts';
 import type { ParleyError } from '../../core/errors.ts';
 

@@ -7,7 +7,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { allocateTable, SharedTable } from '../../core/shared-table.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { MIB } from '../../core/units.ts';
-import type { SharedCounts } from '../runtime/ports.ts';
+import type { SharedCounts } from '../routines/ports.ts';
 import { allocateNodeLimits, openNodeLimits, type NodeLimits } from './node-limits.ts';
 import { RateLimits } from './rate-limits.ts';
 import { WorkBudget } from './work-budget.ts';

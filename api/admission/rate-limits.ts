@@ -1,7 +1,7 @@
 /** The per-minute limits that apply across all of a caller's connections, transports and protocols. */
 import type { Clock } from '../../core/clock.ts';
-import type { SharedCounts } from '../runtime/ports.ts';
-import type { ConnectionLimits } from '../common/limits.ts';
+import type { SharedCounts } from '../routines/ports.ts';
+import type { ConnectionLimits } from '../validation/limits.ts';
 import type { NodeLimits } from './node-limits.ts';
 import { RateLimiter } from './request-rate.ts';
 import { SharedCountSync } from './shared-count-sync.ts';

@@ -2,9 +2,9 @@
 import { hash } from 'node:crypto';
 import { BoundedMap } from '../../core/bounded-map.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
-import { authorizeService, type TokenAccess } from '../methods/authorize.ts';
+import { authorizeService, type TokenAccess } from '../roles/authorize.ts';
 import type { MethodRule } from '../methods/method-table.ts';
-import type { ServerApiPort } from '../runtime/ports.ts';
+import type { ServerApiPort } from '../routines/ports.ts';
 import type { Attempt, TokenAttempts } from './token-attempts.ts';
 
 /** Rejects with TOKEN_INVALID. */

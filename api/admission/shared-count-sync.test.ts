@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import type { SharedCounts, SharedTotal } from '../runtime/ports.ts';
+import type { SharedCounts, SharedTotal } from '../routines/ports.ts';
 import { RateLimiter } from './request-rate.ts';
 import { SharedCountSync } from './shared-count-sync.ts';
 

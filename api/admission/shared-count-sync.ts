@@ -4,7 +4,7 @@
  * share each round trip.
  */
 import type { Clock } from '../../core/clock.ts';
-import type { SharedCounts, SharedTotal } from '../runtime/ports.ts';
+import type { SharedCounts, SharedTotal } from '../routines/ports.ts';
 
 /** One caller's requests within a one-minute window. */
 export interface CountedWindow {

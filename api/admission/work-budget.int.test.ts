@@ -6,7 +6,7 @@ import { KIB, MIB } from '../../core/units.ts';
 import { DEFAULT_LIMITS } from '../../gateways/testing/default-limits.ts';
 import { ListeningFixture } from '../../gateways/testing/listening-fixture.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
-import { RESUME_CURSORS_MAX } from '../common/limits.ts';
+import { RESUME_CURSORS_MAX } from '../validation/limits.ts';
 import { computeRequestCost, WorkBudget } from './work-budget.ts';
 
 describe('the work budget', () => {

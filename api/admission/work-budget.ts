@@ -8,7 +8,7 @@ import type { Clock, Timers } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { SharedTable } from '../../core/shared-table.ts';
 import { KIB, MIB } from '../../core/units.ts';
-import type { ConnectionLimits } from '../common/limits.ts';
+import type { ConnectionLimits } from '../validation/limits.ts';
 
 type Limits = Pick<ConnectionLimits, 'rateLimits' | 'frameRate' | 'requestRate'>;
 

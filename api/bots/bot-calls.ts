@@ -10,16 +10,16 @@ import { decodeUuid, encodeUuid, parseId } from '../../core/ids.ts';
 import { SYSTEM_USER_ID } from '../../core/system-user.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { PressRequest, RunRequest } from '../../proto/gen/parley/client/v1/bots_pb.ts';
-import { parseAddress, type Address } from '../common/address.ts';
-import { EVENTS } from './bots.ts';
-import type { Caller } from '../common/caller.ts';
-import type { Content, GatewayContext } from '../common/contract.ts';
+import { parseAddress, type Address } from '../methods/address.ts';
+import { EVENTS } from '../roles/bots.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { Content, GatewayContext } from '../methods/contract.ts';
 import { isEncrypted } from '../encryption/encryption-rules.ts';
 import { FEATURES } from '../methods/features.ts';
-import { scopeRequestId } from '../common/request-id.ts';
-import { badField } from '../common/field-errors.ts';
-import { checkFields } from '../common/field-rule.ts';
-import { REQUEST_RULES } from '../methods/request-rules.ts';
+import { scopeRequestId } from '../methods/request-id.ts';
+import { badField } from '../validation/field-errors.ts';
+import { checkFields } from '../validation/field-rule.ts';
+import { REQUEST_RULES } from '../validation/request-rules.ts';
 import {
   callIdentity,
   perform,
@@ -27,9 +27,9 @@ import {
   rawQuery,
   query,
   type Routine,
-} from '../common/routine.ts';
+} from '../routines/routine.ts';
 import { prepareSend } from '../messages/send.ts';
-import type { Handlers, Reply } from '../common/handler.ts';
+import type { Handlers, Reply } from '../routines/handler.ts';
 
 type Event = NonNullable<NonNullable<Content['message']>['event']>;
 

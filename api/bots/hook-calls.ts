@@ -11,14 +11,14 @@ import type {
   ListHooksRequest,
   RevokeHookRequest,
 } from '../../proto/gen/parley/client/v1/bots_pb.ts';
-import type { Caller } from '../common/caller.ts';
+import type { Caller } from '../methods/caller.ts';
 import { addMembers, removeMember } from '../conversations/conversation-calls.ts';
-import type { GatewayContext } from '../common/contract.ts';
+import type { GatewayContext } from '../methods/contract.ts';
 import { requireUnmuted } from '../conversations/muted-members.ts';
 import { canCreatorManage, isInGroup, requireManager } from '../conversations/delegated-access.ts';
-import { badField } from '../common/field-errors.ts';
-import { callIdentity, type Routine } from '../common/routine.ts';
-import type { Handlers, Reply } from '../common/handler.ts';
+import { badField } from '../validation/field-errors.ts';
+import { callIdentity, type Routine } from '../routines/routine.ts';
+import type { Handlers, Reply } from '../routines/handler.ts';
 
 export const HOOK_HANDLERS: Handlers<'Bots.CreateHook' | 'Bots.ListHooks' | 'Bots.RevokeHook'> = {
   'Bots.CreateHook': createHook,

@@ -10,8 +10,8 @@ import { SendRequestSchema } from '../../proto/gen/parley/client/v1/messages_pb.
 import { ClientFrameSchema } from '../../proto/gen/parley/client/v1/session_pb.ts';
 import * as server from '../../proto/gen/parley/server/v1/server_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
-import type { Content } from '../common/contract.ts';
-import { CONTENT_BYTES_MAX } from '../common/limits.ts';
+import type { Content } from '../methods/contract.ts';
+import { CONTENT_BYTES_MAX } from '../validation/limits.ts';
 import { checkContent } from '../messages/content.ts';
 import { METHOD_RULES } from '../methods/method-table.ts';
 import { DecodeBudget, SURPLUS_ELEMENTS_MAX } from './decode-budget.ts';

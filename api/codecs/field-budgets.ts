@@ -2,9 +2,9 @@
 import { ScalarType, type DescField, type DescMessage } from '@bufbuild/protobuf';
 import { BOT_COMMANDS_MAX } from '../../core/field-limits.ts';
 import { CallSchema } from '../../proto/gen/parley/client/v1/session_pb.ts';
-import * as limits from '../common/limits.ts';
+import * as limits from '../validation/limits.ts';
 import { METHODS } from '../methods/method-table.ts';
-import { getFieldRule } from '../methods/request-rules.ts';
+import { getFieldRule } from '../validation/request-rules.ts';
 import { getMethod } from './methods.ts';
 
 export interface FieldBudget {

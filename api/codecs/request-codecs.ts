@@ -8,7 +8,7 @@ import {
 import { encodeTextContent } from './hot-frames.ts';
 import { getMethod, toDecodeError } from './methods.ts';
 import type { MethodName } from '../methods/method-names.ts';
-import type { Content } from '../common/contract.ts';
+import type { Content } from '../methods/contract.ts';
 
 const contentCodec = getCodec(ContentSchema);
 

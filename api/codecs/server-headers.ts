@@ -8,8 +8,8 @@ import type {
   BatchSendMessagesRequest,
   ServerService,
 } from '../../proto/gen/parley/server/v1/server_pb.ts';
-import { parseEtags } from '../common/etags.ts';
-import { badField } from '../common/field-errors.ts';
+import { parseEtags } from '../validation/etags.ts';
+import { badField } from '../validation/field-errors.ts';
 
 /** A header that the call does not have is undefined. */
 export interface SafetyHeaders {

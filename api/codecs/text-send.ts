@@ -8,7 +8,7 @@ import type { PublishRequest } from '../../proto/gen/parley/broker/v1/broker_pb.
 import { ClientFrameSchema } from '../../proto/gen/parley/client/v1/session_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import { invariant } from '../../core/invariant.ts';
-import type { ClientFrame } from '../common/contract.ts';
+import type { ClientFrame } from '../methods/contract.ts';
 
 const EMPTY_FRAME = getCodec(ClientFrameSchema).decode(EMPTY);
 const EMPTY_CONTENT = getCodec(ContentSchema).fromJson({ message: {} });

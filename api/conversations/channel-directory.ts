@@ -3,10 +3,10 @@ import { ParleyError } from '../../core/errors.ts';
 import { ID_BYTES } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type * as link from '../../proto/gen/parley/broker/v1/channel_link_pb.ts';
-import type { Caller } from '../common/caller.ts';
-import type { GatewayContext } from '../common/contract.ts';
-import { repeatAfterSplit } from '../common/repeat-after-split.ts';
-import { isAppUser, queryAll, type Routine } from '../common/routine.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { GatewayContext } from '../methods/contract.ts';
+import { repeatAfterSplit } from '../routines/repeat-after-split.ts';
+import { isAppUser, queryAll, type Routine } from '../routines/routine.ts';
 import { isShardFailure, listUnavailableShards } from '../sync/availability.ts';
 
 type Shards = Pick<GatewayContext, 'shardCount' | 'isShardUnavailable'>;

@@ -1,9 +1,13 @@
 /** Keeps a channel's name reserved from the check until the commit. */
 import type { NameClaim } from '../../core/command.ts';
 import { ParleyError } from '../../core/errors.ts';
-import type { Commit } from '../common/caller.ts';
-import { callChannels, runCommand, type Routine } from '../common/routine.ts';
-import { EMPTY_CLAIM, isFinalRejection, type ChannelOperations } from './channel-operations.ts';
+import type { Commit } from '../methods/caller.ts';
+import { callChannels, runCommand, type Routine } from '../routines/routine.ts';
+import {
+  EMPTY_CLAIM,
+  isFinalRejection,
+  type ChannelOperations,
+} from '../routines/channel-operations.ts';
 
 export type NameReservations = Pick<ChannelOperations, 'reserveName' | 'releaseName'>;
 

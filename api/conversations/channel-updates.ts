@@ -2,13 +2,13 @@
 import { markServerAdmin, type UpdateConversationCommand } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
 import { encodeId } from '../../core/ids.ts';
-import type { Caller, Commit } from '../common/caller.ts';
-import { LEVEL, requireFeatureLevel } from '../common/feature-level.ts';
-import type { Routine } from '../common/routine.ts';
+import type { Caller, Commit } from '../methods/caller.ts';
+import { LEVEL, requireFeatureLevel } from '../routines/feature-level.ts';
+import type { Routine } from '../routines/routine.ts';
 import { requireDirectoryAccess } from './channel-directory.ts';
 import { commitWithName } from './channel-names.ts';
-import { findNewName } from './channel-operations.ts';
-import { findOwnView, hasMemberRight, isManager, overrideRole } from './server-admins.ts';
+import { findNewName } from '../routines/channel-operations.ts';
+import { findOwnView, hasMemberRight, isManager, overrideRole } from '../roles/server-admins.ts';
 
 /** `fields` lists the fields that the command sets. */
 export function* commitUpdate(

@@ -7,10 +7,10 @@ import { encodeId, newRawId } from '../../core/ids.ts';
 import { ID } from '../../gateways/testing/one-conversation.ts';
 import { createCaller, ScriptedProtocol } from '../../gateways/testing/scripted-protocol.ts';
 import { createGroup } from './conversation-calls.ts';
-import { MEMBERS_UNCHECKED_MAX } from '../common/limits.ts';
+import { MEMBERS_UNCHECKED_MAX } from '../validation/limits.ts';
 import { getInitialPolicy } from '../../core/permissions.ts';
 import { DEFAULT_LIMITS } from '../../gateways/testing/default-limits.ts';
-import { PolicyCache } from '../policy/policy-cache.ts';
+import { PolicyCache } from '../methods/policy-cache.ts';
 
 function createUserIds(count: number): string[] {
   return Array.from({ length: count }, () => encodeId('usr', newRawId(30)));

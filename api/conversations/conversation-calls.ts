@@ -18,12 +18,12 @@ import { decodeUuid, encodeId, groupConversationRaw, parseId } from '../../core/
 import type { Plain } from '../../proto/codec.ts';
 import type * as requests from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import type { ConversationSettings, Me } from '../../proto/gen/parley/v1/types_pb.ts';
-import { parseAddress, type Address } from '../common/address.ts';
+import { parseAddress, type Address } from '../methods/address.ts';
 import { authorizeChannelAdd } from './channel-admission.ts';
 import { requireDirectoryAccess } from './channel-directory.ts';
 import { commitWithName } from './channel-names.ts';
 import { commitUpdate } from './channel-updates.ts';
-import { findOwnView, overrideRole } from './server-admins.ts';
+import { findOwnView, overrideRole } from '../roles/server-admins.ts';
 import { joinIds } from '../sync/changes.ts';
 import {
   DESCRIPTION_CODE_POINTS_MAX,
@@ -39,16 +39,16 @@ import {
   HISTORY_POLICIES,
   SEND_POLICIES,
   ADD_POLICIES,
-} from '../common/limits.ts';
+} from '../validation/limits.ts';
 import { parseProperties, parseRetentionMs } from './conversation-properties.ts';
 import { enableEncryption } from '../encryption/enable-encryption.ts';
 import { readConversation, requireKeys } from '../encryption/encryption-rules.ts';
-import { revokeGuests } from './guests.ts';
-import { LEVEL, requireFeatureLevel } from '../common/feature-level.ts';
-import { encodeMarkerCommand } from '../messages/mark-command.ts';
+import { revokeGuests } from '../roles/guests.ts';
+import { LEVEL, requireFeatureLevel } from '../routines/feature-level.ts';
+import { encodeMarkerCommand } from './mark-command.ts';
 import { retainGroupImage } from '../media/media-calls.ts';
 import { isEncryptionEnabled } from '../methods/features.ts';
-import { badField, checkCount, oneOf } from '../common/field-errors.ts';
+import { badField, checkCount, oneOf } from '../validation/field-errors.ts';
 import {
   perform,
   runCommand,
@@ -57,12 +57,12 @@ import {
   findUnknownUsers,
   type RoutineRequest,
   type Routine,
-} from '../common/routine.ts';
-import type { Caller } from '../common/caller.ts';
-import type { GatewayContext } from '../common/contract.ts';
-import { checkText, normalizeName } from '../common/text-rules.ts';
-import type { Handlers, Reply } from '../common/handler.ts';
-import { isForeign } from '../policy/confinement.ts';
+} from '../routines/routine.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { GatewayContext } from '../methods/contract.ts';
+import { checkText, normalizeName } from '../validation/text-rules.ts';
+import type { Handlers, Reply } from '../routines/handler.ts';
+import { isForeign } from '../roles/confinement.ts';
 import { requireChannelCreator } from '../spam/channel-restrictions.ts';
 import { countDirect, countGroup, countMembers, type SpamContext } from '../spam/outreach.ts';
 

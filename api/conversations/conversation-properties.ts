@@ -1,15 +1,15 @@
 /** Validates the channel flags, topic, message timer and retention in a request to create or update a conversation. */
 import type { ConversationProperties } from '../../core/command.ts';
-import type { GatewayContext } from '../common/contract.ts';
+import type { GatewayContext } from '../methods/contract.ts';
 import { featureDisabled } from '../methods/features.ts';
-import { badField } from '../common/field-errors.ts';
+import { badField } from '../validation/field-errors.ts';
 import {
   EXPIRE_AFTER_MS_MAX,
   RETENTION_MS_MAX,
   RETENTION_MS_MIN,
   TOPIC_CODE_POINTS_MAX,
-} from '../common/limits.ts';
-import { checkText } from '../common/text-rules.ts';
+} from '../validation/limits.ts';
+import { checkText } from '../validation/text-rules.ts';
 
 type Properties = Partial<ConversationProperties>;
 

@@ -9,12 +9,12 @@ import { parseId } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { InviteAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
-import { parseAddress, type Address } from '../common/address.ts';
-import type { Caller } from '../common/caller.ts';
-import { badField } from '../common/field-errors.ts';
-import { perform, query, type Routine } from '../common/routine.ts';
+import { parseAddress, type Address } from '../methods/address.ts';
+import type { Caller } from '../methods/caller.ts';
+import { badField } from '../validation/field-errors.ts';
+import { perform, query, type Routine } from '../routines/routine.ts';
 import { listMutedMembers } from './muted-members.ts';
-import { isManager, managesAsServerAdmin, overrideRole } from './server-admins.ts';
+import { isManager, managesAsServerAdmin, overrideRole } from '../roles/server-admins.ts';
 
 interface HookCreator {
   readonly caller: Caller;

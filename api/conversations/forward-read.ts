@@ -1,12 +1,12 @@
 /** Forwards a read to the store of its conversation. */
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId } from '../../core/ids.ts';
-import { parseAddress } from '../common/address.ts';
+import { parseAddress } from '../methods/address.ts';
 import type { MethodsWith } from '../methods/method-table.ts';
 import type { RequestOf } from '../methods/method-names.ts';
-import { rawQuery, type Routine } from '../common/routine.ts';
-import type { Caller } from '../common/caller.ts';
-import type { Response, GatewayContext } from '../common/contract.ts';
+import { rawQuery, type Routine } from '../routines/routine.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { Response, GatewayContext } from '../methods/contract.ts';
 import { getConversationByKey, KEY_PREFIX } from './key-lookup.ts';
 import { listInvites } from './guest-access.ts';
 

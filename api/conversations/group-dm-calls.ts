@@ -13,12 +13,12 @@ import { encodeId, parseId } from '../../core/ids.ts';
 import { truncateLine } from '../../core/truncate-line.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { OpenGroupDmRequest } from '../../proto/gen/parley/client/v1/conversations_pb.ts';
-import type { Caller } from '../common/caller.ts';
-import { LEVEL, requireFeatureLevel } from '../common/feature-level.ts';
-import { badField } from '../common/field-errors.ts';
-import type { Handlers, Reply } from '../common/handler.ts';
-import { NAME_CODE_POINTS_MAX } from '../common/limits.ts';
-import { callIdentity, perform, runCommand, type Routine } from '../common/routine.ts';
+import type { Caller } from '../methods/caller.ts';
+import { LEVEL, requireFeatureLevel } from '../routines/feature-level.ts';
+import { badField } from '../validation/field-errors.ts';
+import type { Handlers, Reply } from '../routines/handler.ts';
+import { NAME_CODE_POINTS_MAX } from '../validation/limits.ts';
+import { callIdentity, perform, runCommand, type Routine } from '../routines/routine.ts';
 import { requireKeys } from '../encryption/encryption-rules.ts';
 import {
   getConversation,

@@ -2,12 +2,12 @@
 import { NO_ID } from '../../core/command.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Conversation, Invite } from '../../proto/gen/parley/v1/types_pb.ts';
-import type { Address } from '../common/address.ts';
-import { ANONYMOUS, type Caller } from '../common/caller.ts';
-import type { GatewayContext } from '../common/contract.ts';
-import { query, type Routine } from '../common/routine.ts';
+import type { Address } from '../methods/address.ts';
+import { ANONYMOUS, type Caller } from '../methods/caller.ts';
+import type { GatewayContext } from '../methods/contract.ts';
+import { query, type Routine } from '../routines/routine.ts';
 import { readAsMember } from './delegated-access.ts';
-import { findOwnView, isManager, managesAsServerAdmin } from './server-admins.ts';
+import { findOwnView, isManager, managesAsServerAdmin } from '../roles/server-admins.ts';
 
 type Link = Pick<
   Plain<Invite>,

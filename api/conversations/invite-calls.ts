@@ -8,20 +8,20 @@ import type { Plain } from '../../proto/codec.ts';
 import type { InviteAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type * as requests from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import type { CreateGuestRequest } from '../../proto/gen/parley/client/v1/users_pb.ts';
-import { parseAddress } from '../common/address.ts';
-import { ANONYMOUS, type Caller } from '../common/caller.ts';
-import type { GatewayContext } from '../common/contract.ts';
+import { parseAddress } from '../methods/address.ts';
+import { ANONYMOUS, type Caller } from '../methods/caller.ts';
+import type { GatewayContext } from '../methods/contract.ts';
 import { authorizeChannelInvite } from './channel-admission.ts';
 import { getConversation, commandHeader, requireUsersExist } from './conversation-calls.ts';
 import { isInviteAuthorized } from './delegated-access.ts';
 import { requireKeys } from '../encryption/encryption-rules.ts';
-import { checkFields } from '../common/field-rule.ts';
+import { checkFields } from '../validation/field-rule.ts';
 import { isAccountsOnly } from './guest-access.ts';
-import { revokeGuests } from './guests.ts';
-import { scopeRequestId } from '../common/request-id.ts';
-import { LEVEL, requireFeatureLevel } from '../common/feature-level.ts';
-import { badField } from '../common/field-errors.ts';
-import { REQUEST_RULES } from '../methods/request-rules.ts';
+import { revokeGuests } from '../roles/guests.ts';
+import { scopeRequestId } from '../methods/request-id.ts';
+import { LEVEL, requireFeatureLevel } from '../routines/feature-level.ts';
+import { badField } from '../validation/field-errors.ts';
+import { REQUEST_RULES } from '../validation/request-rules.ts';
 import {
   callIdentity,
   isAppUser,
@@ -29,11 +29,11 @@ import {
   runCommand,
   query,
   type Routine,
-} from '../common/routine.ts';
-import { normalizeName } from '../common/text-rules.ts';
-import type { Handlers, Reply } from '../common/handler.ts';
+} from '../routines/routine.ts';
+import { normalizeName } from '../validation/text-rules.ts';
+import type { Handlers, Reply } from '../routines/handler.ts';
 import { BUILT_IN, getApplication } from '../../core/application.ts';
-import { findOwnView, hasServerAdminRights, overrideRole } from './server-admins.ts';
+import { findOwnView, hasServerAdminRights, overrideRole } from '../roles/server-admins.ts';
 
 /** A secret that does not match any invitation, so the log accepts it only from an existing member who is retrying the request. */
 const NO_SECRET = new Uint8Array(8);

@@ -4,10 +4,10 @@ import { ParleyError } from '../../core/errors.ts';
 import { KEY_LENGTH_MAX } from '../../core/field-limits.ts';
 import { encodeId } from '../../core/ids.ts';
 import { deriveKeyedGroup } from '../../core/system-user.ts';
-import type { Caller } from '../common/caller.ts';
-import { badField } from '../common/field-errors.ts';
-import { rawQuery, type Routine } from '../common/routine.ts';
-import { UNREADABLE } from '../messages/read-message.ts';
+import type { Caller } from '../methods/caller.ts';
+import { badField } from '../validation/field-errors.ts';
+import { rawQuery, type Routine } from '../routines/routine.ts';
+import { UNREADABLE } from '../routines/read-message.ts';
 
 export const KEY_PREFIX = 'key:';
 

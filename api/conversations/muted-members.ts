@@ -2,8 +2,8 @@
 import { NO_ID } from '../../core/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, parseId } from '../../core/ids.ts';
-import type { Caller } from '../common/caller.ts';
-import { query, type Routine } from '../common/routine.ts';
+import type { Caller } from '../methods/caller.ts';
+import { query, type Routine } from '../routines/routine.ts';
 
 /** Includes banned users, who remain members of a DM. This reads as the server, so check the requester's access first. */
 export function* listMutedMembers(

@@ -9,11 +9,11 @@ import type {
   UpdateConversationRequest,
 } from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
-import type { Caller, Commit } from '../common/caller.ts';
+import type { Caller, Commit } from '../methods/caller.ts';
 import { requireKeys, findNonRegularUsers, readConversation } from './encryption-rules.ts';
-import { LEVEL, requireFeatureLevel } from '../common/feature-level.ts';
-import { badField } from '../common/field-errors.ts';
-import { runCommand, query, type Routine } from '../common/routine.ts';
+import { LEVEL, requireFeatureLevel } from '../routines/feature-level.ts';
+import { badField } from '../validation/field-errors.ts';
+import { runCommand, query, type Routine } from '../routines/routine.ts';
 
 /** The limit from broker/conversation/encrypted-rows.ts. The log rejects larger groups. */
 const ENCRYPTED_MEMBERS_MAX = 350;

@@ -5,11 +5,11 @@
 import { EMPTY } from '../../core/bytes.ts';
 import { SEND_FLAG } from '../../core/command.ts';
 import { BODY_KIND } from '../../core/row.ts';
-import { toBroadcastFlag, type ContentFacts } from '../messages/content-facts.ts';
-import { CONTENT_RULES } from '../messages/content-rules.ts';
-import type { Content } from '../common/contract.ts';
-import { checkFields } from '../common/field-rule.ts';
-import { badField } from '../common/field-errors.ts';
+import { toBroadcastFlag, type ContentFacts } from '../validation/content-facts.ts';
+import { CONTENT_RULES } from '../validation/content-rules.ts';
+import type { Content } from '../methods/contract.ts';
+import { checkFields } from '../validation/field-rule.ts';
+import { badField } from '../validation/field-errors.ts';
 
 export type Sealed = NonNullable<Content['sealed']>;
 

@@ -4,9 +4,9 @@ import { encodeId } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { SearchUsersResponse } from '../../proto/gen/parley/client/v1/users_pb.ts';
 import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
-import type { Caller } from '../common/caller.ts';
-import { badField } from '../common/field-errors.ts';
-import { callIdentityAll, perform, query, type Routine } from '../common/routine.ts';
+import type { Caller } from '../methods/caller.ts';
+import { badField } from '../validation/field-errors.ts';
+import { callIdentityAll, perform, query, type Routine } from '../routines/routine.ts';
 import type { Sealed } from './encrypted-content.ts';
 
 /** The maximum number of users that Users.Search accepts per call. */

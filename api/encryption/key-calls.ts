@@ -6,9 +6,9 @@
 import type { Plain } from '../../proto/codec.ts';
 import type { ClaimKeysRequest } from '../../proto/gen/parley/client/v1/keys_pb.ts';
 import { parseUsers } from '../presence/presence-access.ts';
-import type { Caller } from '../common/caller.ts';
-import { callIdentity, type Routine } from '../common/routine.ts';
-import { toReply, type Reply } from '../common/handler.ts';
+import type { Caller } from '../methods/caller.ts';
+import { callIdentity, type Routine } from '../routines/routine.ts';
+import { toReply, type Reply } from '../routines/handler.ts';
 
 export function* claimKeys(
   request: Plain<ClaimKeysRequest>,

@@ -1,8 +1,8 @@
 /** Validates the buttons below a message. */
-import { CONTENT_RULES } from './content-rules.ts';
-import { badField } from '../common/field-errors.ts';
-import type { Content } from '../common/contract.ts';
-import { checkFields } from '../common/field-rule.ts';
+import { CONTENT_RULES } from '../validation/content-rules.ts';
+import { badField } from '../validation/field-errors.ts';
+import type { Content } from '../methods/contract.ts';
+import { checkFields } from '../validation/field-rule.ts';
 
 type Rows = NonNullable<Content['message']>['buttons'];
 

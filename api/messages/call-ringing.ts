@@ -1,10 +1,10 @@
 /** Decides where a call rings, and keeps a call that rang nobody from notifying anyone as a missed call. */
 import { ParleyError } from '../../core/errors.ts';
 import { GROUP_DM_MEMBERS_MAX } from '../../core/group-dm.ts';
-import type { Caller } from '../common/caller.ts';
-import type { Content } from '../common/contract.ts';
-import { query, type Routine } from '../common/routine.ts';
-import { UNREADABLE } from './read-message.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { Content } from '../methods/contract.ts';
+import { query, type Routine } from '../routines/routine.ts';
+import { UNREADABLE } from '../routines/read-message.ts';
 import type { PreparedSend } from './send.ts';
 
 /** A private group rings if it is no larger than a group DM can be. */

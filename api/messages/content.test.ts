@@ -7,7 +7,7 @@ import { BODY_KIND } from '../../core/row.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import { checkContent } from './content.ts';
-import type { ContentFacts } from './content-facts.ts';
+import type { ContentFacts } from '../validation/content-facts.ts';
 
 const contents = getCodec(ContentSchema);
 const USER = encodeId('usr', newRawId(1));

@@ -1,7 +1,7 @@
 /** Only the server names a forwarded message's author, so that nobody can attribute their own words to another user. */
 import type { Plain } from '../../proto/codec.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
-import type { Content } from '../common/contract.ts';
+import type { Content } from '../methods/contract.ts';
 
 export type ForwardSource = Plain<Message>;
 

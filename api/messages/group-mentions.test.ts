@@ -4,7 +4,7 @@ import { describe, it } from 'mocha';
 import { directConversationRaw, encodeId, newId, newRawId } from '../../core/ids.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
-import type { RoutineRequest } from '../common/routine.ts';
+import type { RoutineRequest } from '../routines/routine.ts';
 import { FEATURES } from '../methods/features.ts';
 import { resolveCaller } from '../runtime/service-send.ts';
 import { checkSend, type SendDecision } from './send-checks.ts';

@@ -5,11 +5,11 @@
 import { NO_ID } from '../../core/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId } from '../../core/ids.ts';
-import type { Address } from '../common/address.ts';
-import type { Caller } from '../common/caller.ts';
-import type { Content } from '../common/contract.ts';
-import { callIdentity, query, type Routine } from '../common/routine.ts';
-import { readMessageAt, UNREADABLE } from './read-message.ts';
+import type { Address } from '../methods/address.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { Content } from '../methods/contract.ts';
+import { callIdentity, query, type Routine } from '../routines/routine.ts';
+import { readMessageAt, UNREADABLE } from '../routines/read-message.ts';
 
 interface MentioningSend extends Omit<Address, 'peer'> {
   readonly peer: Uint8Array | undefined;

@@ -6,24 +6,24 @@ import type {
   Commit as CommitMessage,
   ReportRequest,
 } from '../../proto/gen/parley/client/v1/messages_pb.ts';
-import { parseAddress } from '../common/address.ts';
-import { isBot } from '../bots/bots.ts';
+import { parseAddress } from '../methods/address.ts';
+import { isBot } from '../roles/bots.ts';
 import { encodeDecidedSend, toSenderError, type SendDecision } from './send-checks.ts';
-import { MARKERS_PER_REPORT_MAX } from '../common/limits.ts';
-import { encodeMarkerCommand } from './mark-command.ts';
+import { MARKERS_PER_REPORT_MAX } from '../validation/limits.ts';
+import { encodeMarkerCommand } from '../conversations/mark-command.ts';
 import { reportMediaChange } from '../media/media-calls.ts';
 import type { RequestOf } from '../methods/method-names.ts';
-import { badField } from '../common/field-errors.ts';
-import { runCommand, type RoutineRequest, type Routine } from '../common/routine.ts';
+import { badField } from '../validation/field-errors.ts';
+import { runCommand, type RoutineRequest, type Routine } from '../routines/routine.ts';
 import { searchMessages } from '../search/search-calls.ts';
 import { prepareSend, type PreparedSend, type SendRequest } from './send.ts';
-import type { Caller, Commit } from '../common/caller.ts';
-import type { GatewayContext, ReportedMarker } from '../common/contract.ts';
+import type { Caller, Commit } from '../methods/caller.ts';
+import type { GatewayContext, ReportedMarker } from '../methods/contract.ts';
 import { isQuarantinedError } from '../../core/quarantine-error.ts';
-import { toReply, type Handlers, type Reply } from '../common/handler.ts';
+import { toReply, type Handlers, type Reply } from '../routines/handler.ts';
 import { forwardRead } from '../conversations/forward-read.ts';
 import { parseSendAddress } from '../policy/direct-access.ts';
-import { authorizeSend } from '../policy/send-policy.ts';
+import { authorizeSend } from './send-policy.ts';
 
 export const MESSAGE_HANDLERS: Handlers<
   'Messages.Send' | 'Messages.Report' | 'Messages.List' | 'Messages.Search'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { afterEach, describe, it } from 'mocha';
-import type { ModeratedMessage, Verdict } from '../common/routine.ts';
+import type { ModeratedMessage, Verdict } from '../routines/routine.ts';
 import { runGatewayNode, type RunningGateway } from '../../gateways/testing/running-gateway.ts';
 import { FakeIdentity, type TestUser } from '../../gateways/testing/fake-identity.ts';
 import { JsonCalls } from '../../gateways/rest/calls.ts';

@@ -1,7 +1,7 @@
 /** Converts Windows and classic Mac line endings to line feeds, and adjusts entity offsets to match. */
 import { normalizeFileName } from '../../core/file-name.ts';
 import { remapRanges, normalizeLineEnds } from '../../core/text-cleanup.ts';
-import type { Content } from '../common/contract.ts';
+import type { Content } from '../methods/contract.ts';
 
 type TextMessage = NonNullable<Content['message']>;
 

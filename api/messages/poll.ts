@@ -5,13 +5,13 @@ import { parseVote, toPollShape } from '../../core/poll-shape.ts';
 import { isBlank } from '../../core/text-cleanup.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Poll, TextMessage } from '../../proto/gen/parley/v1/content_pb.ts';
-import { CONTENT_RULES } from './content-rules.ts';
-import type { Caller } from '../common/caller.ts';
-import type { Content } from '../common/contract.ts';
-import { badField } from '../common/field-errors.ts';
-import { checkFields } from '../common/field-rule.ts';
-import type { Routine } from '../common/routine.ts';
-import { readMessageAt } from './read-message.ts';
+import { CONTENT_RULES } from '../validation/content-rules.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { Content } from '../methods/contract.ts';
+import { badField } from '../validation/field-errors.ts';
+import { checkFields } from '../validation/field-rule.ts';
+import type { Routine } from '../routines/routine.ts';
+import { readMessageAt } from '../routines/read-message.ts';
 
 const NUMBERED_LINE = /^[ \t]*([1-9]\ufe0f?\u20e3|🔟).*/gmu;
 

@@ -3,10 +3,10 @@
  * the form before proposing the command. That way, all replicas agree regardless of which version they run.
  */
 import { canonicalEmoji, chooseReactionForm } from '../../core/emoji-forms.ts';
-import type { Caller } from '../common/caller.ts';
-import type { Content } from '../common/contract.ts';
-import { readMessageAt } from './read-message.ts';
-import type { Routine } from '../common/routine.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { Content } from '../methods/contract.ts';
+import { readMessageAt } from '../routines/read-message.ts';
+import type { Routine } from '../routines/routine.ts';
 
 /** Returns the canonicalized content, or undefined if the content is not a reaction or is already canonical. */
 export function canonicalizeReaction(content: Content | undefined): Content | undefined {

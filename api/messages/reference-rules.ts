@@ -1,10 +1,10 @@
 /** Validates a message's references: files, links and link previews. */
-import { CONTENT_RULES } from './content-rules.ts';
-import type { Content } from '../common/contract.ts';
-import { checkFields } from '../common/field-rule.ts';
-import * as limits from '../common/limits.ts';
-import { badField } from '../common/field-errors.ts';
-import { checkText } from '../common/text-rules.ts';
+import { CONTENT_RULES } from '../validation/content-rules.ts';
+import type { Content } from '../methods/contract.ts';
+import { checkFields } from '../validation/field-rule.ts';
+import * as limits from '../validation/limits.ts';
+import { badField } from '../validation/field-errors.ts';
+import { checkText } from '../validation/text-rules.ts';
 
 type TextMessage = NonNullable<Content['message']>;
 

@@ -4,7 +4,7 @@ import { describe, it } from 'mocha';
 import { encodeId, newRawId } from '../../core/ids.ts';
 import { ID } from '../../gateways/testing/one-conversation.ts';
 import { ScriptedProtocol } from '../../gateways/testing/scripted-protocol.ts';
-import type { ReportSubject } from '../common/routine.ts';
+import type { ReportSubject } from '../routines/routine.ts';
 
 const BOB = encodeId('usr', newRawId(1));
 const KEY = '00000000-0000-4000-8000-000000000000';

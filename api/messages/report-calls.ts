@@ -10,13 +10,13 @@ import type {
   CreateReportRequest,
   ShownMessage,
 } from '../../proto/gen/parley/client/v1/users_pb.ts';
-import { parseAddress, type Address } from '../common/address.ts';
-import type { Caller } from '../common/caller.ts';
-import { badField } from '../common/field-errors.ts';
-import { checkFields } from '../common/field-rule.ts';
-import { REQUEST_RULES } from '../methods/request-rules.ts';
-import { perform, query, type ReportSubject, type Routine } from '../common/routine.ts';
-import type { Reply } from '../common/handler.ts';
+import { parseAddress, type Address } from '../methods/address.ts';
+import type { Caller } from '../methods/caller.ts';
+import { badField } from '../validation/field-errors.ts';
+import { checkFields } from '../validation/field-rule.ts';
+import { REQUEST_RULES } from '../validation/request-rules.ts';
+import { perform, query, type ReportSubject, type Routine } from '../routines/routine.ts';
+import type { Reply } from '../routines/handler.ts';
 
 type Message = Plain<ListMessagesResponse>['messages'][number];
 type ReportedMessage = ReportSubject['messages'][number];

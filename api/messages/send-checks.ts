@@ -4,26 +4,26 @@
  * retrying an earlier send still returns its original result.
  */
 import { ParleyError, type Reason } from '../../core/errors.ts';
-import type { Caller, Commit } from '../common/caller.ts';
+import type { Caller, Commit } from '../methods/caller.ts';
 import { isMissedCall, silenceMissedCall } from './call-ringing.ts';
 import { checkContent } from './content.ts';
-import type { Content, GatewayContext } from '../common/contract.ts';
+import type { Content, GatewayContext } from '../methods/contract.ts';
 import { requireKeyUpdate } from '../encryption/encryption-rules.ts';
 import { FEATURES } from '../methods/features.ts';
 import { findPollProblem, readPollShape } from './poll.ts';
-import { readMessageAt } from './read-message.ts';
+import { readMessageAt } from '../routines/read-message.ts';
 import { findStoredReaction } from './reaction-forms.ts';
-import { runCommand, type Routine } from '../common/routine.ts';
+import { runCommand, type Routine } from '../routines/routine.ts';
 import { prepareSend, type PreparedSend } from './send.ts';
 import { addForwardAuthor } from './forward-author.ts';
 import { resolveGroupMentions } from './group-mentions.ts';
 import { callSendHook, isModerated, refusedError } from './send-hook-calls.ts';
-import { badField } from '../common/field-errors.ts';
-import { MENTIONS_MAX } from '../common/limits.ts';
+import { badField } from '../validation/field-errors.ts';
+import { MENTIONS_MAX } from '../validation/limits.ts';
 import { findVeto } from './send-veto.ts';
 import { getVisibleContent } from './visible-fields.ts';
 import { markServerAdmin } from '../../core/command.ts';
-import { overridePinRole } from '../conversations/server-admins.ts';
+import { overridePinRole } from '../roles/server-admins.ts';
 
 export interface SendDecision {
   readonly veto?: Reason | undefined;

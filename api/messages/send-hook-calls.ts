@@ -1,12 +1,12 @@
 /** Submits content to the send hook. The main thread selects the hook and adds the application's IDs. */
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, encodeUuid } from '../../core/ids.ts';
-import { isUserTraffic } from '../bots/bots.ts';
-import { parseAddress } from '../common/address.ts';
-import type { Caller } from '../common/caller.ts';
-import type { GatewayContext } from '../common/contract.ts';
-import { badField } from '../common/field-errors.ts';
-import { perform, type ModeratedMessage, type Routine, type Verdict } from '../common/routine.ts';
+import { isUserTraffic } from '../roles/bots.ts';
+import { parseAddress } from '../methods/address.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { GatewayContext } from '../methods/contract.ts';
+import { badField } from '../validation/field-errors.ts';
+import { perform, type ModeratedMessage, type Routine, type Verdict } from '../routines/routine.ts';
 import type { VisibleFields } from './visible-fields.ts';
 
 /** Longer than any valid field. The method's handler applies the exact limits afterwards. */

@@ -6,14 +6,14 @@
 import { sameBytes } from '../../core/bytes.ts';
 import type { Reason } from '../../core/errors.ts';
 import { ID_BYTES, messageIdRaw, readMessageId, SEQUENCE_MAX } from '../../core/ids.ts';
-import type { Caller } from '../common/caller.ts';
+import type { Caller } from '../methods/caller.ts';
 import { readDirectory } from '../sync/directory.ts';
 import { findNonRegularUsers } from '../encryption/encryption-rules.ts';
-import { canCopyBetween } from './copy-boundary.ts';
+import { canCopyBetween } from '../policy/copy-boundary.ts';
 import type { ForwardSource } from './forward-author.ts';
 import { retainMedia, type MediaSend } from '../media/media-calls.ts';
-import { readMessageAt } from './read-message.ts';
-import { findUnknownUsers, type Routine } from '../common/routine.ts';
+import { readMessageAt } from '../routines/read-message.ts';
+import { findUnknownUsers, type Routine } from '../routines/routine.ts';
 import type { PreparedSend } from './send.ts';
 
 /**

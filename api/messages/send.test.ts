@@ -7,7 +7,7 @@ import { getOriginTime } from '../../core/origin-time.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { SendRequestSchema } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
-import type { Caller } from '../common/caller.ts';
+import type { Caller } from '../methods/caller.ts';
 import { prepareSend, type PreparedSend } from './send.ts';
 
 const contents = getCodec(ContentSchema);

@@ -13,18 +13,18 @@ import type {
   ListThreadsRequest,
   UpdateThreadRequest,
 } from '../../proto/gen/parley/client/v1/threads_pb.ts';
-import { parseAddress } from '../common/address.ts';
+import { parseAddress } from '../methods/address.ts';
 import { groupByShard } from '../sync/availability.ts';
-import type { Caller } from '../common/caller.ts';
+import type { Caller } from '../methods/caller.ts';
 import { joinIds, splitIds } from '../sync/changes.ts';
-import type { GatewayContext } from '../common/contract.ts';
+import type { GatewayContext } from '../methods/contract.ts';
 import { readDirectory } from '../sync/directory.ts';
-import { LEVEL, requireFeatureLevel } from '../common/feature-level.ts';
-import { badField } from '../common/field-errors.ts';
-import { checkFields } from '../common/field-rule.ts';
+import { LEVEL, requireFeatureLevel } from '../routines/feature-level.ts';
+import { badField } from '../validation/field-errors.ts';
+import { checkFields } from '../validation/field-rule.ts';
 import type { MethodOf, ResponseOf } from '../methods/method-names.ts';
-import { repeatAfterSplit } from '../common/repeat-after-split.ts';
-import { REQUEST_RULES } from '../methods/request-rules.ts';
+import { repeatAfterSplit } from '../routines/repeat-after-split.ts';
+import { REQUEST_RULES } from '../validation/request-rules.ts';
 import {
   queryAll,
   query,
@@ -32,9 +32,9 @@ import {
   runCommand,
   shallowQuery,
   type Routine,
-} from '../common/routine.ts';
+} from '../routines/routine.ts';
 import { fromBase64Url, toBase64Url } from '../sync/sync-token.ts';
-import { toReply, type Handlers } from '../common/handler.ts';
+import { toReply, type Handlers } from '../routines/handler.ts';
 import type { RoutineMethod } from '../methods/method-table.ts';
 
 const PAGE_DEFAULT = 30;

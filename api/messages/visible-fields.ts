@@ -1,6 +1,6 @@
 /** Lists what a user can show to others, for the send hook. A new method or kind of content needs an entry to compile. */
-import type { Content } from '../common/contract.ts';
-import type { ModeratedMessage } from '../common/routine.ts';
+import type { Content } from '../methods/contract.ts';
+import type { ModeratedMessage } from '../routines/routine.ts';
 import type { MethodName, RequestOf } from '../methods/method-names.ts';
 
 export interface VisibleFields {

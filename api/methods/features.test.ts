@@ -4,9 +4,9 @@ import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import { METHODS } from './method-table.ts';
 import { FEATURES, checkTypingEnabled, assertFeatureEnabled, findContentVeto } from './features.ts';
-import type { Caller } from '../common/caller.ts';
+import type { Caller } from './caller.ts';
 import { UpdateMeRequestSchema } from '../../proto/gen/parley/client/v1/users_pb.ts';
-import { authorizeCall } from './authorize.ts';
+import { authorizeCall } from '../roles/authorize.ts';
 import { getInitialPolicy } from '../../core/permissions.ts';
 
 const contents = getCodec(ContentSchema);

@@ -1,6 +1,6 @@
 /** Ensures that features disabled by the operator are rejected consistently on all transports and are reflected in `features`. */
 import { ParleyError, type Reason } from '../../core/errors.ts';
-import type { Content, GatewayContext } from '../common/contract.ts';
+import type { Content, GatewayContext } from './contract.ts';
 import type { MethodName, RequestOf } from './method-names.ts';
 
 const NAMES = [

@@ -1,7 +1,7 @@
 /** The rules of every method in proto/, except admin.v1 and the standard gRPC services. A missing row does not compile. */
 import { ParleyError } from '../../core/errors.ts';
 import type { ServerMethods } from '../../proto/methods.ts';
-import { FRAME_BYTES_MAX } from '../common/limits.ts';
+import { FRAME_BYTES_MAX } from '../validation/limits.ts';
 import type { Feature } from './features.ts';
 import type { AnyMethodName, MethodName, ServerMethodName } from './method-names.ts';
 import type { Permission } from '../../core/permissions.ts';

@@ -1,14 +1,14 @@
 /** Applies the `applications` column of the method table, and the policy rules that depend on a request's fields. */
 import { encodeId } from '../../core/ids.ts';
 import type { Permission } from '../../core/permissions.ts';
-import { parseAddress } from '../common/address.ts';
-import type { Caller } from '../common/caller.ts';
-import type { GatewayContext } from '../common/contract.ts';
-import type { Routine } from '../common/routine.ts';
+import { parseAddress } from '../methods/address.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { GatewayContext } from '../methods/contract.ts';
+import type { Routine } from '../routines/routine.ts';
 import { parseUsers, unknownUserError } from '../conversations/conversation-calls.ts';
 import type { MethodName, RequestOf } from '../methods/method-names.ts';
 import { METHOD_RULES } from '../methods/method-table.ts';
-import { isConfined } from './confinement.ts';
+import { isConfined } from '../roles/confinement.ts';
 import { canReachPeer, isExistingDirect, isRestrictedPeer } from './direct-access.ts';
 import { filterOwnApplication, requirePermission } from './grants.ts';
 import { filterVisibleUsers, requireVisibleUser } from './visible-users.ts';

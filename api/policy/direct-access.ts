@@ -1,13 +1,13 @@
 /** Decides who can create a DM. Only a command that names the peer can create one, so using the DM's ID is always safe. */
 import { BUILT_IN } from '../../core/application.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { parseAddress, type Address } from '../common/address.ts';
-import type { Caller } from '../common/caller.ts';
-import type { GatewayContext } from '../common/contract.ts';
-import { perform, type Routine } from '../common/routine.ts';
+import { parseAddress, type Address } from '../methods/address.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { GatewayContext } from '../methods/contract.ts';
+import { perform, type Routine } from '../routines/routine.ts';
 import { readConversation } from '../encryption/encryption-rules.ts';
 import { isOutsideBoundary } from './built-in-boundary.ts';
-import { isConfined, isForeign, type PolicyContext } from './confinement.ts';
+import { isConfined, isForeign, type PolicyContext } from '../roles/confinement.ts';
 import { filterOwnApplication } from './grants.ts';
 
 /** A backend can delete a DM, and a user with `start_dms` can then create it again after this time. */

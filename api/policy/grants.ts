@@ -3,12 +3,12 @@ import { BUILT_IN, getApplication } from '../../core/application.ts';
 import { hex } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { ANY, DEFAULT_ROLE, isGranted, type Permission } from '../../core/permissions.ts';
-import type { Address } from '../common/address.ts';
-import type { Caller } from '../common/caller.ts';
-import type { Reply } from '../common/handler.ts';
-import { perform, type Routine } from '../common/routine.ts';
+import type { Address } from '../methods/address.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { Reply } from '../routines/handler.ts';
+import { perform, type Routine } from '../routines/routine.ts';
 import { readConversation } from '../encryption/encryption-rules.ts';
-import { getGrants, isConfined, isForeign, type PolicyContext } from './confinement.ts';
+import { getGrants, isConfined, isForeign, type PolicyContext } from '../roles/confinement.ts';
 import { listRestrictions } from '../spam/channel-restrictions.ts';
 import type { SpamContext } from '../spam/outreach.ts';
 

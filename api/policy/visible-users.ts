@@ -5,14 +5,14 @@ import { USER_IDS_MAX } from '../../core/field-limits.ts';
 import { decodeId, directConversationRaw, encodeId, SEQUENCE_MAX } from '../../core/ids.ts';
 import type { Permission } from '../../core/permissions.ts';
 import { SYSTEM_USER_ID } from '../../core/system-user.ts';
-import type { Caller } from '../common/caller.ts';
-import type { GatewayContext } from '../common/contract.ts';
-import { repeatAfterSplit } from '../common/repeat-after-split.ts';
-import { queryAll, type Routine } from '../common/routine.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { GatewayContext } from '../methods/contract.ts';
+import { repeatAfterSplit } from '../routines/repeat-after-split.ts';
+import { queryAll, type Routine } from '../routines/routine.ts';
 import { groupByShard, listUnavailableShards } from '../sync/availability.ts';
 import { joinIds, splitIds } from '../sync/changes.ts';
 import { readDirectory } from '../sync/directory.ts';
-import { isConfined, isForeign } from './confinement.ts';
+import { isConfined, isForeign } from '../roles/confinement.ts';
 import { findGrantedUsers } from './grants.ts';
 
 type VisibilityContext = Pick<

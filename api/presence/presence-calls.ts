@@ -6,12 +6,12 @@ import type {
   SetPresenceRequest,
 } from '../../proto/gen/parley/client/v1/presence_pb.ts';
 import { findVisibleUsers, parseUsers } from './presence-access.ts';
-import type { Caller } from '../common/caller.ts';
-import type { GatewayContext } from '../common/contract.ts';
-import { parseConversations } from '../common/address.ts';
-import { oneOf } from '../common/field-errors.ts';
-import { perform, type Routine } from '../common/routine.ts';
-import type { Handlers, Reply } from '../common/handler.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { GatewayContext } from '../methods/contract.ts';
+import { parseConversations } from '../methods/address.ts';
+import { oneOf } from '../validation/field-errors.ts';
+import { perform, type Routine } from '../routines/routine.ts';
+import type { Handlers, Reply } from '../routines/handler.ts';
 
 export const PRESENCE_HANDLERS: Handlers<'Presence.Get' | 'Presence.Set'> = {
   'Presence.Get': getPresence,

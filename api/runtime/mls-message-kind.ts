@@ -1,6 +1,6 @@
 /** Inspects MLSMessages (RFC 9420, section 6). Loaded when the first commit arrives. */
 import { decodeMlsMessage } from 'ts-mls/message.js';
-import type { MlsForm } from '../common/routine.ts';
+import type { MlsForm } from '../routines/routine.ts';
 
 export function classifyMlsMessage(bytes: Uint8Array): MlsForm {
   let decoded: ReturnType<typeof decodeMlsMessage>;

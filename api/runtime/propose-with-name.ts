@@ -2,7 +2,7 @@
 import type { NameClaim } from '../../core/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { NameReservations } from '../conversations/channel-names.ts';
-import { isFinalRejection, type WantedName } from '../conversations/channel-operations.ts';
+import { isFinalRejection, type WantedName } from '../routines/channel-operations.ts';
 
 export async function proposeWithName<T>(
   names: NameReservations,

@@ -9,8 +9,8 @@ import { hex } from '../../core/bytes.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
 import { commandCaller, commandKey, hideReads } from '../../core/command.ts';
 import { IdMap } from '../../core/id-map.ts';
-import { encodeMarkerCommand } from '../messages/mark-command.ts';
-import type { IdentityPort } from './ports.ts';
+import { encodeMarkerCommand } from '../conversations/mark-command.ts';
+import type { IdentityPort } from '../routines/ports.ts';
 
 interface CacheEntry {
   hides: boolean;

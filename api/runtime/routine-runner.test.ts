@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import { newId, type UserId } from '../../core/ids.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { RateLimits } from '../admission/rate-limits.ts';
-import type { Routine } from '../common/routine.ts';
+import type { Routine } from '../routines/routine.ts';
 import { RoutineRunner } from './routine-runner.ts';
 
 function* pressButton(userId: UserId): Routine<void> {

@@ -6,18 +6,18 @@ import type { Plain } from '../../proto/codec.ts';
 import type { ListMessagesResponse } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import type { KnownUsers } from './known-users.ts';
 import { getQuery } from '../codecs/methods.ts';
-import type { MediaPort } from './ports.ts';
+import type { MediaPort } from '../routines/ports.ts';
 import { toPollShape } from '../../core/poll-shape.ts';
 import { ignoreUnreadable } from '../messages/poll.ts';
-import { UNREADABLE } from '../messages/read-message.ts';
+import { UNREADABLE } from '../routines/read-message.ts';
 import { matchExistingForm } from '../messages/reaction-forms.ts';
 import type { PreparedSend } from '../messages/send.ts';
-import type { Caller } from '../common/caller.ts';
-import type { Content, GatewayContext } from '../common/contract.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { Content, GatewayContext } from '../methods/contract.ts';
 import type { Stores } from '../store-client/stores.ts';
 import type { DisabledSenders } from './disabled-senders.ts';
 import { toMediaReferences } from '../media/media-calls.ts';
-import type { MediaProblem } from '../media/media-operations.ts';
+import type { MediaProblem } from '../routines/media-operations.ts';
 
 const UNKNOWN: MediaProblem = { mediaId: '', trouble: 'unknown' };
 

@@ -1,10 +1,10 @@
 /** Promise-based unary calls, shared by all protocols in which a request has a single response. */
 import { ParleyError } from '../../core/errors.ts';
-import type { Caller } from '../common/caller.ts';
-import type { GatewayContext } from '../common/contract.ts';
-import { dispatch, type CallOutcome } from '../methods/dispatcher.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { GatewayContext } from '../methods/contract.ts';
+import { dispatch, type CallOutcome } from '../dispatch/dispatcher.ts';
 import type { MethodName } from '../methods/method-names.ts';
-import type { Routine } from '../common/routine.ts';
+import type { Routine } from '../routines/routine.ts';
 import type { RoutineRunner } from './routine-runner.ts';
 
 /** The caller of a method, and the address that the request came from. */

@@ -2,11 +2,11 @@
 import { hex, sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { parseId } from '../../core/ids.ts';
-import type { Caller } from '../common/caller.ts';
-import type { GatewayContext } from '../common/contract.ts';
-import { query, type Routine } from '../common/routine.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { GatewayContext } from '../methods/contract.ts';
+import { query, type Routine } from '../routines/routine.ts';
 import { requireDirectoryAccess, searchDirectory } from '../conversations/channel-directory.ts';
-import { authorizeCall } from '../methods/authorize.ts';
+import { authorizeCall } from '../roles/authorize.ts';
 import { joinIds, splitIds } from '../sync/changes.ts';
 
 export type ScopeContext = Pick<

@@ -7,8 +7,8 @@ import { hex, sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { ID_BYTES } from '../../core/ids.ts';
 import { MIB } from '../../core/units.ts';
-import type { Caller } from '../common/caller.ts';
-import { perform, type Routine } from '../common/routine.ts';
+import type { Caller } from '../methods/caller.ts';
+import { perform, type Routine } from '../routines/routine.ts';
 import { joinIds, splitIds } from '../sync/changes.ts';
 import {
   listPart,
@@ -24,7 +24,7 @@ import {
   type SearchPart,
   type SearchPosition,
   type TailReader,
-} from './search-parts.ts';
+} from '../routines/search-parts.ts';
 
 type MergeQuery = Omit<IndexQuery, 'before' | 'limit'> & { readonly tailFor: TailReader };
 

@@ -6,10 +6,10 @@ import { isQuarantinedError } from '../../core/quarantine-error.ts';
 import { KIB } from '../../core/units.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { ScanAnswer } from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
-import type { Caller } from '../common/caller.ts';
-import type { Content } from '../common/contract.ts';
-import { query, queryAll, type Routine } from '../common/routine.ts';
-import type { SearchPosition } from './search-parts.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { Content } from '../methods/contract.ts';
+import { query, queryAll, type Routine } from '../routines/routine.ts';
+import type { SearchPosition } from '../routines/search-parts.ts';
 
 /** The rows from `first` through `sequence`. None of their messages is newer than the part's position. */
 export interface UnreadPart extends SearchPosition {

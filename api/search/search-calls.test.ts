@@ -11,9 +11,14 @@ import { TokenHashes } from '../../services/indexes/search/token-hashes.ts';
 import { getCodec, type Plain } from '../../proto/codec.ts';
 import type { ScanQuery } from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
-import { comparePositions, type IndexQuery, type Tail, type TailRange } from './search-parts.ts';
-import type { Caller } from '../common/caller.ts';
-import type { RoutineRequest, Routine } from '../common/routine.ts';
+import {
+  comparePositions,
+  type IndexQuery,
+  type Tail,
+  type TailRange,
+} from '../routines/search-parts.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { RoutineRequest, Routine } from '../routines/routine.ts';
 import { searchMessages, type SearchRequest } from './search-calls.ts';
 
 /** Returns a UUID of the given version. */

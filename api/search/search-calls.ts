@@ -27,23 +27,23 @@ import type {
   SearchHit,
   SearchMessagesRequest,
 } from '../../proto/gen/parley/client/v1/messages_pb.ts';
-import { checkFields } from '../common/field-rule.ts';
-import { SEARCH_ORDERS } from '../common/limits.ts';
-import { REQUEST_RULES } from '../methods/request-rules.ts';
+import { checkFields } from '../validation/field-rule.ts';
+import { SEARCH_ORDERS } from '../validation/limits.ts';
+import { REQUEST_RULES } from '../validation/request-rules.ts';
 import { addChannels, type SearchScope, type ScopeContext } from './channel-scope.ts';
 import { MessageMerge } from './message-merge.ts';
 import type { Candidate } from './part-reader.ts';
 import { decodeSearchToken, encodeSearchToken } from './search-cursor.ts';
-import { parseAddress } from '../common/address.ts';
-import type { Caller } from '../common/caller.ts';
-import type { Content, GatewayContext } from '../common/contract.ts';
+import { parseAddress } from '../methods/address.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { Content, GatewayContext } from '../methods/contract.ts';
 import { splitIds } from '../sync/changes.ts';
 import { listUnavailableShards } from '../sync/availability.ts';
 import { readDirectory } from '../sync/directory.ts';
 import { readConversation } from '../encryption/encryption-rules.ts';
 import { hashText } from '../sync/listing.ts';
-import { badField, oneOf } from '../common/field-errors.ts';
-import type { Routine } from '../common/routine.ts';
+import { badField, oneOf } from '../validation/field-errors.ts';
+import type { Routine } from '../routines/routine.ts';
 
 export type SearchRequest = Plain<SearchMessagesRequest>;
 type Hit = Plain<SearchHit>;

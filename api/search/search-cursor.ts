@@ -6,7 +6,7 @@ import { ByteReader, ByteWriter, sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { ID_BYTES } from '../../core/ids.ts';
 import { fromBase64Url, toBase64Url } from '../sync/sync-token.ts';
-import type { SearchPosition } from './search-parts.ts';
+import type { SearchPosition } from '../routines/search-parts.ts';
 
 /** The search continues with the messages before this position. */
 export interface SearchCursor extends SearchPosition {

@@ -1,8 +1,8 @@
 /** Applies the settings for who can create channels and who can notify a whole conversation. */
 import { ParleyError } from '../../core/errors.ts';
-import type { Caller } from '../common/caller.ts';
-import type { Routine } from '../common/routine.ts';
-import { findOwnView } from '../conversations/server-admins.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { Routine } from '../routines/routine.ts';
+import { findOwnView } from '../roles/server-admins.ts';
 import { isExempt, readStanding, type SpamContext } from './outreach.ts';
 import {
   NEW_ACCOUNT_DAYS,
@@ -10,7 +10,7 @@ import {
   spamError,
   type AllowedUsers,
   type Standing,
-} from './spam-limits.ts';
+} from '../validation/spam-limits.ts';
 
 const WAIT = `Try again when your account is ${NEW_ACCOUNT_DAYS} days old, or ask an admin.`;
 

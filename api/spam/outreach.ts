@@ -2,14 +2,14 @@
 import { hex, sameBytes } from '../../core/bytes.ts';
 import { IdMap } from '../../core/id-map.ts';
 import { directConversationRaw, encodeId, ID_BYTES, SEQUENCE_MAX } from '../../core/ids.ts';
-import { isBot } from '../bots/bots.ts';
-import type { Caller } from '../common/caller.ts';
-import type { GatewayContext } from '../common/contract.ts';
-import { perform, query, type Routine } from '../common/routine.ts';
-import { findOwnView } from '../conversations/server-admins.ts';
-import { isConfined } from '../policy/confinement.ts';
+import { isBot } from '../roles/bots.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { GatewayContext } from '../methods/contract.ts';
+import { perform, query, type Routine } from '../routines/routine.ts';
+import { findOwnView } from '../roles/server-admins.ts';
+import { isConfined } from '../roles/confinement.ts';
 import { readDirectory } from '../sync/directory.ts';
-import type { Outreach, SpamSettings, Standing } from './spam-limits.ts';
+import type { Outreach, SpamSettings, Standing } from '../validation/spam-limits.ts';
 
 export interface SpamContext extends Pick<GatewayContext, 'getPolicy' | 'policyCache'> {
   readonly limits: SpamSettings;

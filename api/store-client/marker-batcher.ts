@@ -4,7 +4,7 @@
  * another command's sync, or until a short timer fires.
  */
 import type { Clock, Timer, Timers } from '../../core/clock.ts';
-import { TokenBucket } from '../common/limits.ts';
+import { TokenBucket } from '../validation/limits.ts';
 
 interface MarkerBatcherOptions {
   readonly clock: Clock;

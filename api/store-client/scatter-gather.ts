@@ -12,7 +12,7 @@ import type {
   ViewsAnswer,
   ViewsQuery,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
-import type { RoutineRequest } from '../common/routine.ts';
+import type { RoutineRequest } from '../routines/routine.ts';
 import { splitIds, joinIds } from '../sync/changes.ts';
 import { unavailableError } from './store-responses.ts';
 import { QUERY_DEADLINE_MS, type Stores } from './stores.ts';

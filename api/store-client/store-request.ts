@@ -1,7 +1,7 @@
 /** The requests that a gateway sends to the stores (stores.ts). */
 import type { ParleyError } from '../../core/errors.ts';
 import type { RecordHeader, RecordKind } from '../../core/record.ts';
-import type { Commit } from '../common/caller.ts';
+import type { Commit } from '../methods/caller.ts';
 
 export interface QueryResponse {
   readonly bytes: Uint8Array;

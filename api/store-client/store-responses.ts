@@ -4,7 +4,7 @@ import { COMMAND_OFFSET } from '../../core/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { countAt, flagsAt, payloadAt, positionAt, type Slab } from '../../core/record.ts';
 import { COMMIT_FLAG } from '../../core/record-flags.ts';
-import type { Commit } from '../common/caller.ts';
+import type { Commit } from '../methods/caller.ts';
 
 export function readCommit(at: number, slab: Slab): Commit {
   return {

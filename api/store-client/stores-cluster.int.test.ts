@@ -10,7 +10,7 @@ import type { Link } from '../../core/link.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { MemoryLink } from '../../core/testing/memory-link.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
-import type { Commit } from '../common/caller.ts';
+import type { Commit } from '../methods/caller.ts';
 import { Stores } from './stores.ts';
 
 const SHARDS = 4;

@@ -21,7 +21,7 @@ import {
   type Slab,
 } from '../../core/record.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
-import type { Commit } from '../common/caller.ts';
+import type { Commit } from '../methods/caller.ts';
 import type { QueryResponse } from './store-request.ts';
 import { Stores } from './stores.ts';
 

@@ -36,7 +36,7 @@ import {
   type Slab,
 } from '../../core/record.ts';
 import { LEADS_FLAG } from '../../core/record-flags.ts';
-import type { Commit } from '../common/caller.ts';
+import type { Commit } from '../methods/caller.ts';
 import type { FeedResumer } from './feed-resumer.ts';
 import { MarkerBatcher } from './marker-batcher.ts';
 import { CHECK_MS, ShardLeaders } from './shard-leaders.ts';

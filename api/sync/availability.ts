@@ -1,8 +1,8 @@
 /** Describes the part of a user's data that cannot be read while some shards are unavailable. */
 import { ParleyError, TRANSIENT_REASONS } from '../../core/errors.ts';
 import { encodeId, getSlot } from '../../core/ids.ts';
-import type { Caller } from '../common/caller.ts';
-import type { GatewayContext } from '../common/contract.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { GatewayContext } from '../methods/contract.ts';
 
 export interface Unavailable {
   /** The shards that could not be read. They may also hold conversations that the user has only just joined. */

@@ -16,10 +16,10 @@ import {
   type Unavailable,
 } from './availability.ts';
 import { readRoutedDirectory, type Directory } from './directory.ts';
-import { repeatAfterSplit } from '../common/repeat-after-split.ts';
-import { shallowQuery, query, type Query, type Routine } from '../common/routine.ts';
-import type { Caller } from '../common/caller.ts';
-import type { GatewayContext } from '../common/contract.ts';
+import { repeatAfterSplit } from '../routines/repeat-after-split.ts';
+import { shallowQuery, query, type Query, type Routine } from '../routines/routine.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { GatewayContext } from '../methods/contract.ts';
 import { EMPTY_POSITION, resizePosition, type SyncPosition } from './sync-token.ts';
 
 export interface ChangedConversation {

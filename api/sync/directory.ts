@@ -2,9 +2,9 @@
 import { ParleyError } from '../../core/errors.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { DirectoryAnswer, DirectoryQuery } from '../../proto/gen/parley/broker/v1/link_pb.ts';
-import type { Caller } from '../common/caller.ts';
-import type { GatewayContext } from '../common/contract.ts';
-import { query, type Routine } from '../common/routine.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { GatewayContext } from '../methods/contract.ts';
+import { query, type Routine } from '../routines/routine.ts';
 
 export type Directory = Plain<DirectoryAnswer>;
 type DirectoryOptions = Partial<Omit<Plain<DirectoryQuery>, 'sinceAccountSequence'>>;

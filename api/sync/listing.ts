@@ -20,11 +20,11 @@ import {
   fetchViews,
   type ChangedConversation,
 } from './changes.ts';
-import { PAGE_DEFAULT, PAGE_MAX, RECENT_CONVERSATIONS } from '../common/limits.ts';
-import { badField } from '../common/field-errors.ts';
-import type { Routine } from '../common/routine.ts';
-import type { Caller } from '../common/caller.ts';
-import type { GatewayContext } from '../common/contract.ts';
+import { PAGE_DEFAULT, PAGE_MAX, RECENT_CONVERSATIONS } from '../validation/limits.ts';
+import { badField } from '../validation/field-errors.ts';
+import type { Routine } from '../routines/routine.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { GatewayContext } from '../methods/contract.ts';
 import {
   toBase64Url,
   encodeSyncToken,
@@ -34,7 +34,7 @@ import {
   writeIndexes,
   type SyncPosition,
 } from './sync-token.ts';
-import type { Reply } from '../common/handler.ts';
+import type { Reply } from '../routines/handler.ts';
 
 export type ListRequest = Plain<ListConversationsRequest>;
 

@@ -10,7 +10,7 @@
  */
 import { ByteReader, ByteWriter, sameBytes } from '../../core/bytes.ts';
 import { resizeIndexes, SHARDS_MAX } from '../../core/shard-count.ts';
-import type { GatewayContext } from '../common/contract.ts';
+import type { GatewayContext } from '../methods/contract.ts';
 
 const SYNC_TOKEN_VERSION = 1;
 export const SYNC_TOKEN_CHARS_MAX = 4096;

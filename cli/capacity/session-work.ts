@@ -1,5 +1,5 @@
 /** The CPU time that online users cause without sending messages: reconnects, sync checks and token refreshes. */
-import { AUTH_WARNING_MS } from '../../api/common/limits.ts';
+import { AUTH_WARNING_MS } from '../../api/validation/limits.ts';
 import { CONFIG_TABLE } from '../../platform/config/config-table.ts';
 import type { Costs } from './costs.ts';
 import type { Traffic } from './traffic.ts';

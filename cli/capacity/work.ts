@@ -5,7 +5,7 @@
  * event loop iteration and a single slab. As a result, each message is cheaper on a busy node, and more expensive when
  * the same traffic is spread over more Links.
  */
-import { AUDIT_SHARE, CHECK_INTERVAL_MS } from '../../api/common/limits.ts';
+import { AUDIT_SHARE, CHECK_INTERVAL_MS } from '../../api/validation/limits.ts';
 import { HEARTBEAT_MS as PRESENCE_MS } from '../../api/runtime/presence/local-users.ts';
 import { PROGRESS_MS } from '../../broker/runtime/store-bounds.ts';
 import { LAN_TICKS } from '../../broker/runtime/store-options.ts';

@@ -30,8 +30,8 @@ import {
   type HttpService,
 } from '../http/exchange.ts';
 import { HttpError } from '../http/http-error.ts';
-import type { OperatorPort } from '../../api/runtime/ports.ts';
-import type { GatewayContext } from '../../api/common/contract.ts';
+import type { OperatorPort } from '../../api/routines/ports.ts';
+import type { GatewayContext } from '../../api/methods/contract.ts';
 import type { RoutineRunner } from '../../api/runtime/routine-runner.ts';
 import type { Sessions } from '../live/sessions/sessions.ts';
 import {

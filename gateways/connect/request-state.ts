@@ -10,7 +10,7 @@ import type { Codec } from '../../proto/codec.ts';
 import { getHeader, type HttpExchange } from '../http/exchange.ts';
 import { decodeRequest, parseJson } from '../../api/codecs/decode-request.ts';
 import { toDecodeError } from '../../api/codecs/methods.ts';
-import { FRAME_BYTES_MAX } from '../../api/common/limits.ts';
+import { FRAME_BYTES_MAX } from '../../api/validation/limits.ts';
 import { tooLargeError } from '../http/request-body.ts';
 import type { CallerContext } from '../../api/runtime/unary-calls.ts';
 import type { Admission } from '../../api/admission/admission.ts';

@@ -1,6 +1,6 @@
 /** Serves the server-side API over Connect, gRPC and gRPC-Web. */
 import { toDecodeError } from '../../api/codecs/methods.ts';
-import type { ServerApiPort } from '../../api/runtime/ports.ts';
+import type { ServerApiPort } from '../../api/routines/ports.ts';
 import { SERVER_METHODS } from '../../api/codecs/server-methods.ts';
 import type { ServedMethod } from './served-method.ts';
 import { readSafetyHeaders } from '../../api/codecs/server-headers.ts';

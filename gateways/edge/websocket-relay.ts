@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { WebSocketServer, type WebSocket } from 'ws';
-import { FRAME_BYTES_MAX } from '../../api/common/limits.ts';
+import { FRAME_BYTES_MAX } from '../../api/validation/limits.ts';
 import { staggerReconnects } from '../live/drain-schedule.ts';
 import type { HttpRequest } from '../http/exchange.ts';
 import { CLOSE_NORMAL, getCloseCode } from '../live/protocol/close-codes.ts';

@@ -6,7 +6,7 @@ import type { ServerHttp2Stream } from 'node:http2';
 import { ServerInterceptingCall, type Metadata, type ServerInterceptor } from '@grpc/grpc-js';
 import type { DescMethod } from '@bufbuild/protobuf';
 import type { Admission } from '../../api/admission/admission.ts';
-import type { TokenAccess } from '../../api/methods/authorize.ts';
+import type { TokenAccess } from '../../api/roles/authorize.ts';
 import { BUILT_IN } from '../../core/application.ts';
 import { getRule } from '../../api/codecs/methods.ts';
 import { invariant } from '../../core/invariant.ts';

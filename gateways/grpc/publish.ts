@@ -8,9 +8,9 @@ import type { Span } from '@opentelemetry/api';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, messageIdRaw } from '../../core/ids.ts';
 import type { PublishRequest } from '../../proto/gen/parley/broker/v1/broker_pb.ts';
-import { parseAddress, type Address } from '../../api/common/address.ts';
+import { parseAddress, type Address } from '../../api/methods/address.ts';
 import { prepareSend, type SendRequest } from '../../api/messages/send.ts';
-import type { Caller, Commit } from '../../api/common/caller.ts';
+import type { Caller, Commit } from '../../api/methods/caller.ts';
 import { startSpan, endSpan } from '../http/spans.ts';
 import {
   readTraceparent,
@@ -19,7 +19,7 @@ import {
   RPC_ATTRIBUTES,
   type Received,
 } from './grpc-calls.ts';
-import type { TokenAccess } from '../../api/methods/authorize.ts';
+import type { TokenAccess } from '../../api/roles/authorize.ts';
 import type { BackendAccess, SendNames } from '../../api/runtime/backend-access.ts';
 import { getPublishCost, type PublishResult } from './publish-codec.ts';
 import {

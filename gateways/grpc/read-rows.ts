@@ -1,6 +1,6 @@
 /** Reads a page of rows for Broker.Read and Broker.Subscribe. Access is checked for every page. */
 import { setImmediate } from 'node:timers/promises';
-import { badField } from '../../api/common/field-errors.ts';
+import { badField } from '../../api/validation/field-errors.ts';
 import type { BackendAccess, ReadTarget } from '../../api/runtime/backend-access.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
 import { NO_ID } from '../../core/command.ts';

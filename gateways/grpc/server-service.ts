@@ -1,7 +1,7 @@
 /** Serves the server-side API on the gRPC port. The dispatcher decodes the requests. */
 import { Metadata } from '@grpc/grpc-js';
 import { ServerService } from '../../proto/gen/parley/server/v1/server_pb.ts';
-import type { ServerApiPort } from '../../api/runtime/ports.ts';
+import type { ServerApiPort } from '../../api/routines/ports.ts';
 import { endSpanAfter, startSpan } from '../http/spans.ts';
 import {
   createUnaryHandler,

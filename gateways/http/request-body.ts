@@ -1,6 +1,6 @@
 /** Reads a request's entire body. */
 import { ParleyError } from '../../core/errors.ts';
-import { FRAME_BYTES_MAX } from '../../api/common/limits.ts';
+import { FRAME_BYTES_MAX } from '../../api/validation/limits.ts';
 import { getHeader, type HttpRequest } from './exchange.ts';
 import { HttpError } from './http-error.ts';
 import { reserveBody } from './body-memory.ts';

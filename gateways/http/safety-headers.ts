@@ -1,7 +1,7 @@
 /** Applies the `Idempotency-Key` and `If-Match` headers to calls of the client API, for REST and Connect. */
 import { createHash } from 'node:crypto';
-import { parseEtags } from '../../api/common/etags.ts';
-import { badField } from '../../api/common/field-errors.ts';
+import { parseEtags } from '../../api/validation/etags.ts';
+import { badField } from '../../api/validation/field-errors.ts';
 import type { MethodName } from '../../api/methods/method-names.ts';
 import { getMethod } from '../../api/codecs/methods.ts';
 import { checkSameCondition, unsupportedConditionError } from '../../api/codecs/server-headers.ts';

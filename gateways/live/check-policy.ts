@@ -1,7 +1,7 @@
 /** Selects the connections that run a check at the end of their period. All others renew their position locally. */
 import type { Random } from '../../core/clock.ts';
-import type { SyncChecks } from '../../api/common/contract.ts';
-import { AUDIT_SHARE } from '../../api/common/limits.ts';
+import type { SyncChecks } from '../../api/methods/contract.ts';
+import { AUDIT_SHARE } from '../../api/validation/limits.ts';
 import type { Feed } from '../../api/store-client/feed.ts';
 import type { RouteScopes } from '../../api/store-client/route-scopes.ts';
 import type { Routes } from './routes.ts';

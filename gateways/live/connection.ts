@@ -19,12 +19,12 @@ import {
   FRAME_BYTES_MAX,
   READ_BYTES_PER_SECOND_MIN,
   SPACE_WAIT_MS,
-} from '../../api/common/limits.ts';
+} from '../../api/validation/limits.ts';
 import type { KnownUsers } from '../../api/runtime/known-users.ts';
 import type { ActiveSender } from './loop-throttle.ts';
-import type { Caller } from '../../api/common/caller.ts';
+import type { Caller } from '../../api/methods/caller.ts';
 import type { ClientProtocol } from './protocol/client-protocol.ts';
-import type { ServerFrame, VisiblePresence } from '../../api/common/contract.ts';
+import type { ServerFrame, VisiblePresence } from '../../api/methods/contract.ts';
 import type { Done, Effect } from './protocol/contract.ts';
 import type { PresenceFilter } from '../../api/runtime/presence/presence-filter.ts';
 import type { Recipient } from './quality/ack-sampler.ts';

@@ -49,7 +49,7 @@ import type {
   SharedCounts,
   SharedPresence,
   TokenVerifier,
-} from '../../api/runtime/ports.ts';
+} from '../../api/routines/ports.ts';
 import { RateLimits } from '../../api/admission/rate-limits.ts';
 import { decodeContent, encodeContent, readRequest } from '../../api/codecs/request-codecs.ts';
 import { LoopThrottle, type EventLoop } from './loop-throttle.ts';
@@ -60,19 +60,19 @@ import { PresenceFilter } from '../../api/runtime/presence/presence-filter.ts';
 import { ReadsPrivacy } from '../../api/runtime/reads-privacy.ts';
 import { RouteScopes } from '../../api/store-client/route-scopes.ts';
 import { Routes } from './routes.ts';
-import type { Caller } from '../../api/common/caller.ts';
-import { isGuest } from '../../api/conversations/guests.ts';
-import type { ConnectionLimits } from '../../api/common/limits.ts';
+import type { Caller } from '../../api/methods/caller.ts';
+import { isGuest } from '../../api/roles/guests.ts';
+import type { ConnectionLimits } from '../../api/validation/limits.ts';
 import { ClientProtocol } from './protocol/client-protocol.ts';
-import type { GatewayContext } from '../../api/common/contract.ts';
+import type { GatewayContext } from '../../api/methods/contract.ts';
 import type { ClusterMapHandlers } from '../../api/store-client/store-links.ts';
 import { Stores } from '../../api/store-client/stores.ts';
 import type { Handshake, HandshakeVerdict, Socket, SocketAcceptor } from './socket.ts';
 import { Batch, type Format } from './wire.ts';
 import { TimingWheel } from './timing-wheel.ts';
 import { WriteDelay } from './write-delay.ts';
-import { PolicyCache } from '../../api/policy/policy-cache.ts';
-import { getCallerApplication } from '../../api/policy/confinement.ts';
+import { PolicyCache } from '../../api/methods/policy-cache.ts';
+import { getCallerApplication } from '../../api/roles/confinement.ts';
 import { getApplication, type ApplicationId } from '../../core/application.ts';
 
 interface GatewayOptions {

@@ -4,7 +4,7 @@ import { newRawId } from '../../core/ids.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { LastSeen, SEEN_BATCH_MS } from './last-seen.ts';
-import type { LastSeenUpdate } from '../../api/runtime/ports.ts';
+import type { LastSeenUpdate } from '../../api/routines/ports.ts';
 import { createCaller } from '../testing/scripted-protocol.ts';
 
 function createFixture(isDown = false): {

@@ -8,8 +8,8 @@
  */
 import type { Clock, Timers } from '../../core/clock.ts';
 import type { Logger } from '../../core/observe.ts';
-import type { IdentityPort, LastSeenUpdate } from '../../api/runtime/ports.ts';
-import type { Caller } from '../../api/common/caller.ts';
+import type { IdentityPort, LastSeenUpdate } from '../../api/routines/ports.ts';
+import type { Caller } from '../../api/methods/caller.ts';
 
 export const SEEN_BATCH_MS = 1000;
 const SEEN_AGAIN_MS = 60_000;

@@ -6,7 +6,7 @@
 import { hex } from '../../core/bytes.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { Connection } from './connection.ts';
-import type { Caller } from '../../api/common/caller.ts';
+import type { Caller } from '../../api/methods/caller.ts';
 
 interface RoutedUser {
   readonly handle: number;

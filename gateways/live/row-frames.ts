@@ -7,7 +7,7 @@ import { isZero } from '../../core/bytes.ts';
 import { BODY_KIND, ROW_FLAG, revealsDevice, type RowView } from '../../core/row.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
-import type { ServerFrame } from '../../api/common/contract.ts';
+import type { ServerFrame } from '../../api/methods/contract.ts';
 import type { RowEvent } from './protocol/contract.ts';
 import { encodeRowJson, encodeRowProto, decodeTextContent } from '../../api/codecs/hot-frames.ts';
 import { encodeFrame, type Format } from './wire.ts';

@@ -25,9 +25,9 @@ import { describeJsonError } from '../../api/codecs/json-syntax-error.ts';
 import { decodeTextSend } from '../../api/codecs/text-send.ts';
 import { getMethod, toDecodeError } from '../../api/codecs/methods.ts';
 import type { MethodName } from '../../api/methods/method-names.ts';
-import { FRAME_BYTES_MAX } from '../../api/common/limits.ts';
-import type { Commit } from '../../api/common/caller.ts';
-import type { ClientFrame, Response, ServerFrame } from '../../api/common/contract.ts';
+import { FRAME_BYTES_MAX } from '../../api/validation/limits.ts';
+import type { Commit } from '../../api/methods/caller.ts';
+import type { ClientFrame, Response, ServerFrame } from '../../api/methods/contract.ts';
 
 export type Format = 'json' | 'proto';
 

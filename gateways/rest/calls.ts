@@ -1,9 +1,9 @@
 /** Calls unary methods with JSON requests and responses. The REST routes and the plain API are built on top of this. */
 import type { JsonObject } from '../../proto/json-value.ts';
 import { getMethod } from '../../api/codecs/methods.ts';
-import type { Routine } from '../../api/common/routine.ts';
+import type { Routine } from '../../api/routines/routine.ts';
 import type { RoutineRunner } from '../../api/runtime/routine-runner.ts';
-import type { GatewayContext } from '../../api/common/contract.ts';
+import type { GatewayContext } from '../../api/methods/contract.ts';
 import type { MethodName } from '../../api/methods/method-names.ts';
 import { UnaryCalls, type CallerContext } from '../../api/runtime/unary-calls.ts';
 import { requestFromJson } from '../../api/codecs/decode-request.ts';

@@ -6,8 +6,8 @@ import { ScalarType, type DescField, type DescMessage } from '@bufbuild/protobuf
 import { getIdPattern } from '../../core/ids.ts';
 import type { JsonObject, JsonValue } from '../../proto/json-value.ts';
 import { BASE64 } from '../../proto/scalars.ts';
-import type { FieldRule } from '../../api/common/field-rule.ts';
-import { getFieldRule } from '../../api/methods/request-rules.ts';
+import type { FieldRule } from '../../api/validation/field-rule.ts';
+import { getFieldRule } from '../../api/validation/request-rules.ts';
 import { API_TEXTS } from './api-texts.ts';
 import { getSchemaName } from './schema-name.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'mocha';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import { SessionService } from '../../proto/gen/parley/client/v1/session_pb.ts';
-import { RULE_TABLES } from '../../api/methods/request-rules.ts';
+import { RULE_TABLES } from '../../api/validation/request-rules.ts';
 import { METHOD_TABLE } from '../../api/codecs/methods.ts';
 import { SERVER_METHODS } from '../../api/codecs/server-methods.ts';
 import { HttpFixture } from '../testing/http-fixture.ts';

@@ -8,7 +8,7 @@ import {
 } from '../../proto/gen/parley/client/v1/session_pb.ts';
 import { EditSchema, ReactionSchema, TargetSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { JsonObject, JsonValue } from '../../proto/json-value.ts';
-import { CONVERSATION_FIELDS, MY_FIELDS } from '../../api/common/limits.ts';
+import { CONVERSATION_FIELDS, MY_FIELDS } from '../../api/validation/limits.ts';
 import { METHOD_RULES } from '../../api/methods/method-table.ts';
 import { REQUEST_HEAD_BYTES_MAX } from '../http/http1-server.ts';
 import { getHttpBinding, getMethod, type HttpBinding } from '../../api/codecs/methods.ts';

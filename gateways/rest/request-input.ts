@@ -1,7 +1,7 @@
 /** Parses an HTTP request's body and query (with dotted names). */
 import type { DescMessage, Message } from '@bufbuild/protobuf';
 import { duplicateFieldError } from '../../proto/decode-error.ts';
-import { badField, unknownField } from '../../api/common/field-errors.ts';
+import { badField, unknownField } from '../../api/validation/field-errors.ts';
 import type { HttpRequest } from '../http/exchange.ts';
 import { readBytes } from '../http/request-body.ts';
 import { toDecodeError } from '../../api/codecs/methods.ts';

@@ -9,7 +9,7 @@ import {
 } from '../http/exchange.ts';
 import { jsonResponse } from '../http/http-error.ts';
 import { INLINE_BYTES_MAX, SERVER_METHODS } from '../../api/codecs/server-methods.ts';
-import { badField } from '../../api/common/field-errors.ts';
+import { badField } from '../../api/validation/field-errors.ts';
 import { toPeer } from '../http/peer.ts';
 import { readBytes } from '../http/request-body.ts';
 import { readQuery } from './request-input.ts';

@@ -1,7 +1,7 @@
 /** Builds a request of the server-side API from the parts of a REST call. */
 import { requestFromJson } from '../../api/codecs/decode-request.ts';
 import type { ServerMethod } from '../../api/codecs/server-methods.ts';
-import type { RestParams } from '../../api/runtime/ports.ts';
+import type { RestParams } from '../../api/routines/ports.ts';
 import { addParams, parseBody, withJsonNames } from './request-input.ts';
 
 export function encodeRestRequest(

@@ -9,7 +9,7 @@ import { gzipSync } from 'node:zlib';
 import { getHeader, type HttpRequest, type HttpResponse } from '../http/exchange.ts';
 import { API_PAGE, type HttpPages } from '../http/http-router.ts';
 import { HttpError } from '../http/http-error.ts';
-import { matchesFileEtag } from '../../api/common/etags.ts';
+import { matchesFileEtag } from '../../api/validation/etags.ts';
 
 interface StaticFilesOptions {
   /** The directory containing the built web client. It might not exist. */

@@ -1,4 +1,4 @@
-import type { ConnectionLimits } from '../../api/common/limits.ts';
+import type { ConnectionLimits } from '../../api/validation/limits.ts';
 
 export const DEFAULT_LIMITS: ConnectionLimits = {
   helloTimeoutMs: 5000,

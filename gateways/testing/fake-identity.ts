@@ -13,10 +13,10 @@ import type {
   TokenVerifier,
   VerifiedHook,
   UserStatus,
-} from '../../api/runtime/ports.ts';
+} from '../../api/routines/ports.ts';
 import type { IdentityMethod } from '../../api/methods/method-table.ts';
-import type { Caller } from '../../api/common/caller.ts';
-import type { ReportSubject } from '../../api/common/routine.ts';
+import type { Caller } from '../../api/methods/caller.ts';
+import type { ReportSubject } from '../../api/routines/routine.ts';
 
 export interface TestUser extends Caller {
   readonly token: string;

@@ -1,11 +1,11 @@
 /** Test helper: a media service that tracks only the owners of files and the messages that reference them. */
 import { encodeId, newRawId } from '../../core/ids.ts';
-import type { ListedMedia, MediaPort } from '../../api/runtime/ports.ts';
+import type { ListedMedia, MediaPort } from '../../api/routines/ports.ts';
 import type {
   MediaProblem,
   MediaReferences,
   MessageLocation,
-} from '../../api/media/media-operations.ts';
+} from '../../api/routines/media-operations.ts';
 
 export class FakeMedia implements MediaPort {
   /** Owners, keyed by file ID. */

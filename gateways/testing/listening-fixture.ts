@@ -1,6 +1,6 @@
 /** Helper for HTTP-level tests: the router listening on a port, with requests sent over the network. */
 import { HttpPort, type PortTls } from '../http/http-port.ts';
-import type { ConnectionLimits } from '../../api/common/limits.ts';
+import type { ConnectionLimits } from '../../api/validation/limits.ts';
 import { WsTransport } from '../websocket/ws-socket.ts';
 import { HttpFixture, type Reply } from './http-fixture.ts';
 import { encodeBody, buildHeaders, type RequestOptions } from './http-request.ts';

@@ -5,7 +5,7 @@ import { it } from 'mocha';
 import { encodeId } from '../../core/ids.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ListConversationsResponseSchema } from '../../proto/gen/parley/client/v1/sync_pb.ts';
-import { AUTH_WARNING_MS } from '../../api/common/limits.ts';
+import { AUTH_WARNING_MS } from '../../api/validation/limits.ts';
 import type { TransportFixture } from './transport-fixture.ts';
 
 export function liveProtocolSuite(fixture: TransportFixture): void {

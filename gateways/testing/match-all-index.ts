@@ -1,6 +1,6 @@
 /** Test helper: a message index that reports a match for every word in every message, so that searches read all messages. */
 import { ID_BYTES } from '../../core/ids.ts';
-import type { SearchPort } from '../../api/runtime/ports.ts';
+import type { SearchPort } from '../../api/routines/ports.ts';
 
 const ROWS_MAX = 64;
 

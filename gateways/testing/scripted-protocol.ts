@@ -10,22 +10,22 @@ import { getCodec } from '../../proto/codec.ts';
 import { ClientFrameSchema } from '../../proto/gen/parley/client/v1/session_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import { getMethod, toDecodeError } from '../../api/codecs/methods.ts';
-import type { Caller, Commit } from '../../api/common/caller.ts';
-import { type ConnectionLimits } from '../../api/common/limits.ts';
+import type { Caller, Commit } from '../../api/methods/caller.ts';
+import { type ConnectionLimits } from '../../api/validation/limits.ts';
 import { admitFrame } from '../../api/admission/admit-frame.ts';
 import { RateLimiter } from '../../api/admission/request-rate.ts';
 import { DEFAULT_LIMITS } from './default-limits.ts';
-import type { RoutineRequest, Routine } from '../../api/common/routine.ts';
+import type { RoutineRequest, Routine } from '../../api/routines/routine.ts';
 import { ClientProtocol } from '../live/protocol/client-protocol.ts';
 import type {
   ClientFrame,
   ServerFrame,
   GatewayContext,
   SyncChecks,
-} from '../../api/common/contract.ts';
+} from '../../api/methods/contract.ts';
 import type { Effect, RowEvent } from '../live/protocol/contract.ts';
 import { encodeSyncToken } from '../../api/sync/sync-token.ts';
-import { PolicyCache } from '../../api/policy/policy-cache.ts';
+import { PolicyCache } from '../../api/methods/policy-cache.ts';
 
 const UNLIMITED = new RateLimiter({ name: '', perMinute: () => Infinity });
 const NO_RATE_LIMITS = { live: UNLIMITED, requests: UNLIMITED };

@@ -1,6 +1,6 @@
 /** Test helper: a gateway that clients connect to over a real transport. */
 import type { Clock } from '../../core/clock.ts';
-import type { ConnectionLimits } from '../../api/common/limits.ts';
+import type { ConnectionLimits } from '../../api/validation/limits.ts';
 import { runGateway, type RunningGateway } from './running-gateway.ts';
 import type { ClientSocket } from './request-socket.ts';
 import { TestClient, type TestClientOptions } from './test-client.ts';

@@ -4,7 +4,7 @@
  */
 import type { ClientAddresses } from '../http/client-addresses.ts';
 import { listenError, WEBSOCKET_LISTENER } from '../http/listen.ts';
-import type { ConnectionLimits } from '../../api/common/limits.ts';
+import type { ConnectionLimits } from '../../api/validation/limits.ts';
 import { WEBSOCKET_PATH } from '../http/websocket-endpoint.ts';
 import type { Batch, Format } from '../live/wire.ts';
 import {

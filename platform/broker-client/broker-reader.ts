@@ -8,7 +8,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { encodeId, getSlot, splitRawIds } from '../../core/ids.ts';
 import { QUERY, type QueryMethod } from '../../core/query.ts';
 import { countShards, type ShardCount } from '../../core/shard-count.ts';
-import { encodeMarkerCommand } from '../../api/messages/mark-command.ts';
+import { encodeMarkerCommand } from '../../api/conversations/mark-command.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
 import { getCodec, type Fields, type Plain } from '../../proto/codec.ts';
 import * as conversations from '../../proto/gen/parley/client/v1/conversations_pb.ts';

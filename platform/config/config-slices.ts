@@ -7,7 +7,7 @@ import type { AssistantSettings } from '../../services/team/assistant/contract.t
 import type { Cluster } from '../data-directory/cluster.ts';
 import type { Config, SignupMode } from './config-table.ts';
 import { acceptsUploads } from './media-settings.ts';
-import type { SpamSettings } from '../../api/spam/spam-limits.ts';
+import type { SpamSettings } from '../../api/validation/spam-limits.ts';
 
 type SignInSlice = Pick<
   Config,

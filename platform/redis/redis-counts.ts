@@ -7,7 +7,7 @@ import { createHmac } from 'node:crypto';
 import type { Timer, Timers } from '../../core/clock.ts';
 import type { Diagnosis } from '../../core/diagnosis.ts';
 import { gauge, type Logger, type Metered, type MetricSample } from '../../core/observe.ts';
-import type { SharedCounts, SharedTotal } from '../../api/runtime/ports.ts';
+import type { SharedCounts, SharedTotal } from '../../api/routines/ports.ts';
 import type { openRedis, RedisConnection } from './redis-connection.ts';
 import { diagnoseRedisError } from './redis-errors.ts';
 

@@ -17,10 +17,10 @@ import type {
   LastSeenUpdate,
   SignupPolicy,
   UserStatus,
-} from '../../api/runtime/ports.ts';
+} from '../../api/routines/ports.ts';
 import { isHandledBy, type IdentityMethod } from '../../api/methods/method-table.ts';
-import type { Caller as SessionCaller } from '../../api/common/caller.ts';
-import type { ReportSubject, SystemButtonPress } from '../../api/common/routine.ts';
+import type { Caller as SessionCaller } from '../../api/methods/caller.ts';
+import type { ReportSubject, SystemButtonPress } from '../../api/routines/routine.ts';
 import { decodeId, encodeId, type UserId } from '../../core/ids.ts';
 import type {
   Caller,
@@ -56,8 +56,8 @@ import type { IdentityHandlers } from '../../services/accounts/access/identity-h
 import { readTimePage } from '../../core/time-pages.ts';
 import { getDeviceList, getSessionList } from '../../services/accounts/identity/account-lists.ts';
 import { SEARCH_MAX } from '../../services/accounts/identity/profiles.ts';
-import type { ChannelOperations } from '../../api/conversations/channel-operations.ts';
-import type { Outreach, Standing } from '../../api/spam/spam-limits.ts';
+import type { ChannelOperations } from '../../api/routines/channel-operations.ts';
+import type { Outreach, Standing } from '../../api/validation/spam-limits.ts';
 
 /** The services, other than accounts, that users and applications can call. */
 type ExtraServices = PushCalls & TopicCalls & SignInService & WorkspaceCalls;

@@ -1,9 +1,9 @@
 /** The assistant's HTTP routes. The rest of the module loads on first use. */
 import { ParleyError } from '../../core/errors.ts';
 import type { MetricSample } from '../../core/observe.ts';
-import { isBot } from '../../api/bots/bots.ts';
+import { isBot } from '../../api/roles/bots.ts';
 import { featureDisabled } from '../../api/methods/features.ts';
-import { isGuest } from '../../api/conversations/guests.ts';
+import { isGuest } from '../../api/roles/guests.ts';
 import type { Admission } from '../../api/admission/admission.ts';
 import type { HttpExchange, HttpResponse, HttpService } from '../../gateways/http/exchange.ts';
 import { jsonResponse } from '../../gateways/http/http-error.ts';

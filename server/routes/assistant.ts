@@ -2,8 +2,8 @@
 import { ParleyError } from '../../core/errors.ts';
 import { counter, type Logger, type MetricSample } from '../../core/observe.ts';
 import { allocateTable, SharedTable } from '../../core/shared-table.ts';
-import type { Caller } from '../../api/common/caller.ts';
-import { badField, unknownField } from '../../api/common/field-errors.ts';
+import type { Caller } from '../../api/methods/caller.ts';
+import { badField, unknownField } from '../../api/validation/field-errors.ts';
 import { getHeader, type HttpExchange, type HttpResponse } from '../../gateways/http/exchange.ts';
 import { jsonResponse } from '../../gateways/http/http-error.ts';
 import type { RateLimiter } from '../../api/admission/request-rate.ts';

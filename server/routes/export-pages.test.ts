@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { HttpExchange } from '../../gateways/http/exchange.ts';
-import type { Caller } from '../../api/common/caller.ts';
+import type { Caller } from '../../api/methods/caller.ts';
 import { ExportPages } from './export-pages.ts';
 
 describe('a user’s own export', () => {

@@ -4,7 +4,7 @@
  */
 import type { Admission } from '../../api/admission/admission.ts';
 import type { HttpExchange, HttpResponse, HttpService } from '../../gateways/http/exchange.ts';
-import { authorizeRead } from '../../api/bots/bots.ts';
+import { authorizeRead } from '../../api/roles/bots.ts';
 import { EXPORT_PATH, type ExportCalls } from '../../services/import-export/export-calls.ts';
 import { toPeer } from '../../gateways/http/peer.ts';
 

@@ -1,6 +1,6 @@
 /** Serves profile and group images to anyone who knows their IDs, so that pages can reference them directly. */
 import type { HttpExchange, HttpResponse, HttpService } from '../../gateways/http/exchange.ts';
-import type { MediaPort } from '../../api/runtime/ports.ts';
+import type { MediaPort } from '../../api/routines/ports.ts';
 
 const PICTURE = /^\/v1\/pictures\/(med_[0-9a-z]{26})$/;
 /** The cache lifetime of the redirect, which is shorter than the lifetime of the target URL. */

@@ -1,7 +1,7 @@
 /** Serves the `plaintextUrl` of a client-encrypted file. The media service decrypts one chunk at a time, from any store. */
 import { toParleyError } from '../../core/errors.ts';
 import type { Admission } from '../../api/admission/admission.ts';
-import type { MediaPort } from '../../api/runtime/ports.ts';
+import type { MediaPort } from '../../api/routines/ports.ts';
 import type { HttpExchange, HttpResponse, HttpService } from '../../gateways/http/exchange.ts';
 import { HttpError } from '../../gateways/http/http-error.ts';
 

@@ -1,5 +1,5 @@
 /** The routes that the web client uses before sign-in to set up the server and to show the workspace's name and logo. */
-import { badField } from '../../api/common/field-errors.ts';
+import { badField } from '../../api/validation/field-errors.ts';
 import { ANONYMOUS, type Admission } from '../../api/admission/admission.ts';
 import type { HttpExchange, HttpResponse, HttpService } from '../../gateways/http/exchange.ts';
 import { HttpError, jsonResponse } from '../../gateways/http/http-error.ts';

@@ -1,5 +1,5 @@
 /** Attributes a gateway's calls to their callers, who then take turns at the database and the hashing threads. */
-import { isGuest } from '../../api/conversations/guests.ts';
+import { isGuest } from '../../api/roles/guests.ts';
 import { BUILT_IN, getApplicationOfId } from '../../core/application.ts';
 import { runInWorkContext } from '../../platform/system/work-context.ts';
 

@@ -11,7 +11,7 @@ import {
 import { toDecodeError } from '../../api/codecs/methods.ts';
 import { applySafetyHeaders, getHeaderRule } from '../../api/codecs/server-headers.ts';
 import { SERVER_METHODS, type ServerMethod } from '../../api/codecs/server-methods.ts';
-import type { ServerApiCall } from '../../api/runtime/ports.ts';
+import type { ServerApiCall } from '../../api/routines/ports.ts';
 import { invariant } from '../../core/invariant.ts';
 import { encodeError } from '../../core/link-payload.ts';
 import { encodeRestRequest } from '../../gateways/rest/server-request.ts';

@@ -21,9 +21,9 @@ import type {
   OperatorPort,
   SearchPort,
   ServerApiPort,
-} from '../../api/runtime/ports.ts';
+} from '../../api/routines/ports.ts';
 import { Origins } from '../../gateways/http/origins.ts';
-import type { ConnectionLimits } from '../../api/common/limits.ts';
+import type { ConnectionLimits } from '../../api/validation/limits.ts';
 import type { Hop } from '../../gateways/live/quality/recent-hops.ts';
 import type { GatewayAddress } from '../../gateways/rest/gateway-list.ts';
 import { SessionForwarder } from '../../gateways/live/sessions/session-forwarder.ts';
@@ -66,7 +66,7 @@ import {
 import { SendHookUsers, type ServerHookContent } from './send-hook-users.ts';
 import { THREAD_LOOP } from './thread-loop.ts';
 import { countApplicationRequest } from '../../api/admission/application-rate.ts';
-import type { SpamSettings } from '../../api/spam/spam-limits.ts';
+import type { SpamSettings } from '../../api/validation/spam-limits.ts';
 import type { ApplicationWorkPort } from '../../api/admission/application-work.ts';
 
 export interface GatewayThreadOptions extends CommonGatewayOptions {

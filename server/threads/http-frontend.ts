@@ -28,8 +28,8 @@ import type {
   OperatorPort,
   ServerApiPort,
   TokenVerifier,
-} from '../../api/runtime/ports.ts';
-import type { ConnectionLimits } from '../../api/common/limits.ts';
+} from '../../api/routines/ports.ts';
+import type { ConnectionLimits } from '../../api/validation/limits.ts';
 import { JsonCalls } from '../../gateways/rest/calls.ts';
 import { IncomingHooks } from '../../gateways/rest/hooks/incoming-hooks.ts';
 import { FailedUpgradeHandler } from '../../gateways/rest/failed-upgrades.ts';

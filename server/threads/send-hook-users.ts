@@ -1,5 +1,5 @@
 /** Decides in a gateway thread whose content may need a send hook, so that nobody else waits for the main thread. */
-import type { Caller } from '../../api/common/caller.ts';
+import type { Caller } from '../../api/methods/caller.ts';
 import { BUILT_IN, getApplication, type ApplicationId } from '../../core/application.ts';
 import type { ApplicationPolicy } from '../../core/permissions.ts';
 

@@ -5,7 +5,7 @@
 import { ParleyError } from '../../core/errors.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import type { MetricSample } from '../../core/observe.ts';
-import type { MessageModerator, SearchPort } from '../../api/runtime/ports.ts';
+import type { MessageModerator, SearchPort } from '../../api/routines/ports.ts';
 import { UserGateways } from '../../api/store-client/user-gateways.ts';
 import { findRunningDatabase } from '../accounts/accounts.ts';
 import { GroupService } from '../../admin/groups.ts';

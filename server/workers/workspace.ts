@@ -27,10 +27,10 @@ import { ConversationStore } from '../../services/backend/server-api/conversatio
 import type { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
 import type { WorkersOptions } from './workers-options.ts';
 import { createPolicyLookup } from '../../services/accounts/access/policies.ts';
-import type { ChannelOperations } from '../../api/conversations/channel-operations.ts';
+import type { ChannelOperations } from '../../api/routines/channel-operations.ts';
 import { ChannelAuthority } from '../../services/team/channels/channel-authority.ts';
 import { PgSpamLedger } from '../../services/team/spam/pg-spam-ledger.ts';
-import { PolicyCache } from '../../api/policy/policy-cache.ts';
+import { PolicyCache } from '../../api/methods/policy-cache.ts';
 import { FileDisk } from '../../services/media/file-disk.ts';
 import { listVisibleUsers } from '../../services/team/visible-users.ts';
 
@@ -146,7 +146,7 @@ export class Workspace implements WorkspaceCalls {
     return this.#handlers[method](request as never, caller);
   };
 
-  // `callChannels` in api/common/routine.ts checks the argument's type.
+  // `callChannels` in api/routines/routine.ts checks the argument's type.
   handleChannelCall: WorkspaceCalls['handleChannelCall'] = async (call, argument) =>
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     this.channelCalls[call](argument as never);

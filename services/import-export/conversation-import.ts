@@ -4,7 +4,7 @@
  */
 import { compareBytes } from '../../core/bytes.ts';
 import { splitIntoChunks } from '../../core/chunks.ts';
-import { ATTACHMENTS_MAX } from '../../api/common/limits.ts';
+import { ATTACHMENTS_MAX } from '../../api/validation/limits.ts';
 import { SYSTEM_USER_ID } from '../../core/system-user.ts';
 import { ITEM_KINDS, countItems, type ItemKind, type SkipInfo } from './contract.ts';
 import { NOT_FETCHED, uploadFile, type UploadResult, type UploadOptions } from './file-upload.ts';

@@ -1,7 +1,7 @@
 /** Creates an imported channel under a name that no active channel has. */
 import type { NameReservations } from '../../api/conversations/channel-names.ts';
 import { proposeWithName } from '../../api/runtime/propose-with-name.ts';
-import { NAME_CODE_POINTS_MAX } from '../../api/common/limits.ts';
+import { NAME_CODE_POINTS_MAX } from '../../api/validation/limits.ts';
 import type { CreateGroupCommand } from '../../core/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId } from '../../core/ids.ts';

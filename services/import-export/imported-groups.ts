@@ -13,8 +13,8 @@ import {
   EXPIRE_AFTER_MS_MAX,
   RETENTION_MS_MAX,
   SLOW_MODE_MS_MAX,
-} from '../../api/common/limits.ts';
-import { badField } from '../../api/common/field-errors.ts';
+} from '../../api/validation/limits.ts';
+import { badField } from '../../api/validation/field-errors.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import {

@@ -1,7 +1,7 @@
 /** Converts the content of a sent or scheduled message to the protocol's form. */
 import { joinLines, splitText, TextWriter } from '../../core/markup/text-writer.ts';
-import * as limits from '../../api/common/limits.ts';
-import { CODE_LANGUAGE, CONTENT_RULES } from '../../api/messages/content-rules.ts';
+import * as limits from '../../api/validation/limits.ts';
+import { CODE_LANGUAGE, CONTENT_RULES } from '../../api/validation/content-rules.ts';
 import { getCodec, type Fields } from '../../proto/codec.ts';
 import {
   TextMessageSchema,

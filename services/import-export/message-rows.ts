@@ -2,7 +2,7 @@
 import { hex } from '../../core/bytes.ts';
 import { NO_ID } from '../../core/command.ts';
 import { encodeId, messageIdRaw } from '../../core/ids.ts';
-import { EMOJI_CODE_POINTS_MAX as EMOJI_MAX } from '../../api/common/limits.ts';
+import { EMOJI_CODE_POINTS_MAX as EMOJI_MAX } from '../../api/validation/limits.ts';
 import type { Fields } from '../../proto/codec.ts';
 import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { TextMessage } from '../../proto/gen/parley/v1/content_pb.ts';

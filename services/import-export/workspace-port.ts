@@ -1,5 +1,5 @@
 /** The workspace services, as imports and exports use them. */
-import type { Caller } from '../../api/common/caller.ts';
+import type { Caller } from '../../api/methods/caller.ts';
 import type { RequestOf, ResponseOf } from '../../api/methods/method-names.ts';
 import type { WorkspaceMethod } from '../../api/methods/method-table.ts';
 import type { Plain } from '../../proto/codec.ts';

@@ -1,11 +1,11 @@
 /** The interface between the gateways and the team features that keep their state in PostgreSQL. */
 import type { UserHint } from '../../core/user-hint.ts';
-import type { Caller } from '../../api/common/caller.ts';
+import type { Caller } from '../../api/methods/caller.ts';
 import type { WorkspaceMethod } from '../../api/methods/method-table.ts';
 import type { MethodOf, RequestOf, ResponseOf } from '../../api/methods/method-names.ts';
 import type { Fields } from '../../proto/codec.ts';
-import type { ChannelOperations } from '../../api/conversations/channel-operations.ts';
-import type { SpamLedger } from '../../api/spam/spam-limits.ts';
+import type { ChannelOperations } from '../../api/routines/channel-operations.ts';
+import type { SpamLedger } from '../../api/validation/spam-limits.ts';
 
 /** Has a handler for every method of the services that the method table routes here. A handler validates its request. */
 export type WorkspaceHandlers<Service extends string = string> = {

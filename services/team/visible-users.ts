@@ -1,6 +1,6 @@
 /** Applies the gateways' rule for profiles on the main thread, so that an export names the same users as the API. */
-import { perform } from '../../api/common/routine.ts';
-import { PolicyCache } from '../../api/policy/policy-cache.ts';
+import { perform } from '../../api/routines/routine.ts';
+import { PolicyCache } from '../../api/methods/policy-cache.ts';
 import { filterVisibleUsers } from '../../api/policy/visible-users.ts';
 import { resolveCaller } from '../../api/runtime/service-send.ts';
 import { runRoutine, type RoutineDependencies } from './scheduling/send-routines.ts';

@@ -1,7 +1,7 @@
 /** Valid messages of the maximum size that are expensive to render. */
 import type { Entity, Text } from '@parley/sdk';
 import { encodeContent } from '../../api/codecs/request-codecs.ts';
-import { BODY_CODE_POINTS_MAX as LENGTH, CONTENT_BYTES_MAX } from '../../api/common/limits.ts';
+import { BODY_CODE_POINTS_MAX as LENGTH, CONTENT_BYTES_MAX } from '../../api/validation/limits.ts';
 
 const LANGUAGES =
   'bash cpp csharp css diff go java js json kotlin php python ruby rust sql ts xml yaml'.split(' ');

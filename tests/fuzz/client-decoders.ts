@@ -15,11 +15,11 @@ import type { HttpExchange } from '../../gateways/http/exchange.ts';
 import { detectProtocol } from '../../gateways/http/protocol-detection.ts';
 import { parseJson } from '../../api/codecs/decode-request.ts';
 import { METHOD_TABLE, getMethod } from '../../api/codecs/methods.ts';
-import { parseAddress } from '../../api/common/address.ts';
+import { parseAddress } from '../../api/methods/address.ts';
 import type { MethodName } from '../../api/methods/method-names.ts';
 import { decodeSyncToken, encodeSyncToken } from '../../api/sync/sync-token.ts';
 import { readRequest } from '../../api/codecs/request-codecs.ts';
-import { parseEtags } from '../../api/common/etags.ts';
+import { parseEtags } from '../../api/validation/etags.ts';
 import {
   requireConversation,
   readCountField,

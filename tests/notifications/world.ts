@@ -11,7 +11,7 @@ import {
 import { endToEnd } from '@parley/sdk/e2ee';
 import type { IdentityMethod } from '../../api/methods/method-table.ts';
 import { FEATURES } from '../../api/methods/features.ts';
-import type { IdentityContext } from '../../api/runtime/ports.ts';
+import type { IdentityContext } from '../../api/routines/ports.ts';
 import { TestNode } from '../../broker/runtime/testing/test-node.ts';
 import type { TestGateway } from '../../broker/runtime/testing/test-gateway.ts';
 import { createQueryHandler } from '../../broker/service/query-service.ts';

@@ -3,7 +3,7 @@
  * reported and resent after a disconnect, and the sync token is stored after the data it covers. Everything the device
  * sees is recorded in the history.
  */
-import { FLOW_INTERVAL_MS } from '../../api/common/limits.ts';
+import { FLOW_INTERVAL_MS } from '../../api/validation/limits.ts';
 import type { DeviceCalls } from './device-calls.ts';
 import type { DeviceConnection, DeviceOptions, DeviceEnvironment } from './device-environment.ts';
 import {

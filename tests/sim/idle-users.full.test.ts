@@ -2,7 +2,7 @@
 /** The work that idle and reconnecting users cause. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { CHECK_INTERVAL_MS } from '../../api/common/limits.ts';
+import { CHECK_INTERVAL_MS } from '../../api/validation/limits.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import type { Slab } from '../../core/record.ts';
 import { TEST_SEED } from '../../core/testing/test-seed.ts';

@@ -11,9 +11,9 @@ import type {
   SignupPolicy,
   TokenVerifier,
   UserStatus,
-} from '../../api/runtime/ports.ts';
+} from '../../api/routines/ports.ts';
 import type { IdentityMethod } from '../../api/methods/method-table.ts';
-import type { Caller } from '../../api/common/caller.ts';
+import type { Caller } from '../../api/methods/caller.ts';
 import type { SimRandom } from './sim-random.ts';
 import { SIMULATION_START_MS, type Scope } from './virtual-time.ts';
 

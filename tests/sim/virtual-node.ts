@@ -24,7 +24,7 @@ import type {
 } from '../../broker/runtime/store-options.ts';
 import { createQueryHandler } from '../../broker/service/query-service.ts';
 import { renderConversation } from '../../broker/service/render.ts';
-import type { ConnectionLimits } from '../../api/common/limits.ts';
+import type { ConnectionLimits } from '../../api/validation/limits.ts';
 import type { WalListener, WalRecovery } from '../../storage-engine/contract.ts';
 import { KeyRing } from '../../storage-engine/key-ring.ts';
 import { MemoryDisk } from '../../storage-engine/memory-disk.ts';

@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { after, before, beforeEach, describe, it } from 'mocha';
 import sharp from 'sharp';
 import { PIXEL_GIF } from '../../conformance/cases/emoji.ts';
-import type { Caller } from '../../api/common/caller.ts';
+import type { Caller } from '../../api/methods/caller.ts';
 import type { MethodOf } from '../../api/methods/method-names.ts';
 import { Database } from '../../platform/database/database.ts';
 import { FieldCipher } from '../../platform/database/field-cipher.ts';

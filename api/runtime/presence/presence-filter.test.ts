@@ -4,8 +4,8 @@ import { ParleyError } from '../../../core/errors.ts';
 import { hex } from '../../../core/bytes.ts';
 import { encodeId, newRawId } from '../../../core/ids.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
-import type { Relationship } from '../ports.ts';
-import type { VisiblePresence } from '../../common/contract.ts';
+import type { Relationship } from '../../routines/ports.ts';
+import type { VisiblePresence } from '../../methods/contract.ts';
 import { PresenceFilter } from './presence-filter.ts';
 import type { UserPresence, Watcher } from './watched-users.ts';
 

@@ -6,8 +6,8 @@
 import { hex } from '../../../core/bytes.ts';
 import type { Timers } from '../../../core/clock.ts';
 import { encodeId } from '../../../core/ids.ts';
-import type { Relationship, IdentityPort } from '../ports.ts';
-import type { VisiblePresence } from '../../common/contract.ts';
+import type { Relationship, IdentityPort } from '../../routines/ports.ts';
+import type { VisiblePresence } from '../../methods/contract.ts';
 import type { Presence } from './presence.ts';
 import type { UserPresence, Watcher } from './watched-users.ts';
 

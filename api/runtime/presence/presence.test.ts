@@ -8,8 +8,8 @@ import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { PresenceQuery } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 import { getQuery } from '../../codecs/methods.ts';
-import type { PresenceSettings } from '../ports.ts';
-import type { VisiblePresence } from '../../common/contract.ts';
+import type { PresenceSettings } from '../../routines/ports.ts';
+import type { VisiblePresence } from '../../methods/contract.ts';
 import type { Stores } from '../../store-client/stores.ts';
 import { Presence } from './presence.ts';
 

@@ -17,7 +17,7 @@ import type {
 } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 import { joinIds } from '../../sync/changes.ts';
 import { getQuery } from '../../codecs/methods.ts';
-import type { IdentityPort, SharedPresence } from '../ports.ts';
+import type { IdentityPort, SharedPresence } from '../../routines/ports.ts';
 import type { Stores } from '../../store-client/stores.ts';
 import { LocalUsers } from './local-users.ts';
 import { encodeStatus, WatchedUsers, type UserPresence, type Watcher } from './watched-users.ts';

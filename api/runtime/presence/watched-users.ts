@@ -7,7 +7,7 @@ import type { Clock } from '../../../core/clock.ts';
 import { encodeId } from '../../../core/ids.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { PresenceState } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
-import type { VisiblePresence } from '../../common/contract.ts';
+import type { VisiblePresence } from '../../methods/contract.ts';
 
 /** A user's presence before visibility rules are applied. */
 export interface UserPresence extends VisiblePresence {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { encodeId, newRawId } from '../../../core/ids.ts';
-import type { GatewayContext } from '../../../api/common/contract.ts';
+import type { GatewayContext } from '../../../api/methods/contract.ts';
 import { newConversationRaw } from '../../testing/new-conversation.ts';
 import {
   createCaller,

@@ -4,9 +4,9 @@
  */
 import type { Plain } from '../../../proto/codec.ts';
 import type { CatchUpAnswer } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
-import type { Caller } from '../../../api/common/caller.ts';
-import type { GatewayContext } from '../../../api/common/contract.ts';
-import { queryAll, type Query, type Routine } from '../../../api/common/routine.ts';
+import type { Caller } from '../../../api/methods/caller.ts';
+import type { GatewayContext } from '../../../api/methods/contract.ts';
+import { queryAll, type Query, type Routine } from '../../../api/routines/routine.ts';
 
 export interface ResumeCursor {
   readonly conversation: Uint8Array;

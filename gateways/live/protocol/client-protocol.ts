@@ -10,32 +10,32 @@
 import { EMPTY } from '../../../core/bytes.ts';
 import { ParleyError, toParleyError, type Reason } from '../../../core/errors.ts';
 import { invariant } from '../../../core/invariant.ts';
-import { parseAddress } from '../../../api/common/address.ts';
-import { authorizeConnect } from '../../../api/bots/bots.ts';
-import { PUSH_MODES, TYPING_STATES } from '../../../api/common/limits.ts';
+import { parseAddress } from '../../../api/methods/address.ts';
+import { authorizeConnect } from '../../../api/roles/bots.ts';
+import { PUSH_MODES, TYPING_STATES } from '../../../api/validation/limits.ts';
 import { CLOSE_NORMAL, getCloseCode } from './close-codes.ts';
 import { Focus } from './focus.ts';
 import { getFrameKind, type FrameKind } from './frame-kind.ts';
 import { errorFrame, PING_FRAME, readyFrame } from './server-frames.ts';
 import { ConnectionDeadlines } from './connection-deadlines.ts';
-import * as bounds from '../../../api/common/limits.ts';
+import * as bounds from '../../../api/validation/limits.ts';
 import { checkTypingEnabled } from '../../../api/methods/features.ts';
-import { tokenExpiredError } from '../../../api/methods/authorize.ts';
+import { tokenExpiredError } from '../../../api/roles/authorize.ts';
 import { GapTracker } from './gap-tracker.ts';
 import type { MarkerPositions } from './marker-coalescer.ts';
 import type { MembershipReport } from './membership-sync.ts';
 import { SyncProgress } from './sync-progress.ts';
-import { badField, oneOf } from '../../../api/common/field-errors.ts';
+import { badField, oneOf } from '../../../api/validation/field-errors.ts';
 import { Requests } from './requests.ts';
 import { parseCursors } from './resume.ts';
 import type { ResumeCursor } from './catch-up-prefetch.ts';
-import type { Caller } from '../../../api/common/caller.ts';
+import type { Caller } from '../../../api/methods/caller.ts';
 import type {
   ClientFrame,
   ServerFrame,
   VisiblePresence,
   GatewayContext,
-} from '../../../api/common/contract.ts';
+} from '../../../api/methods/contract.ts';
 import type { Effect, RowEvent, RowVerdict } from './contract.ts';
 import { getUsablePosition } from '../../../api/sync/sync-token.ts';
 import { TypingTracker } from './typing.ts';

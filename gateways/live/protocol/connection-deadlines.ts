@@ -3,9 +3,9 @@
  * Times are based on the monotonic clock, and Infinity means that a timer is not set.
  */
 import { alignDeadline } from '../../../core/align-deadline.ts';
-import type { GatewayContext } from '../../../api/common/contract.ts';
+import type { GatewayContext } from '../../../api/methods/contract.ts';
 import type { Reason } from '../../../core/errors.ts';
-import { AUTH_WARNING_MS, DRAIN_CLOSE_MS, GRACE_CHECK_MS } from '../../../api/common/limits.ts';
+import { AUTH_WARNING_MS, DRAIN_CLOSE_MS, GRACE_CHECK_MS } from '../../../api/validation/limits.ts';
 
 type DeadlineEvent =
   | { readonly is: 'close'; readonly reason: Reason }

@@ -1,9 +1,9 @@
 /** The inputs and outputs of a `ClientProtocol`, which has no knowledge of timers, sockets or encodings. */
 import type { ParleyError, Reason } from '../../../core/errors.ts';
-import type { Caller, Commit } from '../../../api/common/caller.ts';
-import type { ReportedMarker, Response, ServerFrame } from '../../../api/common/contract.ts';
+import type { Caller, Commit } from '../../../api/methods/caller.ts';
+import type { ReportedMarker, Response, ServerFrame } from '../../../api/methods/contract.ts';
 import type { MethodName } from '../../../api/methods/method-names.ts';
-import type { Routine } from '../../../api/common/routine.ts';
+import type { Routine } from '../../../api/routines/routine.ts';
 
 export type Done<T> = (outcome: T | ParleyError, nowMs: number) => void;
 

@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import { ParleyError } from '../../../core/errors.ts';
 import { encodeId, newRawId } from '../../../core/ids.ts';
 import { createCaller } from '../../testing/scripted-protocol.ts';
-import type { GatewayContext } from '../../../api/common/contract.ts';
+import type { GatewayContext } from '../../../api/methods/contract.ts';
 import type { Effect } from './contract.ts';
 import { Focus } from './focus.ts';
 

@@ -4,10 +4,10 @@
  */
 import { ParleyError } from '../../../core/errors.ts';
 import { findVisibleUsers, parseUsers } from '../../../api/presence/presence-access.ts';
-import { parseConversations } from '../../../api/common/address.ts';
+import { parseConversations } from '../../../api/methods/address.ts';
 import { listUnavailableShards } from '../../../api/sync/availability.ts';
-import type { Caller } from '../../../api/common/caller.ts';
-import type { ClientFrame, GatewayContext } from '../../../api/common/contract.ts';
+import type { Caller } from '../../../api/methods/caller.ts';
+import type { ClientFrame, GatewayContext } from '../../../api/methods/contract.ts';
 import type { Effect } from './contract.ts';
 
 interface FocusOptions {

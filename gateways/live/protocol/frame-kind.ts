@@ -1,5 +1,5 @@
 /** Determines the kind of a client frame. */
-import type { ClientFrame } from '../../../api/common/contract.ts';
+import type { ClientFrame } from '../../../api/methods/contract.ts';
 
 export type FrameKind = Exclude<keyof ClientFrame, 'id'>;
 

@@ -2,7 +2,7 @@
  * Tracks the rows that a slow connection misses. While its socket buffer is too full, rows are dropped and recorded as
  * one gap per conversation. Once the socket has drained, the gaps are sent before anything else.
  */
-import { GAPS_MAX } from '../../../api/common/limits.ts';
+import { GAPS_MAX } from '../../../api/validation/limits.ts';
 
 interface MissedRows {
   readonly conversationId: string;

@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import { REASONS } from '../../../core/reasons.ts';
 import type { Reason } from '../../../core/errors.ts';
 import { getCloseCode } from './close-codes.ts';
-import { TokenBucket } from '../../../api/common/limits.ts';
+import { TokenBucket } from '../../../api/validation/limits.ts';
 import { MarkerCoalescer } from './marker-coalescer.ts';
 import { encodeId } from '../../../core/ids.ts';
 import { newConversationRaw } from '../../testing/new-conversation.ts';

@@ -9,8 +9,8 @@
  * because a marker that changes nothing has no receipt.
  */
 import { EMPTY } from '../../../core/bytes.ts';
-import { MARKER_INTERVAL_MS, MARKERS_PER_REPORT_MAX } from '../../../api/common/limits.ts';
-import { encodeMarkerCommand } from '../../../api/messages/mark-command.ts';
+import { MARKER_INTERVAL_MS, MARKERS_PER_REPORT_MAX } from '../../../api/validation/limits.ts';
+import { encodeMarkerCommand } from '../../../api/conversations/mark-command.ts';
 
 export interface Marker {
   readonly conversation: Uint8Array;

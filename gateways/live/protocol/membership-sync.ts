@@ -6,11 +6,11 @@
  */
 import { ParleyError } from '../../../core/errors.ts';
 import { encodeId } from '../../../core/ids.ts';
-import type { Caller } from '../../../api/common/caller.ts';
+import type { Caller } from '../../../api/methods/caller.ts';
 import { fetchViews } from '../../../api/sync/changes.ts';
-import type { GatewayContext, ServerFrame } from '../../../api/common/contract.ts';
-import { RESUME_BYTES_MAX, RESUME_ROWS_MAX } from '../../../api/common/limits.ts';
-import type { Routine } from '../../../api/common/routine.ts';
+import type { GatewayContext, ServerFrame } from '../../../api/methods/contract.ts';
+import { RESUME_BYTES_MAX, RESUME_ROWS_MAX } from '../../../api/validation/limits.ts';
+import type { Routine } from '../../../api/routines/routine.ts';
 import type { Effect } from './contract.ts';
 import { catchUp, pushDepartures, type ResumeSink } from './resume.ts';
 

@@ -9,7 +9,7 @@ import {
   newRawId,
 } from '../../../core/ids.ts';
 import { joinIds, splitIds } from '../../../api/sync/changes.ts';
-import type { RoutineRequest } from '../../../api/common/routine.ts';
+import type { RoutineRequest } from '../../../api/routines/routine.ts';
 import { findVeto } from '../../../api/messages/send-veto.ts';
 import { decodeSyncToken, type SyncPosition } from '../../../api/sync/sync-token.ts';
 import { newConversationRaw } from '../../testing/new-conversation.ts';

@@ -6,15 +6,15 @@ import { EMPTY, hex, sameBytes } from '../../../core/bytes.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { TransientMap } from '../../../core/transient-map.ts';
 import type { MethodName } from '../../../api/methods/method-names.ts';
-import { dispatch, type CallOutcome } from '../../../api/methods/dispatcher.ts';
-import type { Address } from '../../../api/common/address.ts';
+import { dispatch, type CallOutcome } from '../../../api/dispatch/dispatcher.ts';
+import type { Address } from '../../../api/methods/address.ts';
 import { METHOD_RULES, parseMethod } from '../../../api/methods/method-table.ts';
 import { getShard } from '../../../api/sync/availability.ts';
 import { errorFrame } from './server-frames.ts';
-import * as bounds from '../../../api/common/limits.ts';
+import * as bounds from '../../../api/validation/limits.ts';
 import { MarkerCoalescer, type MarkerPositions } from './marker-coalescer.ts';
 import { reportMediaChange } from '../../../api/media/media-calls.ts';
-import { badField } from '../../../api/common/field-errors.ts';
+import { badField } from '../../../api/validation/field-errors.ts';
 import {
   toSenderError,
   encodeDecidedSend,
@@ -23,14 +23,14 @@ import {
 } from '../../../api/messages/send-checks.ts';
 import { isModerated } from '../../../api/messages/send-hook-calls.ts';
 import { prepareSend, type PreparedSend, type SendRequest } from '../../../api/messages/send.ts';
-import type { Caller, Commit } from '../../../api/common/caller.ts';
-import type { ClientFrame, GatewayContext } from '../../../api/common/contract.ts';
+import type { Caller, Commit } from '../../../api/methods/caller.ts';
+import type { ClientFrame, GatewayContext } from '../../../api/methods/contract.ts';
 import type { Done, Effect, RowEvent } from './contract.ts';
 import type { SyncPosition } from '../../../api/sync/sync-token.ts';
 import { parseReport } from '../../../api/messages/message-calls.ts';
 import { isRestrictedPeer, parseSendAddress } from '../../../api/policy/direct-access.ts';
-import { authorizeSend } from '../../../api/policy/send-policy.ts';
-import { needsSendLimits } from '../../../api/spam/send-limits.ts';
+import { authorizeSend } from '../../../api/messages/send-policy.ts';
+import { needsSendLimits } from '../../../api/messages/send-limits.ts';
 
 type CallFrame = NonNullable<ClientFrame['call']>;
 type ReceiptFrame = NonNullable<ClientFrame['receipt']>;

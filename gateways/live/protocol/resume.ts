@@ -4,7 +4,7 @@
  */
 import { sameBytes } from '../../../core/bytes.ts';
 import { encodeId } from '../../../core/ids.ts';
-import { parseAddress } from '../../../api/common/address.ts';
+import { parseAddress } from '../../../api/methods/address.ts';
 import { affectsShard, getShard, type Unavailable } from '../../../api/sync/availability.ts';
 import {
   getAvailableChangesSince,
@@ -18,11 +18,11 @@ import {
   RESUME_BYTES_MAX,
   RESUME_CURSORS_MAX,
   RESUME_ROWS_MAX,
-} from '../../../api/common/limits.ts';
-import { badField } from '../../../api/common/field-errors.ts';
-import { query, waitForSpace, type Routine } from '../../../api/common/routine.ts';
-import type { Caller } from '../../../api/common/caller.ts';
-import type { ClientFrame, ServerFrame, GatewayContext } from '../../../api/common/contract.ts';
+} from '../../../api/validation/limits.ts';
+import { badField } from '../../../api/validation/field-errors.ts';
+import { query, waitForSpace, type Routine } from '../../../api/routines/routine.ts';
+import type { Caller } from '../../../api/methods/caller.ts';
+import type { ClientFrame, ServerFrame, GatewayContext } from '../../../api/methods/contract.ts';
 import type { SyncPosition } from '../../../api/sync/sync-token.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { CatchUpAnswer } from '../../../proto/gen/parley/broker/v1/link_pb.ts';

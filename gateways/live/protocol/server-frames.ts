@@ -5,10 +5,10 @@ import {
   CONTENT_BYTES_MAX,
   FRAME_BYTES_MAX,
   RECONNECT,
-} from '../../../api/common/limits.ts';
-import type { Caller } from '../../../api/common/caller.ts';
-import type { ServerFrame, GatewayContext } from '../../../api/common/contract.ts';
-import { listFeatures } from '../../../api/policy/confinement.ts';
+} from '../../../api/validation/limits.ts';
+import type { Caller } from '../../../api/methods/caller.ts';
+import type { ServerFrame, GatewayContext } from '../../../api/methods/contract.ts';
+import { listFeatures } from '../../../api/roles/confinement.ts';
 
 export function readyFrame(
   id: number,

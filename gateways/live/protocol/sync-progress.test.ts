@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import { EMPTY } from '../../../core/bytes.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { newRawId } from '../../../core/ids.ts';
-import { CHECK_INTERVAL_MS } from '../../../api/common/limits.ts';
+import { CHECK_INTERVAL_MS } from '../../../api/validation/limits.ts';
 import { decodeSyncToken } from '../../../api/sync/sync-token.ts';
 import { CONVERSATION, ID } from '../../testing/one-conversation.ts';
 import { createCaller, SCRIPT_EPOCH, ScriptedProtocol } from '../../testing/scripted-protocol.ts';

@@ -21,13 +21,13 @@ import {
   renderUnavailable,
   type Unavailable,
 } from '../../../api/sync/availability.ts';
-import { CHECK_INTERVAL_MS, TOKEN_INTERVAL_MS } from '../../../api/common/limits.ts';
+import { CHECK_INTERVAL_MS, TOKEN_INTERVAL_MS } from '../../../api/validation/limits.ts';
 import type { ResumeCursor } from './catch-up-prefetch.ts';
 import { alignWithPings } from './connection-deadlines.ts';
 import { MembershipSync, type MembershipReport } from './membership-sync.ts';
 import { resume, verify, type ResumeSink, type SyncResult } from './resume.ts';
-import type { Caller } from '../../../api/common/caller.ts';
-import type { ServerFrame, GatewayContext } from '../../../api/common/contract.ts';
+import type { Caller } from '../../../api/methods/caller.ts';
+import type { ServerFrame, GatewayContext } from '../../../api/methods/contract.ts';
 import type { Effect } from './contract.ts';
 import {
   advancePosition,

@@ -2,7 +2,7 @@
  * Typing notifications. A client may send one every 3 s per conversation. Notifications are delivered to clients that
  * have the conversation in focus, and the typing indicator expires 6 s after the last one.
  */
-import { TYPING_INTERVAL_MS, TYPING_EXPIRY_MS } from '../../../api/common/limits.ts';
+import { TYPING_INTERVAL_MS, TYPING_EXPIRY_MS } from '../../../api/validation/limits.ts';
 
 interface TypingUser {
   readonly conversationId: string;

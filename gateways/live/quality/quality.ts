@@ -7,8 +7,8 @@ import { NO_ID } from '../../../core/command.ts';
 import { DELAY_BOUNDS_S, Histogram } from '../../../core/histogram.ts';
 import { counter, gauge, type Metered, type MetricSample } from '../../../core/observe.ts';
 import { SlowLog } from '../../../core/slow-log.ts';
-import type { Caller, Commit } from '../../../api/common/caller.ts';
-import type { QualityObserver, ReportedMarker } from '../../../api/common/contract.ts';
+import type { Caller, Commit } from '../../../api/methods/caller.ts';
+import type { QualityObserver, ReportedMarker } from '../../../api/methods/contract.ts';
 import { AckSampler, type Recipient } from './ack-sampler.ts';
 import { RecentHops } from './recent-hops.ts';
 

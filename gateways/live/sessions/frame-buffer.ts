@@ -2,7 +2,7 @@
  * Buffers the frames that a client fetches. They are numbered from 1 and retained until the client acknowledges them,
  * so that a lost response can be resent.
  */
-import { badField } from '../../../api/common/field-errors.ts';
+import { badField } from '../../../api/validation/field-errors.ts';
 
 /** The unacknowledged frames up to and including a given frame. */
 export interface FrameBatch {

@@ -18,7 +18,7 @@ import {
   requestFromJson,
 } from '../../../api/codecs/decode-request.ts';
 import { toDecodeError } from '../../../api/codecs/methods.ts';
-import { badField } from '../../../api/common/field-errors.ts';
+import { badField } from '../../../api/validation/field-errors.ts';
 import type { Format } from '../wire.ts';
 import type { FrameBatch } from './frame-buffer.ts';
 import type { SessionHello } from './sessions.ts';

@@ -1,7 +1,7 @@
 /** Types and limits for requests to an open session, regardless of which gateway hosts it. */
 import { ParleyError } from '../../../core/errors.ts';
 import type { Format } from '../wire.ts';
-import type { Caller } from '../../../api/common/caller.ts';
+import type { Caller } from '../../../api/methods/caller.ts';
 
 /** Identifies a session. The caller proves ownership with a token for the session's device. */
 export interface SessionClaim {

@@ -10,9 +10,9 @@
 import type { Timers } from '../../../core/clock.ts';
 import { isReason, ParleyError } from '../../../core/errors.ts';
 import type { Connection } from '../connection.ts';
-import type { TokenVerifier } from '../../../api/runtime/ports.ts';
+import type { TokenVerifier } from '../../../api/routines/ports.ts';
 import { CLOSE_NORMAL } from '../protocol/close-codes.ts';
-import type { ClientFrame } from '../../../api/common/contract.ts';
+import type { ClientFrame } from '../../../api/methods/contract.ts';
 import { decodeServerFrame, readFrames, type Format, type FrameReader } from '../wire.ts';
 import type { Socket } from '../socket.ts';
 import type { WorkBudget } from '../../../api/admission/work-budget.ts';

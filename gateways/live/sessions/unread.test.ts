@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'mocha';
 import type { Timers } from '../../../core/clock.ts';
 import { REAL_TIMERS } from '../../../platform/system/real-time.ts';
-import type { ConnectionLimits } from '../../../api/common/limits.ts';
+import type { ConnectionLimits } from '../../../api/validation/limits.ts';
 import { runGateway, type RunningGateway } from '../../testing/running-gateway.ts';
 import { createReader } from '../../testing/stream-socket.ts';
 import type { TestUser } from '../../testing/fake-identity.ts';

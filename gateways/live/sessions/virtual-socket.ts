@@ -4,7 +4,7 @@
  * for in the same way as a WebSocket's unread bytes, so the same limits apply to a client that stops fetching.
  */
 import { CLOSE_NORMAL } from '../protocol/close-codes.ts';
-import type { ClientFrame } from '../../../api/common/contract.ts';
+import type { ClientFrame } from '../../../api/methods/contract.ts';
 import { encodeFrame, stripLengthPrefix, type Batch, type Format } from '../wire.ts';
 import type { Socket } from '../socket.ts';
 import { FrameBuffer } from './frame-buffer.ts';

@@ -16,7 +16,7 @@ import {
   type TextEntity,
 } from '../../../core/markup/text-writer.ts';
 import { isBlank } from '../../../core/text-cleanup.ts';
-import { BODY_CODE_POINTS_MAX } from '../../../api/common/limits.ts';
+import { BODY_CODE_POINTS_MAX } from '../../../api/validation/limits.ts';
 import { SlackError, type Payload } from './slack-payload.ts';
 
 interface MessageText {

@@ -3,7 +3,7 @@
  * change instead, which includes edits and reactions. Since the last message is never newer than the last change, we
  * can stop scanning that list as soon as none of the remaining entries could belong on the page.
  */
-import { PAGE_DEFAULT, PAGE_MAX } from '../../../api/common/limits.ts';
+import { PAGE_DEFAULT, PAGE_MAX } from '../../../api/validation/limits.ts';
 import { asList, asNumber, asObject, asString, type Json } from './columns.ts';
 
 interface PageRequest {

@@ -1,5 +1,5 @@
 /** Parses the plain API's request fields. Errors use the field names that the caller sent. */
-import { badField, unknownField } from '../../../api/common/field-errors.ts';
+import { badField, unknownField } from '../../../api/validation/field-errors.ts';
 import type { Fields } from '../request-input.ts';
 
 /** Throws UNKNOWN_FIELD. */

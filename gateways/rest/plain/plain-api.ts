@@ -4,11 +4,11 @@
  */
 import { STATUSES } from '../../../core/field-limits.ts';
 import type { HttpRequest } from '../../http/exchange.ts';
-import type { IdentityPort, MediaPort } from '../../../api/runtime/ports.ts';
-import { authorizeRead } from '../../../api/bots/bots.ts';
-import type { GatewayContext } from '../../../api/common/contract.ts';
+import type { IdentityPort, MediaPort } from '../../../api/routines/ports.ts';
+import { authorizeRead } from '../../../api/roles/bots.ts';
+import type { GatewayContext } from '../../../api/methods/contract.ts';
 import { assertFeatureEnabled } from '../../../api/methods/features.ts';
-import { badField, oneOf } from '../../../api/common/field-errors.ts';
+import { badField, oneOf } from '../../../api/validation/field-errors.ts';
 import { requireCaller, type CallerContext } from '../../../api/runtime/unary-calls.ts';
 import type { JsonCalls } from '../calls.ts';
 import type { Fields } from '../request-input.ts';

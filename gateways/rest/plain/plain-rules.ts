@@ -1,7 +1,7 @@
 /** The plain API's field rules. Most fields are passed to a method under /v1, and take their rule from its request. */
-import { COUNT } from '../../../api/messages/content-rules.ts';
-import type { FieldRule, MessageRules } from '../../../api/common/field-rule.ts';
-import { getFieldRule } from '../../../api/methods/request-rules.ts';
+import { COUNT } from '../../../api/validation/content-rules.ts';
+import type { FieldRule, MessageRules } from '../../../api/validation/field-rule.ts';
+import { getFieldRule } from '../../../api/validation/request-rules.ts';
 
 export const MESSAGE_TYPES = ['text', 'media', 'document'] as const;
 export const FILTERS = ['all', 'unread'] as const;

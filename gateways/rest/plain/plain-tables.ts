@@ -2,7 +2,7 @@
  * Returns users, groups and members as table rows for the plain API. Only rows that the caller is allowed to see are
  * returned.
  */
-import type { IdentityPort } from '../../../api/runtime/ports.ts';
+import type { IdentityPort } from '../../../api/routines/ports.ts';
 import { requireCaller, type CallerContext } from '../../../api/runtime/unary-calls.ts';
 import type { JsonCalls } from '../calls.ts';
 import type { Fields } from '../request-input.ts';

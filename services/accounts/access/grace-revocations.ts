@@ -9,7 +9,7 @@ import { NO_ID } from '../../../core/command.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { splitRawIds } from '../../../core/ids.ts';
 import { QUERY } from '../../../core/query.ts';
-import type { Caller } from '../../../api/common/caller.ts';
+import type { Caller } from '../../../api/methods/caller.ts';
 import type { Stores } from '../../../api/store-client/stores.ts';
 import { getCodec } from '../../../proto/codec.ts';
 import {

@@ -1,7 +1,7 @@
 /** The types of the handlers behind the identity port. */
 import type { MethodOf, RequestOf, ResponseOf } from '../../../api/methods/method-names.ts';
 import type { IdentityMethod, WorkspaceMethod } from '../../../api/methods/method-table.ts';
-import type { IdentityContext } from '../../../api/runtime/ports.ts';
+import type { IdentityContext } from '../../../api/routines/ports.ts';
 import type { Fields } from '../../../proto/codec.ts';
 
 /** Has a handler for every method of the services that the method table routes to the identity service. */

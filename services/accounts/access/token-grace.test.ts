@@ -7,7 +7,7 @@ import { ParleyError } from '../../../core/errors.ts';
 import { parseId } from '../../../core/ids.ts';
 import { NOOP_LOGGER } from '../../../core/observe.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
-import type { Caller } from '../../../api/common/caller.ts';
+import type { Caller } from '../../../api/methods/caller.ts';
 import { ScriptedProtocol } from '../../../gateways/testing/scripted-protocol.ts';
 import { toDatabaseError } from '../../../platform/database/database-errors.ts';
 import { AccessTokenVerifier } from '../identity/access-token-verifier.ts';

@@ -1,6 +1,6 @@
 /** Decides how long an expired access token stays usable when a database outage prevents its renewal. */
 import type { Clock } from '../../../core/clock.ts';
-import type { Caller } from '../../../api/common/caller.ts';
+import type { Caller } from '../../../api/methods/caller.ts';
 
 /** The longest time that a token is accepted after it has expired. */
 export const GRACE_MS: number = 60 * 60_000;

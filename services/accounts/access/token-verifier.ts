@@ -1,10 +1,10 @@
 /** The TokenVerifier used by gateways. It caches the keys, so verifying a token does not require a call to another service. */
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { encodeId, parseId, type SessionId } from '../../../core/ids.ts';
-import type { HookVerifier, TokenVerifier, VerifiedHook } from '../../../api/runtime/ports.ts';
-import { BOT } from '../../../api/bots/bots.ts';
-import type { Caller } from '../../../api/common/caller.ts';
-import { tokenExpiredError } from '../../../api/methods/authorize.ts';
+import type { HookVerifier, TokenVerifier, VerifiedHook } from '../../../api/routines/ports.ts';
+import { BOT } from '../../../api/roles/bots.ts';
+import type { Caller } from '../../../api/methods/caller.ts';
+import { tokenExpiredError } from '../../../api/roles/authorize.ts';
 import type { AccessTokenVerifier } from '../identity/access-token-verifier.ts';
 import type { BotSession, Revocation } from '../identity/contract.ts';
 import { BotSessions } from './bot-sessions.ts';

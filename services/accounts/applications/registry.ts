@@ -1,8 +1,8 @@
 /** Creates, changes and deletes applications. Every operation is idempotent. */
 import { randomInt } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { matchesEtag } from '../../../api/common/etags.ts';
-import { badField, checkCount } from '../../../api/common/field-errors.ts';
+import { matchesEtag } from '../../../api/validation/etags.ts';
+import { badField, checkCount } from '../../../api/validation/field-errors.ts';
 import {
   APPLICATION_ID_MAX,
   BUILT_IN,

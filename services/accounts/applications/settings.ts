@@ -1,5 +1,5 @@
 /** Validates an application's settings. */
-import { badField, oneOf } from '../../../api/common/field-errors.ts';
+import { badField, oneOf } from '../../../api/validation/field-errors.ts';
 import { ANY, PERMISSIONS, type Grant, type Permission } from '../../../core/permissions.ts';
 import { truncate } from '../../../core/text-cleanup.ts';
 import type { Plain } from '../../../proto/codec.ts';

@@ -13,8 +13,8 @@ import {
   type UserId,
 } from '../../../core/ids.ts';
 import { getMediaIds } from '../../../core/message-media.ts';
-import type { Commit } from '../../../api/common/caller.ts';
-import { encodeMarkerCommand } from '../../../api/messages/mark-command.ts';
+import type { Commit } from '../../../api/methods/caller.ts';
+import { encodeMarkerCommand } from '../../../api/conversations/mark-command.ts';
 import type { Stores } from '../../../api/store-client/stores.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { Member, Message } from '../../../proto/gen/parley/v1/types_pb.ts';

@@ -7,7 +7,7 @@ import { encodeCommand } from '../../../core/command-codec.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { decodeUuid, parseId, type UserId } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/observe.ts';
-import type { Commit } from '../../../api/common/caller.ts';
+import type { Commit } from '../../../api/methods/caller.ts';
 import type { Stores } from '../../../api/store-client/stores.ts';
 import type { AuditLog } from '../audit/contract.ts';
 import type { DatabaseTarget } from '../../../platform/database/database-target.ts';

@@ -7,8 +7,8 @@ import { BACKEND_FILE_BYTES_MAX } from '../../../core/field-limits.ts';
 import { encodeId, SEQUENCE_MAX } from '../../../core/ids.ts';
 import { getFileKeys, getMediaIds } from '../../../core/message-media.ts';
 import { getSystemUser } from '../../../core/system-user.ts';
-import type { GatewayContext } from '../../../api/common/contract.ts';
-import { badField } from '../../../api/common/field-errors.ts';
+import type { GatewayContext } from '../../../api/methods/contract.ts';
+import { badField } from '../../../api/validation/field-errors.ts';
 import { toMediaReferences, type MediaSend } from '../../../api/media/media-calls.ts';
 import type { Fields, Plain } from '../../../proto/codec.ts';
 import type {

@@ -1,6 +1,6 @@
 /** Applies the references and the boundary of the server-side API to broker.v1. */
-import { parseAddress, type Address } from '../../../api/common/address.ts';
-import { badField } from '../../../api/common/field-errors.ts';
+import { parseAddress, type Address } from '../../../api/methods/address.ts';
+import { badField } from '../../../api/validation/field-errors.ts';
 import type {
   BackendAccess,
   ReadTarget,

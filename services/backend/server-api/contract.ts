@@ -7,7 +7,7 @@ import type { ServerService } from '../../../proto/gen/parley/server/v1/server_p
 import type { Application } from '../../accounts/applications/contract.ts';
 import type { ApplicationScope } from '../../accounts/identity/app-users/app-user-rules.ts';
 import type { ServiceScope } from '../../accounts/identity/contract.ts';
-import type { ServerApiCall } from '../../../api/runtime/ports.ts';
+import type { ServerApiCall } from '../../../api/routines/ports.ts';
 
 type Methods = typeof ServerService.method;
 

@@ -4,7 +4,7 @@ import { isApplicationOwned, REMINDER_KEY_PREFIX } from '../../../core/conversat
 import { toParleyError } from '../../../core/errors.ts';
 import { decodeId, encodeId, type UserId } from '../../../core/ids.ts';
 import { deriveKeyedGroup } from '../../../core/system-user.ts';
-import { badField } from '../../../api/common/field-errors.ts';
+import { badField } from '../../../api/validation/field-errors.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { DetailsAnswer } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Application } from '../../accounts/applications/contract.ts';
@@ -13,7 +13,7 @@ import type { ServerCallContext } from './contract.ts';
 import { unknownConversationError, type ConversationStore } from './conversation-store.ts';
 import { checkKey, decodeReference, PARLEY_PREFIX, versionConflictError } from './request-rules.ts';
 import type { ApplicationId } from '../../../core/application.ts';
-import { matchesEtag, parseEtags } from '../../../api/common/etags.ts';
+import { matchesEtag, parseEtags } from '../../../api/validation/etags.ts';
 
 type Call = Pick<ServerCallContext, 'application' | 'addTarget'>;
 type Details = Plain<DetailsAnswer>;

@@ -1,5 +1,5 @@
 /** The handlers for conversations and their members. */
-import { badField } from '../../../api/common/field-errors.ts';
+import { badField } from '../../../api/validation/field-errors.ts';
 import { COMMAND_KIND, type NameClaim } from '../../../core/command.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
 import { ROLE } from '../../../core/facts.ts';
@@ -16,7 +16,7 @@ import { parseGroupFields } from './group-fields.ts';
 import { parseMember, type GroupMembers } from './group-members.ts';
 import { checkBatch, decodeReference, PARLEY_PREFIX, toFailedItem } from './request-rules.ts';
 import { formatUsers, loadUsers, requireAccount, type UserLookup } from './request-targets.ts';
-import type { GatewayContext } from '../../../api/common/contract.ts';
+import type { GatewayContext } from '../../../api/methods/contract.ts';
 import type { BackendFiles } from './backend-files.ts';
 import {
   parseReference,
@@ -32,7 +32,7 @@ import {
   EMPTY_CLAIM,
   findNewName,
   type ListingChange,
-} from '../../../api/conversations/channel-operations.ts';
+} from '../../../api/routines/channel-operations.ts';
 import type { DetailsAnswer } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 import { mapChunks } from '../../../platform/system/time-slices.ts';
 

@@ -12,7 +12,7 @@ import { ParleyError } from '../../../core/errors.ts';
 import { encodeId, getSlot, splitRawIds } from '../../../core/ids.ts';
 import { countShards, type ShardCount } from '../../../core/shard-count.ts';
 import { getSystemUser } from '../../../core/system-user.ts';
-import type { Commit } from '../../../api/common/caller.ts';
+import type { Commit } from '../../../api/methods/caller.ts';
 import { getQuery } from '../../../api/codecs/methods.ts';
 import type { Stores } from '../../../api/store-client/stores.ts';
 import type { Fields, Plain } from '../../../proto/codec.ts';

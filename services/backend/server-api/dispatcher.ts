@@ -6,7 +6,7 @@ import type { Clock, Timers } from '../../../core/clock.ts';
 import { invariant } from '../../../core/invariant.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { toDecodeError } from '../../../api/codecs/methods.ts';
-import type { ServerApiCall, ServerApiPort, ServerApiResult } from '../../../api/runtime/ports.ts';
+import type { ServerApiCall, ServerApiPort, ServerApiResult } from '../../../api/routines/ports.ts';
 import {
   INLINE_BYTES_MAX,
   SERVER_METHODS,
@@ -23,13 +23,13 @@ import type {
   ServerCallContext,
   ServerHandlers,
 } from './contract.ts';
-import { matchesEtag } from '../../../api/common/etags.ts';
+import { matchesEtag } from '../../../api/validation/etags.ts';
 import { applySafetyHeaders, getHeaderRule } from '../../../api/codecs/server-headers.ts';
 import type { KeyedRequestStore } from '../../accounts/identity/keyed-request-store.ts';
 import { versionConflictError } from './request-rules.ts';
 import { StoredResponses } from './stored-responses.ts';
 import { countDecodedElements, decodeRequest } from '../../../api/codecs/decode-request.ts';
-import { missingScopeError } from '../../../api/methods/authorize.ts';
+import { missingScopeError } from '../../../api/roles/authorize.ts';
 import type { ApplicationWork } from '../../../api/admission/application-work.ts';
 import { computeRequestCost, computeResponseCost } from '../../../api/admission/work-budget.ts';
 import { decodeError } from '../../../core/link-payload.ts';

@@ -1,14 +1,14 @@
 /** Validates the fields of a group that a request sets. */
 import type { UpsertGroupCommand } from '../../../core/command.ts';
-import { badField, oneOf } from '../../../api/common/field-errors.ts';
+import { badField, oneOf } from '../../../api/validation/field-errors.ts';
 import {
   DESCRIPTION_CODE_POINTS_MAX,
   SLOW_MODE_MS_MAX,
   HISTORY_POLICIES,
   SEND_POLICIES,
   ADD_POLICIES,
-} from '../../../api/common/limits.ts';
-import { checkText, normalizeName } from '../../../api/common/text-rules.ts';
+} from '../../../api/validation/limits.ts';
+import { checkText, normalizeName } from '../../../api/validation/text-rules.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type {
   SettingsUpdate,
@@ -18,7 +18,7 @@ import { CONVERSATION_TYPE_PATTERN } from '../../../core/field-limits.ts';
 import { toCanonicalCustom } from '../../../core/custom-data.ts';
 import { parseId } from '../../../core/ids.ts';
 import { LOCK_BIT, MEMBER_PROPERTIES, type MemberProperty } from '../../../core/property-locks.ts';
-import type { GatewayContext } from '../../../api/common/contract.ts';
+import type { GatewayContext } from '../../../api/methods/contract.ts';
 import {
   parseProperties,
   parseRetentionMs,

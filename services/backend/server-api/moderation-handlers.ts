@@ -2,7 +2,7 @@
 import type { Clock } from '../../../core/clock.ts';
 import { COMMAND_KIND } from '../../../core/command.ts';
 import { encodeId } from '../../../core/ids.ts';
-import { badField } from '../../../api/common/field-errors.ts';
+import { badField } from '../../../api/validation/field-errors.ts';
 import type { Fields, Plain } from '../../../proto/codec.ts';
 import type {
   BanMemberRequest,

@@ -1,8 +1,8 @@
 /** Implements ListConversations. The index selects candidates, and the broker's current state decides. */
-import { badField, oneOf } from '../../../api/common/field-errors.ts';
-import { checkFields } from '../../../api/common/field-rule.ts';
-import { CONVERSATION_ORDERS } from '../../../api/common/limits.ts';
-import { REQUEST_RULES } from '../../../api/methods/request-rules.ts';
+import { badField, oneOf } from '../../../api/validation/field-errors.ts';
+import { checkFields } from '../../../api/validation/field-rule.ts';
+import { CONVERSATION_ORDERS } from '../../../api/validation/limits.ts';
+import { REQUEST_RULES } from '../../../api/validation/request-rules.ts';
 import { ByteReader, ByteWriter } from '../../../core/bytes.ts';
 import { encodeId, ID_BYTES, splitRawIds } from '../../../core/ids.ts';
 import { decodePageToken, encodePageToken, type TokenScope } from '../../../core/page-token.ts';

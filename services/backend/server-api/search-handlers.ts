@@ -1,10 +1,10 @@
 /** Implements SearchMessages by running the clients' search over the conversations that a backend can reach. */
 import { decodeContent } from '../../../api/codecs/request-codecs.ts';
-import type { Caller } from '../../../api/common/caller.ts';
-import { checkFields } from '../../../api/common/field-rule.ts';
-import type { Routine, RoutineRequest } from '../../../api/common/routine.ts';
-import { REQUEST_RULES } from '../../../api/methods/request-rules.ts';
-import type { SearchPort } from '../../../api/runtime/ports.ts';
+import type { Caller } from '../../../api/methods/caller.ts';
+import { checkFields } from '../../../api/validation/field-rule.ts';
+import type { Routine, RoutineRequest } from '../../../api/routines/routine.ts';
+import { REQUEST_RULES } from '../../../api/validation/request-rules.ts';
+import type { SearchPort } from '../../../api/routines/ports.ts';
 import { searchWithin } from '../../../api/search/search-calls.ts';
 import { joinIds } from '../../../api/sync/changes.ts';
 import { BUILT_IN, getApplication } from '../../../core/application.ts';

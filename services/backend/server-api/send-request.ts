@@ -1,8 +1,8 @@
 /** Resolves the conversation, sender and mentions of a send within the caller's application. */
 import { decodeId, directConversationRaw, encodeId } from '../../../core/ids.ts';
-import type { Content } from '../../../api/common/contract.ts';
-import { badField } from '../../../api/common/field-errors.ts';
-import { MENTIONS_MAX } from '../../../api/common/limits.ts';
+import type { Content } from '../../../api/methods/contract.ts';
+import { badField } from '../../../api/validation/field-errors.ts';
+import { MENTIONS_MAX } from '../../../api/validation/limits.ts';
 import { getCodec, type Plain } from '../../../proto/codec.ts';
 import type { SendMessageRequest } from '../../../proto/gen/parley/server/v1/server_pb.ts';
 import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';

@@ -2,9 +2,9 @@
 import { BUILT_IN } from '../../../core/application.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
 import { encodeId } from '../../../core/ids.ts';
-import { checkCount } from '../../../api/common/field-errors.ts';
-import { encodeMarkerCommand } from '../../../api/messages/mark-command.ts';
-import { UNREADABLE } from '../../../api/messages/read-message.ts';
+import { checkCount } from '../../../api/validation/field-errors.ts';
+import { encodeMarkerCommand } from '../../../api/conversations/mark-command.ts';
+import { UNREADABLE } from '../../../api/routines/read-message.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { UnreadConversation } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 import { splitIntoChunks } from '../../../core/chunks.ts';

@@ -1,7 +1,7 @@
 /** Handles the calls that manage an application's users and their tokens. A single call runs as a batch of one. */
 import { hash } from 'node:crypto';
-import { matchesEtag } from '../../../api/common/etags.ts';
-import { badField } from '../../../api/common/field-errors.ts';
+import { matchesEtag } from '../../../api/validation/etags.ts';
+import { badField } from '../../../api/validation/field-errors.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';

@@ -1,5 +1,5 @@
 /** Reads a page of `ListUsers`. Users are ordered by Parley's ID, which never changes, so paging is stable. */
-import { badField } from '../../../api/common/field-errors.ts';
+import { badField } from '../../../api/validation/field-errors.ts';
 import type { ApplicationId } from '../../../core/application.ts';
 import { parseCustomFilter } from '../../../core/custom-filter.ts';
 import { encodeId, ID_BYTES, parseId, type UserId } from '../../../core/ids.ts';

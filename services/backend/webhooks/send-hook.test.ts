@@ -4,7 +4,7 @@ import { describe, it } from 'mocha';
 import { ParleyError } from '../../../core/errors.ts';
 import { NOOP_LOGGER } from '../../../core/observe.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
-import type { ModeratedMessage } from '../../../api/common/routine.ts';
+import type { ModeratedMessage } from '../../../api/routines/routine.ts';
 import type { PublicResponse, PublicRequest } from '../../../platform/outbound/public-fetch.ts';
 import { Secret } from '../../../platform/system/secret.ts';
 import { SendHook } from './send-hook.ts';

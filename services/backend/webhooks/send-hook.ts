@@ -7,7 +7,7 @@ import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { Logger } from '../../../core/observe.ts';
 import { SharedCapacity } from '../../../core/shared-capacity.ts';
-import type { ModeratedMessage, Verdict } from '../../../api/common/routine.ts';
+import type { ModeratedMessage, Verdict } from '../../../api/routines/routine.ts';
 import { getCodec } from '../../../proto/codec.ts';
 import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
 import type { PublicResponse, PublicRequest } from '../../../platform/outbound/public-fetch.ts';

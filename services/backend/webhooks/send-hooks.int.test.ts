@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { after, before, describe, it } from 'mocha';
-import type { ModeratedMessage } from '../../../api/common/routine.ts';
+import type { ModeratedMessage } from '../../../api/routines/routine.ts';
 import { BUILT_IN, newApplicationUser } from '../../../core/application.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { encodeId } from '../../../core/ids.ts';

@@ -1,5 +1,5 @@
 /** Selects the one send hook that may see a user's content, and adds the application's IDs to the request. */
-import type { ModeratedMessage, Verdict } from '../../../api/common/routine.ts';
+import type { ModeratedMessage, Verdict } from '../../../api/routines/routine.ts';
 import { BUILT_IN, getApplicationOfId, type ApplicationId } from '../../../core/application.ts';
 import { BoundedMap } from '../../../core/bounded-map.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';

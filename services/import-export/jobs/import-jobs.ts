@@ -1,6 +1,6 @@
 /** The admin.v1 handlers for import jobs. Any node can handle any call, because the database and the file store are shared. */
 import { randomUUID } from 'node:crypto';
-import { badField } from '../../../api/common/field-errors.ts';
+import { badField } from '../../../api/validation/field-errors.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
 import { normalizeFileName } from '../../../core/file-name.ts';

@@ -1,5 +1,5 @@
 /** The record types and interfaces used by the search index. */
-import type { IndexQuery, SearchPosition } from '../../../api/search/search-parts.ts';
+import type { IndexQuery, SearchPosition } from '../../../api/routines/search-parts.ts';
 import type { ShardPosition } from '../../../platform/journal/contract.ts';
 import type { TokenQuery } from './tokens.ts';
 

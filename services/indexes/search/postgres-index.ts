@@ -2,7 +2,7 @@
 import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
 import { ID_BYTES } from '../../../core/ids.ts';
 import { countShards } from '../../../core/shard-count.ts';
-import type { IndexQuery } from '../../../api/search/search-parts.ts';
+import type { IndexQuery } from '../../../api/routines/search-parts.ts';
 import type { BrokerQueries } from '../../../platform/broker-client/broker-queries.ts';
 import type { SharedPositions } from '../../../platform/journal/shared-positions.ts';
 import { REAL_CLOCK } from '../../../platform/system/real-time.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { TAIL_ROWS_MAX } from '../../../api/search/search-parts.ts';
+import { TAIL_ROWS_MAX } from '../../../api/routines/search-parts.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import { TailFinder } from './tail-finder.ts';

@@ -8,7 +8,7 @@ import {
   type Tail,
   type TailRange,
   type TailReader,
-} from '../../../api/search/search-parts.ts';
+} from '../../../api/routines/search-parts.ts';
 import { joinIds } from '../../../api/sync/changes.ts';
 import type { Timers } from '../../../core/clock.ts';
 import { toParleyError } from '../../../core/errors.ts';

@@ -1,9 +1,9 @@
 /** Reads the model's input as the caller, so the broker applies the same access rules as for the timeline. */
 import { ParleyError } from '../../../core/errors.ts';
 import { parseId } from '../../../core/ids.ts';
-import type { Caller } from '../../../api/common/caller.ts';
+import type { Caller } from '../../../api/methods/caller.ts';
 import { readConversation } from '../../../api/encryption/encryption-rules.ts';
-import { callIdentity, query, type Routine } from '../../../api/common/routine.ts';
+import { callIdentity, query, type Routine } from '../../../api/routines/routine.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { ListMessagesResponse } from '../../../proto/gen/parley/client/v1/messages_pb.ts';
 import type { AssistantRequest, Transcript } from './contract.ts';

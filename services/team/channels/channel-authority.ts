@@ -5,7 +5,7 @@ import type {
   ChannelOperations,
   NameReservation,
   WantedName,
-} from '../../../api/conversations/channel-operations.ts';
+} from '../../../api/routines/channel-operations.ts';
 import { toChannelNameKey } from '../../../core/channel-rules.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';

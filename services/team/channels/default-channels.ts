@@ -7,7 +7,7 @@ import { ParleyError } from '../../../core/errors.ts';
 import { parseId } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/observe.ts';
 import type { ShardCount } from '../../../core/shard-count.ts';
-import type { Caller } from '../../../api/common/caller.ts';
+import type { Caller } from '../../../api/methods/caller.ts';
 import type { Stores } from '../../../api/store-client/stores.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { SetDefaultChannelRequest } from '../../../proto/gen/parley/client/v1/channels_pb.ts';

@@ -1,8 +1,8 @@
 /** Lists, adds and deletes the server's custom emoji. */
 import { ParleyError } from '../../../core/errors.ts';
-import type { Caller } from '../../../api/common/caller.ts';
-import { checkFields } from '../../../api/common/field-rule.ts';
-import { REQUEST_RULES } from '../../../api/methods/request-rules.ts';
+import type { Caller } from '../../../api/methods/caller.ts';
+import { checkFields } from '../../../api/validation/field-rule.ts';
+import { REQUEST_RULES } from '../../../api/validation/request-rules.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/client/v1/emoji_pb.ts';
 import type {

@@ -2,9 +2,9 @@
 import { ParleyError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
 import type { QuietDay } from '../../../core/quiet-time.ts';
-import type { Caller } from '../../../api/common/caller.ts';
-import { checkFields } from '../../../api/common/field-rule.ts';
-import { NOTIFICATION_RULES } from '../../../api/workspace/notification-rules.ts';
+import type { Caller } from '../../../api/methods/caller.ts';
+import { checkFields } from '../../../api/validation/field-rule.ts';
+import { NOTIFICATION_RULES } from '../../../api/validation/notification-rules.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/client/v1/notifications_pb.ts';
 import type { Database, Statement } from '../../../platform/database/database.ts';

@@ -9,8 +9,8 @@ import {
 import { encodeId } from '../../../core/ids.ts';
 import { SCHEDULE_OUTBOX_ID } from '../../../core/schedule-outbox.ts';
 import { getSystemUser } from '../../../core/system-user.ts';
-import type { Caller } from '../../../api/common/caller.ts';
-import { perform, type Routine, runCommand } from '../../../api/common/routine.ts';
+import type { Caller } from '../../../api/methods/caller.ts';
+import { perform, type Routine, runCommand } from '../../../api/routines/routine.ts';
 import { unknownUserError } from '../../../api/conversations/conversation-calls.ts';
 import {
   checkSend,
@@ -33,13 +33,13 @@ import {
   type ScheduleTable,
 } from './schedule-table.ts';
 import { type RoutineDependencies, runRoutine } from './send-routines.ts';
-import { type PolicyContext, requireApplication } from '../../../api/policy/confinement.ts';
+import { type PolicyContext, requireApplication } from '../../../api/roles/confinement.ts';
 import { canReachPeer, hasDirect } from '../../../api/policy/direct-access.ts';
 import { requirePermission } from '../../../api/policy/grants.ts';
-import { authorizeFiles } from '../../../api/policy/send-policy.ts';
+import { authorizeFiles } from '../../../api/messages/send-policy.ts';
 import { getApplication, getApplicationOfId } from '../../../core/application.ts';
 import type { SpamContext } from '../../../api/spam/outreach.ts';
-import { applySendLimits, needsSendLimits } from '../../../api/spam/send-limits.ts';
+import { applySendLimits, needsSendLimits } from '../../../api/messages/send-limits.ts';
 
 export interface SenderDependencies extends RoutineDependencies, SpamContext {
   readonly store: ConversationStore;

@@ -4,7 +4,7 @@ import { ROLE } from '../../../core/facts.ts';
 import { encodeId, parseId } from '../../../core/ids.ts';
 import { deriveKeyedGroup } from '../../../core/system-user.ts';
 import { toSingleLine, truncate } from '../../../core/text-cleanup.ts';
-import type { Content } from '../../../api/common/contract.ts';
+import type { Content } from '../../../api/methods/contract.ts';
 import { getCodec } from '../../../proto/codec.ts';
 import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
 import type { ConversationStore } from '../../backend/server-api/conversation-store.ts';

@@ -1,15 +1,20 @@
 /** Serves the Schedule methods. The checks here give early feedback, and the worker checks again when it sends. */
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
 import { encodeId, parseId } from '../../../core/ids.ts';
-import { isBot } from '../../../api/bots/bots.ts';
-import { parseAddress } from '../../../api/common/address.ts';
-import type { Caller } from '../../../api/common/caller.ts';
-import { badField } from '../../../api/common/field-errors.ts';
-import { checkFields } from '../../../api/common/field-rule.ts';
+import { isBot } from '../../../api/roles/bots.ts';
+import { parseAddress } from '../../../api/methods/address.ts';
+import type { Caller } from '../../../api/methods/caller.ts';
+import { badField } from '../../../api/validation/field-errors.ts';
+import { checkFields } from '../../../api/validation/field-rule.ts';
 import { retainMedia } from '../../../api/media/media-calls.ts';
-import { readMessageAt } from '../../../api/messages/read-message.ts';
-import { findUnknownUsers, query, type Routine, runCommand } from '../../../api/common/routine.ts';
-import { SCHEDULE_RULES } from '../../../api/workspace/schedule-rules.ts';
+import { readMessageAt } from '../../../api/routines/read-message.ts';
+import {
+  findUnknownUsers,
+  query,
+  type Routine,
+  runCommand,
+} from '../../../api/routines/routine.ts';
+import { SCHEDULE_RULES } from '../../../api/validation/schedule-rules.ts';
 import { unknownUserError } from '../../../api/conversations/conversation-calls.ts';
 import { type PreparedSend, prepareSend } from '../../../api/messages/send.ts';
 import { getCodec } from '../../../proto/codec.ts';
@@ -21,8 +26,8 @@ import { getAddress } from './item-sender.ts';
 import { type Item, type ItemKey, ScheduleTable } from './schedule-table.ts';
 import { ScheduleWorker, type WorkerDependencies } from './schedule-worker.ts';
 import { runRoutine } from './send-routines.ts';
-import { authorizeFiles } from '../../../api/policy/send-policy.ts';
-import { applySendLimits } from '../../../api/spam/send-limits.ts';
+import { authorizeFiles } from '../../../api/messages/send-policy.ts';
+import { applySendLimits } from '../../../api/messages/send-limits.ts';
 
 interface ScheduleDependencies extends WorkerDependencies {
   readonly database: Database;

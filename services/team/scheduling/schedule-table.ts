@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { ParleyError } from '../../../core/errors.ts';
 import { getMessageMediaIds } from '../../../core/message-media.ts';
-import type { Caller } from '../../../api/common/caller.ts';
+import type { Caller } from '../../../api/methods/caller.ts';
 import { getCodec, type Plain } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/client/v1/schedule_pb.ts';
 import { TextMessageSchema } from '../../../proto/gen/parley/v1/content_pb.ts';

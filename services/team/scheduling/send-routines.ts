@@ -6,16 +6,16 @@ import type {
   Routine,
   RoutineRequest,
   Verdict,
-} from '../../../api/common/routine.ts';
+} from '../../../api/routines/routine.ts';
 import { getQuery } from '../../../api/codecs/methods.ts';
 import type { Stores } from '../../../api/store-client/stores.ts';
 import type { MediaService } from '../../media/contract.ts';
-import type { PolicyContext } from '../../../api/policy/confinement.ts';
+import type { PolicyContext } from '../../../api/roles/confinement.ts';
 import type { IdentityService } from '../../accounts/identity/contract.ts';
 import { parseUserId } from '../../accounts/identity/new-ids.ts';
 import { encodeId, parseId } from '../../../core/ids.ts';
 import { listUserGroups, type UserGroupSource } from '../user-groups/service-mentions.ts';
-import type { SpamLedger } from '../../../api/spam/spam-limits.ts';
+import type { SpamLedger } from '../../../api/validation/spam-limits.ts';
 
 export interface RoutineDependencies extends PolicyContext {
   readonly accounts: UserGroupSource;

@@ -1,5 +1,5 @@
 /** Validates the workspace's name and logo. */
-import { badField } from '../../../api/common/field-errors.ts';
+import { badField } from '../../../api/validation/field-errors.ts';
 import type { StoredProfile } from '../../accounts/identity/adapters/pg-setup.ts';
 import { checkName } from '../../accounts/identity/text-rules.ts';
 

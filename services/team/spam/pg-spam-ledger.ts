@@ -10,7 +10,7 @@ import {
   type SpamLedger,
   type SpamLimit,
   type Standing,
-} from '../../../api/spam/spam-limits.ts';
+} from '../../../api/validation/spam-limits.ts';
 import { hex } from '../../../core/bytes.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { Database, Statement } from '../../../platform/database/database.ts';

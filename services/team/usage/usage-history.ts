@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import type { Clock, Timer, Timers } from '../../../core/clock.ts';
 import type { Logger } from '../../../core/observe.ts';
 import { MINUTE } from '../../../core/units.ts';
-import { badField } from '../../../api/common/field-errors.ts';
+import { badField } from '../../../api/validation/field-errors.ts';
 import type { Fields } from '../../../proto/codec.ts';
 import type { GetUsageResponse } from '../../../proto/gen/parley/admin/v1/workspace_pb.ts';
 import type { Database, Statement } from '../../../platform/database/database.ts';

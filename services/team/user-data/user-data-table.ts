@@ -1,6 +1,6 @@
 /** Reads and writes the `user_data` table. */
 import { ParleyError } from '../../../core/errors.ts';
-import type { KindLimits } from '../../../api/workspace/user-data-rules.ts';
+import type { KindLimits } from '../../../api/validation/user-data-rules.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/client/v1/user_data_pb.ts';
 import type {

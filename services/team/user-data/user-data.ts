@@ -1,9 +1,9 @@
 /** Serves the UserData methods, which store each user's private records. */
 import { invariant } from '../../../core/invariant.ts';
-import type { Caller } from '../../../api/common/caller.ts';
-import { tooLarge } from '../../../api/common/field-errors.ts';
-import { checkFields } from '../../../api/common/field-rule.ts';
-import { USER_DATA_KINDS, USER_DATA_RULES } from '../../../api/workspace/user-data-rules.ts';
+import type { Caller } from '../../../api/methods/caller.ts';
+import { tooLarge } from '../../../api/validation/field-errors.ts';
+import { checkFields } from '../../../api/validation/field-rule.ts';
+import { USER_DATA_KINDS, USER_DATA_RULES } from '../../../api/validation/user-data-rules.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/client/v1/user_data_pb.ts';
 import type { Database } from '../../../platform/database/database.ts';

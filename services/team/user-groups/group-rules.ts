@@ -1,9 +1,9 @@
 /** The limits and validation of user groups. */
 import { ParleyError } from '../../../core/errors.ts';
 import { USERNAME_PATTERN } from '../../../core/field-limits.ts';
-import { badField } from '../../../api/common/field-errors.ts';
-import { checkFields } from '../../../api/common/field-rule.ts';
-import { MENTIONS_MAX } from '../../../api/common/limits.ts';
+import { badField } from '../../../api/validation/field-errors.ts';
+import { checkFields } from '../../../api/validation/field-rule.ts';
+import { MENTIONS_MAX } from '../../../api/validation/limits.ts';
 import { checkName } from '../../accounts/identity/text-rules.ts';
 import type { UserGroupProfile } from './contract.ts';
 

@@ -1,6 +1,6 @@
 /** Resolves group mentions for the server-side API and broker.v1, which send without a gateway's routine runner. */
 import { invariant } from '../../../core/invariant.ts';
-import type { Routine, RoutineRequest } from '../../../api/common/routine.ts';
+import type { Routine, RoutineRequest } from '../../../api/routines/routine.ts';
 import { checkGroupMentions, type SendDecision } from '../../../api/messages/send-checks.ts';
 import type { GroupMentionResolver } from '../../../api/runtime/service-send.ts';
 import type { ConversationStore } from '../../backend/server-api/conversation-store.ts';

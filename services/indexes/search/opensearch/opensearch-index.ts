@@ -6,7 +6,7 @@
 import { ParleyError } from '../../../../core/errors.ts';
 import { gauge, type MetricSample } from '../../../../core/observe.ts';
 import { countShards } from '../../../../core/shard-count.ts';
-import type { IndexQuery } from '../../../../api/search/search-parts.ts';
+import type { IndexQuery } from '../../../../api/routines/search-parts.ts';
 import type { SharedPositions } from '../../../../platform/journal/shared-positions.ts';
 import { REAL_CLOCK } from '../../../../platform/system/real-time.ts';
 import type { IndexCoverage, IndexStatus, PartMatch, SearchIndex } from '../contract.ts';

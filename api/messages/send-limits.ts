@@ -1,21 +1,21 @@
 /** Applies spam protection and the `@channel` setting to the sends that create a DM or mention someone. */
 import { ParleyError } from '../../core/errors.ts';
 import { parseId } from '../../core/ids.ts';
-import type { Caller } from '../common/caller.ts';
-import type { Content } from '../common/contract.ts';
-import { query, type Routine } from '../common/routine.ts';
-import { findOwnView, isManager } from '../conversations/server-admins.ts';
-import { readMessageAt } from '../messages/read-message.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { Content } from '../methods/contract.ts';
+import { query, type Routine } from '../routines/routine.ts';
+import { findOwnView, isManager } from '../roles/server-admins.ts';
+import { readMessageAt } from '../routines/read-message.ts';
 import type { PreparedSend } from '../messages/send.ts';
-import { newAccountMentionError, requireChannelMention } from './channel-restrictions.ts';
+import { newAccountMentionError, requireChannelMention } from '../spam/channel-restrictions.ts';
 import {
   countContacts,
   countDirect,
   isExempt,
   readStanding,
   type SpamContext,
-} from './outreach.ts';
-import { SMALL_GROUP_MEMBERS_MAX, type Standing } from './spam-limits.ts';
+} from '../spam/outreach.ts';
+import { SMALL_GROUP_MEMBERS_MAX, type Standing } from '../validation/spam-limits.ts';
 
 interface Mentions {
   readonly all: boolean;

@@ -1,7 +1,7 @@
 /** The field rules of the Schedule methods. */
 import { getIdPattern, SEQUENCE_MAX } from '../../core/ids.ts';
-import { COUNT } from '../messages/content-rules.ts';
-import type { FieldRule, MessageRules } from '../common/field-rule.ts';
+import { COUNT } from './content-rules.ts';
+import type { FieldRule, MessageRules } from './field-rule.ts';
 
 type ScheduleRequest = `${'Create' | 'Update' | 'Cancel' | 'List'}ScheduledRequest`;
 

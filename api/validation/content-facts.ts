@@ -1,6 +1,6 @@
 import { SEND_FLAG } from '../../core/command.ts';
 import type { BodyKind } from '../../core/row.ts';
-import { badField } from '../common/field-errors.ts';
+import { badField } from './field-errors.ts';
 
 /** The metadata that the store needs about a send's content. */
 export interface ContentFacts {

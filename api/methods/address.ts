@@ -5,8 +5,8 @@
 import { ParleyError } from '../../core/errors.ts';
 import { directConversationRaw, encodeId, parseId } from '../../core/ids.ts';
 import type { Caller } from './caller.ts';
-import { FOCUS_CONVERSATIONS_MAX } from './limits.ts';
-import { badField } from './field-errors.ts';
+import { FOCUS_CONVERSATIONS_MAX } from '../validation/limits.ts';
+import { badField } from '../validation/field-errors.ts';
 
 export interface Address {
   readonly conversation: Uint8Array;

@@ -1,5 +1,5 @@
 /** The kinds of private records that users can store, and their limits. */
-import type { MessageRules } from '../common/field-rule.ts';
+import type { MessageRules } from './field-rule.ts';
 
 export interface KindLimits {
   /** The plural noun for error messages. */

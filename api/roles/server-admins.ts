@@ -5,9 +5,9 @@
 import { ParleyError } from '../../core/errors.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
-import { ANONYMOUS, type Caller } from '../common/caller.ts';
-import { LEVEL, requireFeatureLevel } from '../common/feature-level.ts';
-import { callChannels, query, type Routine } from '../common/routine.ts';
+import { ANONYMOUS, type Caller } from '../methods/caller.ts';
+import { LEVEL, requireFeatureLevel } from '../routines/feature-level.ts';
+import { callChannels, query, type Routine } from '../routines/routine.ts';
 import { encodeId, parseId } from '../../core/ids.ts';
 
 type View = Plain<Conversation>;

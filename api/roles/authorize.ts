@@ -1,13 +1,13 @@
 /** Applies the access rules of the method table. These checks need no request body, so they run before it is read. */
 import { ParleyError } from '../../core/errors.ts';
-import { authorizeRead } from '../bots/bots.ts';
-import type { Caller } from '../common/caller.ts';
-import type { GatewayContext } from '../common/contract.ts';
-import { guestDeniedError, isGuest } from '../conversations/guests.ts';
-import { requireFeature } from './features.ts';
-import type { AnyMethodName } from './method-names.ts';
-import { METHOD_RULES, type MethodRule } from './method-table.ts';
-import { isConfined, requireApplication, workspaceOnlyError } from '../policy/confinement.ts';
+import { authorizeRead } from './bots.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { GatewayContext } from '../methods/contract.ts';
+import { guestDeniedError, isGuest } from './guests.ts';
+import { requireFeature } from '../methods/features.ts';
+import type { AnyMethodName } from '../methods/method-names.ts';
+import { METHOD_RULES, type MethodRule } from '../methods/method-table.ts';
+import { isConfined, requireApplication, workspaceOnlyError } from './confinement.ts';
 import { BUILT_IN, type ApplicationId } from '../../core/application.ts';
 
 export interface TokenAccess {

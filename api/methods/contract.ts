@@ -7,9 +7,9 @@ import type {
 } from '../../proto/gen/parley/client/v1/session_pb.ts';
 import type { Content as ContentMessage } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { Caller } from './caller.ts';
-import type { ConnectionLimits } from './limits.ts';
+import type { ConnectionLimits } from '../validation/limits.ts';
 import type { MethodName } from '../methods/method-names.ts';
-import type { PolicyCache } from '../policy/policy-cache.ts';
+import type { PolicyCache } from './policy-cache.ts';
 
 export type ClientFrame = Plain<ClientFrameMessage>;
 export type ServerFrame = Exclude<Sparse<ServerFrameMessage>, Uint8Array>;

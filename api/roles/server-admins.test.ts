@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { ID } from '../../gateways/testing/one-conversation.ts';
 import { createCaller } from '../../gateways/testing/scripted-protocol.ts';
-import { requireManager } from './delegated-access.ts';
+import { requireManager } from '../conversations/delegated-access.ts';
 
 const VIEW = { conversationId: ID, kind: 'group', channel: true, me: { role: 'member' } };
 

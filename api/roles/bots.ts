@@ -1,8 +1,8 @@
 /** Permissions for bot tokens: a subset of what users can do, plus a few bot-only actions. */
 import { ParleyError } from '../../core/errors.ts';
 import { isSystemUser } from '../../core/system-user.ts';
-import type { Caller } from '../common/caller.ts';
-import type { Content } from '../common/contract.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { Content } from '../methods/contract.ts';
 
 /** Caller scopes. Every bot has `bot`, and a second scope determines which member actions it may perform. */
 export const BOT = 'bot';

@@ -5,19 +5,14 @@
 import type { Fields } from '../../proto/codec.ts';
 import type { PresenceReport } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { IdentityMethod } from '../methods/method-table.ts';
-import type { Caller } from '../common/caller.ts';
-import type { Candidates, IndexQuery } from '../search/search-parts.ts';
-import type {
-  ReportSubject,
-  SystemButtonPress,
-  ModeratedMessage,
-  Verdict,
-} from '../common/routine.ts';
-import type { MediaOperations } from '../media/media-operations.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { Candidates, IndexQuery } from './search-parts.ts';
+import type { ReportSubject, SystemButtonPress, ModeratedMessage, Verdict } from './routine.ts';
+import type { MediaOperations } from './media-operations.ts';
 import type { SafetyHeaders } from '../codecs/server-headers.ts';
 import type { TimePosition } from '../../core/time-pages.ts';
-import type { ChannelOperations } from '../conversations/channel-operations.ts';
-import type { SpamLedger } from '../spam/spam-limits.ts';
+import type { ChannelOperations } from './channel-operations.ts';
+import type { SpamLedger } from '../validation/spam-limits.ts';
 
 /**
  * Validates access tokens. Rejects with TOKEN_INVALID, TOKEN_EXPIRED, SESSION_REVOKED, DEVICE_UNKNOWN or

@@ -5,7 +5,7 @@
  */
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId } from '../../core/ids.ts';
-import type { Caller } from './caller.ts';
+import type { Caller } from '../methods/caller.ts';
 import { query, type Routine } from './routine.ts';
 
 /** The levels from broker/conversation/features.ts. */

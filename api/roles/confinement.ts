@@ -1,8 +1,8 @@
 /** Determines from a caller's token, without a lookup, whether an application's policy applies. */
 import { BUILT_IN, getApplication, type ApplicationId } from '../../core/application.ts';
 import { ParleyError } from '../../core/errors.ts';
-import type { Caller } from '../common/caller.ts';
-import type { GatewayContext } from '../common/contract.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { GatewayContext } from '../methods/contract.ts';
 import type { Feature } from '../methods/features.ts';
 import { DEFAULT_ROLE, isGranted, type Grant } from '../../core/permissions.ts';
 

@@ -1,8 +1,8 @@
 /** The field rules of message content. content.ts applies them, and checks the rules that involve several fields. */
 import { FILE_NAME_CODE_POINTS_MAX } from '../../core/file-name.ts';
 import { CARD_TYPES } from '../../core/markup/card-types.ts';
-import type { FieldRule, MessageRules } from '../common/field-rule.ts';
-import * as limits from '../common/limits.ts';
+import type { FieldRule, MessageRules } from './field-rule.ts';
+import * as limits from './limits.ts';
 
 type ContentType =
   | 'Content'

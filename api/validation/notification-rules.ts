@@ -1,6 +1,6 @@
 /** The rules for requests of the Notifications service. */
-import type { MessageRules } from '../common/field-rule.ts';
-import { NOTIFY_LEVELS } from '../common/limits.ts';
+import type { MessageRules } from './field-rule.ts';
+import { NOTIFY_LEVELS } from './limits.ts';
 
 type NotificationRequest =
   | 'UpdateNotificationSettingsRequest'

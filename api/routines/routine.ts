@@ -5,15 +5,15 @@
  */
 import type { QueryMethod } from '../../core/query.ts';
 import type { Fields, Plain, Shallow } from '../../proto/codec.ts';
-import type { Candidates, IndexQuery } from '../search/search-parts.ts';
-import type { Caller, Commit } from './caller.ts';
+import type { Candidates, IndexQuery } from './search-parts.ts';
+import type { Caller, Commit } from '../methods/caller.ts';
 import type { Queries } from '../../proto/queries.ts';
-import type { MediaOperations } from '../media/media-operations.ts';
+import type { MediaOperations } from './media-operations.ts';
 import type { RequestOf, ResponseOf } from '../methods/method-names.ts';
 import type { IdentityMethod } from '../methods/method-table.ts';
-import type { Content, VisiblePresence } from './contract.ts';
-import type { ChannelOperations } from '../conversations/channel-operations.ts';
-import type { Outreach, Standing } from '../spam/spam-limits.ts';
+import type { Content, VisiblePresence } from '../methods/contract.ts';
+import type { ChannelOperations } from './channel-operations.ts';
+import type { Outreach, Standing } from '../validation/spam-limits.ts';
 
 /** How much of a response is decoded: all of it, only the outermost message, or nothing. */
 export type DecodeMode = 'whole' | 'opened' | 'bytes';

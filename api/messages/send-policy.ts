@@ -1,14 +1,14 @@
 /** Applies an application's policy to the sends that create a DM or contain files, and then the spam limits. */
 import { ParleyError } from '../../core/errors.ts';
-import type { Caller } from '../common/caller.ts';
-import type { GatewayContext } from '../common/contract.ts';
-import type { Routine } from '../common/routine.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { GatewayContext } from '../methods/contract.ts';
+import type { Routine } from '../routines/routine.ts';
 import { checkSend, toVeto, type SendDecision } from '../messages/send-checks.ts';
 import type { PreparedSend } from '../messages/send.ts';
-import type { PolicyContext } from './confinement.ts';
-import { canReachPeer, isExistingDirect, isRestrictedPeer } from './direct-access.ts';
-import { requirePermission } from './grants.ts';
-import { applySendLimits } from '../spam/send-limits.ts';
+import type { PolicyContext } from '../roles/confinement.ts';
+import { canReachPeer, isExistingDirect, isRestrictedPeer } from '../policy/direct-access.ts';
+import { requirePermission } from '../policy/grants.ts';
+import { applySendLimits } from './send-limits.ts';
 
 const DENIALS: ReadonlySet<string> = new Set([
   'MESSAGE_REFUSED',

@@ -3,27 +3,32 @@ import { BOT_HANDLERS } from '../bots/bot-calls.ts';
 import { CHANNEL_HANDLERS } from '../conversations/channel-calls.ts';
 import { CONVERSATION_HANDLERS } from '../conversations/conversation-calls.ts';
 import { GROUP_DM_HANDLERS } from '../conversations/group-dm-calls.ts';
-import { authorizeCall } from './authorize.ts';
-import { isHandledBy, METHOD_RULES, type MethodsWith, type RoutineMethod } from './method-table.ts';
-import { searchUsers } from '../conversations/guests.ts';
+import { authorizeCall } from '../roles/authorize.ts';
+import {
+  isHandledBy,
+  METHOD_RULES,
+  type MethodsWith,
+  type RoutineMethod,
+} from '../methods/method-table.ts';
+import { searchUsers } from '../roles/guests.ts';
 import { HOOK_HANDLERS } from '../bots/hook-calls.ts';
 import { createGuest, INVITE_HANDLERS, previewInvite } from '../conversations/invite-calls.ts';
 import { claimKeys } from '../encryption/key-calls.ts';
 import { listConversations, type ListRequest } from '../sync/listing.ts';
 import { MEDIA_HANDLERS } from '../media/media-calls.ts';
-import type { MethodName, RequestOf } from './method-names.ts';
-import { assertFeatureEnabled } from './features.ts';
+import type { MethodName, RequestOf } from '../methods/method-names.ts';
+import { assertFeatureEnabled } from '../methods/features.ts';
 import { PRESENCE_HANDLERS } from '../presence/presence-calls.ts';
 import { checkVisibleFields } from '../messages/send-hook-calls.ts';
 import { getVisibleFields } from '../messages/visible-fields.ts';
 import { createReport } from '../messages/report-calls.ts';
-import { callIdentity, waitForSpace, type Routine } from '../common/routine.ts';
-import { resolveDirect } from '../common/address.ts';
-import type { Caller } from '../common/caller.ts';
-import type { Response, GatewayContext } from '../common/contract.ts';
+import { callIdentity, waitForSpace, type Routine } from '../routines/routine.ts';
+import { resolveDirect } from '../methods/address.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { Response, GatewayContext } from '../methods/contract.ts';
 import type { SyncPosition } from '../sync/sync-token.ts';
 import { THREAD_HANDLERS } from '../messages/thread-calls.ts';
-import { toReply, type Handlers, type Reply } from '../common/handler.ts';
+import { toReply, type Handlers, type Reply } from '../routines/handler.ts';
 import { MESSAGE_HANDLERS } from '../messages/message-calls.ts';
 import { forwardRead } from '../conversations/forward-read.ts';
 import { invariant } from '../../core/invariant.ts';

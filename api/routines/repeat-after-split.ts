@@ -1,5 +1,5 @@
 /** Keeps routines that group their queries by shard correct while the shard count changes. */
-import type { GatewayContext } from './contract.ts';
+import type { GatewayContext } from '../methods/contract.ts';
 import type { Routine } from './routine.ts';
 
 /**

@@ -1,6 +1,6 @@
 /** The field rules of the Calls methods. */
 import { SEQUENCE_MAX } from '../../core/ids.ts';
-import type { FieldRule, MessageRules } from '../common/field-rule.ts';
+import type { FieldRule, MessageRules } from './field-rule.ts';
 
 type CallRequest = `${'JoinCall' | 'CallParticipant' | 'SignalCall'}Request`;
 

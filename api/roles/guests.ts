@@ -4,10 +4,10 @@
  * their own.
  */
 import { ParleyError } from '../../core/errors.ts';
-import type { Caller } from '../common/caller.ts';
+import type { Caller } from '../methods/caller.ts';
 import type { RequestOf } from '../methods/method-names.ts';
-import { callIdentity, type Routine } from '../common/routine.ts';
-import { toReply, type Reply } from '../common/handler.ts';
+import { callIdentity, type Routine } from '../routines/routine.ts';
+import { toReply, type Reply } from '../routines/handler.ts';
 
 /** The scope of a guest's tokens. */
 const GUEST = 'guest';

@@ -1,5 +1,5 @@
 /** The live protocol's limits, and the token bucket that rate-limits a connection's frames. */
-import type { SpamSettings } from '../spam/spam-limits.ts';
+import type { SpamSettings } from './spam-limits.ts';
 
 export const FRAME_BYTES_MAX: number = 256 * 1024;
 export const CONTENT_BYTES_MAX: number = 64 * 1024;

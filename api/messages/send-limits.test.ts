@@ -7,9 +7,9 @@ import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import { encodeContent } from '../codecs/request-codecs.ts';
 import { prepareSend } from '../messages/send.ts';
-import { PolicyCache } from '../policy/policy-cache.ts';
+import { PolicyCache } from '../methods/policy-cache.ts';
 import { resolveCaller } from '../runtime/service-send.ts';
-import type { SpamContext } from './outreach.ts';
+import type { SpamContext } from '../spam/outreach.ts';
 import { applySendLimits } from './send-limits.ts';
 
 const CHANNEL = encodeId('cnv', groupConversationRaw(newRawId(1), newRawId(1)));

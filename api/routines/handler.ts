@@ -1,8 +1,8 @@
 /** The types of the routines that implement the client API's methods. */
 import type { Sparse } from '../../proto/codec.ts';
 import type { MethodName, RequestOf, ResponseOf } from '../methods/method-names.ts';
-import type { Caller } from './caller.ts';
-import type { GatewayContext } from './contract.ts';
+import type { Caller } from '../methods/caller.ts';
+import type { GatewayContext } from '../methods/contract.ts';
 import type { Routine } from './routine.ts';
 import type { RoutineMethod } from '../methods/method-table.ts';
 

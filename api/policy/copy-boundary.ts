@@ -3,10 +3,10 @@ import { BUILT_IN, getApplication, type ApplicationId } from '../../core/applica
 import { sameBytes } from '../../core/bytes.ts';
 import { NO_ID } from '../../core/command.ts';
 import { ParleyError } from '../../core/errors.ts';
-import type { Caller } from '../common/caller.ts';
-import { query, type Routine } from '../common/routine.ts';
+import type { Caller } from '../methods/caller.ts';
+import { query, type Routine } from '../routines/routine.ts';
 import { readConversation } from '../encryption/encryption-rules.ts';
-import { UNREADABLE } from './read-message.ts';
+import { UNREADABLE } from '../routines/read-message.ts';
 
 /** The caller must be able to read `source`. */
 export function* canCopyBetween(

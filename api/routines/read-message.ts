@@ -3,8 +3,8 @@ import { ParleyError, type Reason } from '../../core/errors.ts';
 import { encodeId } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { ListMessagesResponse } from '../../proto/gen/parley/client/v1/messages_pb.ts';
-import type { Caller } from '../common/caller.ts';
-import { query, type Routine } from '../common/routine.ts';
+import type { Caller } from '../methods/caller.ts';
+import { query, type Routine } from './routine.ts';
 
 /** Returns undefined if the message does not exist or the caller is not allowed to read it. */
 export function* readMessageAt(
