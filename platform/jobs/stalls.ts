@@ -3,6 +3,7 @@
  * Every follower and loop reports here, so the health checks cover a new task without any wiring.
  */
 import { MINUTE } from '../../core/units.ts';
+import { listStalls as listJobStalls } from './job.ts';
 
 interface Failure {
   readonly task: string;
@@ -82,5 +83,8 @@ export function listStalls(
   const hung = [...watched]
     .filter((one) => one.isOverdue(nowMs))
     .map(({ task }) => ({ task, cause: HANG }));
-  return new Map([...hung, ...stalled].map(({ task, cause }) => [task, cause]));
+  return new Map([
+    ...listJobStalls(durationMs, nowMs),
+    ...[...hung, ...stalled].map(({ task, cause }) => [task, cause] as const),
+  ]);
 }
