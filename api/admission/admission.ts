@@ -8,7 +8,7 @@ import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';
 import { countDecodedElements } from '../codecs/decode-request.ts';
-import type { Caller } from '../methods/caller.ts';
+import type { Caller, CallerContext } from '../methods/caller.ts';
 import { authorizeApplicationToken, authorizeCall, tokenExpiredError } from '../roles/authorize.ts';
 import type { AnyMethodName } from '../methods/method-names.ts';
 import { METHOD_RULES, type MethodRule } from '../methods/method-table.ts';
@@ -18,7 +18,6 @@ import type {
   ServerApiPort,
   TokenVerifier,
 } from '../routines/ports.ts';
-import type { CallerContext } from '../runtime/unary-calls.ts';
 import type { RateLimits } from './rate-limits.ts';
 import { requireGranted, WINDOW_MS } from './request-rate.ts';
 import { isServiceToken, ServiceTokens, toRateKey, type TokenLookup } from './service-tokens.ts';

@@ -18,7 +18,7 @@ import { decodeUuid, encodeId, groupConversationRaw, parseId } from '../../core/
 import type { Plain } from '../../proto/codec.ts';
 import type * as requests from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import type { ConversationSettings, Me } from '../../proto/gen/parley/v1/types_pb.ts';
-import { parseAddress, type Address } from '../methods/address.ts';
+import { parseAddress, type Address, parseUsers, unknownUserError } from '../methods/address.ts';
 import { authorizeChannelAdd } from './channel-admission.ts';
 import { requireDirectoryAccess } from './channel-directory.ts';
 import { commitWithName } from './channel-names.ts';
@@ -28,7 +28,6 @@ import { joinIds } from '../sync/changes.ts';
 import {
   DESCRIPTION_CODE_POINTS_MAX,
   HIDE_MAX,
-  MEMBERS_REQUEST_MAX,
   MEMBERS_UNCHECKED_MAX,
   SLOW_MODE_MS_MAX,
   ROLES,
@@ -42,7 +41,7 @@ import {
 } from '../validation/limits.ts';
 import { parseProperties, parseRetentionMs } from './conversation-properties.ts';
 import { enableEncryption } from '../encryption/enable-encryption.ts';
-import { readConversation, requireKeys } from '../encryption/encryption-rules.ts';
+import { requireKeys } from '../encryption/encryption-rules.ts';
 import { revokeGuests } from '../roles/guests.ts';
 import { LEVEL, requireFeatureLevel } from '../routines/feature-level.ts';
 import { encodeMarkerCommand } from './mark-command.ts';
@@ -65,6 +64,7 @@ import type { Handlers, Reply } from '../routines/handler.ts';
 import { isForeign } from '../roles/confinement.ts';
 import { requireChannelCreator } from '../spam/channel-restrictions.ts';
 import { countDirect, countGroup, countMembers, type SpamContext } from '../spam/outreach.ts';
+import { readConversation } from '../routines/read-conversation.ts';
 
 export const CONVERSATION_HANDLERS: Handlers<
   | 'Conversations.Create'
@@ -418,10 +418,6 @@ export function* requireUsersExist(users: readonly Uint8Array[], caller: Caller)
   if (first !== undefined) throw unknownUserError(encodeId('usr', first));
 }
 
-export function unknownUserError(userId: string): ParleyError {
-  return new ParleyError('USER_UNKNOWN', `user ${userId} not found`, { userId });
-}
-
 function parseUser(text: string, caller: Caller, field: string): Uint8Array {
   return text === 'me' ? caller.user : parseId('usr', text, field);
 }
@@ -431,13 +427,6 @@ function parseDescription(given: { readonly description: string } | undefined): 
   const field = 'conversation.description';
   checkText(description, { field, max: DESCRIPTION_CODE_POINTS_MAX, mayBeEmpty: true });
   return description;
-}
-
-/** Returns the users in the given order, without duplicates. */
-export function parseUsers(texts: readonly string[], field: string): Uint8Array[] {
-  if (texts.length > MEMBERS_REQUEST_MAX)
-    throw badField(field, `has more than ${MEMBERS_REQUEST_MAX} users`);
-  return [...new Set(texts)].map((text, i) => parseId('usr', text, `${field}[${i}]`));
 }
 
 function wantsEncryption(

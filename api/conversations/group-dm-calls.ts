@@ -20,13 +20,9 @@ import type { Handlers, Reply } from '../routines/handler.ts';
 import { NAME_CODE_POINTS_MAX } from '../validation/limits.ts';
 import { callIdentity, perform, runCommand, type Routine } from '../routines/routine.ts';
 import { requireKeys } from '../encryption/encryption-rules.ts';
-import {
-  getConversation,
-  parseUsers,
-  requireUsersExist,
-  unknownUserError,
-} from './conversation-calls.ts';
+import { getConversation, requireUsersExist } from './conversation-calls.ts';
 import { countGroup, type SpamContext } from '../spam/outreach.ts';
+import { parseUsers, unknownUserError } from '../methods/address.ts';
 
 export const GROUP_DM_HANDLERS: Handlers<'Conversations.OpenGroupDm'> = {
   'Conversations.OpenGroupDm': openGroupDm,

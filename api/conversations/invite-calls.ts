@@ -245,7 +245,7 @@ function* requireUsableInvite(
   context: GatewayContext,
   mayBeUsedUp = false,
 ): Routine<FoundInvite> {
-  yield [{ ask: 'look' }];
+  yield [{ ask: 'invite-lookup' }];
   const { conversation, secret } = parseInviteCode(code);
   const found = yield* queryInvite(conversation, { secret });
   // The caller is anonymous, and so outside every named application.

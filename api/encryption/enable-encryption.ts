@@ -10,10 +10,11 @@ import type {
 } from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { Caller, Commit } from '../methods/caller.ts';
-import { requireKeys, findNonRegularUsers, readConversation } from './encryption-rules.ts';
+import { requireKeys, findNonRegularUsers } from './encryption-rules.ts';
 import { LEVEL, requireFeatureLevel } from '../routines/feature-level.ts';
 import { badField } from '../validation/field-errors.ts';
 import { runCommand, query, type Routine } from '../routines/routine.ts';
+import { readConversation } from '../routines/read-conversation.ts';
 
 /** The limit from broker/conversation/encrypted-rows.ts. The log rejects larger groups. */
 const ENCRYPTED_MEMBERS_MAX = 350;

@@ -3,11 +3,11 @@ import { ParleyError } from '../../core/errors.ts';
 import { encodeId } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { SearchUsersResponse } from '../../proto/gen/parley/client/v1/users_pb.ts';
-import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { Caller } from '../methods/caller.ts';
 import { badField } from '../validation/field-errors.ts';
-import { callIdentityAll, perform, query, type Routine } from '../routines/routine.ts';
+import { callIdentityAll, perform, type Routine } from '../routines/routine.ts';
 import type { Sealed } from './encrypted-content.ts';
+import { readConversation } from '../routines/read-conversation.ts';
 
 /** The maximum number of users that Users.Search accepts per call. */
 const USERS_AT_ONCE = 200;
@@ -76,9 +76,4 @@ export function* requireKeys(users: readonly Uint8Array[], caller: Caller): Rout
 
 export function* isEncrypted(key: Uint8Array, caller: Caller): Routine<boolean> {
   return (yield* readConversation(key, caller)).encryption === 'mls';
-}
-
-export function* readConversation(key: Uint8Array, caller: Caller): Routine<Plain<Conversation>> {
-  const request = { conversationId: encodeId('cnv', key) };
-  return yield* query({ method: 'Conversations.Get', key, caller, request });
 }

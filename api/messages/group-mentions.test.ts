@@ -33,7 +33,7 @@ function check(groups: [string, string[]][], hookText?: string): SendDecision {
     groups.map(([userGroupId]) => ({ type: 'mention_group', length: 4, userGroupId })),
   );
   const respond = ({ ask }: RoutineRequest): object => {
-    if (ask === 'judge') return { is: 'change', text: hookText };
+    if (ask === 'moderate') return { is: 'change', text: hookText };
     if (ask === 'query')
       return { members: groups.flatMap(([, ids]) => ids.map((userId) => ({ userId }))) };
     return { userGroups: groups.map(([userGroupId, userIds]) => ({ userGroupId, userIds })) };

@@ -22,7 +22,7 @@ describe('custom message rules', () => {
         return verdict(message);
       },
     };
-    running = runGatewayNode(1, identity, { judge: moderator });
+    running = runGatewayNode(1, identity, { moderator });
     const user = (name: string): TestUser => identity.person(name);
     return { ann: user('ann'), bob: user('bob'), bot: identity.bot('helper') };
   }

@@ -34,7 +34,7 @@ export function* callSendHook(
     ...{ fallback: '', links: [], attachments: [], body: {} },
     ...content,
   };
-  const verdict = yield* perform({ ask: 'judge', message });
+  const verdict = yield* perform({ ask: 'moderate', message });
   if (verdict.is !== 'later') return verdict;
   const text = 'the message cannot be checked right now: retry later';
   throw new ParleyError('BACKEND_UNAVAILABLE', text, {}, { retryAfterMs: verdict.retryAfterMs });

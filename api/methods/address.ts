@@ -5,7 +5,7 @@
 import { ParleyError } from '../../core/errors.ts';
 import { directConversationRaw, encodeId, parseId } from '../../core/ids.ts';
 import type { Caller } from './caller.ts';
-import { FOCUS_CONVERSATIONS_MAX } from '../validation/limits.ts';
+import { FOCUS_CONVERSATIONS_MAX, MEMBERS_REQUEST_MAX } from '../validation/limits.ts';
 import { badField } from '../validation/field-errors.ts';
 
 export interface Address {
@@ -48,4 +48,15 @@ export function parseConversations(
   if (names.length > FOCUS_CONVERSATIONS_MAX)
     throw badField(field, `has more than ${FOCUS_CONVERSATIONS_MAX} items`);
   return names.map((name, i) => parseAddress(name, caller.user, `${field}[${i}]`).conversationId);
+}
+
+/** Returns the users in the given order, without duplicates. */
+export function parseUsers(texts: readonly string[], field: string): Uint8Array[] {
+  if (texts.length > MEMBERS_REQUEST_MAX)
+    throw badField(field, `has more than ${MEMBERS_REQUEST_MAX} users`);
+  return [...new Set(texts)].map((text, i) => parseId('usr', text, `${field}[${i}]`));
+}
+
+export function unknownUserError(userId: string): ParleyError {
+  return new ParleyError('USER_UNKNOWN', `user ${userId} not found`, { userId });
 }

@@ -39,3 +39,14 @@ export interface Commit {
   readonly queued: number;
   readonly replayed: boolean;
 }
+
+/** The caller of a method, and the address that the request came from. */
+export interface CallerContext {
+  /** Undefined for methods that do not require a token. */
+  readonly caller: Caller | undefined;
+  readonly address: string;
+  /** The calling service's token, for service-only methods. */
+  readonly serviceToken?: string | undefined;
+  /** Set for event reads. Aborted once the request has ended or its client has disconnected. */
+  readonly signal?: AbortSignal | undefined;
+}

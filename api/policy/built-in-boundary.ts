@@ -7,12 +7,11 @@ import { NO_ID } from '../../core/command.ts';
 import { isApplicationOwned } from '../../core/conversation-owner.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, parseId } from '../../core/ids.ts';
-import { parseAddress } from '../methods/address.ts';
+import { parseAddress, parseUsers, unknownUserError } from '../methods/address.ts';
 import type { Caller } from '../methods/caller.ts';
 import { perform, query, type Routine } from '../routines/routine.ts';
-import { parseUsers, unknownUserError } from '../conversations/conversation-calls.ts';
-import { readConversation } from '../encryption/encryption-rules.ts';
 import { getCallerApplication, isForeign, type PolicyContext } from '../roles/confinement.ts';
+import { readConversation } from '../routines/read-conversation.ts';
 
 /** Guards a request that would open a group to more of the workspace. */
 export function* requireWorkspaceGroup<R extends { readonly conversationId: string }>(

@@ -1,11 +1,10 @@
 /** Applies the `applications` column of the method table, and the policy rules that depend on a request's fields. */
 import { encodeId } from '../../core/ids.ts';
 import type { Permission } from '../../core/permissions.ts';
-import { parseAddress } from '../methods/address.ts';
+import { parseAddress, parseUsers, unknownUserError } from '../methods/address.ts';
 import type { Caller } from '../methods/caller.ts';
 import type { GatewayContext } from '../methods/contract.ts';
 import type { Routine } from '../routines/routine.ts';
-import { parseUsers, unknownUserError } from '../conversations/conversation-calls.ts';
 import type { MethodName, RequestOf } from '../methods/method-names.ts';
 import { METHOD_RULES } from '../methods/method-table.ts';
 import { isConfined } from '../roles/confinement.ts';

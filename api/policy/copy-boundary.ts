@@ -5,8 +5,8 @@ import { NO_ID } from '../../core/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Caller } from '../methods/caller.ts';
 import { query, type Routine } from '../routines/routine.ts';
-import { readConversation } from '../encryption/encryption-rules.ts';
 import { UNREADABLE } from '../routines/read-message.ts';
+import { readConversation } from '../routines/read-conversation.ts';
 
 /** The caller must be able to read `source`. */
 export function* canCopyBetween(

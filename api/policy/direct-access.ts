@@ -5,10 +5,10 @@ import { parseAddress, type Address } from '../methods/address.ts';
 import type { Caller } from '../methods/caller.ts';
 import type { GatewayContext } from '../methods/contract.ts';
 import { perform, type Routine } from '../routines/routine.ts';
-import { readConversation } from '../encryption/encryption-rules.ts';
 import { isOutsideBoundary } from './built-in-boundary.ts';
 import { isConfined, isForeign, type PolicyContext } from '../roles/confinement.ts';
 import { filterOwnApplication } from './grants.ts';
+import { readConversation } from '../routines/read-conversation.ts';
 
 /** A backend can delete a DM, and a user with `start_dms` can then create it again after this time. */
 const FRESH_MS = 60_000;

@@ -7,10 +7,10 @@ import type { Address } from '../methods/address.ts';
 import type { Caller } from '../methods/caller.ts';
 import type { Reply } from '../routines/handler.ts';
 import { perform, type Routine } from '../routines/routine.ts';
-import { readConversation } from '../encryption/encryption-rules.ts';
 import { getGrants, isConfined, isForeign, type PolicyContext } from '../roles/confinement.ts';
 import { listRestrictions } from '../spam/channel-restrictions.ts';
 import type { SpamContext } from '../spam/outreach.ts';
+import { readConversation } from '../routines/read-conversation.ts';
 
 /**
  * `target` is a conversation or its type. Without it, a grant for any type is enough. The error reuses a final reason,

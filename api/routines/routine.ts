@@ -33,7 +33,7 @@ export type RoutineRequest =
       readonly caller: Caller;
     }
   /** Counts an invitation lookup against the client address's rate limit. Fails with RATE_LIMITED if the limit is exceeded. */
-  | { readonly ask: 'look' }
+  | { readonly ask: 'invite-lookup' }
   /** Counts key package claims against the caller's rate limit. Fails with RATE_LIMITED if the limit is exceeded. */
   | { readonly ask: 'claim'; readonly count: number; readonly caller: Caller }
   /** Ends the sessions of any of these users who are guests. */
@@ -66,7 +66,7 @@ export type RoutineRequest =
   /** Returns an MlsForm for each of these MLSMessages. */
   | { readonly ask: 'mls-forms'; readonly messages: readonly Uint8Array[] }
   /** Returns a Verdict from the operator's rules. */
-  | { readonly ask: 'judge'; readonly message: ModeratedMessage }
+  | { readonly ask: 'moderate'; readonly message: ModeratedMessage }
   /** Calls a MediaPort method (ports.ts). */
   | {
       readonly ask: 'media';
@@ -170,7 +170,7 @@ interface Results {
   'set-status': Fields<ResponseOf<'Presence.Set'>>;
   search: Candidates;
   'mls-forms': readonly MlsForm[];
-  judge: Verdict;
+  moderate: Verdict;
   outreach: Standing;
   report: Fields<ResponseOf<'Reports.Create'>>;
 }

@@ -42,7 +42,7 @@ interface RoutineRunnerOptions {
   /** Absent if this server does not have a message search index. */
   readonly search?: SearchPort | undefined;
   /** Absent if messages are not checked by an external service before they are sent. */
-  readonly judge?: MessageModerator | undefined;
+  readonly moderator?: MessageModerator | undefined;
   readonly log: Logger;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -214,7 +214,7 @@ export class RoutineRunner {
         return this.#waitForSpace(context, done);
       case 'unknown-users':
         return users.unknown(request.users, done);
-      case 'look':
+      case 'invite-lookup':
       case 'claim':
         return this.#applyRateLimit(request, address, done);
       case 'end-guests':
@@ -243,7 +243,7 @@ export class RoutineRunner {
         return this.#resumeSearch(request, done);
       case 'mls-forms':
         return this.#parseMlsForms(request, done);
-      case 'judge':
+      case 'moderate':
         return this.#checkMessage(request, done);
       case 'set-status': {
         const { status, caller } = request;
@@ -317,17 +317,17 @@ export class RoutineRunner {
 
   /** Applies a per-minute rate limit. */
   #applyRateLimit(
-    request: Extract<RoutineRequest, { ask: 'look' | 'claim' }>,
+    request: Extract<RoutineRequest, { ask: 'invite-lookup' | 'claim' }>,
     address: string,
     done: OutcomeCallback,
   ): void {
     const { rates, clock } = this.#options;
     const nowMs = clock.monotonicMs();
     const { isGranted, resetMs } =
-      request.ask === 'look'
+      request.ask === 'invite-lookup'
         ? rates.looks.take(`@${address}`, nowMs)
         : rates.claims.take(request.caller.userId, nowMs, request.count);
-    const what = request.ask === 'look' ? 'invitation lookups' : 'key requests';
+    const what = request.ask === 'invite-lookup' ? 'invitation lookups' : 'key requests';
     const retryAfterMs = Math.ceil(resetMs);
     done(
       isGranted
@@ -358,10 +358,10 @@ export class RoutineRunner {
   }
 
   #checkMessage(
-    { message }: Extract<RoutineRequest, { ask: 'judge' }>,
+    { message }: Extract<RoutineRequest, { ask: 'moderate' }>,
     done: OutcomeCallback,
   ): void {
-    const { judge: moderator } = this.#options;
+    const { moderator } = this.#options;
     if (moderator === undefined) return done({ is: 'allow' });
     moderator.moderateMessage(message).then(done, (error: unknown) => done(this.#toError(error)));
   }

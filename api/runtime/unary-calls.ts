@@ -1,22 +1,11 @@
 /** Promise-based unary calls, shared by all protocols in which a request has a single response. */
 import { ParleyError } from '../../core/errors.ts';
-import type { Caller } from '../methods/caller.ts';
+import type { Caller, CallerContext } from '../methods/caller.ts';
 import type { GatewayContext } from '../methods/contract.ts';
 import { dispatch, type CallOutcome } from '../dispatch/dispatcher.ts';
 import type { MethodName } from '../methods/method-names.ts';
 import type { Routine } from '../routines/routine.ts';
 import type { RoutineRunner } from './routine-runner.ts';
-
-/** The caller of a method, and the address that the request came from. */
-export interface CallerContext {
-  /** Undefined for methods that do not require a token. */
-  readonly caller: Caller | undefined;
-  readonly address: string;
-  /** The calling service's token, for service-only methods. */
-  readonly serviceToken?: string | undefined;
-  /** Set for event reads. Aborted once the request has ended or its client has disconnected. */
-  readonly signal?: AbortSignal | undefined;
-}
 
 export class UnaryCalls {
   readonly #runner: RoutineRunner;

@@ -40,10 +40,10 @@ import type { Content, GatewayContext } from '../methods/contract.ts';
 import { splitIds } from '../sync/changes.ts';
 import { listUnavailableShards } from '../sync/availability.ts';
 import { readDirectory } from '../sync/directory.ts';
-import { readConversation } from '../encryption/encryption-rules.ts';
 import { hashText } from '../sync/listing.ts';
 import { badField, oneOf } from '../validation/field-errors.ts';
 import type { Routine } from '../routines/routine.ts';
+import { readConversation } from '../routines/read-conversation.ts';
 
 export type SearchRequest = Plain<SearchMessagesRequest>;
 type Hit = Plain<SearchHit>;

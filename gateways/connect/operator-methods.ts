@@ -6,9 +6,9 @@ import { AdminService } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import { toDecodeError } from '../../api/codecs/methods.ts';
 import type { OperatorCall, OperatorPort } from '../../api/routines/ports.ts';
 import { FRAME_BYTES_MAX } from '../../api/validation/limits.ts';
-import type { CallerContext } from '../../api/runtime/unary-calls.ts';
 import type { ServedMethod } from './served-method.ts';
 import { unsupportedConditionError } from '../../api/codecs/server-headers.ts';
+import type { CallerContext } from '../../api/methods/caller.ts';
 
 export function createOperatorMethods(operators: OperatorPort): readonly ServedMethod[] {
   return AdminService.methods.map((descriptor) => {

@@ -12,10 +12,10 @@ import { decodeRequest, parseJson } from '../../api/codecs/decode-request.ts';
 import { toDecodeError } from '../../api/codecs/methods.ts';
 import { FRAME_BYTES_MAX } from '../../api/validation/limits.ts';
 import { tooLargeError } from '../http/request-body.ts';
-import type { CallerContext } from '../../api/runtime/unary-calls.ts';
 import type { Admission } from '../../api/admission/admission.ts';
 import { toConnectError } from './connect-error.ts';
 import { reserveBody } from '../http/body-memory.ts';
+import type { CallerContext } from '../../api/methods/caller.ts';
 
 /**
  * The size of the prefix on each message: one byte of flags and a four-byte length. Unary Connect calls do not have

@@ -88,7 +88,7 @@ interface GatewayOptions {
   /** Absent if there is no message search index. */
   readonly search?: SearchPort | undefined;
   /** Absent if messages are not checked before they are sent. */
-  readonly judge?:
+  readonly moderator?:
     | (MessageModerator & { readonly appliesTo: GatewayContext['hasSendHook'] })
     | undefined;
   readonly getPolicy?: PolicyLookup;
@@ -512,7 +512,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
 
   #createContext(): GatewayContext {
     const { clock, random, epoch, hashKey, limits } = this.#options;
-    const { featureLevel, features, shardCount, judge: moderator } = this.#options;
+    const { featureLevel, features, shardCount, moderator } = this.#options;
     const { stores } = this;
     return {
       limits,

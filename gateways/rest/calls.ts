@@ -5,10 +5,11 @@ import type { Routine } from '../../api/routines/routine.ts';
 import type { RoutineRunner } from '../../api/runtime/routine-runner.ts';
 import type { GatewayContext } from '../../api/methods/contract.ts';
 import type { MethodName } from '../../api/methods/method-names.ts';
-import { UnaryCalls, type CallerContext } from '../../api/runtime/unary-calls.ts';
+import { UnaryCalls } from '../../api/runtime/unary-calls.ts';
 import { requestFromJson } from '../../api/codecs/decode-request.ts';
 import type { Admission } from '../../api/admission/admission.ts';
 import type { Fields } from './request-input.ts';
+import type { CallerContext } from '../../api/methods/caller.ts';
 
 export interface CallResult {
   readonly json: JsonObject;

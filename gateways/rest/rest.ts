@@ -18,7 +18,6 @@ import type { GatewayContext } from '../../api/methods/contract.ts';
 import { getClientLimits } from '../live/protocol/server-frames.ts';
 import type { MethodName } from '../../api/methods/method-names.ts';
 import type { RoutineRunner } from '../../api/runtime/routine-runner.ts';
-import type { CallerContext } from '../../api/runtime/unary-calls.ts';
 import { WEBSOCKET_PATH } from '../http/websocket-endpoint.ts';
 import { toPeer } from '../http/peer.ts';
 import { readBytes } from '../http/request-body.ts';
@@ -33,6 +32,7 @@ import { PlainApi, type PlainRoute } from './plain/plain-api.ts';
 import * as input from './request-input.ts';
 import { renameErrorField } from './rename-error-field.ts';
 import { PATCH_RESOURCE_FIELDS, RouteTable, type RouteMatch } from './routes.ts';
+import type { CallerContext } from '../../api/methods/caller.ts';
 
 interface RestOptions {
   readonly runner: RoutineRunner;

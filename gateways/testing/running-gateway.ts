@@ -44,13 +44,13 @@ export function runGatewayNode(
     clock = REAL_CLOCK,
     log = NOOP_LOGGER,
     features = FEATURES.filter((name) => name !== 'presence'),
-    judge: moderator,
+    moderator,
   }: {
     readonly limits?: Partial<ConnectionLimits>;
     readonly clock?: Clock;
     readonly log?: Logger;
     readonly features?: readonly string[];
-    readonly judge?: MessageModerator;
+    readonly moderator?: MessageModerator;
   } = {},
 ): RunningGateway {
   const broker = new TestBroker();
@@ -60,7 +60,7 @@ export function runGatewayNode(
     connectStores: [() => broker.connect()],
     identity,
     media,
-    judge: moderator && { ...moderator, appliesTo: () => true },
+    moderator: moderator && { ...moderator, appliesTo: () => true },
     search: MATCH_ALL_INDEX,
     verifier: identity,
     clock,

@@ -249,7 +249,7 @@ class GatewayThread implements GatewayCalls {
       getPolicy: (id) => this.#policies.get(id),
       media: this.#main,
       search: this.#main,
-      judge: this.#createModerator(),
+      moderator: this.#createModerator(),
       verifier: this.#verifier,
       clock: REAL_CLOCK,
       timers: REAL_TIMERS,

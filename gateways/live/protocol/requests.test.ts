@@ -43,7 +43,7 @@ describe('client protocol: sends', () => {
     script.running[0]?.respond({ messages: [{ editTimeMs: 0 }] });
     assert.equal(getPendingRequest(script), 'command');
     script.running[0]?.respond({ sequence: 8, timeMs: 1, queued: 0, replayed: false });
-    assert.equal(getPendingRequest(script), 'judge');
+    assert.equal(getPendingRequest(script), 'moderate');
   });
   it("preserves the sender's later edits when a send changed by the rules is retried", () => {
     const script = new ScriptedProtocol({}, undefined, true).connect();

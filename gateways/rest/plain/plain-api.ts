@@ -9,7 +9,7 @@ import { authorizeRead } from '../../../api/roles/bots.ts';
 import type { GatewayContext } from '../../../api/methods/contract.ts';
 import { assertFeatureEnabled } from '../../../api/methods/features.ts';
 import { badField, oneOf } from '../../../api/validation/field-errors.ts';
-import { requireCaller, type CallerContext } from '../../../api/runtime/unary-calls.ts';
+import { requireCaller } from '../../../api/runtime/unary-calls.ts';
 import type { JsonCalls } from '../calls.ts';
 import type { Fields } from '../request-input.ts';
 import { SIGNED_IN, type Policy } from '../../../api/admission/admission.ts';
@@ -41,6 +41,7 @@ import {
 } from './fields.ts';
 import { newRawId, encodeUuid } from '../../../core/ids.ts';
 import { requireVisibleUser } from '../../../api/policy/visible-users.ts';
+import type { CallerContext } from '../../../api/methods/caller.ts';
 
 interface PlainContext extends CallerContext {
   /** The Idempotency-Key as a UUID, or '' if there is none. */

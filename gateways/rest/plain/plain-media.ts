@@ -10,13 +10,14 @@ import { getHeader, type HttpRequest } from '../../http/exchange.ts';
 import type { MediaPort } from '../../../api/routines/ports.ts';
 import { authorizeRead } from '../../../api/roles/bots.ts';
 import { badField } from '../../../api/validation/field-errors.ts';
-import { requireCaller, type CallerContext } from '../../../api/runtime/unary-calls.ts';
+import { requireCaller } from '../../../api/runtime/unary-calls.ts';
 import type { JsonCalls } from '../calls.ts';
 import type { Fields } from '../request-input.ts';
 import { toMediaColumns, asNumber, asObject, asString } from './columns.ts';
 import { readCountField, readTextField } from './fields.ts';
 import type { PlainResponse } from './plain-messages.ts';
 import { readTimePage } from '../../../core/time-pages.ts';
+import type { CallerContext } from '../../../api/methods/caller.ts';
 
 interface FileInfo {
   readonly name: string;

@@ -8,7 +8,7 @@ import { badField, oneOf } from '../../../api/validation/field-errors.ts';
 import type { GatewayContext } from '../../../api/methods/contract.ts';
 import { toBase64Url, fromBase64Url } from '../../../api/sync/sync-token.ts';
 import type { HttpHeaders } from '../../http/exchange.ts';
-import { requireCaller, type CallerContext } from '../../../api/runtime/unary-calls.ts';
+import { requireCaller } from '../../../api/runtime/unary-calls.ts';
 import type { JsonCalls } from '../calls.ts';
 import type { Fields } from '../request-input.ts';
 import {
@@ -35,6 +35,7 @@ import {
 } from './fields.ts';
 import { MESSAGE_TYPES, FILTERS } from './plain-rules.ts';
 import { decodeHistoryToken, encodeHistoryToken, type HistoryPosition } from './history-token.ts';
+import type { CallerContext } from '../../../api/methods/caller.ts';
 
 export interface PlainResponse {
   readonly status: number;

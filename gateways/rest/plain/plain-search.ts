@@ -1,10 +1,10 @@
 /** The search endpoint for the plain API. Returns the matches, newest first, with their surrounding text. */
-import type { CallerContext } from '../../../api/runtime/unary-calls.ts';
 import type { JsonCalls } from '../calls.ts';
 import type { Fields } from '../request-input.ts';
 import { asList, toRfc3339, asString, type Json } from './columns.ts';
 import { readCountField, TARGET_FIELDS, findTarget, readTextField } from './fields.ts';
 import type { PlainResponse } from './plain-messages.ts';
+import type { CallerContext } from '../../../api/methods/caller.ts';
 
 export const SEARCH_FIELDS: readonly string[] = [
   'q',

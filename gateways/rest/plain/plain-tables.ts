@@ -3,7 +3,7 @@
  * returned.
  */
 import type { IdentityPort } from '../../../api/routines/ports.ts';
-import { requireCaller, type CallerContext } from '../../../api/runtime/unary-calls.ts';
+import { requireCaller } from '../../../api/runtime/unary-calls.ts';
 import type { JsonCalls } from '../calls.ts';
 import type { Fields } from '../request-input.ts';
 import {
@@ -16,6 +16,7 @@ import {
 } from './columns.ts';
 import { requireConversation, readCountField, readTextField } from './fields.ts';
 import type { PlainResponse } from './plain-messages.ts';
+import type { CallerContext } from '../../../api/methods/caller.ts';
 
 /** Each status requires a separate query to the accounts service. */
 const STATUSES_TOGETHER = 16;

@@ -2,12 +2,12 @@
 import { ParleyError } from '../../../core/errors.ts';
 import { parseId } from '../../../core/ids.ts';
 import type { Caller } from '../../../api/methods/caller.ts';
-import { readConversation } from '../../../api/encryption/encryption-rules.ts';
 import { callIdentity, query, type Routine } from '../../../api/routines/routine.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { ListMessagesResponse } from '../../../proto/gen/parley/client/v1/messages_pb.ts';
 import type { AssistantRequest, Transcript } from './contract.ts';
 import { labelAuthors } from './prompt.ts';
+import { readConversation } from '../../../api/routines/read-conversation.ts';
 
 type Message = Plain<ListMessagesResponse>['messages'][number];
 

@@ -11,7 +11,6 @@ import { SCHEDULE_OUTBOX_ID } from '../../../core/schedule-outbox.ts';
 import { getSystemUser } from '../../../core/system-user.ts';
 import type { Caller } from '../../../api/methods/caller.ts';
 import { perform, type Routine, runCommand } from '../../../api/routines/routine.ts';
-import { unknownUserError } from '../../../api/conversations/conversation-calls.ts';
 import {
   checkSend,
   type SendDecision,
@@ -40,6 +39,7 @@ import { authorizeFiles } from '../../../api/messages/send-policy.ts';
 import { getApplication, getApplicationOfId } from '../../../core/application.ts';
 import type { SpamContext } from '../../../api/spam/outreach.ts';
 import { applySendLimits, needsSendLimits } from '../../../api/messages/send-limits.ts';
+import { unknownUserError } from '../../../api/methods/address.ts';
 
 export interface SenderDependencies extends RoutineDependencies, SpamContext {
   readonly store: ConversationStore;

@@ -2,7 +2,7 @@
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
 import { encodeId, parseId } from '../../../core/ids.ts';
 import { isBot } from '../../../api/roles/bots.ts';
-import { parseAddress } from '../../../api/methods/address.ts';
+import { parseAddress, unknownUserError } from '../../../api/methods/address.ts';
 import type { Caller } from '../../../api/methods/caller.ts';
 import { badField } from '../../../api/validation/field-errors.ts';
 import { checkFields } from '../../../api/validation/field-rule.ts';
@@ -15,7 +15,6 @@ import {
   runCommand,
 } from '../../../api/routines/routine.ts';
 import { SCHEDULE_RULES } from '../../../api/validation/schedule-rules.ts';
-import { unknownUserError } from '../../../api/conversations/conversation-calls.ts';
 import { type PreparedSend, prepareSend } from '../../../api/messages/send.ts';
 import { getCodec } from '../../../proto/codec.ts';
 import * as pb from '../../../proto/gen/parley/client/v1/schedule_pb.ts';

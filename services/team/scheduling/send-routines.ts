@@ -40,7 +40,7 @@ async function executeRequest(
   request: RoutineRequest,
   { accounts, identity, stores, files, sendHook, ledger }: RoutineDependencies,
 ): Promise<unknown> {
-  if (request.ask === 'judge') return sendHook.moderate(request.message);
+  if (request.ask === 'moderate') return sendHook.moderate(request.message);
   if (request.ask === 'outreach') return ledger.countOutreach(request.userId, request.outreach);
   if (request.ask === 'identity') return listUserGroups(request, accounts);
   if (request.ask === 'app-role') {
