@@ -1,7 +1,7 @@
 /** The HTTP port of a node that does not serve users. It serves /livez, /readyz and /metrics in cleartext. */
 import type { Server } from 'node:http';
 import type { Logger } from '../core/observe.ts';
-import { ClientAddresses } from '../gateways/http/client-addresses.ts';
+import { ClientAddresses } from '../core/client-addresses.ts';
 import { HttpRouter } from '../gateways/http/http-router.ts';
 import { createHttp1Server } from '../gateways/http/http1-server.ts';
 import { createListener } from '../gateways/http/node-http.ts';

@@ -2,7 +2,7 @@
 import type { MessagePort } from 'node:worker_threads';
 import type { Timers } from '../../core/clock.ts';
 import { gauge, type Metered, type MetricSample } from '../../core/observe.ts';
-import { ClientAddresses } from '../http/client-addresses.ts';
+import { ClientAddresses } from '../../core/client-addresses.ts';
 import type { Gateway } from '../live/gateway.ts';
 import type { HttpHandler } from '../http/exchange.ts';
 import type { Socket } from '../live/socket.ts';

@@ -20,7 +20,7 @@ import { DecodeError } from '../../proto/decode-error.ts';
 import { StatusSchema } from '../../proto/gen/google/rpc/status_pb.ts';
 import type { PublishResponse } from '../../proto/gen/parley/broker/v1/broker_pb.ts';
 import { ErrorInfoSchema } from '../../proto/gen/parley/v1/errors_pb.ts';
-import { ClientAddresses } from '../http/client-addresses.ts';
+import { ClientAddresses } from '../../core/client-addresses.ts';
 import { toErrorDetails, toMetadata } from '../http/error-details.ts';
 import { checkProtobufBudget } from '../../api/codecs/decode-request.ts';
 

@@ -1,7 +1,7 @@
 /** Test helper: a gateway backed by the in-memory store and a minimal account service. */
 import type { Clock } from '../../core/clock.ts';
 import { NOOP_LOGGER, type Logger } from '../../core/observe.ts';
-import { ClientAddresses } from '../http/client-addresses.ts';
+import { ClientAddresses } from '../../core/client-addresses.ts';
 import { Gateway } from '../live/gateway.ts';
 import { FEATURES } from '../../api/methods/features.ts';
 import { Origins } from '../http/origins.ts';

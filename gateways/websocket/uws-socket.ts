@@ -2,7 +2,7 @@
  * WebSocket transport based on uWebSockets.js, on a separate port. Idle connections are much cheaper than with `ws`.
  * The library is optional. If it cannot be loaded, only `ws` is used.
  */
-import type { ClientAddresses } from '../http/client-addresses.ts';
+import type { ClientAddresses } from '../../core/client-addresses.ts';
 import { listenError, WEBSOCKET_LISTENER } from '../http/listen.ts';
 import type { ConnectionLimits } from '../../api/validation/limits.ts';
 import { WEBSOCKET_PATH } from '../http/websocket-endpoint.ts';

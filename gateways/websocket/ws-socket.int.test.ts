@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { describe, it } from 'mocha';
 import { WebSocket } from 'ws';
-import { ClientAddresses } from '../http/client-addresses.ts';
+import { ClientAddresses } from '../../core/client-addresses.ts';
 import { HttpPort } from '../http/http-port.ts';
 import { ANY_PORT } from '../testing/listening-fixture.ts';
 import { runGateway } from '../testing/running-gateway.ts';

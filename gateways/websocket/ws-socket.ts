@@ -6,7 +6,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { WebSocketServer, type RawData, type ServerOptions, type WebSocket } from 'ws';
-import type { ClientAddresses } from '../http/client-addresses.ts';
+import type { ClientAddresses } from '../../core/client-addresses.ts';
 import type { Batch, Format } from '../live/wire.ts';
 import {
   TRANSPORT_BYTES_MAX,

@@ -3,7 +3,7 @@
  * docs/reference/configuration.md and startup validation are all derived from it (config.ts). There are no special
  * values for "unlimited" or "absent". Every setting has a value once loaded.
  */
-import { isAddressRange } from '../../gateways/http/client-addresses.ts';
+import { isAddressRange } from '../../core/client-addresses.ts';
 import { FEATURES } from '../../api/methods/features.ts';
 import { JWKS_URL_PATTERN, JWT_SECRET_PATTERN } from './jwt/jwt-settings.ts';
 import {

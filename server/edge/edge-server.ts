@@ -7,7 +7,7 @@ import { setLogger } from '@grpc/grpc-js';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import { newId } from '../../core/ids.ts';
 import { counter, gauge, type Logger, type MetricSample } from '../../core/observe.ts';
-import { ClientAddresses } from '../../gateways/http/client-addresses.ts';
+import { ClientAddresses } from '../../core/client-addresses.ts';
 import { RequestRelay, type ClientDescription } from '../../gateways/edge/relay-request.ts';
 import { Upstream } from '../../gateways/edge/upstream.ts';
 import { WebSocketRelay } from '../../gateways/edge/websocket-relay.ts';

@@ -8,7 +8,7 @@ import type { Reason } from '../../core/errors.ts';
 import type { Link } from '../../core/link.ts';
 import type { Logger, MetricSample } from '../../core/observe.ts';
 import type { SharedTable } from '../../core/shared-table.ts';
-import { ClientAddresses } from '../../gateways/http/client-addresses.ts';
+import { ClientAddresses } from '../../core/client-addresses.ts';
 import { ConnectService } from '../../gateways/connect/connect-service.ts';
 import { SessionHost } from '../../gateways/edge/session-host.ts';
 import type { Gateway } from '../../gateways/live/gateway.ts';

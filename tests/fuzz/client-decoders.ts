@@ -9,7 +9,7 @@ import {
 import { ParleyError } from '../../core/errors.ts';
 import { decodeId, decodeUuid, newRawId } from '../../core/ids.ts';
 import { encodePageToken, decodePageToken } from '../../core/page-token.ts';
-import { ClientAddresses } from '../../gateways/http/client-addresses.ts';
+import { ClientAddresses } from '../../core/client-addresses.ts';
 import { RequestState } from '../../gateways/connect/request-state.ts';
 import type { HttpExchange } from '../../gateways/http/exchange.ts';
 import { detectProtocol } from '../../gateways/http/protocol-detection.ts';

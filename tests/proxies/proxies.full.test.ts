@@ -1,5 +1,5 @@
 // @requires nginx caddy openssl
-// @covers gateways/http gateways/http/client-addresses docs/install/tls-and-proxies
+// @covers gateways/http core/client-addresses docs/install/tls-and-proxies
 /**
  * Runs the proxy examples from docs/install/tls-and-proxies.md in front of a real server. The examples are used
  * verbatim except for ports and certificates.

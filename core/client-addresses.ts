@@ -5,7 +5,7 @@
  */
 import type { IncomingMessage } from 'node:http';
 import { BlockList, SocketAddress, isIP } from 'node:net';
-import { invariant } from '../../core/invariant.ts';
+import { invariant } from './invariant.ts';
 
 const IPV6_GROUPS = 8;
 /** A single customer usually controls all IPv6 addresses that share the first four groups. */
