@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { Command } from 'commander';
 import { ParleyError } from '../core/errors.ts';
 import type { AdminCalls } from '../platform/service/admin-calls.ts';
-import { OMISSIONS } from '../services/import-export/export-omissions.ts';
+import { OMISSIONS } from '../platform/service/export-omissions.ts';
 import { callServer } from './command-support.ts';
 import { checkWritable } from './output-file.ts';
 import { printMessage, formatSize } from './output.ts';

@@ -58,7 +58,7 @@ import { createSecretWrap, type SecretWrap } from '../platform/data-directory/ke
 import { DeferredAccounts } from './accounts/deferred-accounts.ts';
 import { StoreGuard } from '../services/recovery/ownership/store-guard.ts';
 import { NodeSettings } from './live/node-settings.ts';
-import { startMedia, type MediaRuntime } from './workers/media-runtime.ts';
+import { startMedia, type MediaRuntime } from '../services/media/media-runtime.ts';
 import { createMediaProxy } from '../services/media/media-proxy.ts';
 import { MainStores, type MainStoresOptions } from '../cluster/links/main-stores.ts';
 import { MetricsPage, collectWithTimeout } from './monitoring/metrics.ts';

@@ -26,7 +26,7 @@ import { acceptsUploads } from '../../platform/config/media-settings.ts';
 import { divideMemory } from '../../platform/config/memory-budget.ts';
 import { serveCalls } from '../../cluster/links/rpc.ts';
 import { conserveHeaps } from '../threads/heap-flags.ts';
-import { describeStore } from './media-runtime.ts';
+import { describeStore } from '../../services/media/media-runtime.ts';
 import type { WorkersOptions } from './workers-options.ts';
 import { getOutboundProxy } from '../../platform/outbound/proxy.ts';
 import { checkExpectedMemory } from '../../services/import-export/jobs/expected-memory.ts';

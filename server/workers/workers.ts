@@ -28,7 +28,7 @@ import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import type { UsageHistory } from '../../services/team/usage/usage-history.ts';
 import type { ModerationService } from '../../admin/moderation-service.ts';
 import type { ApplicationCleaner } from '../../services/accounts/applications/cleaner.ts';
-import { startCleaner } from './applications.ts';
+import { startCleaner } from '../../services/backend/cleanup/application-cleanup.ts';
 import { startImportJobs, type RunningImportJobs } from './import-jobs.ts';
 import { createGroupDeletion, createModeration } from './moderation.ts';
 import type { ConversationFinder } from '../../services/indexes/queries/contract.ts';
@@ -46,7 +46,7 @@ import { Webhooks } from '../../services/backend/webhooks/webhooks.ts';
 import { createSendContext } from '../../platform/broker-client/send-context.ts';
 import type { WorkspaceCalls } from '../../services/team/contract.ts';
 import type { WorkersOptions } from './workers-options.ts';
-import { Workspace } from './workspace.ts';
+import { Workspace } from '../../services/team/workspace.ts';
 import type { NameReservations } from '../../api/conversations/channel-names.ts';
 
 export class Workers {

@@ -11,7 +11,7 @@ import { after, before, describe, it } from 'mocha';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { openArchive } from '../../services/import-export/archive.ts';
-import { OMISSIONS } from '../../services/import-export/export-omissions.ts';
+import { OMISSIONS } from '../../platform/service/export-omissions.ts';
 import type { ReportEntry } from '../../services/import-export/import-report.ts';
 import type { Json } from '../system/rest-user.ts';
 import { CURRENT_VERSION } from '../upgrade/versions.ts';

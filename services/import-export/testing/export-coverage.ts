@@ -2,7 +2,7 @@
  * Declares whether each table and each field of the API's resources survives an export and an import. When you add a
  * table or a field, either add it to the export format or name the omission that covers it.
  */
-import type { OMISSIONS } from '../export-omissions.ts';
+import type { OMISSIONS } from '../../../platform/service/export-omissions.ts';
 
 export type Omission = keyof typeof OMISSIONS;
 export type Coverage = 'exported' | Omission;

@@ -1,4 +1,4 @@
-// @covers services/accounts/applications admin/application-service.ts server/workers/applications.ts cli/app-commands.ts
+// @covers services/accounts/applications admin/application-service.ts services/backend/cleanup/application-cleanup.ts cli/app-commands.ts
 // @no-rerun
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

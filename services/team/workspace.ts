@@ -25,7 +25,7 @@ import type { SendHooks } from '../../services/backend/webhooks/send-hooks.ts';
 import { createSendContext } from '../../platform/broker-client/send-context.ts';
 import { ConversationStore } from '../../services/backend/server-api/conversation-store.ts';
 import type { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
-import type { WorkersOptions } from './workers-options.ts';
+import type { WorkersOptions } from '../../server/workers/workers-options.ts';
 import { createPolicyLookup } from '../../services/accounts/access/policies.ts';
 import type { ChannelOperations } from '../../api/routines/channel-operations.ts';
 import { ChannelAuthority } from '../../services/team/channels/channel-authority.ts';

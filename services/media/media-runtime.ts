@@ -17,7 +17,7 @@ import { NameEncryption } from '../../services/media/name-encryption.ts';
 import { PlaintextLinks } from '../../services/media/plaintext-links.ts';
 import type { FileStore } from '../../services/media/ports.ts';
 import { MediaProcessing } from '../../services/media/processing.ts';
-import { findRunningDatabase } from '../accounts/accounts.ts';
+import { findRunningDatabase } from '../../server/accounts/accounts.ts';
 import type { Config } from '../../platform/config/config-table.ts';
 import { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
 import {

@@ -1,20 +1,17 @@
 /** Connects the cleanup of applications to the services that store their data. */
-import type { ApplicationId } from '../../core/application.ts';
-import { COMMAND_KIND } from '../../core/command.ts';
-import { toParleyError } from '../../core/errors.ts';
-import { ROLE } from '../../core/facts.ts';
-import { encodeId, parseId } from '../../core/ids.ts';
-import {
-  ApplicationCleaner,
-  type ApplicationData,
-} from '../../services/accounts/applications/cleaner.ts';
-import type { IdResolver } from '../../services/accounts/applications/id-resolver.ts';
-import type { BrokerQueries } from '../../platform/broker-client/broker-queries.ts';
-import type { PrivacyOperations } from '../../services/accounts/privacy/contract.ts';
-import type { ApplicationConversations } from '../../services/indexes/queries/contract.ts';
-import { ConversationStore } from '../../services/backend/server-api/conversation-store.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
-import type { WorkersOptions } from './workers-options.ts';
+import type { ApplicationId } from '../../../core/application.ts';
+import { COMMAND_KIND } from '../../../core/command.ts';
+import { toParleyError } from '../../../core/errors.ts';
+import { ROLE } from '../../../core/facts.ts';
+import { encodeId, parseId } from '../../../core/ids.ts';
+import { ApplicationCleaner, type ApplicationData } from '../../accounts/applications/cleaner.ts';
+import type { IdResolver } from '../../accounts/applications/id-resolver.ts';
+import type { BrokerQueries } from '../../../platform/broker-client/broker-queries.ts';
+import type { PrivacyOperations } from '../../accounts/privacy/contract.ts';
+import type { ApplicationConversations } from '../../indexes/queries/contract.ts';
+import { ConversationStore } from '../server-api/conversation-store.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
+import type { WorkersOptions } from '../../../server/workers/workers-options.ts';
 
 interface CleanupSources {
   readonly broker: BrokerQueries;
