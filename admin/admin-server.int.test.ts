@@ -20,7 +20,7 @@ import { REAL_CLOCK } from '../platform/system/real-time.ts';
 import { defaultConfig } from '../server/testing/default-config.ts';
 import { handleCall } from '../platform/service/admin-calls.ts';
 import { AdminServer, getAdminSocketPath } from './admin-server.ts';
-import { withAdmin } from './admin-client.ts';
+import { withAdmin } from '../server/operator/admin-client.ts';
 import { createAdminHandlers } from './admin-service.ts';
 import { noClusterHandlers } from './no-cluster-handlers.ts';
 import { getOperatorName } from './operator-name.ts';

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { ParleyError } from '../core/errors.ts';
-import { withAdmin } from '../admin/admin-client.ts';
+import { withAdmin } from '../server/operator/admin-client.ts';
 import { readNodeNumber } from '../cluster/membership/cluster-discovery.ts';
 import { findOwnerPid } from '../platform/data-directory/data-directory.ts';
 import { readProcessState } from '../platform/data-directory/process-state.ts';

@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { InvalidArgumentError, type Command } from 'commander';
 import { ParleyError } from '../core/errors.ts';
 import type { AdminCalls } from '../platform/service/admin-calls.ts';
-import { withAdmin } from '../admin/admin-client.ts';
+import { withAdmin } from '../server/operator/admin-client.ts';
 import { loadConfig, type Config, type LoadedConfig } from '../platform/config/config.ts';
 import { CONFIG_TABLE } from '../platform/config/config-table.ts';
 import { getSettingsPath, readSettingsFile } from '../platform/config/settings-file.ts';

@@ -2,7 +2,7 @@
 import type { BackupNode } from '../../services/recovery/backup/backup-node.ts';
 import { Secret } from '../../platform/system/secret.ts';
 import { openAccountsDatabase, openOwnDatabase } from '../accounts/accounts.ts';
-import { withAdmin } from '../../admin/admin-client.ts';
+import { withAdmin } from '../operator/admin-client.ts';
 import { assertNoLogEngine } from '../../cluster/membership/recover.ts';
 import { createRestoreAccess } from '../../cluster/membership/restored-node.ts';
 import type { Config } from '../../platform/config/config-table.ts';

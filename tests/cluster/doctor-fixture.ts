@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { formatProblem, listFindings } from '../../cli/findings.ts';
 import { waitForSuccess } from '../../core/testing/wait-for.ts';
-import { withAdmin } from '../../admin/admin-client.ts';
+import { withAdmin } from '../../server/operator/admin-client.ts';
 import { EmbeddedPostgres, formatPostgresUrl } from '../../platform/postgres/embedded-postgres.ts';
 import { defaultConfig } from '../../server/testing/default-config.ts';
 import type { AdminCalls } from '../../platform/service/admin-calls.ts';

@@ -6,29 +6,29 @@
 import { readdirSync } from 'node:fs';
 import { connect } from 'node:net';
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
-import { getErrorCode, ParleyError } from '../core/errors.ts';
-import { NOOP_LOGGER } from '../core/observe.ts';
-import { toRejection } from '../gateways/grpc/grpc-calls.ts';
-import type { OpenAdministration } from '../server/accounts/accounts.ts';
+import { getErrorCode, ParleyError } from '../../core/errors.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
+import { toRejection } from '../../gateways/grpc/grpc-calls.ts';
+import type { OpenAdministration } from '../accounts/accounts.ts';
 import {
   listConfigNames,
   getNonDefaultSettings,
   type ConfigOrigins,
-} from '../platform/config/config.ts';
-import type { Config } from '../platform/config/config-table.ts';
-import { LiveSettings } from './live-settings.ts';
-import { REAL_CLOCK } from '../platform/system/real-time.ts';
-import { createAdminCalls, type AdminCalls } from '../platform/service/admin-calls.ts';
-import { AdminDispatcher } from './admin-dispatcher.ts';
-import { getAdminSocketPath } from './admin-server.ts';
-import { createAdminHandlers } from './admin-service.ts';
-import { noClusterHandlers } from './no-cluster-handlers.ts';
-import { callMethod, isUnknownMethod } from '../cluster/links/admin-wire.ts';
-import { clusterHint, listNodeDirectories } from './local-nodes.ts';
-import { getOperatorName, formatSystemUser } from './operator-name.ts';
-import { LocalAudit } from './local-audit.ts';
-import { getStoppedStatus } from './server-status.ts';
-import { withSocketPath } from '../platform/data-directory/socket-path.ts';
+} from '../../platform/config/config.ts';
+import type { Config } from '../../platform/config/config-table.ts';
+import { LiveSettings } from '../../admin/live-settings.ts';
+import { REAL_CLOCK } from '../../platform/system/real-time.ts';
+import { createAdminCalls, type AdminCalls } from '../../platform/service/admin-calls.ts';
+import { AdminDispatcher } from '../../admin/admin-dispatcher.ts';
+import { getAdminSocketPath } from '../../admin/admin-server.ts';
+import { createAdminHandlers } from '../../admin/admin-service.ts';
+import { noClusterHandlers } from '../../admin/no-cluster-handlers.ts';
+import { callMethod, isUnknownMethod } from '../../cluster/links/admin-wire.ts';
+import { clusterHint, listNodeDirectories } from '../../admin/local-nodes.ts';
+import { getOperatorName, formatSystemUser } from '../../admin/operator-name.ts';
+import { LocalAudit } from '../../admin/local-audit.ts';
+import { getStoppedStatus } from '../../admin/server-status.ts';
+import { withSocketPath } from '../../platform/data-directory/socket-path.ts';
 
 const CALL_MS = 60_000;
 
@@ -73,9 +73,7 @@ async function runInProcess<T>(
   // the database code is not even loaded.
   const accounts = (): Promise<OpenAdministration> => {
     assertExistingDirectory(config);
-    open ??= import('../server/accounts/accounts.ts').then((module) =>
-      module.openAdministration(config),
-    );
+    open ??= import('../accounts/accounts.ts').then((module) => module.openAdministration(config));
     return open;
   };
   const administration = async (): Promise<OpenAdministration['administration']> =>
