@@ -4,8 +4,9 @@ import type { Database } from '../../platform/database/database.ts';
 import { getReservedBytes } from '../../services/media/storage-limits.ts';
 import { sumFileBytes } from '../../services/media/storage-usage.ts';
 import type { Config } from '../../platform/config/config-table.ts';
-import { acceptsUploads, openFileDisk } from '../../platform/config/media-settings.ts';
+import { acceptsUploads } from '../../platform/config/media-settings.ts';
 import type { Finding } from './contract.ts';
+import { openFileDisk } from '../../services/media/file-disk.ts';
 
 /** Each application needs a query. */
 const APPLICATIONS_MAX = 1000;

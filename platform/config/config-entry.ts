@@ -31,9 +31,9 @@ export interface TextEntry extends EntryBase {
   /** Completes the advice `use …` in the error message. */
   readonly hint?: string;
 }
-export interface ListEntry extends EntryBase {
+export interface ListEntry<T extends string = string> extends EntryBase {
   readonly type: 'list';
-  readonly default: readonly string[];
+  readonly default: readonly T[];
   /** Every item must match this pattern. */
   readonly pattern: Pick<RegExp, 'test'>;
   /** Completes the error message `"item" is not …`. */
@@ -54,18 +54,8 @@ export interface SecretEntry extends EntryBase {
 }
 export type ConfigEntry = IntegerEntry | ChoiceEntry<string> | TextEntry | ListEntry | SecretEntry;
 
-/** Maps a setting's value type to its entry type. */
-export type EntryForType<T> = T extends number
-  ? IntegerEntry
-  : T extends Secret
-    ? SecretEntry
-    : T extends readonly string[]
-      ? ListEntry
-      : string extends T
-        ? TextEntry
-        : T extends string
-          ? ChoiceEntry<string>
-          : never;
+/** The type of a setting's loaded value. */
+export type ValueOf<E extends ConfigEntry> = E extends SecretEntry ? Secret : E['default'];
 
 interface Bounds {
   readonly min: number;
@@ -77,10 +67,10 @@ export function integer(value: number, unit: string, bounds: Bounds, doc: string
   return { type: 'integer', default: value, unit, min, max, doc, reloadable: false };
 }
 
-export function choice<T extends string>(
+export function choice<const T extends string>(
   choices: readonly [T, ...T[]],
   doc: string,
-): ChoiceEntry<T> {
+): ChoiceEntry<NoInfer<T>> {
   return { type: 'choice', default: choices[0], unit: '', choices, doc, reloadable: false };
 }
 
@@ -96,9 +86,22 @@ export function path(value: string, doc: string): TextEntry {
   return { type: 'path', default: value, unit: 'path', pattern: ANY, doc, reloadable: false };
 }
 
+type Fields<E> = Omit<E, 'type' | 'default' | 'reloadable'>;
+
+/** The pattern must accept only values of `T`. */
+export function list<T extends string = string>(
+  fields: Fields<ListEntry> & { readonly default?: readonly NoInfer<T>[] },
+): ListEntry<T> {
+  return { type: 'list', default: [], reloadable: false, ...fields };
+}
+
+export function secret(fields: Fields<SecretEntry>): SecretEntry {
+  return { type: 'secret', default: '', reloadable: false, ...fields };
+}
+
 export const PORT: Bounds = { min: 0, max: 65_535 };
 
 /** Marks a setting as reloadable at runtime (server/live/). */
-export function reloadable<E extends ConfigEntry>(entry: E): E {
+export function reloadable<E extends ConfigEntry>(entry: E): E & { readonly reloadable: true } {
   return { ...entry, reloadable: true };
 }

@@ -1,82 +1,14 @@
-/**
- * The frozen, fully populated slices of the configuration that each module receives. Modules declare the shape that
- * they need, and these slices match structurally, so modules do not have to import the server's types.
- */
+/** The frozen, fully populated slices of the configuration that modules and threads receive. */
 import { FEATURES } from '../../api/methods/features.ts';
-import type { AssistantSettings } from '../../services/team/assistant/contract.ts';
 import type { Cluster } from '../data-directory/cluster.ts';
-import type { Config, SignupMode } from './config-table.ts';
+import type { Config, SecretName } from './config-table.ts';
 import { acceptsUploads } from './media-settings.ts';
-import type { SpamSettings } from '../../api/validation/spam-limits.ts';
 
-type SignInSlice = Pick<
-  Config,
-  | 'passwords'
-  | 'publicUrl'
-  | 'allowedOrigins'
-  | 'oidcName'
-  | 'oidcLink'
-  | 'oidcUsernameDomain'
-  | 'oidcRequiredGroup'
-  | 'oidcAdminGroup'
-  | 'signupCheck'
-  | 'signupDomains'
-  | 'signupsPerHour'
-  | 'spamProtection'
-  | 'secondFactor'
->;
+export type HttpSlice = ReturnType<typeof httpSlice>;
+export type IdentitySlice = ReturnType<typeof identitySlice>;
+export type ConnectionSlice = ReturnType<typeof connectionSlice>;
 
-export interface IdentitySlice extends SignInSlice {
-  readonly signup: SignupMode;
-  readonly workspaceType: Config['workspaceType'];
-  readonly tokenIssuer: string;
-  readonly accessTokenTtlMs: number;
-  readonly refreshTtlMs: number;
-  readonly refreshTotalTtlMs: number;
-  readonly passwordQueueMax: number;
-  readonly loginFailuresMax: number;
-  readonly loginWindowMs: number;
-  readonly vaultBytesMax: number;
-  readonly erasedMs: number;
-}
-
-interface ConnectionSlice extends SpamSettings {
-  readonly helloTimeoutMs: number;
-  readonly pingIntervalMs: number;
-  readonly pingTimeoutMs: number;
-  readonly frameRate: number;
-  readonly frameBurst: number;
-  readonly requestRate: number;
-  readonly rateLimits: 'on' | 'off';
-  readonly inflightRequestsMax: number;
-  readonly inflightSendsMax: number;
-  readonly socketBufferSoftBytes: number;
-  readonly socketBufferHardBytes: number;
-  readonly connectionsMax: number;
-  readonly scopedRoutesNodesMin: number;
-  readonly deferredRecordsNodesMin: number;
-  readonly electionTimeoutMs: number;
-  readonly roundTripMs: number;
-  readonly groupHeadsMembersMin: number;
-  readonly syncTokenTtlMs: number;
-}
-
-interface HttpSlice {
-  readonly host: string;
-  readonly httpPort: number;
-  readonly wsPort: number;
-  readonly httpIdleTimeoutMs: number;
-  readonly tlsCertFile: string;
-  readonly tlsKeyFile: string;
-  readonly allowedOrigins: readonly string[];
-  readonly trustedProxies: readonly string[];
-  readonly publicUrl: string;
-  readonly webSocketUrl: string;
-  readonly gatewayUrl: string;
-  readonly region: string;
-}
-
-export function httpSlice(config: Config): HttpSlice {
+export function httpSlice(config: Config) {
   return pick(config, [
     'host',
     'httpPort',
@@ -93,7 +25,7 @@ export function httpSlice(config: Config): HttpSlice {
   ]);
 }
 
-export function identitySlice(config: Config): IdentitySlice {
+export function identitySlice(config: Config) {
   return pick(config, [
     'signup',
     'workspaceType',
@@ -122,7 +54,7 @@ export function identitySlice(config: Config): IdentitySlice {
   ]);
 }
 
-export function connectionSlice(config: Config): ConnectionSlice {
+export function connectionSlice(config: Config) {
   return pick(config, [
     'helloTimeoutMs',
     'pingIntervalMs',
@@ -148,7 +80,8 @@ export function connectionSlice(config: Config): ConnectionSlice {
   ]);
 }
 
-export function assistantSlice(config: Config): AssistantSettings {
+/** Contains the API key, because the gateway threads call the model. */
+export function assistantSlice(config: Config) {
   return {
     url: config.assistantUrl,
     model: config.assistantModel,
@@ -161,8 +94,11 @@ export function assistantSlice(config: Config): AssistantSettings {
   };
 }
 
-/** Returns a live view of the given settings. A worker thread receives a snapshot of their values. */
-function pick<N extends keyof Config>(config: Config, names: readonly N[]): Pick<Config, N> {
+/** Returns a live view of the given settings. A worker thread receives a snapshot, so secrets cannot be picked. */
+export function pick<N extends Exclude<keyof Config, SecretName>>(
+  config: Config,
+  names: readonly N[],
+): Pick<Config, N> {
   const slice: Partial<Pick<Config, N>> = {};
   for (const name of names)
     Object.defineProperty(slice, name, { enumerable: true, get: () => config[name] });

@@ -1,6 +1,6 @@
 /**
- * The table of all settings, with their units, bounds, defaults and descriptions. Flags, environment variables,
- * docs/reference/configuration.md and startup validation are all derived from it (config.ts). There are no special
+ * The table of all settings, with their units, bounds, defaults and descriptions. Flags, environment variables, the
+ * `Config` type, docs/reference/configuration.md and startup validation are all derived from it. There are no special
  * values for "unlimited" or "absent". Every setting has a value once loaded.
  */
 import { isAddressRange } from '../../core/client-addresses.ts';
@@ -10,218 +10,38 @@ import {
   PORT,
   choice,
   integer,
+  list,
+  secret,
   reloadable,
   path,
   siteUrl,
   text,
   type TextEntry,
-  type EntryForType,
+  type ConfigEntry,
+  type ValueOf,
 } from './config-entry.ts';
-import type { Secret } from '../system/secret.ts';
 import { DAY, GIB, KIB, MIB, MINUTE } from '../../core/units.ts';
 import { parseCassandraUrl } from '../../storage-engine/archive/cassandra-url.ts';
 import { isLogUrl } from '../data-directory/open-log-engine.ts';
 import { SNAPSHOT_LIMITS } from '../../broker/runtime/snapshots/contract.ts';
 import { decodeId, encodeId } from '../../core/ids.ts';
 import { isKafkaUrl } from '../outbound/kafka-url.ts';
-import { isTurnUrl } from '../../services/team/calls/turn-credential.ts';
 import { isSearchUrl } from '../outbound/search-url.ts';
 import { CHANNEL_MEMBERS_DEFAULT } from '../../core/channel-rules.ts';
 import { parseDomainRule, parseHostRule, parseProxyUrl } from '../outbound/proxy-settings.ts';
+import { isTurnUrl } from '../outbound/turn-url.ts';
 
 /** The roles that a node can have: storing conversations, serving users, sending notifications, and relaying clients. */
 export type Role = 'broker' | 'gateway' | 'worker' | 'edge';
-export type SignupMode = 'open' | 'invite' | 'closed';
-export type LogLevel = 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'fatal' | 'silent';
+
+type Table = typeof CONFIG_TABLE;
 
 /** All settings, fully populated and frozen. The names are the flag names in camel case. */
-export interface Config {
-  readonly host: string;
-  readonly httpPort: number;
-  readonly wsPort: number;
-  readonly httpIdleTimeoutMs: number;
-  readonly tlsCertFile: string;
-  readonly tlsKeyFile: string;
-  readonly grpcPort: number;
-  readonly grpcHost: string;
-  readonly grpcTlsCertFile: string;
-  readonly grpcTlsKeyFile: string;
-  readonly grpcTlsClientCaFile: string;
-  readonly outboundProxyUrl: Secret;
-  readonly outboundProxyBypass: readonly string[];
-  readonly outboundProxyPublicHosts: readonly string[];
-  readonly roles: readonly Role[];
-  readonly nodeId: number;
-  readonly nodeAddress: string;
-  readonly clusterNodes: readonly string[];
-  readonly clusterGateways: readonly string[];
-  readonly clusterReplicas: number;
-  readonly electionTimeoutMs: number;
-  readonly scopedRoutesNodesMin: number;
-  readonly deferredRecordsNodesMin: number;
-  readonly nodeTlsCertFile: string;
-  readonly nodeTlsKeyFile: string;
-  readonly nodeTlsCaFile: string;
-  readonly publicUrl: string;
-  readonly webSocketUrl: string;
-  readonly gatewayUrl: string;
-  readonly region: string;
-  readonly zone: string;
-  readonly nodeHost: string;
-  readonly leaderRegion: string;
-  readonly roundTripMs: number;
-  readonly nodeDialAddresses: readonly string[];
-  readonly allowedOrigins: readonly string[];
-  readonly trustedProxies: readonly string[];
-  readonly edgeUpstreams: readonly string[];
-  readonly edgeToken: Secret;
-  readonly edgeTlsCaFile: string;
-  readonly edgeTlsCertFile: string;
-  readonly edgeTlsKeyFile: string;
-  readonly dataDir: string;
-  readonly keyFile: string;
-  readonly postgresUrl: Secret;
-  readonly postgresPoolMax: number;
-  readonly projections: 'off' | 'on';
-  readonly upgrade: 'finish' | 'hold';
-  readonly logLevel: LogLevel;
-  readonly drainDeadlineMs: number;
-  readonly shards: number;
-  readonly walSegmentBytes: number;
-  readonly walBytesMax: number;
-  readonly walReserveBytes: number;
-  readonly diskFreePercentMin: number;
-  readonly flushIntervalMs: number;
-  readonly memoryBytes: number;
-  readonly flushBytesMax: number;
-  readonly stateCacheBytes: number;
-  readonly residentBytesMax: number;
-  readonly uncommittedShardBytesMax: number;
-  readonly uncommittedStoreBytesMax: number;
-  readonly syncTokenTtlMs: number;
-  readonly groupMembersMax: number;
-  readonly channelMembersMax: number;
-  readonly groupHeadsMembersMin: number;
-  readonly editWindowMs: number;
-  readonly featuresOff: readonly string[];
-  readonly presence: 'on' | 'off';
-  readonly encryption: 'auto' | 'optional' | 'on' | 'off';
-  readonly vaultBytesMax: number;
-  readonly historyMs: number;
-  readonly undeliveredMs: number;
-  readonly erasedMs: number;
-  readonly signup: SignupMode;
-  readonly signupCheck: 'none' | 'email' | 'approval';
-  readonly spamProtection: 'off' | 'on';
-  readonly channelCreators: 'everyone' | 'established' | 'admins';
-  readonly channelMentions: 'everyone' | 'established' | 'admins';
-  readonly workspaceType: 'friends' | 'team';
-  readonly tokenIssuer: string;
-  readonly accessTokenTtlMs: number;
-  readonly refreshTtlMs: number;
-  readonly refreshTotalTtlMs: number;
-  readonly refreshGraceMs: number;
-  readonly passwordMemoryKib: number;
-  readonly passwordQueueMax: number;
-  readonly loginFailuresMax: number;
-  readonly loginWindowMs: number;
-  readonly auditMs: number;
-  readonly backupTo: Secret;
-  readonly backupMs: number;
-  readonly backupFiles: 'on' | 'off';
-  readonly mediaDir: string;
-  readonly mediaS3Url: Secret;
-  readonly mediaCdnUrl: string;
-  readonly mediaFileBytesMax: number;
-  readonly mediaUserBytesMax: number;
-  readonly mediaTotalBytesMax: number;
-  readonly mediaTypes: readonly string[];
-  readonly mediaRetentionMs: number;
-  readonly mediaScanCommand: string;
-  readonly mediaPriority: 'low' | 'normal';
-  readonly cardsPrivate: 'off' | 'on';
-  readonly logUrl: Secret;
-  readonly historyUrl: Secret;
-  readonly historyMode: 'archive' | 'recall';
-  readonly historyArchiveAfterMs: number;
-  readonly snapshotBytesMin: number;
-  readonly snapshotKeptMs: number;
-  readonly passwords: 'on' | 'off';
-  readonly appJwtIssuer: string;
-  readonly appJwtAudience: string;
-  readonly appJwtClaims: string;
-  readonly appJwtAnonymous: 'allow' | 'refuse';
-  readonly appJwtJwksUrl: string;
-  readonly appJwtKey: Secret;
-  readonly appJwtSecret: Secret;
-  readonly oidcIssuer: string;
-  readonly oidcClientId: string;
-  readonly oidcClientSecret: Secret;
-  readonly oidcClientAuth: 'auto' | 'basic' | 'post';
-  readonly oidcName: string;
-  readonly oidcLink: 'off' | 'email' | 'username';
-  readonly oidcUsernameDomain: string;
-  readonly oidcTrustedEmailDomains: readonly string[];
-  readonly oidcGroupsClaim: string;
-  readonly oidcRequiredGroup: string;
-  readonly oidcAdminGroup: string;
-  readonly oidcChatGroups: readonly string[];
-  readonly secondFactor: 'optional' | 'required';
-  readonly smtpUrl: Secret;
-  readonly mailFrom: string;
-  readonly signupDomains: readonly string[];
-  readonly signupsPerHour: number;
-  readonly webhookPrivate: 'off' | 'on';
-  readonly slackUrl: string;
-  readonly kafkaUrl: Secret;
-  readonly pushContact: string;
-  readonly pushPrivate: 'off' | 'on';
-  readonly apnsTopic: string;
-  readonly apnsKeyFile: string;
-  readonly apnsKeyId: string;
-  readonly apnsTeamId: string;
-  readonly apnsCertFile: string;
-  readonly apnsUrl: string;
-  readonly fcmAccountFile: string;
-  readonly fcmUrl: string;
-  readonly pushCanary: string;
-  readonly searchUrl: Secret;
-  readonly searchPreviousUrl: Secret;
-  readonly searchLazyRate: number;
-  readonly assistantUrl: string;
-  readonly assistantModel: string;
-  readonly assistantReasoningEffort: string;
-  readonly assistantApiKey: Secret;
-  readonly assistantRate: number;
-  readonly assistantInputBytesMax: number;
-  readonly assistantOutputTokensMax: number;
-  readonly assistantDeadlineMs: number;
-  readonly sendHookUrl: string;
-  readonly sendHookSecret: Secret;
-  readonly sendHookTimeoutMs: number;
-  readonly sendHookContent: 'messages' | 'all';
-  readonly sendHookUnanswered: 'send' | 'refuse';
-  readonly turnUrls: readonly string[];
-  readonly turnSecret: Secret;
-  readonly turnRelayOnly: 'off' | 'on';
-  readonly helloTimeoutMs: number;
-  readonly pingIntervalMs: number;
-  readonly pingTimeoutMs: number;
-  readonly frameRate: number;
-  readonly frameBurst: number;
-  readonly requestRate: number;
-  readonly applicationWorkRate: number;
-  readonly rateLimits: 'on' | 'off';
-  readonly redisUrl: Secret;
-  readonly inflightRequestsMax: number;
-  readonly inflightSendsMax: number;
-  readonly socketBufferSoftBytes: number;
-  readonly socketBufferHardBytes: number;
-  readonly connectionsMax: number;
-  readonly gatewayThreads: number;
-}
+export type Config = { readonly [N in keyof Table]: ValueOf<Table[N]> };
 
-type ConfigTable = { readonly [N in keyof Config]: EntryForType<Config[N]> };
+type NamesOf<Entry> = { [N in keyof Table]: Table[N] extends Entry ? N : never }[keyof Table];
+export type LiveName = NamesOf<{ reloadable: true }>;
+export type SecretName = NamesOf<{ type: 'secret' }>;
 
 /** Matches a node number followed by the address that other nodes use to reach that node. */
 export const CLUSTER_NODE: RegExp = /^(\d{1,3})=([A-Za-z0-9.:_-]+:\d{1,5})$/;
@@ -243,7 +63,7 @@ const URL_OF_SERVICE = /^https?:\/\/[^\s/?#]+$/;
  * The sections are only used to organize docs/reference/configuration.md, which lists the settings in the order they
  * appear here.
  */
-export const CONFIG_TABLE: ConfigTable = {
+export const CONFIG_TABLE = {
   host: text(
     '127.0.0.1',
     HOST,
@@ -303,61 +123,45 @@ export const CONFIG_TABLE: ConfigTable = {
     'URL',
     'WebSocket URL that `GET /v1/meta` advertises when PARLEY_WS_PORT is behind a proxy. If empty, the URL is `/v1/ws` under PARLEY_PUBLIC_URL. If both are empty, the port itself is advertised.',
   ),
-  allowedOrigins: {
-    type: 'list',
-    default: [],
+  allowedOrigins: list({
     unit: 'origins',
     pattern: /^https?:\/\/[^\s/]+$/,
     expected: 'an origin; use the form https://example.org',
-    reloadable: false,
     doc: 'Comma-separated web origins that browsers may connect from, in addition to the server’s own. Other origins are rejected with ORIGIN_DENIED. Single sign-on can redirect users to these origins, so list only sites that you trust.',
-  },
-  trustedProxies: {
-    type: 'list',
-    default: [],
+  }),
+  trustedProxies: list({
     unit: 'addresses or CIDR ranges',
     pattern: { test: isAddressRange },
     expected: 'an IP address or CIDR range; use the form 10.0.0.1 or 10.0.0.0/8',
-    reloadable: false,
     doc: 'Addresses of trusted reverse proxies, such as 10.0.0.0/8,fd00::1. Rate limits for unauthenticated clients (PARLEY_REQUEST_RATE, PARLEY_LOGIN_FAILURES_MAX) apply per address. For a peer in this list, the client address is the right-most `X-Forwarded-For` address that is not in the list. For other peers, the header is ignored. The proxy must append to or replace that header. If a proxy is not listed, all clients behind it share one limit.',
-  },
-  outboundProxyUrl: {
-    type: 'secret',
-    default: '',
+  }),
+  outboundProxyUrl: secret({
     unit: 'http:// or https:// URL',
     pattern: { test: (text) => text === '' || parseProxyUrl(text) !== undefined },
     expected:
       'an http:// or https:// URL without a path, such as http://user:password@proxy.example:3128, with the password percent-encoded',
-    reloadable: false,
     doc: 'URL of a [proxy for outbound HTTP requests](../operate/outbound-proxy.md), such as http://parley:secret@proxy.example:3128. If empty, Parley connects directly.',
-  },
-  outboundProxyBypass: {
-    type: 'list',
+  }),
+  outboundProxyBypass: list({
     default: ['localhost', '127.0.0.0/8', '::1'],
     unit: 'hosts',
     pattern: { test: (text) => parseHostRule(text) !== undefined },
     expected: 'a domain, IP address or range, such as corp.example, search:9200 or 10.0.0.0/8',
-    reloadable: false,
     doc: 'Hosts that Parley connects to without the outbound proxy. A domain includes its subdomains. An address or range matches only URLs that contain an address. Your list replaces the default.',
-  },
-  outboundProxyPublicHosts: {
-    type: 'list',
-    default: [],
+  }),
+  outboundProxyPublicHosts: list({
     unit: 'domains',
     pattern: { test: (text) => parseDomainRule(text) !== undefined },
     expected: 'a domain, such as push.services.mozilla.com',
-    reloadable: false,
     doc: 'Domains, with their subdomains, that the outbound proxy resolves without Parley’s [check for private addresses](../operate/outbound-proxy.md#private-addresses). List only domains whose DNS records you trust.',
-  },
-  roles: {
-    type: 'list',
+  }),
+  roles: list<Role>({
     default: ['broker', 'gateway'],
     unit: 'roles',
     pattern: /^(broker|gateway|worker|edge)$/,
     expected: 'a role; use broker, gateway, worker or edge',
-    reloadable: false,
     doc: 'Roles of this node. `broker` stores conversations. `gateway` serves clients and services. `worker` runs background work, such as push notifications, search indexing and webhooks, and can be combined with other roles. If no node has this role, the gateways do that work. On a `broker`-only node, the HTTP port serves only health checks and `/metrics`. A `gateway`-only node stores only what it needs to reach the other nodes, and must be listed in PARLEY_CLUSTER_GATEWAYS. An [`edge`](../operate/edge.md) only relays clients to other nodes.',
-  },
+  }),
   nodeId: integer(
     1,
     'number',
@@ -370,24 +174,18 @@ export const CONFIG_TABLE: ConfigTable = {
     'host:port',
     'Address at which the other nodes reach this node, for orchestrators such as Kubernetes. If set, `PARLEY_CLUSTER_NODES` only names the nodes to contact first. A node that is not among them and has the key file adds itself to the cluster.',
   ),
-  clusterNodes: {
-    type: 'list',
-    default: [],
+  clusterNodes: list({
     unit: 'number=host:port',
     pattern: CLUSTER_NODE,
     expected: 'a node address; use the form 1=10.0.0.1:8082',
-    reloadable: false,
     doc: 'IDs and peer addresses of the initial nodes that store conversations: `1=10.0.0.1:8082,2=10.0.0.2:8082,3=10.0.0.3:8082`. Use the same list on all of them. Once the cluster is running, it keeps track of its members, so you do not need to update the list after `parley node add` or `parley node remove`. If you do edit it, the edit takes effect once all listed nodes have restarted with the same list. `parley recover` resets the members to this list. If empty, the node runs standalone.',
-  },
-  clusterGateways: {
-    type: 'list',
-    default: [],
+  }),
+  clusterGateways: list({
     unit: 'number=host:port',
     pattern: CLUSTER_NODE,
     expected: 'a node address; use the form 1=10.0.0.1:8082',
-    reloadable: false,
     doc: 'Additional nodes that serve clients but store no conversations: `4=10.0.0.4:8082,5=10.0.0.5:8082`. Each needs its own node ID and PARLEY_ROLES=gateway. List `worker` nodes here too. Like `PARLEY_CLUSTER_NODES`, the list does not need to include nodes that are added later.',
-  },
+  }),
   clusterReplicas: integer(
     3,
     'nodes',
@@ -448,33 +246,24 @@ export const CONFIG_TABLE: ConfigTable = {
     { min: 0, max: 200 },
     'Longest network round trip between two regions, or 0 for a single region. The election timeout becomes at least ten round trips, reconnecting clients catch up in parallel, and clients move to the nearest gateway. Use the same value on every node.',
   ),
-  nodeDialAddresses: {
-    type: 'list',
-    default: [],
+  nodeDialAddresses: list({
     unit: 'number=host:port',
     pattern: CLUSTER_NODE,
     expected: 'a node address; use the form 1=10.0.0.1:8082',
-    reloadable: false,
     doc: 'Addresses at which this node reaches other nodes, if they differ from the addresses that those nodes advertise. Use it for a TCP proxy or NAT between regions. Your own node certificates must name these hosts, or `parley-node`.',
-  },
-  edgeUpstreams: {
-    type: 'list',
-    default: [],
+  }),
+  edgeUpstreams: list({
     unit: 'URLs',
     pattern: { test: (url) => /^grpcs?:\/\/[\w.:[\]-]+:\d+$/.test(url) && URL.canParse(url) },
     expected: 'a gRPC address; use grpcs://host:8081, or grpc://host:8081 without TLS',
-    reloadable: false,
     doc: 'The gRPC ports of the gateway nodes that an edge connects to. Use `grpcs://host:8081`, or `grpc://host:8081` without TLS.',
-  },
-  edgeToken: {
-    type: 'secret',
-    default: '',
+  }),
+  edgeToken: secret({
     unit: 'token',
     pattern: /^(pst_[\w-]+)?$/,
     expected: 'a service token; create one with "parley token create --name edge --scope edge"',
-    reloadable: false,
     doc: 'Service token with the `edge` scope.',
-  },
+  }),
   edgeTlsCaFile: path(
     '',
     'PEM file with the CAs that sign the certificates of upstream nodes. If empty, public CAs are trusted.',
@@ -489,15 +278,12 @@ export const CONFIG_TABLE: ConfigTable = {
     '',
     'File with the key that encrypts the data keys. If empty, the server appends `.key` to the data directory’s path. The file is created with mode 0600 whenever a new data directory is initialized. Keep a copy elsewhere: the data cannot be read without it, and backups of the data directory do not include it.',
   ),
-  postgresUrl: {
-    type: 'secret',
-    default: '',
+  postgresUrl: secret({
     unit: 'postgresql:// URL',
     pattern: /^$|^postgres(ql)?:\/\/.+$/s,
     expected: 'a postgresql:// URL',
-    reloadable: false,
     doc: 'URL of the PostgreSQL-compatible database for accounts, such as postgresql://parley:secret@db.example/parley?sslmode=verify-full&sslrootcert=/etc/parley/db-ca.pem. Without `sslrootcert`, public CAs are trusted. Without `sslmode`, the connection is unencrypted. The modes are the same as in psql, except that `prefer` never falls back to cleartext. Note that `require` alone does not verify the server’s identity. A pooler in transaction mode must support prepared statements (PgBouncer 1.21 and later: `max_prepared_statements`). To follow a failover, list every server that may become the primary, with IPv6 addresses in brackets: postgresql://parley:secret@db1:5432,db2:5432/parley. Parley uses the host that accepts writes, and verifies each certificate against its own host name. `target_session_attrs` is optional and may be `read-write`, `primary` or `any`, all with the same effect. When the primary stops responding, Parley tries the other hosts after about 3 seconds. Requests in flight can fail during a failover. `parley doctor` checks every host. If empty, Parley runs an embedded PostgreSQL in the data directory.',
-  },
+  }),
   postgresPoolMax: integer(
     4,
     'connections',
@@ -508,15 +294,12 @@ export const CONFIG_TABLE: ConfigTable = {
     ['off', 'on'],
     'Whether to copy conversations, members and messages to tables in the `parley_tables` schema of the accounts database. Messages are encrypted in the data directory but not in these tables, so anyone with database access can read them.',
   ),
-  backupTo: {
-    type: 'secret',
-    default: '',
+  backupTo: secret({
     unit: 'absolute path or URL',
     pattern: /^$|^\/|^(s3|https?):\/\/\S+$/,
     expected: 'an absolute path, or an s3://, http:// or https:// URL',
-    reloadable: false,
     doc: 'Destination for scheduled backups (see [Backup and restore](../operate/backup-and-restore.md)): a directory on another disk, or a bucket such as `https://KEY:SECRET@s3.example.org/bucket/folder?region=eu-central-1`. Each installation needs its own folder. In a cluster, any node with this setting backs up the whole cluster. If empty, scheduled backups are disabled.',
-  },
+  }),
   backupMs: integer(
     60 * MINUTE,
     'ms',
@@ -619,15 +402,12 @@ export const CONFIG_TABLE: ConfigTable = {
     { min: MINUTE, max: 365 * DAY },
     'Maximum age of a sync token from which a device can resume. An older token requires a full resync.',
   ),
-  logUrl: {
-    type: 'secret',
-    default: '',
+  logUrl: secret({
     unit: 'postgres:// or kafka:// URL',
     pattern: { test: (text) => text === '' || isLogUrl(text) },
     expected: 'a valid postgres:// or kafka:// URL',
-    reloadable: false,
     doc: 'URL of the [log engine](../operate/log-engines.md) for a new cluster. It must be the same on every node. To migrate existing logs, use `parley log move`, which saves the address. This setting overrides the saved address. If empty, nodes use the saved address or store the logs locally.',
-  },
+  }),
   snapshotBytesMin: integer(
     SNAPSHOT_LIMITS.bytesMin,
     'bytes',
@@ -640,15 +420,12 @@ export const CONFIG_TABLE: ConfigTable = {
     { min: 0, max: 360 * MINUTE },
     'How long superseded records and snapshots are retained for nodes that are still reading them.',
   ),
-  historyUrl: {
-    type: 'secret',
-    default: '',
+  historyUrl: secret({
     unit: 'cassandra:// or cassandras:// URL',
     pattern: { test: (text) => text === '' || parseCassandraUrl(text) !== undefined },
     expected: 'a URL such as cassandra://user:password@host,other/keyspace?replication=3',
-    reloadable: false,
     doc: 'URL of the [Cassandra keyspace](../operate/cassandra.md) for old messages. All brokers must use the same keyspace. If empty, all history stays on the brokers.',
-  },
+  }),
   historyMode: choice(
     ['archive', 'recall'],
     '`archive` moves old messages to Cassandra, and `recall` moves them back to the embedded store.',
@@ -689,33 +466,26 @@ export const CONFIG_TABLE: ConfigTable = {
       'How long a message can be edited after it is sent. Later edits fail with EDIT_WINDOW_PASSED. In a cluster, the value most recently changed on any node applies.',
     ),
   ),
-  featuresOff: {
-    type: 'list',
-    default: [],
-    unit: 'features',
-    pattern: new RegExp(`^(${FEATURES.join('|')})$`),
-    expected: `a feature; use one of ${FEATURES.join(', ')}`,
-    reloadable: true,
-    doc: `Features to disable, such as \`edit,reactions\`: ${FEATURES.map((name) => `\`${name}\``).join(', ')}. Requests for a disabled feature fail with FEATURE_DISABLED, and \`GET /v1/meta\` omits it so that clients hide it. \`profiles\`: users cannot change their name, photo or status text. \`receipts\`: read receipts are not shown. \`guests\`: joining by link requires an account. \`cards\`: links get no previews. \`hide\`: users cannot delete a message only for themselves. \`keeping\`: users cannot set a conversation’s retention period. \`expiry\`: users cannot send disappearing messages. \`erasure\`: users cannot delete their own account. \`eraseMessages\`: users cannot delete their messages along with their account.`,
-  },
-  turnUrls: {
-    type: 'list',
-    default: [],
+  featuresOff: reloadable(
+    list({
+      unit: 'features',
+      pattern: new RegExp(`^(${FEATURES.join('|')})$`),
+      expected: `a feature; use one of ${FEATURES.join(', ')}`,
+      doc: `Features to disable, such as \`edit,reactions\`: ${FEATURES.map((name) => `\`${name}\``).join(', ')}. Requests for a disabled feature fail with FEATURE_DISABLED, and \`GET /v1/meta\` omits it so that clients hide it. \`profiles\`: users cannot change their name, photo or status text. \`receipts\`: read receipts are not shown. \`guests\`: joining by link requires an account. \`cards\`: links get no previews. \`hide\`: users cannot delete a message only for themselves. \`keeping\`: users cannot set a conversation’s retention period. \`expiry\`: users cannot send disappearing messages. \`erasure\`: users cannot delete their own account. \`eraseMessages\`: users cannot delete their messages along with their account.`,
+    }),
+  ),
+  turnUrls: list({
     unit: 'TURN URLs',
     pattern: { test: isTurnUrl },
     expected: 'a TURN URL such as turn:turn.example.com:3478?transport=tcp',
-    reloadable: false,
     doc: 'TURN servers that relay [calls](../operate/calls.md) between networks, such as `turn:turn.example.com`. If empty, calls work only between devices that can reach each other directly.',
-  },
-  turnSecret: {
-    type: 'secret',
-    default: '',
+  }),
+  turnSecret: secret({
     unit: 'secret of 16 characters or more',
     pattern: /^$|^.{16,}$/,
     expected: 'a single line of at least 16 characters',
-    reloadable: false,
     doc: 'The `static-auth-secret` of coturn. Required if `PARLEY_TURN_URLS` is set.',
-  },
+  }),
   turnRelayOnly: choice(
     ['off', 'on'],
     'Whether all call media goes through the TURN server, which hides participants’ IP addresses from each other.',
@@ -762,17 +532,14 @@ export const CONFIG_TABLE: ConfigTable = {
     '',
     'Directory for uploaded files, which are encrypted at rest. If empty, `media` in the data directory is used. A cluster needs a shared directory, such as a network drive, or `PARLEY_MEDIA_S3_URL`; otherwise uploads are disabled.',
   ),
-  mediaS3Url: {
-    type: 'secret',
-    default: '',
+  mediaS3Url: secret({
     unit: 'URL',
     pattern:
       /^$|^https?:\/\/[^\s:/@]+:[^\s@]+@[^\s/@]+\/[^\s/?]+\/?(\?(region=[\w-]+(&session=[^\s&#@]+)?|session=[^\s&#@]+(&region=[\w-]+)?))?$|^https?:\/\/[^\s/@]+\/[^\s/?@]+\/?\?(region=[\w-]+&credentials=aws|credentials=aws(&region=[\w-]+)?)$/,
     expected:
       'a URL of the form https://KEY:SECRET@s3.example.org/bucket or https://s3.example.org/bucket?credentials=aws',
-    reloadable: false,
     doc: 'URL of an S3-compatible bucket for uploaded files: `https://KEY:SECRET@s3.example.org/bucket?region=eu-central-1`. To use the AWS credential chain, omit the keys and add `&credentials=aws`. Clients access the bucket directly, so it must be reachable from them. Its CORS rules must allow `GET` and `PUT` with the `x-amz-checksum-sha256` header from the web client’s origin. If empty, files are stored in a directory.',
-  },
+  }),
   mediaCdnUrl: siteUrl(
     'URL of a CDN in front of this server or the bucket, used for downloads. The CDN must forward paths and query strings unchanged and include both in its cache key. If empty, files are downloaded directly.',
   ),
@@ -795,15 +562,15 @@ export const CONFIG_TABLE: ConfigTable = {
       'Total file storage for the server. Uploads that would exceed it fail with QUOTA_EXCEEDED. Set this to 0 for no total.',
     ),
   ),
-  mediaTypes: {
-    type: 'list',
-    default: ['*'],
-    unit: 'types',
-    pattern: /^(\*|[a-z]+\/\*|[a-z]+\/[a-z0-9.+-]+)$/,
-    expected: 'a media type; use the form image/png, image/* or *',
-    reloadable: true,
-    doc: 'Allowed media types for uploads, as declared by the sender, such as `image/*,application/pdf`. `*` allows all types. If empty, uploads are disabled.',
-  },
+  mediaTypes: reloadable(
+    list({
+      default: ['*'],
+      unit: 'types',
+      pattern: /^(\*|[a-z]+\/\*|[a-z]+\/[a-z0-9.+-]+)$/,
+      expected: 'a media type; use the form image/png, image/* or *',
+      doc: 'Allowed media types for uploads, as declared by the sender, such as `image/*,application/pdf`. `*` allows all types. If empty, uploads are disabled.',
+    }),
+  ),
   mediaRetentionMs: reloadable(
     integer(
       0,
@@ -894,26 +661,20 @@ export const CONFIG_TABLE: ConfigTable = {
     'URL',
     'URL of the JSON Web Key Set (JWKS) that verifies application JWTs.',
   ),
-  appJwtKey: {
-    type: 'secret',
-    default: '',
+  appJwtKey: secret({
     unit: 'key',
     pattern: /^.{0,16384}$/s,
     expected: 'a PEM or JWK public key',
     joinsLines: true,
-    reloadable: false,
     doc: 'PEM or JWK public key that verifies application JWTs, instead of a JWKS.',
-  },
-  appJwtSecret: {
-    type: 'secret',
-    default: '',
+  }),
+  appJwtSecret: secret({
     unit: 'secret',
     pattern: JWT_SECRET_PATTERN,
     expected:
       'a shared secret of 32 to 1024 characters, not a PEM or JWK key (openssl rand -hex 32)',
-    reloadable: false,
     doc: 'HS256 secret of at least 32 characters that verifies application JWTs, instead of a public key.',
-  },
+  }),
   oidcIssuer: text(
     '',
     /^$|^https?:\/\/[^\s?#@]+$/,
@@ -921,15 +682,12 @@ export const CONFIG_TABLE: ConfigTable = {
     'Issuer URL of the OpenID Connect provider for [single sign-on](../administer/sso.md) (SSO), such as https://login.example.org/realms/staff. If empty, SSO is disabled.',
   ),
   oidcClientId: text('', ONE_LINE, '', 'OpenID Connect client ID.'),
-  oidcClientSecret: {
-    type: 'secret',
-    default: '',
+  oidcClientSecret: secret({
     unit: 'secret',
     pattern: ONE_LINE,
     expected: 'a single line of at most 200 characters',
-    reloadable: false,
     doc: 'OpenID Connect client secret. If empty, Parley acts as a public client identified only by its redirect URIs, which the provider must allow.',
-  },
+  }),
   oidcClientAuth: choice(
     ['auto', 'basic', 'post'],
     'How Parley sends the client secret. `basic`: in the Authorization header (`client_secret_basic`). `post`: in the request body (`client_secret_post`). `auto`: in the header, unless the provider does not support that.',
@@ -950,15 +708,12 @@ export const CONFIG_TABLE: ConfigTable = {
     'domain',
     'Domain to use with `PARLEY_OIDC_LINK=username` and a [provider](../administer/sso.md#provider-setup) whose usernames look like email addresses. With `example.org`, `vera@example.org` links to the account `vera`, and usernames without that domain are not linked.',
   ),
-  oidcTrustedEmailDomains: {
-    type: 'list',
-    default: [],
+  oidcTrustedEmailDomains: list({
     unit: 'domains',
     pattern: DOMAIN,
     expected: 'a domain; use the form example.org',
-    reloadable: false,
     doc: 'Addresses in these domains count as verified even if the [provider](../administer/sso.md#provider-setup) does not send `email_verified: true`. Set this only if users cannot choose their own address at the provider: with `PARLEY_OIDC_LINK=email`, they could otherwise take over any account in these domains.',
-  },
+  }),
   oidcGroupsClaim: text(
     'groups',
     ONE_LINE,
@@ -977,43 +732,36 @@ export const CONFIG_TABLE: ConfigTable = {
     'group',
     'Identity provider group whose members are [admins](../administer/audit.md). Whenever a user signs in with SSO, the `admin` role is granted if they are a member and revoked if they are not. If empty, roles are assigned only with `parley user role`.',
   ),
-  oidcChatGroups: {
-    type: 'list',
-    default: [],
-    unit: 'pairs like crew=cnv_…',
-    pattern: { test: (pair) => parseChatGroup(pair) !== undefined },
-    expected: 'a group mapping; use the form crew=cnv_…',
-    reloadable: true,
-    doc: 'Maps identity provider groups to the IDs of Parley groups that [sync with them](../administer/sso.md#group-sync): `crew=cnv_…,office=cnv_…`. Whenever a user signs in with SSO, they are added to or removed from these groups. `parley group list` shows the IDs.',
-  },
+  oidcChatGroups: reloadable(
+    list({
+      unit: 'pairs like crew=cnv_…',
+      pattern: { test: (pair) => parseChatGroup(pair) !== undefined },
+      expected: 'a group mapping; use the form crew=cnv_…',
+      doc: 'Maps identity provider groups to the IDs of Parley groups that [sync with them](../administer/sso.md#group-sync): `crew=cnv_…,office=cnv_…`. Whenever a user signs in with SSO, they are added to or removed from these groups. `parley group list` shows the IDs.',
+    }),
+  ),
   secondFactor: choice(
     ['optional', 'required'],
     'Whether password sign-ins require [two-factor authentication](../administer/passwords-and-2fa.md#two-factor-authentication) (2FA) with an authenticator app or passkey. With `required`, users without 2FA must set it up at their next sign-in. For single sign-on, the identity provider handles 2FA.',
   ),
-  smtpUrl: {
-    type: 'secret',
-    default: '',
+  smtpUrl: secret({
     unit: 'smtp:// or smtps:// URL',
     pattern: /^$|^smtps?:\/\/[^\s/?#]+\/?$/,
     expected: 'an smtp:// or smtps:// URL without a path',
-    reloadable: false,
     doc: 'URL of the SMTP server for [outgoing email](../administer/passwords-and-2fa.md#email-and-password-reset), such as smtp://parley:secret@mail.example.org (port 587) or smtps://… (port 465). Percent-encode special characters in the password, such as `%40` for `@`. Passwords are sent only over TLS. If empty, no email is sent.',
-  },
+  }),
   mailFrom: text(
     '',
     /^$|^[^\s@<>]+@[^\s@<>]+$|^[^<>\p{Cc}]*<[^\s@<>]+@[^\s@<>]+>$/u,
     'address',
     'Sender address for outgoing email, such as `Parley <chat@example.org>`.',
   ),
-  signupDomains: {
-    type: 'list',
-    default: [],
+  signupDomains: list({
     unit: 'domains',
     pattern: DOMAIN,
     expected: 'a domain; use the form example.org',
-    reloadable: false,
     doc: 'Email domains allowed to sign up: `example.org,example.com`. New users must verify their address with an emailed code. With Google as the identity provider, every sign-in also requires a Google Workspace account in one of these domains. If empty, no email address is required.',
-  },
+  }),
   tokenIssuer: text(
     'parley',
     /^[\x21-\x7e]{1,200}$/,
@@ -1069,35 +817,26 @@ export const CONFIG_TABLE: ConfigTable = {
     'URL',
     'For tests only: a mock of Slack, which receives the token of an import instead of Slack. If set, imports may also fetch files from private addresses and over HTTP.',
   ),
-  kafkaUrl: {
-    type: 'secret',
-    default: '',
+  kafkaUrl: secret({
     unit: 'kafka:// URL',
     pattern: { test: (text) => text === '' || isKafkaUrl(text) },
     expected: 'a valid kafka:// or kafkas:// URL',
-    reloadable: false,
     doc: 'URL of a Kafka cluster that receives all events as CloudEvents, such as kafkas://parley:secret@one.example:9093,two.example:9093/parley?sasl=scram-sha-512&ca=/etc/parley/kafka-ca.pem. `kafkas` enables TLS, the path is the topic prefix (`parley.message-events`), `sasl` is plain, scram-sha-256 or scram-sha-512, and `ca` is the certificate of a private CA. Add `actions=on` to also export `action-events`. If empty, no events are sent to Kafka.',
-  },
-  searchUrl: {
-    type: 'secret',
-    default: '',
+  }),
+  searchUrl: secret({
     unit: 'https:// URL',
     pattern: { test: (text) => text === '' || isSearchUrl(text) },
     expected:
       'a URL such as https://user:password@host:9200/parley, with a lowercase index prefix and only the options shards, replicas, ca (for https) and api_key (an encoded key instead of the user and password)',
-    reloadable: false,
     doc: 'URL of an [OpenSearch or Elasticsearch](../operate/opensearch.md) cluster that stores the search index, such as https://parley:secret@search.example:9200/parley?shards=4&ca=/etc/parley/search-ca.pem. The path is the index prefix, `shards` is the number of primary shards of a new index (1 to 1024, default 4), `replicas` is its maximum replica count (0 to 9, default 1), `api_key` is an encoded Elasticsearch API key that replaces the user and password, and `ca` is the certificate of a private CA. If empty, the index is stored in PostgreSQL.',
-  },
-  searchPreviousUrl: {
-    type: 'secret',
-    default: '',
+  }),
+  searchPreviousUrl: secret({
     unit: 'https:// URL',
     pattern: { test: (text) => text === '' || isSearchUrl(text) },
     expected:
       'a URL such as https://user:password@host:9200/parley, with a lowercase index prefix and only the options shards, replicas, ca (for https) and api_key (an encoded key instead of the user and password)',
-    reloadable: false,
     doc: 'The former value of `PARLEY_SEARCH_URL` while you switch to PostgreSQL or another cluster. That index serves searches until the new index is complete, and is then deleted.',
-  },
+  }),
   searchLazyRate: integer(
     10,
     'messages/s',
@@ -1116,15 +855,12 @@ export const CONFIG_TABLE: ConfigTable = {
     'model name',
     'Model that the assistant uses. On Azure, the deployment name. Required if `PARLEY_ASSISTANT_URL` is set.',
   ),
-  assistantApiKey: {
-    type: 'secret',
-    default: '',
+  assistantApiKey: secret({
     unit: 'API key',
     pattern: /^[!-~]*$/,
     expected: 'an API key without spaces',
-    reloadable: false,
     doc: 'API key for `PARLEY_ASSISTANT_URL`, if the endpoint requires one.',
-  },
+  }),
   assistantReasoningEffort: text(
     '',
     /^[a-z]{0,20}$/,
@@ -1161,15 +897,12 @@ export const CONFIG_TABLE: ConfigTable = {
     'URL without a user name',
     'URL of a [hook](../build/send-hook.md) that can reject or modify each message before it is sent. If empty, no hook is called.',
   ),
-  sendHookSecret: {
-    type: 'secret',
-    default: '',
+  sendHookSecret: secret({
     unit: 'secret of 16 characters or more',
     pattern: /^$|^.{16,}$/,
     expected: 'a single line of at least 16 characters',
-    reloadable: false,
     doc: 'Secret that signs requests to `PARLEY_SEND_HOOK_URL`. Required if that URL is set.',
-  },
+  }),
   sendHookTimeoutMs: integer(
     300,
     'ms',
@@ -1342,16 +1075,13 @@ export const CONFIG_TABLE: ConfigTable = {
     { min: 1, max: 1_000_000 },
     'Maximum sign-ups per hour from one public address, per node. Guests count while `PARLEY_SPAM_PROTECTION` is on. Private network addresses are exempt. Behind a proxy, set `PARLEY_TRUSTED_PROXIES` so that clients can be distinguished.',
   ),
-  redisUrl: {
-    type: 'secret',
-    default: '',
+  redisUrl: secret({
     unit: 'redis:// URLs',
     pattern: /^$|^rediss?:\/\/[^\s,]+(,rediss?:\/\/[^\s,]+)*$/,
     expected: 'one or more redis:// or rediss:// URLs, separated by commas',
-    reloadable: false,
     doc: 'URL of a Redis (or Valkey) server for shared rate limit counters, such as rediss://parley:secret@redis.example:6379/0 (`rediss` enables TLS). With Redis, limits per user and per address apply to the whole cluster. Comma-separated URLs of Redis Cluster nodes or Sentinels are tried in order. The user, password and database apply to Redis; for Sentinels, add `?sentinelPassword=…`, `sentinelUsername` or `sentinelMaster` if needed. Presence is also published to Redis for other programs (`PARLEY_PRESENCE`). The server keeps running if Redis is unavailable. If empty, each node enforces limits separately.',
-  },
-};
+  }),
+} satisfies Record<string, ConfigEntry>;
 
 /**
  * Parses one pair from PARLEY_OIDC_CHAT_GROUPS. Returns undefined if the text is not a valid pair. The provider's group

@@ -289,8 +289,7 @@ function parseList(text: string): string[] {
 
 /** This is the only place where the validated values are cast to the table's static types. */
 function toConfig(values: Record<string, Value>): Config {
-  // This cast is safe because each value was produced by its own CONFIG_TABLE entry, whose type is
-  // EntryForType<Config[name]>.
+  // This cast is safe because each value was produced by its own CONFIG_TABLE entry, which also determines its type.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const config = values as unknown as Config;
   return config.keyFile === '' ? { ...config, keyFile: `${config.dataDir}.key` } : config;

@@ -2,9 +2,15 @@
 import { constants } from 'node:os';
 import { hkdfSync } from 'node:crypto';
 import { join } from 'node:path';
-import type { DirectorySlice } from '../../services/media/file-directory.ts';
 import type { Config } from './config-table.ts';
-import { FileDisk } from '../../services/media/file-disk.ts';
+
+/** The configuration passed to every thread that serves a file directory. */
+export interface DirectorySlice {
+  readonly directory: string;
+  readonly secret: Uint8Array;
+  readonly linkKey: Uint8Array;
+  readonly freePercentMin?: number | undefined;
+}
 
 /** The scheduling priority of media processes, in the form that `os.setPriority` expects. */
 export function getMediaPriority({ mediaPriority }: Pick<Config, 'mediaPriority'>): number {
@@ -49,13 +55,7 @@ export function getDirectorySlice(config: Config, secret: Uint8Array): Directory
   return { ...buildDirectorySlice(config, secret), freePercentMin: config.diskFreePercentMin };
 }
 
-/** Returns undefined if files are stored in a bucket. */
-export function openFileDisk(config: Config): FileDisk | undefined {
-  if (!config.mediaS3Url.isEmpty()) return undefined;
-  return new FileDisk(getFileDirectory(config), config.diskFreePercentMin);
-}
-
-function getFileDirectory(config: Config): string {
+export function getFileDirectory(config: Config): string {
   return config.mediaDir || join(config.dataDir, 'media');
 }
 

@@ -1,8 +1,6 @@
 /** Checks that the sign-in settings are consistent with each other. */
-import type { ApplicationJwt } from '../../services/accounts/applications/contract.ts';
 import { VARIABLE_NAMES } from './jwt/jwt-setting-names.ts';
-import { findJwtProblems } from './jwt/jwt-settings.ts';
-import { isMultiTenantIssuer } from '../../services/accounts/identity/sign-in/provider.ts';
+import { findJwtProblems, type ApplicationJwt } from './jwt/jwt-settings.ts';
 import type { Config } from './config-table.ts';
 
 /** The number of groups is limited because each of them is queried on every SSO sign-in. */
@@ -62,4 +60,13 @@ export function readBuiltInJwt(config: Config): ApplicationJwt | undefined {
   if (Object.values(required).every((text) => text === '')) return undefined;
   const allowAnonymous = config.appJwtAnonymous === 'allow';
   return { ...required, claims: config.appJwtClaims, allowAnonymous, existingUsersOnly: false };
+}
+
+/** Matches Google's issuer, and Microsoft's multi-tenant and personal account issuers. */
+const MULTI_TENANT =
+  /^https:\/\/(accounts\.google\.com(:443)?|login\.[^/]*microsoft[^/]*\/(common|organizations|consumers|9188040d-6c67-4c5b-b112-36a304b66dad))(\/|$)/i;
+
+/** True if users outside the operator's organization can create an account with this issuer. */
+export function isMultiTenantIssuer(issuer: string): boolean {
+  return MULTI_TENANT.test(issuer);
 }

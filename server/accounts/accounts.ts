@@ -19,7 +19,7 @@ import type { AuditStore } from '../../services/accounts/audit/contract.ts';
 import { ArgonPasswords } from '../../services/accounts/identity/adapters/argon-passwords.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { describeTlsRisk, type DatabaseTarget } from '../../platform/database/database-target.ts';
-import type { PgSettings } from '../../platform/config/pg-settings.ts';
+import { PgSettings } from '../../platform/config/pg-settings.ts';
 import { PgStores } from '../../services/accounts/identity/adapters/pg-stores.ts';
 import { Administration } from '../../services/accounts/identity/administration.ts';
 import type { ContactChange, Revocation } from '../../services/accounts/identity/contract.ts';
@@ -183,7 +183,7 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
       publicUrl: config.publicUrl,
       passwordsOff: config.passwords === 'off',
     });
-    const { audit, settings, database, setup, keyedRequests } = opened;
+    const { audit, database, setup, keyedRequests } = opened;
     return {
       target,
       database,
@@ -192,7 +192,7 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
       registry: createRegistry(options, opened),
       applicationTable: opened.applications,
       audit,
-      settings,
+      settings: new PgSettings(database),
       setup,
       userGroups,
       accountStore: opened.accounts,
@@ -394,8 +394,8 @@ async function connectAdministration(
     publicUrl: config.publicUrl,
     passwordsOff: config.passwords === 'off',
   });
-  const { audit, settings } = stores;
-  return { administration, audit, settings, close };
+  const { audit, database } = stores;
+  return { administration, audit, settings: new PgSettings(database), close };
 }
 
 function createPasswordHasher(config: Config, threads: number): ArgonPasswords {

@@ -5,7 +5,7 @@ import type { AuditLog } from '../../services/accounts/audit/contract.ts';
 import type { StoredSetting } from '../../platform/config/pg-settings.ts';
 import type { Accounts } from '../accounts/accounts.ts';
 import type { Cluster } from '../../platform/data-directory/cluster.ts';
-import { connectionSlice, getEnabledFeatures } from '../../platform/config/config-slices.ts';
+import { getEnabledFeatures } from '../../platform/config/config-slices.ts';
 import { hasRole, type Config, type ConfigOrigins } from '../../platform/config/config.ts';
 import { REAL_TIMERS } from '../../platform/system/real-time.ts';
 import type { GatewayCalls } from '../threads/gateway-thread.ts';
@@ -14,6 +14,7 @@ import { LiveSettings } from '../../admin/live-settings.ts';
 import { SettingsWatcher } from './settings-watcher.ts';
 import { auditStartup } from './startup-audit.ts';
 import type { WorkProbe } from '../../platform/database/work-probe.ts';
+import { getLiveStoreOptions, pickLive } from '../threads/live-options.ts';
 
 interface NodeSettingsOptions {
   readonly config: Config;
@@ -92,20 +93,14 @@ export class NodeSettings {
   async #apply(): Promise<void> {
     const { gateway, store, workers } = this.#options;
     const { config } = this.live;
-    const { requestRate, rateLimits } = connectionSlice(config);
-    const { spamProtection, channelCreators, channelMentions } = config;
-    const { historyMs, undeliveredMs, groupMembersMax: membersMax, editWindowMs } = config;
     const cluster = this.#options.cluster();
     invariant(cluster !== undefined, 'settings.cluster-opened');
     await Promise.all([
       gateway()?.configure({
         features: getEnabledFeatures(config, cluster),
-        limits: { requestRate, rateLimits, spamProtection, channelCreators, channelMentions },
+        limits: pickLive(config, 'gateway'),
       }),
-      store()?.configure({
-        limits: { historyMs, undeliveredMs },
-        settings: { membersMax, channelMembersMax: config.channelMembersMax, editWindowMs },
-      }),
+      store()?.configure(getLiveStoreOptions(config)),
       workers()?.follow(),
     ]);
   }

@@ -4,8 +4,9 @@
  */
 import { pino } from 'pino';
 import type { LogFields, Logger } from '../../core/observe.ts';
+import type { Config } from '../../platform/config/config-table.ts';
 
-export type LogLevel = 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'fatal' | 'silent';
+export type LogLevel = Config['logLevel'];
 
 /** The part of pino's interface that is used here. */
 interface Sink {

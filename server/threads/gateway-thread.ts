@@ -66,7 +66,6 @@ import {
 import { SendHookUsers, type ServerHookContent } from './send-hook-users.ts';
 import { THREAD_LOOP } from './thread-loop.ts';
 import { countApplicationRequest } from '../../api/admission/application-rate.ts';
-import type { SpamSettings } from '../../api/validation/spam-limits.ts';
 import type { ApplicationWorkPort } from '../../api/admission/application-work.ts';
 
 export interface GatewayThreadOptions extends CommonGatewayOptions {
@@ -87,7 +86,6 @@ export interface CommonGatewayOptions extends HttpFrontendSettings {
   /** The numbers of all nodes that have a store, with this node first. */
   readonly nodes: readonly number[];
   readonly isClustered: boolean;
-  readonly allowedOrigins: readonly string[];
   readonly epoch: number;
   readonly shardCount: number;
   readonly initialShardCount: number | undefined;
@@ -143,7 +141,7 @@ interface GatewayState {
 /** The settings that can be changed on a running gateway. */
 export interface GatewaySettings {
   readonly features: readonly string[];
-  readonly limits: Pick<ConnectionLimits, 'requestRate' | 'rateLimits'> & SpamSettings;
+  readonly limits: Partial<ConnectionLimits>;
 }
 
 interface TracedMessage {

@@ -48,7 +48,7 @@ import type { AssistantSettings } from '../../services/team/assistant/contract.t
 import type { ExportCalls } from '../../services/import-export/export-calls.ts';
 import { ExportPages } from '../routes/export-pages.ts';
 import { FilePages } from '../routes/file-pages.ts';
-import { openDirectoryStore, type DirectorySlice } from '../../services/media/file-directory.ts';
+import { openDirectoryStore } from '../../services/media/file-directory.ts';
 import { ImageLinks } from '../routes/image-links.ts';
 import { PlaintextFiles } from '../routes/plaintext-files.ts';
 import type { SetupCalls } from '../../services/team/setup/contract.ts';
@@ -59,22 +59,10 @@ import { getHttpUrl, getWebSocketUrl } from './web-socket-url.ts';
 import { openFastPort, type FastPort } from './fast-port.ts';
 import { countApplicationRequest } from '../../api/admission/application-rate.ts';
 import type { ApplicationWorkPort } from '../../api/admission/application-work.ts';
+import type { DirectorySlice } from '../../platform/config/media-settings.ts';
+import type { HttpSlice } from '../../platform/config/config-slices.ts';
 
-export interface HttpFrontendSettings {
-  readonly host: string;
-  readonly httpPort: number;
-  readonly wsPort: number;
-  readonly httpIdleTimeoutMs: number;
-  /** Empty if the ports do not use TLS. */
-  readonly tlsCertFile: string;
-  readonly tlsKeyFile: string;
-  readonly trustedProxies: readonly string[];
-  /** The URL that users visit when the server is behind a proxy. If empty, the listen addresses are used. */
-  readonly publicUrl: string;
-  readonly webSocketUrl: string;
-  /** The URL of this specific gateway when there are several. If empty, `publicUrl` is used. */
-  readonly gatewayUrl: string;
-  readonly region: string;
+export interface HttpFrontendSettings extends HttpSlice {
   readonly limits: ConnectionLimits;
   readonly assistant: AssistantSettings;
   readonly webDir: string;

@@ -14,6 +14,7 @@ import {
   connectionSlice,
   httpSlice,
   getEnabledFeatures,
+  pick,
 } from '../../platform/config/config-slices.ts';
 import type { Config } from '../../platform/config/config-table.ts';
 import { divideMemory } from '../../platform/config/memory-budget.ts';
@@ -21,6 +22,7 @@ import { snapshotSlice } from '../../services/recovery/snapshots/snapshot-storag
 import type { CommonGatewayOptions } from './gateway-thread.ts';
 import type { StoreThreadOptions } from './store-host.ts';
 import { getFileOrigins, getDirectorySlice } from '../../platform/config/media-settings.ts';
+import { getLiveStoreOptions } from './live-options.ts';
 
 interface StoreInputs {
   readonly config: Config;
@@ -55,6 +57,7 @@ export function buildStoreOptions({
 }: StoreInputs): Omit<StoreThreadOptions, 'control' | 'main'> {
   const list = membership?.list ?? getConfiguredList(config);
   const memory = divideMemory(config);
+  const live = getLiveStoreOptions(config);
   return {
     name: 'store-0',
     node: config.nodeId,
@@ -71,17 +74,14 @@ export function buildStoreOptions({
     },
     directory: join(config.dataDir, 'store-0'),
     keyFile,
-    logLevel: config.logLevel,
     stateCacheBytes: memory.stateCacheBytes,
     writeBufferBytes: memory.writeBufferBytes,
-    upgrade: config.upgrade,
+    ...pick(config, ['logLevel', 'upgrade']),
     settings: {
       clusterId: cluster.clusterId,
       epoch: cluster.epoch,
       hashKey: cluster.hashKey,
-      membersMax: config.groupMembersMax,
-      channelMembersMax: config.channelMembersMax,
-      editWindowMs: config.editWindowMs,
+      ...live.settings,
       editsMax: EDITS_MAX,
       featureLevel: cluster.level,
     },
@@ -89,18 +89,15 @@ export function buildStoreOptions({
     limits: {
       shards: cluster.initialShards ?? cluster.shards,
       replicas: config.clusterReplicas,
-      flushIntervalMs: config.flushIntervalMs,
+      ...pick(config, ['flushIntervalMs', 'groupHeadsMembersMin']),
       flushBytesMax: memory.flushBytesMax,
       unflushedBytesMax: memory.unflushedBytesMax,
       residentBytesMax: memory.residentBytesMax,
       hotTailBytesMax: memory.hotTailBytesMax,
       blockCacheBytesMax: memory.blockCacheBytesMax,
-      uncommittedShardBytesMax: config.uncommittedShardBytesMax,
-      uncommittedStoreBytesMax: config.uncommittedStoreBytesMax,
+      ...pick(config, ['uncommittedShardBytesMax', 'uncommittedStoreBytesMax']),
       keptLogBytes: memory.retainedLogBytes,
-      groupHeadsMembersMin: config.groupHeadsMembersMin,
-      historyMs: config.historyMs,
-      undeliveredMs: config.undeliveredMs,
+      ...live.limits,
       ...LAN_TICKS,
       tickMs: getTickMs(config),
     },
@@ -144,9 +141,8 @@ export function buildGatewayOptions({
     fileOrigins: getFileOrigins(config),
     keys,
     revoked,
-    accessTokenTtlMs: config.accessTokenTtlMs,
+    ...pick(config, ['logLevel', 'accessTokenTtlMs']),
     redisUrls: config.redisUrl.isEmpty() ? [] : config.redisUrl.reveal().split(','),
     webDir: fileURLToPath(new URL('../../clients/web/dist', import.meta.url)),
-    logLevel: config.logLevel,
   };
 }

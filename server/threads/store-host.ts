@@ -161,8 +161,8 @@ export interface StoreCalls {
 
 /** The settings that can be changed while a store is running. */
 export interface StoreSettings {
-  readonly limits: Pick<StoreLimits, 'historyMs' | 'undeliveredMs'>;
-  readonly settings: Pick<ShardSettings, 'membersMax' | 'channelMembersMax' | 'editWindowMs'>;
+  readonly limits: Partial<StoreLimits>;
+  readonly settings: Partial<ShardSettings>;
 }
 
 /** The process exit code for a fatal store failure. */

@@ -1,19 +1,13 @@
 /** The URLs advertised to clients, based on the host name that they used to reach this server. */
 import { formatAddress } from '../../gateways/http/listen.ts';
 import { WEBSOCKET_PATH } from '../../gateways/http/websocket-endpoint.ts';
+import type { Config } from '../../platform/config/config-table.ts';
 
-export interface HttpAddress {
-  /** The host to listen on. */
-  readonly host: string;
-  readonly httpPort: number;
-  /** 0 means that WebSockets use the HTTP port. */
-  readonly wsPort: number;
-  /** '' means that these ports do not use TLS. */
-  readonly tlsCertFile: string;
-  /** The configured URL, or '' to use the listening address. */
-  readonly publicUrl: string;
-  readonly webSocketUrl: string;
-}
+/** A `wsPort` of 0 means that WebSockets use the HTTP port. */
+export type HttpAddress = Pick<
+  Config,
+  'host' | 'httpPort' | 'wsPort' | 'tlsCertFile' | 'publicUrl' | 'webSocketUrl'
+>;
 
 /**
  * Returns the configured URL if there is one. Otherwise, builds a URL for the fast port using the host name from the

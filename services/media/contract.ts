@@ -9,21 +9,17 @@ import type {
 } from '../../proto/gen/parley/client/v1/media_pb.ts';
 import type { Media } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { TimePosition } from '../../core/time-pages.ts';
+import type { Config } from '../../platform/config/config-table.ts';
 
-export interface MediaSettings {
-  /** The URL that files are downloaded from. If empty, they are downloaded directly from the file store. */
-  readonly mediaCdnUrl: string;
-  /** The maximum size of one file. */
-  readonly mediaFileBytesMax: number;
-  /** The maximum total size of one user's files. */
-  readonly mediaUserBytesMax: number;
-  /** The allowed media types, such as `image/*`, or `*` for all. */
-  readonly mediaTypes: readonly string[];
-  /** Files older than this are removed even if they are still referenced. 0 disables removal. */
-  readonly mediaRetentionMs: number;
-  /** The command used to scan each file before it can be downloaded. '' disables scanning. */
-  readonly mediaScanCommand: string;
-}
+export type MediaSettings = Pick<
+  Config,
+  | 'mediaCdnUrl'
+  | 'mediaFileBytesMax'
+  | 'mediaUserBytesMax'
+  | 'mediaTypes'
+  | 'mediaRetentionMs'
+  | 'mediaScanCommand'
+>;
 
 /** A message that is about to reference files. */
 export interface MediaReferences {

@@ -1,14 +1,7 @@
 /** Opens the directory of uploaded files for each thread that serves it. */
 import { DirectoryStore } from './adapters/directory-store.ts';
 import { SignedLinks } from './signed-links.ts';
-
-/** The configuration passed to every thread that serves a file directory. */
-export interface DirectorySlice {
-  readonly directory: string;
-  readonly secret: Uint8Array;
-  readonly linkKey: Uint8Array;
-  readonly freePercentMin?: number | undefined;
-}
+import type { DirectorySlice } from '../../platform/config/media-settings.ts';
 
 export function openDirectoryStore({ linkKey, ...options }: DirectorySlice): {
   readonly files: DirectoryStore;

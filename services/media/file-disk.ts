@@ -2,6 +2,8 @@
 import { ParleyError } from '../../core/errors.ts';
 import { GIB, MINUTE } from '../../core/units.ts';
 import { getDiskSpace } from '../../platform/system/disk-usage.ts';
+import type { Config } from '../../platform/config/config-table.ts';
+import { getFileDirectory } from '../../platform/config/media-settings.ts';
 
 export interface DiskRoom {
   readonly totalBytes: number;
@@ -41,6 +43,12 @@ export class FileDisk {
       this.#writingBytes -= bytes;
     }
   }
+}
+
+/** Returns undefined if files are stored in a bucket. */
+export function openFileDisk(config: Config): FileDisk | undefined {
+  if (!config.mediaS3Url.isEmpty()) return undefined;
+  return new FileDisk(getFileDirectory(config), config.diskFreePercentMin);
 }
 
 function computeDiskRoom(

@@ -24,7 +24,6 @@ import {
   getMediaPriority,
   acceptsUploads,
   getDirectorySlice,
-  openFileDisk,
 } from '../../platform/config/media-settings.ts';
 import { PreviewFetcher } from '../../services/media/preview-fetcher.ts';
 import type { ProcessJob } from '../../services/media/process-job.ts';
@@ -33,6 +32,7 @@ import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../platform/system/real
 import { getOutboundProxy } from '../../platform/outbound/proxy.ts';
 import type { ApplicationDirectory } from '../../services/accounts/applications/contract.ts';
 import { StorageLimits } from '../../services/media/storage-limits.ts';
+import { openFileDisk } from '../../services/media/file-disk.ts';
 
 interface MediaRuntimeOptions {
   /** The key file's secret. */

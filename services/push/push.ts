@@ -55,22 +55,13 @@ import { resolveRecipient, type RecipientLookup } from './notice-recipient.ts';
 import { buildCallPush } from './call-push.ts';
 import { supportsSilentPush } from './candidates.ts';
 import { buildReadPush } from './push-content.ts';
+import type { Config } from '../../platform/config/config-table.ts';
 
 /** The server settings that push notifications use. */
-interface PushSettings {
-  readonly publicUrl: string;
-  readonly pushContact: string;
-  readonly pushPrivate: 'off' | 'on';
-  readonly pushCanary: string;
-  readonly apnsUrl: string;
-  readonly apnsTopic: string;
-  readonly apnsKeyId: string;
-  readonly apnsTeamId: string;
-  readonly apnsKeyFile: string;
-  readonly apnsCertFile: string;
-  readonly fcmAccountFile: string;
-  readonly fcmUrl: string;
-}
+type PushSettings = Pick<
+  Config,
+  'publicUrl' | Extract<keyof Config, `${'push' | 'apns' | 'fcm'}${string}`>
+>;
 
 export type PushHandlers = Pick<AdminHandlers, 'tracePush'>;
 

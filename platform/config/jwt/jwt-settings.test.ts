@@ -3,11 +3,10 @@ import { describe, it } from 'mocha';
 import { NOOP_LOGGER } from '../../../core/observe.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import { UNCHANGED_BUILT_IN } from '../../../services/accounts/applications/application-table.ts';
-import type { ApplicationJwt } from '../../../services/accounts/applications/contract.ts';
 import { NodeDirectory } from '../../../services/accounts/applications/node-directory.ts';
 import { ApplicationVerifiers } from '../../../services/accounts/identity/app-users/application-verifiers.ts';
 import type { JwksFetcher } from '../../../services/accounts/identity/app-users/jwks-cache.ts';
-import { checkApplicationJwt, isJwtConflict } from './jwt-settings.ts';
+import { checkApplicationJwt, isJwtConflict, type ApplicationJwt } from './jwt-settings.ts';
 
 const JWT: ApplicationJwt = {
   issuer: 'shop',

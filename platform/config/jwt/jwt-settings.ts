@@ -1,7 +1,6 @@
 /** Validates JWT settings, which come from an application's `jwt` field or from the PARLEY_APP_JWT_* variables. */
 import { ParleyError } from '../../../core/errors.ts';
 import type { Logger } from '../../../core/observe.ts';
-import type { ApplicationJwt, NamedJwt } from '../../../services/accounts/applications/contract.ts';
 import {
   forbidsValue,
   isUserEditable,
@@ -12,6 +11,25 @@ import {
 } from './claim-rules.ts';
 import { parseJwtKey } from './jwt-key.ts';
 import { FIELD_NAMES, type JwtSettingNames } from './jwt-setting-names.ts';
+
+/** Exactly one of `jwksUrl`, `key` and `secret` is not empty. */
+export interface ApplicationJwt {
+  readonly issuer: string;
+  readonly audience: string;
+  readonly jwksUrl: string;
+  readonly key: string;
+  readonly secret: string;
+  /** In the syntax of `PARLEY_APP_JWT_CLAIMS`. */
+  readonly claims: string;
+  readonly allowAnonymous: boolean;
+  readonly existingUsersOnly: boolean;
+}
+
+/** JWT settings with the name of their application. */
+export interface NamedJwt {
+  readonly name: string;
+  readonly jwt: ApplicationJwt;
+}
 
 export const JWT_SECRET_PATTERN: RegExp = /^$|^(?!.*(-----BEGIN|"kty")).{32,1024}$/;
 export const JWKS_URL_PATTERN: RegExp = /^$|^https?:\/\/[^\s#@/]+(\/[^\s#]*)?$/;

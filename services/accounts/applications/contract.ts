@@ -2,19 +2,7 @@
 import type { ApplicationId } from '../../../core/application.ts';
 import type { UserId } from '../../../core/ids.ts';
 import type { Grant } from '../../../core/permissions.ts';
-
-/** Exactly one of `jwksUrl`, `key` and `secret` is not empty. */
-export interface ApplicationJwt {
-  readonly issuer: string;
-  readonly audience: string;
-  readonly jwksUrl: string;
-  readonly key: string;
-  readonly secret: string;
-  /** In the syntax of `PARLEY_APP_JWT_CLAIMS`. */
-  readonly claims: string;
-  readonly allowAnonymous: boolean;
-  readonly existingUsersOnly: boolean;
-}
+import type { ApplicationJwt } from '../../../platform/config/jwt/jwt-settings.ts';
 
 export interface ApplicationSendHook {
   readonly url: string;
@@ -51,10 +39,4 @@ export interface ApplicationDirectory {
   list(): readonly Application[];
   /** The listener receives undefined for a deleted application. Returns a function that unsubscribes. */
   subscribe(listener: (id: ApplicationId, current: Application | undefined) => void): () => void;
-}
-
-/** JWT settings with the name of their application. */
-export interface NamedJwt {
-  readonly name: string;
-  readonly jwt: ApplicationJwt;
 }

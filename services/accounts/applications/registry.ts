@@ -17,7 +17,7 @@ import type {
   ApplicationTable,
   LockedApplications,
 } from './application-table.ts';
-import type { Application, ApplicationJwt, NamedJwt } from './contract.ts';
+import type { Application } from './contract.ts';
 import type { NodeDirectory } from './node-directory.ts';
 import {
   applySettings,
@@ -26,6 +26,7 @@ import {
   unknownApplicationError,
   type SettingsChange,
 } from './settings.ts';
+import type { ApplicationJwt, NamedJwt } from '../../../platform/config/jwt/jwt-settings.ts';
 
 interface RegistryOptions {
   readonly table: ApplicationTable;

@@ -6,7 +6,8 @@ import type { Plain } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/server/v1/server_pb.ts';
 import { validateUrl } from '../../../platform/outbound/public-address.ts';
 import { formatSecret, parseSecret } from '../../../platform/outbound/signature.ts';
-import type { Application, ApplicationJwt, ApplicationSendHook } from './contract.ts';
+import type { Application, ApplicationSendHook } from './contract.ts';
+import type { ApplicationJwt } from '../../../platform/config/jwt/jwt-settings.ts';
 
 export type SettingsChange = Partial<Plain<pb.UpdateApplicationRequest>>;
 

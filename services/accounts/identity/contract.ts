@@ -18,6 +18,7 @@ import type {
   VaultPage,
 } from './key-types.ts';
 import type { TimePosition } from '../../../core/time-pages.ts';
+import type { Config } from '../../../platform/config/config-table.ts';
 
 /** The caller of a request, as identified by a verified access token. */
 export interface Caller {
@@ -311,7 +312,7 @@ export interface GuestRequest {
   readonly device?: DeviceInput;
 }
 
-export type SignupMode = 'open' | 'invite' | 'closed';
+export type SignupMode = Config['signup'];
 /** The check for an open sign-up without an invitation. */
 export type SignupCheck = 'none' | 'email' | 'approval';
 

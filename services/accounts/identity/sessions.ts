@@ -15,12 +15,9 @@ import { newSessionId, parseSessionId } from './new-ids.ts';
 import type { RevokeMatch, SessionRow, SessionStore } from './ports.ts';
 import type { RefreshTokens } from './refresh-tokens.ts';
 import type { TimePosition } from '../../../core/time-pages.ts';
+import type { Config } from '../../../platform/config/config-table.ts';
 
-export interface SessionLimits {
-  readonly accessTokenTtlMs: number;
-  readonly refreshTtlMs: number;
-  readonly refreshTotalTtlMs: number;
-}
+export type SessionLimits = Pick<Config, 'accessTokenTtlMs' | 'refreshTtlMs' | 'refreshTotalTtlMs'>;
 
 interface SessionOptions {
   readonly store: SessionStore;

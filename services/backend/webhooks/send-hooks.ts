@@ -22,16 +22,10 @@ import { REAL_NETWORK } from '../../../platform/outbound/public-address.ts';
 import { PublicFetch } from '../../../platform/outbound/public-fetch.ts';
 import { Secret } from '../../../platform/system/secret.ts';
 import { OUTCOMES, SendHook, type HookRequest, type OutcomeCounts } from './send-hook.ts';
+import type { Config } from '../../../platform/config/config-table.ts';
 
 interface SendHooksOptions {
-  readonly config: {
-    readonly sendHookUrl: string;
-    readonly sendHookSecret: Secret;
-    readonly sendHookTimeoutMs: number;
-    readonly sendHookContent: 'messages' | 'all';
-    readonly sendHookUnanswered: 'send' | 'refuse';
-    readonly webhookPrivate: 'off' | 'on';
-  };
+  readonly config: Pick<Config, 'webhookPrivate' | Extract<keyof Config, `sendHook${string}`>>;
   readonly applications: Pick<ApplicationDirectory, 'get'>;
   readonly ids: Pick<IdResolver, 'getCachedUsers' | 'resolveUsers' | 'findConversation'>;
   readonly clock: Clock;

@@ -6,25 +6,26 @@ import type { DatabaseTarget } from '../../../platform/database/database-target.
 import type { FieldCipher } from '../../../platform/database/field-cipher.ts';
 import type { KeyWrap } from '../../accounts/identity/ports.ts';
 import type { FileStore } from '../../media/ports.ts';
-import type { Secret } from '../../../platform/system/secret.ts';
 import type { SegmentTable } from '../../../storage-engine/contract.ts';
 import type { OpenedStubs } from './archive-pages.ts';
+import type { Config } from '../../../platform/config/config-table.ts';
 
 /** The server settings that backups use. */
-export interface BackupSettings {
-  readonly dataDir: string;
-  readonly keyFile: string;
-  readonly nodeId: number;
-  readonly clusterNodes: readonly string[];
-  readonly backupTo: Secret;
-  readonly backupMs: number;
-  readonly backupFiles: 'on' | 'off';
-  readonly postgresUrl: Secret;
-  readonly mediaDir: string;
-  readonly mediaS3Url: Secret;
-  readonly logUrl: Secret;
-  readonly diskFreePercentMin: number;
-}
+export type BackupSettings = Pick<
+  Config,
+  | 'dataDir'
+  | 'keyFile'
+  | 'nodeId'
+  | 'clusterNodes'
+  | 'backupTo'
+  | 'backupMs'
+  | 'backupFiles'
+  | 'postgresUrl'
+  | 'mediaDir'
+  | 'mediaS3Url'
+  | 'logUrl'
+  | 'diskFreePercentMin'
+>;
 
 /** The conversation store in a data directory, opened without running a server. */
 export interface OpenedStore {

@@ -1,17 +1,7 @@
 /** The assistant's settings, requests and results. */
+import type { assistantSlice } from '../../../platform/config/config-slices.ts';
 
-export interface AssistantSettings {
-  /** Empty if the assistant is disabled. */
-  readonly url: string;
-  readonly model: string;
-  readonly apiKey: string;
-  /** Empty selects the endpoint's default. */
-  readonly reasoningEffort: string;
-  readonly requestsPerMinute: number;
-  readonly inputBytesMax: number;
-  readonly outputTokensMax: number;
-  readonly deadlineMs: number;
-}
+export type AssistantSettings = Readonly<ReturnType<typeof assistantSlice>>;
 
 export type Task = 'summary' | 'replies';
 

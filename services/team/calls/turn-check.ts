@@ -7,7 +7,8 @@ import { connect as connectTls } from 'node:tls';
 import { type Diagnosis, diagnoseNetworkError, diagnoseTimeout } from '../../../core/diagnosis.ts';
 import type { Secret } from '../../../platform/system/secret.ts';
 import { encodeStunRequest, readStunResponse, type StunAttribute } from './stun-message.ts';
-import { createTurnCredential, TURN_URL, type TurnCredential } from './turn-credential.ts';
+import { createTurnCredential, type TurnCredential } from './turn-credential.ts';
+import { TURN_URL } from '../../../platform/outbound/turn-url.ts';
 
 interface TurnSocket {
   readonly events: EventEmitter;

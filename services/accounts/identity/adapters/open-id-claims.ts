@@ -1,6 +1,7 @@
 /** Maps an OpenID Connect provider's claims to a user, accounting for the differences between providers. */
 import { isEmail, hasAllowedDomain } from '../sign-in/email.ts';
-import { isMultiTenantIssuer, type ProviderUser } from '../sign-in/provider.ts';
+import type { ProviderUser } from '../sign-in/provider.ts';
+import { isMultiTenantIssuer } from '../../../../platform/config/sign-in-settings.ts';
 
 export interface ClaimSettings {
   readonly issuer: string;

@@ -64,7 +64,6 @@ import { PgReports } from './pg-reports.ts';
 import { PgKeys, PgServiceTokens } from './pg-secrets.ts';
 import { PgSessions } from './pg-sessions.ts';
 import { PgSignIn } from './pg-sign-in.ts';
-import { PgSettings } from '../../../../platform/config/pg-settings.ts';
 import { PgSetup } from './pg-setup.ts';
 import { PgSignupRequests } from './pg-signup-requests.ts';
 import { SIGNUP_REQUESTS } from '../../../../platform/database/migrations/0045-signup-requests.ts';
@@ -143,7 +142,6 @@ export class PgStores implements IdentityStores {
   readonly audit: PgAuditStore;
   readonly signIn: PgSignIn;
   readonly signupRequests: PgSignupRequests;
-  readonly settings: PgSettings;
   readonly setup: PgSetup;
   readonly erasures: PgErasures;
   readonly holds: PgHolds;
@@ -180,7 +178,6 @@ export class PgStores implements IdentityStores {
     this.audit = new PgAuditStore(database, sealer);
     this.signIn = new PgSignIn(database, sealer);
     this.signupRequests = new PgSignupRequests(database, sealing);
-    this.settings = new PgSettings(database);
     this.setup = new PgSetup(database, sealing);
     this.erasures = new PgErasures(database, sealing, MIGRATIONS);
     this.holds = new PgHolds(database, sealer);

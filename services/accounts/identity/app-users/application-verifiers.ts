@@ -4,14 +4,13 @@ import { BUILT_IN, type ApplicationId } from '../../../../core/application.ts';
 import { BoundedMap } from '../../../../core/bounded-map.ts';
 import type { Clock } from '../../../../core/clock.ts';
 import { ParleyError } from '../../../../core/errors.ts';
-import type {
-  Application,
-  ApplicationDirectory,
-  ApplicationJwt,
-} from '../../applications/contract.ts';
+import type { Application, ApplicationDirectory } from '../../applications/contract.ts';
 import type { JwksFetcher } from './jwks-cache.ts';
 import { FIELD_NAMES, VARIABLE_NAMES } from '../../../../platform/config/jwt/jwt-setting-names.ts';
-import { isJwtConflict } from '../../../../platform/config/jwt/jwt-settings.ts';
+import {
+  isJwtConflict,
+  type ApplicationJwt,
+} from '../../../../platform/config/jwt/jwt-settings.ts';
 import { AppJwtVerifier } from './jwt-verifier.ts';
 
 interface VerifiersOptions {

@@ -4,7 +4,6 @@ import { errors, jwtVerify, type JWTPayload, type JWTVerifyGetKey } from 'jose';
 import type { Clock } from '../../../../core/clock.ts';
 import { getErrorCode, ParleyError, toErrorMessage } from '../../../../core/errors.ts';
 import { invariant } from '../../../../core/invariant.ts';
-import type { ApplicationJwt } from '../../applications/contract.ts';
 import { checkExternalId } from './app-user-rules.ts';
 import {
   findBrokenRule,
@@ -15,7 +14,10 @@ import {
 import { JwksCache, type JwksFetcher } from './jwks-cache.ts';
 import { parseJwtKey, PUBLIC_KEY_ALGORITHMS } from '../../../../platform/config/jwt/jwt-key.ts';
 import type { JwtSettingNames } from '../../../../platform/config/jwt/jwt-setting-names.ts';
-import { listAudiences } from '../../../../platform/config/jwt/jwt-settings.ts';
+import {
+  listAudiences,
+  type ApplicationJwt,
+} from '../../../../platform/config/jwt/jwt-settings.ts';
 
 export interface AppJwtSettings extends ApplicationJwt {
   readonly names: JwtSettingNames;

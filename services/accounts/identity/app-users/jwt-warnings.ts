@@ -1,5 +1,4 @@
 /** Recognizes providers whose validly signed tokens can belong to someone who has not fully signed in. */
-import type { ApplicationJwt } from '../../applications/contract.ts';
 import {
   ANY_VALUE,
   forbidsValue,
@@ -11,6 +10,7 @@ import {
   FIELD_NAMES,
   type JwtSettingNames,
 } from '../../../../platform/config/jwt/jwt-setting-names.ts';
+import type { ApplicationJwt } from '../../../../platform/config/jwt/jwt-settings.ts';
 
 export function getJwtWarnings(
   settings: Pick<ApplicationJwt, 'issuer' | 'jwksUrl' | 'claims' | 'allowAnonymous'>,

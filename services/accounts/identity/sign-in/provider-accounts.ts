@@ -21,22 +21,13 @@ import {
 } from './signup-policy.ts';
 import type { ProviderUser } from './provider.ts';
 import type { SignInStore } from './sign-in-store.ts';
+import type { Config } from '../../../../platform/config/config-table.ts';
 
-export interface ProviderRules extends AdmissionRules {
-  /** The claim used to link an existing account. */
-  readonly oidcLink: 'off' | 'email' | 'username';
-  /**
-   * If set, only a claim of the form `name@domain` is linked to the account `name`. If empty, the whole claim is used
-   * as the username.
-   */
-  readonly oidcUsernameDomain: string;
-  /** Only members of this group can sign in. If empty, everyone can. */
-  readonly oidcRequiredGroup: string;
-  /** Among SSO users, only members of this group are server admins. If empty, the provider does not control that role. */
-  readonly oidcAdminGroup: string;
-  /** New accounts need an email address in one of these domains. If empty, no address is required. */
-  readonly signupDomains: readonly string[];
-}
+export type ProviderRules = AdmissionRules &
+  Pick<
+    Config,
+    'oidcLink' | 'oidcUsernameDomain' | 'oidcRequiredGroup' | 'oidcAdminGroup' | 'signupDomains'
+  >;
 
 interface ProviderAccountsOptions {
   readonly accounts: AccountStore;

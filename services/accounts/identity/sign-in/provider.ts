@@ -39,12 +39,3 @@ export interface Provider {
    */
   person(returnedUrl: string, secrets: ProviderSecrets): Promise<ProviderUser>;
 }
-
-/** Matches Google's issuer, and Microsoft's multi-tenant and personal account issuers. */
-const MULTI_TENANT =
-  /^https:\/\/(accounts\.google\.com(:443)?|login\.[^/]*microsoft[^/]*\/(common|organizations|consumers|9188040d-6c67-4c5b-b112-36a304b66dad))(\/|$)/i;
-
-/** True if users outside the operator's organization can create an account with this issuer. */
-export function isMultiTenantIssuer(issuer: string): boolean {
-  return MULTI_TENANT.test(issuer);
-}
