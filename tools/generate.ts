@@ -112,6 +112,7 @@ async function main(): Promise<void> {
   const { file_parley_v1_errors } = await import('../proto/gen/parley/v1/errors_pb.ts');
   const { apiDocument } = await import('./references/api.ts');
   const { serverApiDocument } = await import('./references/server-api.ts');
+  const { generateConsoleContract } = await import('./console-contract.ts');
   const { createProgram } = await import('../cli/program.ts');
   const comments = readProtoComments();
   const rules = getOption(file_parley_v1_errors, reasons);
@@ -138,6 +139,7 @@ async function main(): Promise<void> {
     ['clients/react/src/text/emoji-forms.ts', generateCopy('core/emoji-forms.ts')],
     ['clients/react/src/markup/parser.ts', generateCopy('core/markup/parser.ts')],
     ['clients/react/src/emoji/name-table.ts', generateEmojiNames()],
+    ['clients/web/src/admin/contract.ts', generateConsoleContract()],
     ['docs/reference/errors.md', generateErrorsDocument(rules)],
     ['docs/reference/configuration.md', renderConfigDocument()],
     ['docs/reference/api.md', apiDocument(comments)],

@@ -6,6 +6,9 @@ import type { Auth } from '@parley/sdk/auth';
 import { createContext, useCallback, useContext, useEffect, useRef, useState } from 'react';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { adminStrings } from './admin-strings.ts';
+import type { AdminResponses } from './contract.ts';
+
+export type AdminMethod = keyof AdminResponses;
 
 const SERVICE = '/parley.admin.v1.AdminService/';
 const DEADLINE_MS = 30_000;
@@ -35,16 +38,16 @@ export class AdminClient {
     this.#reauthenticate = signInAgain;
   }
 
-  async call<T>(method: string, request: object = {}): Promise<T> {
+  async call<M extends AdminMethod>(method: M, request: object = {}): Promise<AdminResponses[M]> {
     try {
-      return await this.#call<T>(method, request, 'start');
+      return await this.#call(method, request, 'start');
     } catch (error) {
       const reason = getReason(error);
       if (reason === 'TOKEN_EXPIRED' || reason === 'TOKEN_INVALID')
-        return this.#call<T>(method, request, 'refused');
+        return this.#call(method, request, 'refused');
       if (reason !== 'STEP_UP_REQUIRED') throw error;
       await this.#reauthenticate();
-      return this.#call<T>(method, request, 'start');
+      return this.#call(method, request, 'start');
     }
   }
 
@@ -106,19 +109,23 @@ export const ALWAYS = (): boolean => true;
  * given, the query is repeated every few seconds while the page is visible, as long as the last attempt failed or
  * `mayChange` returned true for the last response.
  */
-export function useQuery<T>(
-  method: string,
+export function useQuery<M extends AdminMethod>(
+  method: M,
   request: object | undefined = {},
-  mayChange?: (answer: T) => boolean,
-): QueryResult<T> {
+  mayChange?: (answer: AdminResponses[M]) => boolean,
+): QueryResult<AdminResponses[M]> {
   const operator = useAdmin();
   const requestKey = request === undefined ? undefined : JSON.stringify(request);
-  const [result, setResult] = useState<{ requestKey?: string; answer?: T; error?: string }>({});
+  const [result, setResult] = useState<{
+    requestKey?: string;
+    answer?: AdminResponses[M];
+    error?: string;
+  }>({});
   const [turn, setTurn] = useState(0);
   useEffect(() => {
     if (requestKey === undefined) return undefined;
     let isGone = false;
-    operator.call<T>(method, JSON.parse(requestKey) as object).then(
+    operator.call(method, JSON.parse(requestKey) as object).then(
       (answer) => !isGone && setResult({ requestKey, answer }),
       (error: unknown) => !isGone && setResult({ requestKey, error: getErrorText(error) }),
     );
@@ -171,9 +178,11 @@ export interface ListResult<T> {
 
 const PAGE = 50;
 
-interface ListRequest<T> {
+type ItemOf<List> = List extends readonly (infer Item)[] ? Item : never;
+
+interface ListRequest<F, T> {
   /** The response field that holds the items. */
-  readonly field: string;
+  readonly field: F;
   /** Returns the pagination key for fetching the page after the given item. */
   readonly getKey: (item: T) => string;
   readonly request?: Readonly<Record<string, unknown>>;
@@ -187,10 +196,11 @@ interface ListState<T> {
 }
 
 /** Fetches a paginated list. */
-export function useList<T>(
-  method: string,
-  { field, getKey, request = {} }: ListRequest<T>,
-): ListResult<T> {
+export function useList<M extends AdminMethod, F extends keyof AdminResponses[M]>(
+  method: M,
+  { field, getKey, request = {} }: ListRequest<F, ItemOf<AdminResponses[M][F]>>,
+): ListResult<ItemOf<AdminResponses[M][F]>> {
+  type T = ItemOf<AdminResponses[M][F]>;
   const operator = useAdmin();
   const requestKey = JSON.stringify(request);
   const newest = useRef(requestKey);
@@ -200,11 +210,11 @@ export function useList<T>(
     const last = items.at(-1);
     const after = last === undefined ? {} : { after: getKey(last) };
     const page = { ...request, limit: PAGE, ...after };
-    const next = await operator.call<Readonly<Record<string, unknown>>>(method, page).then(
+    const next = await operator.call(method, page).then(
       (answer): ListState<T> => ({
         requestKey,
         items: [...items, ...((answer[field] ?? []) as readonly T[])],
-        hasMore: answer['hasMore'] === true,
+        hasMore: (answer as { hasMore?: boolean }).hasMore === true,
       }),
       (error: unknown): ListState<T> => ({
         requestKey,

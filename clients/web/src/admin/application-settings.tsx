@@ -3,7 +3,7 @@ import { type ReactNode, useState } from 'react';
 import { AdminError, useAdmin } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
 import { ActionButton, ErrorMessage, Section, Switch, TextField } from './components.tsx';
-import type { Application, Grant, JwtSettings, SendHook } from './contract.ts';
+import type { Application, Grant, JwtSettings, SendHookSettings } from './contract.ts';
 
 type Draft = Pick<Application, 'policy' | 'jwt' | 'sendHook' | 'requestsPerMinute'>;
 
@@ -58,7 +58,7 @@ export function ApplicationSettings({ application, onChange }: SettingsProps): R
         />
       </Section>
       <Section title={apps.hook} note={apps.hookNote}>
-        <Optional<SendHook>
+        <Optional<SendHookSettings>
           value={sendHook}
           initial={{ url: '' }}
           label={apps.useHook}
@@ -193,7 +193,7 @@ function JwtFields({ value, onEdit }: EditorProps<JwtSettings>): ReactNode {
   );
 }
 
-function HookFields({ value, onEdit }: EditorProps<SendHook>): ReactNode {
+function HookFields({ value, onEdit }: EditorProps<SendHookSettings>): ReactNode {
   const { apps } = adminStrings;
   return (
     <>

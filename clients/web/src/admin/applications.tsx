@@ -13,7 +13,7 @@ import {
   Section,
   TextField,
 } from './components.tsx';
-import type { ApplicationResponse, ApplicationSummary } from './contract.ts';
+import type { ApplicationResponse } from './contract.ts';
 import { buildLink, useAdminRoute } from './route.ts';
 import { SearchField } from './search-field.tsx';
 import { ApplicationQuota } from './quota.tsx';
@@ -30,7 +30,7 @@ function ApplicationList(): ReactNode {
   const { apps } = adminStrings;
   const { search = '' } = useAdminRoute().query;
   const [typed, setTyped] = useState('');
-  const list = useList<ApplicationSummary>('ListApplications', {
+  const list = useList('ListApplications', {
     field: 'applications',
     getKey: ({ key }) => key,
     request: { search },
@@ -73,7 +73,7 @@ function ApplicationList(): ReactNode {
 function ApplicationDetails({ name }: { name: string }): ReactNode {
   const operator = useAdmin();
   const { apps } = adminStrings;
-  const { answer, error, refetch } = useQuery<ApplicationResponse>('GetApplication', { name });
+  const { answer, error, refetch } = useQuery('GetApplication', { name });
   if (answer === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
   const { application, staff = [] } = answer;
   const isConfined = application.confined === true;
@@ -123,7 +123,7 @@ function NewToken({ application }: { application: string }): ReactNode {
   const [token, setToken] = useState('');
   const create = async (): Promise<void> => {
     const request = { application, name, scopes: scopes.split(/[\s,]+/).filter(Boolean) };
-    setToken((await operator.call<{ text: string }>('CreateToken', request)).text);
+    setToken((await operator.call('CreateToken', request)).text);
   };
   return (
     <Section title={adminStrings.serviceTokens} note={apps.tokensNote}>

@@ -10,7 +10,7 @@ import { adminStrings } from './admin-strings.ts';
 
 export function Audit(): ReactNode {
   const { by = '', about = '', act = '', views = '' } = useAdminRoute().query;
-  const list = useList<AuditEntry>('ListAudit', {
+  const list = useList('ListAudit', {
     field: 'entries',
     getKey: ({ entryId }) => entryId,
     request: { by, about, act, hideRoutineReads: views === '' },
@@ -92,19 +92,11 @@ function parseDetails(details: string | undefined): readonly string[] {
     .map(([name, value]) => `${name} ${Array.isArray(value) ? value.join(', ') : String(value)}`);
 }
 
-interface VerifyBatch {
-  readonly entries?: number;
-  readonly fault?: string;
-  readonly last?: string;
-  readonly hash?: string;
-  readonly hasMore?: boolean;
-}
-
 /** The log can be long, so it is verified in batches. */
 async function verify(operator: AdminClient, onProgress: (text: string) => void): Promise<void> {
   let count = 0;
   for (let after = ''; ; ) {
-    const stretch = await operator.call<VerifyBatch>('VerifyAudit', { after });
+    const stretch = await operator.call('VerifyAudit', { after });
     count += stretch.entries ?? 0;
     if (stretch.fault !== undefined) return onProgress(adminStrings.isChanged(stretch.fault));
     if (stretch.hasMore !== true)

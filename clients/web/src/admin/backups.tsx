@@ -1,7 +1,7 @@
 /** The backups page. It lists backups, shows whether they can be restored, and lets the operator start a new one. */
 import type { ReactNode } from 'react';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
-import type { BackupStatus as Kept } from './contract.ts';
+import type { ListBackupsResponse } from './contract.ts';
 import { useQuery, useAdmin } from './admin-client.ts';
 import { ActionButton, formatBytes, ErrorMessage } from './components.tsx';
 import { adminStrings } from './admin-strings.ts';
@@ -9,11 +9,7 @@ import { adminStrings } from './admin-strings.ts';
 export function Backups(): ReactNode {
   const operator = useAdmin();
   const times = useTimes();
-  const { answer, error, refetch } = useQuery<Kept>(
-    'ListBackups',
-    {},
-    ({ making }) => making === true,
-  );
+  const { answer, error, refetch } = useQuery('ListBackups', {}, ({ making }) => making === true);
   if (answer === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
   const { place = '', making = false, fault = '', backups = [] } = answer;
   const { damagedManifests = [], warnings = [] } = answer;
@@ -26,7 +22,9 @@ export function Backups(): ReactNode {
       : []),
   ];
   if (place === '') return <p className="muted">{adminStrings.noBackupPlace}</p>;
-  const formatTest = (test: NonNullable<Kept['backups']>[number]['test']): string => {
+  const formatTest = (
+    test: NonNullable<ListBackupsResponse['backups']>[number]['test'],
+  ): string => {
     if (test === undefined) return adminStrings.untested;
     return adminStrings.testedAt(times.formatShort(test.timeMs ?? 0));
   };

@@ -3,26 +3,7 @@ import { saveBlob } from '@parley/react/internal/media/save.ts';
 import type { AdminClient } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
 import { formatClaimCsv } from './claim-csv.ts';
-
-export interface Claim {
-  readonly userId: string;
-  readonly username: string;
-  readonly displayName?: string;
-  readonly email?: string;
-  readonly state: keyof typeof adminStrings.claimStates;
-  readonly mailTimeMs?: number;
-  readonly mailError?: string;
-}
-
-export interface ClaimPage {
-  readonly claims?: readonly Claim[];
-  readonly hasMore?: boolean;
-  readonly total?: number;
-  readonly arrived?: number;
-  readonly canMail?: boolean;
-  readonly passwordsOff?: boolean;
-  readonly publicUrl?: string;
-}
+import type { Claim } from './contract.ts';
 
 const MAILS_AT_ONCE = 5;
 const CODES_AT_ONCE = 200;
@@ -30,7 +11,7 @@ const CODES_AT_ONCE = 200;
 export async function listClaims(admin: AdminClient): Promise<Claim[]> {
   const claims: Claim[] = [];
   for (let hasMore = true; hasMore; ) {
-    const page = await admin.call<ClaimPage>('ListClaims', { after: claims.at(-1)?.userId ?? '' });
+    const page = await admin.call('ListClaims', { after: claims.at(-1)?.userId ?? '' });
     claims.push(...(page.claims ?? []));
     hasMore = page.hasMore === true;
   }
@@ -49,7 +30,7 @@ export async function mailClaims(
     onProgress?.(outcomes.length);
     const some = claims.slice(outcomes.length, outcomes.length + MAILS_AT_ONCE);
     const request = { userIds: some.map(({ userId }) => userId), resend, language };
-    const { results } = await admin.call<{ results: { outcome: string }[] }>('MailClaims', request);
+    const { results } = await admin.call('MailClaims', request);
     outcomes.push(...results.map(({ outcome }) => outcome));
   }
   const describe = (format: (count: number) => string, ...kinds: string[]): string[] => {
@@ -73,7 +54,7 @@ export async function downloadClaims(
   for (let i = 0; i < claims.length; i += CODES_AT_ONCE) {
     const some = claims.slice(i, i + CODES_AT_ONCE);
     const userIds = some.map(({ userId }) => userId);
-    const { codes } = await admin.call<{ codes: string[] }>('CreateClaims', { userIds });
+    const { codes } = await admin.call('CreateClaims', { userIds });
     links.push(...some.map((claim, at) => ({ ...claim, code: codes[at] ?? '' })));
   }
   const csv = formatClaimCsv(

@@ -2,23 +2,18 @@
 import { type ReactNode, useCallback, useEffect, useRef, useState } from 'react';
 import { ALWAYS, getErrorText, useAdmin, useQuery } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
-import {
-  type Claim,
-  type ClaimPage,
-  downloadClaims,
-  listClaims,
-  mailClaims,
-} from './claim-calls.ts';
+import { downloadClaims, listClaims, mailClaims } from './claim-calls.ts';
 import { ClaimRow } from './claim-row.tsx';
 import { ActionButton, ErrorMessage, Rows, Section } from './components.tsx';
 import { useAdminRoute } from './route.ts';
 import { SearchField } from './search-field.tsx';
 import { getDisplayName } from './user-row.tsx';
+import type { Claim, ListClaimsResponse } from './contract.ts';
 
 const SHOWN_AT_ONCE = 50;
 
 export function ClaimList(): ReactNode {
-  const { answer, error, refetch } = useQuery<ClaimPage>('ListClaims', { limit: 1 }, ALWAYS);
+  const { answer, error, refetch } = useQuery('ListClaims', { limit: 1 }, ALWAYS);
   // A failed poll must not discard the selection or the progress of sending.
   const [summary, setSummary] = useState(answer);
   if (answer !== undefined && answer !== summary) setSummary(answer);
@@ -30,7 +25,7 @@ export function ClaimList(): ReactNode {
   );
 }
 
-function ImportedPeople({ summary }: { summary: ClaimPage }): ReactNode {
+function ImportedPeople({ summary }: { summary: ListClaimsResponse }): ReactNode {
   const { total = 0, arrived = 0, canMail = false, passwordsOff = false } = summary;
   const { claims, error, reload } = useClaims(summary);
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
@@ -85,7 +80,7 @@ function ImportedPeople({ summary }: { summary: ClaimPage }): ReactNode {
 }
 
 /** Loads all users, sorted by name with failed emails first, and loads them again when the counts change. */
-function useClaims({ total, arrived }: ClaimPage): {
+function useClaims({ total, arrived }: ListClaimsResponse): {
   readonly claims?: readonly Claim[];
   readonly error?: string;
   readonly reload: () => Promise<void>;
@@ -111,7 +106,7 @@ function useClaims({ total, arrived }: ClaimPage): {
 }
 
 interface BulkActionsProps {
-  readonly summary: ClaimPage;
+  readonly summary: ListClaimsResponse;
   readonly waiting: readonly Claim[];
   readonly selected: ReadonlySet<string>;
   readonly clearSelection: () => void;

@@ -5,9 +5,10 @@ import { Icon } from '@parley/react/internal/art/icons.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import { getErrorText, useAdmin } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
-import { type Claim, mailClaims } from './claim-calls.ts';
+import { mailClaims } from './claim-calls.ts';
 import { ActionButton, ErrorMessage, TextField } from './components.tsx';
 import { getDisplayName } from './user-row.tsx';
+import type { Claim } from './contract.ts';
 
 interface ClaimRowProps {
   readonly claim: Claim;

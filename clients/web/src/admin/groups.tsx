@@ -4,7 +4,7 @@ import { Icon } from '@parley/react/internal/art/icons.tsx';
 import { Flag } from '@parley/react/internal/art/flag.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import { strings } from '../i18n/strings.ts';
-import type { Group, GroupResponse } from './contract.ts';
+import type { Group, ListGroupsResponse } from './contract.ts';
 import { getErrorText, useQuery, useAdmin } from './admin-client.ts';
 import { ActionButton, DetailList, ErrorMessage } from './components.tsx';
 import { MemberRow } from './group-member.tsx';
@@ -15,11 +15,6 @@ import { adminStrings } from './admin-strings.ts';
 export function Groups(): ReactNode {
   const { id } = useAdminRoute();
   return id === '' ? <GroupList /> : <GroupDetails key={id} conversationId={id} />;
-}
-
-interface Page {
-  readonly groups?: readonly Group[];
-  readonly next?: string;
 }
 
 interface GroupResults {
@@ -46,7 +41,7 @@ function useGroups(search: string): {
   useEffect(() => {
     if (isEnough || isBroken) return undefined;
     let isGone = false;
-    const add = (page: Page, error?: string): void => {
+    const add = (page: ListGroupsResponse, error?: string): void => {
       if (isGone) return;
       setFound((now) => {
         const groups = new Map(now?.groups);
@@ -59,7 +54,7 @@ function useGroups(search: string): {
       });
     };
     operator
-      .call<Page>('ListGroups', { search, after: after ?? '' })
+      .call('ListGroups', { search, after: after ?? '' })
       .then(add, (error: unknown) => add({ next: after ?? '' }, getErrorText(error)));
     return () => {
       isGone = true;
@@ -121,7 +116,7 @@ function formatSummary({ members = 0, closed, encrypted }: Group): string {
 function GroupDetails({ conversationId }: { conversationId: string }): ReactNode {
   const times = useTimes();
   const operator = useAdmin();
-  const { answer, error, refetch } = useQuery<GroupResponse>('GetGroup', {
+  const { answer, error, refetch } = useQuery('GetGroup', {
     conversationId,
     countMessages: true,
   });

@@ -2,7 +2,7 @@
 import type { ReactNode } from 'react';
 import { ALWAYS, useQuery } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
-import type { Cluster, HealthCheck, NodeProblem } from './contract.ts';
+import type { Cluster, HealthCheck, Trouble } from './contract.ts';
 import { getOutageScope } from './health.ts';
 
 /** Lets several open consoles share one evaluation. */
@@ -15,11 +15,7 @@ export function HealthSummary({
   cluster: Cluster;
   isSetUp: boolean;
 }): ReactNode {
-  const { answer, error } = useQuery<{ checks: readonly HealthCheck[] }>(
-    'CheckHealth',
-    REQUEST,
-    ALWAYS,
-  );
+  const { answer, error } = useQuery('CheckHealth', REQUEST, ALWAYS);
   const checks = answer?.checks ?? [];
   const failed = checks.filter(({ status }) => status === 'failed');
   const others = checks.filter(({ status }) => status !== 'failed');
@@ -91,7 +87,7 @@ function CheckRow({ check }: { check: HealthCheck }): ReactNode {
 }
 
 /** The server describes problems in English. */
-function describe({ node = 0, what }: NodeProblem): string {
+function describe({ node = 0, what }: Trouble): string {
   return toSentence(node === 0 ? what : `node ${node} ${what}`);
 }
 

@@ -3,7 +3,7 @@ import { type ReactNode, useId, useState } from 'react';
 import { AdminError, useAdmin } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
 import { ActionButton, Section, Switch, TextField } from './components.tsx';
-import type { ImportJob, ImportReview } from './import-job.ts';
+import type { ImportJob, ImportReview } from './contract.ts';
 
 interface ImportChoicesProps {
   readonly job: ImportJob;

@@ -2,7 +2,7 @@
 import type { ReactNode } from 'react';
 import { adminStrings } from './admin-strings.ts';
 import { Section } from './components.tsx';
-import type { ImportNote, ImportSummary } from './import-job.ts';
+import type { ImportNote, ImportSummary } from './contract.ts';
 
 interface SummaryProps {
   readonly title: string;

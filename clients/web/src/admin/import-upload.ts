@@ -4,7 +4,7 @@ import { useSyncExternalStore } from 'react';
 import { getReason } from '@parley/react/internal/text/reason-text.ts';
 import { type AdminClient, AdminError, getErrorText } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
-import type { ImportJob } from './import-job.ts';
+import type { ImportJob } from './contract.ts';
 
 export interface Upload {
   readonly file: File;
@@ -13,8 +13,6 @@ export interface Upload {
   /** Set once the upload has given up. */
   readonly error?: string;
 }
-
-type PartLink = Parameters<typeof putPart>[0];
 
 /** Enough for the server to restart. */
 const TRIES_MAX = 12;
@@ -57,7 +55,7 @@ export async function startUpload(admin: AdminClient, file: File): Promise<void>
       if (!parts.some((part) => part.number === number && part.sha256 === sha256))
         await retry(async () => {
           const request = { jobId, number, sha256 };
-          const link = await admin.call<PartLink>('CreateImportPartLink', request);
+          const link = await admin.call('CreateImportPartLink', request);
           const progress = (sent: number): void => show({ file, sentBytes: sentBytes + sent });
           await putPart(link, bytes, { signal, progress }).catch(explainRejection);
         });
@@ -77,10 +75,10 @@ export function stopUpload(): void {
 }
 
 async function openJob(admin: AdminClient, { name, size }: File): Promise<ImportJob> {
-  const job = await admin.call<ImportJob>('GetImportJob');
+  const job = await admin.call('GetImportJob');
   // The hashes decide which parts to keep, so the name does not have to match.
   if (job.state === 'uploading' && job.sizeBytes === size) return job;
-  return admin.call<ImportJob>('CreateImportJob', { fileName: name, sizeBytes: size });
+  return admin.call('CreateImportJob', { fileName: name, sizeBytes: size });
 }
 
 async function readPart(part: Blob): Promise<Uint8Array<ArrayBuffer>> {

@@ -5,7 +5,7 @@ import { getErrorText, useAdmin } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
 import { ActionButton, ErrorMessage, formatBytes, Section } from './components.tsx';
 import { ImportChoices } from './import-choices.tsx';
-import type { ImportJob } from './import-job.ts';
+import type { ImportJob } from './contract.ts';
 import { Summary } from './import-summary.tsx';
 import { startUpload, stopUpload, type Upload, useUpload } from './import-upload.ts';
 import './import.css';
@@ -40,7 +40,7 @@ export function Import(): ReactNode {
       isDestructive
       {...(state === 'importing' && { confirm: [text.stopQuestion, text.stopFollows] as const })}
       act={async () => {
-        const { jobId, state: now } = await admin.call<ImportJob>('GetImportJob');
+        const { jobId, state: now } = await admin.call('GetImportJob');
         // An upload that failed to start must not cancel another admin's import.
         const isShown = upload === undefined ? jobId === job?.jobId : now === 'uploading';
         if (isShown) await admin.call('CancelImportJob', { jobId });
@@ -82,7 +82,7 @@ function useJob(isWanted: boolean): { job?: ImportJob; error?: string; refetch: 
     let job: ImportJob | undefined;
     const poll = async (): Promise<void> => {
       let error: string | undefined;
-      job = await admin.call<ImportJob>('GetImportJob').catch((thrown: unknown) => {
+      job = await admin.call('GetImportJob').catch((thrown: unknown) => {
         error = getErrorText(thrown);
         return job;
       });

@@ -1,8 +1,8 @@
 /** The integrations page: bots, URLs that receive events, and service tokens. */
 import { type ReactNode, useState } from 'react';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
-import type { ManagedBot, ServiceToken, Webhook } from './contract.ts';
-import { useQuery, useList, useAdmin } from './admin-client.ts';
+import type { TestWebhookResponse, Webhook } from './contract.ts';
+import { useQuery, useList, useAdmin, type AdminMethod } from './admin-client.ts';
 import {
   ActionButton,
   TextField,
@@ -28,11 +28,11 @@ function Bots(): ReactNode {
   const operator = useAdmin();
   const [name, setName] = useState('');
   const [token, setToken] = useState('');
-  const list = useList<ManagedBot>('ListBots', {
+  const list = useList('ListBots', {
     field: 'bots',
     getKey: ({ user }) => user.userId,
   });
-  const after = async (method: string, request: object): Promise<void> => {
+  const after = async (method: AdminMethod, request: object): Promise<void> => {
     await operator.call(method, request);
     list.refetch();
   };
@@ -56,7 +56,7 @@ function Bots(): ReactNode {
               label={adminStrings.newToken}
               act={async () => {
                 const request = { bot: user.userId, name: 'console', scope: 'chat' };
-                const made = await operator.call<{ text?: string }>('CreateBotToken', request);
+                const made = await operator.call('CreateBotToken', request);
                 setToken(made.text ?? '');
                 list.refetch();
               }}
@@ -104,7 +104,7 @@ function Webhooks(): ReactNode {
   const [url, setUrl] = useState('');
   const [topic, setTopic] = useState(TOPICS[0] ?? '');
   const [secret, setSecret] = useState('');
-  const { answer, error, refetch } = useQuery<{ webhooks?: Webhook[] }>('ListWebhooks');
+  const { answer, error, refetch } = useQuery('ListWebhooks');
   const { webhooks = [] } = answer ?? {};
   return (
     <Section title={adminStrings.webhooks}>
@@ -139,7 +139,7 @@ function Webhooks(): ReactNode {
           isMain
           act={async () => {
             const request = { url: url.trim(), topics: [topic] };
-            const made = await operator.call<{ secret?: string }>('AddWebhook', request);
+            const made = await operator.call('AddWebhook', request);
             setSecret(made.secret ?? '');
             setUrl('');
             refetch();
@@ -150,16 +150,10 @@ function Webhooks(): ReactNode {
   );
 }
 
-interface WebhookTestResult {
-  readonly taken?: boolean;
-  readonly answer?: string;
-  readonly tookMs?: number;
-}
-
 function WebhookRow({ webhook, onChange }: { webhook: Webhook; onChange: () => void }): ReactNode {
   const operator = useAdmin();
   const times = useTimes();
-  const [tried, setTried] = useState<WebhookTestResult | undefined>(undefined);
+  const [tried, setTried] = useState<TestWebhookResponse | undefined>(undefined);
   const {
     webhookId,
     url = '',
@@ -174,7 +168,7 @@ function WebhookRow({ webhook, onChange }: { webhook: Webhook; onChange: () => v
       : failingTimeMs !== undefined
         ? adminStrings.failingSince(times.formatShort(failingTimeMs))
         : adminStrings.works;
-  const after = async (method: string): Promise<void> => {
+  const after = async (method: AdminMethod): Promise<void> => {
     await operator.call(method, { webhookId });
     onChange();
   };
@@ -196,9 +190,7 @@ function WebhookRow({ webhook, onChange }: { webhook: Webhook; onChange: () => v
       </span>
       <ActionButton
         label={adminStrings.test}
-        act={async () =>
-          setTried(await operator.call<WebhookTestResult>('TestWebhook', { webhookId }))
-        }
+        act={async () => setTried(await operator.call('TestWebhook', { webhookId }))}
       />
       {pauseTimeMs !== undefined && (
         <ActionButton label={adminStrings.resume} act={() => after('ResumeWebhook')} />
@@ -216,7 +208,7 @@ function WebhookRow({ webhook, onChange }: { webhook: Webhook; onChange: () => v
 function Tokens(): ReactNode {
   const operator = useAdmin();
   const times = useTimes();
-  const list = useList<ServiceToken>('ListTokens', {
+  const list = useList('ListTokens', {
     field: 'tokens',
     getKey: ({ tokenId }) => tokenId,
   });

@@ -2,7 +2,6 @@
 import { type ReactNode, useState } from 'react';
 import { parseJoinCode } from '../account/join-link.ts';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
-import type { SignupCode } from './contract.ts';
 import { AdminError, useList, useAdmin } from './admin-client.ts';
 import { ClaimList } from './claim-list.tsx';
 import { ActionButton, TextField, OneTimeSecret, Rows, Section } from './components.tsx';
@@ -23,7 +22,7 @@ function SignupLinks(): ReactNode {
   const [uses, setUses] = useState('1');
   const [link, setLink] = useState('');
   const [groupLink, setGroupLink] = useState('');
-  const list = useList<SignupCode>('ListInvites', {
+  const list = useList('ListInvites', {
     field: 'invites',
     getKey: ({ inviteId }) => inviteId,
     request: { withoutClaims: true },
@@ -31,7 +30,7 @@ function SignupLinks(): ReactNode {
   const make = async (): Promise<void> => {
     const path = getLandingPath(groupLink.trim());
     const request = { uses: Number(uses) || 1 };
-    const { code = '' } = await operator.call<{ code?: string }>('CreateInvite', request);
+    const { code = '' } = await operator.call('CreateInvite', request);
     setLink(`${location.origin}${path}?invite=${encodeURIComponent(code)}`);
     list.refetch();
   };

@@ -1,6 +1,5 @@
 /** The settings page, grouped by topic. Settings that require a restart are read-only and collapsed. */
 import type { ReactNode } from 'react';
-import type { Setting } from './contract.ts';
 import { useQuery } from './admin-client.ts';
 import { Section, ErrorMessage, Switch } from './components.tsx';
 import { buildLink, replaceRoute, useAdminRoute } from './route.ts';
@@ -11,7 +10,7 @@ import { WorkspaceSettings } from './workspace-settings.tsx';
 import { adminStrings } from './admin-strings.ts';
 
 export function LiveSettings(): ReactNode {
-  const { answer, error, refetch } = useQuery<{ settings?: Setting[] }>('ListSettings');
+  const { answer, error, refetch } = useQuery('ListSettings');
   const { search = '', changed = '' } = useAdminRoute().query;
   const matches = (answer?.settings ?? []).filter(
     (setting) =>

@@ -1,6 +1,6 @@
 /** Creates an account on behalf of another user, along with a password to pass on to them. */
 import { type ReactNode, useState } from 'react';
-import type { CreatedUser } from './contract.ts';
+import type { CreateUserResponse } from './contract.ts';
 import { useAdmin } from './admin-client.ts';
 import { ActionButton, TextField, OneTimeSecret, Section } from './components.tsx';
 import { adminStrings } from './admin-strings.ts';
@@ -10,9 +10,9 @@ export function NewUser({ onChange }: { onChange: () => void }): ReactNode {
   const [isOpen, setIsOpen] = useState(false);
   const [username, setUsername] = useState('');
   const [displayName, setDisplayName] = useState('');
-  const [made, setMade] = useState<CreatedUser | undefined>(undefined);
+  const [made, setMade] = useState<CreateUserResponse | undefined>(undefined);
   const make = async (): Promise<void> => {
-    setMade(await operator.call<CreatedUser>('CreateUser', { username, displayName }));
+    setMade(await operator.call('CreateUser', { username, displayName }));
     setUsername('');
     setDisplayName('');
     onChange();

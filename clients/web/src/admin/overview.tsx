@@ -2,7 +2,7 @@
 import type { ReactNode } from 'react';
 import { useSignupPolicy } from '../account/use-signup-policy.ts';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
-import type { BackupStatus, Cluster, ServerStatus, Setting, UserReport } from './contract.ts';
+import type { Cluster, ServerStatus } from './contract.ts';
 import { getNodeStatus } from './health.ts';
 import { HealthSummary } from './health-summary.tsx';
 import { ALWAYS, useQuery } from './admin-client.ts';
@@ -14,22 +14,17 @@ import { Usage } from './usage.tsx';
 import { adminStrings } from './admin-strings.ts';
 import { describeStorage } from './quota.tsx';
 
-interface OpenReports {
-  readonly reports?: readonly UserReport[];
-  readonly hasMore?: boolean;
-}
-
 const REPORTS_SHOWN = 20;
 
 export function Overview(): ReactNode {
   const times = useTimes();
   // This call measures the size of the data directory, so it is only repeated if it fails.
-  const { answer: status, ...query } = useQuery<ServerStatus>('GetStatus', {}, () => false);
-  const { answer: cluster, error, refetch } = useQuery<Cluster>('GetCluster', {}, ALWAYS);
-  const { answer: backups } = useQuery<BackupStatus>('ListBackups');
-  const settings = useQuery<{ settings?: Setting[] }>('ListSettings').answer?.settings;
+  const { answer: status, ...query } = useQuery('GetStatus', {}, () => false);
+  const { answer: cluster, error, refetch } = useQuery('GetCluster', {}, ALWAYS);
+  const { answer: backups } = useQuery('ListBackups');
+  const settings = useQuery('ListSettings').answer?.settings;
   const policy = useSignupPolicy();
-  const reports = useQuery<OpenReports>('ListReports', { limit: REPORTS_SHOWN }).answer;
+  const reports = useQuery('ListReports', { limit: REPORTS_SHOWN }).answer;
   if (error !== undefined) return <ErrorMessage text={error} onRetry={refetch} />;
   if (query.error !== undefined) return <ErrorMessage text={query.error} onRetry={query.refetch} />;
   if (status === undefined || cluster === undefined || policy === undefined)

@@ -1,14 +1,14 @@
 /** Shows the file storage usage and limit of a user or an application. */
 import { type ReactNode, useState } from 'react';
-import type { ApplicationResponse, ManagedUser, Quota, StorageUsage } from './contract.ts';
+import type { ApplicationResponse, User } from './contract.ts';
 import { useQuery, useAdmin } from './admin-client.ts';
 import { ActionButton, TextField, Section, formatBytes, ErrorMessage } from './components.tsx';
 import { adminStrings } from './admin-strings.ts';
 
-export function UserQuota({ user: { userId: user } }: { user: ManagedUser }): ReactNode {
+export function UserQuota({ user: { userId: user } }: { user: User }): ReactNode {
   const operator = useAdmin();
   const [typed, setTyped] = useState('');
-  const { answer, error, refetch } = useQuery<Quota>('GetQuota', { user });
+  const { answer, error, refetch } = useQuery('GetQuota', { user });
   const set = async (size: string): Promise<void> => {
     await operator.call('SetQuota', { user, size });
     setTyped('');
@@ -69,7 +69,10 @@ export function ApplicationQuota({
   );
 }
 
-export function describeStorage({ storageUsedBytes, storageBytesMax }: StorageUsage): string {
+export function describeStorage({
+  storageUsedBytes,
+  storageBytesMax,
+}: Pick<ApplicationResponse, 'storageUsedBytes' | 'storageBytesMax'>): string {
   const max = storageBytesMax ? formatBytes(storageBytesMax) : '';
   return adminStrings.storageFacts(formatBytes(storageUsedBytes), max);
 }

@@ -5,25 +5,7 @@ import { getErrorText, useAdmin, useQuery } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
 import { ActionButton, ErrorMessage } from './components.tsx';
 import { buildLink } from './route.ts';
-
-interface Preview {
-  readonly groups?: readonly {
-    readonly conversationId: string;
-    readonly name?: string;
-    readonly channel?: boolean;
-    readonly members?: number;
-    readonly messages?: number;
-    readonly held?: boolean;
-  }[];
-  readonly groupCount?: number;
-  readonly otherCount?: number;
-  readonly uncheckedCount?: number;
-}
-
-interface Erasure {
-  readonly state: string;
-  readonly spammer?: boolean;
-}
+import type { PreviewSpammerRemovalResponse } from './contract.ts';
 
 export function RemoveSpammer({
   userId,
@@ -33,7 +15,7 @@ export function RemoveSpammer({
   onRemoved: () => void;
 }): ReactNode {
   const admin = useAdmin();
-  const [preview, setPreview] = useState<Preview | undefined>(undefined);
+  const [preview, setPreview] = useState<PreviewSpammerRemovalResponse | undefined>(undefined);
   const [error, setError] = useState<string | undefined>(undefined);
   const request = { user: userId };
   if (preview === undefined)
@@ -41,7 +23,7 @@ export function RemoveSpammer({
       <ActionButton
         label={adminStrings.removeSpammer}
         isDestructive
-        act={() => admin.call<Preview>('PreviewSpammerRemoval', request).then(setPreview)}
+        act={() => admin.call('PreviewSpammerRemoval', request).then(setPreview)}
       />
     );
   const { groups = [], groupCount = 0, otherCount = 0, uncheckedCount = 0 } = preview;
@@ -87,7 +69,7 @@ export function RemoveSpammer({
 
 /** Still offers the removal if the account was deleted in another way, which leaves its channels. */
 export function DeletedAccount({ userId }: { userId: string }): ReactNode {
-  const { answer, error, refetch } = useQuery<Erasure>(
+  const { answer, error, refetch } = useQuery(
     'GetErasure',
     { user: userId },
     ({ state }) => state === 'erasing',

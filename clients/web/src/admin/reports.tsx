@@ -3,8 +3,8 @@ import { type ReactNode, useState } from 'react';
 import { Icon } from '@parley/react/internal/art/icons.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import { strings } from '../i18n/strings.ts';
-import type { GroupResponse, ManagedUser, UserReport } from './contract.ts';
-import { useQuery, useList, useAdmin } from './admin-client.ts';
+import type { Report, User } from './contract.ts';
+import { useQuery, useList, useAdmin, type AdminMethod } from './admin-client.ts';
 import {
   ActionButton,
   TextField,
@@ -29,7 +29,7 @@ export function Reports(): ReactNode {
 function ReportList(): ReactNode {
   const times = useTimes();
   const { closed = '' } = useAdminRoute().query;
-  const list = useList<UserReport>('ListReports', {
+  const list = useList('ListReports', {
     field: 'reports',
     getKey: ({ reportId }) => reportId,
     request: { includeClosed: closed !== '' },
@@ -71,7 +71,7 @@ function ReportDetails({ reportId }: { reportId: string }): ReactNode {
   const times = useTimes();
   const operator = useAdmin();
   const [note, setNote] = useState('');
-  const { answer: report, error, refetch } = useQuery<UserReport>('GetReport', { reportId });
+  const { answer: report, error, refetch } = useQuery('GetReport', { reportId });
   if (report === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
   const { messages = [], acts = [], closeTimeMs, conversationId = '' } = report;
   return (
@@ -146,7 +146,7 @@ function ReportDetails({ reportId }: { reportId: string }): ReactNode {
 
 interface ReportedMessageProps {
   readonly conversationId: string;
-  readonly message: NonNullable<UserReport['messages']>[number];
+  readonly message: NonNullable<Report['messages']>[number];
 }
 
 function ReportedMessage({ conversationId, message }: ReportedMessageProps): ReactNode {
@@ -180,14 +180,8 @@ function ReportedMessage({ conversationId, message }: ReportedMessageProps): Rea
   );
 }
 
-function GroupAction({
-  conversationId,
-  user,
-}: {
-  conversationId: string;
-  user: ManagedUser;
-}): ReactNode {
-  const { answer, error, refetch } = useQuery<GroupResponse>('GetGroup', { conversationId });
+function GroupAction({ conversationId, user }: { conversationId: string; user: User }): ReactNode {
+  const { answer, error, refetch } = useQuery('GetGroup', { conversationId });
   if (answer === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
   const member = answer.members?.find(({ userId }) => userId === user.userId);
   return (
@@ -215,9 +209,9 @@ function AccountAction({
   onRemoved: () => void;
 }): ReactNode {
   const operator = useAdmin();
-  const { answer: user, refetch } = useQuery<ManagedUser>('GetUser', { user: userId });
+  const { answer: user, refetch } = useQuery('GetUser', { user: userId });
   if (user === undefined) return null;
-  const call = (method: string): Promise<void> =>
+  const call = (method: AdminMethod): Promise<void> =>
     operator.call(method, { user: userId }).then(refetch);
   const isDisabled = user.disableTimeMs !== undefined;
   return (
@@ -240,7 +234,7 @@ function AccountAction({
   );
 }
 
-function UserLink({ user }: { user: ManagedUser | undefined }): ReactNode {
+function UserLink({ user }: { user: User | undefined }): ReactNode {
   if (user === undefined) return null;
   return <a href={buildLink('people', user.userId)}>{getDisplayName(user)}</a>;
 }

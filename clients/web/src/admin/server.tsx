@@ -1,13 +1,13 @@
 /** The server page, which shows the nodes and the data that they maintain besides the log. */
 import type { ReactNode } from 'react';
-import type { Cluster, ClusterNode, SearchIndex } from './contract.ts';
+import type { Cluster, ClusterNode } from './contract.ts';
 import { canDrain, getNodeStatus, getOutageScope } from './health.ts';
-import { ALWAYS, useQuery, useAdmin } from './admin-client.ts';
+import { ALWAYS, useQuery, useAdmin, type AdminMethod } from './admin-client.ts';
 import { ActionButton, DetailList, Section, formatBytes, ErrorMessage } from './components.tsx';
 import { adminStrings } from './admin-strings.ts';
 
 export function Server(): ReactNode {
-  const { answer: cluster = {}, error, refetch } = useQuery<Cluster>('GetCluster', {}, ALWAYS);
+  const { answer: cluster = {}, error, refetch } = useQuery('GetCluster', {}, ALWAYS);
   const { nodes = [] } = cluster;
   const isAlone = nodes.length === 1;
   const standstill = getOutageScope(cluster);
@@ -53,7 +53,7 @@ function NodeRow({ node: info, cluster, onChange }: NodeRowProps): ReactNode {
     entriesBehind > 0 ? adminStrings.behind(entriesBehind) : '',
     state?.version ?? '',
   ].filter((fact) => fact !== '');
-  const call = async (method: string): Promise<void> => {
+  const call = async (method: AdminMethod): Promise<void> => {
     await operator.call(method, { node });
     onChange();
   };
@@ -86,7 +86,7 @@ function NodeRow({ node: info, cluster, onChange }: NodeRowProps): ReactNode {
 
 function SearchIndexStatus(): ReactNode {
   const operator = useAdmin();
-  const { answer, error, refetch } = useQuery<SearchIndex>(
+  const { answer, error, refetch } = useQuery(
     'GetSearch',
     {},
     ({ shardsWhole, shards }) => shardsWhole !== shards,

@@ -2,7 +2,7 @@
 import type { ReactNode } from 'react';
 import type { SignupPolicy } from '../account/signup-policy.ts';
 import { adminStrings } from './admin-strings.ts';
-import type { BackupStatus, ServerStatus, Setting } from './contract.ts';
+import type { ListBackupsResponse, ServerStatus, Setting } from './contract.ts';
 import { buildLink } from './route.ts';
 
 const SEARCHES = {
@@ -15,7 +15,7 @@ type SetupGap = keyof typeof SEARCHES;
 
 export function findSetupGaps(
   { url = '' }: ServerStatus,
-  backups: BackupStatus | undefined,
+  backups: ListBackupsResponse | undefined,
   policy: SignupPolicy,
   settings: readonly Setting[] = [],
 ): SetupGap[] {

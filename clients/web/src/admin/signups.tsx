@@ -5,24 +5,10 @@ import { useAdmin, useList, useQuery } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
 import { ActionButton, ErrorMessage, Rows, Section } from './components.tsx';
 import { buildLink } from './route.ts';
-
-interface WaitingSignup {
-  readonly requestId: string;
-  readonly username: string;
-  readonly displayName?: string;
-  readonly email?: string;
-  readonly sso?: boolean;
-  readonly createTimeMs: number;
-}
-
-interface Approval {
-  readonly username: string;
-  readonly mailed?: boolean;
-  readonly mailError?: string;
-}
+import type { ApproveSignupResponse } from './contract.ts';
 
 export function SignupReminder(): ReactNode {
-  const total = useQuery<{ total?: number }>('ListSignups', { limit: 1 }).answer?.total ?? 0;
+  const total = useQuery('ListSignups', { limit: 1 }).answer?.total ?? 0;
   if (total === 0) return null;
   return (
     <ul className="admin-rows">
@@ -41,15 +27,15 @@ export function SignupReminder(): ReactNode {
 export function Signups({ onApproved }: { onApproved: () => void }): ReactNode {
   const admin = useAdmin();
   const times = useTimes();
-  const [approval, setApproval] = useState<Approval | undefined>(undefined);
-  const list = useList<WaitingSignup>('ListSignups', {
+  const [approval, setApproval] = useState<ApproveSignupResponse | undefined>(undefined);
+  const list = useList('ListSignups', {
     field: 'signups',
     getKey: ({ requestId }) => requestId,
   });
   const { items = [] } = list;
   if (items.length === 0 && approval === undefined) return null;
   const approve = async (requestId: string): Promise<void> => {
-    setApproval(await admin.call<Approval>('ApproveSignup', { requestId }));
+    setApproval(await admin.call('ApproveSignup', { requestId }));
     list.refetch();
     onApproved();
   };

@@ -2,7 +2,7 @@
 import { type ReactNode, useId } from 'react';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
-import type { MessageTrace, PushDelivery, TracedHop } from './contract.ts';
+import type { PushDelivery, TracedHop } from './contract.ts';
 import { formatDuration, formatHopTimes } from './hop-times.ts';
 import { useQuery } from './admin-client.ts';
 import { DetailList, Section, ErrorMessage } from './components.tsx';
@@ -45,8 +45,8 @@ export function Trace(): ReactNode {
 }
 
 function TraceDetails({ message }: { message: string }): ReactNode {
-  const { answer, error, refetch } = useQuery<MessageTrace>('TraceMessage', { message });
-  const pushed = useQuery<{ deliveries?: PushDelivery[] }>('TracePush', { message }).answer;
+  const { answer, error, refetch } = useQuery('TraceMessage', { message });
+  const pushed = useQuery('TracePush', { message }).answer;
   if (answer === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
   const { senderId = '', senderName, hops = [], to = [], slow = [], unknown = [] } = answer;
   const { delivered = 0, read = 0, recipients = 0 } = answer;

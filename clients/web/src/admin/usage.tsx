@@ -5,21 +5,16 @@ import { useQuery } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
 import { BarChart } from './bar-chart.tsx';
 import { ErrorMessage, Section } from './components.tsx';
+import type { GetUsageResponse } from './contract.ts';
 
 const SERIES = ['messages', 'activeUsers', 'latencyMs'] as const;
 type Series = (typeof SERIES)[number];
-
-interface UsageResponse {
-  readonly stepMs: number;
-  readonly activeWindowMs: number;
-  readonly points: readonly ({ readonly timeMs: number } & Partial<Record<Series, number>>)[];
-}
 
 const MINUTE_MS = 60_000;
 
 export function Usage(): ReactNode {
   const [hours, setHours] = useState(24);
-  const { answer, error, refetch } = useQuery<UsageResponse>('GetUsage', { hours });
+  const { answer, error, refetch } = useQuery('GetUsage', { hours });
   useEffect(() => {
     const timer = setInterval(() => document.hidden || refetch(), MINUTE_MS);
     return () => clearInterval(timer);
@@ -47,7 +42,7 @@ export function Usage(): ReactNode {
   );
 }
 
-function Charts({ usage, hours }: { usage: UsageResponse; hours: number }): ReactNode {
+function Charts({ usage, hours }: { usage: GetUsageResponse; hours: number }): ReactNode {
   const locale = resolveLocale(getChosenLanguage(), navigator.languages);
   const times = new Intl.DateTimeFormat(
     locale,

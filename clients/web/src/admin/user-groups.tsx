@@ -5,20 +5,12 @@ import { Icon } from '@parley/react/internal/art/icons.tsx';
 import { useAdmin, useQuery } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
 import { ActionButton, ErrorMessage, Rows, Section, TextField } from './components.tsx';
-import type { ManagedUser } from './contract.ts';
+import type { User, UserGroup, UserGroupMember } from './contract.ts';
 import { buildLink, replaceRoute, useAdminRoute } from './route.ts';
 import { SearchField } from './search-field.tsx';
 import { getDisplayName } from './user-row.tsx';
 
-interface UserGroup {
-  readonly userGroupId: string;
-  readonly handle: string;
-  readonly name?: string;
-  readonly ssoGroup?: string;
-  readonly memberCount?: number;
-}
-
-type Member = ManagedUser & { readonly disabled?: boolean; readonly externalId?: string };
+type Member = User & UserGroupMember;
 type Update = (change: object) => Promise<void>;
 
 const CANDIDATES_MAX = 8;
@@ -33,11 +25,11 @@ function UserGroupList(): ReactNode {
   const text = adminStrings.userGroups;
   const [handle, setHandle] = useState('');
   const [name, setName] = useState('');
-  const { answer, error, refetch } = useQuery<{ userGroups?: UserGroup[] }>('ListUserGroups');
+  const { answer, error, refetch } = useQuery('ListUserGroups');
   const items = answer && (answer.userGroups ?? []);
   const create = async (): Promise<void> => {
     const request = { handle: toHandle(handle), name };
-    const { userGroupId } = await operator.call<UserGroup>('CreateUserGroup', request);
+    const { userGroupId } = await operator.call('CreateUserGroup', request);
     location.hash = buildLink('user-groups', userGroupId);
   };
   return (
@@ -70,10 +62,7 @@ function UserGroupList(): ReactNode {
 function UserGroupDetails({ userGroupId }: { userGroupId: string }): ReactNode {
   const operator = useAdmin();
   const text = adminStrings.userGroups;
-  const { answer, error, refetch } = useQuery<{ userGroup: UserGroup; members?: Member[] }>(
-    'GetUserGroup',
-    { userGroupId },
-  );
+  const { answer, error, refetch } = useQuery('GetUserGroup', { userGroupId });
   if (answer === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
   const { userGroup: group, members = [] } = answer;
   const update: Update = (change) =>
@@ -137,7 +126,7 @@ function Candidates(props: {
 }): ReactNode {
   const text = adminStrings.userGroups;
   const { id } = useAdminRoute();
-  const { answer, error, refetch } = useQuery<{ users?: Member[] }>('ListUsers', {
+  const { answer, error, refetch } = useQuery('ListUsers', {
     search: props.search.replace(/^@/, ''),
     limit: 50,
   });

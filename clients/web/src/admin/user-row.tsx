@@ -2,15 +2,15 @@
 import type { ReactNode } from 'react';
 import { Icon } from '@parley/react/internal/art/icons.tsx';
 import { Flag } from '@parley/react/internal/art/flag.tsx';
-import type { ManagedUser } from './contract.ts';
+import type { User } from './contract.ts';
 import { buildLink } from './route.ts';
 import { adminStrings } from './admin-strings.ts';
 
-export function getDisplayName(user: ManagedUser | undefined): string {
+export function getDisplayName(user: User | undefined): string {
   return user?.displayName || user?.username || user?.userId || '';
 }
 
-export function UserRow({ user }: { user: ManagedUser }): ReactNode {
+export function UserRow({ user }: { user: User }): ReactNode {
   const marks = [
     user.role === 'admin' ? adminStrings.isAdmin : '',
     user.disableTimeMs === undefined ? '' : adminStrings.disabled,

@@ -3,9 +3,9 @@ import { type ReactNode, useState } from 'react';
 import { Flag } from '@parley/react/internal/art/flag.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import { strings } from '../i18n/strings.ts';
-import type { ManagedSession, ManagedUser } from './contract.ts';
+import type { User } from './contract.ts';
 import { NewUser } from './new-user.tsx';
-import { useQuery, useList, useAdmin } from './admin-client.ts';
+import { useQuery, useList, useAdmin, type AdminMethod } from './admin-client.ts';
 import {
   ActionButton,
   DetailList,
@@ -31,7 +31,7 @@ export function Users(): ReactNode {
 function UserList(): ReactNode {
   const { query } = useAdminRoute();
   const { search = '', disabled = '', unclaimed = '' } = query;
-  const list = useList<ManagedUser>('ListUsers', {
+  const list = useList('ListUsers', {
     field: 'users',
     getKey: ({ userId }) => userId,
     request: {
@@ -69,7 +69,7 @@ function UserList(): ReactNode {
 
 function UserDetails({ named }: { named: string }): ReactNode {
   const times = useTimes();
-  const { answer: user, error, refetch } = useQuery<ManagedUser>('GetUser', { user: named });
+  const { answer: user, error, refetch } = useQuery('GetUser', { user: named });
   const [isRemoved, setRemoved] = useState(false);
   if (user === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
   if (isRemoved) return <DeletedAccount userId={user.userId} />;
@@ -122,13 +122,13 @@ function UserDetails({ named }: { named: string }): ReactNode {
   );
 }
 
-function UserActions({ user, onChange }: { user: ManagedUser; onChange: () => void }): ReactNode {
+function UserActions({ user, onChange }: { user: User; onChange: () => void }): ReactNode {
   const operator = useAdmin();
   const [password, setPassword] = useState('');
   const named = { user: user.userId };
   const isDisabled = user.disableTimeMs !== undefined;
   const isAdmin = user.role === 'admin';
-  const after = async (method: string, request: object): Promise<void> => {
+  const after = async (method: AdminMethod, request: object): Promise<void> => {
     await operator.call(method, request);
     onChange();
   };
@@ -140,7 +140,7 @@ function UserActions({ user, onChange }: { user: ManagedUser; onChange: () => vo
           label={adminStrings.resetPassword}
           confirm={[adminStrings.askResetPassword, adminStrings.askResetPasswordMore]}
           act={async () => {
-            const answer = await operator.call<{ password?: string }>('ResetPassword', named);
+            const answer = await operator.call('ResetPassword', named);
             setPassword(answer.password ?? '');
           }}
         />
@@ -171,10 +171,10 @@ function UserActions({ user, onChange }: { user: ManagedUser; onChange: () => vo
   );
 }
 
-function Sessions({ user }: { user: ManagedUser }): ReactNode {
+function Sessions({ user }: { user: User }): ReactNode {
   const operator = useAdmin();
   const times = useTimes();
-  const list = useList<ManagedSession>('ListSessions', {
+  const list = useList('ListSessions', {
     field: 'sessions',
     getKey: ({ sessionId }) => sessionId,
     request: { user: user.userId },
