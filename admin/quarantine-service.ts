@@ -1,8 +1,8 @@
 /** Lists and releases quarantines. A release that is interrupted leaves the remaining commands quarantined. */
 import { encodeCommand } from '../core/command-codec.ts';
 import { COMMAND_KIND, NO_ID, QUARANTINE_ACTION } from '../core/command.ts';
-import { ParleyError } from '../core/errors.ts';
-import { getSlot, parseId } from '../core/ids.ts';
+import { ParleyError, toParleyError } from '../core/errors.ts';
+import { parseId } from '../core/ids.ts';
 import { isShardFailure } from '../api/sync/availability.ts';
 import type { Stores } from '../api/store-client/stores.ts';
 import type { Plain } from '../proto/codec.ts';
@@ -11,23 +11,21 @@ import type { QuarantineItem } from '../proto/gen/parley/broker/v1/quarantine_li
 import { BrokerReader } from '../platform/broker-client/broker-reader.ts';
 
 export class QuarantineService {
-  readonly #stores: Stores;
   readonly #broker: BrokerReader;
 
   constructor(stores: Stores) {
-    this.#stores = stores;
     this.#broker = new BrokerReader(stores);
   }
 
   async list(): Promise<Plain<pb.ListQuarantinesResponse>> {
     const shards = await Promise.all(
-      Array.from({ length: this.#stores.shardCount }, (_, shard) =>
+      Array.from({ length: this.#broker.shardCount }, (_, shard) =>
         this.#broker.listQuarantines(shard).catch((error: unknown): undefined => {
           if (!isShardFailure(error)) throw error;
         }),
       ),
     );
-    if (shards.length !== this.#stores.shardCount) return this.list();
+    if (shards.length !== this.#broker.shardCount) return this.list();
     return {
       quarantines: shards
         .flat()
@@ -44,7 +42,7 @@ export class QuarantineService {
   }: Plain<pb.ReleaseQuarantineRequest>): Promise<Plain<pb.ReleaseQuarantineResponse>> {
     const key = parseId(id.startsWith('usr_') ? 'usr' : 'cnv', id, 'id');
     const find = async (): Promise<Plain<QuarantineItem> | undefined> => {
-      const items = await this.#broker.listQuarantines(getSlot(key) % this.#stores.shardCount);
+      const items = await this.#broker.listQuarantines(this.#broker.getShard(key));
       return items.find(({ quarantine }) => quarantine?.id === id);
     };
     let item = await find();
@@ -64,14 +62,10 @@ export class QuarantineService {
       };
       // A retry responds with the kept command's own result, so only the list shows whether it ran.
       const [outcome] = await Promise.all(
-        indexes.map(
-          (commandIndex) =>
-            new Promise((done) =>
-              this.#stores.command(
-                encodeCommand({ ...header, action, failedIndex, commandIndex }),
-                done,
-              ),
-            ),
+        indexes.map((commandIndex) =>
+          this.#broker
+            .propose(encodeCommand({ ...header, action, failedIndex, commandIndex }))
+            .catch(toParleyError),
         ),
       );
       item = await find();

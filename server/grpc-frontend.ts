@@ -27,7 +27,7 @@ import type { DeferredAccounts } from './accounts/deferred-accounts.ts';
 import { createBrokerAccess, createServerApi } from './server-api.ts';
 import { BrokerReader } from '../platform/broker-client/broker-reader.ts';
 import type { Config } from '../platform/config/config-table.ts';
-import { IdentityGateway, toRawIds, toUserIds } from './accounts/identity-port.ts';
+import { IdentityGateway } from './accounts/identity-port.ts';
 import { MainStores, type MainStoresOptions } from '../cluster/links/main-stores.ts';
 import type { GetWebhooks } from '../services/backend/server-api/webhook-handlers.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../platform/system/real-time.ts';
@@ -40,6 +40,7 @@ import type { GatewayCalls } from './threads/gateway-thread.ts';
 import type { ApplicationId } from '../core/application.ts';
 import type { NameReservations } from '../api/conversations/channel-names.ts';
 import { ApplicationWork } from '../api/admission/application-work.ts';
+import { toRawIds, toUserIds } from '../api/methods/address.ts';
 
 interface GrpcFrontendOptions extends MainStoresOptions {
   readonly config: Config;
@@ -112,7 +113,7 @@ export async function startGrpcFrontend(options: GrpcFrontendOptions): Promise<G
     surroundings: createSendContext(config, cluster),
     requireImportSupport: (conversation) => new BrokerReader(stores).requireLevel(conversation),
     resolveGroupMentions: createGroupMentionResolver(
-      new ConversationStore(stores, () => cluster.shards),
+      new ConversationStore(stores),
       options.accounts,
     ),
     media: options.media,

@@ -66,7 +66,7 @@ export function createBrokerAccess({
   ServerApiOptions,
   'accounts' | 'backends' | 'cluster' | 'config' | 'media' | 'stores'
 >): BrokerAccess {
-  const store = new ConversationStore(stores, () => cluster.shards);
+  const store = new ConversationStore(stores);
   const access = new ConversationAccess(store, accounts.appUsers);
   return new BrokerAccess({
     applications: accounts.applications,
@@ -81,11 +81,7 @@ export function createBrokerAccess({
 export function createServerApi(options: ServerApiOptions): ServerApiPort {
   const { accounts, audit, backends, channelNames, cluster, config, media } = options;
   const users = new UserDirectory(accounts.appUsers, backends);
-  const store = new ConversationStore(
-    options.stores,
-    () => cluster.shards,
-    (id) => options.index.markChanged(id),
-  );
+  const store = new ConversationStore(options.stores, (id) => options.index.markChanged(id));
   const access = new ConversationAccess(store, accounts.appUsers);
   const identity = new IdentityGateway(accounts.identity, REAL_CLOCK);
   const members = new GroupMembers({

@@ -136,8 +136,8 @@ export class NodeProbes {
 
   #listAdvice(): Promise<string[]> {
     const { database, applications, stores } = this.#requireData();
-    const { config, cluster } = this.#sources;
-    const store = stores && new ConversationStore(stores, () => requireStarted(cluster()).shards);
+    const { config } = this.#sources;
+    const store = stores && new ConversationStore(stores);
     return listApplicationAdvice(database, applications.list(), config, store);
   }
 

@@ -74,7 +74,7 @@ export class MessageTrace implements TraceHandlers {
     const request = { conversationId, sequence };
     const [{ messages }, { counts, receipts }] = await Promise.all([
       broker.pages.messages(conversation, request),
-      broker.receipts(conversation, request),
+      broker.query('Messages.ListReceipts', conversation, request),
     ]);
     const [found] = messages;
     if (found === undefined) throw new ParleyError('MESSAGE_UNKNOWN', 'message not found');

@@ -3,7 +3,7 @@
  * accepted anywhere the derived ID is, even before the conversation exists.
  */
 import { ParleyError } from '../../core/errors.ts';
-import { directConversationRaw, encodeId, parseId } from '../../core/ids.ts';
+import { directConversationRaw, encodeId, parseId, decodeId, type UserId } from '../../core/ids.ts';
 import type { Caller } from './caller.ts';
 import { FOCUS_CONVERSATIONS_MAX, MEMBERS_REQUEST_MAX } from '../validation/limits.ts';
 import { badField } from '../validation/field-errors.ts';
@@ -59,4 +59,13 @@ export function parseUsers(texts: readonly string[], field: string): Uint8Array[
 
 export function unknownUserError(userId: string): ParleyError {
   return new ParleyError('USER_UNKNOWN', `user ${userId} not found`, { userId });
+}
+
+export function toUserIds(users: readonly Uint8Array[]): UserId[] {
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+  return users.map((user) => encodeId('usr', user) as UserId);
+}
+
+export function toRawIds(ids: readonly UserId[]): Uint8Array[] {
+  return ids.map((id) => decodeId('usr', id) ?? new Uint8Array(16));
 }

@@ -6,11 +6,13 @@ import type {
   ChangedAnswer,
   ChangedQuery,
   StandingAnswer,
+  NoticesAnswer,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { TailAnswer, TailQuery } from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
 import type * as messages from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import type { Member, Row } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { Journal } from '../journal/contract.ts';
+import type { Commit } from '../../api/methods/caller.ts';
 
 /** The position up to which a conversation's rows have been copied (StandingQuery in link.proto). */
 export interface CopyPosition {
@@ -49,7 +51,28 @@ export interface SearchQueries {
   isUnavailable(conversation: Uint8Array): boolean;
 }
 
+export interface NoticeQuery {
+  readonly conversation: Uint8Array;
+  readonly after: number;
+  readonly sinceIndex: number;
+  readonly through?: number;
+}
+
+/** Every call rejects with a ParleyError if the shard does not currently have a leader. */
+export interface Conversations {
+  /** Queries a single shard. */
+  queryNotices(
+    shard: number,
+    questions: readonly NoticeQuery[],
+    user?: Uint8Array,
+  ): Promise<Plain<NoticesAnswer>>;
+  getShard(conversation: Uint8Array): number;
+  /** All conversations that the user is in. */
+  listConversations(user: Uint8Array): Promise<readonly Uint8Array[]>;
+}
+
 export interface BrokerQueries {
+  propose(command: Uint8Array): Promise<Commit>;
   readonly search: SearchQueries;
   /** Reads pages of a conversation as seen by a given user, or the whole conversation if no user is given. */
   readonly pages: ConversationPages;

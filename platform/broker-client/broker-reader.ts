@@ -1,6 +1,4 @@
-/** Runs broker queries from the main thread, on behalf of external components that track the broker's state. */
-import type { Message } from '@bufbuild/protobuf';
-import type { GenMessage } from '@bufbuild/protobuf/codegenv2';
+/** The typed client through which services query the broker and propose commands. */
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { getSettingsKey } from '../../broker/placement/shard-settings.ts';
 import { NO_ID } from '../../core/command.ts';
@@ -8,141 +6,148 @@ import { ParleyError } from '../../core/errors.ts';
 import { encodeId, getSlot, splitRawIds } from '../../core/ids.ts';
 import { QUERY, type QueryMethod } from '../../core/query.ts';
 import { countShards, type ShardCount } from '../../core/shard-count.ts';
-import { encodeMarkerCommand } from '../../api/conversations/mark-command.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
 import { getCodec, type Fields, type Plain } from '../../proto/codec.ts';
-import * as conversations from '../../proto/gen/parley/client/v1/conversations_pb.ts';
-import * as messages from '../../proto/gen/parley/client/v1/messages_pb.ts';
-import { ConversationSchema, type Member, type Row } from '../../proto/gen/parley/v1/types_pb.ts';
-import * as link from '../../proto/gen/parley/broker/v1/link_pb.ts';
-import {
-  ChannelAnswerSchema,
-  ChannelQuerySchema,
-  ChannelsAnswerSchema,
-  type ChannelsQuery,
-  ChannelsQuerySchema,
-} from '../../proto/gen/parley/broker/v1/channel_link_pb.ts';
+import type { Member, Row } from '../../proto/gen/parley/v1/types_pb.ts';
+import type * as link from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import type { ChannelsQuery } from '../../proto/gen/parley/broker/v1/channel_link_pb.ts';
 import type { Journal } from '../journal/contract.ts';
-import type { ShardLogs } from '../../services/backend/events/contract.ts';
-import type { StatusSource } from '../../services/backend/events/status-recorder.ts';
-import type { UserChats } from '../../services/team/bots/contract.ts';
-import { ListActivityResponseSchema } from '../../proto/gen/parley/client/v1/notifications_pb.ts';
-import type { ActivitySource } from '../../services/team/notifications/activity.ts';
-import type { Conversations } from '../../services/push/contract.ts';
-import { LeaderPresenceBoard } from './leader-presence-board.ts';
-import { MainStores } from '../../cluster/links/main-stores.ts';
 import type {
   BrokerJournal,
   BrokerQueries,
   ConversationPages,
-  PageQuery,
   SearchQueries,
+  Conversations,
 } from './broker-queries.ts';
-import {
-  type QuarantineItem,
-  QuarantineAnswerSchema,
-  QuarantineQuerySchema,
-} from '../../proto/gen/parley/broker/v1/quarantine_link_pb.ts';
-import {
-  TailAnswerSchema,
-  TailQuerySchema,
-} from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
+import type { QuarantineItem } from '../../proto/gen/parley/broker/v1/quarantine_link_pb.ts';
 import { ignoreQuarantined } from '../../core/quarantine-error.ts';
 import { decodeInSlices } from '../system/time-slices.ts';
+import { QUERY_SCHEMAS, type Queries } from '../../proto/queries.ts';
+import type { Caller, Commit } from '../../api/methods/caller.ts';
+import type { Query, QueryResponse } from '../../api/routines/routine.ts';
+
+type BrokerStores = Stores & Pick<Journal, 'listen'>;
+
+interface BrokerQuery<M extends QueryMethod> extends Omit<Query<M>, 'caller'> {
+  readonly caller: Pick<Caller, 'user' | 'device'>;
+}
+
+interface BrokerClientOptions {
+  /** Rewords the broker's errors for the client's own callers. */
+  readonly explainError?: (error: ParleyError) => ParleyError;
+  /** Receives the cost of decoding each response. */
+  readonly chargeResponse?: (cost: number) => void;
+}
 
 export class BrokerReader implements BrokerQueries {
-  readonly #stores: Stores;
+  readonly #stores: BrokerStores;
+  readonly #options: BrokerClientOptions;
 
-  constructor(stores: Stores) {
+  constructor(stores: BrokerStores, options: BrokerClientOptions = {}) {
     this.#stores = stores;
+    this.#options = options;
+  }
+
+  get shardCount(): number {
+    return this.#stores.shardCount;
+  }
+
+  getShard(key: Uint8Array): number {
+    return getSlot(key) % this.shardCount;
+  }
+
+  /** Returns the store that leads the shard, or a negative number if no leader is known. */
+  getShardLeader(shard: number): number {
+    return this.#stores.getShardLeader(shard);
+  }
+
+  /** Proposes the command before it returns, so commands for one conversation commit in call order. */
+  propose(command: Uint8Array): Promise<Commit> {
+    return this.#request((done) => this.#stores.command(command, done));
+  }
+
+  /** Without a user, a query can read every conversation. */
+  query<M extends QueryMethod>(
+    method: M,
+    key: Uint8Array,
+    request: Query<M>['request'],
+    user: Uint8Array = NO_ID,
+  ): Promise<QueryResponse<M>> {
+    return this.queryAs({ method, key, request, caller: { user, device: NO_ID } });
+  }
+
+  async queryAs<M extends QueryMethod>(query: BrokerQuery<M>): Promise<QueryResponse<M>> {
+    // Decode outside the callback: data written by a newer node may be unreadable here, and that is not a Link
+    // failure.
+    const bytes = await this.queryBytes(query);
+    const codec = getCodec<Queries[M]['response']>(QUERY_SCHEMAS[query.method].output);
+    return decodeInSlices(codec, bytes, this.#options.chargeResponse);
+  }
+
+  queryBytes<M extends QueryMethod>(query: BrokerQuery<M>): Promise<Uint8Array> {
+    const { method, key, request, caller } = query;
+    const header = { number: QUERY[method], key, user: caller.user, device: caller.device };
+    const codec = getCodec<Queries[M]['request']>(QUERY_SCHEMAS[method].input);
+    return this.#request((done) =>
+      this.#stores.query(header, codec.encode(request), (outcome) =>
+        done(outcome instanceof ParleyError ? outcome : outcome.bytes),
+      ),
+    );
   }
 
   get pages(): ConversationPages {
     return {
-      messages: this.#createQuery(
-        'Messages.List',
-        messages.ListMessagesRequestSchema,
-        messages.ListMessagesResponseSchema,
-      ),
-      rows: this.#createQuery(
-        'Messages.ListRows',
-        messages.ListRowsRequestSchema,
-        messages.ListRowsResponseSchema,
-      ),
-      reactions: this.#createQuery(
-        'Messages.ListReactions',
-        messages.ListReactionsRequestSchema,
-        messages.ListReactionsResponseSchema,
-      ),
+      messages: this.#createQuery('Messages.List'),
+      rows: this.#createQuery('Messages.ListRows'),
+      reactions: this.#createQuery('Messages.ListReactions'),
     };
   }
 
-  /**
-   * Lists the users who have received a message and the users who have read it. Reads are only included for users who
-   * share their read receipts.
-   */
-  get receipts(): PageQuery<messages.ListReceiptsRequest, messages.ListReceiptsResponse> {
-    return this.#createQuery(
-      'Messages.ListReceipts',
-      messages.ListReceiptsRequestSchema,
-      messages.ListReceiptsResponseSchema,
-    );
-  }
-
   async requireLevel(key: Uint8Array, level: number = FEATURE_LEVEL.imports): Promise<void> {
-    const query = this.#createQuery('Link.Level', link.LevelQuerySchema, link.LevelAnswerSchema);
     const conversation = key.slice();
     conversation[6] = 0x80;
     conversation[8] = 0x80;
-    await query(key, { conversationId: encodeId('cnv', conversation), level });
+    await this.query('Link.Level', key, { conversationId: encodeId('cnv', conversation), level });
   }
 
   async listConversations(user: Uint8Array): Promise<readonly Uint8Array[]> {
-    const query = this.#createQuery(
-      'Link.Directory',
-      link.DirectoryQuerySchema,
-      link.DirectoryAnswerSchema,
-    );
     // Older stores reject the field, and have no quarantines.
     const { open, left } =
-      (await query(user, {}, user).catch(ignoreQuarantined)) ??
-      (await query(user, { allowQuarantined: true }, user));
+      (await this.query('Link.Directory', user, {}, user).catch(ignoreQuarantined)) ??
+      (await this.query('Link.Directory', user, { allowQuarantined: true }, user));
     return [...splitRawIds(open), ...splitRawIds(left)];
+  }
+
+  /** Returns the conversations that the user is currently in. */
+  async listOpenConversations(user: Uint8Array): Promise<readonly Uint8Array[]> {
+    return splitRawIds((await this.query('Link.Directory', user, {}, user)).open);
   }
 
   readDetails(
     conversation: Uint8Array,
     wanted: Fields<link.DetailsQuery> = {},
   ): Promise<Plain<link.DetailsAnswer>> {
-    const query = this.#createQuery(
-      'Link.Details',
-      link.DetailsQuerySchema,
-      link.DetailsAnswerSchema,
-    );
-    return query(conversation, { ...wanted, conversation });
+    return this.query('Link.Details', conversation, { ...wanted, conversation });
   }
 
   /** Whether the user is currently a member of the conversation. */
   async isMember(conversation: Uint8Array, userId: string): Promise<boolean> {
-    const query = this.#createQuery(
-      'Link.Members',
-      link.MembersQuerySchema,
-      link.MembersAnswerSchema,
-    );
     const conversationId = encodeId('cnv', conversation);
-    return (await query(conversation, { conversationId, userIds: [userId] })).members.length > 0;
+    return (
+      (await this.query('Link.Members', conversation, { conversationId, userIds: [userId] }))
+        .members.length > 0
+    );
   }
 
   async listMembers(conversation: Uint8Array): Promise<readonly Plain<Member>[]> {
-    const query = this.#createQuery(
-      'Conversations.ListMembers',
-      conversations.ListMembersRequestSchema,
-      conversations.ListMembersResponseSchema,
-    );
     const members: Plain<Member>[] = [];
     const conversationId = encodeId('cnv', conversation);
     for (let pageToken = ''; ; ) {
-      const page = await query(conversation, { conversationId, pageSize: 200, pageToken });
+      const page = await this.query('Conversations.ListMembers', conversation, {
+        conversationId,
+        pageSize: 200,
+        pageToken,
+      });
       members.push(...page.members);
       pageToken = page.nextPageToken;
       if (pageToken === '') return members;
@@ -160,8 +165,7 @@ export class BrokerReader implements BrokerQueries {
   }
 
   async isDefaultChannel(conversation: Uint8Array): Promise<boolean> {
-    const query = this.#createQuery('Link.Channel', ChannelQuerySchema, ChannelAnswerSchema);
-    const { channel } = await query(conversation, {
+    const { channel } = await this.query('Link.Channel', conversation, {
       conversationId: encodeId('cnv', conversation),
     });
     return channel?.isDefault === true;
@@ -171,9 +175,11 @@ export class BrokerReader implements BrokerQueries {
     shard: number,
     search: Fields<ChannelsQuery>,
   ): Promise<readonly string[]> {
-    const query = this.#createQuery('Link.Channels', ChannelsQuerySchema, ChannelsAnswerSchema);
     try {
-      const { matches } = await query(getSettingsKey(shard), { ...search, shard });
+      const { matches } = await this.query('Link.Channels', getSettingsKey(shard), {
+        ...search,
+        shard,
+      });
       return matches.map(({ conversationId }) => conversationId);
     } catch (error) {
       // A shard whose leader runs an older version cannot have channels yet.
@@ -199,13 +205,9 @@ export class BrokerReader implements BrokerQueries {
     shard: number,
     involving: Uint8Array = new Uint8Array(0),
   ): Promise<readonly Plain<QuarantineItem>[]> {
-    const query = this.#createQuery(
-      'Link.Quarantine',
-      QuarantineQuerySchema,
-      QuarantineAnswerSchema,
-    );
     try {
-      return (await query(getSettingsKey(shard), { shard, involving })).items;
+      return (await this.query('Link.Quarantine', getSettingsKey(shard), { shard, involving }))
+        .items;
     } catch (error) {
       // A shard whose leader runs an older version has no quarantines.
       if (error instanceof ParleyError && error.reason === 'PROTOCOL_UNSUPPORTED') return [];
@@ -214,9 +216,8 @@ export class BrokerReader implements BrokerQueries {
   }
 
   async *listHeldRows(conversation: Uint8Array): AsyncGenerator<Plain<Row>> {
-    const query = this.#createQuery('Link.Held', link.HeldQuerySchema, link.HeldAnswerSchema);
     for (let above = 0; ; ) {
-      const { rows } = await query(conversation, { conversation, above });
+      const { rows } = await this.query('Link.Held', conversation, { conversation, above });
       yield* rows;
       const last = rows.at(-1);
       if (last === undefined) return;
@@ -228,182 +229,63 @@ export class BrokerReader implements BrokerQueries {
     const journal = this.#createJournal({ withHeads: true });
     return {
       readChanges: (shard, after) => journal.readChanges(shard, after),
-      readChanged: this.#createQuery(
-        'Link.Changed',
-        link.ChangedQuerySchema,
-        link.ChangedAnswerSchema,
-      ),
-      readTail: this.#createQuery('Link.Tail', TailQuerySchema, TailAnswerSchema),
+      readChanged: this.#createQuery('Link.Changed'),
+      readTail: this.#createQuery('Link.Tail'),
       getShardCount: () => this.#stores.shardCount,
       isUnavailable: (conversation) => this.#stores.isKeyUnavailable(conversation),
     };
   }
 
   get standing(): BrokerJournal {
-    const queryState = this.#createQuery(
-      'Link.Standing',
-      link.StandingQuerySchema,
-      link.StandingAnswerSchema,
-    );
     return {
       ...this.#createJournal({}),
       standing: (conversation, reached) =>
-        queryState(conversation, { conversation, ...reached }).catch((thrown: unknown) => {
-          if (thrown instanceof ParleyError && thrown.reason === 'CONVERSATION_UNKNOWN')
-            return undefined;
-          throw thrown;
-        }),
+        this.query('Link.Standing', conversation, { conversation, ...reached }).catch(
+          (thrown: unknown) => {
+            if (thrown instanceof ParleyError && thrown.reason === 'CONVERSATION_UNKNOWN')
+              return undefined;
+            throw thrown;
+          },
+        ),
     };
   }
 
   /** Used by the components that notify users of new rows. */
   createEventSource(shards: ShardCount): Journal & Conversations {
-    const notices = this.#createQuery(
-      'Link.Notices',
-      link.NoticesQuerySchema,
-      link.NoticesAnswerSchema,
-    );
-    const directory = this.#createQuery(
-      'Link.Directory',
-      link.DirectoryQuerySchema,
-      link.DirectoryAnswerSchema,
-    );
     return {
       ...this.#createJournal({ withRows: true }),
       queryNotices: (shard, conversations, user) =>
-        notices(getSettingsKey(shard), { conversations, user: user ?? new Uint8Array(0) }),
+        this.query('Link.Notices', getSettingsKey(shard), {
+          conversations,
+          user: user ?? new Uint8Array(0),
+        }),
       getShard: (conversation) => getSlot(conversation) % countShards(shards),
-      listConversations: async (user) => {
-        const { open } = await directory(user, {}, user);
-        return splitRawIds(open);
-      },
-    };
-  }
-
-  createActivitySource(shards: ShardCount): ActivitySource {
-    return {
-      ...this.createEventSource(shards),
-      readChanged: this.#createQuery(
-        'Link.Changed',
-        link.ChangedQuerySchema,
-        link.ChangedAnswerSchema,
-      ),
-      readActivity: this.#createQuery(
-        'Link.Activity',
-        link.ActivityQuerySchema,
-        ListActivityResponseSchema,
-      ),
-    };
-  }
-
-  /** Used to feed the topics that other services consume. */
-  get logs(): ShardLogs {
-    const logged = this.#createQuery(
-      'Link.Logged',
-      link.LoggedQuerySchema,
-      link.LoggedAnswerSchema,
-    );
-    return { readLogged: (shard, range) => logged(getSettingsKey(shard), { shard, ...range }) };
-  }
-
-  /** Returns the presence board. */
-  createPresenceBoard(shards: ShardCount): StatusSource {
-    return new LeaderPresenceBoard({
-      shards,
-      getLeader: (shard) => this.#stores.getShardLeader(shard),
-      query: this.#createQuery(
-        'Link.Presence',
-        link.PresenceQuerySchema,
-        link.PresenceAnswerSchema,
-      ),
-    });
-  }
-
-  /** Conversations as seen by one user. */
-  createUserChats(list: UserChats['list']): UserChats {
-    const get = this.#createQuery(
-      'Conversations.Get',
-      conversations.GetConversationRequestSchema,
-      ConversationSchema,
-    );
-    const listRows = this.#createQuery(
-      'Messages.ListRows',
-      messages.ListRowsRequestSchema,
-      messages.ListRowsResponseSchema,
-    );
-    return {
-      list,
-      getDeliveryState: async (user, conversation) => {
-        const conversationId = encodeId('cnv', conversation);
-        const found = await get(conversation, { conversationId }, user).catch(ignoreNonMember);
-        if (found?.me === undefined) return undefined;
-        return { epoch: found.epoch, head: found.head, delivered: found.me.deliveredThrough };
-      },
-      readRows: async (user, conversation, { epoch, delivered: sequence }) => {
-        const request = {
-          conversationId: encodeId('cnv', conversation),
-          cursor: { epoch, sequence },
-        };
-        const { rows, cursor } = await listRows(conversation, request, user);
-        return { rows, through: cursor?.sequence ?? sequence };
-      },
-      markRead: (user, conversation, through) =>
-        new Promise((done, fail) =>
-          this.#stores.command(
-            encodeMarkerCommand(user, conversation, through, through),
-            (outcome) => (outcome instanceof ParleyError ? fail(outcome) : done()),
-          ),
-        ),
+      listConversations: (user) => this.listOpenConversations(user),
     };
   }
 
   #createJournal(wanted: { readonly withRows?: boolean; readonly withHeads?: boolean }): Journal {
-    const journal = this.#createQuery(
-      'Link.Journal',
-      link.JournalQuerySchema,
-      link.JournalAnswerSchema,
-    );
-    const stored = this.#createQuery(
-      'Link.Stored',
-      link.StoredQuerySchema,
-      link.StoredAnswerSchema,
-    );
-    const stores = this.#stores;
+    const listen = this.#stores.listen?.bind(this.#stores);
     return {
-      ...(stores instanceof MainStores ? { listen: (listener) => stores.listen(listener) } : {}),
-      readChanges: (shard, after) => journal(getSettingsKey(shard), { shard, after, ...wanted }),
-      stored: (shard, after) => stored(getSettingsKey(shard), { shard, after }),
+      ...(listen && { listen }),
+      readChanges: (shard, after) =>
+        this.query('Link.Journal', getSettingsKey(shard), { shard, after, ...wanted }),
+      stored: (shard, after) => this.query('Link.Stored', getSettingsKey(shard), { shard, after }),
     };
   }
 
-  #createQuery<Req extends Message, Res extends Message>(
-    method: QueryMethod,
-    input: GenMessage<Req>,
-    output: GenMessage<Res>,
-  ) {
-    return async (
-      key: Uint8Array,
-      request: Fields<Req>,
-      user: Uint8Array = NO_ID,
-    ): Promise<Plain<Res>> => {
-      const head = { number: QUERY[method], key, user, device: NO_ID };
-      const answer = new Promise<Uint8Array>((done, fail) =>
-        this.#stores.query(head, getCodec(input).encode(request), (outcome) => {
-          if (outcome instanceof ParleyError) fail(outcome);
-          else done(outcome.bytes);
-        }),
-      );
-      // Decode outside the callback: data written by a newer node may be unreadable here, and that is not a Link
-      // failure.
-      return decodeInSlices(getCodec(output), await answer);
-    };
+  #createQuery<M extends QueryMethod>(method: M) {
+    return (key: Uint8Array, request: Query<M>['request'], user?: Uint8Array) =>
+      this.query(method, key, request, user);
   }
-}
 
-/** If the user is not a member of the conversation, treat it as if it did not exist. */
-function ignoreNonMember(thrown: unknown): undefined {
-  const isTheirs =
-    !(thrown instanceof ParleyError) ||
-    (thrown.reason !== 'NOT_A_MEMBER' && thrown.reason !== 'CONVERSATION_UNKNOWN');
-  if (isTheirs) throw thrown;
+  #request<T>(send: (done: (outcome: T | ParleyError) => void) => void): Promise<T> {
+    return new Promise((resolve, reject) =>
+      send((outcome) =>
+        outcome instanceof ParleyError
+          ? reject(this.#options.explainError?.(outcome) ?? outcome)
+          : resolve(outcome),
+      ),
+    );
+  }
 }

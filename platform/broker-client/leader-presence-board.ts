@@ -1,30 +1,19 @@
 /** Reads presence from the stores that lead the users' shards (broker/service/presence-tracker.ts). */
 import { getSettingsKey } from '../../broker/placement/shard-settings.ts';
-import { decodeUuid, encodeUuid, getSlot } from '../../core/ids.ts';
-import { countShards, type ShardCount } from '../../core/shard-count.ts';
-import type { Fields, Plain } from '../../proto/codec.ts';
-import type {
-  PresenceAnswer,
-  PresenceQuery,
-  PresenceState,
-} from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import { decodeUuid, encodeUuid } from '../../core/ids.ts';
+import type { Plain } from '../../proto/codec.ts';
+import type { PresenceState } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { UserStatus } from '../../services/backend/events/event-tables.ts';
 import type { StatusSource } from '../../services/backend/events/status-recorder.ts';
-
-interface LeaderPresenceOptions {
-  readonly shards: ShardCount;
-  /** Returns the store that leads the shard, or a negative number if no leader is known. */
-  readonly getLeader: (shard: number) => number;
-  readonly query: (key: Uint8Array, query: Fields<PresenceQuery>) => Promise<Plain<PresenceAnswer>>;
-}
+import type { BrokerReader } from './broker-reader.ts';
 
 export class LeaderPresenceBoard implements StatusSource {
-  readonly #options: LeaderPresenceOptions;
+  readonly #broker: BrokerReader;
   /** For each store, how far we have read its changes. */
   readonly #positions = new Map<number, number>();
 
-  constructor(options: LeaderPresenceOptions) {
-    this.#options = options;
+  constructor(broker: BrokerReader) {
+    this.#broker = broker;
   }
 
   async pollChanges(): ReturnType<StatusSource['pollChanges']> {
@@ -34,8 +23,8 @@ export class LeaderPresenceBoard implements StatusSource {
       const since = this.#positions.get(store);
       const question = since === undefined ? { known: true } : { since };
       // If a store does not respond, the next query starts again from the oldest change that the store has.
-      const answer = await this.#options
-        .query(getSettingsKey(shard), question)
+      const answer = await this.#broker
+        .query('Link.Presence', getSettingsKey(shard), question)
         .catch(() => undefined);
       isReset ||= since === undefined || answer === undefined || answer.anew;
       if (answer === undefined || answer.anew) this.#positions.delete(store);
@@ -46,18 +35,19 @@ export class LeaderPresenceBoard implements StatusSource {
   }
 
   async filterOnline(users: readonly string[]): Promise<ReadonlySet<string>> {
-    const { shards, getLeader, query } = this.#options;
     const byStore = new Map<number, Uint8Array[]>();
     for (const user of users) {
       const raw = decodeUuid(user) ?? new Uint8Array(16);
-      const store = getLeader(getSlot(raw) % countShards(shards));
+      const store = this.#broker.getShardLeader(this.#broker.getShard(raw));
       byStore.set(store, [...(byStore.get(store) ?? []), raw]);
     }
     const here = new Set<string>();
     for (const requested of byStore.values()) {
       const [key] = requested;
       if (key === undefined) continue;
-      const { states } = await query(key, { users: Buffer.concat(requested) });
+      const { states } = await this.#broker.query('Link.Presence', key, {
+        users: Buffer.concat(requested),
+      });
       for (const { user, status } of states.map(toUserStatus))
         if (status !== 'offline') here.add(user);
     }
@@ -67,8 +57,8 @@ export class LeaderPresenceBoard implements StatusSource {
   /** Maps each store that leads any shards to one of those shards. */
   #findLeaders(): ReadonlyMap<number, number> {
     const found = new Map<number, number>();
-    for (let shard = 0; shard < countShards(this.#options.shards); shard++) {
-      const store = this.#options.getLeader(shard);
+    for (let shard = 0; shard < this.#broker.shardCount; shard++) {
+      const store = this.#broker.getShardLeader(shard);
       if (store >= 0 && !found.has(store)) found.set(store, shard);
     }
     return found;

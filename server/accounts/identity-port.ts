@@ -21,7 +21,7 @@ import type {
 import { isHandledBy, type IdentityMethod } from '../../api/methods/method-table.ts';
 import type { Caller as SessionCaller } from '../../api/methods/caller.ts';
 import type { ReportSubject, SystemButtonPress } from '../../api/routines/routine.ts';
-import { decodeId, encodeId, type UserId } from '../../core/ids.ts';
+import { decodeId, type UserId } from '../../core/ids.ts';
 import type {
   Caller,
   Device,
@@ -58,6 +58,7 @@ import { getDeviceList, getSessionList } from '../../services/accounts/identity/
 import { SEARCH_MAX } from '../../services/accounts/identity/profiles.ts';
 import type { ChannelOperations } from '../../api/routines/channel-operations.ts';
 import type { Outreach, Standing } from '../../api/validation/spam-limits.ts';
+import { toRawIds, toUserIds } from '../../api/methods/address.ts';
 
 /** The services, other than accounts, that users and applications can call. */
 type ExtraServices = PushCalls & TopicCalls & SignInService & WorkspaceCalls;
@@ -428,15 +429,6 @@ function toSignUpRequest(request: Plain<pb.SignUpRequest>): SignUpRequest {
 function requireServiceToken({ serviceToken }: IdentityContext): string {
   if (serviceToken !== undefined) return serviceToken;
   throw new ParleyError('SCOPE_REQUIRED', 'this method requires a service token');
-}
-
-export function toUserIds(users: readonly Uint8Array[]): UserId[] {
-  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-  return users.map((user) => encodeId('usr', user) as UserId);
-}
-
-export function toRawIds(ids: readonly UserId[]): Uint8Array[] {
-  return ids.map((id) => decodeId('usr', id) ?? new Uint8Array(16));
 }
 
 /** These settings are updated individually. Changing one preserves the other. */

@@ -67,6 +67,7 @@ import { SendHookUsers, type ServerHookContent } from './send-hook-users.ts';
 import { THREAD_LOOP } from './thread-loop.ts';
 import { countApplicationRequest } from '../../api/admission/application-rate.ts';
 import type { ApplicationWorkPort } from '../../api/admission/application-work.ts';
+import { UnaryCalls } from '../../api/runtime/unary-calls.ts';
 
 export interface GatewayThreadOptions extends CommonGatewayOptions {
   readonly name: `gateway${string}`;
@@ -564,7 +565,11 @@ class GatewayThread implements GatewayCalls {
       timers: REAL_TIMERS,
       accessTokenTtlMs,
       getBotSession: (token) => this.#main.getBotSession(token),
-      listRevokedSessions: (user) => listRevokedSessions(this.#gateway.stores, user),
+      listRevokedSessions: (user) =>
+        new UnaryCalls(this.#gateway.runner, this.#gateway.surroundings).runRoutine(
+          listRevokedSessions(user),
+          { caller: undefined, address: '' },
+        ),
     });
   }
 }

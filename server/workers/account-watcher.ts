@@ -19,6 +19,8 @@ import { UserWatcher } from '../../services/accounts/access/user-watcher.ts';
 import { Revocations, appendRevocation } from '../../services/accounts/access/revocations.ts';
 import type { GatewayCalls } from '../threads/gateway-thread.ts';
 import type { WorkProbe } from '../../platform/database/work-probe.ts';
+import { runRoutine } from '../../platform/broker-client/routine-runner.ts';
+import { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
 
 interface AccountWatcherDependencies {
   readonly identity: () => IdentityService;
@@ -50,13 +52,18 @@ export class AccountWatcher {
 
   constructor(deps: AccountWatcherDependencies) {
     const { identity, gateway, stores, log } = deps;
+    const broker = (): BrokerReader | undefined => {
+      const started = stores();
+      return started && new BrokerReader(started);
+    };
     this.backends = new BackendGrace({
       ...deps,
       timers: REAL_TIMERS,
       append: (revocation) => appendRevocation(stores(), revocation),
       listRevokedSessions: async (user) => {
-        const started = stores();
-        if (started !== undefined) return listRevokedSessions(started, user);
+        const started = broker();
+        if (started !== undefined)
+          return runRoutine(listRevokedSessions(user), { broker: started });
         throw new ParleyError('BACKEND_UNAVAILABLE', 'the server is starting');
       },
     });
@@ -85,6 +92,7 @@ export class AccountWatcher {
     });
     this.#users = new UserWatcher({
       ...deps,
+      broker,
       readHorizon,
       notifyGateway: async (events) => gateway()?.onUserEvents(events),
     });

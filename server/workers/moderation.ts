@@ -12,7 +12,7 @@ import type { WorkersOptions } from './workers-options.ts';
 
 export function createModeration(options: WorkersOptions, groups: GroupService): ModerationService {
   const { config, cluster, files: media } = options;
-  const store = new ConversationStore(options.stores, () => cluster.shards);
+  const store = new ConversationStore(options.stores);
   return new ModerationService({
     store,
     groups,
@@ -22,7 +22,7 @@ export function createModeration(options: WorkersOptions, groups: GroupService):
 }
 
 export function createGroupDeletion(options: WorkersOptions): GroupDeletion {
-  const store = new ConversationStore(options.stores, () => options.cluster.shards);
+  const store = new ConversationStore(options.stores);
   const members = createMembers(options, store);
   return {
     isDeleted: async (raw) => (await store.readDetails(raw)).deleted,

@@ -6,14 +6,13 @@ import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { hex } from '../../core/bytes.ts';
 import type { Timers } from '../../core/clock.ts';
 import { commandKey } from '../../core/command.ts';
-import { ParleyError, toParleyError } from '../../core/errors.ts';
+import { toParleyError } from '../../core/errors.ts';
 import { GROUP_DM_MEMBERS_MAX } from '../../core/group-dm.ts';
 import { encodeUuid, ID_BYTES, parseId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import { setOriginTime } from '../../core/origin-time.ts';
 import { isQuarantinedError } from '../../core/quarantine-error.ts';
 import { SYSTEM_USER_ID } from '../../core/system-user.ts';
-import type { Stores } from '../../api/store-client/stores.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { BrokerQueries } from '../../platform/broker-client/broker-queries.ts';
@@ -32,11 +31,7 @@ import {
 
 interface GroupDmBackfillOptions {
   readonly database: Database;
-  readonly broker: Pick<
-    BrokerQueries,
-    'standing' | 'pages' | 'requireLevel' | 'listConversations' | 'listMembers'
-  >;
-  readonly stores: Pick<Stores, 'command'>;
+  readonly broker: BrokerQueries;
   readonly identity: Pick<IdentityService, 'getUsers'>;
   readonly cluster: { readonly epoch: number };
   readonly timers: Timers;
@@ -181,13 +176,9 @@ export class GroupDmBackfill {
   }
 
   async #propose(command: Uint8Array, timeMs: number): Promise<void> {
-    const { broker, stores } = this.#options;
+    const { broker } = this.#options;
     await broker.requireLevel(commandKey(command), FEATURE_LEVEL.groupDms);
     setOriginTime(command, timeMs);
-    await new Promise<void>((done, fail) =>
-      stores.command(command, (outcome) =>
-        outcome instanceof ParleyError ? fail(outcome) : done(),
-      ),
-    );
+    await broker.propose(command);
   }
 }

@@ -4,7 +4,6 @@ import { parseId, type DeviceId, type SessionId, splitRawIds } from '../../core/
 import { hex } from '../../core/bytes.ts';
 import type { Logger } from '../../core/observe.ts';
 import { countShards, type ShardCount } from '../../core/shard-count.ts';
-import type { Stores } from '../../api/store-client/stores.ts';
 import type { AuditLog, AuditStore } from '../accounts/audit/contract.ts';
 import { Database } from '../../platform/database/database.ts';
 import type { DatabaseTarget } from '../../platform/database/database-target.ts';
@@ -24,10 +23,10 @@ import { exportItems } from './item-lines.ts';
 import type { WorkspacePort } from './workspace-port.ts';
 import { exportAccount } from './account-export.ts';
 import type { AdminHandlers } from '../../platform/service/admin-calls.ts';
-import type { BrokerQueries } from '../../platform/broker-client/broker-queries.ts';
 import type { PublishDependencies } from '../../api/runtime/service-send.ts';
 import type { NameReservations } from '../../api/conversations/channel-names.ts';
 import type { SlotOwner } from './export-slots.ts';
+import type { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
 
 export interface HistoryHandlers
   extends ImportHandlers,
@@ -46,14 +45,8 @@ interface HistoryOptions extends OwnerSources {
   readonly server: string;
   readonly shards: ShardCount;
   readonly surroundings: PublishDependencies['surroundings'];
-  readonly stores: Stores;
   readonly channelNames: NameReservations;
-  readonly broker: BrokerQueries &
-    OwnerSources['broker'] & {
-      createEventSource(shards: ShardCount): {
-        listConversations(user: Uint8Array): Promise<readonly Uint8Array[]>;
-      };
-    };
+  readonly broker: BrokerReader;
   readonly identity: IdentityService;
   readonly files: MediaService & MediaReader;
   /** Returns undefined until the workspace services have started. */
@@ -162,18 +155,17 @@ export class History implements HistoryHandlers, ExportCalls {
 
   /** Selects everything that the user can read, plus the user's own data. */
   #selectUserData(userId: string): ExportSelection {
-    const { identity, broker, shards, audit } = this.#options;
+    const { identity, broker, audit } = this.#options;
     const reader = parseId('usr', userId, 'user');
     const caller: Caller = {
       userId: parseUserId(userId, 'user'),
       deviceId: NO_DEVICE,
       sessionId: NO_SESSION,
     };
-    const changes = broker.createEventSource(shards);
     return {
       reader,
       conversations: async function* () {
-        yield* await changes.listConversations(reader);
+        yield* await broker.listOpenConversations(reader);
       },
       account: async () => ({
         ...(await exportAccount(identity, audit, caller)),

@@ -4,12 +4,11 @@ import { splitIntoChunks } from '../../core/chunks.ts';
 import type { Clock } from '../../core/clock.ts';
 import { COMMAND_KIND } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
-import { ParleyError, toParleyError } from '../../core/errors.ts';
+import { toParleyError } from '../../core/errors.ts';
 import { decodeUuid, encodeId, newRawId, parseId } from '../../core/ids.ts';
 import type { Caller } from '../../api/methods/caller.ts';
 import { badField } from '../../api/validation/field-errors.ts';
 import { resolveCaller } from '../../api/runtime/service-send.ts';
-import type { Stores } from '../../api/store-client/stores.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { UpdateThreadRequest } from '../../proto/gen/parley/client/v1/threads_pb.ts';
@@ -22,8 +21,7 @@ import { callWorkspace, type WorkspacePort } from './workspace-port.ts';
 
 interface ItemDependencies {
   readonly workspace: WorkspacePort;
-  readonly broker: Pick<BrokerQueries, 'requireLevel'>;
-  readonly stores: Pick<Stores, 'command'>;
+  readonly broker: Pick<BrokerQueries, 'requireLevel' | 'propose'>;
   readonly clock: Clock;
 }
 
@@ -89,7 +87,7 @@ async function storeItem(deps: ItemDependencies, item: Plain<admin.ImportedItem>
 }
 
 async function followThread(
-  { broker, stores }: ItemDependencies,
+  { broker }: ItemDependencies,
   { conversationId, root, following }: Plain<UpdateThreadRequest>,
   { user: caller }: Caller,
 ): Promise<void> {
@@ -98,9 +96,7 @@ async function followThread(
   await broker.requireLevel(key, FEATURE_LEVEL.hardening);
   const header = { kind: COMMAND_KIND.updateThread, timeMs: 0, key, caller };
   const command = encodeCommand({ ...header, root, following, readThrough: 0 });
-  await new Promise<void>((done, fail) =>
-    stores.command(command, (outcome) => (outcome instanceof ParleyError ? fail(outcome) : done())),
-  );
+  await broker.propose(command);
 }
 
 function ignore(...reasons: readonly string[]): (thrown: unknown) => void {

@@ -93,10 +93,7 @@ describe('an import during an unfinished upgrade', () => {
         requireLevel: async (_key: Uint8Array, level = 0) => {
           if (level > 7) throw new ParleyError('FEATURE_DISABLED', 'the upgrade is on hold');
         },
-      },
-      stores: {
-        command: (bytes: Uint8Array, done: (commit: object) => void) =>
-          done({ sequence: commands.push(bytes) }),
+        propose: async (bytes: Uint8Array) => ({ sequence: commands.push(bytes) }),
       },
       surroundings: {
         features: FEATURES,

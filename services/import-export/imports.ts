@@ -41,6 +41,7 @@ import { prepareImportedSend, prepareRow } from './imported-row.ts';
 import type { AdminHandlers } from '../../platform/service/admin-calls.ts';
 import type { BrokerQueries } from '../../platform/broker-client/broker-queries.ts';
 import type { NameReservations } from '../../api/conversations/channel-names.ts';
+import type { Commit } from '../../api/methods/caller.ts';
 
 export type ImportHandlers = Pick<
   AdminHandlers,
@@ -50,7 +51,6 @@ export type ImportHandlers = Pick<
 export interface ImportsOptions {
   readonly broker: BrokerQueries;
   readonly shards: ShardCount;
-  readonly stores: PublishDependencies['stores'];
   readonly surroundings: PublishDependencies['surroundings'];
   readonly identity: Pick<IdentityService, 'findHidingReads'>;
   readonly media: MediaService;
@@ -406,17 +406,9 @@ export class Imports implements ImportHandlers {
     return command;
   }
 
-  #propose(
-    command: Uint8Array,
-    timeMs: number,
-  ): Promise<{ readonly sequence: number; readonly replayed: boolean }> {
+  #propose(command: Uint8Array, timeMs: number): Promise<Commit> {
     setOriginTime(command, timeMs);
-    return new Promise((done, fail) =>
-      this.#options.stores.command(command, (outcome) => {
-        if (outcome instanceof ParleyError) fail(outcome);
-        else done(outcome);
-      }),
-    );
+    return this.#options.broker.propose(command);
   }
 
   #getSequenceCache(raw: Uint8Array): SequenceCache {

@@ -1,6 +1,4 @@
 /** Push notification types, and the interfaces that the push worker depends on. */
-import type { Plain } from '../../proto/codec.ts';
-import type { NoticesAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Caller, PushPreview, PushProvider } from '../accounts/identity/contract.ts';
 
 /**
@@ -96,26 +94,6 @@ export interface UserLookup {
   getNames(users: readonly string[]): Promise<ReadonlyMap<string, string>>;
   /** Returns, for each pair of users, whether either has blocked the other. */
   areBlocked(pairs: readonly (readonly [string, string])[]): Promise<readonly boolean[]>;
-}
-
-export interface NoticeQuery {
-  readonly conversation: Uint8Array;
-  readonly after: number;
-  readonly sinceIndex: number;
-  readonly through?: number;
-}
-
-/** Every call rejects with a ParleyError if the shard does not currently have a leader. */
-export interface Conversations {
-  /** Queries a single shard. */
-  queryNotices(
-    shard: number,
-    questions: readonly NoticeQuery[],
-    user?: Uint8Array,
-  ): Promise<Plain<NoticesAnswer>>;
-  getShard(conversation: Uint8Array): number;
-  /** All conversations that the user is in. */
-  listConversations(user: Uint8Array): Promise<readonly Uint8Array[]>;
 }
 
 export interface NoticeRequest {

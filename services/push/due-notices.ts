@@ -2,10 +2,10 @@
 import { encodeUuid } from '../../core/ids.ts';
 import { resolveNotifyLevel } from '../../core/notification-rules.ts';
 import { toRawId } from './candidates.ts';
-import type { Conversations } from './contract.ts';
 import type { FetchedNotice, NoticeFetcher } from './notice-fetcher.ts';
 import type { Delivery, Recipient } from './push-tables.ts';
 import { isThreadOnly } from './relevance.ts';
+import type { Conversations } from '../../platform/broker-client/broker-queries.ts';
 
 interface DueDelivery extends Delivery {
   readonly person: Recipient;

@@ -6,7 +6,7 @@ import type { Timers } from '../../core/clock.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Notice, NoticesAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { ShardChanges } from '../../platform/journal/contract.ts';
-import type { Conversations, NoticeQuery } from './contract.ts';
+import type { Conversations, NoticeQuery } from '../../platform/broker-client/broker-queries.ts';
 
 export interface FetchedNotice {
   /** UUID. */

@@ -5,10 +5,11 @@ import { NOOP_LOGGER } from '../../core/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { getCodec, type Plain } from '../../proto/codec.ts';
 import { NoticesAnswerSchema, type Notice } from '../../proto/gen/parley/broker/v1/link_pb.ts';
-import type { Conversations, PushResult, PushMessage, PushTarget } from './contract.ts';
+import type { PushResult, PushMessage, PushTarget } from './contract.ts';
 import { PushWorker } from './push-worker.ts';
 import { Sender } from './sender.ts';
 import { MemoryLedger } from './testing/memory-ledger.ts';
+import type { Conversations } from '../../platform/broker-client/broker-queries.ts';
 
 const ANSWER_MS = 50;
 const MENTION = { text: { body: '@channel', entities: [{ type: 'mention_all', length: 8 }] } };

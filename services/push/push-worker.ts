@@ -21,14 +21,7 @@ import type {
 } from '../../platform/journal/contract.ts';
 import { JournalFollower } from '../../platform/journal/journal-follower.ts';
 import type { KeyWrap } from '../accounts/identity/ports.ts';
-import type {
-  Conversations,
-  LiveUsers,
-  UserLookup,
-  PushResult,
-  PushMessage,
-  PushTarget,
-} from './contract.ts';
+import type { LiveUsers, UserLookup, PushResult, PushMessage, PushTarget } from './contract.ts';
 import {
   findCandidates,
   coalesceWrites,
@@ -62,6 +55,7 @@ import { ThreadReads } from './thread-reads.ts';
 import { UnreadCounts } from './unread-counts.ts';
 import { findBlockedCandidates } from './blocked-pairs.ts';
 import type { WorkTrigger } from '../../platform/database/work-probe.ts';
+import type { Conversations } from '../../platform/broker-client/broker-queries.ts';
 
 interface PushWorkerOptions {
   readonly journal: Journal;

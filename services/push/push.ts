@@ -16,7 +16,7 @@ import { isQuietTime } from '../../core/quiet-time.ts';
 import type { Logger, MetricSample } from '../../core/observe.ts';
 import { NO_ID } from '../../core/command.ts';
 import type { ShardCount } from '../../core/shard-count.ts';
-import type { BrokerQueries } from '../../platform/broker-client/broker-queries.ts';
+import type { BrokerQueries, Conversations } from '../../platform/broker-client/broker-queries.ts';
 import { SharedPositions } from '../../platform/journal/shared-positions.ts';
 import type { PositionStore, Journal } from '../../platform/journal/contract.ts';
 import { Database } from '../../platform/database/database.ts';
@@ -31,7 +31,6 @@ import type {
   UserLookup,
   Provider,
   PushCalls,
-  Conversations,
 } from './contract.ts';
 import { PushRequestHandler } from './push-request-handler.ts';
 import { openPushKeys } from './push-keys.ts';

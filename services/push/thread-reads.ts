@@ -6,12 +6,12 @@ import { BoundedSet } from '../../core/bounded-map.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import { toRawId } from './candidates.ts';
-import type { Conversations } from './contract.ts';
 import { getMemberKey, type ShownMessage } from './member-state.ts';
 import type { FetchedNotice, NoticeFetcher } from './notice-fetcher.ts';
 import type { Ledger } from './push-ledger.ts';
 import type { Delivery, ReadPosition } from './push-tables.ts';
 import { getThreadPosition } from './relevance.ts';
+import type { Conversations } from '../../platform/broker-client/broker-queries.ts';
 
 interface ThreadReadsDependencies {
   readonly tables: Pick<Ledger, 'findNewestShown'>;

@@ -5,10 +5,10 @@
  */
 import { decodeUuid, encodeUuid } from '../../core/ids.ts';
 import { isDirectMessage } from '../../core/notification-rules.ts';
-import type { Conversations } from './contract.ts';
 import type { FetchedNotice, NoticeFetcher } from './notice-fetcher.ts';
 import type { Ledger } from './push-ledger.ts';
 import type { Recipient, UnreadCount } from './push-tables.ts';
+import type { Conversations } from '../../platform/broker-client/broker-queries.ts';
 
 const COUNTED_AT_ONCE = 64;
 const WAITING_MAX = 10_000;

@@ -3,11 +3,14 @@ import { perform } from '../../api/routines/routine.ts';
 import { PolicyCache } from '../../api/methods/policy-cache.ts';
 import { filterVisibleUsers } from '../../api/policy/visible-users.ts';
 import { resolveCaller } from '../../api/runtime/service-send.ts';
-import { runRoutine, type RoutineDependencies } from './scheduling/send-routines.ts';
-import { countShards, type ShardCount } from '../../core/shard-count.ts';
+import {
+  type RoutineDependencies,
+  runRoutine,
+} from '../../platform/broker-client/routine-runner.ts';
+import type { PolicyContext } from '../../api/roles/confinement.ts';
 
 export async function listVisibleUsers(
-  deps: RoutineDependencies & { readonly shards: ShardCount },
+  deps: RoutineDependencies & PolicyContext,
   viewerId: string,
   userIds: readonly string[],
 ): Promise<readonly string[]> {
@@ -18,7 +21,7 @@ export async function listVisibleUsers(
     policyCache: new PolicyCache(),
     isShardUnavailable: () => false,
     get shardCount() {
-      return countShards(deps.shards);
+      return deps.broker.shardCount;
     },
   };
   const caller = { ...viewer, appRole };

@@ -104,7 +104,7 @@ export class Workspace implements WorkspaceCalls {
       database,
       cipher,
       sendHint,
-      store: new ConversationStore(options.stores, options.shards),
+      store: new ConversationStore(options.stores),
       context: createSendContext(options.config, options.cluster),
       clock: REAL_CLOCK,
     });
@@ -119,7 +119,6 @@ export class Workspace implements WorkspaceCalls {
       ...options,
       database,
       sendHint,
-      source: options.broker.createActivitySource(options.shards),
     });
     const userData = new UserData({ database, cipher, sendHint });
     const getUserGroups = (): UserGroups => options.accounts.requireOpen().userGroups;

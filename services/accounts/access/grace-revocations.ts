@@ -5,17 +5,11 @@
 import { BoundedMap } from '../../../core/bounded-map.ts';
 import { sameBytes } from '../../../core/bytes.ts';
 import type { Clock } from '../../../core/clock.ts';
-import { NO_ID } from '../../../core/command.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { splitRawIds } from '../../../core/ids.ts';
-import { QUERY } from '../../../core/query.ts';
-import type { Caller } from '../../../api/methods/caller.ts';
-import type { Stores } from '../../../api/store-client/stores.ts';
-import { getCodec } from '../../../proto/codec.ts';
-import {
-  DirectoryAnswerSchema,
-  DirectoryQuerySchema,
-} from '../../../proto/gen/parley/broker/v1/link_pb.ts';
+import { type Caller, ANONYMOUS } from '../../../api/methods/caller.ts';
+import type { Routine } from '../../../api/routines/routine.ts';
+import { readDirectory } from '../../../api/sync/directory.ts';
 
 interface GraceRevocationsOptions {
   readonly listRevokedSessions: (user: Uint8Array) => Promise<readonly Uint8Array[]>;
@@ -73,28 +67,12 @@ export class GraceRevocations {
 }
 
 /** Returns the user's most recently revoked sessions from the account log. Needs no other shard. */
-export async function listRevokedSessions(
-  stores: Stores,
+export function* listRevokedSessions(
   user: Uint8Array,
   allowQuarantined = false,
-): Promise<readonly Uint8Array[]> {
-  const header = { number: QUERY['Link.Directory'], key: user, user, device: NO_ID };
-  const read = (skipDeliveryWait: boolean): Promise<Uint8Array> =>
-    new Promise((resolve, reject) => {
-      const request = getCodec(DirectoryQuerySchema).encode(
-        skipDeliveryWait ? { skipDeliveryWait, allowQuarantined } : {},
-      );
-      stores.query(header, request, (outcome) => {
-        if (outcome instanceof ParleyError) reject(outcome);
-        else resolve(outcome.bytes);
-      });
-    });
-  const bytes = await read(true).catch((error: unknown) => {
-    // An older store rejects the field.
-    if (error instanceof ParleyError && error.reason === 'UNKNOWN_FIELD') return read(false);
-    throw error;
-  });
-  return splitRawIds(getCodec(DirectoryAnswerSchema).decodeResponse(bytes).revokedSessions);
+): Routine<readonly Uint8Array[]> {
+  const options = { skipDeliveryWait: true, allowQuarantined };
+  return splitRawIds((yield* readDirectory({ ...ANONYMOUS, user }, 0, options)).revokedSessions);
 }
 
 function uncheckedError(cause?: unknown): ParleyError {

@@ -101,11 +101,7 @@ export class ProviderGroups {
         ? { ...head, kind: COMMAND_KIND.addMembers, users: [user], role: ROLE.member }
         : { ...head, kind: COMMAND_KIND.removeMember, user },
     );
-    await new Promise<void>((done, fail) =>
-      stores.command(command, (outcome) =>
-        outcome instanceof ParleyError ? fail(outcome) : done(),
-      ),
-    );
+    await broker.propose(command);
     return true;
   }
 

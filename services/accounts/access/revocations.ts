@@ -7,7 +7,7 @@
 import type { Clock } from '../../../core/clock.ts';
 import { COMMAND_KIND, NO_ID } from '../../../core/command.ts';
 import { encodeCommand } from '../../../core/command-codec.ts';
-import { ParleyError, toParleyError } from '../../../core/errors.ts';
+import { toParleyError } from '../../../core/errors.ts';
 import { decodeId, type SessionId } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
 import type { Logger } from '../../../core/observe.ts';
@@ -15,6 +15,7 @@ import type { Stores } from '../../../api/store-client/stores.ts';
 import type { Revocation } from '../identity/contract.ts';
 import { ChangeCursor } from './change-cursor.ts';
 import type { OutageDetector } from './outage-detector.ts';
+import { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
 
 interface RevocationOptions {
   /** Returns the revocations that have not been published yet, oldest first. */
@@ -218,7 +219,8 @@ export function appendRevocation(
     caller: NO_ID,
     session,
   });
-  return new Promise((done) =>
-    stores.command(command, (outcome) => done(!(outcome instanceof ParleyError))),
+  return new BrokerReader(stores).propose(command).then(
+    () => true,
+    () => false,
   );
 }

@@ -6,7 +6,6 @@ import { ParleyError } from '../../../core/errors.ts';
 import { directConversationRaw, newId, parseId, type UserId } from '../../../core/ids.ts';
 import { NOOP_LOGGER } from '../../../core/observe.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
-import type { Stores } from '../../../api/store-client/stores.ts';
 import type { ContactChange, UserEvents } from '../identity/contract.ts';
 import { UserWatcher } from './user-watcher.ts';
 
@@ -33,11 +32,12 @@ class Fixture {
       reconcileContacts: () => Promise.resolve(void this.settled++),
     }),
     readHorizon: () => Promise.resolve(0),
-    stores: () => ({
-      command: ((bytes, done) => {
+    broker: () => ({
+      propose: async (bytes) => {
         this.commands.push(bytes);
-        done(this.rejection ?? ({} as never));
-      }) as Stores['command'],
+        if (this.rejection !== undefined) throw this.rejection;
+        return {} as never;
+      },
     }),
     notifyGateway: (events: UserEvents) => {
       for (const { userId, state } of events.contacts) this.notified.push(`${userId} ${state}`);

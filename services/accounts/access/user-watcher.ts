@@ -9,14 +9,14 @@ import { encodeCommand } from '../../../core/command-codec.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
 import { directConversationRaw, parseId } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/observe.ts';
-import type { Stores } from '../../../api/store-client/stores.ts';
 import type { ContactChange, IdentityService, UserEvents } from '../identity/contract.ts';
 import { ChangeCursor } from './change-cursor.ts';
+import type { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
 
 interface UserWatcherDependencies {
   readonly identity: () => Pick<IdentityService, 'listEventsSince' | 'reconcileContacts'>;
   readonly readHorizon: () => Promise<number>;
-  readonly stores: () => Pick<Stores, 'command'> | undefined;
+  readonly broker: () => Pick<BrokerReader, 'propose'> | undefined;
   readonly notifyGateway: (changes: UserEvents) => Promise<void>;
   readonly clock: Clock;
   readonly log: Logger;
@@ -66,15 +66,10 @@ export class UserWatcher {
       peer,
       blocked: state === 'blocked',
     });
-    const stores = this.#deps.stores();
-    if (stores === undefined)
+    const broker = this.#deps.broker();
+    if (broker === undefined)
       throw new ParleyError('BACKEND_UNAVAILABLE', 'the server is starting: try again in a moment');
-    await new Promise<void>((done, fail) =>
-      stores.command(command, (outcome) => {
-        if (outcome instanceof ParleyError) fail(outcome);
-        else done();
-      }),
-    );
+    await broker.propose(command);
     this.poll();
   }
 

@@ -29,10 +29,7 @@ async function eraseOwner(properties: Partial<ConversationProperties>, kind?: st
       },
       listMembers: async () => [{ userId, role: 'owner' }, ...others],
       pages: { messages: async () => ({ messages: [{}] }) },
-    },
-    stores: {
-      command: (bytes: Uint8Array, done: (commit: object) => void) =>
-        done({ sequence: getSequence(shard.apply(bytes)) }),
+      propose: async (bytes: Uint8Array) => ({ sequence: getSequence(shard.apply(bytes)) }),
     },
     identity: { getUsers: async () => others },
     erasures: { releaseFiles: async () => (hasFiles = false) },

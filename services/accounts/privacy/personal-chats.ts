@@ -2,7 +2,6 @@
 import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
 import { COMMAND_KIND, NO_ID, type Command, type SendCommand } from '../../../core/command.ts';
 import { encodeCommand } from '../../../core/command-codec.ts';
-import { ParleyError } from '../../../core/errors.ts';
 import { ROLE } from '../../../core/facts.ts';
 import {
   decodeUuid,
@@ -15,7 +14,6 @@ import {
 import { getMediaIds } from '../../../core/message-media.ts';
 import type { Commit } from '../../../api/methods/caller.ts';
 import { encodeMarkerCommand } from '../../../api/conversations/mark-command.ts';
-import type { Stores } from '../../../api/store-client/stores.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { Member, Message } from '../../../proto/gen/parley/v1/types_pb.ts';
 import type { PgErasures } from '../identity/adapters/pg-erasures.ts';
@@ -29,7 +27,6 @@ import { quarantinedError } from '../../../core/quarantine-error.ts';
 
 interface PersonalChatsDependencies {
   readonly broker: BrokerQueries;
-  readonly stores: Pick<Stores, 'command'>;
   readonly identity: Pick<IdentityService, 'getUsers'>;
   readonly files: Pick<MediaService, 'mediaChanged'>;
   readonly erasures: Pick<PgErasures, 'releaseFiles'>;
@@ -180,7 +177,7 @@ export class LoggedChats implements UserConversations {
     const state = await broker.standing.standing(key, NEWEST);
     const { head = 0, messageCount = 0, name = '', topic = '' } = state?.conversation ?? {};
     for (const { userId } of members)
-      await this.#submitCommand(
+      await this.#deps.broker.propose(
         encodeMarkerCommand(parseId('usr', userId, 'userId'), key, head, head),
       );
     for (let from = Math.max(1, state?.first ?? 1); from <= head; from += ROWS_AT_ONCE) {
@@ -211,15 +208,7 @@ export class LoggedChats implements UserConversations {
   }
 
   #submitChange(change: Change): Promise<Commit> {
-    return this.#submitCommand(encodeCommand(change));
-  }
-
-  #submitCommand(bytes: Uint8Array): Promise<Commit> {
-    return new Promise((done, fail) =>
-      this.#deps.stores.command(bytes, (outcome) =>
-        outcome instanceof ParleyError ? fail(outcome) : done(outcome),
-      ),
-    );
+    return this.#deps.broker.propose(encodeCommand(change));
   }
 }
 

@@ -7,8 +7,6 @@ import { encodeCommand } from '../../../core/command-codec.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { decodeUuid, parseId, type UserId } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/observe.ts';
-import type { Commit } from '../../../api/methods/caller.ts';
-import type { Stores } from '../../../api/store-client/stores.ts';
 import type { AuditLog } from '../audit/contract.ts';
 import type { DatabaseTarget } from '../../../platform/database/database-target.ts';
 import { PgStores } from '../identity/adapters/pg-stores.ts';
@@ -28,7 +26,6 @@ interface PrivacyOptions {
   readonly target: DatabaseTarget;
   readonly keyWrap: KeyWrap;
   readonly broker: BrokerQueries;
-  readonly stores: Stores;
   readonly deletion: GroupDeletion;
   readonly identity: IdentityService;
   readonly files: MediaService;
@@ -103,7 +100,7 @@ export class Privacy implements PrivacyOperations {
     await this.#options.broker.requireLevel(key, FEATURE_LEVEL.kept);
     const kind = COMMAND_KIND.updateConversation;
     const change = { kind, timeMs: 0, key, caller: NO_ID, ifVersion: 0, keepMs };
-    return !(await this.#submitCommand(encodeCommand(change))).replayed;
+    return !(await this.#options.broker.propose(encodeCommand(change))).replayed;
   }
 
   async #sendHolds(shard: number, held: Uint8Array): Promise<boolean> {
@@ -111,20 +108,14 @@ export class Privacy implements PrivacyOperations {
     try {
       await this.#options.broker.requireLevel(key, FEATURE_LEVEL.kept);
       const kind = COMMAND_KIND.holds;
-      await this.#submitCommand(encodeCommand({ kind, timeMs: 0, key, caller: NO_ID, held }));
+      await this.#options.broker.propose(
+        encodeCommand({ kind, timeMs: 0, key, caller: NO_ID, held }),
+      );
       return true;
     } catch (thrown) {
       if (thrown instanceof ParleyError) return false;
       throw thrown;
     }
-  }
-
-  #submitCommand(bytes: Uint8Array): Promise<Commit> {
-    return new Promise((done, fail) =>
-      this.#options.stores.command(bytes, (outcome) =>
-        outcome instanceof ParleyError ? fail(outcome) : done(outcome),
-      ),
-    );
   }
 
   /** A failure is not cached, so the next call retries. */

@@ -23,7 +23,7 @@ interface CleanupSources {
 
 export function startCleaner(options: WorkersOptions, sources: CleanupSources): ApplicationCleaner {
   const { accounts, cluster, files } = options;
-  const store = new ConversationStore(options.stores, () => cluster.shards);
+  const store = new ConversationStore(options.stores);
   const data: ApplicationData = {
     listMemberships: (userId) => sources.broker.listConversations(parseId('usr', userId, 'user')),
     async removeMember(application, conversation, userId) {

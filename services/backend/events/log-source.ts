@@ -6,10 +6,10 @@ import type { Clock, Timers } from '../../../core/clock.ts';
 import { LOGGED_WITH_APPLICATIONS } from '../../../core/query.ts';
 import { countShards, type ShardCount } from '../../../core/shard-count.ts';
 import type { Journal } from '../../../platform/journal/contract.ts';
-import type { Conversations } from '../../push/contract.ts';
 import type { EventSource, GroupPosition, ShardLogs, SourcePage } from './contract.ts';
 import { buildEvents, toKindMask, LOG_TOPICS } from './log-events.ts';
 import { NOTIFICATION_TOPIC, buildNotifications, NOTIFYING_ROWS } from './notification-events.ts';
+import type { Conversations } from '../../../platform/broker-client/broker-queries.ts';
 
 interface LogSourceOptions {
   readonly logs: ShardLogs;

@@ -8,12 +8,12 @@ import { BODY_KIND, type BodyKind } from '../../../core/row.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { LoggedAnswer, Notice } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { ConversationIds } from '../../accounts/applications/id-resolver.ts';
-import type { Conversations, NoticeQuery } from '../../push/contract.ts';
 import { DEFAULT_SETTINGS } from '../../push/account-settings.ts';
 import { getRelevance } from '../../push/relevance.ts';
 import type { SourceEvent } from './contract.ts';
 import { deriveEventId } from './event-id.ts';
 import { readRows } from './log-events.ts';
+import type { Conversations, NoticeQuery } from '../../../platform/broker-client/broker-queries.ts';
 
 export const NOTIFICATION_TOPIC = 'notification-events';
 export const NOTIFYING_ROWS: { readonly kinds: readonly BodyKind[] } = {

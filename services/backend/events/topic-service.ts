@@ -10,30 +10,27 @@ import type { Logger } from '../../../core/observe.ts';
 import { SharedPositions } from '../../../platform/journal/shared-positions.ts';
 import { ActionEvents, type ActionEventsOptions } from './action-events.ts';
 import { ApplicationGroups } from './application-groups.ts';
-import type { Audience, TopicCalls, ShardLogs } from './contract.ts';
+import type { Audience, TopicCalls } from './contract.ts';
 import { selectEvents } from './event-audience.ts';
 import { ACTIVE_GROUPS, EventTables } from './event-tables.ts';
 import { GroupMembers } from './group-members.ts';
 import { LogSource } from './log-source.ts';
 import { RecordedSource, STATUS_TOPIC } from './recorded-source.ts';
-import { StatusRecorder, type StatusSource } from './status-recorder.ts';
+import { StatusRecorder } from './status-recorder.ts';
 import { Topics } from './topics.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
 import { requireScope } from '../../accounts/identity/service-scope.ts';
-import type { Journal } from '../../../platform/journal/contract.ts';
-import type { Conversations } from '../../push/contract.ts';
 import type { WorkProbe } from '../../../platform/database/work-probe.ts';
+import type { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
+import { LeaderPresenceBoard } from '../../../platform/broker-client/leader-presence-board.ts';
+import { getSettingsKey } from '../../../broker/placement/shard-settings.ts';
 
 interface ServiceTopicsOptions extends Omit<ActionEventsOptions, 'tables'> {
   readonly applications: ApplicationDirectory;
   /** Whether the server itself reads under this group name, in which case a token must not move that position. */
   readonly isReservedGroup: (group: string) => boolean;
   readonly target: DatabaseTarget;
-  readonly broker: {
-    readonly logs: ShardLogs;
-    createEventSource(shards: ShardCount): Journal & Conversations;
-    createPresenceBoard(shards: ShardCount): StatusSource;
-  };
+  readonly broker: BrokerReader;
   readonly shards: ShardCount;
   readonly initialShards: number;
   readonly identity: Pick<IdentityService, 'verifyServiceToken'>;
@@ -63,7 +60,10 @@ export class ServiceTopics implements TopicCalls {
     this.#groups = new ApplicationGroups({ database, tables, clock: REAL_CLOCK });
     this.#tables = tables;
     const logs = new LogSource({
-      logs: broker.logs,
+      logs: {
+        readLogged: (shard, range) =>
+          broker.query('Link.Logged', getSettingsKey(shard), { shard, ...range }),
+      },
       conversations: broker.createEventSource(shards),
       shards,
       initialShards,
@@ -90,7 +90,7 @@ export class ServiceTopics implements TopicCalls {
       tables,
       lease: new SharedPositions({ ...lease, consumer: 'statuses', worker, shards: 1 }),
       whenFollowed: probe.whenExists(`${ACTIVE_GROUPS} and name like '${STATUS_TOPIC} %'`),
-      board: broker.createPresenceBoard(shards),
+      board: new LeaderPresenceBoard(broker),
       clock: REAL_CLOCK,
       timers: REAL_TIMERS,
       log,

@@ -1,4 +1,4 @@
-/** The commands and queries that the handlers send to the broker. */
+/** Extends the broker client for backends and moderators: the system's changes, work budgets and their error texts. */
 import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
 import { BUILT_IN, type ApplicationId } from '../../../core/application.ts';
 import {
@@ -9,39 +9,15 @@ import {
 } from '../../../core/command.ts';
 import { encodeCommand } from '../../../core/command-codec.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import { encodeId, getSlot, splitRawIds } from '../../../core/ids.ts';
-import { countShards, type ShardCount } from '../../../core/shard-count.ts';
 import { getSystemUser } from '../../../core/system-user.ts';
 import type { Commit } from '../../../api/methods/caller.ts';
-import { getQuery } from '../../../api/codecs/methods.ts';
 import type { Stores } from '../../../api/store-client/stores.ts';
-import type { Fields, Plain } from '../../../proto/codec.ts';
+import type { Plain } from '../../../proto/codec.ts';
 import type * as link from '../../../proto/gen/parley/broker/v1/link_pb.ts';
-import type { ScanAnswer, ScanQuery } from '../../../proto/gen/parley/broker/v1/search_link_pb.ts';
-import type * as conversations from '../../../proto/gen/parley/client/v1/conversations_pb.ts';
-import type * as messages from '../../../proto/gen/parley/client/v1/messages_pb.ts';
-import type * as threads from '../../../proto/gen/parley/client/v1/threads_pb.ts';
-import type { Conversation } from '../../../proto/gen/parley/v1/types_pb.ts';
 import { splitIntoChunks } from '../../../core/chunks.ts';
 import { versionConflictError } from './request-rules.ts';
 import { getWorkContext } from '../../../platform/system/work-context.ts';
-import { decodeInSlices } from '../../../platform/system/time-slices.ts';
-
-interface Queries {
-  'Conversations.Get': [conversations.GetConversationRequest, Conversation];
-  'Conversations.ListMembers': [
-    conversations.ListMembersRequest,
-    conversations.ListMembersResponse,
-  ];
-  'Messages.List': [messages.ListMessagesRequest, messages.ListMessagesResponse];
-  'Threads.Get': [threads.GetThreadRequest, threads.GetThreadResponse];
-  'Link.Details': [link.DetailsQuery, link.DetailsAnswer];
-  'Link.Directory': [link.DirectoryQuery, link.DirectoryAnswer];
-  'Link.Level': [link.LevelQuery, link.LevelAnswer];
-  'Link.Members': [link.MembersQuery, link.MembersAnswer];
-  'Link.Scan': [ScanQuery, ScanAnswer];
-  'Link.Unread': [link.UnreadQuery, link.UnreadAnswer];
-}
+import { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
 
 type ChangeListener = (conversation: Uint8Array) => void;
 type WithoutHeader<C> = C extends unknown ? Omit<C, 'timeMs' | 'key' | 'caller'> : never;
@@ -54,33 +30,19 @@ const REQUEST_COST = 512;
 const LONG_BYTES = 2048;
 const LONG_BYTE_COST = 32;
 
-export class ConversationStore {
-  readonly #stores: Pick<Stores, 'command' | 'query'>;
-  readonly #shardCount: ShardCount;
+export class ConversationStore extends BrokerReader {
   readonly #onChange: ChangeListener | undefined;
   /** A shard's feature level never decreases. */
   readonly #shardLevels = new Map<number, number>();
 
-  constructor(
-    stores: Pick<Stores, 'command' | 'query'>,
-    shardCount: ShardCount,
-    onChange?: ChangeListener,
-  ) {
+  constructor(stores: Stores, onChange?: ChangeListener) {
+    super(stores, { explainError, chargeResponse: chargeRequest });
     this.#onChange = onChange;
-    this.#stores = stores;
-    this.#shardCount = shardCount;
   }
 
-  /** Proposes the command before it returns, so commands for one conversation commit in call order. */
-  propose(command: Uint8Array): Promise<Commit> {
-    getWorkContext().charge?.(
-      REQUEST_COST + command.length + LONG_BYTE_COST * Math.max(0, command.length - LONG_BYTES),
-    );
-    return new Promise((resolve, reject) => {
-      this.#stores.command(command, (outcome) =>
-        outcome instanceof ParleyError ? reject(explainError(outcome)) : resolve(outcome),
-      );
-    });
+  override propose(command: Uint8Array): Promise<Commit> {
+    chargeRequest(command.length + LONG_BYTE_COST * Math.max(0, command.length - LONG_BYTES));
+    return super.propose(command);
   }
 
   /** Changes a conversation as an application's system user. */
@@ -112,55 +74,29 @@ export class ConversationStore {
     conversation: Uint8Array,
     level: number = FEATURE_LEVEL.hardening,
   ): Promise<void> {
-    const shard = this.#getShard(conversation);
+    const shard = this.getShard(conversation);
     if ((this.#shardLevels.get(shard) ?? 0) >= level) return;
-    const conversationId = encodeId('cnv', conversation);
-    await this.query('Link.Level', conversation, { conversationId, level });
+    await this.requireLevel(conversation, level);
     this.#shardLevels.set(shard, level);
   }
 
-  /** Without a user, a query can read every conversation. */
-  async query<M extends keyof Queries>(
-    method: M,
-    key: Uint8Array,
-    request: Fields<Queries[M][0]>,
-    user: Uint8Array = NO_ID,
-  ): Promise<Plain<Queries[M][1]>> {
-    const { number, input, output } = getQuery(method);
-    const bytes = await new Promise<Uint8Array>((resolve, reject) => {
-      this.#stores.query({ number, key, user, device: NO_ID }, input.encode(request), (outcome) =>
-        outcome instanceof ParleyError ? reject(explainError(outcome)) : resolve(outcome.bytes),
-      );
-    });
-    const charge = (cost: number): void => getWorkContext().charge?.(REQUEST_COST + cost);
-    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the codec belongs to the method
-    return (await decodeInSlices(output, bytes, charge)) as Plain<Queries[M][1]>;
-  }
-
-  readDetails(
-    conversation: Uint8Array,
-    withRestrictions = false,
-  ): Promise<Plain<link.DetailsAnswer>> {
-    return this.query('Link.Details', conversation, { conversation, withRestrictions });
-  }
-
   async listUnread(user: Uint8Array): Promise<Plain<link.UnreadConversation>[]> {
-    const all = splitRawIds((await this.query('Link.Directory', user, {}, user)).open);
+    const all = await this.listOpenConversations(user);
     const unread: Plain<link.UnreadConversation>[] = [];
     const readShard = async (shard: number): Promise<void> => {
-      const ids = all.filter((id) => this.#getShard(id) === shard);
+      const ids = all.filter((id) => this.getShard(id) === shard);
       for (const chunk of splitIntoChunks(ids, UNREAD_AT_ONCE)) {
         const request = { shard, user, conversations: Buffer.concat(chunk) };
         unread.push(...(await this.query('Link.Unread', chunk[0] ?? NO_ID, request)).conversations);
       }
     };
-    await Promise.all(Array.from(new Set(all.map((id) => this.#getShard(id))), readShard));
+    await Promise.all(Array.from(new Set(all.map((id) => this.getShard(id))), readShard));
     return unread;
   }
+}
 
-  #getShard(key: Uint8Array): number {
-    return getSlot(key) % countShards(this.#shardCount);
-  }
+function chargeRequest(cost: number): void {
+  getWorkContext().charge?.(REQUEST_COST + cost);
 }
 
 function getRequiredLevel(change: Change, application: ApplicationId): number {

@@ -51,7 +51,7 @@ export class GroupMembers {
     const { store } = this.#options;
     const wanted = new Map(listed.map((member) => [member.userId as string, member]));
     const [{ restrictions }, current] = await Promise.all([
-      store.readDetails(group, true),
+      store.readDetails(group, { withRestrictions: true }),
       this.#readRoles(group, [...wanted.keys()]),
     ]);
     const errors = new Map<string, ParleyError>();
@@ -112,7 +112,7 @@ export class GroupMembers {
       .map((reference) => reference.slice(PARLEY_PREFIX.length));
     if (userIds.length === 0 || !call.application.isConfined) return new Map();
     const [{ restrictions }, roles] = await Promise.all([
-      this.#options.store.readDetails(group, true),
+      this.#options.store.readDetails(group, { withRestrictions: true }),
       this.#readRoles(group, userIds),
     ]);
     const restricted = new Set<string>(restrictions.map(({ user }) => encodeId('usr', user)));

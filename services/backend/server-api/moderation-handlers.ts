@@ -98,7 +98,7 @@ async function readRestrictions(
   { store, clock }: ModerationDependencies,
   group: Uint8Array,
 ): Promise<Omit<Plain<Restriction>, 'user'>[]> {
-  const { restrictions } = await store.readDetails(group, true);
+  const { restrictions } = await store.readDetails(group, { withRestrictions: true });
   return restrictions
     .map(({ user, isBanned, mutedUntilMs }) => ({
       userId: encodeId('usr', user),

@@ -1,8 +1,7 @@
 /** Implements SearchMessages by running the clients' search over the conversations that a backend can reach. */
 import { decodeContent } from '../../../api/codecs/request-codecs.ts';
-import type { Caller } from '../../../api/methods/caller.ts';
+import { ANONYMOUS } from '../../../api/methods/caller.ts';
 import { checkFields } from '../../../api/validation/field-rule.ts';
-import type { Routine, RoutineRequest } from '../../../api/routines/routine.ts';
 import { REQUEST_RULES } from '../../../api/validation/request-rules.ts';
 import type { SearchPort } from '../../../api/routines/ports.ts';
 import { searchWithin } from '../../../api/search/search-calls.ts';
@@ -12,7 +11,6 @@ import { sameBytes } from '../../../core/bytes.ts';
 import { NO_ID } from '../../../core/command.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { encodeId, parseId, splitRawIds } from '../../../core/ids.ts';
-import { invariant } from '../../../core/invariant.ts';
 import { getSystemUser } from '../../../core/system-user.ts';
 import type { Fields, Plain } from '../../../proto/codec.ts';
 import type { SearchHit } from '../../../proto/gen/parley/client/v1/messages_pb.ts';
@@ -21,8 +19,7 @@ import { isReminderGroup } from '../../indexes/queries/conversation-source.ts';
 import type { ServerCallContext, ServerHandlers } from './contract.ts';
 import type { QueryDependencies } from './query-handlers.ts';
 import { formatConversation, formatUsers, loadUser } from './request-targets.ts';
-import { getWorkContext } from '../../../platform/system/work-context.ts';
-import { pauseAfter } from '../../../platform/system/time-slices.ts';
+import { runRoutine } from '../../../platform/broker-client/routine-runner.ts';
 
 interface SearchDependencies extends QueryDependencies {
   readonly search: SearchPort;
@@ -36,10 +33,6 @@ interface SearchScope {
 
 const CONVERSATIONS_MAX = 10_000;
 const SEARCHES_PER_APPLICATION_MAX = 8;
-/** The costs of matching to the work budget. */
-const SLICE_COST = 32_768;
-const ENTITY_COST = 256;
-const SLICES_EXPECTED = 4;
 
 export function createSearchHandlers(
   deps: SearchDependencies,
@@ -81,9 +74,13 @@ async function searchMessages(
   // An older leader does not let the built-in application's system user read.
   const reader = member ?? (id === BUILT_IN ? NO_ID : getSystemUser(id));
   const directory = { open: joinIds(scope.conversations), epoch: scope.epoch };
-  const { response } = await runSearch(
-    searchWithin(request, toCaller(reader), { ...directory, decodeContent }),
-    deps,
+  const { response } = await runRoutine(
+    searchWithin(
+      request,
+      { ...ANONYMOUS, user: reader, userId: encodeId('usr', reader) },
+      { ...directory, decodeContent },
+    ),
+    { broker: deps.store, search: deps.search },
   );
   return {
     hits: await describeHits(deps, response.hits, call),
@@ -122,35 +119,6 @@ async function findScope(
   return { conversations: candidates, epoch, incomplete: incomplete || next !== undefined };
 }
 
-async function runSearch<T>(
-  routine: Routine<T>,
-  { store, search }: SearchDependencies,
-): Promise<T> {
-  const execute = async (step: RoutineRequest): Promise<unknown> => {
-    if (step.ask === 'search-turn') {
-      const cost = SLICE_COST + step.entitiesRead * ENTITY_COST;
-      getWorkContext().charge?.(cost);
-      return pauseAfter(cost, SLICES_EXPECTED);
-    }
-    if (step.ask === 'search') return search.findParts(step.wanted);
-    invariant(
-      step.ask === 'query' &&
-        (step.method === 'Link.Scan' ||
-          step.method === 'Messages.List' ||
-          step.method === 'Conversations.Get'),
-      'server-api.search-step-known',
-    );
-    return store.query(step.method, step.key, step.request, step.caller.user);
-  };
-  let state = routine.next([]);
-  while (state.done !== true)
-    state = await Promise.all(state.value.map(execute)).then(
-      (results) => routine.next(results),
-      (error: unknown) => routine.throw(error),
-    );
-  return state.value;
-}
-
 async function describeHits(
   { access, users }: SearchDependencies,
   hits: readonly Plain<SearchHit>[],
@@ -178,9 +146,4 @@ async function describeHits(
       ? []
       : [{ ...hit, conversation, sender: senders[hit.senderUserId] }];
   });
-}
-
-function toCaller(user: Uint8Array): Caller {
-  const session = { deviceId: '', device: NO_ID, sessionId: '', session: NO_ID };
-  return { ...session, user, userId: encodeId('usr', user), scopes: [], expiresAtMs: Infinity };
 }

@@ -25,6 +25,8 @@ import { KnownWrites } from './known-writes.ts';
 import { DUE_REPAIRS, isRepairPending, repairRevocations } from './revocation-repair.ts';
 import { SerialTask } from './serial-task.ts';
 import { SplitWatch } from './split-watch.ts';
+import { runRoutine } from '../../../platform/broker-client/routine-runner.ts';
+import { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
 
 interface LossWatchDependencies {
   readonly config: Config;
@@ -162,7 +164,8 @@ export class LossWatch {
     await repairRevocations({
       ...this.#deps,
       database,
-      listRevokedSessions: (user) => listRevokedSessions(stores, user, true),
+      listRevokedSessions: (user) =>
+        runRoutine(listRevokedSessions(user, true), { broker: new BrokerReader(stores) }),
       nowMs: () => REAL_CLOCK.nowMs(),
       signal: this.#stopping.signal,
     }).catch((error: unknown) =>

@@ -9,7 +9,7 @@ import { encodeId, parseId } from '../../../core/ids.ts';
 import type { Logger, MetricSample } from '../../../core/observe.ts';
 import type { ShardCount } from '../../../core/shard-count.ts';
 import { BotDispatcher } from './bot-dispatcher.ts';
-import type { CallbackBot, PostCallback, Poster, UserChats } from './contract.ts';
+import type { CallbackBot, PostCallback, Poster } from './contract.ts';
 import { JournalFollower } from '../../../platform/journal/journal-follower.ts';
 import { SharedPositions } from '../../../platform/journal/shared-positions.ts';
 import { Database } from '../../../platform/database/database.ts';
@@ -19,19 +19,14 @@ import { REAL_NETWORK } from '../../../platform/outbound/public-address.ts';
 import { PublicFetch } from '../../../platform/outbound/public-fetch.ts';
 import { parseSecret, buildSignedHeaders } from '../../../platform/outbound/signature.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
-import type { Journal } from '../../../platform/journal/contract.ts';
 import type { WorkProbe } from '../../../platform/database/work-probe.ts';
+import type { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
+import { createUserChats } from './user-chats.ts';
 
 interface BotsOptions {
   readonly target: DatabaseTarget;
   readonly identity: IdentityService;
-  readonly broker: {
-    createEventSource(shards: ShardCount): Journal & {
-      listConversations: UserChats['list'];
-      getShard(conversation: Uint8Array): number;
-    };
-    createUserChats(of: UserChats['list']): UserChats;
-  };
+  readonly broker: BrokerReader;
   readonly shards: ShardCount;
   /** Identifies this node across the cluster. */
   readonly worker: string;
@@ -107,7 +102,7 @@ export class Bots {
     const follower: JournalFollower = new JournalFollower({
       ...{ name: 'bot event delivery', journal: events, positions },
       consumer: (this.#dispatcher = new BotDispatcher({
-        chats: broker.createUserChats((user) => events.listConversations(user)),
+        chats: createUserChats(broker),
         post: this.#post,
         listPosters: () => this.#listPosters(),
         listCallbackBots: () => this.#listCallbackBots(),

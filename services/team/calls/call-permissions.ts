@@ -9,16 +9,20 @@ import { badField } from '../../../api/validation/field-errors.ts';
 import { listMutedMembers, requireUnmuted } from '../../../api/conversations/muted-members.ts';
 import { RINGING_MEMBERS_MAX, shouldRing } from '../../../api/messages/call-ringing.ts';
 import { readMessageAt } from '../../../api/routines/read-message.ts';
-import { query, type Query, type QueryResponse } from '../../../api/routines/routine.ts';
+import type { Query, QueryResponse } from '../../../api/routines/routine.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { Conversation } from '../../../proto/gen/parley/v1/types_pb.ts';
 import type { IdentityService } from '../../accounts/identity/contract.ts';
-import { type RoutineDependencies, runRoutine } from '../scheduling/send-routines.ts';
 import type { Call } from './call-state.ts';
 import type { QueryMethod } from '../../../core/query.ts';
 import { requirePermission } from '../../../api/policy/grants.ts';
+import {
+  type RoutineDependencies,
+  runRoutine,
+} from '../../../platform/broker-client/routine-runner.ts';
+import type { PolicyContext } from '../../../api/roles/confinement.ts';
 
-export interface PermissionDependencies extends RoutineDependencies {
+export interface PermissionDependencies extends RoutineDependencies, PolicyContext {
   readonly identity: RoutineDependencies['identity'] & Pick<IdentityService, 'getRelations'>;
   readonly clock: Clock;
 }
@@ -156,6 +160,6 @@ export class CallPermissions {
     caller: Caller = this.#caller,
   ): Promise<QueryResponse<M>> {
     const request = { conversationId: this.#conversationId, ...fields };
-    return runRoutine(query<M>({ method, key: this.#key, caller, request }), this.#deps);
+    return this.#deps.broker.queryAs<M>({ method, key: this.#key, caller, request });
   }
 }

@@ -15,7 +15,6 @@ import type { WorkProbe } from '../../../platform/database/work-probe.ts';
 import { WindowLimiter } from '../../accounts/identity/sign-in/window-limiter.ts';
 import type { CallPusher } from '../../push/contract.ts';
 import type { SendHint, WorkspaceHandlers, WorkspaceService } from '../contract.ts';
-import { runRoutine } from '../scheduling/send-routines.ts';
 import { CallPermissions, type PermissionDependencies } from './call-permissions.ts';
 import {
   addParticipant,
@@ -35,6 +34,7 @@ import {
 import { CallTable, EXPIRED_CALLS, LISTED_MAX, type TableDependencies } from './call-table.ts';
 import { HINTED_MEMBERS_MAX, MemberHints } from './member-hints.ts';
 import { createTurnCredential, type TurnSettings } from './turn-credential.ts';
+import { runRoutine } from '../../../platform/broker-client/routine-runner.ts';
 
 interface CallDependencies extends PermissionDependencies, TableDependencies {
   readonly config: TurnSettings;

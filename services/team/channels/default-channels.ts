@@ -8,7 +8,6 @@ import { parseId } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/observe.ts';
 import type { ShardCount } from '../../../core/shard-count.ts';
 import type { Caller } from '../../../api/methods/caller.ts';
-import type { Stores } from '../../../api/store-client/stores.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { SetDefaultChannelRequest } from '../../../proto/gen/parley/client/v1/channels_pb.ts';
 import type { BrokerQueries } from '../../../platform/broker-client/broker-queries.ts';
@@ -29,11 +28,7 @@ import {
 
 interface DefaultChannelsOptions {
   readonly database: Database;
-  readonly stores: Pick<Stores, 'command'>;
-  readonly broker: Pick<
-    BrokerQueries,
-    'requireLevel' | 'findChannels' | 'standing' | 'isQuarantined'
-  >;
+  readonly broker: BrokerQueries;
   readonly shards: ShardCount;
   readonly isEnabled: () => boolean;
   readonly probe: WorkProbe;
@@ -106,7 +101,7 @@ export class DefaultChannels implements WorkspaceService {
         `a server can have at most ${DEFAULTS_MAX} default channels: remove one first`,
       );
     const header = { timeMs: 0, key, caller: NO_ID, ifVersion: 0 };
-    await this.#commit(
+    await this.#options.broker.propose(
       encodeCommand({
         kind: COMMAND_KIND.updateConversation,
         ...header,
@@ -180,7 +175,7 @@ export class DefaultChannels implements WorkspaceService {
   async #join(key: Uint8Array, userId: string): Promise<boolean> {
     const header = { timeMs: 0, key, caller: parseId('usr', userId, 'userId') };
     try {
-      await this.#commit(
+      await this.#options.broker.propose(
         encodeCommand({ kind: COMMAND_KIND.joinChannel, ...header, isAutomatic: true }),
       );
     } catch (error) {
@@ -195,13 +190,5 @@ export class DefaultChannels implements WorkspaceService {
   #listDefaults(): Promise<readonly string[]> {
     const { broker, shards } = this.#options;
     return broker.findChannels(shards, { defaultsOnly: true, limit: DEFAULTS_MAX });
-  }
-
-  #commit(command: Uint8Array): Promise<void> {
-    return new Promise((done, fail) =>
-      this.#options.stores.command(command, (outcome) =>
-        outcome instanceof ParleyError ? fail(outcome) : done(),
-      ),
-    );
   }
 }

@@ -4,13 +4,7 @@ import { encodeId, parseId, splitRawIds } from '../../../core/ids.ts';
 import type { Fields, Plain } from '../../../proto/codec.ts';
 import type * as link from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 import type * as pb from '../../../proto/gen/parley/client/v1/notifications_pb.ts';
-import type { PageQuery } from '../../../platform/broker-client/broker-queries.ts';
-import type { Conversations } from '../../push/contract.ts';
-
-export interface ActivitySource extends Pick<Conversations, 'listConversations' | 'getShard'> {
-  readonly readChanged: PageQuery<link.ChangedQuery, link.ChangedAnswer>;
-  readonly readActivity: PageQuery<link.ActivityQuery, pb.ListActivityResponse>;
-}
+import type { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
 
 interface ActivityRequest extends Plain<pb.ListActivityRequest> {
   readonly user: Uint8Array;
@@ -23,15 +17,16 @@ const CONVERSATIONS_MAX = 50;
 const AGE_MS_MAX = 14 * 24 * 3_600_000;
 
 export async function collectActivity(
-  source: ActivitySource,
+  broker: BrokerReader,
   { user, keywords, nowMs, conversationId, ifChangedAfter }: ActivityRequest,
 ): Promise<Plain<pb.ListActivityResponse>> {
   const scan = (
     raw: Uint8Array,
     query: Fields<link.ActivityQuery>,
   ): Promise<Plain<pb.ListActivityResponse>> =>
-    source
-      .readActivity(
+    broker
+      .query(
+        'Link.Activity',
         raw,
         { ...query, conversationId: encodeId('cnv', raw), keywords, limit: ITEMS_MAX },
         user,
@@ -45,7 +40,7 @@ export async function collectActivity(
     });
     return { ...found, truncated: found.truncated || found.items.length >= ITEMS_MAX };
   }
-  const recent = await listRecentConversations(source, user);
+  const recent = await listRecentConversations(broker, user);
   let truncated = (recent[CONVERSATIONS_MAX]?.timeMs ?? -Infinity) >= sinceMs;
   let items: Plain<pb.ActivityItem>[] = [];
   // Scanning one conversation at a time keeps the stores responsive.
@@ -60,19 +55,24 @@ export async function collectActivity(
 }
 
 async function listRecentConversations(
-  source: ActivitySource,
+  broker: BrokerReader,
   user: Uint8Array,
 ): Promise<readonly { readonly raw: Uint8Array; readonly timeMs: number }[]> {
   const byShard = new Map<number, [Uint8Array, ...Uint8Array[]]>();
-  for (const raw of await source.listConversations(user)) {
-    const shard = source.getShard(raw);
+  for (const raw of await broker.listOpenConversations(user)) {
+    const shard = broker.getShard(raw);
     const ids = byShard.get(shard);
     if (ids === undefined) byShard.set(shard, [raw]);
     else ids.push(raw);
   }
   const answers = await Promise.all(
     [...byShard].map(([shard, ids]) =>
-      source.readChanged(ids[0], { shards: [{ shard, conversations: Buffer.concat(ids) }] }, user),
+      broker.query(
+        'Link.Changed',
+        ids[0],
+        { shards: [{ shard, conversations: Buffer.concat(ids) }] },
+        user,
+      ),
     ),
   );
   return answers

@@ -25,13 +25,14 @@ import {
 } from '../../push/account-settings.ts';
 import { REAL_CLOCK } from '../../../platform/system/real-time.ts';
 import type { SendHint, WorkspaceHandlers, WorkspaceService } from '../contract.ts';
-import { collectActivity, type ActivitySource } from './activity.ts';
+import { collectActivity } from './activity.ts';
+import type { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
 
 interface NotificationsDependencies {
   readonly database: Database;
   readonly keyWrap: KeyWrap;
   readonly identity: IdentityService;
-  readonly source: ActivitySource;
+  readonly broker: BrokerReader;
   readonly sendHint: SendHint;
 }
 
@@ -142,7 +143,7 @@ export class Notifications implements WorkspaceService {
     try {
       const { keywords } = await this.#readSettings(userId);
       const nowMs = REAL_CLOCK.nowMs();
-      const { items, ...flags } = await collectActivity(this.#deps.source, {
+      const { items, ...flags } = await collectActivity(this.#deps.broker, {
         ...request,
         user,
         keywords,

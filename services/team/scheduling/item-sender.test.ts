@@ -11,6 +11,7 @@ import { getCodec } from '../../../proto/codec.ts';
 import { ContentSchema, TextMessageSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
 import { sendItem } from './item-sender.ts';
 import type { Claim } from './schedule-table.ts';
+import { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
 
 type SenderDependencies = Parameters<typeof sendItem>[1];
 
@@ -32,12 +33,12 @@ describe('a scheduled message that violates a newer content rule', () => {
         hashPayload: () => randomBytes(16),
         features: ['scheduling'],
       },
-      stores: {
+      broker: new BrokerReader({
         command(bytes: Uint8Array, done: (error: ParleyError) => void): void {
           const veto = text(new SendView(bytes).body);
           done(isReason(veto) ? new ParleyError(veto, 'vetoed') : assert.fail());
         },
-      },
+      } as never),
     };
     const rejection = await sendItem(
       claim as unknown as Claim,
@@ -70,7 +71,7 @@ describe('a scheduled message from the workspace to an application’s user', ()
         findUnknownUsers: async () => [],
       },
       sendHook: { moderate: async () => ({ is: 'allow' }) },
-      stores: {
+      broker: new BrokerReader({
         query(_query: object, _bytes: Uint8Array, done: (outcome: object) => void): void {
           const unknown = new ParleyError('CONVERSATION_UNKNOWN', 'conversation not found');
           done(now.hasDirect ? { bytes: new Uint8Array(0) } : unknown);
@@ -79,7 +80,7 @@ describe('a scheduled message from the workspace to an application’s user', ()
           const veto = text(new SendView(bytes).body);
           done(isReason(veto) ? new ParleyError(veto, 'vetoed') : {});
         },
-      },
+      } as never),
     };
     return (await sendItem(claim as unknown as Claim, deps as unknown as SenderDependencies))
       ?.reason;

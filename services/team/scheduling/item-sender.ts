@@ -10,7 +10,7 @@ import { encodeId } from '../../../core/ids.ts';
 import { SCHEDULE_OUTBOX_ID } from '../../../core/schedule-outbox.ts';
 import { getSystemUser } from '../../../core/system-user.ts';
 import type { Caller } from '../../../api/methods/caller.ts';
-import { perform, type Routine, runCommand } from '../../../api/routines/routine.ts';
+import { perform, type Routine } from '../../../api/routines/routine.ts';
 import {
   checkSend,
   type SendDecision,
@@ -31,7 +31,6 @@ import {
   REVOKED_TEXT,
   type ScheduleTable,
 } from './schedule-table.ts';
-import { type RoutineDependencies, runRoutine } from './send-routines.ts';
 import { type PolicyContext, requireApplication } from '../../../api/roles/confinement.ts';
 import { canReachPeer, hasDirect } from '../../../api/policy/direct-access.ts';
 import { requirePermission } from '../../../api/policy/grants.ts';
@@ -40,6 +39,10 @@ import { getApplication, getApplicationOfId } from '../../../core/application.ts
 import type { SpamContext } from '../../../api/spam/outreach.ts';
 import { applySendLimits, needsSendLimits } from '../../../api/messages/send-limits.ts';
 import { unknownUserError } from '../../../api/methods/address.ts';
+import {
+  type RoutineDependencies,
+  runRoutine,
+} from '../../../platform/broker-client/routine-runner.ts';
 
 export interface SenderDependencies extends RoutineDependencies, SpamContext {
   readonly store: ConversationStore;
@@ -94,7 +97,7 @@ export async function sendItem(
     if (clock.monotonicMs() > deadlineMs)
       throw new ParleyError('BACKEND_UNAVAILABLE', 'the claim is about to expire');
     const command = prepared.command(checked.veto, checked.changed);
-    return runRoutine(runCommand(command), deps).then(() => undefined, toParleyError);
+    return deps.broker.propose(command).then(() => undefined, toParleyError);
   };
   let error = await propose(send);
   if (error?.reason === 'OUT_OF_ORDER') {

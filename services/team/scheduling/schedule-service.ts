@@ -24,9 +24,9 @@ import type { WorkspaceHandlers, WorkspaceService } from '../contract.ts';
 import { getAddress } from './item-sender.ts';
 import { type Item, type ItemKey, ScheduleTable } from './schedule-table.ts';
 import { ScheduleWorker, type WorkerDependencies } from './schedule-worker.ts';
-import { runRoutine } from './send-routines.ts';
 import { authorizeFiles } from '../../../api/messages/send-policy.ts';
 import { applySendLimits } from '../../../api/messages/send-limits.ts';
+import { runRoutine } from '../../../platform/broker-client/routine-runner.ts';
 
 interface ScheduleDependencies extends WorkerDependencies {
   readonly database: Database;
