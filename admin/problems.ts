@@ -78,7 +78,7 @@ const BOUNDS: readonly (Problem & { readonly metric: string; readonly above: num
     above: 0,
     what: 'cannot open, create or delete a search index',
     advice:
-      'find the cause in the log under "search index maintenance failed"; messaging is not affected',
+      'find the cause in the log under "search index maintenance is delayed"; messaging is not affected',
   },
   {
     metric: 'parley_search_unknown_indexes',

@@ -296,7 +296,7 @@ export class ParleyNode {
       areNodesUpgraded: (level) => this.#clusterService.haveAllReached(level),
     });
     this.#accounts = accounts;
-    this.#options.applications.follow(this.#probe);
+    this.#accountWatcher.followApplications(this.#probe, this.#options.applications);
     return accounts.start();
   }
 

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { closeSync, existsSync, openSync, renameSync, statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { resolveThreadFile } from '../../core/thread-file.ts';
+import { computeBackoffMs } from '../../core/backoff.ts';
 
 export interface NodeProcessOptions {
   /** The node ID: 1, 2, 3 and so on. */
@@ -92,7 +93,7 @@ export class NodeProcess {
     this.#child = undefined;
     this.#onSettled?.();
     if (this.#isStopping) return;
-    const waitMs = Math.min(RESTART_MS * 2 ** this.#failures++, RESTART_MS_MAX);
+    const waitMs = computeBackoffMs(this.#failures++, RESTART_MS, RESTART_MS_MAX);
     const { id, print } = this.#options;
     print(`node ${id} ended ${how}; restarting it in ${waitMs / 1000} s`);
     this.#restartTimer = setTimeout(() => this.start(), waitMs);

@@ -10,6 +10,7 @@ import type { Timer, Timers } from '../../core/clock.ts';
 import { toErrorMessage } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
 import { MIB } from '../../core/units.ts';
+import { computeBackoffMs } from '../../core/backoff.ts';
 import {
   asBuffer,
   getBatchCost,
@@ -59,7 +60,7 @@ export class Upstream {
   #disconnect: (() => void) | undefined;
   /** The deadline of the current attempt, or the start of the next. */
   #timer: Timer | undefined;
-  #retryMs = RETRY_MS_MIN;
+  #retries = 0;
   #loggedProblem = '';
 
   constructor(options: UpstreamOptions) {
@@ -138,7 +139,7 @@ export class Upstream {
     if (this.#stream === stream) return;
     this.#timer?.cancel();
     this.#stream = stream;
-    this.#retryMs = RETRY_MS_MIN;
+    this.#retries = 0;
     this.#loggedProblem = '';
     log.info('connected to an upstream node', { address });
     onConnected();
@@ -152,8 +153,8 @@ export class Upstream {
     if (kind !== this.#loggedProblem)
       log.warn('an upstream node is unavailable: retrying', { address, cause: problem });
     this.#loggedProblem = kind;
-    this.#timer = timers.after(this.#retryMs, () => this.start());
-    this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MS_MAX);
+    const waitMs = computeBackoffMs(this.#retries++, RETRY_MS_MIN, RETRY_MS_MAX);
+    this.#timer = timers.after(waitMs, () => this.start());
   }
 }
 

@@ -67,6 +67,9 @@ export interface ShardChanges {
   readonly firstKept?: readonly number[];
 }
 
+/** The cause for each shard that failed. */
+export type ShardFailures = ReadonlyMap<number, string>;
+
 export interface Consumer {
   /**
    * With `all`, the consumer starts from all stored data, and starts over if the journal has been trimmed past its
@@ -85,7 +88,7 @@ export interface Consumer {
    * not be fully processed, so that their changes are redelivered. If the promise rejects, all shards are treated as
    * failed.
    */
-  process(changes: readonly ShardChanges[]): Promise<ReadonlySet<number>>;
+  process(changes: readonly ShardChanges[]): Promise<ShardFailures>;
   /**
    * Returns the lowest `since` of the shard's changes that the consumer has accepted but deferred, if there are any. The
    * saved position does not pass it, and `process` receives the shard in every round.
@@ -102,9 +105,6 @@ export interface Consumer {
    */
   onEpochChange(shard: number): Promise<void>;
 }
-
-/** Thrown when another worker has taken over the shard because this worker stalled and its lease expired. */
-export class LeaseLostError extends Error {}
 
 /** Another worker takes over a dead worker's shards within LEASE_MS + RENEW_MS. */
 export const LEASE_MS = 7000;

@@ -3,18 +3,19 @@ import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
+import { LeaseLostError } from '../jobs/lease.ts';
+import { HANG, STEP_MS_MAX, listStalls } from '../jobs/job.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { JournalAnswerSchema } from '../../proto/gen/parley/broker/v1/link_pb.ts';
-import {
-  LeaseLostError,
-  type Consumer,
-  type Journal,
-  type PositionStore,
-  type ShardChanges,
-  type ShardPosition,
+import type {
+  Consumer,
+  Journal,
+  PositionStore,
+  ShardChanges,
+  ShardPosition,
+  ShardFailures,
 } from './contract.ts';
 import { JournalFollower } from './journal-follower.ts';
-import { listStalls, STEP_MS_MAX } from '../jobs/stalls.ts';
 
 const answers = getCodec(JournalAnswerSchema);
 
@@ -91,11 +92,11 @@ class RecordingConsumer implements Consumer {
   readonly taken: string[] = [];
   readonly failing: Set<number> = new Set();
 
-  process = (changes: readonly ShardChanges[]): Promise<ReadonlySet<number>> => {
+  process = (changes: readonly ShardChanges[]): Promise<ShardFailures> => {
     for (const { shard, conversations } of changes)
       if (!this.failing.has(shard))
         this.taken.push(...conversations.map((id) => `${shard}:${id[15]}`));
-    return Promise.resolve(this.failing);
+    return Promise.resolve(new Map([...this.failing].map((shard) => [shard, 'no leader'])));
   };
   onRoundEnd: Consumer['onRoundEnd'] = () => Promise.resolve(100);
   onEpochChange = (): Promise<void> => Promise.resolve();
@@ -104,7 +105,7 @@ class RecordingConsumer implements Consumer {
 function follow(journal: Journal, positions: PositionStore, consumer: Consumer): VirtualTime {
   const time = new VirtualTime();
   const parts = { journal, positions, consumer, clock: time, timers: time, log: NOOP_LOGGER };
-  new JournalFollower({ name: 'a test', ...parts }).start();
+  new JournalFollower({ name: 'a test', table: undefined, ...parts }).start();
   return time;
 }
 
@@ -119,6 +120,7 @@ describe('the journal follower', () => {
     const name = 'a stalling test';
     new JournalFollower({
       name,
+      table: undefined,
       journal,
       positions,
       consumer,
@@ -133,7 +135,7 @@ describe('the journal follower', () => {
     };
     assert.equal(await advance(), undefined);
     consumer.failing.add(1);
-    assert.equal(await advance(1, 1), 'shard 1: its changes cannot be processed');
+    assert.equal(await advance(1, 1), 'shard 1: no leader');
     assert.equal(listStalls(3_600_000).get(name), undefined);
     consumer.failing.clear();
     assert.equal(await advance(), undefined);
@@ -142,7 +144,7 @@ describe('the journal follower', () => {
     assert.equal(await advance(2, 2), 'disk full');
     consumer.process = process;
     assert.equal(await advance(), undefined);
-    consumer.process = () => new Promise((done) => time.after(60_000, () => done(new Set())));
+    consumer.process = () => new Promise((done) => time.after(60_000, () => done(new Map())));
     assert.equal(await advance(9, 9), undefined);
   });
 
@@ -154,7 +156,7 @@ describe('the journal follower', () => {
     ];
     const name = 'a hanging test';
     const follower = new JournalFollower({
-      ...{ name, journal, consumer, positions: new FakePositionStore(0) },
+      ...{ name, table: undefined, journal, consumer, positions: new FakePositionStore(0) },
       ...{ clock: time, timers: time, log: NOOP_LOGGER },
     });
     const hangsSince = (sinceMs = performance.now() + 1): boolean =>
@@ -162,7 +164,7 @@ describe('the journal follower', () => {
     follower.start();
     await time.advance(5000);
     assert.equal(hangsSince(), false);
-    consumer.process = () => new Promise((done) => time.after(60_000, () => done(new Set())));
+    consumer.process = () => new Promise((done) => time.after(60_000, () => done(new Map())));
     journal.heads[0] = 1;
     await time.advance(5000);
     assert.equal(hangsSince(), true);
@@ -172,8 +174,9 @@ describe('the journal follower', () => {
     await time.advance(60_000);
     assert.equal(hangsSince(), false);
     journal.away.add(0);
-    await time.advance(5000);
-    assert.equal(hangsSince(), true);
+    consumer.onRoundEnd = () => Promise.resolve(STEP_MS_MAX / 2);
+    await time.advance(STEP_MS_MAX + 5000);
+    assert.equal(listStalls(0).get(name), `shard 0: ${HANG}`);
   });
 
   it('starts with new changes and processes each change once', async () => {
@@ -238,6 +241,22 @@ describe('the journal follower', () => {
     taker.failing.clear();
     await time.advance(500);
     assert.deepEqual(taker.taken, ['1:2', '0:2']);
+  });
+
+  it('pauses before it repeats a failed page that has more changes behind it', async () => {
+    const [journal, consumer] = [new FakeJournal(1), new RecordingConsumer()];
+    const time = follow(journal, new FakePositionStore(0), consumer);
+    await time.advance(300);
+    const { readChanges } = journal;
+    let reads = 0;
+    journal.readChanges = async (shard, after) => ({
+      ...(await readChanges(shard, after)),
+      hasMore: ++reads < 100,
+    });
+    consumer.failing.add(0);
+    journal.heads[0] = 2;
+    await time.advance(1000);
+    assert.equal(reads, 10);
   });
 
   it('does not advance a position that another worker now holds, and its changes are redelivered', async () => {

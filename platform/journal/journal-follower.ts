@@ -12,21 +12,19 @@ import { msUntilNextPeriod, type Clock, type Timer, type Timers } from '../../co
 import { toParleyError } from '../../core/errors.ts';
 import { decodeUuid, encodeUuid, splitRawIds } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
-import { Tasks } from '../../core/tasks.ts';
+import { renewWhile, LeaseLostError } from '../jobs/lease.ts';
+import { Job, HANG, STEP_MS_MAX, type JobKind } from '../jobs/job.ts';
 import {
-  LeaseLostError,
   RENEW_MS,
   type Consumer,
   type Journal,
   type PositionStore,
   type ShardChanges,
   type ShardPosition,
+  type ShardFailures,
 } from './contract.ts';
-import { FailureTracker, Watchdog } from '../jobs/stalls.ts';
 
-interface FollowerOptions {
-  /** The name used in logs, such as "sending push notifications". */
-  readonly name: string;
+interface FollowerOptions extends JobKind {
   readonly journal: Journal;
   readonly positions: PositionStore;
   readonly consumer: Consumer;
@@ -53,13 +51,14 @@ interface RoundResult {
 interface ShardRequest {
   readonly position: ShardPosition | undefined;
   readonly answer: Promise<void>;
+  readonly startMs: number;
   isOver: boolean;
   look: PollResult | undefined;
 }
 
 /** The maximum time that a round waits for a shard to respond. */
 const POLL_WAIT_MS_MAX = 200;
-/** How long to wait before retrying after a failure, or while this worker does not hold any shards. */
+/** The longest wait after a failure, and the wait while this worker does not hold any shards. */
 const AGAIN_MS: number = RENEW_MS;
 /** Regular polling stops once everything has been processed and the journal has been idle for this long. */
 const CALM_AFTER_MS = 2_000;
@@ -77,41 +76,29 @@ const NOT_POLLED: RoundResult = { isComplete: false, hasMore: false };
 /** A value higher than any real index. Querying for changes after it returns the shard's current position. */
 const NOW = Number.MAX_SAFE_INTEGER;
 
-export class JournalFollower {
+export class JournalFollower extends Job {
   readonly #options: FollowerOptions;
-  readonly #tasks: Tasks;
   readonly #held = new Map<number, ShardPosition | undefined>();
   /** Positions that have advanced since they were last saved. */
   readonly #unsaved = new Map<number, ShardPosition>();
   readonly #requests = new Map<number, ShardRequest>();
-  /** The error for each shard that could not be read. */
-  readonly #shardErrors = new Map<number, string>();
-  readonly #failures: FailureTracker;
-  readonly #watchdog: Watchdog;
   #renewMs = -Infinity;
   /** When the journal last signaled a change, and when the last poll started. */
   #lastHintMs = 0;
   #lastPollMs = 0;
   #isIdle = false;
   #unsubscribe: (() => void) | undefined;
-  #isStopped = false;
-  #wake: () => void = () => undefined;
-  /** The most recent failure, remembered so that it is only logged once. */
-  #lastError = '';
+  #isPrepared = false;
+  /** False while the database may be unavailable, because an attempt to release the shards would delay shutdown. */
+  #mayRelease = false;
 
   constructor(options: FollowerOptions) {
+    super({ ...options, retryMsMax: AGAIN_MS, run: () => this.#runTurn() });
     this.#options = options;
-    this.#failures = new FailureTracker(options.name);
-    this.#watchdog = new Watchdog(options.name);
-    this.#tasks = new Tasks({ max: 1, log: options.log });
   }
 
   get shards(): readonly number[] {
     return [...this.#held.keys()];
-  }
-
-  get isStopped(): boolean {
-    return this.#isStopped;
   }
 
   /** Whether all changes have been processed and the journal has not signaled any new ones. */
@@ -119,28 +106,25 @@ export class JournalFollower {
     return this.#isIdle;
   }
 
-  start(): void {
+  override start(): void {
     const { journal, clock } = this.#options;
     this.#lastHintMs = clock.monotonicMs();
     this.#unsubscribe ??= journal.listen?.(() => this.#onHint());
-    this.#tasks.run(this.#options.name, () => this.#run());
+    super.start();
   }
 
-  async stop(): Promise<void> {
-    this.#isStopped = true;
+  override async stop(): Promise<void> {
     this.#unsubscribe?.();
-    this.#wake();
-    await this.#tasks.stop();
-  }
-
-  /** A consumer whose rounds can take minutes calls this after each step, so that it does not count as stalled. */
-  recordProgress(): void {
-    this.#watchdog.recordProgress();
+    await super.stop();
+    if (!this.#mayRelease) return;
+    this.#mayRelease = false;
+    await this.#savePositions().catch(() => undefined);
+    await this.#options.positions.release().catch(() => undefined);
   }
 
   /** Ends the pause of an idle follower, so that the consumer's `onRoundEnd` runs now. */
-  wake(): void {
-    if (this.#isIdle) this.#wake();
+  wakeIfIdle(): void {
+    if (this.#isIdle) this.wake();
   }
 
   /** Wakes the consumer only if it is idle. A busy consumer continues on its normal schedule. */
@@ -148,60 +132,21 @@ export class JournalFollower {
     this.#lastHintMs = this.#options.clock.monotonicMs();
     if (!this.#isIdle) return;
     this.#isIdle = false;
-    this.#wake();
+    this.wake();
   }
 
-  async #run(): Promise<void> {
-    const { name, positions, log } = this.#options;
-    let isPrepared = false;
-    while (!this.#isStopped) {
-      let waitMs = AGAIN_MS;
-      try {
-        if (!isPrepared) await positions.prepare();
-        isPrepared = true;
-        waitMs = await this.#watchdog.watch(this.#runRound());
-        this.#failures.clear((shard) => shard === undefined || !this.#held.has(shard));
-        const [unavailable] = this.#shardErrors.values();
-        if (unavailable !== undefined) this.#logFailure(unavailable);
-        else if (this.#lastError !== '') {
-          log.info(`${name} resumed`);
-          this.#lastError = '';
-        }
-      } catch (thrown) {
-        this.#renewMs = -Infinity;
-        this.#isIdle = false;
-        if (!(thrown instanceof LeaseLostError) && !this.#isStopped) {
-          const { message } = toParleyError(thrown);
-          this.#failures.record(message);
-          this.#logFailure(message);
-        }
-      }
-      if (waitMs > 0) await this.#pause(waitMs);
+  async #runTurn(): Promise<number> {
+    try {
+      if (!this.#isPrepared) await this.#options.positions.prepare();
+      this.#isPrepared = true;
+      return await this.#runRound();
+    } catch (thrown) {
+      this.#renewMs = -Infinity;
+      this.#isIdle = false;
+      if (thrown instanceof LeaseLostError || this.isStopped) return AGAIN_MS;
+      this.#mayRelease = false;
+      throw thrown;
     }
-    this.#failures.clear();
-    // Skip releasing the shards if the database was recently unavailable, because the attempt would delay shutdown.
-    if (this.#lastError !== '') return;
-    await this.#savePositions().catch(() => undefined);
-    await positions.release().catch(() => undefined);
-  }
-
-  #logFailure(cause: string): void {
-    if (cause === this.#lastError) return;
-    this.#lastError = cause;
-    this.#options.log.warn(`${this.#options.name} is delayed; messaging is not affected`, {
-      cause,
-    });
-  }
-
-  #pause(ms: number): Promise<void> {
-    return new Promise((done) => {
-      const timer = this.#options.timers.after(ms, done);
-      this.#wake = () => {
-        timer.cancel();
-        done();
-      };
-      if (this.#isStopped) this.#wake();
-    });
   }
 
   /** Polls each shard once, unless all are idle. Returns how long to wait before the next round. */
@@ -212,7 +157,7 @@ export class JournalFollower {
     if (this.#held.size === 0) return AGAIN_MS;
     const isSkipped = this.#isIdle && clock.monotonicMs() - this.#lastPollMs < IDLE_POLL_MS;
     const { isComplete, hasMore } = isSkipped ? NOT_POLLED : await this.#follow();
-    if (this.#isStopped) return 0;
+    if (this.isStopped) return 0;
     const wasCalm = this.#isIdle;
     const restMs = await consumer.onRoundEnd(isComplete, beganMs);
     if (hasMore || restMs === 0 || wasCalm !== this.#isIdle) return 0;
@@ -230,9 +175,12 @@ export class JournalFollower {
     const isFresh = this.#requests.size === 0;
     const results = await this.#pollShards();
     const failed = await this.#deliver(results);
-    this.#trackShardFailures(results, failed);
-    const hasMore = results.some((one) => one.hasMore);
-    const isComplete = results.length === this.#held.size && failed.size === 0 && !hasMore;
+    for (const [shard, cause] of failed) this.fail(nameShard(shard), cause);
+    const taken = results.filter(({ next }) => !failed.has(next.shard));
+    if (this.isFailing) for (const { next } of taken) this.succeed(nameShard(next.shard));
+    // Counting a failed shard here would repeat its page without a pause.
+    const hasMore = taken.some((one) => one.hasMore);
+    const isComplete = taken.length === this.#held.size && !hasMore;
     this.#isIdle =
       this.#unsubscribe !== undefined &&
       isFresh &&
@@ -246,14 +194,6 @@ export class JournalFollower {
     return (
       conversations.length > 0 || this.#options.consumer.getDeferredSince?.(shard) !== undefined
     );
-  }
-
-  #trackShardFailures(results: readonly PollResult[], failed: ReadonlySet<number>): void {
-    this.#failures.clear((shard) =>
-      results.some(({ next }) => next.shard === shard && !failed.has(shard)),
-    );
-    for (const shard of failed) this.#failures.record('its changes cannot be processed', shard);
-    for (const [shard, cause] of this.#shardErrors) this.#failures.record(cause, shard);
   }
 
   async #renewLeases(): Promise<void> {
@@ -273,6 +213,7 @@ export class JournalFollower {
     const held = await positions.acquire();
     const before = new Map(this.#held);
     this.#held.clear();
+    this.#mayRelease = true;
     for (const each of held) {
       const shard = typeof each === 'number' ? each : each.shard;
       const stored = typeof each === 'number' ? undefined : each;
@@ -288,6 +229,8 @@ export class JournalFollower {
         known.position > stored.position;
       this.#held.set(shard, isFurther ? known : stored);
     }
+    for (const shard of before.keys()) if (!this.#held.has(shard)) this.succeed(nameShard(shard));
+    if (held.length === 0) this.clearFailures(() => true);
     this.#renewMs = nowMs;
   }
 
@@ -296,20 +239,19 @@ export class JournalFollower {
    * later round.
    */
   async #pollShards(): Promise<readonly PollResult[]> {
+    const startMs = this.#options.clock.monotonicMs();
     for (const [shard, position] of this.#held) {
-      if (this.#requests.has(shard)) continue;
-      const polled = new Watchdog(this.#options.name).watch(this.#pollShard(shard, position));
-      const answer = polled.then(
-        (result) => {
-          this.#shardErrors.delete(shard);
-          Object.assign(request, { look: result, isOver: true });
-        },
+      const pending = this.#requests.get(shard);
+      if (pending && startMs - pending.startMs > STEP_MS_MAX) this.fail(nameShard(shard), HANG);
+      if (pending) continue;
+      const answer = this.#pollShard(shard, position).then(
+        (result) => void Object.assign(request, { look: result, isOver: true }),
         (thrown: unknown) => {
-          this.#shardErrors.set(shard, toParleyError(thrown).message);
+          if (this.#held.has(shard)) this.fail(nameShard(shard), toParleyError(thrown).message);
           request.isOver = true;
         },
       );
-      const request: ShardRequest = { position, answer, isOver: false, look: undefined };
+      const request: ShardRequest = { position, answer, startMs, isOver: false, look: undefined };
       this.#requests.set(shard, request);
     }
     let late: Timer | undefined;
@@ -421,18 +363,16 @@ export class JournalFollower {
     return { changes, next, hasMore: true };
   }
 
-  async #deliver(results: readonly PollResult[]): Promise<ReadonlySet<number>> {
-    const { consumer, positions } = this.#options;
+  async #deliver(results: readonly PollResult[]): Promise<ShardFailures> {
+    const { consumer, positions, timers } = this.#options;
     const changed = results.map(({ changes }) => changes).filter((one) => this.#hasWork(one));
-    const keeping = this.#options.timers.every(RENEW_MS, () => {
-      positions.renew?.().catch(() => undefined);
-    });
-    const failed = await (changed.length === 0
-      ? Promise.resolve(new Set<number>())
-      : consumer.process(changed)
-    ).finally(() => keeping.cancel());
+    const renew = async (): Promise<void> => positions.renew?.();
+    const failed =
+      changed.length === 0
+        ? new Map<number, string>()
+        : await renewWhile(timers, RENEW_MS, renew, () => consumer.process(changed));
     // Interrupted work must not advance a position.
-    if (this.#isStopped) throw new LeaseLostError('the server is stopping');
+    if (this.isStopped) throw new LeaseLostError('the server is stopping');
     const taken = results.filter(({ changes }) => !failed.has(changes.shard));
     let mustSave = consumer.isIdempotent !== true;
     for (const { changes, next } of taken) {
@@ -453,6 +393,10 @@ export class JournalFollower {
     this.#unsaved.clear();
     if (unsaved.length > 0) await this.#options.positions.save(unsaved);
   }
+}
+
+function nameShard(shard: number): string {
+  return `shard ${shard}`;
 }
 
 /** Whether anything other than the index has changed. */

@@ -4,9 +4,10 @@
  * and a new worker takes over some shards from the existing ones.
  */
 import { countShards, type ShardCount } from '../../core/shard-count.ts';
+import { buildLeaseEnd, LeaseLostError } from '../jobs/lease.ts';
 import type { Database, DatabaseSession, Row } from '../database/database.ts';
 import { inTransaction, migrate, type Migration } from '../database/migrate.ts';
-import { LEASE_MS, LeaseLostError, type PositionStore, type ShardPosition } from './contract.ts';
+import { LEASE_MS, type PositionStore, type ShardPosition } from './contract.ts';
 import { buildExpiryCheck } from '../database/lease-expiry.ts';
 
 interface SharedPositionsOptions {
@@ -51,15 +52,15 @@ export const MIGRATIONS: readonly Migration[] = [
   },
 ];
 const LOCK_MS = 120_000;
-/**
- * A worker that has not sent a heartbeat for this long is considered dead. Its shards are then released, and other
- * workers take them over immediately.
- */
-const SEEN_MS = LEASE_MS;
+const LEASE_END = buildLeaseEnd(LEASE_MS);
 const IS_EXPIRED = buildExpiryCheck('held_until', LEASE_MS);
-const IS_ALIVE = `not ${buildExpiryCheck('seen_until', SEEN_MS)}`;
+/** A heartbeat lasts as long as a lease, so other workers take over the shards of a dead worker immediately. */
+const IS_ALIVE = `not ${buildExpiryCheck('seen_until', LEASE_MS)}`;
 /** Saving a position also renews its lease, so the renewal that follows does not write that row again. */
 const JUST_RENEWED = `held_until >= statement_timestamp() + interval '${LEASE_MS - 250} ms' and not ${IS_EXPIRED}`;
+const HEARTBEAT = `update ${SCHEMA}.workers set seen_until = ${LEASE_END} where consumer = $1 and worker = $2`;
+const RENEWAL = `update ${SCHEMA}.positions set held_until = ${LEASE_END}
+  where consumer = $1 and holder = $2 and held_until > clock_timestamp()`;
 const TRANSACTION_MS_MAX = 30_000;
 
 export class SharedPositions implements PositionStore {
@@ -107,7 +108,6 @@ export class SharedPositions implements PositionStore {
     const rows = await this.#transaction(async (session) => {
       const fair = await this.#computeFairShare(session);
       const { consumer, worker } = this.#options;
-      const lease = `held_until = clock_timestamp() + interval '${LEASE_MS} ms'`;
       // Lock in shard order, so that two workers never deadlock.
       const mine = `select shard from ${SCHEMA}.positions where consumer = $1 and holder = $2 order by shard`;
       await session.run(
@@ -117,7 +117,7 @@ export class SharedPositions implements PositionStore {
       );
       // Use an array, because a plain subquery may be re-evaluated for each row, which defeats the limit.
       await session.run(
-        `update ${SCHEMA}.positions set holder = $2, ${lease} where consumer = $1 and shard = any(array(
+        `update ${SCHEMA}.positions set holder = $2, held_until = ${LEASE_END} where consumer = $1 and shard = any(array(
            select shard from ${SCHEMA}.positions
            where consumer = $1 and (holder = $2 or ${IS_EXPIRED})
            order by holder <> $2, shard limit $3 for update skip locked))`,
@@ -162,7 +162,7 @@ export class SharedPositions implements PositionStore {
           update ${SCHEMA}.positions p
           set (epoch, position, walked, is_whole) = row(r.epoch, r.position, r.walked, r.is_whole),
             held_until = case when held_until > clock_timestamp()
-              then clock_timestamp() + interval '${LEASE_MS} ms' else held_until end
+              then ${LEASE_END} else held_until end
           from given r where p.consumer = $1 and p.shard = r.shard and (select count(*) from held) = $4
           returning p.shard`,
       },
@@ -174,18 +174,9 @@ export class SharedPositions implements PositionStore {
   }
 
   async renew(): Promise<void> {
-    const { consumer, worker } = this.#options;
-    await this.#options.database.query(
-      {
-        name: 'consumer_keep',
-        text: `with seen as (
-            update ${SCHEMA}.workers set seen_until = clock_timestamp() + interval '${SEEN_MS} ms'
-            where consumer = $1 and worker = $2)
-          update ${SCHEMA}.positions set held_until = clock_timestamp() + interval '${LEASE_MS} ms'
-          where consumer = $1 and holder = $2 and held_until > clock_timestamp()`,
-      },
-      [consumer, worker],
-    );
+    const { database, consumer, worker } = this.#options;
+    const text = `with seen as (${HEARTBEAT}) ${RENEWAL}`;
+    await database.query({ name: 'consumer_keep', text }, [consumer, worker]);
   }
 
   async renewIfSettled(): Promise<boolean> {
@@ -194,13 +185,8 @@ export class SharedPositions implements PositionStore {
     const [row] = await this.#options.database.query(
       {
         name: 'consumer_hold_as_before',
-        text: `with seen as (
-            update ${SCHEMA}.workers set seen_until = clock_timestamp() + interval '${SEEN_MS} ms'
-            where consumer = $1 and worker = $2),
-          kept as (
-            update ${SCHEMA}.positions set held_until = clock_timestamp() + interval '${LEASE_MS} ms'
-            where consumer = $1 and holder = $2 and held_until > clock_timestamp()
-              and not (${JUST_RENEWED}) returning epoch)
+        text: `with seen as (${HEARTBEAT}),
+          kept as (${RENEWAL} and not (${JUST_RENEWED}) returning epoch)
           select (select count(epoch) from kept) + (select count(epoch) from ${SCHEMA}.positions
               where consumer = $1 and holder = $2 and ${JUST_RENEWED}) as begun, count(*) as all,
             count(*) filter (where not is_helper) as own, bool_or(worker = $2) as is_seen,
@@ -311,7 +297,7 @@ export class SharedPositions implements PositionStore {
     const { consumer, worker, isHelper } = this.#options;
     await session.run(
       `insert into ${SCHEMA}.workers as w (consumer, worker, is_helper, seen_until)
-       values ($1, $2, $3, clock_timestamp() + interval '${SEEN_MS} ms')
+       values ($1, $2, $3, ${LEASE_END})
        on conflict (consumer, worker) do update
        set is_helper = excluded.is_helper, seen_until = excluded.seen_until`,
       [consumer, worker, isHelper],

@@ -11,6 +11,7 @@ import type { Clock } from '../../core/clock.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import { NOOP_LOGGER, type Logger } from '../../core/observe.ts';
 import { Tasks } from '../../core/tasks.ts';
+import { MINUTE } from '../../core/units.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
 import type { NodeDirectory } from '../../services/accounts/applications/node-directory.ts';
 import { ApplicationRegistry } from '../../services/accounts/applications/registry.ts';
@@ -22,7 +23,12 @@ import { describeTlsRisk, type DatabaseTarget } from '../../platform/database/da
 import { PgSettings } from '../../platform/config/pg-settings.ts';
 import { PgStores } from '../../services/accounts/identity/adapters/pg-stores.ts';
 import { Administration } from '../../services/accounts/identity/administration.ts';
-import type { ContactChange, Revocation } from '../../services/accounts/identity/contract.ts';
+import {
+  type ContactChange,
+  type Revocation,
+  ACCOUNT_CLEANUP_JOB,
+  ACCOUNT_MIGRATION_JOB,
+} from '../../services/accounts/identity/contract.ts';
 import { checkApplicationJwt } from '../../platform/config/jwt/jwt-settings.ts';
 import { Identity } from '../../services/accounts/identity/identity.ts';
 import type { KeyWrap } from '../../services/accounts/identity/ports.ts';
@@ -48,13 +54,15 @@ import {
   withDatabase,
 } from '../../services/recovery/ownership/database-guard.ts';
 import { ProviderGroups } from '../../services/accounts/access/provider-groups.ts';
-import { REAL_CLOCK, REAL_RANDOM } from '../../platform/system/real-time.ts';
+import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import {
   createJwtVerifiers,
   loadMailer,
   loadOidcProvider,
 } from '../../services/accounts/access/sign-in-adapters.ts';
 import { getPoolSizes } from '../../platform/system/pool-sizes.ts';
+import { Job } from '../../platform/jobs/job.ts';
+import { runEach } from '../../platform/jobs/run-each.ts';
 
 export interface AccountsOptions {
   readonly config: Config;
@@ -114,17 +122,17 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
   let stores: PgStores | undefined;
   let passwords: ArgonPasswords | undefined;
   let userGroups: UserGroups | undefined;
-  let maintenance: NodeJS.Timeout | undefined;
+  let maintenance: Job | undefined;
+  let migration: Job | undefined;
   const stopping = new AbortController();
-  const tasks = new Tasks({ max: 1, log });
   const mails = new Tasks({ max: MAILS_MAX, log });
   const groups = new ProviderGroups(options);
   const stop = async (postgresDeadlineMs?: number): Promise<void> => {
-    clearInterval(maintenance);
+    void maintenance?.stop();
     userGroups?.stop();
     stopping.abort();
     await Promise.race([mails.stop(), sleep(MAILS_STOP_MS, undefined, { ref: false })]);
-    await Promise.all([tasks.stop(), groups.stop()]);
+    await Promise.all([migration?.stop(), groups.stop()]);
     await passwords?.stop();
     await options.audit.stop();
     await stores?.stop();
@@ -144,9 +152,8 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
     const isSealed =
       config.clusterNodes.length === 0 && (await options.areNodesUpgraded(FEATURE_LEVEL.people));
     if (isSealed) await opened.beginNameEncryption();
-    tasks.run('migrating existing accounts', () =>
-      migrateAccounts(opened, { ...options, isSealed }, stopping.signal),
-    );
+    migration = createMigrationJob(opened, { ...options, isSealed }, stopping.signal);
+    migration.start();
     passwords = createPasswordHasher(
       config,
       getPoolSizes().passwordThreads(config.passwordMemoryKib),
@@ -165,12 +172,8 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
         await groups.sync(userId, named);
       },
     });
-    const tidyUp = async (): Promise<void> => {
-      await identity.maintain();
-      await opened.keyedRequests.prune();
-      await opened.audit.prune(options.clock.nowMs() - config.auditMs);
-    };
-    maintenance = setInterval(() => runMaintenance(tidyUp, log), MAINTAIN_PERIOD_MS).unref();
+    maintenance = createCleanupJob(opened, identity, options);
+    maintenance.start();
     const administration = new Administration({
       stores,
       passwords,
@@ -236,31 +239,34 @@ function createRegistry(options: AccountsOptions, stores: PgStores): Application
 }
 
 /** Migrates existing accounts after an upgrade, in the background. */
-async function migrateAccounts(
+function createMigrationJob(
   stores: PgStores,
   { isSealed, log, areNodesUpgraded }: AccountsOptions & { readonly isSealed: boolean },
   signal: AbortSignal,
-): Promise<void> {
-  /** Returns false if the node shuts down before the level is reached. */
-  const waitForLevel = async (level: number): Promise<boolean> => {
-    while (!signal.aborted && !(await areNodesUpgraded(level)))
-      await sleep(NODE_POLL_MS, undefined, { signal, ref: false }).catch(() => undefined);
-    return !signal.aborted;
+): Job {
+  let isBackfilled = isSealed;
+  let areNamesEncrypted = false;
+  const run = async (): Promise<number | undefined> => {
+    if (!isBackfilled) await stores.runBackfills(signal);
+    isBackfilled = true;
+    if (!isSealed && !areNamesEncrypted) {
+      if (signal.aborted || !(await areNodesUpgraded(FEATURE_LEVEL.people))) return NODE_POLL_MS;
+      await stores.beginNameEncryption();
+    }
+    if (!areNamesEncrypted && (await stores.encryptNames(signal)) === 'traces')
+      log.warn(
+        'all names in the accounts database are now encrypted; to remove the old values from free space, run `vacuum full` there, which blocks sign-ins while it runs',
+      );
+    areNamesEncrypted = true;
+    if (signal.aborted || !(await areNodesUpgraded(FEATURE_LEVEL.hardening))) return NODE_POLL_MS;
+    if ((await stores.encryptPushTokens(signal)) === 'traces')
+      log.warn(
+        'push tokens are now encrypted; to remove the old values from free space, run `vacuum full devices` in the accounts database, which blocks sign-ins while it runs',
+      );
+    return undefined;
   };
-  if (!isSealed) {
-    await stores.runBackfills(signal);
-    if (!(await waitForLevel(FEATURE_LEVEL.people))) return;
-    await stores.beginNameEncryption();
-  }
-  if ((await stores.encryptNames(signal)) === 'traces')
-    log.warn(
-      'all names in the accounts database are now encrypted; to remove the old values from free space, run `vacuum full` there, which blocks sign-ins while it runs',
-    );
-  if (!(await waitForLevel(FEATURE_LEVEL.hardening))) return;
-  if ((await stores.encryptPushTokens(signal)) === 'traces')
-    log.warn(
-      'push tokens are now encrypted; to remove the old values from free space, run `vacuum full devices` in the accounts database, which blocks sign-ins while it runs',
-    );
+  const timing = { timers: REAL_TIMERS, limitMs: Infinity, retryMsMax: MINUTE };
+  return new Job({ ...ACCOUNT_MIGRATION_JOB, ...timing, log, run });
 }
 
 /** Returns the running accounts database, or undefined if none is running. */
@@ -433,8 +439,18 @@ function toTarget(connection: PostgresConnection): DatabaseTarget {
   return { ...connection, password: connection.password.reveal() };
 }
 
-function runMaintenance(tidyUp: () => Promise<void>, log: Logger): void {
-  tidyUp().catch((thrown: unknown) => {
-    log.warn('account cleanup failed', { reason: toParleyError(thrown).reason });
+function createCleanupJob(stores: PgStores, identity: Identity, options: AccountsOptions): Job {
+  const { config, clock, log } = options;
+  const steps = [
+    () => identity.maintain(),
+    () => stores.keyedRequests.prune(),
+    () => stores.audit.prune(clock.nowMs() - config.auditMs),
+  ];
+  const timing = { timers: REAL_TIMERS, everyMs: MAINTAIN_PERIOD_MS, firstWait: Infinity };
+  return new Job({
+    ...ACCOUNT_CLEANUP_JOB,
+    ...timing,
+    log,
+    run: () => runEach(steps, (step) => step()),
   });
 }

@@ -1,4 +1,4 @@
-/** Polls the accounts database for changes made on any node: ended sessions, contacts and profiles. */
+/** Polls the accounts database for changes made on any node: ended sessions, contacts, profiles and applications. */
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
@@ -6,10 +6,11 @@ import type { Stores } from '../../api/store-client/stores.ts';
 import { readChangeHorizon } from '../../platform/database/change-horizon.ts';
 import type { Database } from '../../platform/database/database.ts';
 import type { DatabaseTarget } from '../../platform/database/database-target.ts';
-import type {
-  ContactChange,
-  IdentityService,
-  Revocation,
+import {
+  type ContactChange,
+  type IdentityService,
+  type Revocation,
+  REVOCATION_JOB,
 } from '../../services/accounts/identity/contract.ts';
 import { REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { BackendGrace } from '../../services/backend/server-api/backend-grace.ts';
@@ -21,6 +22,9 @@ import type { GatewayCalls } from '../threads/gateway-thread.ts';
 import type { WorkProbe } from '../../platform/database/work-probe.ts';
 import { runRoutine } from '../../platform/broker-client/routine-runner.ts';
 import { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
+import { type Job, RETRY_MS } from '../../platform/jobs/job.ts';
+import { TriggeredJob } from '../../platform/jobs/triggered-job.ts';
+import type { NodeDirectory } from '../../services/accounts/applications/node-directory.ts';
 
 interface AccountWatcherDependencies {
   readonly identity: () => IdentityService;
@@ -37,11 +41,6 @@ interface AccountWatcherDependencies {
   readonly log: Logger;
 }
 
-const OLDEST_UNANNOUNCED =
-  'select min(revoked_at) from sessions where revoked_at is not null and announced_at is null';
-const LAST_REVOCATION = 'select max(revoked_at) from sessions where revoked_at is not null';
-const LAST_USER_CHANGE =
-  'select greatest((select max(updated_at) from users), (select max(changed_at) from contacts))';
 const LAST_BACKEND_CHANGE = `select greatest((select max(revoked_at) from service_tokens),
   (select max(suspended_at) from users where suspended_at is not null))`;
 
@@ -49,9 +48,12 @@ export class AccountWatcher {
   readonly backends: BackendGrace;
   readonly #revocations: Revocations;
   readonly #users: UserWatcher;
+  readonly #log: Logger;
+  readonly #jobs: Job[] = [];
 
   constructor(deps: AccountWatcherDependencies) {
     const { identity, gateway, stores, log } = deps;
+    this.#log = log;
     const broker = (): BrokerReader | undefined => {
       const started = stores();
       return started && new BrokerReader(started);
@@ -83,6 +85,7 @@ export class AccountWatcher {
     this.#revocations = new Revocations({
       ...deps,
       outages,
+      timers: REAL_TIMERS,
       readHorizon,
       listPending: (limit) => identity().listPendingRevocations(limit),
       markAnnounced: (sessionIds) => identity().markAnnounced(sessionIds),
@@ -93,6 +96,7 @@ export class AccountWatcher {
     this.#users = new UserWatcher({
       ...deps,
       broker,
+      timers: REAL_TIMERS,
       readHorizon,
       notifyGateway: async (events) => gateway()?.onUserEvents(events),
     });
@@ -106,23 +110,27 @@ export class AccountWatcher {
     return this.#users.propagateContact(contact);
   }
 
+  /** Workers also need the applications, whereas only gateways call `start`. */
+  followApplications(probe: WorkProbe, applications: NodeDirectory): void {
+    const job = applications.createRefreshJob(probe, { timers: REAL_TIMERS, log: this.#log });
+    this.#jobs.push(job);
+    job.start();
+  }
+
   /** Polls now, and then whenever the probe finds something to read. */
   start(probe: WorkProbe): void {
-    const [revocations, users] = [this.#revocations, this.#users];
-    probe.whenTime(OLDEST_UNANNOUNCED, Number.isFinite)(() => revocations.sweep());
-    probe.whenTime(LAST_REVOCATION, (ms) => revocations.needsPoll(ms))(() => revocations.poll());
-    probe.whenTime(LAST_REVOCATION, (ms) => revocations.needsSkewPoll(ms))(() =>
-      revocations.pollSkewed(),
-    );
-    probe.whenTime(LAST_USER_CHANGE, (ms) => users.needsPoll(ms))(() => users.poll());
     const { backends } = this;
-    probe.whenTime(LAST_BACKEND_CHANGE, (ms) => backends.onProbe(ms))(() => void backends.poll());
-    revocations.sweep();
-    revocations.poll();
-    users.poll();
+    const shared = { ...REVOCATION_JOB, timers: REAL_TIMERS, log: this.#log, retryMsMax: RETRY_MS };
+    const whenRevoked = probe.whenTime(LAST_BACKEND_CHANGE, (ms) => backends.onProbe(ms));
+    const job = new TriggeredJob(whenRevoked, { ...shared, run: () => backends.poll() });
+    this.#jobs.push(job);
+    job.start();
+    this.#revocations.start(probe);
+    this.#users.start(probe);
   }
 
   async stop(): Promise<void> {
+    for (const job of this.#jobs) void job.stop();
     await Promise.all([this.#revocations.stop(), this.#users.stop()]);
   }
 }

@@ -1,4 +1,5 @@
 /** The common format for imported history, which all readers produce and the importer consumes. */
+import type { JobKind } from '../../platform/jobs/job.ts';
 
 export interface SourceUser {
   /** The user's identifier in the source system. */
@@ -264,3 +265,5 @@ export interface HistorySink {
   /** Reports an item that cannot be imported, and its location. */
   reportSkipped(what: string, where: string, loss?: SkipInfo): void;
 }
+
+export const GROUP_DM_JOB: JobKind = { name: 'converting imported group DMs', table: 'backfills' };

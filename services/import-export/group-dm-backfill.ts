@@ -3,23 +3,22 @@
  * after the upgrade has finished. Every step is idempotent, so nodes may repeat each other's work.
  */
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
-import { hex } from '../../core/bytes.ts';
 import type { Timers } from '../../core/clock.ts';
 import { commandKey } from '../../core/command.ts';
-import { toParleyError } from '../../core/errors.ts';
+import { toParleyError, type ParleyError } from '../../core/errors.ts';
 import { GROUP_DM_MEMBERS_MAX } from '../../core/group-dm.ts';
-import { encodeUuid, ID_BYTES, parseId } from '../../core/ids.ts';
+import { encodeUuid, ID_BYTES, parseId, encodeId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import { setOriginTime } from '../../core/origin-time.ts';
 import { isQuarantinedError } from '../../core/quarantine-error.ts';
 import { SYSTEM_USER_ID } from '../../core/system-user.ts';
+import { MINUTE } from '../../core/units.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { BrokerQueries } from '../../platform/broker-client/broker-queries.ts';
-import { WorkLoops } from '../../platform/jobs/work-loops.ts';
 import type { Database, Statement } from '../../platform/database/database.ts';
 import { readText, readUserId, toUuid } from '../../platform/database/rows.ts';
-import type { WorkTrigger } from '../../platform/database/work-probe.ts';
+import { Job } from '../../platform/jobs/job.ts';
 import type { IdentityService } from '../accounts/identity/contract.ts';
 import { ANONYMOUS_CALLER } from '../accounts/identity/nobody.ts';
 import {
@@ -28,6 +27,7 @@ import {
   NAME_SEPARATOR,
   wasGroupDm,
 } from './imported-group-dms.ts';
+import { GROUP_DM_JOB } from './contract.ts';
 
 interface GroupDmBackfillOptions {
   readonly database: Database;
@@ -40,11 +40,11 @@ interface GroupDmBackfillOptions {
 
 const USERS_AT_ONCE = 100;
 const VISITED_MAX = 100_000;
+const FAILED_MAX = 100;
 const ROWS_MAX = 20;
 const RETRY_MS = 2000;
 const FIRST_KEY: Uint8Array = new Uint8Array(ID_BYTES);
 const NEWEST = { through: 2 ** 40 - 2, changesThrough: 2 ** 40 - 1 };
-const NEVER: WorkTrigger = () => ({ cancel: () => undefined });
 
 const READ_POSITION: Statement = {
   name: 'group_dms_read_position',
@@ -64,37 +64,34 @@ const LIST_USERS: Statement = {
   isRead: true,
 };
 
-export class GroupDmBackfill {
+export class GroupDmBackfill extends Job {
   readonly #options: GroupDmBackfillOptions;
-  readonly #loops: WorkLoops;
   readonly #visited = new Set<string>();
+  /** The conversations to retry after the scan, by ID. */
+  readonly #failed = new Map<string, Uint8Array>();
+  #isScanning = true;
   #position: string | undefined;
   /** The position is no longer saved after a skipped conversation, so the next start visits it again. */
   #hasSkipped = false;
   #hasConverted = false;
 
   constructor(options: GroupDmBackfillOptions) {
-    const { timers, log } = options;
+    super({ ...options, ...GROUP_DM_JOB, run: () => this.#runTurn() });
     this.#options = options;
-    this.#loops = new WorkLoops({ name: 'converting imported group DMs', max: 1, timers, log });
   }
 
-  start(): void {
-    this.#loops.repeat(async () => {
-      try {
-        if (await this.#visitUsers()) return 0;
-      } catch (thrown) {
-        const { reason, code } = toParleyError(thrown);
-        if (reason === 'FEATURE_DISABLED' || code === 'unavailable') return RETRY_MS;
-        throw thrown;
-      }
+  async #runTurn(): Promise<number> {
+    try {
+      this.#isScanning &&= await this.#visitUsers();
+      if (this.#isScanning) return 0;
       this.#visited.clear();
-      return NEVER;
-    });
-  }
-
-  stop(): Promise<void> {
-    return this.#loops.stop();
+      for (const key of this.#failed.values()) if (!this.isStopped) await this.#visit(key);
+      return this.#failed.size > 0 ? MINUTE : Infinity;
+    } catch (thrown) {
+      const { reason } = toParleyError(thrown);
+      if (reason === 'FEATURE_DISABLED' || reason === 'SHARD_UNAVAILABLE') return RETRY_MS;
+      throw thrown;
+    }
   }
 
   /** Returns whether more users remain. */
@@ -111,7 +108,8 @@ export class GroupDmBackfill {
     const rows = await database.query(LIST_USERS, [this.#position]);
     for (const userId of rows.map((row) => readUserId(row))) {
       for (const key of await broker.listConversations(parseId('usr', userId, 'userId'))) {
-        if (this.#loops.isStopped) return false;
+        if (this.isStopped) return false;
+        this.recordProgress();
         await this.#visit(key);
       }
       this.#position = toUuid('usr', userId);
@@ -123,7 +121,8 @@ export class GroupDmBackfill {
   }
 
   async #visit(key: Uint8Array): Promise<void> {
-    if (this.#visited.has(hex(key))) return;
+    const id = encodeId('cnv', key);
+    if (this.#visited.has(id)) return;
     try {
       const state = await this.#options.broker.standing.standing(key, NEWEST);
       const group = state?.conversation;
@@ -131,10 +130,21 @@ export class GroupDmBackfill {
         await this.#convert(key, group, state?.first ?? 1);
     } catch (thrown) {
       if (isQuarantinedError(thrown)) this.#hasSkipped = true;
-      else if (toParleyError(thrown).reason !== 'CONVERSATION_UNKNOWN') throw thrown;
+      else if (toParleyError(thrown).reason !== 'CONVERSATION_UNKNOWN')
+        return this.#postpone(id, key, toParleyError(thrown));
     }
+    if (this.#failed.delete(id)) this.succeed(id);
     if (this.#visited.size >= VISITED_MAX) this.#visited.clear();
-    this.#visited.add(hex(key));
+    this.#visited.add(id);
+  }
+
+  /** An outage or an unfinished upgrade affects many conversations, so the whole scan waits for it instead. */
+  #postpone(id: string, key: Uint8Array, error: ParleyError): void {
+    if (error.code === 'unavailable' || error.reason === 'FEATURE_DISABLED') throw error;
+    if (this.#failed.size >= FAILED_MAX && !this.#failed.has(id)) throw error;
+    this.#hasSkipped = true;
+    this.#failed.set(id, key);
+    this.fail(id, error.message);
   }
 
   async #convert(key: Uint8Array, group: Plain<Conversation>, first: number): Promise<void> {

@@ -1,5 +1,6 @@
 /** The server's import methods, with retries. */
 import { ParleyError, getReasonRule } from '../../core/errors.ts';
+import { computeBackoffMs } from '../../core/backoff.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 
@@ -38,7 +39,7 @@ export function withRetries(port: ImportPort, pause: (ms: number) => Promise<voi
       } catch (thrown) {
         const isBusy = thrown instanceof ParleyError && BUSY_REASONS.has(thrown.reason);
         if (!isTemporary(thrown) || tries >= (isBusy ? BUSY_TRIES_MAX : TRIES_MAX)) throw thrown;
-        await pause(Math.min(WAIT_MS_MAX, 100 * 2 ** tries));
+        await pause(computeBackoffMs(tries, 100, WAIT_MS_MAX));
       }
     }
   };

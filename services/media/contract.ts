@@ -10,6 +10,7 @@ import type {
 import type { Media } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { TimePosition } from '../../core/time-pages.ts';
 import type { Config } from '../../platform/config/config-table.ts';
+import type { JobKind } from '../../platform/jobs/job.ts';
 
 export type MediaSettings = Pick<
   Config,
@@ -129,3 +130,6 @@ export interface ListedMedia {
   readonly messageId: string;
   readonly createTimeMs: number;
 }
+
+export const COLLECTION_JOB: JobKind = { name: 'removing unreferenced files', table: 'media_uses' };
+export const FILE_NAMES_JOB: JobKind = { name: 'encrypting old file names', table: 'media' };

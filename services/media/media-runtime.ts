@@ -1,14 +1,11 @@
 /** Starts the media service for uploaded files on the main thread, with the configured file store. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Timer } from '../../core/clock.ts';
-import { toParleyError } from '../../core/errors.ts';
 import { SEQUENCE_MAX } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
 import { Database } from '../../platform/database/database.ts';
 import type { DatabaseTarget } from '../../platform/database/database-target.ts';
 import { AttachmentScans } from '../../services/media/attachment-scans.ts';
-import type { MediaService } from '../../services/media/contract.ts';
 import { LinkPreviews } from '../../services/media/link-previews.ts';
 import { Media } from '../../services/media/media.ts';
 import { MediaTables } from '../../services/media/media-tables.ts';
@@ -30,9 +27,11 @@ import type { ProcessJob } from '../../services/media/process-job.ts';
 import { createProcessRunner } from '../../services/media/process-runner.ts';
 import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { getOutboundProxy } from '../../platform/outbound/proxy.ts';
+import { Job } from '../../platform/jobs/job.ts';
 import type { ApplicationDirectory } from '../../services/accounts/applications/contract.ts';
 import { StorageLimits } from '../../services/media/storage-limits.ts';
 import { openFileDisk } from '../../services/media/file-disk.ts';
+import { COLLECTION_JOB, FILE_NAMES_JOB, type MediaService } from './contract.ts';
 
 interface MediaRuntimeOptions {
   /** The key file's secret. */
@@ -83,9 +82,7 @@ export class MediaRuntime {
   readonly #names: NameEncryption;
   readonly #stopping = new AbortController();
   readonly #log: Logger;
-  #timer: Timer | undefined;
-  #collecting: Promise<void> | undefined;
-  #encrypting: Promise<void> | undefined;
+  readonly #jobs: readonly Job[];
 
   constructor(config: Config, target: DatabaseTarget, options: MediaRuntimeOptions) {
     const { secret, files, stores, log } = options;
@@ -128,54 +125,33 @@ export class MediaRuntime {
       fetchPage: (url) => this.#previewFetcher.fetchPage(url),
     });
     this.service = new Media({ ...shared, ...readers, uses, processing, cards, random });
-    this.#timer = REAL_TIMERS.every(COLLECT_MS, () => {
-      this.#collectGarbage();
-      this.#encryptNames();
-    });
-    this.#encryptNames();
+    const periodic = { timers: REAL_TIMERS, log, everyMs: COLLECT_MS };
+    const collect = (): Promise<void> => uses.collect(this.#stopping.signal);
+    this.#jobs = [
+      new Job({ ...periodic, ...COLLECTION_JOB, firstWait: Infinity, run: collect }),
+      new Job({
+        ...periodic,
+        ...FILE_NAMES_JOB,
+        limitMs: Infinity,
+        run: () => this.#encryptNames(),
+      }),
+    ];
+    for (const job of this.#jobs) job.start();
   }
 
   async stop(): Promise<void> {
-    this.#timer?.cancel();
-    this.#timer = undefined;
     this.#previewFetcher.stop();
     this.#scans?.stop();
     this.#stopping.abort();
-    await Promise.all([this.#collecting, this.#encrypting, this.#processing.stop()]);
+    await Promise.all([...this.#jobs.map((job) => job.stop()), this.#processing.stop()]);
     await this.#database.stop();
   }
 
-  #encryptNames(): void {
-    this.#encrypting ??= this.#names
-      .backfill(this.#stopping.signal)
-      .then((hasTraces) => {
-        if (hasTraces)
-          this.#log.warn(
-            'file names are now encrypted; to remove the old ones from free space, run `vacuum full media` in PostgreSQL at a quiet time',
-          );
-      })
-      .catch((thrown: unknown) => {
-        const { reason, message: cause } = toParleyError(thrown);
-        this.#log.debug('encrypting old file names failed and will be retried', { reason, cause });
-      })
-      .finally(() => {
-        this.#encrypting = undefined;
-      });
-  }
-
-  #collectGarbage(): void {
-    this.#collecting ??= this.#uses
-      .collect()
-      .catch((thrown: unknown) => {
-        const { reason, message } = toParleyError(thrown);
-        this.#log.warn('removing unreferenced files failed and will be retried', {
-          reason,
-          cause: message,
-        });
-      })
-      .finally(() => {
-        this.#collecting = undefined;
-      });
+  async #encryptNames(): Promise<void> {
+    if (await this.#names.backfill(this.#stopping.signal))
+      this.#log.warn(
+        'file names are now encrypted; to remove the old ones from free space, run `vacuum full media` in PostgreSQL at a quiet time',
+      );
   }
 }
 

@@ -10,6 +10,7 @@ import { decodeUuid } from '../../core/ids.ts';
 import { sameBytes } from '../../core/bytes.ts';
 import { getMediaIds } from '../../core/message-media.ts';
 import type { Logger } from '../../core/observe.ts';
+import { runEach } from '../../platform/jobs/run-each.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { MediaSettings, ReferencingMessage, MediaReferences } from './contract.ts';
@@ -101,15 +102,19 @@ export class ReferenceTracker {
   }
 
   /** Checks the references that are due, and removes unreferenced files. */
-  async collect(): Promise<void> {
+  async collect(signal?: AbortSignal): Promise<void> {
     const { tables, clock, settings } = this.#options;
     const nowMs = clock.nowMs();
-    for (const use of await tables.claimDue(nowMs, nowMs + AGAIN_MS))
-      await this.#checkReference(use);
-    for (const row of await tables.abandon(nowMs - DAY_MS, false)) await this.remove(row);
-    if (settings.mediaRetentionMs === 0) return;
-    const beforeMs = nowMs - settings.mediaRetentionMs;
-    for (const row of await tables.abandon(beforeMs, true)) await this.remove(row);
+    try {
+      await runEach(await tables.claimDue(nowMs, nowMs + AGAIN_MS), async (use) => {
+        if (signal?.aborted !== true) await this.#checkReference(use);
+      });
+    } finally {
+      for (const row of await tables.abandon(nowMs - DAY_MS, false)) await this.remove(row);
+      const beforeMs = nowMs - settings.mediaRetentionMs;
+      if (settings.mediaRetentionMs > 0)
+        for (const row of await tables.abandon(beforeMs, true)) await this.remove(row);
+    }
   }
 
   /** Deletes the file's contents before its row, so that the removal is retried if it fails partway through. */

@@ -1,5 +1,6 @@
 /** Push notification types, and the interfaces that the push worker depends on. */
 import type { Caller, PushPreview, PushProvider } from '../accounts/identity/contract.ts';
+import type { JobKind } from '../../platform/jobs/job.ts';
 
 /**
  * `message`: a new message. `read`: the message was read on another device, so its notification is removed. `notice`:
@@ -120,3 +121,8 @@ export interface PushCalls {
     request: NoticeRequest,
   ): Promise<{ readonly notificationId: string; readonly devices: number }>;
 }
+
+export const PUSH_JOB: JobKind = {
+  name: 'sending push notifications',
+  table: 'parley_consumers.positions',
+};

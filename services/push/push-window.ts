@@ -4,6 +4,7 @@
  * provider is not flooded.
  */
 import type { PushResult } from './contract.ts';
+import { computeBackoffMs } from '../../core/backoff.ts';
 
 const FIRST = 8;
 const MAX = 128;
@@ -46,7 +47,7 @@ export class PushWindow {
     }
     // Ignore failures of requests that were already in flight when the backoff began.
     if (nowMs < this.#backoffUntilMs) return;
-    const restMs = Math.min(REST_MS_MAX, REST_MS * 2 ** this.#failures) * (0.5 + jitter / 2);
+    const restMs = computeBackoffMs(this.#failures, REST_MS, REST_MS_MAX) * (0.5 + jitter / 2);
     this.#failures = Math.min(this.#failures + 1, 16);
     this.#limit = 1;
     this.#backoffUntilMs = nowMs + Math.max(restMs, retryAfterMs);

@@ -3,6 +3,7 @@ import { describe, it } from 'mocha';
 import { directConversationRaw, encodeId, encodeUuid, newRawId } from '../../core/ids.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
+import { ParleyError } from '../../core/errors.ts';
 import { getCodec, type Plain } from '../../proto/codec.ts';
 import { NoticesAnswerSchema, type Notice } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { PushResult, PushMessage, PushTarget } from './contract.ts';
@@ -10,6 +11,7 @@ import { PushWorker } from './push-worker.ts';
 import { Sender } from './sender.ts';
 import { MemoryLedger } from './testing/memory-ledger.ts';
 import type { Conversations } from '../../platform/broker-client/broker-queries.ts';
+import { listStalls } from '../../platform/jobs/job.ts';
 
 const ANSWER_MS = 50;
 const MENTION = { text: { body: '@channel', entities: [{ type: 'mention_all', length: 8 }] } };
@@ -262,5 +264,27 @@ describe('the push notification worker', () => {
     assert.ok(kinds.length === 10 || kinds.length === 11, `${kinds.length} in ten minutes`);
     assert.deepEqual([...new Set(kinds)], ['test']);
     assert.equal(town.got.get(other?.device ?? ''), undefined);
+  });
+
+  it('sends the deliveries that are claimed together with a damaged notice', async () => {
+    const fixture = new Fixture(1, { workers: 1, hasCanary: true });
+    const claim = fixture.ledger.claim.bind(fixture.ledger);
+    const damaged = { kind: 'notice', sequence: 0, sealed: Uint8Array.of(0) } as const;
+    fixture.ledger.claim = async (limit, claimMs) =>
+      (await claim(limit, claimMs)).flatMap((one) => [{ ...one, ...damaged }, one]);
+    await fixture.pass(1_000);
+    assert.equal(fixture.got.size, 1);
+  });
+
+  it('reports results that cannot be stored, until they are stored', async () => {
+    const fixture = new Fixture(1, { workers: 1, hasCanary: true });
+    const settle = fixture.ledger.settle.bind(fixture.ledger);
+    fixture.ledger.settle = () =>
+      Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'disk full'));
+    await fixture.pass(1_000);
+    assert.equal(listStalls(0).get('sending push notifications'), 'disk full');
+    fixture.ledger.settle = settle;
+    await fixture.pass(5_000);
+    assert.equal(listStalls(0).get('sending push notifications'), undefined);
   });
 });

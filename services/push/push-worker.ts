@@ -13,15 +13,24 @@ import { toParleyError } from '../../core/errors.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import { isQuietTime } from '../../core/quiet-time.ts';
 import type { Logger, Metered, MetricSample } from '../../core/observe.ts';
+import { computeBackoffMs } from '../../core/backoff.ts';
 import type {
   Consumer,
   Journal,
   PositionStore,
   ShardChanges,
+  ShardFailures,
 } from '../../platform/journal/contract.ts';
 import { JournalFollower } from '../../platform/journal/journal-follower.ts';
 import type { KeyWrap } from '../accounts/identity/ports.ts';
-import type { LiveUsers, UserLookup, PushResult, PushMessage, PushTarget } from './contract.ts';
+import {
+  type LiveUsers,
+  type UserLookup,
+  type PushResult,
+  type PushMessage,
+  type PushTarget,
+  PUSH_JOB,
+} from './contract.ts';
 import {
   findCandidates,
   coalesceWrites,
@@ -56,6 +65,7 @@ import { UnreadCounts } from './unread-counts.ts';
 import { findBlockedCandidates } from './blocked-pairs.ts';
 import type { WorkTrigger } from '../../platform/database/work-probe.ts';
 import type { Conversations } from '../../platform/broker-client/broker-queries.ts';
+import { Job } from '../../platform/jobs/job.ts';
 
 interface PushWorkerOptions {
   readonly journal: Journal;
@@ -93,8 +103,9 @@ const RETRY_MS = 5_000;
 const RETRY_MS_MAX = 600_000;
 const GIVEN_UP_MS = 24 * 3600 * 1000;
 const PRUNE_MS = 3_600_000;
+/** The name under which the follower reports a batch that failed in the background. */
+const SEND_ITEM = 'preparing notifications';
 const CANARY_MS = 60_000;
-const EMPTY_SET: ReadonlySet<number> = new Set();
 
 export class PushWorker implements Consumer, Metered {
   readonly begins = 'new';
@@ -102,6 +113,7 @@ export class PushWorker implements Consumer, Metered {
   readonly isIdempotent = true;
   readonly #options: PushWorkerOptions;
   readonly #follower: JournalFollower;
+  readonly #pruning: Job;
   readonly #notices: NoticeFetcher;
   readonly #counts: UnreadCounts;
   readonly #settlements: Settlements;
@@ -113,11 +125,11 @@ export class PushWorker implements Consumer, Metered {
   #dueUntilMs = -Infinity;
   #polledMs = -Infinity;
   #checkedTargetsMs = -Infinity;
-  #prunedMs = -Infinity;
+  #sendFailedMs = -Infinity;
   #canaryMs = -Infinity;
 
   constructor(options: PushWorkerOptions) {
-    const { journal, positions, conversations, tables, clock, timers, log } = options;
+    const { conversations, tables, clock, timers, log } = options;
     this.#options = options;
     this.#notices = new NoticeFetcher(conversations, timers);
     this.#counts = new UnreadCounts(tables, conversations, this.#notices);
@@ -130,14 +142,13 @@ export class PushWorker implements Consumer, Metered {
     this.#settlements = new Settlements(tables, timers, log, (taken) =>
       this.#retractions.taken(taken),
     );
-    this.#follower = new JournalFollower({
-      name: 'sending push notifications',
-      journal,
-      positions,
-      consumer: this,
-      clock,
+    this.#follower = new JournalFollower({ ...options, ...PUSH_JOB, consumer: this });
+    this.#pruning = new Job({
+      ...PUSH_JOB,
       timers,
       log,
+      everyMs: PRUNE_MS,
+      run: () => tables.prune(),
     });
   }
 
@@ -149,13 +160,13 @@ export class PushWorker implements Consumer, Metered {
   /** Polls the ledger for due deliveries for a short time. */
   expectDue(): void {
     this.#dueUntilMs = this.#options.clock.monotonicMs() + EXPECT_DUE_MS;
-    this.#follower.wake();
+    this.#follower.wakeIfIdle();
   }
 
   /** Aborts in-flight deliveries, which are already recorded in the ledger. */
   async stop(): Promise<void> {
     this.#dueTimer?.cancel();
-    await this.#follower.stop();
+    await Promise.all([this.#follower.stop(), this.#pruning.stop()]);
     await this.#inFlight;
     this.#retractions.clear();
     await this.#options.sender.stop();
@@ -169,23 +180,19 @@ export class PushWorker implements Consumer, Metered {
 
   // ---- Consumer interface
 
-  async process(changes: readonly ShardChanges[]): Promise<ReadonlySet<number>> {
+  async process(changes: readonly ShardChanges[]): Promise<ShardFailures> {
     const { tables } = this.#options;
     // Check after reading the changes, so that a newly registered device receives every message sent after its
     // registration.
     this.#hasTargets ||= await tables.hasTargets();
     if (!this.#hasTargets) {
       await this.#counts.markAllStale();
-      return EMPTY_SET;
+      return new Map();
     }
-    const failed = new Set<number>();
+    const failed = new Map<number, string>();
     const requests = changes.map((change) =>
       this.#notices.fetchChanged(change).catch((thrown: unknown) => {
-        failed.add(change.shard);
-        this.#options.log.debug('cannot process a shard’s changes for push notifications', {
-          shard: change.shard,
-          cause: toParleyError(thrown).message,
-        });
+        failed.set(change.shard, toParleyError(thrown).message);
         return [];
       }),
     );
@@ -208,10 +215,10 @@ export class PushWorker implements Consumer, Metered {
       }
       if (this.#hasTargets) await this.#processDue(nowMs);
     }
-    if (nowMs - this.#prunedMs >= PRUNE_MS) {
-      this.#prunedMs = nowMs;
-      await tables.prune();
-    }
+    // A worker that never holds a shard does not prune.
+    this.#pruning.start();
+    // A batch that still cannot be sent would have been claimed, and have failed, again.
+    if (nowMs - this.#sendFailedMs > 2 * CLAIM_MS) this.#follower.succeed(SEND_ITEM);
     if (!this.#hasTargets || (this.#follower.isCalm && !isDue)) return IDLE_POLL_MS;
     const spentMs = clock.nowMs() - beganMs;
     return Math.max(1, POLL_MS - Math.max(0, spentMs));
@@ -325,9 +332,15 @@ export class PushWorker implements Consumer, Metered {
     if (kind === 'test') return TEST_MESSAGE;
     if (kind === 'read') return buildReadPush(conversation, sequence, undefined);
     if (sealed === undefined) return undefined;
-    const { keyWrap, clock } = this.#options;
+    const { keyWrap, clock, log } = this.#options;
     const isQuiet = isQuietTime(recipient, clock.nowMs());
-    return { ...toNoticeMessage(conversation, sealed, keyWrap), isQuiet };
+    try {
+      return { ...toNoticeMessage(conversation, sealed, keyWrap), isQuiet };
+    } catch {
+      // Throwing would fail the other claimed deliveries, which become due together with this one again.
+      log.warn('dropped a push notification that cannot be decrypted', { notice: conversation });
+      return undefined;
+    }
   }
 
   // ---- Deciding and sending
@@ -380,7 +393,8 @@ export class PushWorker implements Consumer, Metered {
     await this.#inFlight;
     // Deliveries that fail here become due again when their claim expires.
     this.#inFlight = this.#send(evaluated, tries).catch((cause: unknown) => {
-      this.#options.log.debug('push notifications are delayed', { cause: String(cause) });
+      this.#sendFailedMs = this.#options.clock.monotonicMs();
+      this.#follower.fail(SEND_ITEM, toParleyError(cause).message);
     });
   }
 
@@ -458,7 +472,7 @@ export class PushWorker implements Consumer, Metered {
     if (answer.is === 'taken') return { state: 'taken', dueMs: undefined };
     if (answer.is !== 'later' || nowMs - timeMs > GIVEN_UP_MS)
       return { state: 'dropped', dueMs: undefined };
-    const backoffMs = Math.min(RETRY_MS_MAX, RETRY_MS * 2 ** Math.min(tries, 10));
+    const backoffMs = computeBackoffMs(tries, RETRY_MS, RETRY_MS_MAX);
     const waitMs = Math.max(
       answer.retryAfterMs ?? 0,
       answer.isAway ? backoffMs * (0.5 + random.unit() / 2) : 0,

@@ -24,13 +24,14 @@ import type { DatabaseTarget } from '../../platform/database/database-target.ts'
 import { NameEncryption } from '../accounts/identity/adapters/name-encryption.ts';
 import type { Caller, IdentityService, PushProvider } from '../accounts/identity/contract.ts';
 import type { KeyWrap } from '../accounts/identity/ports.ts';
-import type {
-  CallPush,
-  LiveUsers,
-  NoticeRequest,
-  UserLookup,
-  Provider,
-  PushCalls,
+import {
+  type CallPush,
+  type LiveUsers,
+  type NoticeRequest,
+  type UserLookup,
+  type Provider,
+  type PushCalls,
+  PUSH_JOB,
 } from './contract.ts';
 import { PushRequestHandler } from './push-request-handler.ts';
 import { openPushKeys } from './push-keys.ts';
@@ -49,6 +50,7 @@ import { PgContacts } from '../accounts/identity/adapters/pg-contacts.ts';
 import { SCHEMA } from './push-schema.ts';
 import { toUuid } from '../../platform/database/rows.ts';
 import { BUILT_IN } from '../../core/application.ts';
+import { Job } from '../../platform/jobs/job.ts';
 import { loadApplicationIds, type PushIds } from './application-ids.ts';
 import { resolveRecipient, type RecipientLookup } from './notice-recipient.ts';
 import { buildCallPush } from './call-push.ts';
@@ -99,11 +101,11 @@ export class Push implements PushCalls, PushHandlers {
   readonly #sealing: NameEncryption;
   readonly #tables: PushLedger;
   readonly #service: PushRequestHandler;
+  readonly #startupJobs: readonly Job[];
   #opened: Promise<VapidKeys> | undefined;
   #worker: PushWorker | undefined;
   #sender: Sender | undefined;
   #isUpgradeFinished = false;
-  #isStopped = false;
 
   constructor(options: PushOptions) {
     const { target, keyWrap } = options;
@@ -118,16 +120,20 @@ export class Push implements PushCalls, PushHandlers {
       log: options.log,
     });
     this.#service = new PushRequestHandler({ tables: this.#tables, keyWrap, clock: REAL_CLOCK });
+    const shared = { ...PUSH_JOB, timers: REAL_TIMERS, log: options.log };
+    this.#startupJobs = [
+      new Job({ ...shared, run: () => this.#checkUpgrade() }),
+      new Job({ ...shared, run: (job) => this.#startWorker(job) }),
+    ];
   }
 
   /** Starts sending as soon as the database is available. */
   start(): void {
-    void this.#waitForUpgrade();
-    void this.#startWithRetry();
+    for (const job of this.#startupJobs) job.start();
   }
 
   async stop(): Promise<void> {
-    this.#isStopped = true;
+    for (const job of this.#startupJobs) void job.stop();
     await Promise.race([this.#worker?.stop(), sleep(STOP_MS, undefined, { ref: false })]);
     await Promise.race([this.#tables.stop(), sleep(STOP_MS, undefined, { ref: false })]);
   }
@@ -230,34 +236,22 @@ export class Push implements PushCalls, PushHandlers {
   }
 
   /** Workers are upgraded before brokers, so at this feature level no older worker is left, and none can return. */
-  async #waitForUpgrade(): Promise<void> {
-    while (!this.#isStopped && !this.#isUpgradeFinished)
-      try {
-        await this.#options.broker.requireLevel(NO_ID, FEATURE_LEVEL.pushRounds);
-        this.#isUpgradeFinished = true;
-      } catch {
-        await sleep(AGAIN_MS, undefined, { ref: false });
-      }
+  async #checkUpgrade(): Promise<number> {
+    try {
+      await this.#options.broker.requireLevel(NO_ID, FEATURE_LEVEL.pushRounds);
+      this.#isUpgradeFinished = true;
+      return Infinity;
+    } catch {
+      return AGAIN_MS;
+    }
   }
 
-  async #startWithRetry(): Promise<void> {
-    const { log } = this.#options;
-    for (let lastError = ''; !this.#isStopped; )
-      try {
-        const keys = await this.#open();
-        const providers = await this.#loadProviders(keys);
-        if (this.#isStopped) return;
-        this.#sender = new Sender({ ...REAL, providers });
-        this.#worker = this.#createWorker(this.#sender);
-        this.#worker.start();
-        return;
-      } catch (thrown) {
-        const { message } = toParleyError(thrown);
-        if (message !== lastError && !this.#isStopped)
-          log.warn('push notifications are delayed; messaging continues', { cause: message });
-        lastError = message;
-        await sleep(AGAIN_MS, undefined, { ref: false });
-      }
+  async #startWorker(job: Job): Promise<void> {
+    const providers = await this.#loadProviders(await this.#open());
+    if (job.isStopped) return;
+    this.#sender = new Sender({ ...REAL, providers });
+    this.#worker = this.#createWorker(this.#sender);
+    this.#worker.start();
   }
 
   #createWorker(sender: Sender): PushWorker {

@@ -1,5 +1,6 @@
 /** The interface between the gateways and the team features that keep their state in PostgreSQL. */
 import type { UserHint } from '../../core/user-hint.ts';
+import type { JobKind } from '../../platform/jobs/job.ts';
 import type { Caller } from '../../api/methods/caller.ts';
 import type { WorkspaceMethod } from '../../api/methods/method-table.ts';
 import type { MethodOf, RequestOf, ResponseOf } from '../../api/methods/method-names.ts';
@@ -31,3 +32,7 @@ export interface WorkspaceCalls extends SpamLedger {
   handleWorkspaceCall(method: WorkspaceMethod, request: object, caller: Caller): Promise<object>;
   handleChannelCall(call: keyof ChannelOperations, argument: unknown): Promise<unknown>;
 }
+
+export const DEFAULT_CHANNELS_JOB: JobKind = { name: 'joining default channels', table: 'users' };
+export const CALL_PRUNING_JOB: JobKind = { name: 'deleting expired calls', table: 'calls' };
+export const USAGE_JOB: JobKind = { name: 'saving the usage history', table: 'usage_samples' };

@@ -1,13 +1,13 @@
 /** Tests OpenSearchStore and the connection check against a running engine. */
 import assert from 'node:assert/strict';
 import { before, it } from 'mocha';
-import { LeaseLostError } from '../../platform/journal/contract.ts';
 import type { IndexStep } from '../../services/indexes/search/contract.ts';
 import { packHashes } from '../../services/indexes/search/opensearch/documents.ts';
 import { OpenSearchStore } from '../../services/indexes/search/opensearch/opensearch-store.ts';
 import { checkSearchEngine } from '../../services/indexes/search/opensearch/rest-client.ts';
 import type { EngineUnderTest } from './engine-under-test.ts';
 import { IndexedConversation, testIndexStore } from './index-store-contract.ts';
+import { LeaseLostError } from '../../platform/jobs/lease.ts';
 
 export function testStore(engine: EngineUnderTest): void {
   let store: OpenSearchStore;

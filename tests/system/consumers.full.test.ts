@@ -4,10 +4,10 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { LeaseLostError } from '../../platform/journal/contract.ts';
 import { SharedPositions } from '../../platform/journal/shared-positions.ts';
 import { Database } from '../../platform/database/database.ts';
 import type { DatabaseTarget } from '../../platform/database/database-target.ts';
+import { LeaseLostError } from '../../platform/jobs/lease.ts';
 import { ProjectedTables } from '../../services/indexes/projections/projected-tables.ts';
 import { SCHEMA } from '../../services/indexes/projections/table-definitions.ts';
 import { IdentityFixture } from './identity-fixture.ts';

@@ -33,7 +33,7 @@ describe('operator mistakes', function () {
       },
       WAIT_MS,
     );
-    await waitForLog('search index maintenance failed');
+    await waitForLog('search index maintenance is delayed');
   });
   after(() => server.remove());
 

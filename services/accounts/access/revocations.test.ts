@@ -23,8 +23,11 @@ class Fixture {
   readonly refused = new Set<SessionId>();
   rejections = 0;
   rowsRead = 0;
+  polls = 0;
+  /** The poll for late clocks reads the same rows again, so the tests that count rows leave it off. */
+  pollsSkewed = false;
   readonly logged = new Set<SessionId>();
-  down: 'nothing' | 'gateway' | 'database' | 'log' = 'nothing';
+  down: 'nothing' | 'gateway' | 'database' | 'log';
   readonly clock = new VirtualTime();
   readonly revocations = new Revocations({
     listPending: async (limit) => {
@@ -42,11 +45,14 @@ class Fixture {
     readHorizon: () => Promise.resolve(this.elsewhere.length),
     listRevokedSince: async (timeMs, horizon) => {
       this.#fail('database');
+      if (!this.pollsSkewed && timeMs < this.clock.nowMs() - 3_600_000) return [];
       const found = this.elsewhere.slice(horizon).filter((one) => one.timeMs >= timeMs);
       this.rowsRead += found.length;
       return found;
     },
     clock: this.clock,
+    timers: this.clock,
+    outages: { onPollSuccess: () => void this.polls++, onPollFailure: async () => undefined },
     tokenTtlMs: 600_000,
     rejectSessions: async (ended) => {
       this.#fail('gateway');
@@ -60,6 +66,17 @@ class Fixture {
     },
     log: NOOP_LOGGER,
   });
+
+  constructor(down: Fixture['down'] = 'nothing') {
+    this.down = down;
+    this.revocations.start({
+      whenTime: (query, isDue) => (fire) =>
+        this.clock.every(1000, () => {
+          const row = query.includes('announced_at') ? this.rows[0] : this.elsewhere.at(-1);
+          if (isDue(row?.timeMs ?? NaN)) fire();
+        }),
+    });
+  }
 
   end(): Revocation {
     const one = createRevocation();
@@ -85,18 +102,18 @@ function settle(): Promise<void> {
 
 describe('revocations', () => {
   it('need a poll until one has succeeded, and after that only for a recent revocation', async () => {
-    const fixture = new Fixture();
-    const { revocations, clock } = fixture;
-    for (const down of ['nothing', 'database', 'nothing'] as const) {
-      fixture.down = down;
-      revocations.poll();
-      await clock.settle();
-      assert.equal(revocations.needsPoll(NaN), down === 'database');
-    }
+    const fixture = new Fixture('database');
+    const { clock } = fixture;
+    await clock.advance(30_000);
+    fixture.down = 'nothing';
+    await clock.advance(1000);
     const polledMs = clock.nowMs();
-    clock.skip(600_000);
-    assert.ok(revocations.needsPoll(polledMs - 59_000), 'a late write, found after a long stall');
-    assert.ok(!revocations.needsPoll(polledMs - 61_000));
+    fixture.elsewhere.push({ ...createRevocation(), timeMs: polledMs - 61_000 });
+    await clock.advance(600_000);
+    assert.equal(fixture.polls, 1);
+    fixture.elsewhere.push({ ...createRevocation(), timeMs: polledMs - 59_000 });
+    await clock.advance(1000);
+    assert.equal(fixture.polls, 2, 'a late write, found after a long stall');
   });
 
   it('reject and announce a thousand sessions that end at once, without any failures', async () => {
@@ -116,8 +133,7 @@ describe('revocations', () => {
       await settle();
       assert.equal(fixture.rows.length, 1, `${down}: it must not count as announced`);
       fixture.down = 'nothing';
-      fixture.revocations.sweep();
-      await settle();
+      await fixture.clock.advance(1000);
       assert.ok(fixture.refused.has(sessionId) && fixture.logged.has(sessionId), down);
       assert.equal(fixture.rows.length, 0);
     }
@@ -131,8 +147,7 @@ describe('revocations', () => {
     await settle();
     assert.deepEqual([fixture.refused.size, fixture.logged.size], [1, 0]);
     await fixture.clock.advance(3000);
-    fixture.revocations.sweep();
-    await settle();
+    await fixture.clock.advance(1000);
     assert.deepEqual([fixture.logged.size, fixture.rows.length], [1, 0]);
   });
   it('from another node are enforced here once, at the next poll (case 32)', async () => {
@@ -141,16 +156,13 @@ describe('revocations', () => {
       await fixture.clock.advance(1000);
       const { sessionId } = fixture.endElsewhere();
       fixture.down = down;
-      fixture.revocations.poll();
-      await settle();
+      await fixture.clock.advance(1000);
       fixture.down = 'nothing';
-      fixture.revocations.poll();
-      await settle();
+      await fixture.clock.advance(1000);
       assert.ok(fixture.refused.has(sessionId), down);
     }
     await fixture.clock.advance(30_000);
-    fixture.revocations.poll();
-    await settle();
+    await fixture.clock.advance(1000);
     assert.equal(fixture.refused.size, 3);
     assert.equal(fixture.rejections, 3);
   });
@@ -158,8 +170,6 @@ describe('revocations', () => {
     const fixture = new Fixture();
     for (let second = 0; second < 180; second++) {
       fixture.endElsewhere();
-      fixture.revocations.poll();
-      await fixture.clock.settle();
       await fixture.clock.advance(1000);
     }
     assert.equal(fixture.refused.size, 180);
@@ -167,14 +177,13 @@ describe('revocations', () => {
   });
   it('from a node whose clock is ten minutes behind are enforced here, once', async () => {
     const fixture = new Fixture();
-    const { revocations, clock } = fixture;
+    const { clock } = fixture;
+    fixture.pollsSkewed = true;
     const late = { ...createRevocation(), timeMs: clock.nowMs() - 600_000 };
     for (let second = 0; second < 40; second++) {
       if (second === 5) fixture.elsewhere.push(late);
-      revocations.poll();
-      if (revocations.needsSkewPoll(late.timeMs)) revocations.pollSkewed();
       await clock.advance(1000);
-      assert.equal(fixture.rejections, second < 10 ? 0 : 1);
+      assert.equal(fixture.rejections, second < 5 ? 0 : 1);
     }
   });
   it('start no work after a stop', async () => {

@@ -4,15 +4,17 @@
  * retried in the next sweep, and duplicates are harmless. Any node can revoke a session and then clear the pending
  * entry in its own sweep, so every node also polls for recent revocations.
  */
-import type { Clock } from '../../../core/clock.ts';
+import type { Clock, Timers } from '../../../core/clock.ts';
 import { COMMAND_KIND, NO_ID } from '../../../core/command.ts';
 import { encodeCommand } from '../../../core/command-codec.ts';
-import { toParleyError } from '../../../core/errors.ts';
 import { decodeId, type SessionId } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
 import type { Logger } from '../../../core/observe.ts';
+import { type Job, RETRY_MS } from '../../../platform/jobs/job.ts';
+import { TriggeredJob } from '../../../platform/jobs/triggered-job.ts';
+import type { WorkProbe } from '../../../platform/database/work-probe.ts';
 import type { Stores } from '../../../api/store-client/stores.ts';
-import type { Revocation } from '../identity/contract.ts';
+import { type Revocation, REVOCATION_JOB } from '../identity/contract.ts';
 import { ChangeCursor } from './change-cursor.ts';
 import type { OutageDetector } from './outage-detector.ts';
 import { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
@@ -33,6 +35,7 @@ interface RevocationOptions {
   readonly clock: Clock;
   /** The access token lifetime. The first poll looks back this far. */
   readonly tokenTtlMs: number;
+  readonly timers: Timers;
   readonly log: Logger;
 }
 
@@ -47,26 +50,21 @@ const SKEW_MS_MAX = 3_600_000;
 const SKEW_POLL_MS = 10_000;
 /** Enough time for every node to have polled at least once. */
 const PROPAGATION_MS = 3_000;
-/** The minimum interval between logging failures. Retries still happen every second. */
-const FAILED_MS = 60_000;
+const OLDEST_UNANNOUNCED =
+  'select min(revoked_at) from sessions where revoked_at is not null and announced_at is null';
+const LAST_REVOCATION = 'select max(revoked_at) from sessions where revoked_at is not null';
 
 export class Revocations {
   readonly #options: RevocationOptions;
   readonly #cursor: ChangeCursor;
-  #sweeping: Promise<void> | undefined;
-  #polling: Promise<void> | undefined;
+  #sweeper: Job | undefined;
+  #jobs: readonly Job[] = [];
   /** This node has seen all revocations before this time. */
   #polledMs: number;
   /** Sessions revoked since `#polledMs` minus LATE_MS that were reported to the gateway, with their revocation times. */
   readonly #reported = new Map<SessionId, number>();
-  /** True if a session was revoked after the current sweep fetched the pending revocations. */
-  #needsSweep = false;
-  #skewPoll: Promise<void> | undefined;
   #skewPolledMs = -Infinity;
   #skewHorizon: number | undefined;
-  #hasPollSucceeded = false;
-  #isStopped = false;
-  #failedMs = -Infinity;
 
   constructor(options: RevocationOptions) {
     this.#options = options;
@@ -74,75 +72,57 @@ export class Revocations {
     this.#polledMs = options.clock.nowMs() - options.tokenTtlMs;
   }
 
-  /** Publishes revocations that have been durably stored. Never throws, because the sessions are revoked either way. */
-  announce(revocations: readonly Revocation[]): void {
-    this.#options.rejectSessions(revocations).catch((error: unknown) => this.#logFailure(error));
-    this.sweep();
+  /** Sweeps and polls now, and then whenever the probe finds something to read. */
+  start(probe: Pick<WorkProbe, 'whenTime'>): void {
+    const shared = { ...this.#options, ...REVOCATION_JOB, retryMsMax: RETRY_MS };
+    const whenPending = probe.whenTime(OLDEST_UNANNOUNCED, Number.isFinite);
+    const whenRecent = probe.whenTime(LAST_REVOCATION, (ms) => ms >= this.#sinceMs);
+    const whenSkewed = probe.whenTime(LAST_REVOCATION, (ms) => ms >= this.#sinceMs - SKEW_MS_MAX);
+    this.#sweeper = new TriggeredJob(whenPending, { ...shared, run: () => this.#sweep() });
+    this.#sweeper.wake();
+    this.#jobs = [
+      this.#sweeper,
+      new TriggeredJob(whenRecent, { ...shared, firstWait: 0, run: (job) => this.#poll(job) }),
+      new TriggeredJob(whenSkewed, { ...shared, run: () => this.#pollSkewed() }),
+    ];
+    for (const job of this.#jobs) job.start();
   }
 
-  /** Publishes pending revocations. Only one sweep runs at a time. Call this periodically. Never throws. */
-  sweep(): void {
-    this.#needsSweep = true;
-    if (this.#isStopped || this.#sweeping !== undefined) return;
-    this.#sweeping = this.#run()
-      .catch((error: unknown) => this.#logFailure(error))
-      .finally(() => {
-        this.#sweeping = undefined;
-      });
+  /** Publishes revocations that have been durably stored. Never throws, because the sweep retries and reports failures. */
+  announce(revocations: readonly Revocation[]): void {
+    this.#options.rejectSessions(revocations).catch(() => undefined);
+    this.#sweeper?.wake();
   }
 
   /**
    * Makes the gateway reject sessions that were revoked on other nodes. Runs independently of the sweep, which can
-   * block on leaderless shards. Call it periodically. Never throws.
+   * block on leaderless shards.
    */
-  poll(): void {
-    if (this.#isStopped || this.#polling !== undefined) return;
+  async #poll(job: Job): Promise<void> {
     const { clock, outages } = this.#options;
     const startMs = clock.nowMs();
-    this.#hasPollSucceeded = false;
-    this.#polling = this.#cursor
-      .advance((horizon) => this.#rejectNewlyRevoked(horizon))
-      .then(() => outages?.onPollSuccess())
-      .catch((error: unknown) => {
-        this.#logFailure(error);
-        // Neither the next poll nor a shutdown waits for the probe.
-        if (!this.#isStopped) void outages?.onPollFailure(startMs);
-      })
-      .finally(() => {
-        this.#polling = undefined;
-      });
+    try {
+      await this.#cursor.advance((horizon) => this.#rejectNewlyRevoked(horizon));
+      outages?.onPollSuccess();
+    } catch (error) {
+      // Neither the next poll nor a shutdown waits for the probe.
+      if (!job.isStopped) void outages?.onPollFailure(startMs);
+      throw error;
+    }
   }
 
-  /** `latestMs` is the time of the newest revocation. A failed poll is always repeated, because only a poll ends an outage. */
-  needsPoll(latestMs: number): boolean {
-    return !this.#hasPollSucceeded || latestMs >= this.#sinceMs;
-  }
-
-  /** `latestMs` is the time of the newest revocation. */
-  needsSkewPoll(latestMs: number): boolean {
-    return latestMs >= this.#sinceMs - SKEW_MS_MAX;
-  }
-
-  /** Makes the gateway reject newly revoked sessions whose revocation times are too old for `poll`. Never throws. */
-  pollSkewed(): void {
-    const nowMs = this.#options.clock.monotonicMs();
-    if (this.#isStopped || nowMs - this.#skewPolledMs < SKEW_POLL_MS) return;
-    this.#skewPolledMs = nowMs;
-    this.#skewPoll ??= this.#rejectSkewed()
-      .catch((error: unknown) => this.#logFailure(error))
-      .finally(() => {
-        this.#skewPoll = undefined;
-      });
-  }
-
-  async #rejectSkewed(): Promise<void> {
-    const { readHorizon, listRevokedSince, rejectSessions } = this.#options;
+  /** Makes the gateway reject newly revoked sessions whose revocation times are too old for `#poll`. */
+  async #pollSkewed(): Promise<void> {
+    const { readHorizon, listRevokedSince, rejectSessions, clock } = this.#options;
+    const nowMs = clock.monotonicMs();
+    if (nowMs - this.#skewPolledMs < SKEW_POLL_MS) return;
     const [previous = Infinity, next] = [this.#skewHorizon, await readHorizon()];
     const horizon = previous <= next ? previous : undefined;
     const found = await listRevokedSince(this.#sinceMs - SKEW_MS_MAX, horizon);
     const missed = found.filter(({ sessionId }) => !this.#reported.has(sessionId));
     if (missed.length > 0) await rejectSessions(missed);
     this.#skewHorizon = next;
+    this.#skewPolledMs = nowMs;
   }
 
   /** The clock may have been set back since the last poll. */
@@ -152,8 +132,7 @@ export class Revocations {
 
   /** Prevents new work from starting and waits for in-flight work to finish. */
   async stop(): Promise<void> {
-    this.#isStopped = true;
-    await Promise.all([this.#sweeping, this.#polling, this.#skewPoll]);
+    await Promise.all(this.#jobs.map((job) => job.stop()));
   }
 
   async #rejectNewlyRevoked(horizon: number | undefined): Promise<void> {
@@ -167,36 +146,24 @@ export class Revocations {
     for (const [sessionId, timeMs] of this.#reported)
       if (timeMs < sinceMs) this.#reported.delete(sessionId);
     this.#polledMs = nowMs;
-    this.#hasPollSucceeded = true;
   }
 
-  async #run(): Promise<void> {
+  async #sweep(): Promise<number | undefined> {
     const { listPending, markAnnounced, rejectSessions, append, clock } = this.#options;
-    while (this.#needsSweep && !this.#isStopped) {
-      this.#needsSweep = false;
-      const found = await listPending(PER_SWEEP_MAX);
-      if (found.length === 0) continue;
-      await rejectSessions(found);
-      // Appending to the account log also closes connections, but without giving a reason. If the revocation has a
-      // reason, delay the append so that the gateways on all nodes can report the reason first.
-      const nowMs = clock.nowMs();
-      const known = found.filter(
-        ({ reason, timeMs }) => reason === undefined || Math.abs(nowMs - timeMs) >= PROPAGATION_MS,
-      );
-      const held = await Promise.all(known.map(append));
-      await markAnnounced(known.filter((_, i) => held[i]).map(({ sessionId }) => sessionId));
-      // A full page means that there may be more. If nothing on this page could be published, leave the retry to the
-      // next sweep.
-      if (found.length === PER_SWEEP_MAX && held.includes(true)) this.#needsSweep = true;
-    }
-  }
-
-  #logFailure(error: unknown): void {
-    const { reason } = toParleyError(error);
-    const nowMs = this.#options.clock.monotonicMs();
-    if (nowMs - this.#failedMs < FAILED_MS) return;
-    this.#failedMs = nowMs;
-    this.#options.log.warn('publishing session revocations failed and will be retried', { reason });
+    const found = await listPending(PER_SWEEP_MAX);
+    if (found.length === 0) return undefined;
+    await rejectSessions(found);
+    // Appending to the account log also closes connections, but without giving a reason. If the revocation has a
+    // reason, delay the append so that the gateways on all nodes can report the reason first.
+    const nowMs = clock.nowMs();
+    const known = found.filter(
+      ({ reason, timeMs }) => reason === undefined || Math.abs(nowMs - timeMs) >= PROPAGATION_MS,
+    );
+    const held = await Promise.all(known.map(append));
+    await markAnnounced(known.filter((_, i) => held[i]).map(({ sessionId }) => sessionId));
+    // A full page means that there may be more. If nothing on this page could be published, leave the retry to the
+    // next sweep.
+    return found.length === PER_SWEEP_MAX && held.includes(true) ? 0 : undefined;
   }
 }
 

@@ -45,8 +45,13 @@ class Fixture {
       return Promise.resolve();
     },
     clock: this.time,
+    timers: this.time,
     log: NOOP_LOGGER,
   });
+
+  constructor() {
+    this.watch.start({ whenTime: () => (fire) => this.time.after(1_000, fire) });
+  }
 
   set(state: ContactChange['state'], agoMs = 0): ContactChange {
     const updateTimeMs = this.time.nowMs() - agoMs;
@@ -57,7 +62,6 @@ class Fixture {
 
   async second(): Promise<void> {
     await this.time.advance(1_000);
-    this.watch.poll();
     await new Promise((done) => setImmediate(done));
   }
 }

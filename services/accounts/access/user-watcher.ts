@@ -3,15 +3,23 @@
  * the log of the conversation between the two users, and all changes are forwarded to this node's gateway. Every node
  * polls for changes on its own, so this does not rely on messages between nodes.
  */
-import type { Clock } from '../../../core/clock.ts';
+import type { Clock, Timers } from '../../../core/clock.ts';
 import { COMMAND_KIND } from '../../../core/command.ts';
 import { encodeCommand } from '../../../core/command-codec.ts';
-import { ParleyError, toParleyError } from '../../../core/errors.ts';
+import { ParleyError } from '../../../core/errors.ts';
 import { directConversationRaw, parseId } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/observe.ts';
-import type { ContactChange, IdentityService, UserEvents } from '../identity/contract.ts';
+import {
+  type ContactChange,
+  type IdentityService,
+  type UserEvents,
+  USER_CHANGE_JOB,
+} from '../identity/contract.ts';
 import { ChangeCursor } from './change-cursor.ts';
 import type { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
+import { Job, RETRY_MS } from '../../../platform/jobs/job.ts';
+import { TriggeredJob } from '../../../platform/jobs/triggered-job.ts';
+import type { WorkProbe } from '../../../platform/database/work-probe.ts';
 
 interface UserWatcherDependencies {
   readonly identity: () => Pick<IdentityService, 'listEventsSince' | 'reconcileContacts'>;
@@ -19,6 +27,7 @@ interface UserWatcherDependencies {
   readonly broker: () => Pick<BrokerReader, 'propose'> | undefined;
   readonly notifyGateway: (changes: UserEvents) => Promise<void>;
   readonly clock: Clock;
+  readonly timers: Timers;
   readonly log: Logger;
 }
 
@@ -28,8 +37,8 @@ interface UserWatcherDependencies {
  */
 const LATE_MS = 60_000;
 const SETTLE_MS = 60_000;
-/** Failures are retried every second, but only logged once per this interval. */
-const FAILED_MS = 60_000;
+const LAST_CHANGE =
+  'select greatest((select max(updated_at) from users), (select max(changed_at) from contacts))';
 
 export class UserWatcher {
   readonly #deps: UserWatcherDependencies;
@@ -41,11 +50,9 @@ export class UserWatcher {
    * poll could return it again.
    */
   readonly #notified = new Map<string, number>();
-  #polling: Promise<void> | undefined;
-  #isPollRequested = false;
+  #poller: Job | undefined;
+  #reconciler: Job | undefined;
   #settledMs: number;
-  #failedMs = -Infinity;
-  #isStopped = false;
 
   constructor(deps: UserWatcherDependencies) {
     this.#deps = deps;
@@ -70,22 +77,28 @@ export class UserWatcher {
     if (broker === undefined)
       throw new ParleyError('BACKEND_UNAVAILABLE', 'the server is starting: try again in a moment');
     await broker.propose(command);
-    this.poll();
+    this.#poller?.wake();
   }
 
-  /** Polls for changes and notifies the gateway. Call it periodically. Never throws. */
-  poll(): void {
-    this.#isPollRequested = true;
-    if (this.#isStopped || this.#polling !== undefined) return;
-    this.#polling = this.#run()
-      .catch((error: unknown) => this.#logFailure(error))
-      .finally(() => {
-        this.#polling = undefined;
-      });
+  /** Polls now, and then whenever the probe finds something to read. */
+  start(probe: Pick<WorkProbe, 'whenTime'>): void {
+    const shared = { ...this.#deps, ...USER_CHANGE_JOB };
+    const reconcile = (): Promise<void> => this.#deps.identity().reconcileContacts();
+    const trigger = probe.whenTime(LAST_CHANGE, (ms) => this.#needsPoll(ms));
+    const run = (): Promise<void> => this.#poll();
+    this.#reconciler = new Job({ ...shared, firstWait: Infinity, run: reconcile });
+    this.#poller = new TriggeredJob(trigger, {
+      ...shared,
+      firstWait: 0,
+      retryMsMax: RETRY_MS,
+      run,
+    });
+    this.#reconciler.start();
+    this.#poller.start();
   }
 
   /** `latestMs` is the time of the newest change to a profile or contact. */
-  needsPoll(latestMs: number): boolean {
+  #needsPoll(latestMs: number): boolean {
     return (
       latestMs >= this.#sinceMs || this.#deps.clock.monotonicMs() - this.#settledMs >= SETTLE_MS
     );
@@ -98,19 +111,15 @@ export class UserWatcher {
 
   /** Prevents new work from starting and waits for in-flight work to finish. */
   async stop(): Promise<void> {
-    this.#isStopped = true;
-    await this.#polling;
+    await Promise.all([this.#poller?.stop(), this.#reconciler?.stop()]);
   }
 
-  async #run(): Promise<void> {
-    const { identity, clock } = this.#deps;
-    while (this.#isPollRequested && !this.#isStopped) {
-      this.#isPollRequested = false;
-      await this.#cursor.advance((horizon) => this.#notifyChanges(horizon));
-    }
+  async #poll(): Promise<void> {
+    const { clock } = this.#deps;
+    await this.#cursor.advance((horizon) => this.#notifyChanges(horizon));
     if (clock.monotonicMs() - this.#settledMs < SETTLE_MS) return;
     this.#settledMs = clock.monotonicMs();
-    await identity().reconcileContacts();
+    this.#reconciler?.wake();
   }
 
   async #notifyChanges(horizon: number | undefined): Promise<void> {
@@ -126,16 +135,6 @@ export class UserWatcher {
     for (const { userId, updateTimeMs } of profiles) this.#notified.set(userId, updateTimeMs);
     for (const [name, timeMs] of this.#notified) if (timeMs < sinceMs) this.#notified.delete(name);
     this.#polledMs = nowMs;
-  }
-
-  #logFailure(error: unknown): void {
-    const { reason } = toParleyError(error);
-    const nowMs = this.#deps.clock.monotonicMs();
-    if (nowMs - this.#failedMs < FAILED_MS) return;
-    this.#failedMs = nowMs;
-    this.#deps.log.warn('publishing contact and name changes failed and will be retried', {
-      reason,
-    });
   }
 }
 

@@ -3,6 +3,7 @@ import type { ApplicationId } from '../../../core/application.ts';
 import type { UserId } from '../../../core/ids.ts';
 import type { Grant } from '../../../core/permissions.ts';
 import type { ApplicationJwt } from '../../../platform/config/jwt/jwt-settings.ts';
+import type { JobKind } from '../../../platform/jobs/job.ts';
 
 export interface ApplicationSendHook {
   readonly url: string;
@@ -40,3 +41,5 @@ export interface ApplicationDirectory {
   /** The listener receives undefined for a deleted application. Returns a function that unsubscribes. */
   subscribe(listener: (id: ApplicationId, current: Application | undefined) => void): () => void;
 }
+
+export const DIRECTORY_JOB: JobKind = { name: 'loading applications', table: 'applications' };

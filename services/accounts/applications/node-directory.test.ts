@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { UNCHANGED_BUILT_IN, type ApplicationRow } from './application-table.ts';
 import { NodeDirectory } from './node-directory.ts';
+import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 
 function toRow(id: number, changeTimeMs: number, isDeleted = false): ApplicationRow {
   return { application: { ...UNCHANGED_BUILT_IN, id, name: 'shop' }, changeTimeMs, isDeleted };
@@ -17,12 +19,17 @@ async function open(...rows: ApplicationRow[]) {
       return state.rows.filter(({ changeTimeMs }) => changeTimeMs > afterMs);
     },
   });
-  directory.follow({
-    whenTime: (_, isDue) => {
-      state.isDue = isDue;
-      return () => ({ cancel: () => undefined });
-    },
-  });
+  directory
+    .createRefreshJob(
+      {
+        whenTime: (_, isDue) => {
+          state.isDue = isDue;
+          return () => ({ cancel: () => undefined });
+        },
+      },
+      { timers: new VirtualTime(), log: NOOP_LOGGER },
+    )
+    .start();
   return { directory, state };
 }
 

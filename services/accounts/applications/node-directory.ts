@@ -2,8 +2,10 @@
 import { BUILT_IN, type ApplicationId } from '../../../core/application.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { WorkProbe } from '../../../platform/database/work-probe.ts';
+import { type Job, RETRY_MS, type JobOptions } from '../../../platform/jobs/job.ts';
+import { TriggeredJob } from '../../../platform/jobs/triggered-job.ts';
 import { LAST_CHANGE, UNCHANGED_BUILT_IN, type ApplicationTable } from './application-table.ts';
-import type { Application, ApplicationDirectory } from './contract.ts';
+import { type Application, type ApplicationDirectory, DIRECTORY_JOB } from './contract.ts';
 
 type Listener = Parameters<ApplicationDirectory['subscribe']>[0];
 type Source = Pick<ApplicationTable, 'listChanges'>;
@@ -35,14 +37,23 @@ export class NodeDirectory implements ApplicationDirectory {
     await this.refresh();
   }
 
-  follow(probe: Pick<WorkProbe, 'whenTime'>): void {
-    const isDue = (changeMs: number): boolean => {
+  createRefreshJob(
+    probe: Pick<WorkProbe, 'whenTime'>,
+    options: Pick<JobOptions, 'timers' | 'log'>,
+  ): Job {
+    const whenChanged = probe.whenTime(LAST_CHANGE, (changeMs) => {
       // A database failover can lose the newest changes.
       if (changeMs < this.#readMs) this.#isStale = true;
       return this.#isStale || changeMs > this.#readMs;
-    };
-    // The outage detector reports the cause of a failure, and the next probe retries.
-    probe.whenTime(LAST_CHANGE, isDue)(() => void this.refresh().catch(() => undefined));
+    });
+    // The probe also fires while the database is being opened.
+    const run = async (): Promise<void> => this.#source && this.refresh();
+    return new TriggeredJob(whenChanged, {
+      ...options,
+      ...DIRECTORY_JOB,
+      retryMsMax: RETRY_MS,
+      run,
+    });
   }
 
   get(id: ApplicationId): Application | undefined {

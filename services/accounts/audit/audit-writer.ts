@@ -1,14 +1,16 @@
 /** Writes the audit log asynchronously. Pending entries are batched, so a burst of sign-ins only needs one transaction. */
-import type { Clock, Timer, Timers } from '../../../core/clock.ts';
+import type { Clock, Timers } from '../../../core/clock.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
 import { counter, type Logger, type Metered, type MetricSample } from '../../../core/observe.ts';
-import type {
-  AuditEvent,
-  AuditEntry,
-  AuditLog,
-  AuditQuery,
-  AuditStore,
-  TimedAuditEvent,
+import { Job } from '../../../platform/jobs/job.ts';
+import {
+  type AuditEvent,
+  type AuditEntry,
+  type AuditLog,
+  type AuditQuery,
+  type AuditStore,
+  type TimedAuditEvent,
+  AUDIT_JOB,
 } from './contract.ts';
 
 interface AuditWriterDependencies {
@@ -35,8 +37,7 @@ export class AuditWriter implements AuditLog, Metered {
   readonly #deps: AuditWriterDependencies;
   #store: AuditStore | undefined;
   #pending: PendingEntry[] = [];
-  #writing: Promise<void> | undefined;
-  #retryTimer: Timer | undefined;
+  #job: Job | undefined;
   /** The number of lost entries that have not been reported in the log yet. */
   #lost = 0;
   #written = 0;
@@ -49,7 +50,9 @@ export class AuditWriter implements AuditLog, Metered {
   /** Starts writing to the store. Entries are queued until this is called. */
   start(store: AuditStore): void {
     this.#store = store;
-    this.#write();
+    const run = (): Promise<void> => this.#writeAll(store);
+    this.#job ??= new Job({ ...this.#deps, ...AUDIT_JOB, retryMsMax: AGAIN_MS, run });
+    this.#job.start();
   }
 
   record(act: AuditEvent): Promise<string> {
@@ -57,7 +60,7 @@ export class AuditWriter implements AuditLog, Metered {
       return Promise.reject(auditUnavailableError());
     return new Promise((done, reject) => {
       this.#pending.push({ act: this.#addTimestamp(act), settle: { done, reject } });
-      this.#write();
+      this.#job?.wake();
     });
   }
 
@@ -71,7 +74,7 @@ export class AuditWriter implements AuditLog, Metered {
       return;
     }
     this.#pending.push({ act: this.#addTimestamp(act) });
-    this.#write();
+    this.#job?.wake();
   }
 
   /** Lists only entries that have already been written. */
@@ -94,36 +97,26 @@ export class AuditWriter implements AuditLog, Metered {
   /** Flushes pending entries if the database is available, then releases it. Finishes within a second. Idempotent. */
   async stop(): Promise<void> {
     if (this.#store === undefined) return;
-    this.#retryTimer?.cancel();
     const late = new Promise<void>((done) => this.#deps.timers.after(STOP_MS, done));
-    await Promise.race([late, this.#flush()]);
+    await Promise.race([late, this.#flush(this.#store)]);
     this.#store = undefined;
-    this.#retryTimer?.cancel();
+    this.#job = undefined;
     const waiting = this.#pending.length;
     if (waiting > 0) this.#deps.log.error('some audit log entries were not written', { waiting });
   }
 
-  async #flush(): Promise<void> {
-    await this.#writing;
-    this.#write();
-    await this.#writing;
+  async #flush(store: AuditStore): Promise<void> {
+    await this.#job?.stop();
+    await this.#writeAll(store).catch(() => undefined);
   }
 
   #addTimestamp(act: AuditEvent): TimedAuditEvent {
     return { ...act, timeMs: this.#deps.clock.nowMs() };
   }
 
-  #write(): void {
-    const store = this.#store;
-    if (store === undefined || this.#writing !== undefined || this.#pending.length === 0) return;
-    this.#writing = this.#writeAll(store).finally(() => {
-      this.#writing = undefined;
-    });
-  }
-
-  /** Never rejects. */
   async #writeAll(store: AuditStore): Promise<void> {
     while (this.#pending.length > 0) {
+      this.#job?.recordProgress();
       const taken = this.#pending.splice(0, AT_ONCE);
       try {
         const lost = this.#lost;
@@ -136,12 +129,7 @@ export class AuditWriter implements AuditLog, Metered {
         const cause = toParleyError(thrown);
         for (const { settle } of taken) settle?.reject(auditUnavailableError(cause));
         this.#pending.unshift(...taken.filter(({ settle }) => settle === undefined));
-        this.#deps.log.warn('cannot write the audit log; retrying', {
-          reason: cause.reason,
-          waiting: this.#pending.length,
-        });
-        this.#retryTimer = this.#deps.timers.after(AGAIN_MS, () => this.#write());
-        return;
+        throw cause;
       }
     }
   }

@@ -3,6 +3,7 @@
  * includes the hash of the previous entry. It never contains message content, passwords, tokens, codes or user names.
  * It stores IDs, and listings resolve them to the accounts' current names.
  */
+import type { JobKind } from '../../../platform/jobs/job.ts';
 
 export interface AuditEvent {
   /**
@@ -90,3 +91,5 @@ export interface AuditStore {
   /** Removes entries written before `beforeMs`. */
   prune(beforeMs: number): Promise<void>;
 }
+
+export const AUDIT_JOB: JobKind = { name: 'writing the audit log', table: 'audit_log' };

@@ -19,6 +19,7 @@ import type {
 } from './key-types.ts';
 import type { TimePosition } from '../../../core/time-pages.ts';
 import type { Config } from '../../../platform/config/config-table.ts';
+import type { JobKind } from '../../../platform/jobs/job.ts';
 
 /** The caller of a request, as identified by a verified access token. */
 export interface Caller {
@@ -600,3 +601,17 @@ export interface IdentityService {
   /** Removes expired data. Call it about once an hour. Concurrent calls are safe. */
   maintain(): Promise<void>;
 }
+
+export const REVOCATION_JOB: JobKind = {
+  name: 'publishing session revocations',
+  table: 'sessions',
+};
+export const USER_CHANGE_JOB: JobKind = {
+  name: 'publishing contact and name changes',
+  table: 'contacts',
+};
+export const ACCOUNT_CLEANUP_JOB: JobKind = { name: 'account cleanup', table: 'sessions' };
+export const ACCOUNT_MIGRATION_JOB: JobKind = {
+  name: 'migrating existing accounts',
+  table: 'users',
+};

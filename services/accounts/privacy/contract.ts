@@ -1,5 +1,6 @@
 /** The conversation log operations that account erasure and legal holds depend on. */
 import type { UserId } from '../../../core/ids.ts';
+import type { JobKind } from '../../../platform/jobs/job.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { PreviewSpammerRemovalResponse } from '../../../proto/gen/parley/admin/v1/privacy_pb.ts';
 
@@ -42,3 +43,5 @@ export interface PrivacyOperations {
   /** Returns false if the conversation already had this retention period. */
   setRetention(conversationId: string, keepMs: number): Promise<boolean>;
 }
+
+export const HOLD_JOB: JobKind = { name: 'applying legal holds', table: 'holds' };

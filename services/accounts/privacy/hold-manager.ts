@@ -7,11 +7,11 @@ import type { Clock, Timers } from '../../../core/clock.ts';
 import { decodeUuid, encodeId } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/observe.ts';
 import { countShards, type ShardCount } from '../../../core/shard-count.ts';
-import { WorkLoops } from '../../../platform/jobs/work-loops.ts';
 import type { HoldStore } from '../identity/hold-store.ts';
-import type { UserConversations } from './contract.ts';
+import { type UserConversations, HOLD_JOB } from './contract.ts';
 import { listHeldConversations } from './held-conversations.ts';
 import type { WorkTrigger } from '../../../platform/database/work-probe.ts';
+import { Job, type Wait } from '../../../platform/jobs/job.ts';
 
 interface HoldManagerOptions {
   /** Opens the database if it is not open yet. */
@@ -36,34 +36,27 @@ const POLL_MS = 4_000;
  */
 const FILES_MS = 60 * 60_000;
 
-export class HoldManager {
+export class HoldManager extends Job {
   readonly #options: HoldManagerOptions;
-  readonly #loop: WorkLoops;
   /** The holds that were last applied to files, and when. */
   #appliedHolds: string | undefined;
   #appliedMs = 0;
   #wasBehind = false;
+  #isSynced = false;
 
   constructor(options: HoldManagerOptions) {
+    super({ ...options, ...HOLD_JOB, limitMs: Infinity, run: () => this.#runTurn() });
     this.#options = options;
-    this.#loop = new WorkLoops({ ...options, name: 'applying legal holds', max: 1 });
   }
 
-  start(): void {
-    let isSynced = false;
-    this.#loop.repeat(async () => {
-      // A successful sync is followed by two waits: the poll interval, and then the trigger.
-      if (isSynced) {
-        isSynced = false;
-        return this.#options.whenUsed;
-      }
-      isSynced = await this.sync();
-      return POLL_MS;
-    });
-  }
-
-  stop(): Promise<void> {
-    return this.#loop.stop();
+  /** A successful sync is followed by two waits: the poll interval, and then the trigger. */
+  async #runTurn(): Promise<Wait> {
+    if (this.#isSynced) {
+      this.#isSynced = false;
+      return this.#options.whenUsed;
+    }
+    this.#isSynced = await this.sync();
+    return POLL_MS;
   }
 
   /** Returns true if all shards have the current holds. */

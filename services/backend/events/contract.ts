@@ -1,5 +1,6 @@
 /** Types for the topics that other services consume, including their events, readers and sources. */
 import type { ApplicationId } from '../../../core/application.ts';
+import type { JobKind } from '../../../platform/jobs/job.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { LoggedAnswer } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { ConversationIds } from '../../accounts/applications/id-resolver.ts';
@@ -125,3 +126,12 @@ export interface TopicCalls {
     done: { readonly topic: string; readonly group: string; readonly position: string },
   ): Promise<void>;
 }
+
+export const STATUS_JOB: JobKind = {
+  name: 'publishing status events',
+  table: 'parley_events.groups',
+};
+export const KAFKA_JOB: JobKind = {
+  name: 'copying events to Kafka',
+  table: 'parley_consumers.positions',
+};

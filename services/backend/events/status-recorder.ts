@@ -5,10 +5,11 @@
 import { msUntilNextPeriod, type Clock, type Timers } from '../../../core/clock.ts';
 import type { Logger } from '../../../core/observe.ts';
 import type { PositionStore } from '../../../platform/journal/contract.ts';
-import { WorkLoops } from '../../../platform/jobs/work-loops.ts';
 import type { EventTables, UserStatus } from './event-tables.ts';
 import { STATUS_TOPIC } from './recorded-source.ts';
 import type { WorkTrigger } from '../../../platform/database/work-probe.ts';
+import { Job, type Wait } from '../../../platform/jobs/job.ts';
+import { STATUS_JOB } from './contract.ts';
 
 /** An interface to the shard leaders, which track users' presence. */
 export interface StatusSource {
@@ -52,7 +53,7 @@ const NIL_UUID = '00000000-0000-0000-0000-000000000000';
 
 export class StatusRecorder {
   readonly #deps: StatusRecorderDependencies;
-  readonly #loops: WorkLoops;
+  readonly #jobs: readonly Job[];
   readonly #pending = new Map<string, PendingStatus>();
   #isPrepared = false;
   #isFollowed = false;
@@ -61,25 +62,25 @@ export class StatusRecorder {
   #reconcileMs = Infinity;
 
   constructor(deps: StatusRecorderDependencies) {
-    const { timers, log } = deps;
+    const { tables, whenFollowed, clock, timers, log } = deps;
     this.#deps = deps;
-    this.#loops = new WorkLoops({ name: 'publishing status events', max: 2, timers, log });
+    const shared = { ...STATUS_JOB, timers, log };
+    const run = async (): Promise<Wait> => {
+      await this.runRound();
+      return this.#isFollowed ? msUntilNextPeriod(clock, ROUND_MS) : whenFollowed;
+    };
+    this.#jobs = [
+      new Job({ ...shared, everyMs: DROP_MS, run: () => tables.deleteExpired() }),
+      new Job({ ...shared, retryMsMax: ROUND_MS, run }),
+    ];
   }
 
   start(): void {
-    this.#loops.repeat(async () => {
-      await this.#deps.tables.deleteExpired();
-      return DROP_MS;
-    });
-    this.#loops.repeat(async () => {
-      await this.runRound();
-      if (!this.#isFollowed) return this.#deps.whenFollowed;
-      return msUntilNextPeriod(this.#deps.clock, ROUND_MS);
-    });
+    for (const job of this.#jobs) job.start();
   }
 
   async stop(): Promise<void> {
-    await this.#loops.stop();
+    await Promise.all(this.#jobs.map((job) => job.stop()));
     if (this.#isRecording) await this.#deps.lease.release().catch(() => undefined);
   }
 

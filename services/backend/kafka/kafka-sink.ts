@@ -6,9 +6,8 @@
 import type { Timers } from '../../../core/clock.ts';
 import { counter, type Logger, type Metered, type MetricSample } from '../../../core/observe.ts';
 import { RENEW_MS, type PositionStore } from '../../../platform/journal/contract.ts';
-import { STEP_MS_MAX } from '../../../platform/jobs/stalls.ts';
-import { WorkLoops } from '../../../platform/jobs/work-loops.ts';
-import { ACTION_TOPIC } from '../events/contract.ts';
+import { Job } from '../../../platform/jobs/job.ts';
+import { ACTION_TOPIC, KAFKA_JOB } from '../events/contract.ts';
 import { TopicFollower } from '../events/topic-follower.ts';
 import type { Topics } from '../events/topics.ts';
 import { splitIntoBatches, toKafkaMessage, type KafkaMessage } from './kafka-messages.ts';
@@ -35,40 +34,22 @@ interface KafkaSinkOptions {
 }
 
 export const KAFKA_GROUP = 'kafka';
-const NAME = 'copying events to Kafka';
 
-export class KafkaSink implements Metered {
+export class KafkaSink extends Job implements Metered {
   readonly #options: KafkaSinkOptions;
-  readonly #loop: WorkLoops;
-  /** Set while this worker holds the slot. */
-  #copyLoops: WorkLoops | undefined;
+  /** Empty unless this worker holds the slot. */
+  readonly #followers: TopicFollower[] = [];
   #producer: KafkaProducer | undefined;
   #isPrepared = false;
   #events = 0;
 
   constructor(options: KafkaSinkOptions) {
-    const { timers, log } = options;
+    super({ ...options, ...KAFKA_JOB, retryMsMax: RENEW_MS, run: () => this.#renewLease() });
     this.#options = options;
-    this.#loop = new WorkLoops({ name: NAME, max: 1, timers, log });
   }
 
-  start(): void {
-    this.#loop.repeat(async () => {
-      const { positions } = this.#options;
-      if (!this.#isPrepared) await positions.prepare();
-      this.#isPrepared = true;
-      const isOwn = (await positions.acquire()).length > 0;
-      if (!isOwn) await this.#stopCopying();
-      else if (this.#copyLoops === undefined) {
-        this.#producer ??= await this.#options.openProducer();
-        this.#copyLoops = this.#startCopying(this.#producer);
-      }
-      return RENEW_MS;
-    });
-  }
-
-  async stop(): Promise<void> {
-    await this.#loop.stop();
+  override async stop(): Promise<void> {
+    await super.stop();
     await this.#stopCopying();
     if (this.#isPrepared) await this.#options.positions.release().catch(() => undefined);
     await this.#producer?.stop();
@@ -78,30 +59,34 @@ export class KafkaSink implements Metered {
     return [counter('parley_kafka_events_total', 'Events acknowledged by Kafka', this.#events)];
   }
 
-  #startCopying(producer: KafkaProducer): WorkLoops {
+  async #renewLease(): Promise<number> {
+    const { positions, openProducer } = this.#options;
+    if (!this.#isPrepared) await positions.prepare();
+    this.#isPrepared = true;
+    if ((await positions.acquire()).length === 0) await this.#stopCopying();
+    else if (this.#followers.length === 0)
+      this.#startCopying((this.#producer ??= await openProducer()));
+    return RENEW_MS;
+  }
+
+  #startCopying(producer: KafkaProducer): void {
     const { topics, withActions, timers, log } = this.#options;
     const list = topics.list().filter((topic) => topic !== ACTION_TOPIC || withActions === true);
-    const copying = new WorkLoops({ name: NAME, max: list.length, timers, log });
     for (const topic of list) {
       const follower = new TopicFollower({
-        ...{ topics, topic, group: KAFKA_GROUP },
+        ...{ ...KAFKA_JOB, topics, topic, group: KAFKA_GROUP, timers, log },
         onEvents: async (events) => {
           const messages = events.map((event) => toKafkaMessage(event, this.#options));
           for (const batch of splitIntoBatches(messages)) await producer.send(batch);
           this.#events += events.length;
         },
       });
-      copying.repeat(async () => {
-        await follower.poll();
-        return 0;
-      }, STEP_MS_MAX);
+      this.#followers.push(follower);
+      follower.start();
     }
-    return copying;
   }
 
   async #stopCopying(): Promise<void> {
-    const copying = this.#copyLoops;
-    this.#copyLoops = undefined;
-    await copying?.stop();
+    await Promise.all(this.#followers.splice(0).map((follower) => follower.stop()));
   }
 }

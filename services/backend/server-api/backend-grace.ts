@@ -57,7 +57,6 @@ export class BackendGrace implements UserFallback {
   readonly #logged: GraceRevocations;
   /** This node knows of every token that was revoked and every user who was disabled before this time. */
   #syncedMs: number;
-  #isPolling = false;
   #isOutage = false;
 
   constructor(options: BackendGraceOptions) {
@@ -140,24 +139,15 @@ export class BackendGrace implements UserFallback {
     return false;
   }
 
-  /** Never rejects. */
+  /** After a failure, the next poll covers this period too. */
   async poll(): Promise<void> {
-    if (this.#isPolling) return;
-    this.#isPolling = true;
     const { identity, clock } = this.#options;
     const [startMs, sinceMs] = [clock.nowMs(), this.#sinceMs];
-    try {
-      for (const { tokenId, revokeTimeMs } of await identity().listServiceTokens())
-        if (revokeTimeMs !== undefined && revokeTimeMs >= sinceMs) void this.revokeToken(tokenId);
-      if (this.#users.size > 0)
-        for (const userId of await identity().findDisabledUsers({ sinceMs }))
-          this.forgetUser(userId);
-      this.#syncedMs = startMs;
-    } catch {
-      // The next poll covers this period too, and the outage detector reports the cause.
-    } finally {
-      this.#isPolling = false;
-    }
+    for (const { tokenId, revokeTimeMs } of await identity().listServiceTokens())
+      if (revokeTimeMs !== undefined && revokeTimeMs >= sinceMs) void this.revokeToken(tokenId);
+    if (this.#users.size > 0)
+      for (const userId of await identity().findDisabledUsers({ sinceMs })) this.forgetUser(userId);
+    this.#syncedMs = startMs;
   }
 
   get #sinceMs(): number {

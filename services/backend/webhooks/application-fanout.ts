@@ -4,13 +4,13 @@
  */
 import type { Clock, Timers } from '../../../core/clock.ts';
 import type { Logger } from '../../../core/observe.ts';
-import { STEP_MS_MAX } from '../../../platform/jobs/stalls.ts';
-import { WorkLoops } from '../../../platform/jobs/work-loops.ts';
+import type { Job } from '../../../platform/jobs/job.ts';
 import type { TopicEvent } from '../events/contract.ts';
 import { TopicFollower } from '../events/topic-follower.ts';
 import type { TopicReader, Topics } from '../events/topics.ts';
 import type { ApplicationSenders } from './application-senders.ts';
 import type { WebhookTables } from './webhook-tables.ts';
+import { DELIVERY_JOB } from './contract.ts';
 
 interface ApplicationFanoutOptions {
   readonly ledger: Pick<
@@ -30,7 +30,7 @@ const GROUP = 'webhooks';
 export class ApplicationFanout {
   readonly #options: ApplicationFanoutOptions;
   readonly #topics: Topics;
-  readonly #followers = new Map<string, WorkLoops>();
+  readonly #followers = new Map<string, TopicFollower>();
 
   constructor(options: ApplicationFanoutOptions) {
     this.#options = options;
@@ -50,13 +50,15 @@ export class ApplicationFanout {
   }
 
   /** Runs on one worker at a time. Follows the topics that are in use, and starts the retries that are due. */
-  async runRound(): Promise<void> {
+  async runRound(job: Job): Promise<void> {
     const { ledger, senders, clock } = this.#options;
     const topics = await ledger.listSharedTopics();
     // A reader finishes its current poll in the background, so that the worker can renew its leases.
     void this.#follow(topics);
-    senders.start();
-    if (topics.length > 0) senders.wake(await ledger.listDueWebhooks(clock.nowMs()));
+    senders.start(job);
+    const due = topics.length > 0 ? await ledger.listDueWebhooks(clock.nowMs()) : [];
+    job.clearFailures((webhookId) => !due.includes(webhookId));
+    senders.wake(due);
   }
 
   /** Never rejects. Another round starts the work again. */
@@ -68,21 +70,17 @@ export class ApplicationFanout {
     const { timers, log } = this.#options;
     for (const topic of topics) {
       if (this.#followers.has(topic)) continue;
-      const onEvents = (events: readonly TopicEvent[]): Promise<void> => this.#copy(topic, events);
-      const follower = new TopicFollower({ topics: this.#topics, topic, group: GROUP, onEvents });
-      const loop = new WorkLoops({
-        name: 'webhook delivery',
-        fields: { topic },
-        max: 1,
-        timers,
-        log,
+      const follower = new TopicFollower({
+        ...{ ...DELIVERY_JOB, fields: { topic }, timers, log },
+        ...{ topics: this.#topics, topic, group: GROUP },
+        onEvents: (events) => this.#copy(topic, events),
       });
-      this.#followers.set(topic, loop);
-      loop.repeat(() => follower.poll().then(() => 0), STEP_MS_MAX);
+      this.#followers.set(topic, follower);
+      follower.start();
     }
     const unused = [...this.#followers].filter(([topic]) => !topics.includes(topic));
     for (const [topic] of unused) this.#followers.delete(topic);
-    await Promise.all(unused.map(([, loop]) => loop.stop()));
+    await Promise.all(unused.map(([, follower]) => follower.stop()));
   }
 
   /** The webhooks are not cached, so a webhook that another node has just added misses no event. */

@@ -2,8 +2,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { NOOP_LOGGER } from '../../../core/observe.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
+import { VirtualTime } from '../../../core/testing/virtual-time.ts';
+import { Job } from '../../../platform/jobs/job.ts';
 import { ApplicationSenders } from './application-senders.ts';
 import { createWebhook } from './testing/memory-ledger.ts';
+import { WEBHOOK_JOB } from './contract.ts';
 
 describe("the senders of applications' webhooks", () => {
   it('drain a thousand webhooks while one hangs, and then stop querying', async () => {
@@ -21,9 +24,9 @@ describe("the senders of applications' webhooks", () => {
             : Number(pending.delete(id));
         },
       }),
-      log: NOOP_LOGGER,
     });
-    senders.start();
+    const run = async (): Promise<void> => undefined;
+    senders.start(new Job({ ...WEBHOOK_JOB, timers: new VirtualTime(), log: NOOP_LOGGER, run }));
     senders.wake(['hanging', 'deleted', ...ids]);
     senders.wake(['hanging']);
     await waitFor(() => pending.size === 0);

@@ -1,7 +1,7 @@
 /** Runs the senders of the applications' webhooks, each only while it has due events and independently of the others. */
 import { BoundedMap, BoundedSet } from '../../../core/bounded-map.ts';
 import { toParleyError } from '../../../core/errors.ts';
-import type { Logger } from '../../../core/observe.ts';
+import type { Job } from '../../../platform/jobs/job.ts';
 import type { KeyedWebhook } from './contract.ts';
 import type { WebhookSender } from './webhook-sender.ts';
 
@@ -11,7 +11,6 @@ interface ApplicationSendersOptions {
   /** Returns undefined if the webhook or its application was deleted. */
   readonly findWebhook: (webhookId: string) => Promise<KeyedWebhook | undefined>;
   readonly createSender: (webhook: KeyedWebhook) => Sender;
-  readonly log: Logger;
 }
 
 const ROUNDS_AT_ONCE = 256;
@@ -26,19 +25,19 @@ export class ApplicationSenders {
   /** The worker wakes every webhook with due events periodically, so an evicted entry is only delayed. */
   readonly #waiting = new BoundedSet<string>(WEBHOOKS_MAX);
   readonly #rounds = new Map<string, Promise<void>>();
-  #isRunning = false;
-  #lastError = '';
+  /** The job that reports failed rounds. Set while the senders run. */
+  #job: Job | undefined;
 
   constructor(options: ApplicationSendersOptions) {
     this.#options = options;
   }
 
-  start(): void {
-    this.#isRunning = true;
+  start(job: Job): void {
+    this.#job = job;
   }
 
   wake(webhookIds: readonly string[]): void {
-    if (!this.#isRunning) return;
+    if (this.#job === undefined) return;
     for (const id of webhookIds)
       if (!this.#waiting.has(id) && this.#senders.get(id)?.isBackingOff !== true)
         this.#waiting.add(id);
@@ -51,7 +50,8 @@ export class ApplicationSenders {
   }
 
   async stop(): Promise<void> {
-    this.#isRunning = false;
+    this.#job?.clearFailures(() => true);
+    this.#job = undefined;
     this.#waiting.clear();
     this.#senders.clear();
     await Promise.all(this.#rounds.values());
@@ -61,15 +61,9 @@ export class ApplicationSenders {
     let sent = 0;
     try {
       sent = await this.#sendDue(id);
-      this.#lastError = '';
+      this.#job?.succeed(id);
     } catch (thrown) {
-      const { message: cause } = toParleyError(thrown);
-      if (cause !== this.#lastError && this.#isRunning)
-        this.#options.log.warn('webhook delivery is delayed; messaging is not affected', {
-          webhook: id,
-          cause,
-        });
-      this.#lastError = cause;
+      this.#job?.fail(id, toParleyError(thrown).message);
     }
     this.#rounds.delete(id);
     this.wake(sent > 0 ? [id] : []);

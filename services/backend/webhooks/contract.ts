@@ -2,6 +2,7 @@
 import type { ApplicationId } from '../../../core/application.ts';
 import type { TopicEvent } from '../events/contract.ts';
 import type { FieldCipher } from '../../../platform/database/field-cipher.ts';
+import type { JobKind } from '../../../platform/jobs/job.ts';
 
 /** A URL that receives the events of selected topics. */
 export interface Webhook {
@@ -77,3 +78,12 @@ export interface WebhookLedger {
   setFailing(webhookId: string, sinceMs: number | undefined): Promise<void>;
   pause(webhookId: string, nowMs: number, reason: string): Promise<void>;
 }
+
+export const WEBHOOK_JOB: JobKind = {
+  name: 'sending webhook events',
+  table: 'parley_webhooks.webhooks',
+};
+export const DELIVERY_JOB: JobKind = {
+  name: 'webhook delivery',
+  table: 'parley_webhooks.deliveries',
+};

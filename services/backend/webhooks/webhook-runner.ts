@@ -4,11 +4,10 @@
  */
 import type { Clock, Timers } from '../../../core/clock.ts';
 import type { Logger } from '../../../core/observe.ts';
-import { STEP_MS_MAX } from '../../../platform/jobs/stalls.ts';
-import { WorkLoops } from '../../../platform/jobs/work-loops.ts';
+import { Job } from '../../../platform/jobs/job.ts';
 import { TopicFollower } from '../events/topic-follower.ts';
 import type { Topics } from '../events/topics.ts';
-import type { KeyedWebhook, WebhookLedger } from './contract.ts';
+import { type KeyedWebhook, type WebhookLedger, DELIVERY_JOB } from './contract.ts';
 import type { WebhookSender } from './webhook-sender.ts';
 
 interface WebhookRunnerOptions {
@@ -22,7 +21,7 @@ interface WebhookRunnerOptions {
 
 /** The maximum number of pending deliveries. Further events stay in the topic. */
 const WAITING_MAX = 10_000;
-/** The poll interval while nothing is due or too many deliveries are pending. */
+/** The poll interval while nothing is due. */
 const AGAIN_MS = 1_000;
 
 /** The group name that a webhook uses to read its topics. */
@@ -33,40 +32,32 @@ export function getGroupName(webhookId: string): string {
 const SEND_MS_MAX = 3_600_000;
 
 export class WebhookRunner {
-  readonly #options: WebhookRunnerOptions;
-  readonly #loops: WorkLoops;
+  readonly #jobs: readonly Job[];
   #webhook: KeyedWebhook;
-  #hasNewEvents = false;
 
   constructor(options: WebhookRunnerOptions, webhook: KeyedWebhook) {
-    const { timers, log } = options;
-    this.#options = options;
-    this.#webhook = webhook;
-    this.#loops = new WorkLoops({
-      ...{ name: 'webhook delivery', fields: { webhook: webhook.id }, timers, log },
-      max: webhook.topics.length + 1,
+    const { ledger, topics, sender, clock, timers, log } = options;
+    const shared = { ...DELIVERY_JOB, fields: { webhook: webhook.id }, timers, log };
+    const sending = new Job({
+      ...shared,
+      limitMs: SEND_MS_MAX,
+      run: async () => ((await sender.sendDue(this.#webhook)) > 0 ? 0 : AGAIN_MS),
     });
+    const follow = (topic: string): Job =>
+      new TopicFollower({
+        ...{ ...shared, topics, topic, group: getGroupName(webhook.id) },
+        isFull: () => ledger.hasPending(webhook.id, WAITING_MAX),
+        onEvents: async (events) => {
+          await ledger.add(this.#webhook, events, clock.nowMs());
+          sending.wake();
+        },
+      });
+    this.#webhook = webhook;
+    this.#jobs = [sending, ...webhook.topics.map(follow)];
   }
 
   start(): void {
-    const { ledger, topics, clock } = this.#options;
-    const { id } = this.#webhook;
-    this.#loops.repeat(() => this.#send(), SEND_MS_MAX);
-    for (const topic of this.#webhook.topics) {
-      const follower = new TopicFollower({
-        ...{ topics, topic, group: getGroupName(id) },
-        onEvents: async (events) => {
-          await ledger.add(this.#webhook, events, clock.nowMs());
-          this.#hasNewEvents = true;
-          this.#loops.wake();
-        },
-      });
-      this.#loops.repeat(async () => {
-        if (await ledger.hasPending(id, WAITING_MAX)) return AGAIN_MS;
-        await follower.poll();
-        return 0;
-      }, STEP_MS_MAX);
-    }
+    for (const job of this.#jobs) job.start();
   }
 
   /** Picks up the currently valid secrets. */
@@ -74,13 +65,7 @@ export class WebhookRunner {
     this.#webhook = webhook;
   }
 
-  stop(): Promise<void> {
-    return this.#loops.stop();
-  }
-
-  async #send(): Promise<number> {
-    this.#hasNewEvents = false;
-    const sent = await this.#options.sender.sendDue(this.#webhook);
-    return sent > 0 || this.#hasNewEvents ? 0 : AGAIN_MS;
+  async stop(): Promise<void> {
+    await Promise.all(this.#jobs.map((job) => job.stop()));
   }
 }

@@ -5,6 +5,7 @@
  */
 import type { Clock, Random } from '../../../core/clock.ts';
 import type { Logger } from '../../../core/observe.ts';
+import { computeBackoffMs } from '../../../core/backoff.ts';
 import type {
   AttemptResult,
   DueDelivery,
@@ -147,7 +148,7 @@ export class WebhookSender {
       if (this.#failingSinceMs !== undefined) await ledger.setFailing(id, undefined);
       this.#failingSinceMs = undefined;
     } else {
-      restMs = this.#addJitter(Math.min(REST_MS_MAX, REST_MS * 2 ** this.#failures));
+      restMs = this.#addJitter(computeBackoffMs(this.#failures, REST_MS, REST_MS_MAX));
       this.#failures = Math.min(this.#failures + 1, 16);
       if (this.#failingSinceMs === undefined) {
         this.#failingSinceMs = clock.nowMs();

@@ -105,4 +105,18 @@ describe('a worker’s webhooks', () => {
     assert.deepEqual(forgotten, ['webhook-whk_one']);
     assert.equal(ledger.all.length, 0);
   });
+
+  it('a webhook that cannot be deleted does not keep the others', async () => {
+    const ledger = new MemoryLedger();
+    ledger.all = ['whk_bad', 'whk_one'].map((id) => ({ ...createWebhook(id), isRemoved: true }));
+    const remove = ledger.remove.bind(ledger);
+    ledger.remove = (id) => (id === 'whk_bad' ? Promise.reject(new Error('damaged')) : remove(id));
+    const worker = createWorker(ledger, []);
+    worker.start();
+    await worker.stop();
+    assert.deepEqual(
+      ledger.all.map(({ id }) => id),
+      ['whk_bad'],
+    );
+  });
 });

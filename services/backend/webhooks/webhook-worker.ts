@@ -7,14 +7,15 @@ import { msUntilNextPeriod, type Clock, type Random, type Timers } from '../../.
 import type { Logger, Metered, MetricSample } from '../../../core/observe.ts';
 import { counter, gauge } from '../../../core/observe.ts';
 import { RENEW_MS, type PositionStore } from '../../../platform/journal/contract.ts';
-import { WorkLoops } from '../../../platform/jobs/work-loops.ts';
 import type { Topics } from '../events/topics.ts';
 import type { ApplicationFanout } from './application-fanout.ts';
-import type { KeyedWebhook, WebhookLedger } from './contract.ts';
+import { type KeyedWebhook, type WebhookLedger, WEBHOOK_JOB } from './contract.ts';
 import type { WebhookClient } from './webhook-client.ts';
 import { getGroupName, WebhookRunner } from './webhook-runner.ts';
 import { WebhookSender } from './webhook-sender.ts';
 import type { WorkTrigger } from '../../../platform/database/work-probe.ts';
+import { Job, type Wait } from '../../../platform/jobs/job.ts';
+import { runEach } from '../../../platform/jobs/run-each.ts';
 
 interface WebhookWorkerOptions {
   readonly ledger: WebhookLedger & {
@@ -44,33 +45,25 @@ interface WebhookWorkerOptions {
 export const SLOTS = 16;
 const PRUNE_MS = 3_600_000;
 
-export class WebhookWorker implements Metered {
+export class WebhookWorker extends Job implements Metered {
   readonly #options: WebhookWorkerOptions;
-  readonly #loops: WorkLoops;
+  readonly #pruning: Job;
   readonly #runners = new Map<string, WebhookRunner>();
   readonly #stopping = new Map<string, Promise<void>>();
   readonly #resultCounts = { taken: 0, failed: 0 };
   #paused = 0;
-  #nextPruneMs = -Infinity;
   #isPrepared = false;
   #holdsLeases = false;
 
   constructor(options: WebhookWorkerOptions) {
-    const { timers, log } = options;
+    super({ ...options, ...WEBHOOK_JOB, retryMsMax: RENEW_MS, run: () => this.#runRound() });
     this.#options = options;
-    this.#loops = new WorkLoops({ name: 'sending webhook events', max: 1, timers, log });
+    const run = (): Promise<void> => options.ledger.prune(options.clock.nowMs());
+    this.#pruning = new Job({ ...options, ...WEBHOOK_JOB, everyMs: PRUNE_MS, run });
   }
 
-  start(): void {
-    this.#loops.repeat(async () => {
-      await this.#runRound();
-      if (!this.#holdsLeases) return this.#options.whenConfigured;
-      return msUntilNextPeriod(this.#options.clock, RENEW_MS);
-    });
-  }
-
-  async stop(): Promise<void> {
-    await this.#loops.stop();
+  override async stop(): Promise<void> {
+    await Promise.all([super.stop(), this.#pruning.stop()]);
     this.#reconcile([]);
     await Promise.all([...this.#stopping.values(), this.#options.fanout.stop()]);
     if (this.#holdsLeases) await this.#options.positions.release().catch(() => undefined);
@@ -89,7 +82,7 @@ export class WebhookWorker implements Metered {
     return [...answers, gauge('parley_webhooks_paused', help, this.#paused)];
   }
 
-  async #runRound(): Promise<void> {
+  async #runRound(): Promise<Wait> {
     const { ledger, positions, fanout, clock } = this.#options;
     if (!this.#isPrepared) {
       await ledger.prepare();
@@ -98,7 +91,8 @@ export class WebhookWorker implements Metered {
     this.#isPrepared = true;
     const webhooks = await ledger.listForWorker();
     // Most servers do not have any webhooks, so they do not need leases.
-    if (webhooks.length === 0 && !this.#holdsLeases && !(await fanout.isNeeded())) return;
+    if (webhooks.length === 0 && !this.#holdsLeases && !(await fanout.isNeeded()))
+      return this.#options.whenConfigured;
     const held = await positions.acquire();
     this.#holdsLeases = true;
     const slots = new Set(held.map((one) => (typeof one === 'number' ? one : one.shard)));
@@ -107,13 +101,12 @@ export class WebhookWorker implements Metered {
     const live = own.filter(({ pausedMs }) => pausedMs === undefined);
     this.#paused = own.length - live.length;
     this.#reconcile(live);
-    if (slots.has(0)) await fanout.runRound();
+    if (slots.has(0)) await fanout.runRound(this);
     else void fanout.stop();
-    for (const webhook of all)
-      if (webhook.isRemoved && !this.#stopping.has(webhook.id)) await this.#removeWebhook(webhook);
-    if (!slots.has(0) || clock.monotonicMs() < this.#nextPruneMs) return;
-    this.#nextPruneMs = clock.monotonicMs() + PRUNE_MS;
-    await ledger.prune(clock.nowMs());
+    if (slots.has(0)) this.#pruning.start();
+    const removed = all.filter(({ id, isRemoved }) => isRemoved && !this.#stopping.has(id));
+    await runEach(removed, (webhook) => this.#removeWebhook(webhook));
+    return msUntilNextPeriod(clock, RENEW_MS);
   }
 
   /** Runs exactly these webhooks and stops all others. */

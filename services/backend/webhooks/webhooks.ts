@@ -78,7 +78,6 @@ export class Webhooks implements WebhookHandlers {
         return (await this.#applications.find(webhook.application)) && webhook;
       },
       createSender: (webhook) => this.#worker.createSender(webhook),
-      log,
     });
     const fanout = new ApplicationFanout({
       ledger: this.#tables,

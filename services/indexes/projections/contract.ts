@@ -1,5 +1,6 @@
 /** Types for the user data that the projector reads and the status that it reports to operators. */
 import type { UserId } from '../../../core/ids.ts';
+import type { JobKind } from '../../../platform/jobs/job.ts';
 
 /** The user fields that the projection tables expose in addition to those in the accounts table. */
 export interface UserProfile {
@@ -20,3 +21,8 @@ export interface ProjectionStatus {
   /** The tables contain everything that was committed before this time. 0 if they have never been fully populated. */
   readonly completeTimeMs: number;
 }
+
+export const PROJECTION_JOB: JobKind = {
+  name: 'updating the PostgreSQL projection tables',
+  table: 'parley_tables.projection',
+};

@@ -7,11 +7,7 @@ import { toParleyError } from '../../../core/errors.ts';
 import { encodeUuid, type UserId } from '../../../core/ids.ts';
 import type { Database, DatabaseSession, Row } from '../../../platform/database/database.ts';
 import { inTransaction } from '../../../platform/database/migrate.ts';
-import {
-  LEASE_MS,
-  LeaseLostError,
-  type ShardPosition,
-} from '../../../platform/journal/contract.ts';
+import { LEASE_MS, type ShardPosition } from '../../../platform/journal/contract.ts';
 import { readUserId, toUuid } from '../../../platform/database/rows.ts';
 import type { UserProfile, ProjectionStatus } from './contract.ts';
 import type { ProjectedRows } from './projected-rows.ts';
@@ -25,6 +21,7 @@ import {
 } from './table-definitions.ts';
 import type { CopyPosition } from '../../../platform/broker-client/broker-queries.ts';
 import { buildExpiryCheck } from '../../../platform/database/lease-expiry.ts';
+import { buildLeaseEnd, LeaseLostError } from '../../../platform/jobs/lease.ts';
 
 export interface Generations {
   readonly current: number;
@@ -42,7 +39,7 @@ const WRITE_MS_MAX = 60_000;
  */
 const LOCK_MS_MAX = 1000;
 const IS_EXPIRED = buildExpiryCheck('held_until', LEASE_MS);
-const HELD = `held_until = clock_timestamp() + interval '${LEASE_MS} ms'`;
+const HELD = `held_until = ${buildLeaseEnd(LEASE_MS)}`;
 
 export class ProjectedTables {
   readonly #database: Database;

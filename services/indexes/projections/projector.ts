@@ -9,18 +9,19 @@ import { toParleyError } from '../../../core/errors.ts';
 import { encodeUuid, type UserId } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/observe.ts';
 import { countShards, type ShardCount } from '../../../core/shard-count.ts';
-import {
-  LeaseLostError,
-  type Consumer,
-  type PositionStore,
-  type ShardChanges,
-  type ShardPosition,
+import type {
+  Consumer,
+  PositionStore,
+  ShardChanges,
+  ShardPosition,
+  ShardFailures,
 } from '../../../platform/journal/contract.ts';
 import { JournalFollower } from '../../../platform/journal/journal-follower.ts';
-import type { UserProfile } from './contract.ts';
+import { type UserProfile, PROJECTION_JOB } from './contract.ts';
 import { toProjectedRows } from './projected-rows.ts';
 import type { Generations, ProjectedTables } from './projected-tables.ts';
 import type { BrokerJournal } from '../../../platform/broker-client/broker-queries.ts';
+import { LeaseLostError } from '../../../platform/jobs/lease.ts';
 
 interface ProjectorOptions {
   readonly tables: ProjectedTables;
@@ -52,16 +53,12 @@ export class Projector implements Consumer, PositionStore {
   #staleGeneration = 0;
 
   constructor(options: ProjectorOptions) {
-    const { journal, clock, timers, log } = options;
     this.#options = options;
     this.#follower = new JournalFollower({
-      name: 'updating the PostgreSQL projection tables',
-      journal,
+      ...options,
+      ...PROJECTION_JOB,
       positions: this,
       consumer: this,
-      clock,
-      timers,
-      log,
     });
   }
 
@@ -114,15 +111,15 @@ export class Projector implements Consumer, PositionStore {
 
   // ---- the consumer
 
-  async process(changes: readonly ShardChanges[]): Promise<ReadonlySet<number>> {
+  async process(changes: readonly ShardChanges[]): Promise<ShardFailures> {
     const generation = this.#requireGeneration();
-    const failed = new Set<number>();
+    const failed = new Map<number, string>();
     for (const { shard, conversations } of changes)
       try {
         await this.#copy(generation, conversations);
       } catch (thrown) {
         if (thrown instanceof LeaseLostError || isDatabaseError(thrown)) throw thrown;
-        failed.add(shard);
+        failed.set(shard, toParleyError(thrown).message);
       }
     return failed;
   }

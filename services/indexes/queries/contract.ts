@@ -1,5 +1,6 @@
 /** The record types and interfaces of the conversation index. */
 import type { ApplicationId } from '../../../core/application.ts';
+import type { JobKind } from '../../../platform/jobs/job.ts';
 
 export interface ApplicationConversations {
   /**
@@ -52,3 +53,8 @@ export interface ConversationFinder {
   /** Indexes the conversation ahead of the journal, at the latest before this node's next query. */
   markChanged(conversation: Uint8Array): void;
 }
+
+export const QUERY_INDEX_JOB: JobKind = {
+  name: 'conversation indexing',
+  table: 'parley_consumers.positions',
+};

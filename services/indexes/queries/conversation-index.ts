@@ -1,15 +1,18 @@
 /** A node's conversation index. It does no work until a backend has sent the installation's first query. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ApplicationId } from '../../../core/application.ts';
-import type { Timer } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { migrate } from '../../../platform/database/migrate.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import type { WorkProbe } from '../../../platform/database/work-probe.ts';
-import type {
-  ApplicationConversations,
-  ConversationFinder,
-  ConversationQuery,
+import type { Job } from '../../../platform/jobs/job.ts';
+import { TriggeredJob } from '../../../platform/jobs/triggered-job.ts';
+import { REAL_TIMERS } from '../../../platform/system/real-time.ts';
+import {
+  type ApplicationConversations,
+  type ConversationFinder,
+  type ConversationQuery,
+  QUERY_INDEX_JOB,
 } from './contract.ts';
 import { IndexWorker, type IndexWorkerOptions } from './index-worker.ts';
 import { MIGRATIONS, SCHEMA } from './query-schema.ts';
@@ -26,15 +29,21 @@ const STOP_MS = 1000;
 
 export class ConversationIndex implements ConversationFinder, ApplicationConversations {
   readonly #options: ConversationIndexOptions;
-  readonly #trigger: Timer;
+  readonly #starter: Job;
   #starting: Promise<IndexWorker> | undefined;
   #worker: IndexWorker | undefined;
-  #isChecking = false;
-  #isStopped = false;
 
   constructor(options: ConversationIndexOptions) {
     this.#options = options;
-    this.#trigger = options.probe.whenExists(IN_USE)(() => void this.#startIfInUse());
+    const { probe, log } = options;
+    const run = (): Promise<number | undefined> => this.#startIfInUse();
+    this.#starter = new TriggeredJob(probe.whenExists(IN_USE), {
+      ...QUERY_INDEX_JOB,
+      timers: REAL_TIMERS,
+      log,
+      run,
+    });
+    this.#starter.start();
   }
 
   async find(query: ConversationQuery): ReturnType<ConversationFinder['find']> {
@@ -50,23 +59,16 @@ export class ConversationIndex implements ConversationFinder, ApplicationConvers
   }
 
   async stop(): Promise<void> {
-    this.#isStopped = true;
-    this.#trigger.cancel();
+    void this.#starter.stop();
     await Promise.race([this.#worker?.stop(), sleep(STOP_MS, undefined, { ref: false })]);
   }
 
   /** The probe also fires when it fails, so this repeats its check. */
-  async #startIfInUse(): Promise<void> {
-    if (this.#isChecking) return;
-    this.#isChecking = true;
-    try {
-      const statement = { name: 'queries_in_use', text: `select from ${IN_USE}` };
-      if ((await this.#options.getDatabase().query(statement, [])).length > 0) await this.#start();
-    } catch {
-      // The probe fires again in a second.
-    } finally {
-      this.#isChecking = false;
-    }
+  async #startIfInUse(): Promise<number | undefined> {
+    const statement = { name: 'queries_in_use', text: `select from ${IN_USE}` };
+    if ((await this.#options.getDatabase().query(statement, [])).length === 0) return undefined;
+    await this.#start();
+    return Infinity;
   }
 
   #start(): Promise<IndexWorker> {
@@ -82,8 +84,7 @@ export class ConversationIndex implements ConversationFinder, ApplicationConvers
     await migrate(database, MIGRATIONS, LOCK_MS, SCHEMA);
     const worker = new IndexWorker(database, this.#options);
     await worker.prepare();
-    if (this.#isStopped) throw new ParleyError('DRAINING', 'the server is stopping');
-    this.#trigger.cancel();
+    if (this.#starter.isStopped) throw new ParleyError('DRAINING', 'the server is stopping');
     this.#worker = worker;
     worker.start();
     return worker;

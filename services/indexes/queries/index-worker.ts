@@ -8,7 +8,7 @@ import { JournalFollower } from '../../../platform/journal/journal-follower.ts';
 import { SharedPositions } from '../../../platform/journal/shared-positions.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
-import type { ConversationFinder, ConversationQuery } from './contract.ts';
+import { type ConversationFinder, type ConversationQuery, QUERY_INDEX_JOB } from './contract.ts';
 import type { ConversationSource } from './conversation-source.ts';
 import { ConversationIndexer } from './indexer.ts';
 import { QueryTables } from './query-tables.ts';
@@ -60,7 +60,7 @@ export class IndexWorker implements ConversationFinder {
       clock: REAL_CLOCK,
     });
     this.#follower = new JournalFollower({
-      name: 'conversation indexing',
+      ...QUERY_INDEX_JOB,
       journal: source.journal,
       positions: this.#positions,
       consumer: this.#indexer,

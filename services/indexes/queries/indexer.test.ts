@@ -46,7 +46,7 @@ describe('the conversation indexer', () => {
     const { state, deliver } = await createPausedIndexer();
     await deliver(2, 1, 2);
     Object.assign(state, { nowMs: 60_000, isDown: true });
-    assert.deepEqual(await deliver(3), new Set([0]));
+    assert.deepEqual(await deliver(3), new Map([[0, 'no leader']]));
     state.isDown = false;
     await deliver(3);
     assert.deepEqual(state.flushes, [2]);

@@ -2,7 +2,12 @@
 import type { Clock } from '../../../core/clock.ts';
 import { toParleyError } from '../../../core/errors.ts';
 import { IdMap } from '../../../core/id-map.ts';
-import { RENEW_MS, type Consumer, type ShardChanges } from '../../../platform/journal/contract.ts';
+import {
+  RENEW_MS,
+  type Consumer,
+  type ShardChanges,
+  type ShardFailures,
+} from '../../../platform/journal/contract.ts';
 
 interface IndexerOptions {
   /** Copies the conversations' current state into the index. */
@@ -36,11 +41,11 @@ export class ConversationIndexer implements Consumer {
     this.#options = options;
   }
 
-  async process(changes: readonly ShardChanges[]): Promise<ReadonlySet<number>> {
+  async process(changes: readonly ShardChanges[]): Promise<ShardFailures> {
     const { clock, refresh } = this.#options;
     const startMs = clock.monotonicMs();
     const isDue = !this.hasCaughtUp || startMs >= this.#flushAtMs;
-    const failed = new Set<number>();
+    const failed = new Map<number, string>();
     for (const { shard, since, conversations } of changes) {
       const deferred = this.#deferred.get(shard) ?? {
         since,
@@ -55,7 +60,7 @@ export class ConversationIndexer implements Consumer {
         this.#deferred.delete(shard);
       } catch (thrown) {
         if (toParleyError(thrown).reason !== 'SHARD_UNAVAILABLE') throw thrown;
-        failed.add(shard);
+        failed.set(shard, toParleyError(thrown).message);
       }
     }
     const endMs = clock.monotonicMs();

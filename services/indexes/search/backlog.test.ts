@@ -9,7 +9,7 @@ import type { BrokerJournal } from '../../../platform/broker-client/broker-queri
 import type { ShardPosition } from '../../../platform/journal/contract.ts';
 import { JournalFollower } from '../../../platform/journal/journal-follower.ts';
 import { Backlog, DEFER_MS_MAX } from './backlog.ts';
-import type { IndexProgress } from './contract.ts';
+import { type IndexProgress, SEARCH_JOB } from './contract.ts';
 import { SearchIndexer } from './indexer.ts';
 import { PartBuilder, type ConversationState } from './part-builder.ts';
 import { TokenHashes } from './token-hashes.ts';
@@ -55,7 +55,7 @@ class Shard {
     });
     new JournalFollower({
       ...{
-        name: 'a test',
+        ...SEARCH_JOB,
         journal,
         consumer: this.indexer,
         clock: time,

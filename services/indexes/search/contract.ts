@@ -1,6 +1,7 @@
 /** The record types and interfaces used by the search index. */
 import type { IndexQuery, SearchPosition } from '../../../api/routines/search-parts.ts';
 import type { ShardPosition } from '../../../platform/journal/contract.ts';
+import type { JobKind } from '../../../platform/jobs/job.ts';
 import type { TokenQuery } from './tokens.ts';
 
 /** A run of consecutive messages from one conversation. */
@@ -128,3 +129,9 @@ export interface BackfillStep extends Pick<IndexStep, 'parts' | 'stale'> {
 
 /** Parts never span a boundary between blocks of this many rows, so an edit only has to rebuild a few parts. */
 export const BLOCK_ROWS = 64;
+
+export const SEARCH_JOB: JobKind = { name: 'search indexing', table: 'parley_consumers.positions' };
+export const INDEX_SWITCH_JOB: JobKind = {
+  name: 'search index maintenance',
+  table: 'parley_search.generations',
+};

@@ -3,10 +3,11 @@
  * serves searches until the target has caught up. It is removed once no node uses it. A restarted node derives the
  * state of the switch from the indexes.
  */
-import type { Timer, Timers } from '../../../core/clock.ts';
+import type { Timers } from '../../../core/clock.ts';
 import { toParleyError } from '../../../core/errors.ts';
 import { gauge, type Logger, type MetricSample } from '../../../core/observe.ts';
-import type { SearchIndex } from './contract.ts';
+import { Job } from '../../../platform/jobs/job.ts';
+import { type SearchIndex, INDEX_SWITCH_JOB } from './contract.ts';
 
 interface IndexSwitchOptions {
   readonly target: SearchIndex;
@@ -24,19 +25,18 @@ const UNUSED_CHECKS_MIN = 4;
 
 export class IndexSwitch {
   readonly #options: IndexSwitchOptions;
+  readonly #job: Job;
   /** The other indexes that still exist. */
   #obsolete: readonly SearchIndex[] = [];
   #serving: SearchIndex | undefined;
   #unusedChecks = 0;
   #lastError = '';
-  #running: Promise<void>;
-  #timer: Timer | undefined;
-  #isStopped = false;
 
   /** Starts on construction. */
   constructor(options: IndexSwitchOptions) {
     this.#options = options;
-    this.#running = this.#runCheck();
+    this.#job = new Job({ ...options, ...INDEX_SWITCH_JOB, run: () => this.#runCheck() });
+    this.#job.start();
   }
 
   get lagMs(): number | undefined {
@@ -67,30 +67,21 @@ export class IndexSwitch {
   }
 
   async stop(): Promise<void> {
-    this.#isStopped = true;
-    this.#timer?.cancel();
-    await this.#running;
+    await this.#job.stop();
     const { target, others } = this.#options;
     await Promise.all([target, ...others].map((index) => index.stopIndexing()));
   }
 
-  async #runCheck(): Promise<void> {
-    const { timers, log } = this.#options;
+  async #runCheck(): Promise<number> {
     try {
       await this.#advance();
-      if (this.#lastError !== '') log.info('search index maintenance resumed');
       this.#lastError = '';
+      return CHECK_MS;
     } catch (thrown) {
-      const cause = toParleyError(thrown).message;
-      if (cause !== this.#lastError && !this.#isStopped)
-        log.warn('search index maintenance failed; messaging is not affected', { cause });
-      this.#lastError = cause;
+      this.#lastError = toParleyError(thrown).message;
       this.#unusedChecks = 0;
+      throw thrown;
     }
-    if (this.#isStopped) return;
-    this.#timer = timers.after(CHECK_MS, () => {
-      this.#running = this.#runCheck();
-    });
   }
 
   async #advance(): Promise<void> {

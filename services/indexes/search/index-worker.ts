@@ -6,18 +6,15 @@ import type {
   BrokerJournal,
   BrokerQueries,
 } from '../../../platform/broker-client/broker-queries.ts';
-import {
-  LeaseLostError,
-  RENEW_MS,
-  type PositionStore,
-} from '../../../platform/journal/contract.ts';
+import { RENEW_MS, type PositionStore } from '../../../platform/journal/contract.ts';
 import { JournalFollower } from '../../../platform/journal/journal-follower.ts';
 import type { SharedPositions } from '../../../platform/journal/shared-positions.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
+import { renewWhile, LeaseLostError } from '../../../platform/jobs/lease.ts';
 import type { BackgroundThrottle } from './background-throttle.ts';
 import { Backlog } from './backlog.ts';
-import type { IndexStore } from './contract.ts';
+import { type IndexStore, SEARCH_JOB } from './contract.ts';
 import { SearchIndexer } from './indexer.ts';
 import type { PartBuilder } from './part-builder.ts';
 import type { TailSupport } from './tail-support.ts';
@@ -77,7 +74,7 @@ export class IndexWorker {
       clock: REAL_CLOCK,
     });
     this.#follower = new JournalFollower({
-      name: 'search indexing',
+      ...SEARCH_JOB,
       journal,
       positions: this.#followerPositions(),
       consumer: this.#indexer,
@@ -115,10 +112,7 @@ export class IndexWorker {
   #advanceUpgrade(): Promise<boolean> {
     const { upgrade } = this.#options;
     if (upgrade === undefined) return Promise.resolve(false);
-    const renewal = REAL_TIMERS.every(RENEW_MS, () => {
-      this.#renewLeases().catch(() => undefined);
-    });
-    return upgrade().finally(() => renewal.cancel());
+    return renewWhile(REAL_TIMERS, RENEW_MS, () => this.#renewLeases(), upgrade);
   }
 
   get shards(): readonly number[] {

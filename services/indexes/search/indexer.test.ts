@@ -4,7 +4,8 @@ import { describe, it } from 'mocha';
 import { ParleyError } from '../../../core/errors.ts';
 import { encodeUuid } from '../../../core/ids.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
-import { LeaseLostError } from '../../../platform/journal/contract.ts';
+import { LeaseLostError } from '../../../platform/jobs/lease.ts';
+import type { ShardFailures } from '../../../platform/journal/contract.ts';
 import { Backlog } from './backlog.ts';
 import { buildFilterCondition } from './bloom-filter.ts';
 import type { IndexedPart, IndexProgress } from './contract.ts';
@@ -84,7 +85,7 @@ function createFixture(messages: object[], page: number) {
     isIdle: () => seen.isCalm,
     clock: time,
   });
-  const take = (epoch = 1): Promise<ReadonlySet<number>> =>
+  const take = (epoch = 1): Promise<ShardFailures> =>
     indexer.process([{ shard: 3, epoch, since: 0, conversations: [CHAT], firstRows: [] }]);
   const remove = (sequence: number): void => {
     const gone = { ...messages[sequence - 1], deleted: true, content: undefined };
@@ -276,13 +277,13 @@ describe('the message index', () => {
     assert.deepEqual([seen.puts, countRows(parts)], [1, 3]);
     leave();
     texts.push(...createMessages(1, 1));
-    assert.deepEqual([...(await indexer.process(changes))], [0]);
+    assert.deepEqual([...(await indexer.process(changes)).keys()], [0]);
     assert.equal(countRows(parts), 5);
   });
 
   it('defers a shard that has no leader', async () => {
     const { take, leave } = createFixture([createMessage(1, 'one')], 10);
     leave();
-    assert.deepEqual([...(await take())], [3]);
+    assert.deepEqual([...(await take())], [[3, 'no leader']]);
   });
 });

@@ -9,11 +9,7 @@ import type { Clock } from '../../../core/clock.ts';
 import { toParleyError } from '../../../core/errors.ts';
 import { encodeUuid } from '../../../core/ids.ts';
 import { getSearchText } from '../../../core/search-normalization.ts';
-import {
-  LeaseLostError,
-  type Consumer,
-  type ShardChanges,
-} from '../../../platform/journal/contract.ts';
+import type { Consumer, ShardChanges, ShardFailures } from '../../../platform/journal/contract.ts';
 import type { Backlog, BacklogEntry } from './backlog.ts';
 import {
   BLOCK_ROWS,
@@ -24,6 +20,7 @@ import {
 } from './contract.ts';
 import { getBlockNumber, type PartBuilder, type ConversationState } from './part-builder.ts';
 import type { BrokerJournal } from '../../../platform/broker-client/broker-queries.ts';
+import { LeaseLostError } from '../../../platform/jobs/lease.ts';
 
 interface IndexerOptions {
   readonly tables: Omit<IndexStore, 'find'>;
@@ -109,12 +106,12 @@ export class SearchIndexer implements Consumer {
     return this.#options.backlog.getSince(shard);
   }
 
-  async process(changes: readonly ShardChanges[]): Promise<ReadonlySet<number>> {
+  async process(changes: readonly ShardChanges[]): Promise<ShardFailures> {
     const { backlog, clock } = this.#options;
     this.#completeTimeMs ??= clock.nowMs();
     this.#dropReassigned();
     this.#isBusy = changes.flatMap((one) => one.conversations).length >= BUSY_CONVERSATIONS;
-    const failed = new Set<number>();
+    const failed = new Map<number, string>();
     for (const epoch of new Set(changes.map((one) => one.epoch))) {
       const shards = changes.filter((one) => one.epoch === epoch);
       await this.#enqueue(epoch, shards.filter(hasHeads));
@@ -207,7 +204,7 @@ export class SearchIndexer implements Consumer {
   async #indexInSteps(
     epoch: number,
     due: readonly DueConversation[],
-    failed: Set<number>,
+    failed: Map<number, string>,
     isPaced: boolean,
   ): Promise<void> {
     const { clock, sleep } = this.#options;
@@ -221,27 +218,28 @@ export class SearchIndexer implements Consumer {
       if (isPaced && waitMs > 0) await sleep(waitMs);
       const step = due.slice(at, at + size).filter(({ shard }) => !failed.has(shard));
       const shards = new Set(step.map(({ shard }) => shard));
-      if (shards.size > 1 && (await this.#tryIndex(epoch, step))) continue;
+      if (shards.size > 1 && (await this.#tryIndex(epoch, step)) === undefined) continue;
       // One unreadable shard must not hold back the others.
       for (const shard of shards) {
         const own = step.filter((one) => one.shard === shard);
-        if (!(await this.#tryIndex(epoch, own))) failed.add(shard);
+        const cause = await this.#tryIndex(epoch, own);
+        if (cause !== undefined) failed.set(shard, cause);
       }
     }
   }
 
-  /** The conversations share their transactions. Returns false if any of them could not be read. */
-  async #tryIndex(epoch: number, due: readonly DueConversation[]): Promise<boolean> {
+  /** The conversations share their transactions. Returns the cause if any of them could not be read. */
+  async #tryIndex(epoch: number, due: readonly DueConversation[]): Promise<string | undefined> {
     try {
       await this.#index(
         epoch,
         due.map(({ conversation }) => conversation),
       );
       for (const one of due) this.#options.backlog.remove(one);
-      return true;
+      return undefined;
     } catch (thrown) {
       if (thrown instanceof LeaseLostError || isDatabaseError(thrown)) throw thrown;
-      return false;
+      return toParleyError(thrown).message;
     }
   }
 

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import type { Clock } from '../../../core/clock.ts';
 import { gauge, type Logger, type MetricSample } from '../../../core/observe.ts';
 import { DAY, MINUTE } from '../../../core/units.ts';
+import { computeBackoffMs } from '../../../core/backoff.ts';
 import { writeFileAtomic } from '../../../platform/system/atomic-write.ts';
 import { withoutLists, type BackupOutcome } from './backup-job.ts';
 import type { BackupSettings } from './backup-node.ts';
@@ -97,7 +98,7 @@ export class BackupSchedule {
     if (![layout, ''].includes(getLayout())) return 'make';
     const getRetryMs = (act: BackupAct, usualMs: number): number => {
       const excess = this.#state.crashes[act] - CRASHES_MAX;
-      return excess < 0 ? usualMs : Math.min(DAY, RETRY_MS * 2 ** excess);
+      return excess < 0 ? usualMs : computeBackoffMs(excess, RETRY_MS, DAY);
     };
     const isBackupDue = hasPassed(
       triedMs,

@@ -11,6 +11,7 @@ import { splitRawIds } from '../../../core/ids.ts';
 import type { Logger, MetricSample } from '../../../core/observe.ts';
 import type { AdminHandlers } from '../../../platform/service/admin-calls.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
+import { Job } from '../../../platform/jobs/job.ts';
 import { BackupCoordinator, fetchStatuses, type BackupPeers } from './backup-coordinator.ts';
 import type { BackupOutcome } from './backup-job.ts';
 import { readProgress } from './backup-progress.ts';
@@ -29,6 +30,7 @@ import { holdData, type HoldOptions } from './hold-data.ts';
 import { describeBackups } from './list-backups.ts';
 import { removeLeftovers, openBackups, openDestination } from './open-backups.ts';
 import { getPinnedFolder } from './pinned-data.ts';
+import { BACKUP_JOB } from './contract.ts';
 
 export type BackupHandlers = Pick<
   AdminHandlers,
@@ -68,7 +70,7 @@ export class Backups implements BackupHandlers {
   readonly #coordinator: BackupCoordinator;
   readonly #queue: BackupQueue;
   readonly #startTimeMs = REAL_CLOCK.nowMs();
-  #timer: NodeJS.Timeout | undefined;
+  #job: Job | undefined;
   #phase: 'starting' | 'started' | 'stopped' = 'starting';
   /** The last share that another node requested. */
   #requested: { readonly token: string; outcome?: BackupOutcome } | undefined;
@@ -103,16 +105,26 @@ export class Backups implements BackupHandlers {
     this.#phase = 'started';
     if (!this.#isEnabled) return;
     this.#schedule.countCrash();
-    this.#timer = setInterval(() => void this.#queue.runIfDue(), Math.min(CHECK_MS, backupMs));
-    this.#timer.unref();
+    const timing = {
+      everyMs: Math.min(CHECK_MS, backupMs),
+      firstWait: Infinity,
+      limitMs: Infinity,
+    };
+    this.#job ??= new Job({
+      ...BACKUP_JOB,
+      ...timing,
+      timers: REAL_TIMERS,
+      log: this.#options.log,
+      run: () => this.#queue.runIfDue(),
+    });
+    this.#job.start();
   }
 
   /** A running backup process exits when the server does. */
   stop(): void {
     this.#phase = 'stopped';
     this.#queue.stop();
-    clearInterval(this.#timer);
-    this.#timer = undefined;
+    void this.#job?.stop();
   }
 
   metrics(): readonly MetricSample[] {

@@ -11,6 +11,7 @@
  *   leases/*.seen-by-*      when another node first read that lease
  *   node-<node>/            the same layout, with backups of one cluster node alone
  */
+import type { JobKind } from '../../../platform/jobs/job.ts';
 
 /** A directory or a bucket. Names are relative paths that use `/` as the separator. */
 export interface BackupStorage {
@@ -155,3 +156,5 @@ export const PART_BYTES: number = 8 << 20;
 
 /** The folder in media storage for snapshots of logs that are stored in a log engine. */
 export const SNAPSHOT_FOLDER = 'snapshots';
+
+export const BACKUP_JOB: JobKind = { name: 'scheduling backups', table: undefined };

@@ -1,7 +1,6 @@
 /** Runs a node's checks for a database or file store that went back in time or split, in the background and on request. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Stores } from '../../../api/store-client/stores.ts';
-import type { Timer } from '../../../core/clock.ts';
 import { ParleyError, toErrorMessage } from '../../../core/errors.ts';
 import type { Logger } from '../../../core/observe.ts';
 import type { Plain } from '../../../proto/codec.ts';
@@ -18,6 +17,9 @@ import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
 import { listRevokedSessions } from '../../accounts/access/grace-revocations.ts';
 import { hasRole, type Config } from '../../../platform/config/config.ts';
 import { acceptsUploads } from '../../../platform/config/media-settings.ts';
+import { Job, RETRY_MS } from '../../../platform/jobs/job.ts';
+import { TriggeredJob } from '../../../platform/jobs/triggered-job.ts';
+import { LOSS_JOB, REPAIR_JOB } from '../inventory/contract.ts';
 import { createDatabaseProbe, createFileProbe, type CopyProbe } from './copy-probes.ts';
 import { DatabaseWatch } from './database-watch.ts';
 import { FileWatch } from './file-watch.ts';
@@ -56,7 +58,9 @@ export class LossWatch {
   readonly #splits: readonly SplitWatch[];
   readonly #repair = new SerialTask(() => this.#runRepair());
   readonly #stopping = new AbortController();
-  #timers: readonly Timer[] | undefined;
+  #jobs: readonly Job[] = [];
+  #repairJob: Job | undefined;
+  #unsubscribe: (() => void) | undefined;
 
   constructor(deps: LossWatchDependencies) {
     this.#deps = deps;
@@ -77,24 +81,37 @@ export class LossWatch {
 
   /** `identity` names the cluster and its epoch. */
   start(identity: string, probe: WorkProbe): void {
-    if (this.#timers !== undefined) return;
+    if (this.#jobs.length > 0) return;
     this.#known.load(identity);
     const database = this.#database;
+    this.#unsubscribe = subscribeToWrites((table) => database.onWrite(table));
+    const shared = { ...LOSS_JOB, timers: REAL_TIMERS, log: this.#deps.log };
+    const whenWritten = probe.whenNumber(TOTAL_WRITES, (total) => database.needsCheck(total));
     // The health checks report a store that cannot be checked.
-    const check = (): void => void this.#checkStores(this.#deps.membership.nodes, true);
-    this.#timers = [
-      { cancel: subscribeToWrites((table) => database.onWrite(table)) },
-      probe.whenNumber(TOTAL_WRITES, (total) => database.needsCheck(total))(() =>
-        database.check.request(),
-      ),
-      probe.whenExists(DUE_REPAIRS)(() => this.#repair.request()),
-      REAL_TIMERS.after(FIRST_CHECK_MS, check),
-      REAL_TIMERS.every(CHECK_MS, check),
+    const check = async (): Promise<void> =>
+      void (await this.#checkStores(this.#deps.membership.nodes, true));
+    this.#repairJob = new TriggeredJob(probe.whenExists(DUE_REPAIRS), {
+      ...{ ...shared, ...REPAIR_JOB, limitMs: Infinity },
+      // The probe does not fire if another node finishes the repair.
+      run: (job): Promise<number | undefined> =>
+        this.#repair.run().then(() => (job.isFailing ? RETRY_MS : undefined)),
+    });
+    this.#jobs = [
+      this.#repairJob,
+      new TriggeredJob(whenWritten, {
+        ...shared,
+        retryMsMax: RETRY_MS,
+        // The probe also fires while the database is being opened.
+        run: async () => this.#deps.database() && database.check.run(),
+      }),
+      new Job({ ...shared, firstWait: FIRST_CHECK_MS, everyMs: CHECK_MS, run: check }),
     ];
+    for (const job of this.#jobs) job.start();
   }
 
   async stop(): Promise<void> {
-    for (const timer of this.#timers ?? []) timer.cancel();
+    this.#unsubscribe?.();
+    for (const job of this.#jobs) void job.stop();
     if (this.#database.hasUncountedWrites)
       await Promise.race([Promise.allSettled([this.#database.check.run()]), sleep(STOP_MS)]);
     this.#stopping.abort();
@@ -159,8 +176,10 @@ export class LossWatch {
   }
 
   async #runRepair(): Promise<void> {
-    const [database, stores] = [this.requireDatabase(), this.#deps.stores()];
-    if (stores === undefined || !(await isRepairPending(database))) return;
+    const [database, stores] = [this.#deps.database(), this.#deps.stores()];
+    if (database === undefined || stores === undefined) return;
+    // A failed repair keeps its lease, so a run without an error does not show that it has recovered.
+    if (!(await isRepairPending(database))) return this.#repairJob?.succeed('sessions');
     await repairRevocations({
       ...this.#deps,
       database,
@@ -168,10 +187,6 @@ export class LossWatch {
         runRoutine(listRevokedSessions(user, true), { broker: new BrokerReader(stores) }),
       nowMs: () => REAL_CLOCK.nowMs(),
       signal: this.#stopping.signal,
-    }).catch((error: unknown) =>
-      this.#deps.log.warn('cannot apply the revocations in the log again; retrying', {
-        cause: toErrorMessage(error),
-      }),
-    );
+    }).catch((error: unknown) => this.#repairJob?.fail('sessions', toErrorMessage(error)));
   }
 }

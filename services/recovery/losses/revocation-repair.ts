@@ -8,6 +8,7 @@ import { SYSTEM_USER } from '../../../core/system-user.ts';
 import type { AuditLog } from '../../accounts/audit/contract.ts';
 import type { Database, Row, Value } from '../../../platform/database/database.ts';
 import { readText } from '../../../platform/database/rows.ts';
+import { buildLeaseEnd } from '../../../platform/jobs/lease.ts';
 
 interface RepairOptions {
   readonly database: Pick<Database, 'query'>;
@@ -21,7 +22,7 @@ interface RepairOptions {
 export const DUE_REPAIRS = 'losses where repair_at <= now()';
 
 const USERS_AT_ONCE = 100;
-const LEASE = `now() + interval '5 s'`;
+const LEASE = buildLeaseEnd(5_000);
 const STATEMENTS = {
   claim: `update losses set repair_at = ${LEASE} where loss_id = (select loss_id from ${DUE_REPAIRS} limit 1 for update skip locked)
     returning loss_id, coalesce(repaired_user_id, '${'0'.repeat(32)}') as after`,

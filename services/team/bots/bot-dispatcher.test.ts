@@ -4,6 +4,9 @@ import { hex } from '../../../core/bytes.ts';
 import { encodeId, newRawId } from '../../../core/ids.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import { quarantinedError } from '../../../core/quarantine-error.ts';
+import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { ParleyError } from '../../../core/errors.ts';
+import { listStalls } from '../../../platform/jobs/job.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { Row } from '../../../proto/gen/parley/v1/types_pb.ts';
 import { BotDispatcher } from './bot-dispatcher.ts';
@@ -39,6 +42,7 @@ class FakeChat implements UserChats {
     getShard: () => 0,
     clock: this.time,
     timers: this.time,
+    log: NOOP_LOGGER,
   });
 
   async list(): Promise<readonly Uint8Array[]> {
@@ -143,5 +147,23 @@ describe('bots with a URL', () => {
     chat.addMessage(chat.person);
     await chat.changed();
     assert.equal(chat.marks.get(hex(user)), 2);
+  });
+
+  it('receive other conversations while one is unreadable, which is reported', async () => {
+    const chat = new FakeChat();
+    const [broken, getState] = [newRawId(7), chat.getDeliveryState.bind(chat)];
+    chat.list = async () => [broken, chat.id];
+    (chat as UserChats).getDeliveryState = (user, conversation) =>
+      conversation === broken
+        ? Promise.reject(new ParleyError('SHARD_UNAVAILABLE', 'no leader'))
+        : getState(user);
+    chat.addMessage(chat.person);
+    await chat.courier.onRoundEnd();
+    await chat.settled();
+    assert.deepEqual(chat.posted, ['1']);
+    assert.equal(listStalls(0).get('bot event delivery'), `${encodeId('cnv', broken)}: no leader`);
+    chat.getDeliveryState = getState;
+    await chat.time.advance(5_000);
+    assert.equal(listStalls(0).get('bot event delivery'), undefined);
   });
 });

@@ -5,9 +5,10 @@
  */
 import { hex, sameBytes } from '../../../core/bytes.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
-import { gauge, type MetricSample } from '../../../core/observe.ts';
+import { gauge, type MetricSample, type Logger } from '../../../core/observe.ts';
 import { ignoreQuarantined } from '../../../core/quarantine-error.ts';
-import type { Consumer, ShardChanges } from '../../../platform/journal/contract.ts';
+import type { Consumer, ShardChanges, ShardFailures } from '../../../platform/journal/contract.ts';
+import { runEach } from '../../../platform/jobs/run-each.ts';
 import { BotLane } from './bot-lane.ts';
 import type { CallbackBot, PostCallback, Poster, UserChats } from './contract.ts';
 
@@ -21,6 +22,7 @@ interface DispatcherDependencies {
   readonly getShard: (conversation: Uint8Array) => number;
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly log: Logger;
 }
 
 interface BotState {
@@ -46,7 +48,7 @@ export class BotDispatcher implements Consumer {
     this.#deps = deps;
   }
 
-  async process(changes: readonly ShardChanges[]): Promise<ReadonlySet<number>> {
+  async process(changes: readonly ShardChanges[]): Promise<ShardFailures> {
     const marks: Promise<void>[] = [];
     for (const { conversations } of changes)
       for (const conversation of conversations) {
@@ -59,7 +61,7 @@ export class BotDispatcher implements Consumer {
     // Failures are ignored. The next change updates the marker again, and a rejection is expected if the member has
     // left the group.
     await Promise.allSettled(marks);
-    return new Set();
+    return new Map();
   }
 
   async onRoundEnd(): Promise<number> {
@@ -91,7 +93,7 @@ export class BotDispatcher implements Consumer {
     await this.#updatePosters(await listPosters());
     const held = [...getShards()].sort((a, b) => a - b).join();
     // After taking over shards from another worker, this worker does not know which rows are still undelivered.
-    const shardsChanged = held !== this.#shardsKey;
+    if (held !== this.#shardsKey) for (const bot of this.#bots.values()) bot.chats = new Set();
     this.#shardsKey = held;
     const bots = await listCallbackBots();
     const keys = new Set(bots.map(({ user }) => hex(user)));
@@ -100,7 +102,7 @@ export class BotDispatcher implements Consumer {
         lane.stop();
         this.#bots.delete(key);
       }
-    for (const bot of bots) await this.#refreshBot(bot, shardsChanged);
+    await runEach(bots, (bot) => this.#refreshBot(bot));
   }
 
   /** When a post-only member is first discovered, its earlier messages are also marked as read. */
@@ -120,7 +122,7 @@ export class BotDispatcher implements Consumer {
   }
 
   /** Wakes the bot for newly discovered conversations, because it may have missed their first rows. */
-  async #refreshBot(bot: CallbackBot, shardsChanged: boolean): Promise<void> {
+  async #refreshBot(bot: CallbackBot): Promise<void> {
     const { chats, getShards, getShard } = this.#deps;
     const key = hex(bot.user);
     const called = this.#bots.get(key) ?? {
@@ -128,7 +130,7 @@ export class BotDispatcher implements Consumer {
       chats: new Set(),
     };
     called.lane.bot = bot;
-    const before: ReadonlySet<string> = shardsChanged ? new Set() : called.chats;
+    const before: ReadonlySet<string> = called.chats;
     const held = new Set(getShards());
     const all = (await chats.list(bot.user).catch(ignoreQuarantined)) ?? [];
     const mine = all.filter((one) => held.has(getShard(one)));

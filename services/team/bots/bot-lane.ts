@@ -7,19 +7,25 @@ import { hex } from '../../../core/bytes.ts';
 import type { Timers } from '../../../core/clock.ts';
 import { encodeId } from '../../../core/ids.ts';
 import { isDelayedByQuarantine } from '../../../core/quarantine-error.ts';
+import { computeBackoffMs } from '../../../core/backoff.ts';
+import { toParleyError } from '../../../core/errors.ts';
+import type { Logger } from '../../../core/observe.ts';
+import { Job } from '../../../platform/jobs/job.ts';
 import { getCodec, type Plain } from '../../../proto/codec.ts';
 import { ServerFrameSchema } from '../../../proto/gen/parley/client/v1/session_pb.ts';
 import type { Row } from '../../../proto/gen/parley/v1/types_pb.ts';
-import type { CallbackBot, PostCallback, UserChats } from './contract.ts';
+import { type CallbackBot, type PostCallback, type UserChats, BOT_JOB } from './contract.ts';
 
 interface LaneDependencies {
   readonly chats: UserChats;
   readonly post: PostCallback;
   readonly timers: Timers;
+  readonly log: Logger;
 }
 
 const FRAMES = getCodec(ServerFrameSchema);
 const QUARANTINED_MS = 60_000;
+const UNREADABLE_MS = 5_000;
 const AGAIN_MS = 1_000;
 const AGAIN_MS_MAX = 10 * 60_000;
 
@@ -28,13 +34,16 @@ export class BotLane {
   readonly #deps: LaneDependencies;
   readonly #waiting = new Map<string, Uint8Array>();
   readonly #postponed = new Set<string>();
+  readonly #job: Job;
+  /** Also true during a backoff, so that new rows do not shorten it. */
   #isBusy = false;
-  #isStopped = false;
   #failures = 0;
 
   constructor(bot: CallbackBot, deps: LaneDependencies) {
     this.bot = bot;
     this.#deps = deps;
+    const fields = { bot: encodeId('usr', bot.user) };
+    this.#job = new Job({ ...deps, ...BOT_JOB, fields, run: () => this.#deliverNext() });
   }
 
   /** The number of conversations that may have pending rows for the bot. */
@@ -44,46 +53,44 @@ export class BotLane {
 
   wake(conversation: Uint8Array): void {
     this.#waiting.set(hex(conversation), conversation);
-    if (!this.#isBusy) void this.#run();
+    if (!this.#isBusy) this.#job.wake();
+    this.#job.start();
   }
 
   stop(): void {
-    this.#isStopped = true;
+    void this.#job.stop();
   }
 
-  async #run(): Promise<void> {
-    this.#isBusy = true;
-    for (
-      let [next] = this.#waiting;
-      next !== undefined && !this.#isStopped;
-      [next] = this.#waiting
-    ) {
-      const [key, conversation] = next;
-      // Any rows that arrive in the meantime will wake this loop again.
-      this.#waiting.delete(key);
-      const mayContinue = await this.#deliver(conversation).catch((error: unknown) => {
-        if (!isDelayedByQuarantine(error)) return false;
-        this.#postpone(conversation);
-        return true;
-      });
-      if (mayContinue) {
-        this.#failures = 0;
-        continue;
+  async #deliverNext(): Promise<number> {
+    const [next] = this.#waiting;
+    this.#isBusy = next !== undefined;
+    if (next === undefined) return Infinity;
+    const [key, conversation] = next;
+    // Any rows that arrive in the meantime will add the conversation again.
+    this.#waiting.delete(key);
+    try {
+      const isAccepted = await this.#deliver(conversation);
+      if (this.#job.isFailing) this.#job.succeed(encodeId('cnv', conversation));
+      if (!isAccepted) {
+        this.#waiting.set(key, conversation);
+        return computeBackoffMs(this.#failures++, AGAIN_MS, AGAIN_MS_MAX);
       }
-      this.#waiting.set(key, conversation);
-      const waitMs = Math.min(AGAIN_MS_MAX, AGAIN_MS * 2 ** this.#failures++);
-      this.#deps.timers.after(waitMs, () => void this.#run());
-      return;
+      this.#failures = 0;
+    } catch (error) {
+      const isQuarantined = isDelayedByQuarantine(error);
+      if (!isQuarantined)
+        this.#job.fail(encodeId('cnv', conversation), toParleyError(error).message);
+      this.#postpone(conversation, isQuarantined ? QUARANTINED_MS : UNREADABLE_MS);
     }
-    this.#isBusy = false;
+    return 0;
   }
 
-  /** A release may add no row, so nothing else would wake the conversation. */
-  #postpone(conversation: Uint8Array): void {
+  /** A recovery or release may add no row, so nothing else would wake the conversation. */
+  #postpone(conversation: Uint8Array, delayMs: number): void {
     const key = hex(conversation);
     if (this.#postponed.has(key)) return;
     this.#postponed.add(key);
-    this.#deps.timers.after(QUARANTINED_MS, () => {
+    this.#deps.timers.after(delayMs, () => {
       this.#postponed.delete(key);
       this.wake(conversation);
     });
@@ -94,6 +101,7 @@ export class BotLane {
     const { chats } = this.#deps;
     const { user } = this.bot;
     for (;;) {
+      this.#job.recordProgress();
       const state = await chats.getDeliveryState(user, conversation);
       if (state === undefined || state.head <= state.delivered) return true;
       const { rows, through } = await chats.readRows(user, conversation, state);

@@ -3,13 +3,12 @@
  * bot exists.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Timer } from '../../../core/clock.ts';
 import { toParleyError } from '../../../core/errors.ts';
 import { encodeId, parseId } from '../../../core/ids.ts';
 import type { Logger, MetricSample } from '../../../core/observe.ts';
 import type { ShardCount } from '../../../core/shard-count.ts';
 import { BotDispatcher } from './bot-dispatcher.ts';
-import type { CallbackBot, PostCallback, Poster } from './contract.ts';
+import { type CallbackBot, type PostCallback, type Poster, BOT_JOB } from './contract.ts';
 import { JournalFollower } from '../../../platform/journal/journal-follower.ts';
 import { SharedPositions } from '../../../platform/journal/shared-positions.ts';
 import { Database } from '../../../platform/database/database.ts';
@@ -21,6 +20,8 @@ import { parseSecret, buildSignedHeaders } from '../../../platform/outbound/sign
 import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
 import type { WorkProbe } from '../../../platform/database/work-probe.ts';
 import type { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
+import type { Job } from '../../../platform/jobs/job.ts';
+import { TriggeredJob } from '../../../platform/jobs/triggered-job.ts';
 import { createUserChats } from './user-chats.ts';
 
 interface BotsOptions {
@@ -49,10 +50,9 @@ const ANSWER_BYTES_MAX = 64 * 1024;
 export class Bots {
   readonly #options: BotsOptions;
   readonly #publicFetch: PublicFetch;
-  #pollTimer: Timer | undefined;
+  readonly #starter: Job;
   #dispatcher: BotDispatcher | undefined;
   #follower: JournalFollower | undefined;
-  #isStopped = false;
   /** URLs that were blocked locally, as opposed to rejected by the remote host. Each one is only logged once. */
   readonly #rejectedUrls = new Set<string>();
 
@@ -62,12 +62,17 @@ export class Bots {
     const setting = 'PARLEY_WEBHOOK_PRIVATE';
     this.#options = options;
     this.#publicFetch = new PublicFetch({ ...REAL_NETWORK, allowsPrivate, setting });
-    this.#schedulePoll();
+    this.#starter = new TriggeredJob(options.probe.whenExists(BOTS_TO_SERVE), {
+      ...BOT_JOB,
+      timers: REAL_TIMERS,
+      log: options.log,
+      run: () => this.#startIfNeeded(),
+    });
+    this.#starter.start();
   }
 
   async stop(): Promise<void> {
-    this.#isStopped = true;
-    this.#pollTimer?.cancel();
+    void this.#starter.stop();
     this.#dispatcher?.stop();
     await Promise.race([this.#follower?.stop(), sleep(STOP_MS, undefined, { ref: false })]);
     this.#publicFetch.stop();
@@ -77,21 +82,11 @@ export class Bots {
     return this.#dispatcher?.metrics() ?? [];
   }
 
-  #schedulePoll(): void {
-    this.#pollTimer = this.#options.probe.whenExists(BOTS_TO_SERVE)(() => {
-      this.#pollTimer?.cancel();
-      Promise.all([this.#listPosters(), this.#listCallbackBots()]).then(
-        ([posters, called]) => {
-          if (this.#isStopped) return;
-          if (posters.length + called.length > 0) this.#start();
-          else this.#schedulePoll();
-        },
-        // The accounts service is unavailable.
-        () => {
-          if (!this.#isStopped) this.#schedulePoll();
-        },
-      );
-    });
+  async #startIfNeeded(): Promise<number | undefined> {
+    const [posters, called] = await Promise.all([this.#listPosters(), this.#listCallbackBots()]);
+    if (this.#starter.isStopped || posters.length + called.length === 0) return undefined;
+    this.#start();
+    return Infinity;
   }
 
   #start(): void {
@@ -100,7 +95,7 @@ export class Bots {
     const database = new Database({ target, poolMax: 1 });
     const positions = new SharedPositions({ database, consumer: 'bots', worker, isHelper, shards });
     const follower: JournalFollower = new JournalFollower({
-      ...{ name: 'bot event delivery', journal: events, positions },
+      ...{ ...BOT_JOB, journal: events, positions },
       consumer: (this.#dispatcher = new BotDispatcher({
         chats: createUserChats(broker),
         post: this.#post,
@@ -108,7 +103,7 @@ export class Bots {
         listCallbackBots: () => this.#listCallbackBots(),
         getShards: () => follower.shards,
         getShard: (conversation) => events.getShard(conversation),
-        ...{ clock: REAL_CLOCK, timers: REAL_TIMERS },
+        ...{ clock: REAL_CLOCK, timers: REAL_TIMERS, log },
       })),
       ...{ clock: REAL_CLOCK, timers: REAL_TIMERS, log },
     });

@@ -1,6 +1,7 @@
 /** The dependencies for delivering messages to bots. IDs are raw bytes. */
 import type { Plain } from '../../../proto/codec.ts';
 import type { Row } from '../../../proto/gen/parley/v1/types_pb.ts';
+import type { JobKind } from '../../../platform/jobs/job.ts';
 
 /** A bot that receives updates as HTTP requests to its URL. */
 export interface CallbackBot {
@@ -41,3 +42,5 @@ export interface UserChats {
 
 /** Resolves to true if the endpoint accepted the request. Never rejects. */
 export type PostCallback = (bot: CallbackBot, id: string, body: string) => Promise<boolean>;
+
+export const BOT_JOB: JobKind = { name: 'bot event delivery', table: 'parley_consumers.positions' };

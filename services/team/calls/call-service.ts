@@ -1,5 +1,5 @@
 /** Serves the Calls methods. Any node can serve any request, because the state is in PostgreSQL. */
-import type { Timer, Timers } from '../../../core/clock.ts';
+import type { Timers } from '../../../core/clock.ts';
 import { getReasonRule, ParleyError, toParleyError } from '../../../core/errors.ts';
 import { encodeId, splitRawIds } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/observe.ts';
@@ -12,9 +12,16 @@ import type { Plain } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/client/v1/calls_pb.ts';
 import type { Conversation } from '../../../proto/gen/parley/v1/types_pb.ts';
 import type { WorkProbe } from '../../../platform/database/work-probe.ts';
+import type { Job } from '../../../platform/jobs/job.ts';
+import { TriggeredJob } from '../../../platform/jobs/triggered-job.ts';
 import { WindowLimiter } from '../../accounts/identity/sign-in/window-limiter.ts';
 import type { CallPusher } from '../../push/contract.ts';
-import type { SendHint, WorkspaceHandlers, WorkspaceService } from '../contract.ts';
+import {
+  type SendHint,
+  type WorkspaceHandlers,
+  type WorkspaceService,
+  CALL_PRUNING_JOB,
+} from '../contract.ts';
 import { CallPermissions, type PermissionDependencies } from './call-permissions.ts';
 import {
   addParticipant,
@@ -54,14 +61,18 @@ export class CallService implements WorkspaceService {
   readonly #table: CallTable;
   readonly #starts: WindowLimiter;
   readonly #hints: MemberHints;
-  #trigger: Timer | undefined;
-  #pruning: Promise<void> | undefined;
+  readonly #pruning: Job;
 
   constructor(deps: CallDependencies) {
     this.#deps = deps;
     this.#table = new CallTable(deps);
     this.#starts = new WindowLimiter(deps.clock, START_LIMIT);
     this.#hints = new MemberHints(deps);
+    this.#pruning = new TriggeredJob(deps.probe.whenExists(EXPIRED_CALLS), {
+      ...deps,
+      ...CALL_PRUNING_JOB,
+      run: () => this.#table.prune(),
+    });
   }
 
   readonly handlers: WorkspaceHandlers<'Calls'> = {
@@ -78,19 +89,12 @@ export class CallService implements WorkspaceService {
   }
 
   start(): void {
-    this.#trigger ??= this.#deps.probe.whenExists(EXPIRED_CALLS)(() => {
-      // The probe fires again after a failure.
-      this.#pruning ??= this.#table
-        .prune()
-        .catch(() => undefined)
-        .finally(() => (this.#pruning = undefined));
-    });
+    this.#pruning.start();
   }
 
   async stop(): Promise<void> {
-    this.#trigger?.cancel();
     this.#hints.stop();
-    await this.#pruning;
+    await this.#pruning.stop();
   }
 
   async #join(request: Plain<pb.JoinCallRequest>, caller: Caller): Promise<object> {

@@ -11,12 +11,18 @@ import type { Caller } from '../../../api/methods/caller.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { SetDefaultChannelRequest } from '../../../proto/gen/parley/client/v1/channels_pb.ts';
 import type { BrokerQueries } from '../../../platform/broker-client/broker-queries.ts';
-import { WorkLoops } from '../../../platform/jobs/work-loops.ts';
 import type { Database, Statement } from '../../../platform/database/database.ts';
 import { readUserId, toUuid } from '../../../platform/database/rows.ts';
 import type { WorkProbe } from '../../../platform/database/work-probe.ts';
-import type { WorkspaceHandlers, WorkspaceService } from '../contract.ts';
+import {
+  type WorkspaceHandlers,
+  type WorkspaceService,
+  DEFAULT_CHANNELS_JOB,
+} from '../contract.ts';
 import { isQuarantinedError } from '../../../core/quarantine-error.ts';
+import type { Job } from '../../../platform/jobs/job.ts';
+import { TriggeredJob } from '../../../platform/jobs/triggered-job.ts';
+import { runEach } from '../../../platform/jobs/run-each.ts';
 import { isServerAdmin } from './channel-authority.ts';
 import {
   clearSkipped,
@@ -66,23 +72,27 @@ export class DefaultChannels implements WorkspaceService {
     'Channels.SetDefault': (request, caller) => this.#setDefault(request, caller),
   };
   readonly #options: DefaultChannelsOptions;
-  readonly #loops: WorkLoops;
+  readonly #jobs: readonly Job[];
 
   constructor(options: DefaultChannelsOptions) {
-    const { timers, log } = options;
+    const { probe, timers, log } = options;
     this.#options = options;
-    this.#loops = new WorkLoops({ name: 'joining default channels', max: 2, timers, log });
+    const shared = { ...DEFAULT_CHANNELS_JOB, timers, log, firstWait: 0 };
+    this.#jobs = [
+      new TriggeredJob(probe.whenExists(NEW_USERS), { ...shared, run: () => this.#addNewUsers() }),
+      new TriggeredJob(probe.whenExists(SKIPPED_USERS), {
+        ...shared,
+        run: () => this.#addSkippedUsers(),
+      }),
+    ];
   }
 
   start(): void {
-    const trigger = this.#options.probe.whenExists(NEW_USERS);
-    this.#loops.repeat(async () => ((await this.#addNewUsers()) === USERS_AT_ONCE ? 0 : trigger));
-    const whenSkipped = this.#options.probe.whenExists(SKIPPED_USERS);
-    this.#loops.repeat(async () => (await this.#addSkippedUsers()) ?? whenSkipped);
+    for (const job of this.#jobs) job.start();
   }
 
-  stop(): Promise<void> {
-    return this.#loops.stop();
+  async stop(): Promise<void> {
+    await Promise.all(this.#jobs.map((job) => job.stop()));
   }
 
   async #setDefault(
@@ -111,23 +121,23 @@ export class DefaultChannels implements WorkspaceService {
     return {};
   }
 
-  /** Returns the number of users. Nodes may repeat each other's work, because an automatic join skips former members. */
-  async #addNewUsers(): Promise<number> {
+  /** Returns 0 if more users wait. Nodes may repeat each other's work, because an automatic join skips former members. */
+  async #addNewUsers(): Promise<number | undefined> {
     const { database, isEnabled, log } = this.#options;
     const users = (await database.query(LIST_NEW, [])).map((row) => readUserId(row));
-    if (users.length === 0) return 0;
-    for (const conversationId of isEnabled() ? await this.#listDefaults() : []) {
+    if (users.length === 0) return undefined;
+    await runEach(isEnabled() ? await this.#listDefaults() : [], async (conversationId) => {
       const done = await this.#joinAll(conversationId, users);
       const skipped = users.filter((userId) => !done.includes(userId));
-      if (skipped.length === 0) continue;
+      if (skipped.length === 0) return;
       await markSkipped(database, conversationId, skipped);
       log.warn(
         'a default channel is full or quarantined, so new users will join it later: run parley doctor',
         { conversationId, users: skipped.length },
       );
-    }
+    });
     await database.query(MARK_JOINED, [users.map((userId) => toUuid('usr', userId))]);
-    return users.length;
+    return users.length === USERS_AT_ONCE ? 0 : undefined;
   }
 
   /** Returns the delay until the next attempt, or undefined if nobody is waiting. */
@@ -137,13 +147,13 @@ export class DefaultChannels implements WorkspaceService {
     if (channels.length === 0) return undefined;
     const defaults = isEnabled() ? await this.#listDefaults() : [];
     let delayMs = RETRY_MS;
-    for (const { conversationId } of channels) {
+    await runEach(channels, async ({ conversationId }) => {
       const isDefault = defaults.includes(conversationId);
       const limit = isDefault ? await this.#countFreePlaces(conversationId) : USERS_AT_ONCE;
-      if (limit <= 0) continue;
+      if (limit <= 0) return;
       const users = await listSkipped(database, conversationId, Math.min(limit, USERS_AT_ONCE));
       const done = isDefault ? await this.#joinAll(conversationId, users) : users;
-      if (done.length === 0) continue;
+      if (done.length === 0) return;
       await clearSkipped(database, conversationId, done);
       if (isDefault)
         log.info('added waiting users to a default channel', {
@@ -151,7 +161,7 @@ export class DefaultChannels implements WorkspaceService {
           users: done.length,
         });
       delayMs = 0;
-    }
+    });
     return delayMs;
   }
 

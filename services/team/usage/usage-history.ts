@@ -1,6 +1,6 @@
 /** Saves this gateway's usage every five minutes, and reads the history of all gateways. */
 import { randomUUID } from 'node:crypto';
-import type { Clock, Timer, Timers } from '../../../core/clock.ts';
+import type { Clock, Timers } from '../../../core/clock.ts';
 import type { Logger } from '../../../core/observe.ts';
 import { MINUTE } from '../../../core/units.ts';
 import { badField } from '../../../api/validation/field-errors.ts';
@@ -8,6 +8,8 @@ import type { Fields } from '../../../proto/codec.ts';
 import type { GetUsageResponse } from '../../../proto/gen/parley/admin/v1/workspace_pb.ts';
 import type { Database, Statement } from '../../../platform/database/database.ts';
 import { readNumber, readTime } from '../../../platform/database/rows.ts';
+import { Job } from '../../../platform/jobs/job.ts';
+import { USAGE_JOB } from '../contract.ts';
 import { toUsagePoint } from './usage-points.ts';
 
 interface UsageHistoryOptions {
@@ -48,7 +50,7 @@ export class UsageHistory {
   readonly #unsaved = new Map<number, readonly number[]>();
   #startMs = 0;
   #countsAtStart: readonly number[] = [];
-  #timer: Timer | undefined;
+  #job: Job | undefined;
   #sampling: Promise<void> = Promise.resolve();
 
   constructor(options: UsageHistoryOptions) {
@@ -56,14 +58,22 @@ export class UsageHistory {
   }
 
   start(): void {
-    if (this.#timer !== undefined) return;
+    if (this.#job !== undefined) return;
     this.#startMs = roundDown(this.#options.clock.nowMs(), SAMPLE_MS);
-    this.#schedule();
+    const getWaitMs = (): number => SAMPLE_MS - (this.#options.clock.nowMs() % SAMPLE_MS);
+    this.#job = new Job({
+      ...this.#options,
+      ...USAGE_JOB,
+      firstWait: getWaitMs(),
+      retryMsMax: MINUTE,
+      run: (): Promise<number> => this.#enqueueSample().then(getWaitMs),
+    });
+    this.#job.start();
   }
 
   async stop(): Promise<void> {
-    this.#timer?.cancel();
-    await this.#enqueueSample({ skipsIdle: true });
+    await this.#job?.stop();
+    await this.#enqueueSample({ skipsIdle: true }).catch(() => undefined);
     await this.#options.database.stop();
   }
 
@@ -72,7 +82,8 @@ export class UsageHistory {
     const hours = requestedHours || 24;
     const minutes = STEP_MINUTES_BY_HOURS[hours];
     if (minutes === undefined) throw badField('hours', 'must be 3, 24 or 168');
-    await this.#enqueueSample();
+    // The saved history stays readable while the job retries and reports the failure.
+    await this.#enqueueSample().catch(() => this.#job?.wake());
     const stepMs = minutes * MINUTE;
     const length = (hours * 60) / minutes;
     const fromMs = roundDown(clock.nowMs(), stepMs) - (length - 1) * stepMs;
@@ -96,20 +107,8 @@ export class UsageHistory {
     return this.#options.accessTokenTtlMs + SAMPLE_MS;
   }
 
-  #schedule(): void {
-    const { clock, timers } = this.#options;
-    this.#timer = timers.after(SAMPLE_MS - (clock.nowMs() % SAMPLE_MS), () => {
-      this.#schedule();
-      void this.#enqueueSample();
-    });
-  }
-
   #enqueueSample({ skipsIdle = false } = {}): Promise<void> {
-    this.#sampling = this.#sampling
-      .then(() => this.#sample(skipsIdle))
-      .catch((error: unknown) =>
-        this.#options.log.debug('could not save the usage history', { cause: String(error) }),
-      );
+    this.#sampling = this.#sampling.catch(() => undefined).then(() => this.#sample(skipsIdle));
     return this.#sampling;
   }
 

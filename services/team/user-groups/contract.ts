@@ -1,4 +1,5 @@
 /** The interface of the stored user groups, for the admin API, SSO, and import and export. */
+import type { JobKind } from '../../../platform/jobs/job.ts';
 
 export interface UserGroupProfile {
   readonly handle: string;
@@ -43,3 +44,5 @@ export interface UserGroupStore {
   /** Does nothing if the group does not exist. */
   delete(userGroupId: string): Promise<void>;
 }
+
+export const USER_GROUPS_JOB: JobKind = { name: 'loading user groups', table: 'user_groups' };

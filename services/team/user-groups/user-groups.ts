@@ -4,6 +4,8 @@ import { sameBytes } from '../../../core/bytes.ts';
 import { toParleyError } from '../../../core/errors.ts';
 import type { Logger } from '../../../core/observe.ts';
 import { getSystemUser } from '../../../core/system-user.ts';
+import { Job } from '../../../platform/jobs/job.ts';
+import { REAL_TIMERS } from '../../../platform/system/real-time.ts';
 import type { Caller } from '../../../api/methods/caller.ts';
 import { checkFields } from '../../../api/validation/field-rule.ts';
 import { isGuest } from '../../../api/roles/guests.ts';
@@ -12,7 +14,13 @@ import { getCallerApplication } from '../../../api/roles/confinement.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/client/v1/user_groups_pb.ts';
 import type { AuditLog } from '../../accounts/audit/contract.ts';
-import type { NewUserGroup, UserGroup, UserGroupChange, UserGroupStore } from './contract.ts';
+import {
+  type NewUserGroup,
+  type UserGroup,
+  type UserGroupChange,
+  type UserGroupStore,
+  USER_GROUPS_JOB,
+} from './contract.ts';
 import type { UserGroupTable } from './user-group-table.ts';
 
 interface UserGroupsDependencies {
@@ -29,19 +37,26 @@ export class UserGroups implements UserGroupStore {
   /** All groups as last read, so that `@oncall` still notifies during a database outage. */
   #snapshot: readonly UserGroup[] | undefined;
   #snapshotsStarted = 0;
-  #timer: NodeJS.Timeout | undefined;
+  readonly #job: Job;
 
   constructor(deps: UserGroupsDependencies) {
     this.#deps = deps;
+    this.#job = new Job({
+      ...USER_GROUPS_JOB,
+      timers: REAL_TIMERS,
+      log: deps.log,
+      firstWait: SNAPSHOT_INTERVAL_MS,
+      run: (): Promise<number> => this.#takeSnapshot().then(() => SNAPSHOT_INTERVAL_MS),
+    });
   }
 
   async start(): Promise<void> {
-    this.#timer ??= setInterval(() => void this.#takeSnapshot(), SNAPSHOT_INTERVAL_MS).unref();
-    await this.#takeSnapshot();
+    this.#job.start();
+    await this.#takeSnapshot().catch(() => this.#job.wake());
   }
 
   stop(): void {
-    clearInterval(this.#timer);
+    void this.#job.stop();
   }
 
   list(userGroupIds?: readonly string[]): Promise<readonly UserGroup[]> {
@@ -129,12 +144,12 @@ export class UserGroups implements UserGroupStore {
   /** Keeps the previous snapshot if the database is unavailable. */
   async #takeSnapshot(): Promise<void> {
     const number = ++this.#snapshotsStarted;
-    const groups = await this.list().catch(() => undefined);
-    if (groups !== undefined && number === this.#snapshotsStarted) this.#snapshot = groups;
+    const groups = await this.list();
+    if (number === this.#snapshotsStarted) this.#snapshot = groups;
   }
 
   async #refreshSnapshot(ids: readonly string[]): Promise<void> {
-    if (this.#snapshot === undefined) return this.#takeSnapshot();
+    if (this.#snapshot === undefined) return this.#takeSnapshot().catch(() => this.#job.wake());
     // A snapshot that is in progress may have missed this change.
     this.#snapshotsStarted++;
     const changed = await this.list(ids).catch(() => undefined);

@@ -4,7 +4,6 @@
  * a delayed request cannot overwrite a later one.
  */
 import { decodeUuid, encodeUuid, ID_BYTES } from '../../../../core/ids.ts';
-import { LeaseLostError } from '../../../../platform/journal/contract.ts';
 import {
   BLOCK_ROWS,
   type FirstRow,
@@ -27,6 +26,7 @@ import {
 } from './documents.ts';
 import { EngineError, toEngineError, type EngineFailure, type RestClient } from './rest-client.ts';
 import type { SearchTarget } from '../../../../platform/outbound/search-url.ts';
+import { LeaseLostError } from '../../../../platform/jobs/lease.ts';
 
 /** `routing` is the conversation's UUID, which keeps all of its documents in one shard. */
 interface DocumentKey {
