@@ -57,7 +57,7 @@ export class AdminDispatcher {
     const run = (): Promise<Uint8Array> =>
       handleCall(this.#deps.handlers, method, withOperator(method, request, operator));
     if (rule.kind === 'acts') return this.#auditBeforeAndAfter(method, act, run);
-    const isRead = rule.kind === 'looks' || (rule.isMachine && !rule.isGrave);
+    const isRead = rule.kind === 'looks' || (rule.isMachine && !rule.needsRecentSignIn);
     return isRead ? this.#auditOnce(rule, act, run) : this.#auditFirst(method, act, run);
   }
 

@@ -19,7 +19,7 @@ export interface AdminRule<Field extends string = string> {
    * True if the method grants access or cannot be undone. To call it, the user must have signed in within the last few
    * minutes.
    */
-  readonly isGrave: boolean;
+  readonly needsRecentSignIn: boolean;
   /**
    * True if the method does not need the accounts database and does not reveal anything about users, so it works while
    * that database is unavailable.
@@ -45,7 +45,7 @@ type Rules = {
   >;
 };
 
-const PLAIN = { isGrave: false, isMachine: false } as const;
+const PLAIN = { needsRecentSignIn: false, isMachine: false } as const;
 
 function readRule<F extends string>(about: F | '' = '', notes: readonly F[] = []): AdminRule<F> {
   return { ...PLAIN, kind: 'looks', about, notes };
@@ -57,7 +57,7 @@ function sensitiveRule<F extends string>(
   about: F | '' = '',
   notes: readonly F[] = [],
 ): AdminRule<F> {
-  return { ...writeRule(about, notes), isGrave: true };
+  return { ...writeRule(about, notes), needsRecentSignIn: true };
 }
 function bulkRule<F extends string>(about: F | '' = ''): AdminRule<F> {
   return { ...PLAIN, kind: 'repeats', about, notes: [] };
@@ -173,11 +173,11 @@ const RULES: Rules = {
   cancelImportJob: writeRule('jobId'),
 
   // An import writes on behalf of other users.
-  importPeople: { ...bulkRule('source'), isGrave: true },
+  importPeople: { ...bulkRule('source'), needsRecentSignIn: true },
   importConversation: { ...sensitiveRule('source'), makes: 'conversationId' },
-  importRows: { ...bulkRule('conversationId'), isGrave: true },
-  importFile: { ...bulkRule('ownerUserId'), isGrave: true },
-  importItems: { ...bulkRule('source'), isGrave: true },
+  importRows: { ...bulkRule('conversationId'), needsRecentSignIn: true },
+  importFile: { ...bulkRule('ownerUserId'), needsRecentSignIn: true },
+  importItems: { ...bulkRule('source'), needsRecentSignIn: true },
   endImport: sensitiveRule('conversationId', ['closed']),
   createClaims: sensitiveRule('', ['userIds']),
   listClaims: readRule(),

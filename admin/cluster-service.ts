@@ -223,10 +223,10 @@ export class ClusterService implements ClusterHandlers {
         shard,
         leader,
         stopped: hasFailed,
-        followers: followers.map(({ replica, behind, isWell }) => ({
+        followers: followers.map(({ replica, behind, isHealthy }) => ({
           node: replica,
           entriesBehind: behind,
-          well: isWell,
+          well: isHealthy,
         })),
       })),
     };

@@ -19,7 +19,7 @@ import { countMessages } from './message-count.ts';
 export type GroupHandlers = Pick<AdminHandlers, 'listGroups' | 'getGroup'>;
 
 interface GroupServiceOptions {
-  readonly broker: Pick<BrokerReader, 'standing' | 'readDetails' | 'pages'>;
+  readonly broker: Pick<BrokerReader, 'journal' | 'readDetails' | 'pages'>;
   readonly applications: Pick<ApplicationDirectory, 'get'>;
   readonly shards: ShardCount;
   readonly identity: Pick<IdentityService, 'getUsers'>;
@@ -77,7 +77,7 @@ export class GroupService implements GroupHandlers {
     countMessages: isCounted,
   }: Partial<Plain<pb.GetGroupRequest>>): Promise<GroupDetails> => {
     const raw = parseId('cnv', conversationId, 'conversationId');
-    const found = await this.#options.broker.standing.standing(raw, {
+    const found = await this.#options.broker.journal.readState(raw, {
       through: 0,
       changesThrough: 0,
     });
@@ -110,7 +110,7 @@ export class GroupService implements GroupHandlers {
     through,
     after,
   }: ListCursor): Promise<readonly [readonly Uint8Array[], ListCursor]> {
-    const journal = this.#options.broker.standing;
+    const journal = this.#options.broker.journal;
     if (after === undefined) {
       const changed = await journal.readChanges(shard, through);
       const next = changed.hasMore
@@ -128,7 +128,7 @@ export class GroupService implements GroupHandlers {
     const found: Fields<pb.Group>[] = [];
     for (let i = 0; i < ids.length; i += AT_ONCE) {
       const requests = ids.slice(i, i + AT_ONCE).map(async (raw) => {
-        const answer = await this.#options.broker.standing.standing(raw, {
+        const answer = await this.#options.broker.journal.readState(raw, {
           through: BEHIND_ALL,
           changesThrough: BEHIND_ALL,
         });

@@ -75,7 +75,7 @@ export class OperatorAuthorizer implements OperatorPort {
     const operator = { by: userId, from: address, name: username };
     const isAdmin = role === 'admin' && disableTimeMs === undefined;
     if (!isAdmin) return { operator, refusal: notAdminError() };
-    if (!getRule(method).isGrave || this.#isRecentSignIn(call)) return { operator };
+    if (!getRule(method).needsRecentSignIn || this.#isRecentSignIn(call)) return { operator };
     return { operator, refusal: staleSignInError() };
   }
 

@@ -407,7 +407,7 @@ export type SystemCommand =
   | SetLifecycleCommand;
 
 /**
- * Sent by the dispatcher to the user's shard. It may be delivered twice, and the command with the highest sequence
+ * Sent by the courier to the user's shard. It may be delivered twice, and the command with the highest sequence
  * number wins.
  */
 interface AccountMembershipCommand extends CommandHeader {

@@ -168,7 +168,7 @@ export const RECORD = {
   /**
    * Between stores. `id` is a user ID, and `extra` is the sender's shard count. Payload: a list of shard numbers
    * (shard-count.ts). The receiver, which leads these shards, responds with `peerAnswer` and the `done` flag once their
-   * dispatchers have delivered everything committed for the user.
+   * couriers have delivered everything committed for the user.
    */
   delivered: 43,
   /** Between stores. Responds to `request` on the Link that carried it. `flags` is a PEER_RESPONSE_FLAG value. */

@@ -41,8 +41,8 @@ async function listAttachments(
   journal: BrokerJournal,
   conversation: Uint8Array,
 ): Promise<Uint8Array[]> {
-  const readAfter = (through: number): ReturnType<BrokerJournal['standing']> =>
-    journal.standing(conversation, { through, changesThrough: SEQUENCE_MAX });
+  const readAfter = (through: number): ReturnType<BrokerJournal['readState']> =>
+    journal.readState(conversation, { through, changesThrough: SEQUENCE_MAX });
   const head = (await readAfter(SEQUENCE_MAX - 1))?.conversation?.head ?? 0;
   const messages = (await readAfter(Math.max(0, head - ROWS_MAX)))?.messages ?? [];
   return messages

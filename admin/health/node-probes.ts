@@ -171,7 +171,7 @@ export class NodeProbes {
     const { shards, isRecovered } = requireStarted(this.#sources.cluster());
     if (!isRecovered || this.#sources.config.mediaRetentionMs > 0) return {};
     const { database, stores } = this.#requireData();
-    return probeAttachments(database, new BrokerReader(requireStarted(stores)).standing, shards);
+    return probeAttachments(database, new BrokerReader(requireStarted(stores)).journal, shards);
   }
 
   async #probeConsumers(): Promise<ProbeResult> {

@@ -1,6 +1,6 @@
 /**
  * The account state machine builds a user's directory from their account log. It is pure, like the conversation state
- * machine. The conversation log takes precedence in any conflict, so duplicate or late commands from the dispatcher
+ * machine. The conversation log takes precedence in any conflict, so duplicate or late commands from the courier
  * have no effect.
  */
 import { hex } from '../../core/bytes.ts';

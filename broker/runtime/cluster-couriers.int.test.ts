@@ -69,7 +69,7 @@ describe('couriers of several stores', () => {
     cluster.kill(killed);
     await cluster.until(() => cluster.getLeaders().every((leader) => leader !== undefined));
     await cluster.advance(2000);
-    // New leaders claim their shards and record their dispatchers' progress.
+    // New leaders claim their shards and record their couriers' progress.
     assert.ok(entries() - before <= 2 * LIMITS.shards, `${entries() - before} entries`);
   });
 

@@ -94,6 +94,6 @@ describe('operator-controlled leadership', () => {
     await cluster.advance(500);
     const followers = cluster.node(other).store.report().shards[0]?.followers ?? [];
     const late = followers.find(({ replica }) => replica === offline);
-    assert.ok((late?.behind ?? 0) > 0 && late?.isWell === false, JSON.stringify(followers));
+    assert.ok((late?.behind ?? 0) > 0 && late?.isHealthy === false, JSON.stringify(followers));
   });
 });

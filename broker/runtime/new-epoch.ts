@@ -9,7 +9,7 @@
  * from those stores.
  *
  * Replicas may have stopped at different positions, so a membership change that one shard's log records as delivered
- * may be missing from an account log in another shard. To cover this case, the dispatchers redeliver everything in the
+ * may be missing from an account log in another shard. To cover this case, the couriers redeliver everything in the
  * journals.
  */
 import { COMMAND_KIND, commandKind, stampCommand } from '../../core/command.ts';

@@ -1,5 +1,5 @@
 /**
- * Recovers the shards at startup. Their applied index, settings and dispatcher cursors come from the state store, and
+ * Recovers the shards at startup. Their applied index, settings and courier cursors come from the state store, and
  * later entries come from the WAL.
  */
 import { EMPTY } from '../../core/bytes.ts';
@@ -41,7 +41,7 @@ export interface StoredShard {
   readonly modulus: number;
   readonly applied: AppliedMeta;
   readonly couriers: Float64Array | undefined;
-  /** The dispatcher redelivers changes up to this entry. 0 means that nothing is redelivered. */
+  /** The courier redelivers changes up to this entry. 0 means that nothing is redelivered. */
   readonly epochStart: number;
   /** True if older files may still contain erased message bodies (flush/compaction.ts). */
   readonly isErased: boolean;

@@ -22,7 +22,7 @@ export interface CopyPosition {
 
 export interface BrokerJournal extends Journal {
   /** Returns undefined if the conversation does not exist. */
-  standing(
+  readState(
     conversation: Uint8Array,
     reached: CopyPosition,
   ): Promise<Plain<StandingAnswer> | undefined>;
@@ -77,7 +77,7 @@ export interface BrokerQueries {
   /** Reads pages of a conversation as seen by a given user, or the whole conversation if no user is given. */
   readonly pages: ConversationPages;
   /** The current state of conversations, for readers that keep their own copy. */
-  readonly standing: BrokerJournal;
+  readonly journal: BrokerJournal;
   /**
    * Rejects with FEATURE_DISABLED while the cluster includes a node running an older version. `key` is any ID that
    * belongs to the shard whose feature level should be checked.

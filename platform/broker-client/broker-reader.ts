@@ -236,10 +236,10 @@ export class BrokerReader implements BrokerQueries {
     };
   }
 
-  get standing(): BrokerJournal {
+  get journal(): BrokerJournal {
     return {
       ...this.#createJournal({}),
-      standing: (conversation, reached) =>
+      readState: (conversation, reached) =>
         this.query('Link.Standing', conversation, { conversation, ...reached }).catch(
           (thrown: unknown) => {
             if (thrown instanceof ParleyError && thrown.reason === 'CONVERSATION_UNKNOWN')

@@ -47,7 +47,7 @@ export function createBackups(options: BackupsOptions): Backups {
     getLayout: () => describeLayout(options),
     hasAccounts: !config.postgresUrl.isEmpty(),
     hasFiles: hasRole(config, 'gateway'),
-    journal: async () => new BrokerReader(await stores()).standing,
+    journal: async () => new BrokerReader(await stores()).journal,
     log,
   });
 }

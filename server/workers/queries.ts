@@ -14,7 +14,7 @@ export function createConversationIndex(
   const shards = (): number => cluster.shards;
   return new ConversationIndex({
     source: new ConversationSource({
-      journal: broker.standing,
+      journal: broker.journal,
       broker,
       appUsers: accounts.appUsers,
       shards,

@@ -51,7 +51,7 @@ export async function* exportConversation(
   named: ExportReferences,
 ): AsyncGenerator<string> {
   const conversationId = encodeId('cnv', raw);
-  const state = await broker.standing.standing(raw, { through: 0, changesThrough: 0 });
+  const state = await broker.journal.readState(raw, { through: 0, changesThrough: 0 });
   if (state?.conversation === undefined) return;
   const { kind, name, description, creatorUserId, createTimeMs, closed } = state.conversation;
   // Messages in an encrypted conversation are omitted, because only the members' devices can read them. If encryption

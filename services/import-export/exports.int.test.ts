@@ -36,7 +36,7 @@ function createExports(key: Uint8Array): Exports {
   const broker = {
     isQuarantined: async () => false,
     readDetails: async () => ({ application: 0, key: '', founderUserIds: [] }),
-    standing: { standing: async () => ({ conversation, members: [] }) },
+    journal: { readState: async () => ({ conversation, members: [] }) },
     pages: {
       messages: async (_: unknown, { after }: { after: number }) => ({
         messages: after === 0 ? [row] : [],

@@ -124,7 +124,7 @@ export class GroupDmBackfill extends Job {
     const id = encodeId('cnv', key);
     if (this.#visited.has(id)) return;
     try {
-      const state = await this.#options.broker.standing.standing(key, NEWEST);
+      const state = await this.#options.broker.journal.readState(key, NEWEST);
       const group = state?.conversation;
       if (group?.kind === 'group' && group.key === '' && group.creatorUserId !== SYSTEM_USER_ID)
         await this.#convert(key, group, state?.first ?? 1);

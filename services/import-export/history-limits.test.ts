@@ -14,7 +14,7 @@ describe('history limits in an export', () => {
     }));
     const conversation = { kind: 'group', creatorUserId: '', createTimeMs: 1000 };
     const broker = {
-      standing: { standing: async () => ({ conversation, members, first: 1 }) },
+      journal: { readState: async () => ({ conversation, members, first: 1 }) },
       readDetails: async () => undefined,
       pages: {
         messages: async (_: unknown, { after }: { after: number }) => ({

@@ -197,7 +197,7 @@ export class History implements HistoryHandlers, ExportCalls {
 
   /** A deleted conversation can still have held content. */
   async #canExport(raw: Uint8Array, held: boolean): Promise<boolean> {
-    const state = await this.#options.broker.standing.standing(raw, {
+    const state = await this.#options.broker.journal.readState(raw, {
       through: 0,
       changesThrough: 0,
     });
@@ -208,7 +208,7 @@ export class History implements HistoryHandlers, ExportCalls {
   /** Yields the stored conversations first, then any that have changed since they were last stored. */
   async *#listAllConversations(): AsyncGenerator<Uint8Array> {
     const { broker, shards } = this.#options;
-    const journal = broker.standing;
+    const journal = broker.journal;
     const count = countShards(shards);
     for (let shard = 0; shard < count || count !== countShards(shards); shard++) {
       if (count !== countShards(shards))

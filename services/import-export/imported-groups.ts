@@ -35,7 +35,7 @@ type GroupRequest = Plain<admin.ImportConversationRequest>;
 interface ImportedGroupsOptions {
   readonly broker: Pick<
     BrokerQueries,
-    'standing' | 'pages' | 'requireLevel' | 'findChannels' | 'listMembers'
+    'journal' | 'pages' | 'requireLevel' | 'findChannels' | 'listMembers'
   >;
   readonly shards: ShardCount;
   readonly channelNames: NameReservations;
@@ -63,7 +63,7 @@ export class ImportedGroups {
     const { name, timeMs, slowModeMs, sendAdminsOnly, membersCanAdd: addMembersToo } = request;
     const members = request.members.map(({ userId }) => parseId('usr', userId, 'members'));
     if (members.length === 0) await broker.requireLevel(key, FEATURE_LEVEL.hardening);
-    const before = await broker.standing.standing(key, WITH_MEMBERS);
+    const before = await broker.journal.readState(key, WITH_MEMBERS);
     const isNew = !hasImportedRows && (before?.conversation?.messageCount ?? 0) === 0;
     if (before?.conversation?.groupDm === true && !isNew) return false;
     // An existing group first gains its missing members. `finish` then converts it.
@@ -87,7 +87,7 @@ export class ImportedGroups {
     if (before?.conversation === undefined && request.channel && (await supports(key, 'channels')))
       isRenamed = await createChannel(create, request, channelNames, commit);
     else await commit(create);
-    const after = await broker.standing.standing(key, WITH_MEMBERS);
+    const after = await broker.journal.readState(key, WITH_MEMBERS);
     if (after?.conversation?.closed !== false || (after.conversation.archived && !isNew))
       return isRenamed;
     const owner = after.members.find(({ role }) => role === 'owner')?.user;
@@ -110,7 +110,7 @@ export class ImportedGroups {
   async openReminders(key: Uint8Array, request: GroupRequest): Promise<void> {
     const { broker, propose } = this.#options;
     await broker.requireLevel(key, FEATURE_LEVEL.hardening);
-    if ((await broker.standing.standing(key, WITH_MEMBERS)) !== undefined) return;
+    if ((await broker.journal.readState(key, WITH_MEMBERS)) !== undefined) return;
     const user = parseId('usr', request.remindersUserId, 'remindersUserId');
     const create = encodeCommand({
       ...{ kind: COMMAND_KIND.upsertGroup, timeMs: 0, key, caller: SYSTEM_USER },
@@ -124,7 +124,7 @@ export class ImportedGroups {
   async restrictUsers(key: Uint8Array, request: Plain<admin.ImportRowsRequest>): Promise<void> {
     const { broker, propose } = this.#options;
     if (request.restricted.length === 0) return;
-    const state = await broker.standing.standing(key, WITH_MEMBERS);
+    const state = await broker.journal.readState(key, WITH_MEMBERS);
     checkImported(key, request, state, 'restricted');
     // Nobody can join a group DM.
     if (state?.conversation?.groupDm === true) return;
@@ -186,7 +186,7 @@ export class ImportedGroups {
     const { broker, propose } = this.#options;
     const { joined: members } = request;
     if (members.length === 0) return;
-    const before = await broker.standing.standing(key, WITH_MEMBERS);
+    const before = await broker.journal.readState(key, WITH_MEMBERS);
     checkImported(key, request, before, 'joined');
     await broker.requireLevel(key, FEATURE_LEVEL.hardening);
     const hadOwner = before?.members.some(({ role }) => role === 'owner') === true;
@@ -208,7 +208,7 @@ export class ImportedGroups {
       (field) => Boolean(request[field]) && !(isGroupDm && field === 'archived'),
     );
     if (wanted.length === 0 && !request.closed) return;
-    const state = await broker.standing.standing(key, WITH_MEMBERS);
+    const state = await broker.journal.readState(key, WITH_MEMBERS);
     if (state?.conversation?.closed !== false || (state.conversation.archived && !request.archived))
       return;
     const { kind, epoch, head } = state.conversation;
@@ -236,7 +236,7 @@ export class ImportedGroups {
     const { broker, propose } = this.#options;
     if (!(await this.#supportsGroupDms(key))) return false;
     await propose(encodeImportedGroupDm(key), timeMs);
-    const state = await broker.standing.standing(key, WITH_MEMBERS);
+    const state = await broker.journal.readState(key, WITH_MEMBERS);
     const alias = encodeGroupDmAlias(key, state?.members.map(({ user }) => user) ?? []);
     const isOpen = state?.conversation?.closed === false;
     if (alias !== undefined && isOpen && (await this.#supportsGroupDms(commandKey(alias))))
@@ -284,7 +284,7 @@ export class ImportedGroups {
     { timeMs, addsDefault }: Plain<admin.EndImportRequest>,
   ): Promise<void> {
     const { broker, shards, propose } = this.#options;
-    const group = (await broker.standing.standing(key, WITH_MEMBERS))?.conversation;
+    const group = (await broker.journal.readState(key, WITH_MEMBERS))?.conversation;
     if (group?.channel !== true || group.archived || group.closed) return;
     const limit = addsDefault ? DEFAULTS_MAX : 1;
     if ((await broker.findChannels(shards, { defaultsOnly: true, limit })).length >= limit) return;

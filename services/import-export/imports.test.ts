@@ -53,7 +53,7 @@ describe('imported members', () => {
   it('cannot join a group that was not created by an import', async () => {
     const creator = newRawId(1);
     const conversation = { creatorUserId: encodeId('usr', creator) };
-    const broker = { standing: { standing: async () => ({ conversation }) } };
+    const broker = { journal: { readState: async () => ({ conversation }) } };
     const request = getCodec(ImportRowsRequestSchema).fromJson({
       conversationId: encodeId('cnv', groupConversationRaw(creator, newRawId(2))),
       ...{ source: 'slack', key: 'C1', joined: [{ userId: encodeId('usr', newRawId(3)) }] },
@@ -89,7 +89,7 @@ describe('an import during an unfinished upgrade', () => {
     const commands: Uint8Array[] = [];
     const imports = new Imports({
       broker: {
-        standing: { standing: async () => state },
+        journal: { readState: async () => state },
         requireLevel: async (_key: Uint8Array, level = 0) => {
           if (level > 7) throw new ParleyError('FEATURE_DISABLED', 'the upgrade is on hold');
         },

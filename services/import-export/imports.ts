@@ -300,10 +300,10 @@ export class Imports implements ImportHandlers {
     const { conversationId, timeMs } = request;
     const raw = parseId('cnv', conversationId, 'conversationId');
     this.#sequenceCaches.delete(hex(raw));
-    const state = await this.#options.broker.standing.standing(raw, NEWEST);
+    const state = await this.#options.broker.journal.readState(raw, NEWEST);
     if (state === undefined) return {};
     const { head = 0 } = state.conversation ?? {};
-    const whole = await this.#options.broker.standing.standing(raw, {
+    const whole = await this.#options.broker.journal.readState(raw, {
       through: 0,
       changesThrough: 0,
     });
@@ -346,8 +346,8 @@ export class Imports implements ImportHandlers {
     raw: Uint8Array,
     tag: Uint8Array,
   ): Promise<readonly { readonly name: Uint8Array; readonly sequence: number }[]> {
-    const { pages, standing: stateReader } = this.#options.broker;
-    const newest = await stateReader.standing(raw, NEWEST);
+    const { pages, journal } = this.#options.broker;
+    const newest = await journal.readState(raw, NEWEST);
     const { head = 0, epoch = 0 } = newest?.conversation ?? {};
     const found: { name: Uint8Array; sequence: number }[] = [];
     const first = newest?.first ?? 1;

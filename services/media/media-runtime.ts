@@ -165,12 +165,12 @@ export function describeStore(config: Config, secret: Uint8Array): ProcessJob['s
 
 function createMessageReader(stores: Stores): MessageReader {
   const broker = new BrokerReader(stores);
-  const journal = broker.standing;
+  const journal = broker.journal;
   const listAfter = (
     conversation: Uint8Array,
     through: number,
-  ): ReturnType<typeof journal.standing> =>
-    journal.standing(conversation, { through, changesThrough: SEQUENCE_MAX });
+  ): ReturnType<typeof journal.readState> =>
+    journal.readState(conversation, { through, changesThrough: SEQUENCE_MAX });
   return {
     listAfter,
     isQuarantined: (conversation) => broker.isQuarantined(conversation),

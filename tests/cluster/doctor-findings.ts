@@ -25,7 +25,7 @@ export async function waitUntilHealthy(
   expected?: RegExp,
 ): Promise<void> {
   let wrong = '';
-  const isWell = async (): Promise<boolean> => {
+  const isHealthy = async (): Promise<boolean> => {
     const findings = (await getFindings(runCli)).split('\n');
     wrong = findings.filter((finding) => expected?.test(finding) !== true).join('\n');
     if (wrong !== '') return false;
@@ -33,7 +33,7 @@ export async function waitUntilHealthy(
     wrong = `there are ${length} nodes`;
     return length === nodes;
   };
-  await waitFor(isWell, `${nodes} nodes to be well`, { timeoutMs: WELL_MS }).catch(
+  await waitFor(isHealthy, `${nodes} nodes to be well`, { timeoutMs: WELL_MS }).catch(
     (error: unknown) => {
       throw new TypeError(`${String(error)}: ${wrong}`);
     },

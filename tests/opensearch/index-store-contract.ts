@@ -45,7 +45,7 @@ export class IndexedConversation {
   async index(put?: IndexStore['put'], epoch = 1): Promise<this> {
     const { store, encode } = this.#subject;
     const journal: ConstructorParameters<typeof PartBuilder>[0] = {
-      standing: (_, { through, changesThrough }) =>
+      readState: (_, { through, changesThrough }) =>
         Promise.resolve(this.#read(through, changesThrough)),
     };
     const indexer = new SearchIndexer({

@@ -100,7 +100,7 @@ describe('identity on PostgreSQL', () => {
       await node.identity.logIn(owner, CLIENT_ORIGIN);
     });
 
-    it('R095 R155 stores the seeds’ columns in the database, but no password or token', async () => {
+    it('R095 R155 stores the account’s fields in the database, but no password or token', async () => {
       const { tokens } = await fixture.signUp('ann');
       await fixture.node.identity.refresh(tokens.refreshToken);
       const columns = await fixture.bench.query(

@@ -61,7 +61,7 @@ class ScriptedJournal implements BrokerJournal {
     return buildResponse('stored', { conversations, through: this.index, epoch: this.epoch });
   };
 
-  standing: BrokerJournal['standing'] = async (raw) => {
+  readState: BrokerJournal['readState'] = async (raw) => {
     const body = this.texts.get(raw[15] ?? 0);
     if (body === undefined) return undefined;
     const messageId = encodeId('msg', raw);

@@ -172,7 +172,7 @@ describe('the upgrade of the legacy index', () => {
   });
   const builder = new PartBuilder(
     {
-      standing: (_, { through }) => {
+      readState: (_, { through }) => {
         // Every read uses up the upgrade's time slice, so the test can observe each step.
         time.skip(1_000);
         const last = Math.min(through + 200, messages.length);

@@ -20,7 +20,7 @@ export interface CommitResponse {
   head: number;
 }
 
-/** Receives responses to commands. This can be a gateway's Link, the dispatcher, or the store itself. */
+/** Receives responses to commands. This can be a gateway's Link, the courier, or the store itself. */
 export interface Responder {
   onCommit(request: number, answer: CommitResponse): void;
   refused(request: number, rejection: ErrorFields): void;

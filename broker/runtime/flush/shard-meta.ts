@@ -1,6 +1,6 @@
 /**
  * On-disk formats for shard metadata: the last entry included in the shard's state, and the cursors of the shard's
- * dispatcher. Each is stored as a single value and written in the same batch as the state.
+ * courier. Each is stored as a single value and written in the same batch as the state.
  */
 import { ByteReader, ByteWriter } from '../../../core/bytes.ts';
 import type { Index, ReplicaId, Term } from '../../../core/ids.ts';

@@ -14,7 +14,7 @@ interface StoreMaintenanceDependencies {
   readonly clock: Clock;
   readonly stamps: StampClock;
   readonly compaction: Compaction;
-  /** Returns, for each shard, the index up to which the dispatcher no longer needs the journal. */
+  /** Returns, for each shard, the index up to which the courier no longer needs the journal. */
   readonly getCourierFloors: () => readonly number[];
 }
 

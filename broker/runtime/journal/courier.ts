@@ -1,5 +1,5 @@
 /**
- * A shard's dispatcher delivers applied membership changes to the users' account logs, which are stored in the shards
+ * A shard's courier delivers applied membership changes to the users' account logs, which are stored in the shards
  * that own the users' slots. One cursor per destination shard records the index up to which changes have been
  * delivered.
  *
@@ -17,7 +17,7 @@ import { TransientMap } from '../../../core/transient-map.ts';
 import type { SimpleResponder } from '../commands/pending-responses.ts';
 import type { JournalMembership } from './journal.ts';
 
-/** The name that identifies the dispatcher as a journal consumer. */
+/** The name that identifies the courier as a journal consumer. */
 export const COURIER = 'courier';
 /** The maximum number of in-flight commands to one destination. */
 export const COURIER_WINDOW = 256;
@@ -61,7 +61,7 @@ interface CourierOptions {
 
 export class Courier implements SimpleResponder {
   readonly #options: CourierOptions;
-  /** Keyed by destination. Routes are created on demand, because a store has a dispatcher even for shards that it does not hold. */
+  /** Keyed by destination. Routes are created on demand, because a store has a courier even for shards that it does not hold. */
   readonly #routes = new Map<number, Route>();
   #cursors: Float64Array;
   readonly #inFlight = new TransientMap<
@@ -120,7 +120,7 @@ export class Courier implements SimpleResponder {
     return this.#epochStart;
   }
 
-  /** The lowest cursor. The dispatcher no longer needs the journal up to this index. */
+  /** The lowest cursor. The courier no longer needs the journal up to this index. */
   get floor(): number {
     return this.#cursors.reduce((low, cursor) => Math.min(low, cursor), Infinity);
   }
@@ -209,7 +209,7 @@ export class Courier implements SimpleResponder {
     return this.#cursors.slice();
   }
 
-  /** Applies the log entry at `index`, which records the progress of the leader's dispatcher. */
+  /** Applies the log entry at `index`, which records the progress of the leader's courier. */
   applyCursors(cursors: readonly number[], index: number): void {
     this.isPublished = true;
     if (index <= this.#epochStart) return;

@@ -1,5 +1,5 @@
 /**
- * Waits until every shard's dispatcher, on whichever node leads that shard, has delivered all committed changes for a
+ * Waits until every shard's courier, on whichever node leads that shard, has delivered all committed changes for a
  * user. The conversation list is not read until then, because a client would mistake a partial list for a complete one.
  * A caller that can handle a partial list receives the shards that did not confirm instead of an error.
  */
@@ -21,7 +21,7 @@ interface DeliveryBarrierOptions {
   readonly shards: readonly DeliveringShard[];
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Asks the store that leads these shards to wait for their dispatchers. */
+  /** Asks the store that leads these shards to wait for their couriers. */
   readonly request: (
     replica: ReplicaId,
     question: { readonly user: Uint8Array; readonly shards: readonly number[] },
@@ -29,7 +29,7 @@ interface DeliveryBarrierOptions {
   ) => void;
 }
 
-/** How long a list request waits for the dispatchers before it is rejected. */
+/** How long a list request waits for the couriers before it is rejected. */
 const WAIT_MS_MAX = 3000;
 /** The retry delay for shards that have no leader or whose leader has changed. */
 const AGAIN_MS = 50;

@@ -72,7 +72,7 @@ describe('journal scans', () => {
           isComplete = true;
         },
       };
-      // Two values are newer than the starting point. The dispatcher was already notified of them when they were
+      // Two values are newer than the starting point. The courier was already notified of them when they were
       // applied.
       await resumeCourier(await createJournal(20), { shard: SHARD, applied: 90 }, courier);
       assert.ok(isComplete);

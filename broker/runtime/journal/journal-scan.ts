@@ -1,5 +1,5 @@
 /**
- * Scans over the stored journal: forward to resume a dispatcher, backward to repopulate the heads table, and from the
+ * Scans over the stored journal: forward to resume a courier, backward to repopulate the heads table, and from the
  * beginning to trim old records. Each scan reads a few records at a time and yields to the store's event loop in
  * between.
  */
@@ -9,11 +9,11 @@ import type { Courier } from './courier.ts';
 import type { Heads } from './heads.ts';
 import { decodeJournal, decodeSpan } from './journal.ts';
 
-/** The retention period for journal records. They are kept longer if a dispatcher still needs them. */
+/** The retention period for journal records. They are kept longer if a courier still needs them. */
 export const JOURNAL_RETENTION_MS: number = 7 * 24 * 3600 * 1000;
 const VALUES_AT_ONCE = 16;
 
-/** Feeds the dispatcher all membership changes from its cursors up to the stored index `applied`. */
+/** Feeds the courier all membership changes from its cursors up to the stored index `applied`. */
 export async function resumeCourier(
   state: StateStore,
   { shard, applied }: { readonly shard: number; readonly applied: number },
@@ -24,7 +24,7 @@ export async function resumeCourier(
   // key than that change.
   let from = await findValueStart(state, shard, courier.floor + 1);
   for (;;) {
-    // The dispatcher has already been notified of entries applied since startup, even if they have since been flushed.
+    // The courier has already been notified of entries applied since startup, even if they have since been flushed.
     const range = journalRange(shard, from, applied + 1);
     const entries = await state.range({ ...range, limit: VALUES_AT_ONCE });
     for (const { value } of entries) {

@@ -1,6 +1,6 @@
 /**
  * The journal tracks a shard's changes, with one record per flush. After startup, it is used to repopulate the heads
- * table and resume the dispatcher. A record contains, in order:
+ * table and resume the courier. A record contains, in order:
  *
  * - A u8 version, the u53 first and last log indexes, and the u53 timestamp of the last entry.
  * - A u32 conversation count, then the conversations.

@@ -397,7 +397,7 @@ export class Peers {
     return Math.max(FEATURE_LEVEL.first, Math.min(this.#options.settings.featureLevel, ...levels));
   }
 
-  /** Asks the store that leads these shards to wait until their dispatchers have nothing pending for the user. */
+  /** Asks the store that leads these shards to wait until their couriers have nothing pending for the user. */
   awaitDelivery(
     leader: ReplicaId,
     { user, shards }: { readonly user: Uint8Array; readonly shards: readonly number[] },

@@ -8,7 +8,7 @@ export interface FollowerReport {
   /** The number of entries that the follower is missing. */
   readonly behind: number;
   /** True if the follower is responding and is being sent entries rather than state. */
-  readonly isWell: boolean;
+  readonly isHealthy: boolean;
   /** True until the follower votes in every active configuration. */
   readonly isLearner?: boolean;
 }
@@ -74,7 +74,7 @@ export function buildShardReports(
       followers: followers.map(({ id, match, isActive, state }) => ({
         replica: id,
         behind: Math.max(0, last - match),
-        isWell: isActive && state === 'replicate',
+        isHealthy: isActive && state === 'replicate',
         isLearner: !voters.includes(id) || (outgoing.length > 0 && !outgoing.includes(id)),
       })),
     };

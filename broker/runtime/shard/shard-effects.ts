@@ -1,6 +1,6 @@
 /**
  * Performs the side effects of an applied entry outside the state machines. It first updates the hot tail, heads,
- * journal, dispatcher, overlays and erasures. On the leader, it then sends the response and the frames to gateways.
+ * journal, courier, overlays and erasures. On the leader, it then sends the response and the frames to gateways.
  * This is the only place that sends command responses, because it is the first point at which the entry is both durable
  * and applied.
  */
@@ -200,7 +200,7 @@ export class ShardEffects {
     if (due !== undefined) this.respondToAccount(index, user, { is: 'none' }, due);
   }
 
-  /** The dispatcher is currently the only consumer of the journal. */
+  /** The courier is currently the only consumer of the journal. */
   applyConsumed(index: number, command: Uint8Array): void {
     this.#options.journal.recordEntry(index);
     const decoded = decodeCommand(command);

@@ -231,7 +231,7 @@ export class ShardUnit implements FlushableShard {
     this.log.retire();
   }
 
-  /** The other replicas need to know what the dispatcher has delivered, because one of them may become the next leader. */
+  /** The other replicas need to know what the courier has delivered, because one of them may become the next leader. */
   #publishCursors(): void {
     const { shard, courier, log } = this;
     if (log.isAlone || !shard.isServing) return;

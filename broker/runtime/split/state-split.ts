@@ -1,6 +1,6 @@
 /**
  * Splits one replica's stored state. Messages, conversations and accounts are keyed by slot and stay in place. The
- * child receives a copy of the journal, settings, recent IDs and dispatcher cursors, and its share of the expiry index.
+ * child receives a copy of the journal, settings, recent IDs and courier cursors, and its share of the expiry index.
  * The journal is copied in advance. Everything else is one atomic batch, so a crash leaves one shard or two.
  */
 import { EMPTY } from '../../../core/bytes.ts';

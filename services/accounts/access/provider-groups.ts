@@ -137,7 +137,7 @@ async function findActingOwner(
   user: Uint8Array,
   isAdding: boolean,
 ): Promise<Uint8Array> {
-  const found = await broker.standing.standing(key, { through: 0, changesThrough: 0 });
+  const found = await broker.journal.readState(key, { through: 0, changesThrough: 0 });
   if (found?.conversation?.kind !== 'group')
     throw new ParleyError('CONVERSATION_UNKNOWN', 'group not found');
   // Removing a user is still allowed. Otherwise a group admin could stop a user from losing access by turning on

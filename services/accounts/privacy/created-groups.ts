@@ -8,7 +8,7 @@ import type { BrokerQueries } from '../../../platform/broker-client/broker-queri
 import type { GroupDeletion, RemovalPreview } from './contract.ts';
 
 interface CreatedGroupsDependencies {
-  readonly broker: Pick<BrokerQueries, 'listConversations' | 'standing' | 'isDefaultChannel'>;
+  readonly broker: Pick<BrokerQueries, 'listConversations' | 'journal' | 'isDefaultChannel'>;
   readonly deletion: GroupDeletion;
 }
 
@@ -53,7 +53,7 @@ export class CreatedGroups {
   /** The creator never changes, so the user's current role and membership do not matter. */
   async #classify(userId: UserId, key: Uint8Array): Promise<Plain<CreatedGroup> | 'kept' | 'gone'> {
     const { broker, deletion } = this.#deps;
-    const state = await broker.standing.standing(key, NEWEST);
+    const state = await broker.journal.readState(key, NEWEST);
     if (state?.conversation === undefined) return 'gone';
     const { conversation, held } = state;
     const { conversationId, name, kind, groupDm, creatorUserId, channel, closed } = conversation;

@@ -22,8 +22,8 @@ async function eraseOwner(properties: Partial<ConversationProperties>, kind?: st
   const chats = new LoggedChats({
     broker: {
       requireLevel: async () => undefined,
-      standing: {
-        standing: async () => ({
+      journal: {
+        readState: async () => ({
           conversation: { kind: 'group', head, lockedProperties: [], ...properties },
         }),
       },

@@ -57,7 +57,7 @@ export class LoggedChats implements UserConversations {
     const key = decodeUuid(conversation) ?? new Uint8Array(ID_BYTES);
     const user = parseId('usr', userId, 'userId');
     await broker.requireLevel(key, FEATURE_LEVEL.kept);
-    const state = await broker.standing.standing(key, NEWEST);
+    const state = await broker.journal.readState(key, NEWEST);
     if (state?.conversation === undefined) return { messages: 0, isLeft: false };
     const { kind, closed, channel, creatorUserId, lockedProperties } = state.conversation;
     let messages = deletes ? await this.#deleteMessages(key, userId, state.held) : 0;
@@ -174,7 +174,7 @@ export class LoggedChats implements UserConversations {
     const { broker } = this.#deps;
     const first = { conversationId: encodeId('cnv', key), after: 0, limit: 1 };
     if ((await broker.pages.messages(key, first)).messages.length === 0) return 0;
-    const state = await broker.standing.standing(key, NEWEST);
+    const state = await broker.journal.readState(key, NEWEST);
     const { head = 0, messageCount = 0, name = '', topic = '' } = state?.conversation ?? {};
     for (const { userId } of members)
       await this.#deps.broker.propose(

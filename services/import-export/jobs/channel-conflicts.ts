@@ -14,7 +14,7 @@ import { deriveGroupRequestId } from '../row-names.ts';
 import type { ChannelConflict, SourceChannel } from './contract.ts';
 
 interface ConflictSources {
-  readonly broker: Pick<BrokerQueries, 'findChannels' | 'standing' | 'pages'>;
+  readonly broker: Pick<BrokerQueries, 'findChannels' | 'journal' | 'pages'>;
   readonly shards: ShardCount;
 }
 
@@ -34,7 +34,7 @@ export async function findChannelConflicts(
     if (conversationId === undefined) continue;
     const raw = parseId('cnv', conversationId, 'conversationId');
     const { conversation: channel, first = 1 } =
-      (await broker.standing.standing(raw, WITHOUT_ROWS)) ?? {};
+      (await broker.journal.readState(raw, WITHOUT_ROWS)) ?? {};
     if (channel === undefined) continue;
     const creator = decodeId('usr', channel.creatorUserId) ?? NO_ID;
     if (sameBytes(groupConversationRaw(creator, deriveGroupRequestId(source, key)), raw)) continue;

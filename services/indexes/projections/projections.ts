@@ -39,7 +39,7 @@ export class Projections implements ProjectionHandlers {
     this.#shards = shards;
     this.#projector = new Projector({
       tables: this.#tables,
-      journal: broker.standing,
+      journal: broker.journal,
       getProfiles: (users) => identity.getUsers(ANONYMOUS_CALLER, users),
       shards,
       clock: REAL_CLOCK,

@@ -167,7 +167,7 @@ export class Projector implements Consumer, PositionStore {
         const reached = await tables.getCopyPositions(generation, left);
         const requests = left.map(async (raw) => ({
           raw,
-          answer: await journal.standing(raw, reached.get(encodeUuid(raw)) ?? NOTHING_REACHED),
+          answer: await journal.readState(raw, reached.get(encodeUuid(raw)) ?? NOTHING_REACHED),
         }));
         const responses = await Promise.all(requests);
         await tables.put(

@@ -101,7 +101,7 @@ class Shard {
           firstKept: changed.map(() => this.firstKept),
         };
       },
-      standing: async ([n = 0]) => {
+      readState: async ([n = 0]) => {
         this.reads.push(Math.floor(this.time.monotonicMs() / 1000));
         const head = this.#heads[n];
         const page = { messages: [], through: head, changesThrough: head, first: this.firstKept };

@@ -141,9 +141,9 @@ export class IndexWorker {
       scanned.map(async ({ shard, epoch, position }) => {
         const end =
           this.#scanEnds.get(shard) ??
-          (await broker.standing.readChanges(shard, Number.MAX_SAFE_INTEGER)).through;
+          (await broker.journal.readChanges(shard, Number.MAX_SAFE_INTEGER)).through;
         this.#scanEnds.set(shard, end);
-        const pending = await broker.standing.readChanges(shard, position);
+        const pending = await broker.journal.readChanges(shard, position);
         // The saved position of a shard without changes does not advance.
         return pending.epoch === epoch && (position >= end || pending.conversations.length === 0);
       }),
@@ -166,15 +166,15 @@ export class IndexWorker {
 
 /** The indexer defers only the changes that come with heads. */
 function createJournal({ broker, tailSupport }: IndexDependencies): BrokerJournal {
-  const { standing, search } = broker;
+  const { journal, search } = broker;
   return {
-    ...standing,
+    ...journal,
     readChanges: (shard, after) =>
-      (tailSupport.isConfirmed() ? search : standing)
+      (tailSupport.isConfirmed() ? search : journal)
         .readChanges(shard, after)
         .catch((thrown: unknown) => {
           if (toParleyError(thrown).reason !== 'UNKNOWN_FIELD') throw thrown;
-          return standing.readChanges(shard, after);
+          return journal.readChanges(shard, after);
         }),
   };
 }

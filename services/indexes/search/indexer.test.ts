@@ -14,7 +14,7 @@ import { PartBuilder } from './part-builder.ts';
 import { TokenHashes } from './token-hashes.ts';
 
 type ConversationState = Awaited<
-  ReturnType<ConstructorParameters<typeof SearchIndexer>[0]['journal']['standing']>
+  ReturnType<ConstructorParameters<typeof SearchIndexer>[0]['journal']['readState']>
 >;
 
 const KEY = new Uint8Array(32).fill(1);
@@ -36,7 +36,7 @@ function createFixture(messages: object[], page: number) {
   const seen = { isCalm: false, puts: 0, rests: [] as number[] };
   const meanwhile = { reading: (): void => undefined, resting: (): void => undefined };
   const journal: ConstructorParameters<typeof PartBuilder>[0] = {
-    standing: (conversation, { through, changesThrough }) => {
+    readState: (conversation, { through, changesThrough }) => {
       if (isUnavailable && conversation === CHAT)
         return Promise.reject(new ParleyError('SHARD_UNAVAILABLE', 'no leader'));
       time.skip(10);

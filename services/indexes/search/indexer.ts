@@ -24,7 +24,7 @@ import { LeaseLostError } from '../../../platform/jobs/lease.ts';
 
 interface IndexerOptions {
   readonly tables: Omit<IndexStore, 'find'>;
-  readonly journal: Pick<BrokerJournal, 'standing'>;
+  readonly journal: Pick<BrokerJournal, 'readState'>;
   readonly builder: PartBuilder;
   readonly backlog: Backlog;
   /** Returns this worker's shards, and the number of all shards. */
@@ -270,7 +270,7 @@ export class SearchIndexer implements Consumer {
       due.map(async ({ conversation, head }): Promise<readonly FetchedPage[]> => {
         const stored = known.get(encodeUuid(conversation));
         const before = stored?.epoch === epoch ? stored : undefined;
-        const answer = await journal.standing(conversation, before ?? NOTHING);
+        const answer = await journal.readState(conversation, before ?? NOTHING);
         if (answer === undefined) return [];
         return [{ conversation, head: head ?? answer.conversation?.head ?? 0, before, answer }];
       }),

@@ -6,7 +6,7 @@ import { HashSet } from './hash-set.ts';
 import type { TokenHashes } from './token-hashes.ts';
 import type { BrokerJournal } from '../../../platform/broker-client/broker-queries.ts';
 
-export type ConversationState = NonNullable<Awaited<ReturnType<BrokerJournal['standing']>>>;
+export type ConversationState = NonNullable<Awaited<ReturnType<BrokerJournal['readState']>>>;
 type Message = ConversationState['messages'][number];
 
 /**
@@ -22,13 +22,13 @@ const HEAVY_PAUSE_MS = 25;
 const ALL_CHANGES = 2 ** 40;
 
 export class PartBuilder {
-  readonly #journal: Pick<BrokerJournal, 'standing'>;
+  readonly #journal: Pick<BrokerJournal, 'readState'>;
   readonly #hashes: TokenHashes;
   readonly #encode: typeof buildFilter;
   readonly #partHashes = new HashSet();
 
   constructor(
-    journal: Pick<BrokerJournal, 'standing'>,
+    journal: Pick<BrokerJournal, 'readState'>,
     hashes: TokenHashes,
     encode: typeof buildFilter = buildFilter,
   ) {
@@ -95,7 +95,10 @@ export class PartBuilder {
     let through = Math.max(1, block * BLOCK_ROWS) - 1;
     let answer: ConversationState | undefined;
     do {
-      answer = await this.#journal.standing(conversation, { through, changesThrough: ALL_CHANGES });
+      answer = await this.#journal.readState(conversation, {
+        through,
+        changesThrough: ALL_CHANGES,
+      });
       messages.push(...(answer?.messages.filter(({ sequence }) => sequence <= last) ?? []));
       through = answer?.through ?? last;
     } while (answer?.hasMore === true && through < last);

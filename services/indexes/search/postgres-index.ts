@@ -32,7 +32,7 @@ export class PostgresIndex implements SearchIndex {
     this.#tables = new SearchTables(database);
     this.#legacy = new LegacyIndex(database, hashes);
     this.#positions = dependencies.createPositions(CONSUMER);
-    this.#builder = new PartBuilder(broker.standing, hashes);
+    this.#builder = new PartBuilder(broker.journal, hashes);
     this.#upgrade = new IndexUpgrade({
       hashes,
       shards,

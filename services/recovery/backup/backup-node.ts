@@ -30,7 +30,7 @@ export type BackupSettings = Pick<
 /** The conversation store in a data directory, opened without running a server. */
 export interface OpenedStore {
   readonly shards: number;
-  readonly broker: { readonly standing: BrokerJournal };
+  readonly broker: { readonly journal: BrokerJournal };
   close(): Promise<void>;
 }
 

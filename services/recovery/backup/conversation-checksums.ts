@@ -24,8 +24,8 @@ export async function computeChecksums(
   conversation: Uint8Array,
   through?: number,
 ): Promise<Fields<ConversationSums>> {
-  const above = (sequence: number): ReturnType<BrokerJournal['standing']> =>
-    journal.standing(conversation, { through: sequence, changesThrough: SEQUENCE_MAX });
+  const above = (sequence: number): ReturnType<BrokerJournal['readState']> =>
+    journal.readState(conversation, { through: sequence, changesThrough: SEQUENCE_MAX });
   const last = through ?? (await above(SEQUENCE_MAX - 1))?.conversation?.head ?? 0;
   const found = await above(Math.max(0, last - NEWEST));
   if (found?.conversation === undefined) return {};
@@ -40,7 +40,7 @@ export async function computeChecksums(
   };
 }
 
-type Message = NonNullable<Awaited<ReturnType<BrokerJournal['standing']>>>['messages'][number];
+type Message = NonNullable<Awaited<ReturnType<BrokerJournal['readState']>>>['messages'][number];
 
 function hashMessage({ messageId, senderUserId, timeMs, deleted, content }: Message): Uint8Array {
   const hash = createHash('sha256').update(`${messageId} ${senderUserId} ${timeMs} ${deleted}`);

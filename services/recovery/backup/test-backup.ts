@@ -213,7 +213,7 @@ class Comparison {
 
   async #listRestored(shard: number): Promise<Map<string, Uint8Array>> {
     const found = new Map<string, Uint8Array>();
-    const journal = this.#store.broker.standing;
+    const journal = this.#store.broker.journal;
     const add = (ids: readonly Uint8Array[]): void => {
       for (const id of ids) found.set(hex(id), id);
     };
@@ -240,7 +240,7 @@ class Comparison {
   }
 
   async #compareBatch(ids: readonly Uint8Array[]): Promise<void> {
-    const journal = this.#store.broker.standing;
+    const journal = this.#store.broker.journal;
     const restored = await Promise.all(
       ids.map(async (id) => SUMS.decode(SUMS.encode(await computeChecksums(journal, id)))),
     );

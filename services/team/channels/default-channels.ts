@@ -171,7 +171,7 @@ export class DefaultChannels implements WorkspaceService {
     const key = parseId('cnv', conversationId, 'conversationId');
     if (await broker.isQuarantined(key)) return 0;
     const { membersMax = 0, memberCount = 0 } =
-      (await broker.standing.standing(key, END))?.conversation ?? {};
+      (await broker.journal.readState(key, END))?.conversation ?? {};
     return membersMax - memberCount;
   }
 

@@ -135,7 +135,7 @@ export class OpenSearchIndex implements SearchIndex {
       const worker = new IndexWorker({
         ...this.#dependencies,
         store,
-        builder: new PartBuilder(broker.standing, hashes, packHashes),
+        builder: new PartBuilder(broker.journal, hashes, packHashes),
         positions: this.#createPositions(id),
         onEpochChange: () => this.#retire(id),
       });
