@@ -6,11 +6,8 @@ import type { Logger } from '../core/observe.ts';
 import { ParleyError } from '../core/errors.ts';
 import type { OperatorCall, OperatorPort } from '../api/routines/ports.ts';
 import type { AuditLog } from '../services/accounts/audit/contract.ts';
-import type { Accounts } from '../server/accounts/accounts.ts';
 import { hasRole } from '../platform/config/config.ts';
 import type { Config } from '../platform/config/config-table.ts';
-import type { DeferredAccounts } from '../server/accounts/deferred-accounts.ts';
-import type { NodeSettings } from '../server/live/node-settings.ts';
 import { REAL_CLOCK } from '../platform/system/real-time.ts';
 import { AdminDispatcher } from './admin-dispatcher.ts';
 import { AdminServer } from './admin-server.ts';
@@ -21,6 +18,7 @@ import { OperatorAuthorizer } from './operator-authorizer.ts';
 import { SetupService } from './setup-service.ts';
 import { getRunningStatus, type NodeState } from './server-status.ts';
 import { sumFileBytes, type StorageScope } from '../services/media/storage-usage.ts';
+import type { AdminAccounts, AdminSettings } from './contract.ts';
 
 interface AdminApiOptions extends Pick<AdminServiceOptions, 'members' | 'workers' | 'backups'> {
   readonly config: Config;
@@ -29,8 +27,8 @@ interface AdminApiOptions extends Pick<AdminServiceOptions, 'members' | 'workers
   readonly cluster: ClusterService;
   readonly state: () => Promise<NodeState>;
   /** Returns undefined until the accounts database has been opened, and on nodes that do not use it. */
-  readonly accounts: () => DeferredAccounts | undefined;
-  readonly settings: NodeSettings;
+  readonly accounts: () => { requireOpen(): AdminAccounts } | undefined;
+  readonly settings: AdminSettings;
   readonly isStopping: () => boolean;
 }
 
@@ -45,7 +43,8 @@ export class AdminApi implements OperatorPort {
     const { config, cluster, members, workers, backups, log } = options;
     this.#options = options;
     const hasAccounts = hasRole(config, 'gateway') || hasRole(config, 'worker');
-    const administration = (): Accounts['administration'] => this.#requireAccounts().administration;
+    const administration = (): AdminAccounts['administration'] =>
+      this.#requireAccounts().administration;
     const sumFiles = async (scope: StorageScope): Promise<number> =>
       sumFileBytes(this.#requireAccounts().database, scope);
     this.setup = new SetupService({
@@ -115,7 +114,7 @@ export class AdminApi implements OperatorPort {
     return this.#server.stop();
   }
 
-  #requireAccounts(): Accounts {
+  #requireAccounts(): AdminAccounts {
     const { config, accounts, isStopping } = this.#options;
     if (!hasRole(config, 'gateway'))
       throw new ParleyError(

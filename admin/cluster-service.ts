@@ -24,7 +24,6 @@ import { hasRole, getAdvertisedRoles } from '../platform/config/config.ts';
 import type { Backups } from '../services/recovery/backup/backups.ts';
 import type { LiveConnection } from '../core/live-connection.ts';
 import type { Config, Role } from '../platform/config/config-table.ts';
-import type { GatewayCalls } from '../server/threads/gateway-thread.ts';
 import { readProgramVersion } from '../platform/system/version.ts';
 import {
   handleCall,
@@ -56,6 +55,7 @@ import {
 } from './problems.ts';
 import type { MetricSample } from '../core/observe.ts';
 import { type AdminSplits, SplitService } from './split-service.ts';
+import type { AdminGateway } from './contract.ts';
 
 export interface ClusterServiceOptions extends LossSources {
   readonly config: Config;
@@ -84,11 +84,6 @@ export interface ClusterServiceOptions extends LossSources {
   /** Returns undefined while the node is starting. */
   readonly backups?: () => Pick<Backups, 'getBackupStatus' | 'performStep'> | undefined;
 }
-
-type AdminGateway = Pick<
-  GatewayCalls,
-  'drain' | 'undrain' | 'listLiveDevices' | 'findHops' | 'pushHint'
->;
 
 export interface AdminLinks {
   /** Calls another node. Rejects with the error that the node returned, or with a connection error. */

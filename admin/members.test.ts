@@ -9,7 +9,8 @@ import { parseCode, deriveProof, deriveCipher } from '../cluster/links/join-code
 import { applyChange } from '../broker/placement/cluster-map.ts';
 import { seedClusterMap } from '../broker/placement/node-list.ts';
 import { getConfiguredList } from '../platform/config/node-lists.ts';
-import { Members, type JoinPayload } from './members.ts';
+import { Members } from './members.ts';
+import type { JoinPayload } from '../cluster/join/shared-settings.ts';
 
 type Cluster = Awaited<ReturnType<AdminCalls['getCluster']>>;
 

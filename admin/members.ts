@@ -27,7 +27,11 @@ import {
 } from '../platform/config/config-table.ts';
 import { SECRET_BYTES, formatCode, deriveProof, deriveCipher } from '../cluster/links/join-code.ts';
 import { ActiveCode } from '../cluster/join/active-code.ts';
-import { findSecretSettings, buildNodeSettings } from '../cluster/join/shared-settings.ts';
+import {
+  findSecretSettings,
+  buildNodeSettings,
+  type JoinPayload,
+} from '../cluster/join/shared-settings.ts';
 
 export interface MembersOptions {
   readonly config: Config;
@@ -41,14 +45,6 @@ export interface MembersOptions {
   readonly getCaFingerprint: () => Promise<Uint8Array>;
   readonly nowMs: () => number;
   readonly random: Random;
-}
-
-/** The JSON payload that a new machine receives in exchange for its join code. */
-export interface JoinPayload {
-  /** Keyed by environment variable name. */
-  readonly settings: Readonly<Record<string, string>>;
-  /** The contents of the key file. */
-  readonly keyFile: string;
 }
 
 type Node = Plain<pb.ClusterNode>;

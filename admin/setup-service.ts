@@ -13,13 +13,12 @@ import type {
   WorkspaceProfile,
 } from '../services/team/setup/contract.ts';
 import { checkProfile } from '../services/team/setup/profile-rules.ts';
-import type { Accounts } from '../server/accounts/accounts.ts';
-import type { NodeSettings } from '../server/live/node-settings.ts';
+import type { AdminAccounts, AdminSettings } from './contract.ts';
 
 interface SetupServiceOptions {
   /** Throws while the accounts database is unavailable. */
-  readonly accounts: () => Pick<Accounts, 'setup' | 'administration'>;
-  readonly settings: NodeSettings;
+  readonly accounts: () => Pick<AdminAccounts, 'setup' | 'administration'>;
+  readonly settings: AdminSettings;
   readonly audit: AuditLog;
   readonly clock: Clock;
   readonly log: Logger;

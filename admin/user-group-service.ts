@@ -5,9 +5,9 @@ import type { AdminHandlers } from '../platform/service/admin-calls.ts';
 import { parseUserId } from '../services/accounts/identity/new-ids.ts';
 import type { UserGroup } from '../services/team/user-groups/contract.ts';
 import { unknownGroupError } from '../services/team/user-groups/group-rules.ts';
-import type { Accounts } from '../server/accounts/accounts.ts';
+import type { AdminAccounts } from './contract.ts';
 
-export type UserGroupAccounts = Pick<Accounts, 'userGroups' | 'accountStore'>;
+export type UserGroupAccounts = Pick<AdminAccounts, 'userGroups' | 'accountStore'>;
 
 export function createUserGroupHandlers(
   accounts: () => UserGroupAccounts,

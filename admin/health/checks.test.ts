@@ -7,11 +7,11 @@ import type {
   NodeState,
 } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import { findLogProblems } from '../log-service.ts';
-import { CUT_OFF } from '../../server/monitoring/ops-page.ts';
 import { assessFaultTolerance } from './fault-tolerance.ts';
 import { NodeHealthSchema, type NodeHealth } from '../../proto/gen/parley/admin/v1/troubles_pb.ts';
 import { evaluateChecks } from './checks.ts';
 import type { Facts, Finding } from './contract.ts';
+import { CUT_OFF } from '../../cluster/links/cut-off.ts';
 
 const STATE: Plain<NodeState> = {
   version: '1.0.0',

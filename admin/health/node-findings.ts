@@ -1,10 +1,10 @@
 /** Describes the problems that the cluster view shows, and how to fix them. */
 import type { Plain } from '../../proto/codec.ts';
 import type { Cluster, ClusterNode, NodeState } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
-import { CUT_OFF } from '../../server/monitoring/ops-page.ts';
 import { DEFAULT_REPLICAS } from '../cluster-view.ts';
 import { FIX_CAUSE_FIRST, type Finding } from './contract.ts';
 import { formatIdList } from './wording.ts';
+import { CUT_OFF } from '../../cluster/links/cut-off.ts';
 
 type Node = Plain<ClusterNode>;
 type ReachableNode = Node & { readonly state: Plain<NodeState> };

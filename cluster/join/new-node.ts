@@ -8,7 +8,7 @@ import type { Config } from '../../platform/config/config-table.ts';
 import { getSettingsPath, formatSettings } from '../../platform/config/settings-file.ts';
 import { requestJoin } from '../links/join-protocol.ts';
 import { parseCode, deriveCipher } from '../links/join-code.ts';
-import type { JoinPayload } from '../../admin/members.ts';
+import type { JoinPayload } from './shared-settings.ts';
 
 export interface JoinResult {
   /** Keyed by environment variable name. */

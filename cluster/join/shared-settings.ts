@@ -76,3 +76,11 @@ export function findSecretSettings(settings: Readonly<Record<string, string>>): 
   const names = secrets.map(([name]) => toEnvName(name as Name));
   return names.filter((name) => name in settings);
 }
+
+/** The JSON payload that a new machine receives in exchange for its join code. */
+export interface JoinPayload {
+  /** Keyed by environment variable name. */
+  readonly settings: Readonly<Record<string, string>>;
+  /** The contents of the key file. */
+  readonly keyFile: string;
+}

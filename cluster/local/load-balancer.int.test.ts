@@ -4,8 +4,8 @@ import { createServer, get, type IncomingMessage, type Server } from 'node:http'
 import { connect, type AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterEach, describe, it } from 'mocha';
-import { CUT_OFF } from '../../server/monitoring/ops-page.ts';
 import { LoadBalancer } from './load-balancer.ts';
+import { CUT_OFF } from '../links/cut-off.ts';
 
 describe('the load balancer of a local cluster', () => {
   const nodes: Server[] = [];

@@ -8,8 +8,8 @@ import { createServer, Socket, type Server } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { listenOn } from '../../gateways/http/listen.ts';
-import { CUT_OFF } from '../../server/monitoring/ops-page.ts';
 import { LOOPBACK, type NodePorts } from './node-ports.ts';
+import { CUT_OFF } from '../links/cut-off.ts';
 
 type Protocol = 'http' | 'grpc';
 type TargetPorts = Pick<NodePorts, Protocol>;

@@ -34,11 +34,7 @@ import { PgEpochs } from './pg-epochs.ts';
 import { RecoveryWatch } from './recovery-watch.ts';
 import { createRpcClient, serveCalls, markTransferable } from '../links/rpc.ts';
 import { createClusterReader } from './restore-cluster.ts';
-import type {
-  InboundHandlers,
-  NodesCalls,
-  NodesThreadOptions,
-} from '../../server/threads/nodes-thread.ts';
+import type { NodesThreadOptions, NodesCalls, InboundHandlers } from '../links/nodes-calls.ts';
 
 export interface ClusterLinksOptions {
   readonly config: Config;

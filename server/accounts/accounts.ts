@@ -18,7 +18,6 @@ import { ApplicationRegistry } from '../../services/accounts/applications/regist
 import type { AuditWriter } from '../../services/accounts/audit/audit-writer.ts';
 import type { AuditStore } from '../../services/accounts/audit/contract.ts';
 import { ArgonPasswords } from '../../services/accounts/identity/adapters/argon-passwords.ts';
-import type { Database } from '../../platform/database/database.ts';
 import { describeTlsRisk, type DatabaseTarget } from '../../platform/database/database-target.ts';
 import { PgSettings } from '../../platform/config/pg-settings.ts';
 import { PgStores } from '../../services/accounts/identity/adapters/pg-stores.ts';
@@ -63,6 +62,7 @@ import {
 import { getPoolSizes } from '../../platform/system/pool-sizes.ts';
 import { Job } from '../../platform/jobs/job.ts';
 import { runEach } from '../../platform/jobs/run-each.ts';
+import type { AdminAccounts } from '../../admin/contract.ts';
 
 export interface AccountsOptions {
   readonly config: Config;
@@ -84,21 +84,10 @@ export interface AccountsOptions {
   readonly checkStores?: (target: DatabaseTarget) => Promise<void>;
 }
 
-export interface Accounts {
+export interface Accounts extends AdminAccounts {
   readonly target: DatabaseTarget;
-  readonly database: Database;
-  readonly identity: Identity;
-  /** The account operations used by operator commands. */
-  readonly administration: Administration;
-  readonly registry: ApplicationRegistry;
   readonly applicationTable: PgStores['applications'];
-  /** Read access to the audit log. */
-  readonly audit: AuditStore;
-  readonly settings: PgSettings;
   readonly keyedRequests: PgStores['keyedRequests'];
-  readonly setup: PgStores['setup'];
-  readonly userGroups: UserGroups;
-  readonly accountStore: Pick<PgStores['accounts'], 'findAccounts'>;
   /** The single sign-on provider, or undefined if none is configured. */
   readonly provider: { readonly failure: ProviderFailure | undefined } | undefined;
   /**

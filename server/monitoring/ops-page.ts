@@ -12,9 +12,6 @@ export interface OpsSources {
   readonly metrics: () => Promise<string>;
 }
 
-/** The load balancer and `parley doctor` both check for this reason when a node is not ready. */
-export const CUT_OFF = 'no shard has a leader here: this node is cut off, or most nodes are away';
-
 const PATHS: ReadonlySet<string> = new Set(['/livez', '/readyz', '/metrics']);
 
 export class OpsPages implements HttpService {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
 import { TestCluster } from '../../broker/runtime/testing/test-cluster.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
-import { CUT_OFF } from './ops-page.ts';
 import { StoreWatch, type WatchedShard } from './store-watch.ts';
+import { CUT_OFF } from '../../cluster/links/cut-off.ts';
 
 function createShards(...shards: readonly Partial<WatchedShard>[]): readonly WatchedShard[] {
   return shards.map((more, shard) => ({

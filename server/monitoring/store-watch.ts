@@ -4,7 +4,7 @@
  */
 import type { ShardReport } from '../../broker/runtime/peers/store-report.ts';
 import type { Timer, Timers } from '../../core/clock.ts';
-import { CUT_OFF } from './ops-page.ts';
+import { CUT_OFF } from '../../cluster/links/cut-off.ts';
 
 export type WatchedShard = Pick<ShardReport, 'shard' | 'leader' | 'isAbsent' | 'engineState'>;
 

@@ -11,7 +11,6 @@ import { parseId } from '../../core/ids.ts';
 import type { Logger, MetricSample } from '../../core/observe.ts';
 import type { ApplicationId } from '../../core/application.ts';
 import type { ApplicationPolicy } from '../../core/permissions.ts';
-import type { SlowOperation } from '../../core/slow-log.ts';
 import { openNodeLimits, type NodeLimits } from '../../api/admission/node-limits.ts';
 import { watchIsolation } from '../../gateways/live/isolation-watch.ts';
 import { Gateway } from '../../gateways/live/gateway.ts';
@@ -24,7 +23,6 @@ import type {
 } from '../../api/routines/ports.ts';
 import { Origins } from '../../gateways/http/origins.ts';
 import type { ConnectionLimits } from '../../api/validation/limits.ts';
-import type { Hop } from '../../gateways/live/quality/recent-hops.ts';
 import type { GatewayAddress } from '../../gateways/rest/gateway-list.ts';
 import { SessionForwarder } from '../../gateways/live/sessions/session-forwarder.ts';
 import { AccessTokenVerifier } from '../../services/accounts/identity/access-token-verifier.ts';
@@ -46,7 +44,6 @@ import { StoreDialer } from '../../cluster/links/store-dialer.ts';
 import type { LiveConnection } from '../../services/push/live-users.ts';
 import { createLogger, type LogLevel } from '../monitoring/log.ts';
 import type { SetupCalls } from '../../services/team/setup/contract.ts';
-import { CUT_OFF } from '../monitoring/ops-page.ts';
 import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { RedisCounts } from '../../platform/redis/redis-counts.ts';
 import { RedisPresence } from '../../platform/redis/redis-presence.ts';
@@ -68,6 +65,8 @@ import { THREAD_LOOP } from './thread-loop.ts';
 import { countApplicationRequest } from '../../api/admission/application-rate.ts';
 import type { ApplicationWorkPort } from '../../api/admission/application-work.ts';
 import { UnaryCalls } from '../../api/runtime/unary-calls.ts';
+import { CUT_OFF } from '../../cluster/links/cut-off.ts';
+import type { TracedMessage, RecordedHops, AdminGateway } from '../../admin/contract.ts';
 
 export interface GatewayThreadOptions extends CommonGatewayOptions {
   readonly name: `gateway${string}`;
@@ -145,23 +144,8 @@ export interface GatewaySettings {
   readonly limits: Partial<ConnectionLimits>;
 }
 
-interface TracedMessage {
-  readonly conversation: Uint8Array;
-  readonly sequence: number;
-  /** The time range during which the message was in flight. */
-  readonly fromMs: number;
-  readonly throughMs: number;
-}
-
-interface RecordedHops {
-  /** The start of the available trace. Older records have been discarded. */
-  readonly sinceMs: number;
-  readonly hops: readonly Hop[];
-  readonly slow: readonly SlowOperation[];
-}
-
 /** Calls from the main thread to a gateway. */
-export interface GatewayCalls {
+export interface GatewayCalls extends AdminGateway {
   start(): Promise<void>;
   /** Opens the configured ports, or the ports that this thread shares with others. */
   listen(shared: GatewayPorts | undefined): Promise<GatewayPorts>;
@@ -172,7 +156,6 @@ export interface GatewayCalls {
   onUserEvents(events: UserEvents): Promise<void>;
   /** Reports a change made through this node, before the user gets the response. */
   onUserWrite(write: UserWrite): Promise<void>;
-  pushHint(hint: UserHint): Promise<void>;
   metrics(): Promise<readonly MetricSample[]>;
   /** Applies settings that an operator changed. */
   configure(changed: GatewaySettings): Promise<void>;
@@ -181,9 +164,6 @@ export interface GatewayCalls {
   countApplication(id: ApplicationId): Promise<void>;
   getState(): Promise<GatewayState>;
   getSendCounts(): Promise<readonly number[]>;
-  listLiveDevices(users: readonly Uint8Array[]): Promise<readonly LiveConnection[]>;
-  /** Returns a message's hops on this gateway, along with any slow operations recorded around that time. */
-  findHops(message: TracedMessage): Promise<RecordedHops>;
   /** Accepts a Link from another gateway, which forwards requests from clients whose sessions are on this gateway. */
   connectGateway(port: MessagePort): Promise<void>;
   /** Accepts a `broker.v1.Sessions` stream. Closes the port if the gateway is not running. */
@@ -192,12 +172,8 @@ export interface GatewayCalls {
   setRemoteGateways(gateways: readonly GatewayAddress[]): Promise<void>;
   /** Sets the lines about this node's store that /readyz lists below `ready`. */
   setStoreWarnings(warnings: readonly string[]): Promise<void>;
-  /** Marks the gateway as not ready and starts asking clients to reconnect elsewhere. */
-  drain(): Promise<void>;
   /** Drains before shutdown. Resolves when all clients have left or the deadline passes. */
   drainAndWait(deadlineMs: number): Promise<void>;
-  /** Accepts clients again after a drain. */
-  undrain(): Promise<void>;
   stop(): Promise<void>;
 }
 

@@ -15,9 +15,9 @@ import WebSocket from 'ws';
 import { createUsers } from '../../bench/accounts.ts';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { CUT_OFF } from '../../server/monitoring/ops-page.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
 import { getFindings, waitUntilHealthy } from './doctor-findings.ts';
+import { CUT_OFF } from '../../cluster/links/cut-off.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 /** A node normally starts in seconds, but can take much longer on a busy machine. */

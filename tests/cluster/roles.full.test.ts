@@ -11,7 +11,6 @@ import { after, afterEach, before, describe, it } from 'mocha';
 import { decodeId } from '../../core/ids.ts';
 import { ShardMap } from '../../broker/placement/shard-map.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { CUT_OFF } from '../../server/monitoring/ops-page.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
 import type { ServerUnderTest } from '../system/server-under-test.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
@@ -19,6 +18,7 @@ import { SeparateNodes } from './separate-nodes.ts';
 import { WAIT_MS } from './three-brokers.ts';
 import { ChatTraffic } from './chat-traffic.ts';
 import { waitUntilHealthy } from './doctor-findings.ts';
+import { CUT_OFF } from '../../cluster/links/cut-off.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const QUIET = '--disable-warning=ExperimentalWarning';
