@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { mkdtempSync, openAsBlob, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, openAsBlob, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -138,8 +138,11 @@ async function uploadParts(
 
 /** Returns the CPU seconds of a process that only parses the local zip. It reads no attachments and validates no messages. */
 async function measureReader(path: string): Promise<number> {
+  // `--against` may name a checkout of 0.4.0, which has the reader in another folder.
+  const isReleased = existsSync(new URL(getModuleUrl('services/history/archive.ts')));
+  const folder = isReleased ? 'history' : 'import-export';
   const quote = (name: string): string =>
-    JSON.stringify(getModuleUrl(`services/import-export/${name}.ts`));
+    JSON.stringify(getModuleUrl(`services/${folder}/${name}.ts`));
   const program = `
     import { openArchive } from ${quote('archive')};
     import { ImportReport } from ${quote('import-report')};

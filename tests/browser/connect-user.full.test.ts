@@ -1,5 +1,5 @@
 // @requires chromium
-// @covers clients/sdk/src/app-login clients/sdk/src/connection gateways/http api/policy
+// @covers clients/sdk/src/app-login clients/sdk/src/connection gateways/http api/policy api/roles
 /** Runs `connectUser` in a page on another origin: connection problems, permissions, transports and tabs. */
 import assert from 'node:assert/strict';
 import { SignJWT } from 'jose';

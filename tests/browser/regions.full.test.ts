@@ -1,5 +1,5 @@
 // @requires chromium
-// @covers cluster/local clients/sdk/src/connection
+// @covers cluster/local clients/sdk/src/connection server/local-cluster
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Browser } from 'playwright-core';

@@ -1,5 +1,5 @@
 // @group cluster
-// @covers server/accounts
+// @covers server/accounts services/accounts/access
 // @no-rerun
 /** Tests accounts that several nodes share through a single PostgreSQL database. */
 import assert from 'node:assert/strict';

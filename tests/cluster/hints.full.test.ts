@@ -1,5 +1,5 @@
 // @group cluster
-// @covers server/accounts
+// @covers server/accounts services/accounts/access
 /** Change hints between a user's devices on different nodes. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';

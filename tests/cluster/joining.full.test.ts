@@ -1,5 +1,5 @@
 // @no-rerun
-// @covers cluster/join cluster/links cli/join cli/node
+// @covers cluster/join cluster/links cli/join cli/node admin/members
 /**
  * Grows a cluster with `parley node add` and `parley start --join`, and shrinks it with `parley node remove`, while users are
  * sending messages.

@@ -1,6 +1,6 @@
 // @requires minio
 // @no-rerun
-// @covers services/recovery/migration services/recovery/migration services/recovery/inventory cli/migrate-
+// @covers services/recovery/migration services/recovery/inventory cli/migrate-
 /** Moves one installation from its embedded stores to external ones, and then on to others. The tests run in order. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';

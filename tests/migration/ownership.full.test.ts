@@ -1,5 +1,5 @@
 // @requires git-history
-// @covers server/accounts platform/data-directory services/recovery/migration services/recovery/inventory
+// @covers server/accounts platform/data-directory services/recovery/migration services/recovery/inventory services/recovery/ownership
 /** Starts a released installation on the wrong stores. The tests run in order. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

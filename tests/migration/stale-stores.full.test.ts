@@ -1,4 +1,4 @@
-// @covers server/accounts services/recovery/ownership services/recovery/migration services/recovery/migration services/recovery/inventory
+// @covers server/accounts services/recovery/ownership services/recovery/migration services/recovery/inventory
 /** Tests the stores that name the right installation but lack its data. Each test gets a copy of one stopped server. */
 import assert from 'node:assert/strict';
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

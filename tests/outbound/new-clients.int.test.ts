@@ -10,14 +10,14 @@ const SOURCES =
   '{admin,api,broker,cli,cluster,core,gateways,platform,server,services,storage-engine}/**/*.ts';
 const NOT_SHIPPED = /\.test\.ts$|(-|websocket\/)contract\.ts$|\/(testing|test-kit)(\/|\.ts$)/;
 /** These connect only to servers that the same command has started on this machine. */
-const LOCAL_TOOLS = /^(cli\/capacity|server\/local-cluster)\//;
+const LOCAL_TOOLS = /^(cli\/capacity|cluster\/local)\//;
 
 /** Each way to make a request, and the only files that may use it. Oxlint restricts the global `fetch`. */
 const CLIENTS: readonly (readonly [RegExp, RegExp])[] = [
-  [/^(node:https|undici)\b/, /^services\/outbound\//],
+  [/^(node:https|undici)\b/, /^platform\/outbound\//],
   [
     /^node:http (\*|request|get|Agent|globalAgent|ClientRequest)$/,
-    /^(services\/outbound\/|gateways\/http\/http1-server)/,
+    /^(platform\/outbound\/|gateways\/http\/http1-server)/,
   ],
   [
     /^(node:http2 (\*|connect)|ws (\*|WebSocket)|web-push (\*|sendNotification))$/,

@@ -1,4 +1,4 @@
-// @covers server/accounts services/accounts/identity
+// @covers server/accounts services/accounts/identity services/accounts/access
 // @no-rerun
 import { join } from 'node:path';
 import { ClusterProcess } from '../../bench/cluster-process.ts';

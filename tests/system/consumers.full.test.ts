@@ -1,4 +1,4 @@
-// @covers platform/journal
+// @covers platform/journal platform/jobs
 // @no-rerun
 /** Tests workers that share a consumer's shards, against a real PostgreSQL. */
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-// @covers services/accounts/identity platform/database services/recovery/migration services/recovery/migration
+// @covers services/accounts/identity platform/database services/recovery/migration
 /** Copies a standalone server's accounts to a PostgreSQL that other nodes can reach. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

@@ -1,5 +1,5 @@
 // @no-rerun
-// @covers server/threads server/node.ts server/accounts api/admission gateways/http/listen.ts
+// @covers server/threads server/node.ts server/accounts api/admission gateways/http/listen.ts services/accounts/access
 /** Checks that clients and operators see one server, whichever of its three gateway threads they reach. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-// @covers services/indexes/search api/search broker/service/tail-reads platform/journal
+// @covers services/indexes/search api/search broker/service/tail-reads platform/journal platform/jobs
 // @no-rerun
 /** Tests searches of messages that are not indexed yet, on a real server. */
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-// @covers api/policy gateways/grpc services/accounts/applications services/backend/server-api
+// @covers api/policy gateways/grpc services/accounts/applications services/backend/server-api api/roles
 import assert from 'node:assert/strict';
 import { hash, randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'mocha';

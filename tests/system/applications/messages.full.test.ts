@@ -1,4 +1,4 @@
-// @covers services/backend/server-api api/media api/policy/copy-boundary api/bots api/conversations/key-lookup
+// @covers services/backend/server-api api/media api/policy/copy-boundary api/bots api/conversations/key-lookup api/roles/bots
 // @no-rerun
 /** Messages, files and buttons within an application, with an agent who works in two applications and the workspace. */
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-// @covers api/policy api/methods api/admission services/team
+// @covers api/policy api/methods api/admission services/team api/roles api/dispatch api/messages/send-
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, afterEach, before, beforeEach, describe, it } from 'mocha';

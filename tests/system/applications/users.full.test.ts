@@ -1,4 +1,4 @@
-// @covers services/accounts/identity services/backend/server-api server/accounts
+// @covers services/accounts/identity services/backend/server-api server/accounts services/accounts/access
 import assert from 'node:assert/strict';
 import { generateKeyPairSync, randomBytes, randomUUID } from 'node:crypto';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-// @covers server/accounts services/backend/server-api server/workers/account-watcher.ts
+// @covers server/accounts services/backend/server-api server/workers/account-watcher.ts services/accounts/access
 // @no-rerun
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
