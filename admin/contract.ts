@@ -1,12 +1,12 @@
 /** The components of a node that the admin API uses. server/ supplies them. */
-import { ApplicationRegistry } from '../services/accounts/applications/registry.ts';
+import type { ApplicationRegistry } from '../services/accounts/applications/registry.ts';
 import type { AuditStore } from '../services/accounts/audit/contract.ts';
 import type { Database } from '../platform/database/database.ts';
 import type { PgSettings } from '../platform/config/pg-settings.ts';
-import { PgStores } from '../services/accounts/identity/adapters/pg-stores.ts';
-import { Administration } from '../services/accounts/identity/administration.ts';
-import { Identity } from '../services/accounts/identity/identity.ts';
-import { UserGroups } from '../services/team/user-groups/user-groups.ts';
+import type { PgStores } from '../services/accounts/identity/adapters/pg-stores.ts';
+import type { Administration } from '../services/accounts/identity/administration.ts';
+import type { Identity } from '../services/accounts/identity/identity.ts';
+import type { UserGroups } from '../services/team/user-groups/user-groups.ts';
 import type { LiveSettings } from './live-settings.ts';
 import type { SlowOperation } from '../core/slow-log.ts';
 import type { Hop } from '../gateways/live/quality/recent-hops.ts';

@@ -1,7 +1,6 @@
 /**
  * Enforces the import rules (tools/README.md), and checks that there are no import cycles or default
- * exports, that the pure modules stay pure, and that references in comments resolve. Any import that is not in the
- * table is forbidden.
+ * exports, that the pure modules stay pure, and that references in comments resolve.
  */
 import assert from 'node:assert/strict';
 import { readFileSync, readdirSync } from 'node:fs';
@@ -12,225 +11,78 @@ import { parseSync } from 'oxc-parser';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 
-/** Most specific first. A file belongs to the first folder in this list that contains it. */
-const MODULES = [
-  'broker/consensus', 'broker/conversation', 'broker/account', 'broker/fanout', 'broker/placement', 'broker/runtime', 'broker/service',
-  'api/admission', 'api/codecs', 'api/runtime', 'api/store-client', 'api', 'gateways/live/protocol', 'gateways', 'services', 'storage-engine', 'core', 'proto', 'server', 'cli', 'clients/sdk', 'clients/server-node', 'clients/react', 'clients/web', 'clients/mobile', 'bench', 'conformance', 'examples', 'tools', 'tests',
-] as const; // biome-ignore format: a list
-type Module = (typeof MODULES)[number];
+/**
+ * The subfolders of each folder, lowest first. A subfolder may import only the subfolders before it, even for types and
+ * with `import()`. `*` stands for the files directly in the folder.
+ */
+const ORDER = splitWords({
+  '.': 'core proto storage-engine broker api platform services gateways cluster admin server cli',
+  broker: 'consensus conversation account fanout placement runtime service',
+  api: `validation methods codecs routines roles sync spam policy presence encryption media conversations search
+    messages bots dispatch store-client admission runtime`,
+  platform:
+    'system outbound database data-directory config postgres redis jobs journal broker-client service',
+  services: 'media accounts push indexes backend team import-export recovery',
+  cluster: 'links membership join local',
+  server: 'monitoring accounts operator routes threads live workers edge *',
+});
 
-const PURE_BROKER: readonly Module[] = [
-  'broker/consensus',
-  'broker/conversation',
-  'broker/account',
-  'broker/fanout',
-  'broker/placement',
+/** The inventory reads the list of services, and the list includes the recovery service. */
+const RANKED_AS: Readonly<Record<string, string>> = { 'services/service-list.ts': 'recovery' };
+
+const FOR_SERVICES = 'core proto broker/conversation broker/placement api platform services';
+
+/**
+ * These folders may import only themselves and the listed folders. The last matching row applies. A top-level folder
+ * needs a row here or a place in ORDER.
+ */
+const ONLY = splitWords({
+  proto: '',
+  'storage-engine': 'core',
+  'broker/conversation': 'core proto',
+  'broker/account': 'core proto',
+  'broker/fanout': 'core proto broker/conversation',
+  'broker/placement': 'core proto',
+  api: 'core proto',
+  'platform/system': 'core proto',
+  'platform/outbound': 'core proto platform',
+  'platform/database': 'core proto platform',
+  'platform/jobs': 'core proto platform',
+  'platform/journal': 'core proto platform',
+  services: FOR_SERVICES,
+  // Backups and migrations open the files of a store.
+  'services/recovery': `${FOR_SERVICES} storage-engine broker/runtime`,
+  gateways: 'core proto api',
+  'clients/sdk': '',
+  'clients/server-node': 'proto',
+  'clients/react': 'clients/sdk',
+  'clients/web': 'clients/sdk clients/react',
+  'clients/mobile': '',
+  bench: 'core proto api/codecs clients/sdk',
+  conformance: 'proto',
+  examples: '',
+  // The generators read tables that these modules define.
+  tools:
+    'core proto api/methods api/codecs platform services gateways/rest admin server cli clients/sdk',
+});
+
+/** These folders must not import the listed folders, although ORDER allows it. */
+const NEVER = splitWords({
+  'api/store-client': 'api/codecs',
+  'api/admission': 'api/store-client',
+  cli: 'broker/service api/admission api/codecs api/store-client gateways/live/protocol',
+});
+
+const PURE =
+  /^(broker\/(?!(runtime|service)\/)|api\/(?!(admission|codecs|runtime|store-client)\/)|gateways\/live\/protocol\/)/;
+const TYPES_FOR_PURE = /^(proto\/|api\/codecs\/server-headers\.ts$)/;
+
+const MAY_READ_ENVIRONMENT = [
+  /^(server|cli|tools|bench|clients|examples|platform\/config)\//,
+  /^admin\/(operator-name|health\/node-probes)\.ts$/,
+  // These files pass a filtered environment on to child processes.
+  /^platform\/(system\/(launcher-client|isolated-process)|postgres\/postgres-cluster)\.ts$/,
 ];
-/** `api` stands for the pure folders of api/, which are all except the four listed here. */
-const API: readonly Module[] = [
-  'api',
-  'api/admission',
-  'api/codecs',
-  'api/runtime',
-  'api/store-client',
-];
-const PURE: ReadonlySet<Module> = new Set<Module>([
-  ...PURE_BROKER,
-  'api',
-  'gateways/live/protocol',
-]);
-
-const MAY_IMPORT: Readonly<Record<Module, readonly Module[]>> = {
-  core: [],
-  proto: [],
-  'storage-engine': ['core'],
-  'broker/consensus': ['core'],
-  'broker/conversation': ['core'],
-  'broker/account': ['core'],
-  'broker/fanout': ['core', 'broker/conversation'],
-  'broker/placement': ['core'],
-  'broker/runtime': ['core', 'proto', 'storage-engine', ...PURE_BROKER],
-  'broker/service': ['core', 'proto', 'storage-engine', 'broker/runtime', ...PURE_BROKER],
-  api: ['core'],
-  'api/codecs': ['api', 'core', 'proto'],
-  'api/store-client': ['api', 'core', 'proto'],
-  'api/admission': ['api', 'api/codecs', 'core', 'proto'],
-  'api/runtime': [...API, 'core', 'proto'],
-  'gateways/live/protocol': ['api', 'core'],
-  gateways: [...API, 'gateways/live/protocol', 'core', 'proto'],
-  services: ['core', 'proto'],
-  server: [
-    'core',
-    'proto',
-    'storage-engine',
-    ...PURE_BROKER,
-    'broker/runtime',
-    'broker/service',
-    ...API,
-    'gateways/live/protocol',
-    'gateways',
-    'services',
-  ],
-  cli: [
-    'core',
-    'proto',
-    'storage-engine',
-    ...PURE_BROKER,
-    'broker/runtime',
-    'api',
-    'api/runtime',
-    'gateways',
-    'services',
-    'server',
-  ],
-  'clients/sdk': [],
-  'clients/server-node': ['proto'],
-  'clients/react': ['clients/sdk'],
-  'clients/web': ['clients/sdk', 'clients/react'],
-  'clients/mobile': [],
-  bench: ['api', 'api/codecs', 'core', 'proto', 'clients/sdk'],
-  conformance: ['proto'],
-  examples: [],
-  tools: ['core', 'proto', 'clients/sdk', 'cli'],
-  tests: MODULES,
-};
-
-/** Additional imports that are allowed only as type-only imports. */
-const MAY_IMPORT_TYPES: Readonly<Partial<Record<Module, readonly Module[]>>> = {
-  'broker/consensus': ['proto'],
-  'broker/conversation': ['proto'],
-  'broker/account': ['proto'],
-  'broker/fanout': ['proto'],
-  'broker/placement': ['proto'],
-  api: ['proto'],
-  'api/admission': ['api/runtime'],
-  'gateways/live/protocol': ['proto'],
-};
-
-/** The services that each service may import. Every folder in services/ needs a row, and the table must be acyclic. */
-const SERVICE_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
-  admin: [],
-  database: ['system'],
-  outbound: [],
-  system: [],
-  assistant: ['outbound', 'system'],
-  audit: ['database'],
-  consumers: ['database'],
-  applications: ['audit', 'consumers', 'database', 'outbound'],
-  identity: ['applications', 'audit', 'database', 'outbound', 'system'],
-  media: ['database', 'outbound', 'system'],
-  search: ['admin', 'consumers', 'database', 'outbound', 'system'],
-  bots: ['consumers', 'database', 'identity', 'outbound', 'system'],
-  projections: ['admin', 'consumers', 'database', 'identity', 'system'],
-  push: ['admin', 'applications', 'consumers', 'database', 'identity', 'outbound', 'system'],
-  privacy: ['audit', 'consumers', 'database', 'identity', 'media', 'system'],
-  history: [
-    'outbound',
-    'admin',
-    'applications',
-    'audit',
-    'consumers',
-    'database',
-    'identity',
-    'media',
-    'outbound',
-    'system',
-    'workspace',
-  ],
-  events: ['applications', 'consumers', 'database', 'identity', 'push', 'system'],
-  queries: ['consumers', 'database', 'identity', 'system'],
-  'server-api': [
-    'applications',
-    'audit',
-    'consumers',
-    'identity',
-    'media',
-    'queries',
-    'system',
-    'webhooks',
-  ],
-  workspace: [
-    'audit',
-    'consumers',
-    'database',
-    'identity',
-    'media',
-    'push',
-    'server-api',
-    'system',
-  ],
-  kafka: ['consumers', 'database', 'events', 'system'],
-  webhooks: [
-    'admin',
-    'applications',
-    'consumers',
-    'database',
-    'events',
-    'identity',
-    'outbound',
-    'system',
-  ],
-  inventory: [
-    'queries',
-    'consumers',
-    'database',
-    'events',
-    'identity',
-    'media',
-    'projections',
-    'push',
-    'search',
-    'webhooks',
-  ],
-  migration: ['backup', 'database', 'inventory', 'media'],
-  backup: [
-    'admin',
-    'consumers',
-    'database',
-    'events',
-    'identity',
-    'inventory',
-    'media',
-    'outbound',
-    'system',
-    'webhooks',
-  ],
-};
-
-/** The modules that individual services may import in addition to core and proto. */
-const SERVICE_MAY_IMPORT_MODULES: Readonly<Record<string, readonly Module[]>> = {
-  // Reports invalid settings the same way as the API.
-  applications: ['api'],
-  // Copies and truncates the files of a store.
-  backup: ['storage-engine'],
-  // Validates and sends imported messages the same way as regular messages.
-  history: ['broker/conversation', ...API],
-  // Proposes erasure and hold commands to the shards.
-  privacy: ['broker/conversation', 'broker/placement', 'api', 'api/store-client'],
-  // Checks the cluster's feature level.
-  push: ['broker/conversation'],
-  // Implements the API's search interface, and checks the cluster's feature level.
-  search: ['broker/conversation', 'api', 'api/runtime'],
-  // Validates messages and proposes commands the same way as a gateway.
-  'server-api': ['broker/conversation', ...API],
-  workspace: ['broker/conversation', ...API],
-  // Reads messages with the caller's permissions.
-  assistant: ['api'],
-  // Implements the API's send hook.
-  webhooks: ['api'],
-};
-
-/** These files pass a filtered environment on to child processes. */
-const FORWARDS_ENVIRONMENT = /^services\/system\/(launcher-client|isolated-process)\.ts$/;
-
-/** tools/ generates documentation from tables that are defined in server/, services/, gateways/ and api/. */
-const EXCEPTIONS: ReadonlySet<string> = new Set([
-  'tools → server',
-  'tools → services',
-  'tools → gateways',
-  'tools → api',
-  'tools → api/codecs',
-]);
 
 const STORAGE_CONTRACTS =
   /^storage-engine\/(contract|log-engines\/contract|keys|block|sparse|envelope|wal\/frame|storage-error)\.ts$/;
@@ -241,8 +93,10 @@ const FILE_IN_COMMENT = /[\w@./*{},<>-]+\.(?:tsx?|mjs|md)\b/g;
 
 interface Import {
   readonly from: string;
-  readonly specifier: string;
-  readonly typeOnly: boolean;
+  /** A path from the root of the repository, or the name of a package. */
+  readonly to: string;
+  readonly isPackage: boolean;
+  readonly kind: 'value' | 'type' | 'dynamic';
 }
 
 interface Source {
@@ -259,78 +113,78 @@ describe('architecture', () => {
     .filter((path) => /\/.*\.tsx?$/.test(path))
     .map(parse);
   const product = sources.filter(({ path }) => !isTest(path));
+  const local = product.flatMap(({ imports }) => imports).filter(({ isPackage }) => !isPackage);
+  const findImports = (matches: (one: Import) => boolean): string[] =>
+    local.filter(matches).map(({ from, to }) => `${from} → ${to}`);
+  const listSubfolders = (folder: string): string[] =>
+    [...new Set(product.flatMap(({ path }) => getSubfolder(folder, path) ?? []))].toSorted();
 
   it('scans the whole tree', () => {
     assert.ok(product.length > 40, `only ${product.length} files`);
-    assert.ok(product.flatMap(({ imports }) => imports).length > 100);
+    for (const kind of ['value', 'type', 'dynamic'])
+      assert.ok(findImports((one) => one.kind === kind).length > 20, kind);
   });
 
-  it('lets each module import only what the table allows', () => {
-    const offending: string[] = [];
-    for (const { path, imports } of product) {
-      const from = getModule(path);
-      for (const { specifier, typeOnly } of imports) {
-        if (!specifier.startsWith('.')) continue;
-        const target = posix.normalize(posix.join(dirname(path), specifier));
-        const to = getModule(target);
-        if (to === from || isAllowed(from, to, typeOnly) || EXCEPTIONS.has(`${from} → ${to}`))
-          continue;
-        if (from === 'services' && SERVICE_MAY_IMPORT_MODULES[getFolder(path)]?.includes(to))
-          continue;
-        offending.push(`${path} → ${target}`);
-      }
-    }
-    assert.deepEqual(offending, []);
-  });
-
-  it('lets each service import only the services that the table allows', () => {
-    const graph = buildFolderGraph(product, 'services');
-    assert.deepEqual([...graph.keys()].toSorted(), Object.keys(SERVICE_MAY_IMPORT).toSorted());
-    const offending = [...graph].flatMap(([service, imported]) =>
-      imported
-        .filter((other) => SERVICE_MAY_IMPORT[service]?.includes(other) !== true)
-        .map((other) => `services/${service} → services/${other}`),
-    );
-    assert.deepEqual(offending, []);
-  });
-
-  it('allows no cycles between services', () => {
-    assert.deepEqual(findCycles(new Map(Object.entries(SERVICE_MAY_IMPORT))), []);
-  });
-
-  it('has no cycles between the folders of server/, and none of them imports a file directly in server/', () => {
-    const graph = buildFolderGraph(product, 'server');
-    assert.ok(graph.get('.')?.includes('config'), 'the imports of server/ were not found');
-    assert.deepEqual(findCycles(graph), []);
-    const offending = [...graph].filter(([, imported]) => imported.includes('.'));
+  it('has a rule for every folder, and no rule for a missing folder', () => {
+    for (const [folder, order] of ORDER)
+      if (folder !== '.') assert.deepEqual(listSubfolders(folder), order.toSorted(), folder);
+    const paths = product.map(({ path }) => path);
+    const ruled = [...(ORDER.get('.') ?? []), ...ONLY.keys()];
     assert.deepEqual(
-      offending.map(([folder]) => folder),
+      paths.filter((path) => !isInside(path, ...ruled)),
+      [],
+    );
+    const named = [...ruled, ...[...ONLY, ...NEVER].flat(2)];
+    assert.deepEqual(
+      named.filter((folder) => !paths.some((path) => isInside(path, folder))),
       [],
     );
   });
 
+  it('lets each folder import only what the lists allow', () => {
+    assert.deepEqual(
+      findImports(({ from, to }) => !mayImport(from, to)),
+      [],
+    );
+  });
+
+  it('rejects imports that point upward or cross a boundary', () => {
+    for (const [from, to] of [
+      ['admin', 'server'],
+      ['server', 'tools'],
+      ['server/threads', 'server'],
+      ['api/routines', 'api/messages'],
+      ['platform/config', 'services/media'],
+      ['services/accounts/new', 'services/team'],
+      ['services/team', 'storage-engine'],
+      ['gateways/rest', 'services/media'],
+      ['clients/sdk', 'core'],
+      ['cli', 'api/codecs'],
+    ])
+      assert.ok(!mayImport(`${from}/a.ts`, `${to}/b.ts`), `${from} → ${to}`);
+    assert.ok(mayImport('services/team/new/a.ts', 'services/accounts/identity/b.ts'));
+  });
+
+  it('has at most ten service groups, and no cycles between the subfolders of a group', () => {
+    const groups = listSubfolders('services').map((name) => `services/${name}`);
+    assert.ok(groups.length <= 10, 'add the feature to an existing group');
+    // The files directly in a group both define its contract and create its features.
+    const getFeature = (path: string): string | undefined =>
+      /^services\/[^/]+\/[^/]+\//.exec(path)?.[0];
+    assert.deepEqual(findCycles(buildGraph(local, getFeature)), []);
+  });
+
   it('lets the broker use the storage engine only through its contracts and formats', () => {
-    const offending = product
-      .filter(({ path }) => path.startsWith('broker/'))
-      .flatMap(({ path, imports }) =>
-        imports
-          .filter(({ specifier }) => specifier.startsWith('.'))
-          .map(({ specifier }) => posix.normalize(posix.join(dirname(path), specifier)))
-          .filter(
-            (target) => target.startsWith('storage-engine/') && !STORAGE_CONTRACTS.test(target),
-          )
-          .map((target) => `${path} → ${target}`),
-      );
+    const offending = findImports(
+      ({ from, to }) =>
+        isInside(from, 'broker') && isInside(to, 'storage-engine') && !STORAGE_CONTRACTS.test(to),
+    );
     assert.deepEqual(offending, []);
   });
 
   it('keeps the Raft core’s verification code from being imported elsewhere', () => {
-    const offending = product.filter(
-      ({ path, imports }) =>
-        !path.includes('/proof/') && imports.some(({ specifier }) => specifier.includes('proof/')),
-    );
     assert.deepEqual(
-      offending.map(({ path }) => path),
+      findImports(({ from, to }) => !from.includes('/proof/') && to.includes('/proof/')),
       [],
     );
   });
@@ -338,9 +192,14 @@ describe('architecture', () => {
   it('keeps pure modules free of Node, packages, promises, clocks and randomness', () => {
     const offending: string[] = [];
     for (const { path, imports, hasAsync, text } of product) {
-      if (!PURE.has(getModule(path))) continue;
-      for (const { specifier } of imports)
-        if (!specifier.startsWith('.')) offending.push(`${path} imports ${specifier}`);
+      if (!PURE.test(path)) continue;
+      for (const { to, kind } of imports)
+        if (
+          !PURE.test(to) &&
+          !isInside(to, 'core') &&
+          !(kind === 'type' && TYPES_FOR_PURE.test(to))
+        )
+          offending.push(`${path} imports ${to}`);
       if (hasAsync) offending.push(`${path} is asynchronous`);
       const global = FORBIDDEN_GLOBALS.exec(withoutComments(text));
       if (global !== null) offending.push(`${path} uses ${global[0]}`);
@@ -351,17 +210,14 @@ describe('architecture', () => {
   it('keeps the gateway transports (websocket/, long-poll/, connect/, rest/, grpc/) independent of each other', () => {
     const way = (path: string): string | undefined =>
       /^gateways\/(websocket|long-poll|connect|rest|grpc)\//.exec(path)?.[1];
-    const offending = product.flatMap(({ path, imports }) =>
-      imports
-        .map(({ specifier }) => posix.normalize(posix.join(dirname(path), specifier)))
-        .filter((to) => way(path) !== undefined && way(to) !== undefined && way(to) !== way(path))
-        .map((to) => `${path} → ${to}`),
+    const offending = findImports(
+      ({ from, to }) => way(from) !== undefined && way(to) !== undefined && way(to) !== way(from),
     );
     assert.deepEqual(offending, []);
   });
 
-  it('keeps every file of api/ and gateways/ in a folder, and services out of gateways/', () => {
-    assert.deepEqual([...buildFolderGraph(product, 'gateways').keys()].toSorted(), [
+  it('keeps every file of gateways/ in a folder, and the tests of services away from gateways/', () => {
+    assert.deepEqual(listSubfolders('gateways'), [
       'connect',
       'edge',
       'grpc',
@@ -371,10 +227,8 @@ describe('architecture', () => {
       'rest',
       'websocket',
     ]);
-    assert.ok(!buildFolderGraph(product, 'api').has('.'));
-    // This also covers tests and `import()`.
     const offending = sources.filter(
-      ({ path, text }) => path.startsWith('services/') && text.includes('../gateways/'),
+      ({ path, text }) => isInside(path, 'services', 'platform') && text.includes('../gateways/'),
     );
     assert.deepEqual(
       offending.map(({ path }) => path),
@@ -383,18 +237,14 @@ describe('architecture', () => {
   });
 
   it('has no import cycles, including type-only imports', () => {
-    const graph = new Map(
-      product.map(({ path, imports }) => [
-        path,
-        imports
-          .filter(({ specifier }) => specifier.startsWith('.'))
-          .map(({ specifier }) => posix.normalize(posix.join(dirname(path), specifier))),
-      ]),
+    const graph = buildGraph(
+      local.filter(({ kind }) => kind !== 'dynamic'),
+      (path) => path,
     );
     assert.deepEqual(findCycles(graph), []);
   });
 
-  it('has no default exports, and reads the environment only in server/, cli/, tools/ and clients/', () => {
+  it('has no default exports, and reads the environment only in the listed places', () => {
     const offending = product
       .filter(({ path }) => !/(^clients\/(web|react)\/.*\.config\.ts$|^bench\/k6\/)/.test(path))
       .filter(({ hasDefaultExport }) => hasDefaultExport)
@@ -403,11 +253,22 @@ describe('architecture', () => {
     const readers = product.filter(
       ({ path, text }) =>
         /process\.env/.test(withoutComments(text)) &&
-        !FORWARDS_ENVIRONMENT.test(path) &&
-        !/^(server|cli|tools|bench|tests|clients|examples)\//.test(path),
+        !MAY_READ_ENVIRONMENT.some((place) => place.test(path)),
     );
     assert.deepEqual(
       readers.map(({ path }) => path),
+      [],
+    );
+  });
+
+  it('has none of the folder, file and class names that CONTRIBUTING.md rules out', () => {
+    const offending = product.filter(
+      ({ path, text }) =>
+        /(^|\/)(common|shared|lib|utils|helpers|misc)[/.]/.test(path) ||
+        /\bclass \w*(Helper|Util|Base|Impl)s?\b/.test(text),
+    );
+    assert.deepEqual(
+      offending.map(({ path }) => path),
       [],
     );
   });
@@ -426,37 +287,43 @@ describe('architecture', () => {
   });
 });
 
-function isAllowed(from: Module, to: Module, typeOnly: boolean): boolean {
-  return (
-    MAY_IMPORT[from].includes(to) || (typeOnly && (MAY_IMPORT_TYPES[from]?.includes(to) ?? false))
-  );
+function splitWords(table: Readonly<Record<string, string>>): Map<string, readonly string[]> {
+  return new Map(Object.entries(table).map(([key, words]) => [key, words.match(/\S+/g) ?? []]));
 }
 
-function getModule(path: string): Module {
-  const found = MODULES.find((name) => path.startsWith(`${name}/`));
-  assert.ok(found !== undefined, `${path} belongs to no module`);
-  return found;
+function mayImport(from: string, to: string): boolean {
+  for (const [folder, order] of ORDER) {
+    const rank = order.indexOf(getSubfolder(folder, from) ?? '');
+    const target = getSubfolder(folder, to);
+    if (rank >= 0 && target !== undefined && !order.slice(0, rank + 1).includes(target))
+      return false;
+  }
+  const only = [...ONLY].findLast(([folder]) => isInside(from, folder));
+  if (only !== undefined && !isInside(to, ...only.flat())) return false;
+  return ![...NEVER].some(([folder, banned]) => isInside(from, folder) && isInside(to, ...banned));
 }
 
-/** Returns the second-level folder of the path, or '.' for a file directly in a top-level folder. */
-function getFolder(path: string): string {
-  return /^[^/]+\/([^/]+)\//.exec(path)?.[1] ?? '.';
+function isInside(path: string, ...folders: readonly string[]): boolean {
+  return folders.some((folder) => path.startsWith(`${folder}/`));
 }
 
-/** Maps each folder of `top` to the other folders of `top` that it imports, including with `import()`. */
-function buildFolderGraph(sources: readonly Source[], top: string): Map<string, string[]> {
-  const graph = new Map<string, string[]>();
-  for (const { path, imports, text } of sources) {
-    if (!path.startsWith(`${top}/`)) continue;
-    const folder = getFolder(path);
-    const lazy = [...text.matchAll(/\bimport\(\s*'([^']+)'/g)].map((match) => match[1] ?? '');
-    const imported = [...imports.map(({ specifier }) => specifier), ...lazy]
-      .filter((specifier) => specifier.startsWith('.'))
-      .map((specifier) => posix.join(dirname(path), specifier))
-      .filter((target) => target.startsWith(`${top}/`))
-      .map(getFolder)
-      .filter((other) => other !== folder);
-    graph.set(folder, [...new Set([...(graph.get(folder) ?? []), ...imported])]);
+/** Returns `*` for a file directly in the folder, and undefined for a file outside it. */
+function getSubfolder(folder: string, path: string): string | undefined {
+  const prefix = folder === '.' ? '' : `${folder}/`;
+  if (!path.startsWith(prefix)) return undefined;
+  return /^([^/]+)\//.exec(path.slice(prefix.length))?.[1] ?? RANKED_AS[path] ?? '*';
+}
+
+/** Maps each node to the other nodes that it imports. */
+function buildGraph(
+  imports: readonly Import[],
+  getNode: (path: string) => string | undefined,
+): Map<string, Set<string>> {
+  const graph = new Map<string, Set<string>>();
+  for (const one of imports) {
+    const [from, to] = [getNode(one.from), getNode(one.to)];
+    if (from !== undefined && to !== undefined && from !== to)
+      graph.set(from, (graph.get(from) ?? new Set<string>()).add(to));
   }
   return graph;
 }
@@ -483,20 +350,29 @@ function listFiles(folder: string): string[] {
 function parse(path: string): Source {
   const text = readFileSync(join(ROOT, path), 'utf8');
   const { module, program, comments } = parseSync(path, text);
-  const imports = [
-    ...module.staticImports.map((item) => ({
+  const toImport = (specifier: string, kind: Import['kind']): Import => {
+    const isPackage = !specifier.startsWith('.');
+    return {
       from: path,
-      specifier: item.moduleRequest.value,
-      typeOnly: item.entries.length > 0 && item.entries.every((entry) => entry.isType),
-    })),
-    ...module.staticExports.flatMap((item) =>
-      item.entries
-        .filter((entry) => entry.moduleRequest !== null)
-        .map((entry) => ({
-          from: path,
-          specifier: entry.moduleRequest?.value ?? '',
-          typeOnly: entry.isType,
-        })),
+      to: isPackage ? specifier : posix.join(dirname(path), specifier),
+      isPackage,
+      kind,
+    };
+  };
+  const imports = [
+    ...module.staticImports.map(({ moduleRequest, entries }) =>
+      toImport(
+        moduleRequest.value,
+        entries.length > 0 && entries.every(({ isType }) => isType) ? 'type' : 'value',
+      ),
+    ),
+    ...module.staticExports
+      .flatMap(({ entries }) => entries)
+      .flatMap(({ moduleRequest, isType }) =>
+        moduleRequest === null ? [] : toImport(moduleRequest.value, isType ? 'type' : 'value'),
+      ),
+    ...[...text.matchAll(/\bimport\(\s*'([^']+)'/g)].map(([, specifier = '']) =>
+      toImport(specifier, 'dynamic'),
     ),
   ];
   const hasDefaultExport = program.body.some((node) => node.type === 'ExportDefaultDeclaration');
@@ -515,7 +391,7 @@ function withoutComments(text: string): string {
 }
 
 /** Finds cycles using depth-first search. Each cycle is returned once, as a path. */
-function findCycles(graph: ReadonlyMap<string, readonly string[]>): string[] {
+function findCycles(graph: ReadonlyMap<string, ReadonlySet<string>>): string[] {
   const done = new Set<string>();
   const found: string[] = [];
   const walk = (path: string, trail: readonly string[]): void => {
