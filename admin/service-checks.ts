@@ -21,6 +21,7 @@ import {
   type ProxyDestination,
 } from '../platform/outbound/proxy-check.ts';
 import type { FaultCode } from './health/fault-codes.ts';
+import type { Finding } from './health/contract.ts';
 
 interface ServiceCheck {
   /** The service's name, which follows "cannot use" in the message. */
@@ -30,10 +31,8 @@ interface ServiceCheck {
   readonly run: () => Promise<Diagnosis | undefined>;
 }
 
-type NodeProblem = Problem & { readonly node: number };
-
 interface CheckResults {
-  readonly troubles: readonly NodeProblem[];
+  readonly troubles: readonly Finding[];
   readonly services: readonly string[];
   readonly notes: readonly string[];
 }

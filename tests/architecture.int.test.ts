@@ -44,7 +44,8 @@ const ONLY = splitWords({
   'broker/fanout': 'core proto broker/conversation',
   'broker/placement': 'core proto',
   api: 'core proto',
-  'platform/system': 'core proto',
+  // time-slices.ts charges its work to the API's budgets.
+  'platform/system': 'core proto api/admission api/codecs',
   'platform/outbound': 'core proto platform',
   'platform/database': 'core proto platform',
   'platform/jobs': 'core proto platform',

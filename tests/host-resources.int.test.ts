@@ -43,7 +43,7 @@ describe('the resources of the host', () => {
         'services/media/process-file.ts',
         // The launcher is the guard of its children.
         'platform/system/launcher-client.ts',
-      ],
+      ].toSorted(),
     );
   });
 
