@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { newRawId } from '../../../core/ids.ts';
-import { runGateway } from '../../../gateways/testing/running-gateway.ts';
-import { listRevokedSessions } from './grace-revocations.ts';
-import { runRoutine } from '../../../platform/broker-client/routine-runner.ts';
-import { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
+import { newRawId } from '../../core/ids.ts';
+import { runGateway } from '../../gateways/testing/running-gateway.ts';
+import { listRevokedSessions } from '../../services/accounts/access/grace-revocations.ts';
+import { runRoutine } from '../../platform/broker-client/routine-runner.ts';
+import { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
 
 describe('revocations in the account log', () => {
   it('can be read by a gateway that the user is not connected to', async () => {
