@@ -6,6 +6,7 @@
  *   store-0   broker: shards, state (RocksDB)      store-0-sync  its log
  *   gateway   gateway: WebSockets, REST, the web client; a large machine also runs gateway-1 and so on
  */
+import { listJobMetrics } from '../platform/jobs/job.ts';
 import {
   MessageChannel,
   type MessagePort,
@@ -435,6 +436,7 @@ export class ParleyNode {
     return [
       ...(await collectWithTimeout(requests)),
       ...here,
+      ...listJobMetrics(),
       ...this.#clusterService.health.metrics(),
     ];
   }

@@ -28,7 +28,7 @@ export type Wait = number | WorkTrigger;
 
 export interface JobOptions extends JobKind {
   /** Runs one turn. If it returns nothing, the job waits for `everyMs` or `wake`. */
-  readonly run: (job: Job) => Promise<Wait | undefined> | Promise<void>;
+  readonly run: (job: Job) => Promise<Wait | void>;
   /** Starts a turn at this interval, unless a turn is running. */
   readonly everyMs?: number;
   /** The wait before the first turn. Infinity waits for `everyMs` or `wake`. Defaults to 0. */
@@ -49,6 +49,8 @@ export const STEP_MS_MAX: number = 10 * MINUTE;
 const STALL_MS = MINUTE;
 export const RETRY_MS = 1_000;
 const RETRY_MS_MAX = 4_000;
+/** Further failed items are only counted. */
+const FAILURES_MAX = 1_000;
 export const HANG = 'a step hangs without an error (check for database locks, or restart the node)';
 /** Stands for the turn itself among the failed items. */
 const TURN = '';
@@ -81,6 +83,10 @@ export class Job {
     return this.#failures.size > 0;
   }
 
+  get failedItems(): readonly string[] {
+    return [...this.#failures.keys()].filter((item) => item !== TURN);
+  }
+
   /** Idempotent. A stopped job does not start again. */
   start(): void {
     this.#loop ??= this.#runLoop();
@@ -109,6 +115,7 @@ export class Job {
     if (this.#isStopped) return;
     const { name, fields, log } = this.#options;
     failureCounts.set(name, (failureCounts.get(name) ?? 0) + 1);
+    if (this.#failures.size >= FAILURES_MAX && item !== TURN && !this.#failures.has(item)) return;
     if (![...this.#failures.values()].some((known) => known.cause === cause))
       log.warn(`${name} is delayed; messaging is not affected`, {
         ...fields,
@@ -119,14 +126,14 @@ export class Job {
     this.#failures.set(item, { cause, sinceMs });
   }
 
-  succeed(item: string): void {
+  /** Clears the failure of an item or, by default, of the previous turn. */
+  succeed(item: string = TURN): void {
     const { name, fields, log } = this.#options;
     if (this.#failures.delete(item) && !this.isFailing) log.info(`${name} resumed`, fields);
   }
 
   clearFailures(isResolved: (item: string) => boolean): void {
-    for (const item of this.#failures.keys())
-      if (item !== TURN && isResolved(item)) this.succeed(item);
+    for (const item of this.failedItems) if (isResolved(item)) this.succeed(item);
   }
 
   /** Returns the cause if the job hangs, or has failed for at least `durationMs`. */
@@ -155,7 +162,7 @@ export class Job {
       try {
         wait = (await run(this)) ?? Infinity;
         failures = 0;
-        this.succeed(TURN);
+        this.succeed();
       } catch (thrown) {
         wait = computeBackoffMs(failures++, RETRY_MS, retryMsMax);
         this.#isWoken = false;
@@ -194,14 +201,10 @@ export function listStalls(
 /** The label is `task`, because Prometheus sets `job` itself. */
 export function listJobMetrics(): readonly MetricSample[] {
   const stalls = listStalls();
-  return [...failureCounts].flatMap(([task, count]) =>
-    [
-      counter('parley_job_failures_total', 'Failed attempts of a background job.', count),
-      gauge(
-        'parley_job_stalled',
-        '1 while a background job hangs, or has kept failing for a minute.',
-        +stalls.has(task),
-      ),
-    ].map((sample) => ({ ...sample, labels: { task } })),
-  );
+  const failuresHelp = 'Failed attempts of a background job.';
+  const stalledHelp = '1 while a background job hangs, or has kept failing for a minute.';
+  return [...failureCounts].flatMap(([task, count]) => [
+    { ...counter('parley_job_failures_total', failuresHelp, count), labels: { task } },
+    { ...gauge('parley_job_stalled', stalledHelp, +stalls.has(task)), labels: { task } },
+  ]);
 }

@@ -75,6 +75,7 @@ export function startImportJobs(
   const shared = { table, files, clock: REAL_CLOCK };
   const runner = new JobRunner({
     ...{ ...shared, node: config.nodeId, timers: REAL_TIMERS, log },
+    whenDue: probe.whenExists(DUE_JOB),
     startProcess: ({ jobId, file, details }, host) =>
       forkJob(options, details.choices === undefined, {
         ...host,
@@ -110,12 +111,10 @@ export function startImportJobs(
     const user = await administration.user(username).catch(() => undefined);
     return user === undefined ? '' : (await administration.signIn.getMethods(user.userId)).email;
   };
-  const trigger = probe.whenExists(DUE_JOB)(() => runner.poll());
-  runner.poll();
+  runner.start();
   return {
     handlers: new ImportJobs({ ...shared, runner, requireSpace, findEmail }),
     stop: async () => {
-      trigger.cancel();
       await runner.stop();
       await database.stop();
     },

@@ -133,3 +133,4 @@ export interface ListedMedia {
 
 export const COLLECTION_JOB: JobKind = { name: 'removing unreferenced files', table: 'media_uses' };
 export const FILE_NAMES_JOB: JobKind = { name: 'encrypting old file names', table: 'media' };
+export const PROCESSING_JOB: JobKind = { name: 'processing uploaded files', table: 'media' };

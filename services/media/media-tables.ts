@@ -11,6 +11,8 @@ import {
   toPositionValues,
 } from '../../platform/database/rows.ts';
 import { HAS_UNACCEPTED_ROLLBACK } from '../../platform/database/unaccepted-rollback.ts';
+import type { Queue } from '../../platform/jobs/queue-job.ts';
+import { createTableQueue, type QueueTable } from '../../platform/jobs/table-queue.ts';
 import { decodeUuid, encodeUuid } from '../../core/ids.ts';
 import type { ListedMedia } from './contract.ts';
 import type { NameEncryption } from './name-encryption.ts';
@@ -49,6 +51,23 @@ export interface MediaRow {
   readonly createTimeMs: number;
 }
 
+export type QueuedState = 'processing' | 'ready';
+
+/** The methods throw LeaseLostError if the file was deleted, or another node has taken over. */
+export interface MediaClaim {
+  readonly row: MediaRow;
+  /** How many earlier attempts were interrupted. */
+  readonly interruptions: number;
+  setInterruptions(count: number): Promise<void>;
+  /** Marks the file as ready and queues it for rendition generation. */
+  queueRenditions(renditions: readonly StoredRendition[]): Promise<void>;
+  markProcessed(
+    state: MediaState,
+    renditions: readonly StoredRendition[],
+    isPlainFile?: boolean,
+  ): Promise<void>;
+}
+
 interface UploaderTurns {
   /** Their files are skipped. */
   readonly busy: Iterable<string>;
@@ -85,6 +104,10 @@ export const REPLACED_IMAGE = 1;
  * index `media_queued` uses the same value.
  */
 const QUEUED = `'9999-01-01T00:00:00Z'::timestamptz`;
+const LEASE_MS = 180_000;
+const PROCESSED = `state = $1, renditions = $2, kind = case when $3 then 'file' else kind end,
+  mime_type = case when $3 then 'application/octet-stream' else mime_type end,
+  worked_at = claimed_at, interruptions = 0`;
 
 const read = (name: string, text: string): Statement => ({ name, text, isRead: true });
 const write = (name: string, text: string): Statement => ({ name, text });
@@ -213,43 +236,6 @@ const SQL = {
        or exists (select 1 from media_uses u where u.media_id = m.media_id and u.named_by = $2
          and u.sequence is distinct from ${REPLACED_IMAGE}))`,
   ),
-  // Also takes over files that were queued or abandoned by nodes running 0.2.0. A `ready` file is claimed only once.
-  claim: write(
-    'media_claim',
-    `update media set claimed_at = $1, worked_at = case when state = 'processing' then ${QUEUED} else $1 end
-     where media_id = (
-       select media_id from media
-       where not encrypted and state = $3 and uploader_id <> all($4::uuid[])
-         and (worked_at is null or (worked_at = ${QUEUED} and claimed_at is null)
-           or (state = 'processing' and coalesce(claimed_at, worked_at) < $2))
-       order by array_position($5::uuid[], uploader_id) nulls first, claimed_at nulls first, created_at
-       limit 1 for update skip locked)
-     returning ${COLUMNS}`,
-  ),
-  worked: write(
-    'media_worked',
-    `update media set state = $2, renditions = $3, kind = case when $4 then 'file' else kind end,
-       mime_type = case when $4 then 'application/octet-stream' else mime_type end,
-       worked_at = coalesce(claimed_at, worked_at), interruptions = 0
-     where media_id = $1 and state <> 'gone'`,
-  ),
-  renewClaim: write(
-    'media_renew_claim',
-    `update media set claimed_at = $2 where media_id = $1 and state = 'processing'`,
-  ),
-  countInterruption: write(
-    'media_count_interruption',
-    `update media set interruptions = interruptions + $2 where media_id = $1 and state = 'processing'
-     returning interruptions`,
-  ),
-  keepRenditions: write(
-    'media_keep_renditions',
-    `update media set renditions = $2 where media_id = $1 and state = 'processing'`,
-  ),
-  release: write(
-    'media_release',
-    `update media set state = 'ready', claimed_at = null where media_id = $1 and state = 'processing'`,
-  ),
   scanVerdict: read(
     'media_scan_verdict',
     `select coalesce(scan_verdict, '') as verdict from media where media_id = $1`,
@@ -354,15 +340,39 @@ export class MediaTables {
     return (await this.#database.query(SQL.isPicture, values)).length > 0;
   }
 
-  /** Claims the next uploader's oldest file that is unclaimed, or whose claim has not been renewed since `beforeMs`. */
-  claim(
-    state: MediaState,
-    nowMs: number,
-    beforeMs: number,
-    { busy, served }: UploaderTurns,
-  ): Promise<MediaRow | undefined> {
-    const turns = [busy, served].map((users) => [...users].map((id) => toUuid('usr', id)));
-    return this.#queryOne(SQL.claim, [new Date(nowMs), new Date(beforeMs), state, ...turns]);
+  /** The queue yields the next uploader's oldest file. */
+  getQueue(state: QueuedState, { busy, served }: UploaderTurns): Queue<MediaClaim> {
+    const isValid = `state = '${state}'`;
+    const queue: QueueTable = {
+      table: 'media',
+      key: ['media_id'],
+      lease: { column: 'claimed_at', durationMs: LEASE_MS, isStartTime: true, isValid },
+      // Also takes over files that were queued or abandoned by nodes running 0.2.0. A `ready` file is claimed only once.
+      isDue: `not encrypted and ${isValid} and (worked_at is null or (worked_at = ${QUEUED} and claimed_at is null)
+        or (state = 'processing' and coalesce(claimed_at, worked_at) < now() - interval '${LEASE_MS} ms'))`,
+      isPending: `not encrypted and ${isValid} and (worked_at is null or worked_at = ${QUEUED} or state = 'processing')`,
+      filter: {
+        condition: 'uploader_id <> all($3::uuid[])',
+        getValues: () => [busy, served].map((users) => [...users].map((id) => toUuid('usr', id))),
+      },
+      orderBy:
+        'array_position($4::uuid[], uploader_id) nulls first, claimed_at nulls first, created_at',
+      onClaim: `worked_at = ${state === 'processing' ? QUEUED : 'now()'}`,
+      columns: `${COLUMNS}, interruptions`,
+    };
+    return createTableQueue(this.#database, queue, (row, lease) => ({
+      row: toMediaRow(row, this.#names.decode(row)),
+      interruptions: readNumber(row, 'interruptions'),
+      setInterruptions: (count) => lease.update('interruptions = $1', [count]),
+      async queueRenditions(renditions) {
+        // Use two statements. A single one would record the `media_processed` event, which must not happen until the
+        // renditions have been created.
+        await lease.update('renditions = $1', [JSON.stringify(renditions)]);
+        await lease.release(`state = 'ready', claimed_at = null`);
+      },
+      markProcessed: (outcome, renditions, isPlainFile = false) =>
+        lease.release(PROCESSED, [outcome, JSON.stringify(renditions), isPlainFile]),
+    }));
   }
 
   /** Returns '' if there is none. */
@@ -377,42 +387,6 @@ export class MediaTables {
       toUuid('med', mediaId),
       verdict,
       replaces ?? null,
-    ]);
-  }
-
-  async renewClaim(mediaId: string, nowMs: number): Promise<void> {
-    await this.#database.query(SQL.renewClaim, [toUuid('med', mediaId), new Date(nowMs)]);
-  }
-
-  /** Returns how many times the file's processing has been interrupted, or 0 if it is no longer `processing`. */
-  async countInterruption(mediaId: string, change: 1 | -1 = 1): Promise<number> {
-    const [row] = await this.#database.query(SQL.countInterruption, [
-      toUuid('med', mediaId),
-      change,
-    ]);
-    return row === undefined ? 0 : readNumber(row, 'interruptions');
-  }
-
-  /** Marks the file as ready and queues it for rendition generation. */
-  async released(mediaId: string, renditions: readonly StoredRendition[]): Promise<void> {
-    const uuid = toUuid('med', mediaId);
-    // Use two statements. A single one would record the `media_processed` event, which must not happen until the
-    // renditions have been created.
-    await this.#database.query(SQL.keepRenditions, [uuid, JSON.stringify(renditions)]);
-    await this.#database.query(SQL.release, [uuid]);
-  }
-
-  async markProcessed(
-    mediaId: string,
-    state: MediaState,
-    renditions: readonly StoredRendition[],
-    isPlainFile = false,
-  ): Promise<void> {
-    await this.#database.query(SQL.worked, [
-      toUuid('med', mediaId),
-      state,
-      JSON.stringify(renditions),
-      isPlainFile,
     ]);
   }
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
-import type { MediaRow } from './media-tables.ts';
+import type { MediaClaim, MediaRow, MediaTables, QueuedState } from './media-tables.ts';
 import { MediaProcessing, type ProcessResult, type ProcessStep } from './processing.ts';
 
 type Outcomes = Partial<Record<ProcessStep, ProcessResult['outcome']>>;
@@ -12,6 +12,21 @@ const ROW: MediaRow = {
   ...{ kind: 'image', mimeType: 'image/jpeg', sizeBytes: 1, sha256: undefined, encrypted: false },
   ...{ state: 'processing', renditions: [], createTimeMs: 0 },
 };
+
+function createTables(
+  take: (state: QueuedState) => MediaClaim | undefined,
+): Pick<MediaTables, 'getQueue'> {
+  return {
+    getQueue(state) {
+      let item: MediaClaim | undefined;
+      return {
+        findDue: async () => (item = take(state))?.row.mediaId,
+        claim: async () => item && { item },
+        filterPending: async (keys) => keys,
+      };
+    },
+  };
+}
 
 /** Returns the steps that ran and the results that were stored, in order, along with the last log line. */
 async function processFile(
@@ -26,24 +41,25 @@ async function processFile(
   const log = (message: string, fields: { cause?: unknown } = {}): void => {
     logged = `${message}: ${String(fields.cause)}`;
   };
-  new MediaProcessing({
-    tables: {
-      async claim(state) {
-        const row = queued?.state === state ? queued : undefined;
-        if (row !== undefined) queued = undefined;
-        return row;
-      },
-      renewClaim: async () => undefined,
-      countInterruption: async () => interruptions + 1,
-      async released(_, renditions) {
-        events.push('released');
-        queued = { ...ROW, kind, state: 'ready', renditions };
-      },
-      async markProcessed(_, state, renditions, isPlainFile = false) {
-        const names = renditions.map(({ name }) => name).join('+');
-        events.push(`${state}${isPlainFile ? ' as a file' : ''} with ${names}`);
-      },
-    },
+  const processing = new MediaProcessing({
+    tables: createTables((wanted) => {
+      const row = queued;
+      if (row?.state !== wanted) return undefined;
+      queued = undefined;
+      return {
+        row,
+        interruptions,
+        setInterruptions: async () => undefined,
+        async queueRenditions(renditions) {
+          events.push('released');
+          queued = { ...ROW, kind, state: 'ready', renditions };
+        },
+        async markProcessed(state, renditions, isPlainFile = false) {
+          const names = renditions.map(({ name }) => name).join('+');
+          events.push(`${state}${isPlainFile ? ' as a file' : ''} with ${names}`);
+        },
+      };
+    }),
     async run(_, step) {
       events.push(step);
       const rendition = { name: step, mimeType: '', sizeBytes: 1, width: 0, height: 0 };
@@ -51,7 +67,9 @@ async function processFile(
       return { outcome, cause: `cause of ${step}`, renditions: [rendition] };
     },
     ...{ clock: time, timers: time, log: { ...NOOP_LOGGER, info: log, warn: log } },
-  }).poll();
+  });
+  processing.start();
+  processing.poll();
   await time.settle();
   return [events.join(', '), logged];
 }
@@ -106,13 +124,18 @@ describe('a file whose processing does not end', () => {
     for (let i = 0; i < 5; i++) {
       const queue = [ROW];
       const processing = new MediaProcessing({
-        tables: {
-          claim: async (state) => (state === stored ? queue.pop() : undefined),
-          countInterruption: async (_, change) => (interruptions += change === -1 ? -1 : 1),
-          markProcessed: async (_, state) => void (stored = state),
-          renewClaim: async () => undefined,
-          released: async () => undefined,
-        },
+        tables: createTables((wanted) => {
+          const row = wanted === stored ? queue.pop() : undefined;
+          return (
+            row && {
+              row,
+              interruptions,
+              setInterruptions: async (count) => void (interruptions = count),
+              markProcessed: async (state) => void (stored = state),
+              queueRenditions: async () => undefined,
+            }
+          );
+        }),
         run: (_, step) =>
           new Promise((resolve) => {
             if (step === 'first') runs++;
@@ -120,6 +143,7 @@ describe('a file whose processing does not end', () => {
           }),
         ...{ clock: time, timers: time, log: NOOP_LOGGER },
       });
+      processing.start();
       processing.poll();
       await time.settle();
       if (end === 'shutdown') void processing.stop();

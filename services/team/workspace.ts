@@ -97,6 +97,7 @@ export class Workspace implements WorkspaceCalls {
     calls.start();
     const schedule = new ScheduleService({
       ...options,
+      timers: REAL_TIMERS,
       ledger,
       limits: options.config,
       policyCache: new PolicyCache(),

@@ -18,7 +18,7 @@ import { DirectoryStore } from '../../services/media/adapters/directory-store.ts
 import { toStorageKey } from '../../services/media/file-names.ts';
 import { Media } from '../../services/media/media.ts';
 import { PlaintextLinks } from '../../services/media/plaintext-links.ts';
-import { GROUP_IMAGE, MediaTables } from '../../services/media/media-tables.ts';
+import { GROUP_IMAGE, MediaTables, type MediaClaim } from '../../services/media/media-tables.ts';
 import { ReferenceTracker } from '../../services/media/reference-tracker.ts';
 import { NameEncryption } from '../../services/media/name-encryption.ts';
 import { SignedLinks } from '../../services/media/signed-links.ts';
@@ -245,8 +245,7 @@ describe('unreferenced files (R033)', () => {
     it('an erasure waits where a hold would stop it', async () => {
       await run(`insert into erasures (user_id, asked_by, asked_at, messages, stage, parts, due_at, ends_at)
         values ('${toUuid('usr', ana)}', '', now(), true, 'account', '[]', now(), now())`);
-      const claim = (): Promise<unknown> =>
-        fixture.stores.erasures.claim(nowMs + HOUR, nowMs + DAY);
+      const claim = (): Promise<unknown> => fixture.stores.erasures.queue.claim(toUuid('usr', ana));
       const accept = await rollBack();
       assert.equal(await claim(), undefined);
       await accept();
@@ -326,8 +325,18 @@ describe('unreferenced files (R033)', () => {
     assert.equal(plaintext, '', 'an unavailable node does not turn encryption off');
   });
 
-  const claim = async (state: 'processing' | 'ready'): Promise<string | undefined> =>
-    (await tables.claim(state, nowMs, nowMs - HOUR, { busy: [], served: [] }))?.mediaId;
+  let held: { item: MediaClaim; lease?: { renew(): Promise<unknown> } | undefined };
+  async function claim(
+    state: 'processing' | 'ready',
+    busy: string[] = [],
+    served: string[] = [],
+  ): Promise<string | undefined> {
+    const queue = tables.getQueue(state, { busy, served });
+    const key = await queue.findDue([], []);
+    if (key === undefined) return undefined;
+    held = (await queue.claim(key)) ?? assert.fail('the due file was not claimed');
+    return held.item.row.mediaId;
+  }
 
   it('are never claimed by a node of aff3c3ec, which would restore the location of a video', async () => {
     const assertHidden = async (): Promise<void> => {
@@ -339,16 +348,20 @@ describe('unreferenced files (R033)', () => {
     const video = await upload('', 'video/mp4', mp4WithLocation());
     await assertHidden();
     assert.equal(await claim('processing'), video);
-    nowMs += 2 * HOUR;
-    await tables.renewClaim(video, nowMs);
+    await held.lease?.renew();
     assert.equal(await claim('processing'), undefined);
     await assertHidden();
-    nowMs += 2 * HOUR;
+    const stale = held.item;
+    await fixture.bench.query(
+      fixture.target,
+      `update media set claimed_at = now() - interval '1 hour'`,
+    );
     assert.equal(await claim('processing'), video);
-    await tables.released(video, []);
+    await assert.rejects(stale.markProcessed('failed', []), /taken over/);
+    await held.item.queueRenditions([]);
     await assertHidden();
     assert.deepEqual([await claim('ready'), await claim('ready')], [video, undefined]);
-    await tables.markProcessed(video, 'ready', []);
+    await held.item.markProcessed('ready', []);
     await assertHidden();
   });
 
@@ -360,7 +373,7 @@ describe('unreferenced files (R033)', () => {
     ana = (await fixture.signUp('bob')).user.userId;
     const later = await uploadVideo();
     const claimNext = async (...busy: string[]): Promise<string | undefined> =>
-      (await tables.claim('processing', nowMs, nowMs - HOUR, { busy, served: [flooder] }))?.mediaId;
+      claim('processing', busy, [flooder]);
     assert.deepEqual(
       [await claimNext(), await claimNext(flooder), await claimNext()],
       [later, undefined, first],
@@ -375,11 +388,15 @@ describe('unreferenced files (R033)', () => {
         `update media set worked_at = ${workedAt}, claimed_at = null`,
       );
       assert.deepEqual([await claim('processing'), await claim('processing')], [video, undefined]);
+      await held.item.setInterruptions(held.item.interruptions + 1);
     }
-    assert.equal(await tables.countInterruption(video), 1);
-    assert.equal(await tables.countInterruption(video), 2);
-    await tables.markProcessed(video, 'ready', []);
-    assert.deepEqual([await tables.countInterruption(video), await claim('ready')], [0, undefined]);
+    const count = async (): Promise<unknown> =>
+      (await database.query({ name: 'count', text: 'select interruptions from media' }, []))[0]?.[
+        'interruptions'
+      ];
+    assert.equal(await count(), 2);
+    await held.item.markProcessed('ready', []);
+    assert.deepEqual([await count(), await claim('ready')], [0, undefined]);
   });
 
   it('are found even if the deletion was never reported', async () => {

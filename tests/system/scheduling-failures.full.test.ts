@@ -130,6 +130,30 @@ describe('a scheduled message', () => {
       await waitForNotice(bo, cause);
     });
 
+  it('passes damaged rows in its conversation, which the metrics count', async () => {
+    const user = await createUser();
+    const id = await user.createGroup();
+    const rejected = await user.schedule(id, 'rejected', LATER_MS);
+    const undecodable = await user.schedule(id, 'undecodable', LATER_MS);
+    const healthy = await user.schedule(id, 'healthy', LATER_MS);
+    await fixture.runSql(`alter table scheduled_items add constraint damage
+      check (state <> 'sending' or item_id <> '${rejected.itemId}')`);
+    try {
+      await setColumns(undecodable, `encrypted = 'damaged'`);
+      for (const item of [rejected, undecodable, healthy]) await makeDue(item);
+      await waitFor(async () => (await user.readTexts(id)).includes('healthy'), 'the last message');
+      const metrics = await (await fetch(`${fixture.server.url}/metrics`)).text();
+      assert.match(
+        metrics,
+        /^parley_job_failures_total\{task="sending scheduled messages"\} [1-9]/m,
+      );
+    } finally {
+      await fixture.runSql(`delete from scheduled_items where item_id = '${undecodable.itemId}'`);
+      await fixture.runSql('alter table scheduled_items drop constraint damage');
+    }
+    await waitFor(async () => (await user.readTexts(id)).includes('rejected'), 'the retry');
+  });
+
   it('is accepted during a mute that ends in time, but not as a reply to a missing message', async () => {
     const { bo, group } = await createMembership();
     await mute(group, bo, LATER_MS - 1);

@@ -11,6 +11,8 @@ import type {
 import type { FieldCipher } from '../../../platform/database/field-cipher.ts';
 import { inTransaction } from '../../../platform/database/migrate.ts';
 import { readBytes, readNumber, readText, readTime } from '../../../platform/database/rows.ts';
+import type { Queue } from '../../../platform/jobs/queue-job.ts';
+import { createTableQueue, type QueueTable } from '../../../platform/jobs/table-queue.ts';
 import type { Application } from './contract.ts';
 
 /** The work that remains after a dismissal or a deletion. */
@@ -31,6 +33,11 @@ export interface ApplicationRecord {
 
 export interface ApplicationRow extends ApplicationRecord {
   readonly changeTimeMs: number;
+}
+
+export interface ClaimedCleanup extends ApplicationRow {
+  /** Ends the claim. Throws LeaseLostError if another node has taken over, or a new cleanup was requested. */
+  postpone(delayMs: number): Promise<void>;
 }
 
 type Encrypted = Omit<Application, 'id' | 'name' | 'version' | 'createTimeMs'> &
@@ -76,18 +83,6 @@ const REVOKE_TOKENS: Statement = {
   name: 'applications_revoke_tokens',
   text: `update service_tokens set revoked_at = $2 where application_id = $1 and revoked_at is null
     returning token_id`,
-};
-const CLAIM_CLEANUP: Statement = {
-  name: 'applications_claim_cleanup',
-  text: `update applications set cleanup_at = now() + $1 * interval '1 millisecond'
-    where application_id = (select application_id from ${DUE_CLEANUPS} and (deleted_at is not null) = $2
-      order by cleanup_at limit 1 for update skip locked)
-    returning ${COLUMNS}`,
-};
-const DELAY_CLEANUP: Statement = {
-  name: 'applications_delay_cleanup',
-  text: `update applications set cleanup_at = now() + $3 * interval '1 millisecond'
-    where application_id = $1 and changed_at = $2`,
 };
 /** An arbitrary number that must be the same on all nodes and in all versions. */
 const WRITE_LOCK = 7_237_041_588;
@@ -178,15 +173,20 @@ export class ApplicationTable extends ApplicationReader {
     );
   }
 
-  /** Returns an application whose cleanup is due, and hides it from other nodes for `leaseMs`. */
-  async claimCleanup(leaseMs: number, isDeleted: boolean): Promise<ApplicationRow | undefined> {
-    return (await this.read(CLAIM_CLEANUP, [leaseMs, isDeleted]))[0];
-  }
-
-  /** Has no effect if the application has changed since the row was read. */
-  async delayCleanup(row: ApplicationRow, delayMs: number): Promise<void> {
-    const values = [row.application.id, new Date(row.changeTimeMs), delayMs];
-    await this.run(DELAY_CLEANUP, values);
+  getCleanupQueue(isDeleted: boolean): Queue<ClaimedCleanup> {
+    const queue: QueueTable = {
+      table: 'applications',
+      key: ['application_id'],
+      lease: { column: 'cleanup_at', durationMs: 10_000 },
+      isDue: `cleanup_at <= now() and (deleted_at is not null) = ${isDeleted}`,
+      isPending: 'cleanup_at is not null',
+      orderBy: 'cleanup_at',
+      columns: COLUMNS,
+    };
+    return createTableQueue(this.#database, queue, (row, lease) => ({
+      ...decodeRow(row, this.cipher),
+      postpone: (delayMs) => lease.release(`cleanup_at = now() + $1 * interval '1 ms'`, [delayMs]),
+    }));
   }
 }
 

@@ -8,10 +8,17 @@ import { ParleyError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/observe.ts';
 import type { AuditLog } from '../audit/contract.ts';
-import { WorkLoops } from '../../../platform/jobs/work-loops.ts';
-import type { WorkProbe, WorkTrigger } from '../../../platform/database/work-probe.ts';
+import type { Job } from '../../../platform/jobs/job.ts';
+import { type Checkpoint, QueueJob } from '../../../platform/jobs/queue-job.ts';
+import type { WorkProbe } from '../../../platform/database/work-probe.ts';
 import { splitIntoChunks } from '../../../core/chunks.ts';
-import { DUE_CLEANUPS, type ApplicationRow, type ApplicationTable } from './application-table.ts';
+import {
+  DUE_CLEANUPS,
+  type ApplicationRow,
+  type ApplicationTable,
+  type ClaimedCleanup,
+} from './application-table.ts';
+import { CLEANUP_JOB } from './contract.ts';
 
 /** The data that other services store for an application. */
 export interface ApplicationData {
@@ -40,7 +47,6 @@ interface CleanerOptions {
   readonly log: Logger;
 }
 
-const LEASE_MS = 10_000;
 /** By then, every node has seen the change, and the calls that it had already admitted have finished. */
 const SETTLE_MS = 10_000;
 const CONVERSATIONS_AT_ONCE = 8;
@@ -48,17 +54,25 @@ const FORMER_STAFF_MAX = 1_000;
 
 export class ApplicationCleaner {
   readonly #options: CleanerOptions;
-  readonly #loops: WorkLoops;
+  readonly jobs: readonly Job[];
 
   constructor(options: CleanerOptions) {
     this.#options = options;
-    this.#loops = new WorkLoops({ ...options, name: 'cleaning up applications', max: 2 });
+    const shared = { ...options, ...CLEANUP_JOB, whenDue: options.probe.whenExists(DUE_CLEANUPS) };
     // A long deletion must not delay a dismissal.
-    for (const isDeleted of [false, true]) this.#loops.repeat(() => this.#processNext(isDeleted));
+    this.jobs = [false, true].map(
+      (isDeleted) =>
+        new QueueJob({
+          ...shared,
+          concurrency: 1,
+          getQueue: () => options.table().getCleanupQueue(isDeleted),
+          work: (row, checkpoint) => this.#cleanUp(row, checkpoint),
+        }),
+    );
   }
 
-  stop(): Promise<void> {
-    return this.#loops.stop();
+  async stop(): Promise<void> {
+    await Promise.all(this.jobs.map((job) => job.stop()));
   }
 
   /** Moves an erased user, who has left every conversation, to the former staff. A restore can bring the account back. */
@@ -89,50 +103,55 @@ export class ApplicationCleaner {
     }
   }
 
-  async #processNext(isDeleted: boolean): Promise<number | WorkTrigger> {
-    const { clock, timers, probe } = this.#options;
-    const table = this.#options.table();
-    const row = await table.claimCleanup(LEASE_MS, isDeleted);
-    if (row === undefined) return probe.whenExists(DUE_CLEANUPS);
+  async #cleanUp(row: ClaimedCleanup, checkLease: Checkpoint): Promise<void> {
+    const { clock } = this.#options;
+    const checkpoint = (): void => {
+      if (this.jobs.some((job) => job.isStopped))
+        throw new ParleyError('DRAINING', 'the server is stopping');
+      checkLease();
+    };
     const settleTimeMs = (row.cleanup?.requestTimeMs ?? 0) + SETTLE_MS;
     const isSettled = clock.nowMs() >= settleTimeMs;
-    // If the lease expires, another node merely repeats the work.
-    const renew = (): void => void table.delayCleanup(row, LEASE_MS).catch(() => undefined);
-    const lease = timers.every(LEASE_MS / 3, renew);
-    try {
-      await (isDeleted ? this.#erase(row, isSettled) : this.#removeStaff(row));
-    } finally {
-      lease.cancel();
-    }
-    await (isSettled ? this.#finish(row) : table.delayCleanup(row, settleTimeMs - clock.nowMs()));
-    return 0;
+    await (row.isDeleted
+      ? this.#erase(row, isSettled, checkpoint)
+      : this.#removeStaff(row, checkpoint));
+    // Only the lease's holder gets past this write, and no other node starts while it finishes.
+    await row.postpone(isSettled ? SETTLE_MS : settleTimeMs - clock.nowMs());
+    if (isSettled) await this.#finish(row);
   }
 
-  async #removeStaff({ application, cleanup, formerStaff }: ApplicationRow): Promise<void> {
+  async #removeStaff(
+    { application, cleanup, formerStaff }: ApplicationRow,
+    checkpoint: Checkpoint,
+  ): Promise<void> {
     const { data, epoch } = this.#options;
     const restored = formerStaff?.epoch === epoch ? [] : (formerStaff?.userIds ?? []);
     const userIds = [...(cleanup?.dismissed ?? []), ...restored];
     const failures: unknown[] = [];
     for (const userId of userIds.filter((id) => !application.staff.includes(id))) {
       const conversations = await data.listMemberships(userId);
-      await this.#forEach(conversations, failures, (one) =>
+      await this.#forEach(conversations, failures, checkpoint, (one) =>
         data.removeMember(application.id, one, userId),
       );
     }
     if (failures.length > 0) throw failures[0];
   }
 
-  async #erase({ application: { id } }: ApplicationRow, isSettled: boolean): Promise<void> {
+  async #erase(
+    { application: { id } }: ApplicationRow,
+    isSettled: boolean,
+    checkpoint: Checkpoint,
+  ): Promise<void> {
     const { data } = this.#options;
     await data.removeSubscriptions(id);
     if (!(await data.syncHolds()))
       throw new ParleyError('BACKEND_UNAVAILABLE', 'a legal hold has not reached every shard');
-    while (!(await data.eraseUsers(id))) this.#throwIfStopped();
+    while (!(await data.eraseUsers(id))) checkpoint();
     // Listing the conversations scans every shard, so it waits until no more can be created.
     if (!isSettled) return;
     const failures: unknown[] = [];
     for await (const batch of data.listConversations(id))
-      await this.#forEach(batch, failures, (one) => data.deleteConversation(id, one));
+      await this.#forEach(batch, failures, checkpoint, (one) => data.deleteConversation(id, one));
     if (failures.length > 0) throw failures[0];
   }
 
@@ -140,12 +159,14 @@ export class ApplicationCleaner {
   async #forEach(
     conversations: readonly Uint8Array[],
     failures: unknown[],
+    checkpoint: Checkpoint,
     work: (conversation: Uint8Array) => Promise<void>,
   ): Promise<void> {
+    checkpoint();
     for (const chunk of splitIntoChunks(conversations, CONVERSATIONS_AT_ONCE)) {
-      this.#throwIfStopped();
       for (const result of await Promise.allSettled(chunk.map(work)))
         if (result.status === 'rejected') failures[0] ??= result.reason;
+      checkpoint();
     }
   }
 
@@ -168,9 +189,5 @@ export class ApplicationCleaner {
         about: application.name,
         outcome: 'done',
       });
-  }
-
-  #throwIfStopped(): void {
-    if (this.#loops.isStopped) throw new ParleyError('DRAINING', 'the server is stopping');
   }
 }

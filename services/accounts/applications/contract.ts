@@ -43,3 +43,4 @@ export interface ApplicationDirectory {
 }
 
 export const DIRECTORY_JOB: JobKind = { name: 'loading applications', table: 'applications' };
+export const CLEANUP_JOB: JobKind = { name: 'cleaning up applications', table: 'applications' };

@@ -3,6 +3,7 @@
  * records do not contain any names.
  */
 import type { UserId } from '../../../core/ids.ts';
+import type { Queue } from '../../../platform/jobs/queue-job.ts';
 
 /**
  * The stages of an erasure:
@@ -39,6 +40,15 @@ export interface ErasureRow {
   readonly endTimeMs: number;
 }
 
+export interface ErasureClaim {
+  readonly row: ErasureRow;
+  /** Stores the progress, or throws LeaseLostError. `delayMs` ends the claim, and sets when the erasure is next due. */
+  save(row: ErasureRow, delayMs?: number): Promise<void>;
+}
+
+/** The longest wait after a failure. Waiting for a table lock blocks other queries, so retries are infrequent. */
+export const TRACES_AGAIN_MS = 600_000;
+
 export interface HeldName {
   readonly userId: UserId;
   readonly username: string;
@@ -72,10 +82,7 @@ export interface ErasureStore {
   markSpammer(userId: UserId, nowMs: number): Promise<void>;
   /** Returns erasures newest first, starting after the given user. */
   list(after: UserId | undefined, limit: number): Promise<readonly ErasureRow[]>;
-  /** Claims an erasure that is due. No other worker can claim it before `untilMs`. */
-  claim(nowMs: number, untilMs: number): Promise<ErasureRow | undefined>;
-  /** Returns false without writing anything if another worker has since claimed the erasure. */
-  save(row: ErasureRow, claimedMs: number): Promise<boolean>;
+  readonly queue: Queue<ErasureClaim>;
   /**
    * Erases all of the user's data in the database, except ended sessions and the reserved username. Returns a summary
    * of what was erased.

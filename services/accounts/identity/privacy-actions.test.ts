@@ -14,7 +14,8 @@ describe('operator privacy actions', () => {
     let row: ErasureRow = { userId, ...erasure, messages: false, stage: 'done', dueMs: undefined };
     const unused = (): never => assert.fail('not asked for');
     const erasures: ErasureStore = {
-      ...{ begin: unused, list: unused, claim: unused, save: unused },
+      ...{ begin: unused, list: unused },
+      queue: { findDue: unused, claim: unused, filterPending: unused },
       ...{
         eraseAccount: unused,
         eraseRemainder: unused,

@@ -45,3 +45,4 @@ export interface PrivacyOperations {
 }
 
 export const HOLD_JOB: JobKind = { name: 'applying legal holds', table: 'holds' };
+export const ERASURE_JOB: JobKind = { name: 'erasing accounts', table: 'erasures' };

@@ -37,15 +37,18 @@ describe('erasing an account', () => {
     restart: async () => false,
     markSpammer: async () => undefined,
     list: async () => [row],
-    claim: async (nowMs, untilMs) => {
-      if (row.dueMs === undefined || row.dueMs > nowMs) return undefined;
-      row = { ...row, dueMs: untilMs };
-      return row;
-    },
-    save: async (next, claimedMs) => {
-      if (row.dueMs !== claimedMs) return false;
-      row = next;
-      return true;
+    queue: {
+      findDue: async (skipped) =>
+        skipped.length === 0 && (row.dueMs ?? Infinity) <= time.nowMs() ? ANA : undefined,
+      filterPending: async (keys) => keys,
+      claim: async () => {
+        if ((row.dueMs ?? Infinity) > time.nowMs()) return undefined;
+        const save = async (next: ErasureRow, delayMs = 5 * MINUTE): Promise<void> => {
+          row = { ...next, dueMs: time.nowMs() + delayMs };
+        };
+        await save(row);
+        return { item: { row, save } };
+      },
     },
     eraseAccount: async (_, options) => {
       done.push(options.keepsName ? 'account without name' : 'account');

@@ -6,15 +6,17 @@ import type { Clock, Timers } from '../../../core/clock.ts';
 import type { UserId } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/observe.ts';
 import type { AuditLog } from '../audit/contract.ts';
-import { WorkLoops } from '../../../platform/jobs/work-loops.ts';
+import { type Checkpoint, QueueJob } from '../../../platform/jobs/queue-job.ts';
 import {
   isOnlyNameLeft,
+  TRACES_AGAIN_MS,
   type ErasedPart,
+  type ErasureClaim,
   type ErasureRow,
   type ErasureStore,
 } from '../identity/erasure-store.ts';
 import type { HoldStore } from '../identity/hold-store.ts';
-import type { UserConversations } from './contract.ts';
+import { ERASURE_JOB, type UserConversations } from './contract.ts';
 import { listHeldConversations } from './held-conversations.ts';
 import type { WorkTrigger } from '../../../platform/database/work-probe.ts';
 import { isDelayedByQuarantine, quarantinedError } from '../../../core/quarantine-error.ts';
@@ -39,11 +41,7 @@ interface EraserOptions {
   readonly log: Logger;
 }
 
-/** The lease is long because a single conversation may have many messages. */
-const LEASE_MS = 5 * 60_000;
 const AGAIN_MS = 10_000;
-/** Waiting for a table lock blocks other queries, so retries are infrequent. */
-const TRACES_AGAIN_MS = 10 * 60_000;
 const HELD_MS = 60_000;
 /**
  * Erasures that finish close together share one table rewrite. This is the length of that window, as a fraction of an
@@ -51,55 +49,41 @@ const HELD_MS = 60_000;
  */
 const GATHERED_PART = 1 / 28;
 
-export class Eraser {
+export class Eraser extends QueueJob<ErasureClaim> {
   readonly #options: EraserOptions;
-  readonly #loop: WorkLoops;
 
   constructor(options: EraserOptions) {
-    this.#options = options;
-    this.#loop = new WorkLoops({ ...options, name: 'erasing accounts', max: 1 });
-  }
-
-  start(): void {
-    this.#loop.repeat(async () => {
-      await this.#options.prepare();
-      return this.#processNext();
+    super({
+      ...options,
+      ...ERASURE_JOB,
+      concurrency: 1,
+      getQueue: () => options.prepare().then(() => options.store.queue),
+      work: (claim, checkpoint) =>
+        this.#erase(new ClaimedErasure(claim, checkpoint, options.clock)),
     });
+    this.#options = options;
   }
 
-  stop(): Promise<void> {
-    return this.#loop.stop();
-  }
-
-  async #processNext(): Promise<number | WorkTrigger> {
-    const { store, clock } = this.#options;
-    const nowMs = clock.nowMs();
-    const claimed = await store.claim(nowMs, nowMs + LEASE_MS);
-    if (claimed === undefined) return this.#options.whenDue;
-    const step = new ClaimedErasure(claimed, store, clock);
+  async #erase(step: ClaimedErasure): Promise<void> {
     try {
       await this.#runStage(step);
     } catch (thrown) {
-      // Reschedule this erasure so that it does not block the others.
-      const againMs = step.row.stage === 'traces' ? TRACES_AGAIN_MS : AGAIN_MS;
-      if (!(thrown instanceof ClaimLostError)) await step.save({ dueMs: clock.nowMs() + againMs });
+      await step.save({}, step.row.stage === 'traces' ? TRACES_AGAIN_MS : AGAIN_MS);
       throw thrown;
     }
-    return 0;
   }
 
   async #runStage(step: ClaimedErasure): Promise<void> {
     const { store, clock, chats, audit } = this.#options;
     const { userId, stage, askTimeMs: requestTimeMs, endTimeMs } = step.row;
-    const nowMs = clock.nowMs();
     // Check for holds again, because a hold can be placed at any time, and exporting held data requires the list of
     // conversations that the `rest` stage deletes.
     if ((stage === 'account' || stage === 'rest') && (await this.#isHeld(userId)))
-      return step.save({ dueMs: nowMs + HELD_MS });
+      return step.save({}, HELD_MS);
     if (stage === 'chats') {
       await this.#options.redactWebhooks(userId);
       if (await this.#leaveConversations(step))
-        await step.save({ stage: 'account', walked: '', dueMs: clock.nowMs() });
+        await step.save({ stage: 'account', walked: '' }, 0);
     } else if (stage === 'account') {
       await this.#eraseAccount(step);
     } else if (stage === 'rest') {
@@ -109,10 +93,10 @@ export class Eraser {
       await this.#options.eraseReferences(userId);
       await store.eraseRemainder(userId);
       step.add('ended sessions, user name, list of conversations', 1);
-      const dueMs = clock.nowMs() + Math.ceil((endTimeMs - requestTimeMs) * GATHERED_PART);
-      await step.save({ stage: 'traces', dueMs });
+      const delayMs = Math.ceil((endTimeMs - requestTimeMs) * GATHERED_PART);
+      await step.save({ stage: 'traces' }, delayMs);
     } else {
-      for (const ended of await store.purgeTraces(nowMs))
+      for (const ended of await store.purgeTraces(clock.nowMs()))
         audit.enqueue({ act: 'account.erased', by: '', from: '', about: ended, outcome: 'done' });
     }
   }
@@ -133,9 +117,8 @@ export class Eraser {
       await store.eraseAccount(userId, { keepsName });
       step.add('name, after a legal hold', 1);
     }
-    const nowMs = clock.nowMs();
-    if (keepsName) await step.save({ dueMs: nowMs + HELD_MS });
-    else await step.save({ stage: 'rest', dueMs: Math.max(endTimeMs, nowMs) });
+    if (keepsName) await step.save({}, HELD_MS);
+    else await step.save({ stage: 'rest' }, Math.max(endTimeMs - clock.nowMs(), 0));
   }
 
   async #isInHeldConversation(userId: UserId): Promise<boolean> {
@@ -151,8 +134,8 @@ export class Eraser {
     const isAgain = step.row.stage !== 'chats';
     let isPostponed = false;
     for (const conversation of await chats.list(userId)) {
-      if (this.#loop.isStopped) {
-        await step.save({ dueMs: this.#options.clock.nowMs() });
+      if (this.isStopped) {
+        await step.save({}, 0);
         return false;
       }
       if (!isAgain && conversation <= walked) continue;
@@ -183,15 +166,15 @@ export class Eraser {
 
 /** An erasure claimed by this worker, and its progress. */
 class ClaimedErasure {
-  readonly #store: ErasureStore;
+  readonly #claim: ErasureClaim;
+  readonly #checkpoint: Checkpoint;
   readonly #clock: Clock;
-  #claimedMs: number;
   row: ErasureRow;
 
-  constructor(row: ErasureRow, store: ErasureStore, clock: Clock) {
-    this.row = row;
-    this.#claimedMs = row.dueMs ?? 0;
-    this.#store = store;
+  constructor(claim: ErasureClaim, checkpoint: Checkpoint, clock: Clock) {
+    this.row = claim.row;
+    this.#claim = claim;
+    this.#checkpoint = checkpoint;
     this.#clock = clock;
   }
 
@@ -205,15 +188,11 @@ class ClaimedErasure {
     this.row = { ...this.row, parts };
   }
 
-  /** Saves progress. This worker keeps its claim on the erasure unless `change` sets a due time. */
-  async save(change: Partial<ErasureRow>): Promise<void> {
-    const dueMs = this.#clock.nowMs() + LEASE_MS;
-    this.row = { ...this.row, dueMs, ...change };
-    const isOurs = await this.#store.save(this.row, this.#claimedMs);
-    if (!isOurs) throw new ClaimLostError('another node has taken over this erasure');
-    this.#claimedMs = this.row.dueMs ?? 0;
+  /** Saves progress. This worker keeps its claim on the erasure unless `delayMs` is given. */
+  async save(change: Partial<ErasureRow>, delayMs?: number): Promise<void> {
+    const row = { ...this.row, ...change };
+    await this.#claim.save(row, delayMs);
+    this.row = row;
+    if (delayMs === undefined) this.#checkpoint();
   }
 }
-
-/** Thrown if this node stalled for so long that another node took over the erasure. */
-class ClaimLostError extends Error {}

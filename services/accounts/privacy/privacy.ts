@@ -57,10 +57,7 @@ export class Privacy implements PrivacyOperations {
     const chats = new LoggedChats({ ...options, erasures });
     const shared = { ...options, ...times, prepare, chats };
     const { probe } = options;
-    const whenDue = probe.whenTime(
-      'select min(due_at) from erasures',
-      (dueMs) => dueMs <= REAL_CLOCK.nowMs(),
-    );
+    const whenDue = probe.whenExists('erasures where due_at <= now()');
     this.#groups = new CreatedGroups(options);
     const deleteIfCreated = (userId: UserId, conversation: string): Promise<boolean> =>
       this.#groups.deleteIfCreated(userId, decodeUuid(conversation) ?? NO_ID);

@@ -51,7 +51,7 @@ export function startCleaner(options: WorkersOptions, sources: CleanupSources): 
       await files.mediaChanged({ conversation, sequence: 0 }).catch(() => undefined);
     },
   };
-  return new ApplicationCleaner({
+  const cleaner = new ApplicationCleaner({
     ...options,
     data,
     table: () => accounts.requireOpen().applicationTable,
@@ -59,6 +59,8 @@ export function startCleaner(options: WorkersOptions, sources: CleanupSources): 
     clock: REAL_CLOCK,
     timers: REAL_TIMERS,
   });
+  for (const job of cleaner.jobs) job.start();
+  return cleaner;
 }
 
 function ignoreUnknown(thrown: unknown): void {

@@ -4,6 +4,7 @@ import type * as pb from '../../../proto/gen/parley/admin/v1/import_jobs_pb.ts';
 import type { FileRef } from '../../media/ports.ts';
 import type { ProcessJob } from '../../media/process-job.ts';
 import type { ProxySettings } from '../../../platform/outbound/proxy-settings.ts';
+import type { JobKind } from '../../../platform/jobs/job.ts';
 
 export const JOB_STATES = [
   'canceled',
@@ -89,3 +90,5 @@ export interface JobProcess {
   readonly exited: Promise<JobExit>;
   kill(): void;
 }
+
+export const IMPORT_JOB: JobKind = { name: 'running imports', table: 'import_jobs' };

@@ -27,7 +27,7 @@ export type ImportJobHandlers = Pick<
 
 interface ImportJobsOptions extends Pick<JobHost, 'requireSpace'> {
   readonly table: JobTable;
-  readonly runner: Pick<JobRunner, 'poll'>;
+  readonly runner: Pick<JobRunner, 'wake'>;
   readonly files: FileStore;
   /** Returns '' if there is no such user or address. */
   readonly findEmail: (username: string) => Promise<string>;
@@ -146,7 +146,7 @@ export class ImportJobs implements ImportJobHandlers {
   async #move(job: Job, state: JobState, details: JobDetails): Promise<Fields<pb.ImportJob>> {
     const { table, runner } = this.#options;
     if (!(await table.move(job, state, details))) throw changedError();
-    runner.poll();
+    runner.wake();
     return toResponse({ ...job, state, details });
   }
 

@@ -25,6 +25,7 @@ class JobFixture {
     };
     const runner = new JobRunner({
       ...{ node, clock: this.time, timers: this.time, log: NOOP_LOGGER },
+      whenDue: (fire) => this.time.every(LEASE_MS, fire),
       files: { remove: async () => undefined },
       table: {
         claim: async () => (this.job.state === 'checking' ? this.job : undefined),
@@ -42,7 +43,7 @@ class JobFixture {
         return { exited, kill };
       },
     });
-    runner.poll();
+    runner.start();
     await this.time.settle();
     return runner;
   }
@@ -69,7 +70,7 @@ describe('the attempts of an import job', () => {
       fixture.isDatabaseDown = true;
       await fixture.time.advance(LEASE_MS);
       fixture.isDatabaseDown = false;
-      runner.poll();
+      runner.wake();
       await fixture.time.settle();
     }
     assert.deepEqual([fixture.processes, fixture.job.state], [5, 'checking']);

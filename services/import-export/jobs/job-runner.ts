@@ -1,9 +1,19 @@
 /** Runs the import job in a child process while this node holds its lease, and deletes what a job leaves behind. */
 import type { Clock, Timers } from '../../../core/clock.ts';
-import { toParleyError } from '../../../core/errors.ts';
 import type { Logger } from '../../../core/observe.ts';
 import type { FileStore } from '../../media/ports.ts';
-import type { Job, JobExit, JobHost, JobOutcome, JobProcess, JobProgress } from './contract.ts';
+import type { WorkTrigger } from '../../../platform/database/work-probe.ts';
+import { Job as BackgroundJob } from '../../../platform/jobs/job.ts';
+import { holdLease, LeaseLostError } from '../../../platform/jobs/lease.ts';
+import {
+  IMPORT_JOB,
+  type Job,
+  type JobExit,
+  type JobHost,
+  type JobOutcome,
+  type JobProcess,
+  type JobProgress,
+} from './contract.ts';
 import { LEASE_MS, type JobTable } from './job-table.ts';
 import { getPoolSizes } from '../../../platform/system/pool-sizes.ts';
 
@@ -12,6 +22,7 @@ interface JobRunnerOptions {
   readonly files: Pick<FileStore, 'remove'>;
   readonly node: number;
   readonly startProcess: (job: Job, host: Pick<JobHost, 'reportProgress' | 'finish'>) => JobProcess;
+  readonly whenDue: WorkTrigger;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: Logger;
@@ -25,47 +36,31 @@ const CRASHED = 'ended unexpectedly: check that the server has enough memory';
 /** V8 aborts the process when its heap is full. */
 const OUT_OF_MEMORY = 'SIGABRT';
 
-export class JobRunner {
+export class JobRunner extends BackgroundJob {
   readonly #options: JobRunnerOptions;
-  #working: Promise<void> | undefined;
-  #isDue = false;
-  #isStopped = false;
   #process: JobProcess | undefined;
   /** An attempt that this node ended itself. It stays here until the database is available to take it back. */
   #refund: { readonly job: Job; readonly attempts: number } | undefined;
 
   constructor(options: JobRunnerOptions) {
+    super({ ...options, ...IMPORT_JOB, run: () => this.#work() });
     this.#options = options;
   }
 
-  /** Starts any work that is due. */
-  poll(): void {
-    this.#isDue = true;
-    this.#working ??= this.#work()
-      .catch((thrown: unknown) => {
-        const { reason, message: cause } = toParleyError(thrown);
-        this.#options.log.debug('the import job is delayed', { reason, cause });
-      })
-      .finally(() => (this.#working = undefined));
-  }
-
   /** An interrupted job continues after the restart, or on another node. */
-  async stop(): Promise<void> {
-    this.#isStopped = true;
+  override stop(): Promise<void> {
     this.#process?.kill();
-    await this.#working;
+    return super.stop();
   }
 
-  async #work(): Promise<void> {
-    const { table, files, node } = this.#options;
-    while (this.#isDue && !this.#isStopped) {
-      this.#isDue = false;
-      await this.#refundAttempt();
-      const job = await table.claim(node);
-      if (job !== undefined) await this.#run(job);
-      await this.#refundAttempt();
-      await table.sweep((file) => files.remove(file));
-    }
+  async #work(): Promise<WorkTrigger> {
+    const { table, files, node, whenDue } = this.#options;
+    await this.#refundAttempt();
+    const job = await table.claim(node);
+    if (job !== undefined) await this.#run(job);
+    await this.#refundAttempt();
+    await table.sweep((file) => files.remove(file));
+    return whenDue;
   }
 
   /** An attempt is counted before it starts, because the server may not survive it. */
@@ -74,7 +69,7 @@ export class JobRunner {
     let cause = CRASHED;
     for (let attempts = job.details.attempts ?? 0; attempts < CRASHES_MAX; attempts++) {
       if (!(await table.setAttempts(job, node, attempts + 1))) return;
-      const outcome = this.#isStopped ? 'interrupted' : await this.#runProcess(job);
+      const outcome = this.isStopped ? 'interrupted' : await this.#runProcess(job);
       if (outcome === 'interrupted') return void (this.#refund = { job, attempts });
       if (!('signal' in outcome)) return this.#record(job, outcome);
       if (outcome.signal === OUT_OF_MEMORY) return this.#record(job, describeFullHeap());
@@ -123,25 +118,22 @@ export class JobRunner {
       finish: async (outcome) => end(outcome),
     });
     this.#process = child;
-    let renewedMs = clock.monotonicMs();
-    let isRenewing = false;
-    const renewal = timers.every(RENEW_MS, () => {
-      const nowMs = clock.monotonicMs();
-      if (nowMs - renewedMs > LEASE_MS - LEASE_MARGIN_MS) return end('interrupted');
-      if (isRenewing) return;
-      isRenewing = true;
-      void table
-        .renew(job, node, progress)
-        .then((isHeld) => (isHeld ? void (renewedMs = nowMs) : end('interrupted')))
-        // The next tick retries until the lease runs out.
-        .catch(() => undefined)
-        .finally(() => (isRenewing = false));
-    });
-    const exit = await child.exited;
-    renewal.cancel();
+    const renew = async (): Promise<void> => {
+      if (!(await table.renew(job, node, progress)))
+        throw new LeaseLostError('the job was canceled or taken over');
+      // An import can take hours, so an earlier turn's failure must not be reported until it ends.
+      this.succeed();
+      this.recordProgress();
+    };
+    const lease = { renew, renewMs: RENEW_MS, validMs: LEASE_MS - LEASE_MARGIN_MS, clock, timers };
+    const exit = await holdLease(
+      lease,
+      () => end('interrupted'),
+      () => child.exited,
+    );
     this.#process = undefined;
     if (result !== undefined) return result;
-    if (this.#isStopped) return 'interrupted';
+    if (this.isStopped) return 'interrupted';
     return exit;
   }
 }

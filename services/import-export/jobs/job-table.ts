@@ -11,10 +11,11 @@ import {
   type JobState,
 } from './contract.ts';
 import { buildExpiryCheck } from '../../../platform/database/lease-expiry.ts';
+import { buildLeaseEnd } from '../../../platform/jobs/lease.ts';
 
 export const LEASE_MS = 20_000;
 const IS_EXPIRED = buildExpiryCheck('held_until', LEASE_MS);
-const LEASE_END = `now() + interval '${LEASE_MS} milliseconds'`;
+const LEASE_END = buildLeaseEnd(LEASE_MS);
 /** An upload, a dry run or a result is deleted after this long without activity. */
 const EXPIRY = "now() + interval '24 hours'";
 const IS_RUNNING = "state in ('checking', 'importing')";

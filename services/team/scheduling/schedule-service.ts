@@ -23,7 +23,8 @@ import type { FieldCipher } from '../../../platform/database/field-cipher.ts';
 import type { WorkspaceHandlers, WorkspaceService } from '../contract.ts';
 import { getAddress } from './item-sender.ts';
 import { type Item, type ItemKey, ScheduleTable } from './schedule-table.ts';
-import { ScheduleWorker, type WorkerDependencies } from './schedule-worker.ts';
+import type { Job } from '../../../platform/jobs/job.ts';
+import { createScheduleJobs, type WorkerDependencies } from './schedule-worker.ts';
 import { authorizeFiles } from '../../../api/messages/send-policy.ts';
 import { applySendLimits } from '../../../api/messages/send-limits.ts';
 import { runRoutine } from '../../../platform/broker-client/routine-runner.ts';
@@ -40,12 +41,12 @@ const DAYS_AHEAD_MAX = 366;
 export class ScheduleService implements WorkspaceService {
   readonly #deps: ScheduleDependencies;
   readonly #table: ScheduleTable;
-  readonly #worker: ScheduleWorker;
+  readonly jobs: readonly [sender: Job, cleaner: Job];
 
   constructor(deps: ScheduleDependencies) {
     this.#deps = deps;
     this.#table = new ScheduleTable(deps);
-    this.#worker = new ScheduleWorker(this.#table, deps);
+    this.jobs = createScheduleJobs(this.#table, deps);
   }
 
   readonly handlers: WorkspaceHandlers<'Schedule'> = {
@@ -92,11 +93,11 @@ export class ScheduleService implements WorkspaceService {
   };
 
   start(): void {
-    this.#worker.start();
+    for (const job of this.jobs) job.start();
   }
 
-  stop(): Promise<void> {
-    return this.#worker.stop();
+  async stop(): Promise<void> {
+    await Promise.all(this.jobs.map((job) => job.stop()));
   }
 
   async exportUser(userId: string): Promise<object> {
@@ -122,7 +123,7 @@ export class ScheduleService implements WorkspaceService {
         'the item was already sent, canceled or changed: list your items again',
       );
     this.#deps.sendHint({ userId, topic: 'schedule' });
-    if (item.dueTimeMs <= this.#deps.clock.nowMs()) this.#worker.wake();
+    if (item.dueTimeMs <= this.#deps.clock.nowMs()) this.jobs[0].wake();
     return item;
   }
 

@@ -19,6 +19,12 @@ import {
   readUserId,
   toUuid,
 } from '../../../platform/database/rows.ts';
+import type { Queue } from '../../../platform/jobs/queue-job.ts';
+import {
+  createTableQueue,
+  type QueueTable,
+  type RowLease,
+} from '../../../platform/jobs/table-queue.ts';
 
 export interface Item extends Plain<pb.ScheduledItem> {
   /** The other user, if the message must create its direct conversation. Otherwise empty. */
@@ -86,6 +92,26 @@ const INSERT = `insert into scheduled_items
 /** The latest finished items are kept without their content, so that a repeated Create does not send twice. */
 const PRUNE = `delete from scheduled_items where user_id = $1 and item_id in (select item_id from scheduled_items
   where user_id = $1 and attempt_at is null and not (${IS_OPEN}) order by created_at desc offset ${ITEMS_MAX})`;
+const QUEUE: QueueTable = {
+  table: 'scheduled_items',
+  key: ['user_id', 'lane', 'item_id'],
+  lease: { column: 'attempt_at', durationMs: LEASE_MS, isFixed: true },
+  // A postponed message holds back the messages after it.
+  isDue: `attempt_at <= now() and not exists (select 1 from scheduled_items o
+    where o.user_id = d.user_id and o.lane = d.lane and o.item_id <> d.item_id and (o.state = 'sending' or
+      (o.kind = 'message' and o.state = 'pending' and o.failure is not null
+        and d.state = 'pending' and d.failure is null and d.client_seq >= 0)))`,
+  isPending: `attempt_at <= now() + interval '${LEASE_MS} ms'`,
+  orderBy: 'attempt_at, created_at',
+  // A new number exceeds the lane's others even if the clock has moved back.
+  onClaim: `state = 'sending',
+    client_seq = case when state = 'sending' or client_seq < 0 then abs(client_seq) else greatest(${NOW_US},
+      (select max(abs(client_seq)) + 1 from scheduled_items o where o.user_id = i.user_id and o.lane = i.lane)) end`,
+  columns: `${COLUMNS}, attempt_at::text as lease,
+    (select suspended_at is not null from users u where u.user_id = i.user_id) as is_suspended,
+    (select abs(client_seq) <> i.client_seq from scheduled_items o
+      where o.user_id = i.user_id and o.item_id = i.item_id) as is_first`,
+};
 const SQL = {
   find: `select ${COLUMNS} from scheduled_items i where ${KEY}`,
   list: `select * from (select ${COLUMNS}, count(*) over () as total,
@@ -98,21 +124,6 @@ const SQL = {
     where ${KEY} and $3::bigint in (0, version) and ${IS_UNSENT} returning ${COLUMNS}`,
   cancel: `update scheduled_items i set state = 'canceled', client_seq = ${NOW_US}, ${CLEAR}
     where ${KEY} and (state = 'canceled' or ${IS_UNSENT}) returning ${COLUMNS}`,
-  // The outer condition is checked again after a concurrent claim, edit or cancellation commits. A new number exceeds
-  // the lane's others even if the clock has moved back, and a postponed message holds back the messages after it.
-  claim: `update scheduled_items i set state = 'sending', attempt_at = now() + interval '${LEASE_MS} ms',
-      client_seq = case when state = 'sending' or client_seq < 0 then abs(client_seq) else greatest(${NOW_US},
-        (select max(abs(client_seq)) + 1 from scheduled_items o where o.user_id = i.user_id and o.lane = i.lane)) end
-    where attempt_at <= now() and (user_id, item_id) = (select user_id, item_id from scheduled_items d
-      where attempt_at <= now() and not exists (select 1 from scheduled_items o
-        where o.user_id = d.user_id and o.lane = d.lane and o.item_id <> d.item_id and (o.state = 'sending' or
-          (o.kind = 'message' and o.state = 'pending' and o.failure is not null
-            and d.state = 'pending' and d.failure is null and d.client_seq >= 0)))
-      order by attempt_at, created_at limit 1)
-    returning ${COLUMNS}, attempt_at::text as lease,
-      (select suspended_at is not null from users u where u.user_id = i.user_id) as is_suspended,
-      (select abs(client_seq) <> i.client_seq from scheduled_items o
-        where o.user_id = i.user_id and o.item_id = i.item_id) as is_first`,
   keep: `update scheduled_items set state = 'sent', failure = null, attempt_at = 'infinity'
     where ${KEY} and client_seq = $3 and kind = 'message' and ${IS_BACKUP_PENDING} returning 1`,
   clearKept: `update scheduled_items set ${CLEAR} where ${IS_KEPT} and not ${IS_BACKUP_PENDING}`,
@@ -131,12 +142,14 @@ const SQL = {
 };
 
 export class ScheduleTable {
+  readonly queue: Queue<Claim>;
   readonly #database: Database;
   readonly #cipher: FieldCipher;
 
   constructor(deps: { readonly database: Database; readonly cipher: FieldCipher }) {
     this.#database = deps.database;
     this.#cipher = deps.cipher;
+    this.queue = createTableQueue(deps.database, QUEUE, (row, lease) => this.#toClaim(row, lease));
   }
 
   async create(
@@ -205,11 +218,20 @@ export class ScheduleTable {
     return this.#queryItem('cancel', key);
   }
 
-  async claim(): Promise<Claim | undefined> {
-    const [row] = await this.#query('claim', []);
-    if (row === undefined) return undefined;
+  async #toClaim(row: Row, lease: RowLease): Promise<Claim> {
+    let item: Item;
+    try {
+      item = this.#toItem(row);
+    } catch (cause) {
+      // The log cannot have the item yet, so the rest of its lane may pass it.
+      if (row['is_first'] === true)
+        await lease.release(
+          `state = 'pending', failure = case when kind = 'notice' then failure end`,
+        );
+      throw new ParleyError('INVARIANT', 'its row cannot be decoded', {}, { cause });
+    }
     return {
-      ...this.#toItem(row),
+      ...item,
       userId: readUserId(row),
       clientSeq: readNumber(row, 'client_seq'),
       isFirstAttempt: row['is_first'] === true,

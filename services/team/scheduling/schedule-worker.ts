@@ -1,19 +1,23 @@
 /** Claims due items and records their outcomes. Every node runs a worker. */
-import type { Timer } from '../../../core/clock.ts';
-import { type ParleyError, toParleyError } from '../../../core/errors.ts';
+import type { Timers } from '../../../core/clock.ts';
+import { ParleyError, toParleyError } from '../../../core/errors.ts';
 import type { Logger } from '../../../core/observe.ts';
 import type { WorkProbe } from '../../../platform/database/work-probe.ts';
-import type { SendHint } from '../contract.ts';
+import { Job } from '../../../platform/jobs/job.ts';
+import { QueueJob } from '../../../platform/jobs/queue-job.ts';
+import { SCHEDULE_JOB, type SendHint } from '../contract.ts';
 import { isTemporary, type SenderDependencies, sendItem } from './item-sender.ts';
-import { type Claim, IS_KEPT, type ScheduleTable } from './schedule-table.ts';
+import { type Claim, IS_KEPT, LEASE_MS, type ScheduleTable } from './schedule-table.ts';
 
 export interface WorkerDependencies extends SenderDependencies {
   readonly probe: WorkProbe;
   readonly sendHint: SendHint;
+  readonly timers: Timers;
   readonly log: Logger;
 }
 
-const LOOPS_MAX = 8;
+/** One slow conversation does not delay the others. */
+const CONCURRENCY = 8;
 const RETRY_MS = 5_000;
 /** A temporary error, such as an unavailable send hook, fails an item that is this late. */
 const LATE_MS_MAX = 3_600_000;
@@ -24,88 +28,60 @@ const IN_FLIGHT_MS = 600_000;
 const NOTICE_RETRY_MS = 3_600_000;
 const NOTICE_LATE_MS_MAX = 30 * 86_400_000;
 
-export class ScheduleWorker {
-  readonly #table: ScheduleTable;
-  readonly #deps: WorkerDependencies;
-  readonly #loops = new Set<Promise<void>>();
-  #trigger: Timer | undefined;
-  #cleanup: Timer | undefined;
-  #isClaiming = false;
-  #isClearing = false;
+/** Returns the job that sends items, and the job that clears the content which was kept for a backup. */
+export function createScheduleJobs(
+  table: ScheduleTable,
+  deps: WorkerDependencies,
+): readonly [Job, Job] {
+  const { probe, clock, timers, log } = deps;
+  const shared = { ...SCHEDULE_JOB, clock, timers, log };
+  const whenDue = probe.whenExists('scheduled_items where attempt_at <= now()');
+  const whenKept = probe.whenExists(`scheduled_items where ${IS_KEPT}`);
+  return [
+    new QueueJob({
+      ...shared,
+      firstWait: whenDue,
+      whenDue,
+      concurrency: CONCURRENCY,
+      stepMsMax: LEASE_MS,
+      getQueue: () => table.queue,
+      work: (claim) =>
+        sendAndRecord(claim, table, deps).finally(() =>
+          deps.sendHint({ userId: claim.userId, topic: 'schedule' }),
+        ),
+    }),
+    new Job({ ...shared, firstWait: whenKept, run: () => table.clearKept().then(() => whenKept) }),
+  ];
+}
 
-  constructor(table: ScheduleTable, deps: WorkerDependencies) {
-    this.#table = table;
-    this.#deps = deps;
+async function sendAndRecord(
+  claim: Claim,
+  table: ScheduleTable,
+  deps: WorkerDependencies,
+): Promise<void> {
+  const rejection = await sendItem(claim, { ...deps, table }).catch((thrown: unknown) => {
+    // The error is logged, and the text of a rejection can quote the message.
+    const { reason } = toParleyError(thrown);
+    throw new ParleyError(reason, `the send failed with ${reason}`);
+  });
+  if (rejection === undefined) return table.complete(claim);
+  const nowMs = deps.clock.nowMs();
+  const { reason } = rejection;
+  const delayTimeMs = (claim.failureReason === reason && claim.delayTimeMs) || nowMs;
+  const delayMs = getRetryDelay(claim, rejection, { nowMs, delayTimeMs });
+  if (delayMs === undefined) {
+    if (claim.isNotice)
+      deps.log.warn('a user could not be notified of a failed scheduled message', {
+        reason,
+      });
+    return table.fail(claim, rejection);
   }
-
-  start(): void {
-    this.#trigger ??= this.#deps.probe.whenExists('scheduled_items where attempt_at <= now()')(() =>
-      this.wake(),
-    );
-    this.#cleanup ??= this.#deps.probe.whenExists(`scheduled_items where ${IS_KEPT}`)(
-      () => void this.#clearKept(),
-    );
-  }
-
-  /** Each call adds a loop, so that one slow conversation does not delay the others. */
-  wake(): void {
-    if (this.#isClaiming || this.#loops.size >= LOOPS_MAX) return;
-    const loop = this.#sendDueItems().finally(() => this.#loops.delete(loop));
-    this.#loops.add(loop);
-  }
-
-  async stop(): Promise<void> {
-    this.#trigger?.cancel();
-    this.#cleanup?.cancel();
-    this.#trigger = this.#cleanup = undefined;
-    await Promise.all(this.#loops);
-  }
-
-  async #clearKept(): Promise<void> {
-    if (this.#isClearing) return;
-    this.#isClearing = true;
-    // The probe fires again after a failure.
-    await this.#table.clearKept().catch(() => undefined);
-    this.#isClearing = false;
-  }
-
-  async #sendDueItems(): Promise<void> {
-    while (this.#trigger !== undefined) {
-      this.#isClaiming = true;
-      // The probe fires again after a database outage or a lost race.
-      const claim = await this.#table.claim().catch(() => undefined);
-      this.#isClaiming = false;
-      if (claim === undefined) return;
-      await this.#send(claim).catch((thrown: unknown) =>
-        this.#deps.log.warn('a scheduled item will be retried', {
-          reason: toParleyError(thrown).reason,
-        }),
-      );
-      this.#deps.sendHint({ userId: claim.userId, topic: 'schedule' });
-    }
-  }
-
-  async #send(claim: Claim): Promise<void> {
-    const rejection = await sendItem(claim, { ...this.#deps, table: this.#table });
-    if (rejection === undefined) return this.#table.complete(claim);
-    const nowMs = this.#deps.clock.nowMs();
-    const { reason } = rejection;
-    const delayTimeMs = (claim.failureReason === reason && claim.delayTimeMs) || nowMs;
-    const delayMs = getRetryDelay(claim, rejection, { nowMs, delayTimeMs });
-    if (delayMs === undefined) {
-      if (claim.isNotice)
-        this.#deps.log.warn('a user could not be notified of a failed scheduled message', {
-          reason,
-        });
-      return this.#table.fail(claim, rejection);
-    }
-    // The node that lost this claim may have a proposal in flight. A new number would let both commit.
-    const keepsClaim =
-      !claim.isFirstAttempt &&
-      reason !== 'OUT_OF_ORDER' &&
-      Math.abs(nowMs - claim.clientSeq / 1000) < IN_FLIGHT_MS;
-    return this.#table.postpone(claim, rejection, { delayMs, delayTimeMs, keepsClaim });
-  }
+  // The node that lost this claim may have a proposal in flight. A new number would let both commit.
+  const keepsClaim =
+    !claim.isFirstAttempt &&
+    reason !== 'OUT_OF_ORDER' &&
+    Math.abs(nowMs - claim.clientSeq / 1000) < IN_FLIGHT_MS;
+  return table.postpone(claim, rejection, { delayMs, delayTimeMs, keepsClaim });
 }
 
 /** Returns undefined if the item has failed. */

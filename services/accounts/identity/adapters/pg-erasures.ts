@@ -4,6 +4,7 @@ import { encodeUuid, type UserId } from '../../../../core/ids.ts';
 import { getSystemUser } from '../../../../core/system-user.ts';
 import {
   PROFILE_PART,
+  TRACES_AGAIN_MS,
   type ErasedPart,
   type ErasureRow,
   type ErasureStore,
@@ -28,6 +29,7 @@ import {
   toUuid,
 } from '../../../../platform/database/rows.ts';
 import { HAS_UNACCEPTED_ROLLBACK } from '../../../../platform/database/unaccepted-rollback.ts';
+import { createTableQueue, type QueueTable } from '../../../../platform/jobs/table-queue.ts';
 import type { NameEncryption } from './name-encryption.ts';
 
 const COLUMNS =
@@ -43,7 +45,7 @@ const BEGIN: Statement = {
       select external_key, $3 from users join marked using (user_id) where external_key is not null
       on conflict (external_key) do update set revoked_at = greatest(r.revoked_at, excluded.revoked_at))
     insert into erasures (${COLUMNS})
-    select user_id, $2, $3, $4, $5, null, '[]', $6, $7, $8 from marked returning user_id`,
+    select user_id, $2, $3, $4, $5, null, '[]', least($6, now()), $7, $8 from marked returning user_id`,
 };
 const FIND: Statement = {
   name: 'erasures_find',
@@ -52,13 +54,13 @@ const FIND: Statement = {
 };
 const AGAIN: Statement = {
   name: 'erasures_again',
-  text: `update erasures set stage = 'rest', messages = messages or $2, due_at = $3
+  text: `update erasures set stage = 'rest', messages = messages or $2, due_at = least($3, now())
     where user_id = $1 and stage = 'done' returning user_id`,
 };
 /** A worker that has claimed the erasure loses its claim. After the username's release, only the `rest` stage repeats. */
 const MARK_SPAMMER: Statement = {
   name: 'erasures_mark_spammer',
-  text: `update erasures e set messages = true, is_spammer = true, walked = null, due_at = $2,
+  text: `update erasures e set messages = true, is_spammer = true, walked = null, due_at = least($2, now()),
       stage = case when is_released then 'rest' else 'chats' end,
       parts = (select coalesce(jsonb_agg(p), '[]') from jsonb_array_elements(parts) p
         where is_released or p ->> 'what' <> $3)
@@ -72,17 +74,14 @@ const LIST: Statement = {
     order by asked_at desc, user_id desc limit $2`,
   isRead: true,
 };
-const CLAIM: Statement = {
-  name: 'erasures_claim',
-  text: `update erasures set due_at = $2 where user_id = (select user_id from erasures
-      where due_at <= $1 and not (stage in ('account', 'rest') and ${HAS_UNACCEPTED_ROLLBACK})
-      order by due_at limit 1 for update skip locked)
-    returning ${COLUMNS}`,
-};
-const SAVE: Statement = {
-  name: 'erasures_save',
-  text: `update erasures set stage = $2, walked = $3, parts = $4, due_at = $5
-    where user_id = $1 and due_at = $6 returning user_id`,
+const QUEUE: QueueTable = {
+  table: 'erasures',
+  key: ['user_id'],
+  lease: { column: 'due_at', durationMs: 300_000 },
+  isDue: `due_at <= now() and not (stage in ('account', 'rest') and ${HAS_UNACCEPTED_ROLLBACK})`,
+  isPending: `due_at <= now() + interval '${TRACES_AGAIN_MS} ms'`,
+  orderBy: 'due_at',
+  columns: COLUMNS,
 };
 
 const HELD_NAMES: Statement = {
@@ -159,6 +158,7 @@ const TABLES = `select c.oid::regclass::text as name, n.nspname = current_schema
   order by bytes`;
 
 export class PgErasures implements ErasureStore {
+  readonly queue: ErasureStore['queue'];
   readonly #database: Database;
   readonly #encryption: NameEncryption;
   readonly #migrations: readonly Migration[];
@@ -168,6 +168,19 @@ export class PgErasures implements ErasureStore {
     this.#database = database;
     this.#encryption = sealing;
     this.#migrations = migrations;
+    this.queue = createTableQueue(database, QUEUE, (row, lease) => ({
+      row: toErasure(row),
+      save({ stage, walked, parts }, delayMs) {
+        const progress = 'stage = $1, walked = $2, parts = $3';
+        const values = [stage, walked || null, JSON.stringify(parts)];
+        return delayMs === undefined
+          ? lease.update(progress, values)
+          : lease.release(`${progress}, due_at = now() + $4 * interval '1 ms'`, [
+              ...values,
+              delayMs,
+            ]);
+      },
+    }));
   }
 
   async begin(row: ErasureRow): Promise<boolean> {
@@ -214,24 +227,6 @@ export class PgErasures implements ErasureStore {
   async list(after: UserId | undefined, limit: number): Promise<readonly ErasureRow[]> {
     const behind = after === undefined ? null : toUuid('usr', after);
     return (await this.#database.query(LIST, [behind, limit])).map(toErasure);
-  }
-
-  async claim(nowMs: number, untilMs: number): Promise<ErasureRow | undefined> {
-    const [row] = await this.#database.query(CLAIM, [new Date(nowMs), new Date(untilMs)]);
-    return row === undefined ? undefined : toErasure(row);
-  }
-
-  async save(row: ErasureRow, claimedMs: number): Promise<boolean> {
-    const { userId, stage, walked, parts, dueMs } = row;
-    const saved = await this.#database.query(SAVE, [
-      toUuid('usr', userId),
-      stage,
-      walked === '' ? null : walked,
-      JSON.stringify(parts),
-      dueMs === undefined ? null : new Date(dueMs),
-      new Date(claimedMs),
-    ]);
-    return saved.length === 1;
   }
 
   /** Releases the files of the deleted message, or of the whole conversation if no message is given. */

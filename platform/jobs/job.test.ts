@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { afterEach, describe, it } from 'mocha';
+import { NOOP_LOGGER } from '../../core/observe.ts';
+import { VirtualTime } from '../../core/testing/virtual-time.ts';
+import { Job, type JobOptions, listJobMetrics, listStalls, STEP_MS_MAX } from './job.ts';
+
+describe('a job', () => {
+  const name = 'testing a job';
+  const time = new VirtualTime();
+  let logged: string[];
+  let job: Job;
+
+  function start(run: JobOptions['run']): void {
+    logged = [];
+    const write = (line: string): number => logged.push(line);
+    job = new Job({
+      name,
+      table: undefined,
+      run,
+      timers: time,
+      log: { ...NOOP_LOGGER, info: write, warn: write },
+    });
+    job.start();
+  }
+
+  afterEach(() => job.stop());
+
+  it('backs off, counts every failure, and logs only the first and the recovery', async () => {
+    const startMs = time.monotonicMs();
+    const turns: number[] = [];
+    start(async () => {
+      if (turns.push(time.monotonicMs() - startMs) < 5) throw new Error('failed');
+    });
+    await time.advance(5_000);
+    assert.deepEqual([listStalls(0).has(name), listStalls(Infinity).has(name)], [true, false]);
+    await time.advance(60_000);
+    assert.deepEqual(turns, [0, 1_000, 3_000, 7_000, 11_000]);
+    assert.deepEqual(logged, [`${name} is delayed; messaging is not affected`, `${name} resumed`]);
+    const samples = listJobMetrics().filter(({ labels }) => labels?.['task'] === name);
+    assert.deepEqual(
+      samples.map(({ value }) => value),
+      [4, 0],
+    );
+  });
+
+  it('runs again if it was woken during a turn', async () => {
+    let turns = 0;
+    start(async () => {
+      if (++turns === 1) job.wake();
+    });
+    await time.advance(60_000);
+    assert.equal(turns, 2);
+  });
+
+  it('hangs only during a turn', async () => {
+    const isHung = (): boolean => listStalls(0, performance.now() + STEP_MS_MAX + 1).has(name);
+    start(async () => undefined);
+    assert.equal(isHung(), true);
+    await time.settle();
+    assert.equal(isHung(), false);
+  });
+});
