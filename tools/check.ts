@@ -1,10 +1,10 @@
 /**
- * `npm run check` runs the static checks, which CI runs before any tests. All steps are run, two at a time, and the
+ * `npm run check` runs the static checks, which CI runs beside the tests. All steps are run, two at a time, and the
  * last line of output lists the ones that failed.
  */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { diffContents, readFolder } from './folder-content.ts';
@@ -13,6 +13,8 @@ import { RELEASES } from './releases.ts';
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const GENERATED = 'proto/gen';
 const OUTPUT_BYTES_MAX = 64 << 20;
+/** The compiler and the type-aware linter are Go programs, which use less CPU time if they collect garbage less often. */
+const ENV = { GOGC: '400', GOMEMLIMIT: String(Math.floor(totalmem() / 2)), ...process.env };
 const KNIP_FLAGS: readonly string[] = ['--no-progress', '--no-config-hints'];
 /** 0.2.0 contains the whole contract of 0.1.0, but marks its read methods as free of side effects, which buf reports as breaking. */
 const PROTOBUF_BASELINES = RELEASES.filter(({ name }) => name !== '0.1.0');
@@ -83,8 +85,12 @@ function runBinary(name: string, args: readonly string[]): Promise<string> {
 
 function run(file: string, args: readonly string[]): Promise<string> {
   return new Promise((resolve) => {
-    execFile(file, args, { cwd: ROOT, maxBuffer: OUTPUT_BYTES_MAX }, (error, stdout, stderr) =>
-      resolve(error === null ? '' : `${stdout}${stderr}`.trim() || error.message),
+    execFile(
+      file,
+      args,
+      { cwd: ROOT, env: ENV, maxBuffer: OUTPUT_BYTES_MAX },
+      (error, stdout, stderr) =>
+        resolve(error === null ? '' : `${stdout}${stderr}`.trim() || error.message),
     );
   });
 }
