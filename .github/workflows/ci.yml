@@ -9,15 +9,19 @@ on:
 permissions:
   contents: read
 
-# A new push cancels the pull request's current run. Runs on main are never canceled once they have started.
+# A new push cancels the pull request's current run. Each push to main gets its own run, which tests its changes.
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event.pull_request.number || github.sha }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  ci:
+  gate:
     runs-on: ubuntu-24.04
-    timeout-minutes: 50
+    # Changed test files have no time budget, and may include soak files.
+    timeout-minutes: 250
+    strategy:
+      matrix:
+        part: [check, test, full]
     steps:
       - uses: actions/checkout@v6
         with:
@@ -28,24 +32,40 @@ jobs:
         with:
           node-version: 24
           cache: npm
+      - uses: mamba-org/setup-micromamba@v3
+        if: ${{ matrix.part == 'full' }}
+        with:
+          micromamba-binary-path: ${{ runner.temp }}/bin/micromamba
+          init-shell: none
       # Installs without sudo, because root has its own npm cache.
       - run: sh tools/node.sh tools/setup.mjs --dev
       # Some tests create network namespaces and mounts, which needs root. sudo resets PATH.
       - name: Run checks and tests
         # Shorter than the job's limit, so that the log is still uploaded.
-        timeout-minutes: 40
+        timeout-minutes: 240
         # Naming the shell turns on pipefail.
         shell: bash
         env:
-          # A push has no base, because the run of the previous push may have been canceled while it was queued.
-          CI_BASE: ${{ github.event.pull_request.base.sha }}
+          PART: ${{ matrix.part }}
+          # The previous commit of a forced or first push is not in the history.
+          CI_BASE: ${{ github.event.pull_request.base.sha || (!github.event.forced && !github.event.created && github.event.before) || '' }}
         run: |
           # Tests that switch to an unprivileged account must be able to read the checkout.
           sudo chmod o+x "$HOME"
           sudo git config --system --add safe.directory '*'
-          sudo env "PATH=$PATH" "CI_BASE=$CI_BASE" .ci/run 2>&1 | tee "$RUNNER_TEMP/ci.log"
+          sudo env "PATH=$RUNNER_TEMP/bin:$PATH" "CI_BASE=$CI_BASE" .ci/run "$PART" 2>&1 | tee "$RUNNER_TEMP/ci.log"
       - uses: actions/upload-artifact@v6
         if: ${{ failure() }}
         with:
-          name: ci-log-attempt-${{ github.run_attempt }}
+          name: ci-log-${{ matrix.part }}-attempt-${{ github.run_attempt }}
           path: ${{ runner.temp }}/ci.log
+
+  # One result for branch protection, which would count a skipped job as passed.
+  ci:
+    needs: gate
+    if: ${{ always() }}
+    runs-on: ubuntu-24.04
+    steps:
+      - env:
+          RESULT: ${{ needs.gate.result }}
+        run: test "$RESULT" = success

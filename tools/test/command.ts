@@ -81,10 +81,11 @@ export function printError(error: unknown): void {
 
 /**
  * Single-server tests often wait for timers, so running one more job than there are cores keeps the cores busy. In the
- * slower tiers, always running an extra job would starve the clusters and browsers, so extra jobs are only started
+ * slower tiers, always running an extra job would starve the clusters and browsers. In every tier, a further job starts
  * while the CPU is idle.
  */
 function getConcurrency(tier: Tier): Concurrency {
   const cores = Math.min(JOBS_MAX - 1, availableParallelism());
-  return tier === 'default' ? { limit: cores + 1 } : { limit: cores, untilIdle: untilCpuIdle };
+  const limit = tier === 'default' ? cores + 1 : cores;
+  return limit < JOBS_MAX ? { limit, untilIdle: untilCpuIdle } : { limit };
 }

@@ -21,7 +21,11 @@ export function readDurations(): Durations {
 }
 
 export function recordDurations(job: Job, result: JobResult): void {
-  const entries = Object.entries({ ...readDurations(), ...toDurations(job, result) });
+  saveDurations(toDurations(job, result));
+}
+
+export function saveDurations(measured: Durations): void {
+  const entries = Object.entries({ ...readDurations(), ...measured });
   entries.sort(([a], [b]) => (a < b ? -1 : 1));
   writeFileSync(DURATIONS_FILE, `${JSON.stringify(Object.fromEntries(entries), undefined, 2)}\n`);
 }
@@ -73,6 +77,6 @@ export function splitJobs(
   return parts;
 }
 
-function isInProcess({ kind }: Job): boolean {
+export function isInProcess({ kind }: Job): boolean {
   return kind === 'unit' || kind === 'int';
 }

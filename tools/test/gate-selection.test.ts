@@ -46,11 +46,10 @@ describe('the selection by changed paths', () => {
     ]);
   });
 
-  it('prefers a changed test file', () => {
-    assert.deepEqual(select(100, 'services/push/a.ts', 'tests/a/long.full.test.ts'), [
-      'long',
+  it('prefers a file that covers the change to one that was only touched', () => {
+    assert.deepEqual(select(100, 'cli/push-commands.ts', 'tests/a/short.full.test.ts'), [
+      'push',
       'short',
-      'push: no time left for its assumed 60 s',
     ]);
   });
 

@@ -1,4 +1,4 @@
-/** Chooses the full-tier files that the gate runs in addition to its fixed set. */
+/** Chooses the full-tier files that the gate runs if time remains after its fixed and changed files. */
 import { posix } from 'node:path';
 import { estimateFileSeconds, splitJobs, type Durations } from './durations.ts';
 import { planJobs } from './jobs.ts';
@@ -23,7 +23,7 @@ export interface Selection {
   readonly unaffected: readonly TestFile[];
 }
 
-/** Takes changed test files first, and then the files that cover a changed path. Shorter files go first within each. */
+/** Takes the files that cover a changed path first, and those with only an edit of their own last. Shorter files go first. */
 export function selectByChanges(
   files: readonly TestFile[],
   { changed, seconds, durations, requirements }: SelectionOptions,
@@ -32,9 +32,9 @@ export function selectByChanges(
     .filter(({ kind, isGate }) => (kind === 'full' || kind === 'soak') && !isGate)
     .sort((a, b) => estimateFileSeconds(a, durations) - estimateFileSeconds(b, durations));
   const affected = new Set([
-    ...optional.filter(({ path }) => changed.includes(path)),
     ...optional.filter((file) => changed.some((path) => coversPath(file, path))),
     ...optional.filter((file) => changed.some((path) => isSupportFile(file, path))),
+    ...optional.filter(({ path }) => changed.includes(path)),
   ]);
   const selected: TestFile[] = [];
   const deferred: { file: TestFile; reason: string }[] = [];

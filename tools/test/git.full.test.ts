@@ -9,13 +9,13 @@ import { readChanges } from './git.ts';
 
 describe('the changed paths', () => {
   let root = '';
+  const git = (args: string): unknown =>
+    execFileSync('git', `-c user.name=Test -c user.email=test@example.com ${args}`.split(' '), {
+      cwd: root,
+      env: { ...process.env, GIT_CONFIG_GLOBAL: '/dev/null' },
+    });
   before(() => {
     root = mkdtempSync(join(tmpdir(), 'parley-changes-'));
-    const git = (args: string): unknown =>
-      execFileSync('git', `-c user.name=Test -c user.email=test@example.com ${args}`.split(' '), {
-        cwd: root,
-        env: { ...process.env, GIT_CONFIG_GLOBAL: '/dev/null' },
-      });
     git('init -q');
     for (const name of ['first', 'old', 'morning', 'noon']) {
       if (name === 'noon') for (let i = 0; i < 18; i++) git('commit -qm empty --allow-empty');
@@ -37,6 +37,14 @@ describe('the changed paths', () => {
       const { paths } = readChanges(root, base);
       assert.deepEqual(paths, ['first', 'morning', 'noon', 'renamed', 'über new']);
     }
+  });
+
+  it('include every unpushed commit if there is no base', () => {
+    git('branch pushed HEAD~21');
+    git('branch -q --set-upstream-to pushed');
+    const { paths } = readChanges(root, undefined);
+    git('branch --unset-upstream');
+    assert.ok(paths.includes('old'));
   });
 
   it('cannot be read from an unknown base', () => {

@@ -33,24 +33,33 @@ function getJobName({ path, kind, group }: TestFile): string {
 
 /**
  * Runs up to `limit` jobs at a time. Jobs that hold the same lock never run concurrently. If `untilIdle` is given, an
- * additional job starts each time it resolves.
+ * additional job starts each time it resolves. The `later` jobs join the front of the queue when they arrive.
  */
 export async function runJobs(
   jobs: readonly Job[],
   { limit, untilIdle }: Concurrency,
   run: (job: Job) => Promise<void>,
+  later?: Promise<readonly Job[]>,
 ): Promise<void> {
   const waiting = [...jobs];
   const running = new Map<Job, Promise<void>>();
   const locks = (job: Job): string[] => job.files.flatMap(({ lock }) => lock ?? []);
-  while (waiting.length + running.size > 0) {
+  const arrivals: Promise<void>[] = [];
+  if (later)
+    arrivals.push(
+      later.then((arrived) => {
+        waiting.unshift(...arrived);
+        arrivals.length = 0;
+      }),
+    );
+  while (waiting.length + running.size + arrivals.length > 0) {
     const held = new Set([...running.keys()].flatMap(locks));
     const next = waiting.find((job) => !locks(job).some((lock) => held.has(lock)));
     if (next === undefined || running.size >= limit) {
       const waited = new AbortController();
       const mayAddOne = next !== undefined && running.size === limit;
       const idle = mayAddOne && untilIdle ? [untilIdle(waited.signal).then(() => true)] : [];
-      const isIdle = await Promise.race([...running.values(), ...idle]);
+      const isIdle = await Promise.race([...running.values(), ...arrivals, ...idle]);
       waited.abort();
       if (next === undefined || isIdle !== true) continue;
     }

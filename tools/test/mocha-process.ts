@@ -10,7 +10,8 @@ import type { Job } from './jobs.ts';
 import { MLS_VECTORS } from './requirements.ts';
 import type { Kind, TestFile } from './test-files.ts';
 
-const MOCHA = fileURLToPath(new URL('../../node_modules/mocha/lib/cli/cli.js', import.meta.url));
+/** Mocha does nothing if it is started through a symlink, which this resolves. */
+const MOCHA = fileURLToPath(import.meta.resolve('../../node_modules/mocha/lib/cli/cli.js'));
 const CONFIG = fileURLToPath(new URL('../../.mocharc.json', import.meta.url));
 const PROPERTY_SEED = fileURLToPath(
   new URL('../../core/testing/property-seed.ts', import.meta.url),
@@ -169,7 +170,7 @@ async function shutDown(child: ChildProcess): Promise<void> {
 }
 
 /** Sends a signal to the process group. Returns true if any process in the group is still running. */
-function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals | 0): boolean {
+export function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals | 0): boolean {
   try {
     return pid !== undefined && process.kill(-pid, signal);
   } catch {

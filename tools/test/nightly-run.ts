@@ -1,7 +1,9 @@
 /** A nightly run and its saved progress, from which it resumes or reruns its failures. */
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { TIERS, type Kind, type TestFile } from './test-files.ts';
+import { isInProcess, toDurations, type Durations } from './durations.ts';
+import { planJobs } from './jobs.ts';
+import { findTestFiles, TIERS, type Kind, type TestFile } from './test-files.ts';
 import { runTests, type Outcome, type RunOptions } from './test-run.ts';
 
 /** The stages do not overlap, because a soak file shares downloads and build folders with its full-tier version. */
@@ -13,6 +15,8 @@ export interface NightlyState {
   readonly seed: number;
   /** Each file's results, oldest first. */
   readonly files: Record<string, FileResult[]>;
+  /** Kept here until the run ends, because a change to durations.json would move files between the parts. */
+  durations?: Durations;
 }
 
 interface FileResult {
@@ -68,11 +72,21 @@ export async function runNightly(
     results.push({ outcome: isUnfixed ? 'failed' : outcome, commit, hasViolation });
     saveState(stateFile, state);
   };
+  const sizes = new Map(
+    planJobs(findTestFiles(options.root)).map((job) => [job.name, job.files.length]),
+  );
+  const onJobPassed: RunOptions['onJobPassed'] = (job, result) => {
+    // A run of some of a module's files does not measure the module.
+    if (isInProcess(job) && job.files.length !== sizes.get(job.name)) return;
+    state.durations = { ...state.durations, ...toDurations(job, result) };
+    options.onJobPassed?.(job, result);
+  };
   saveState(stateFile, state);
   print(`Seed ${state.seed}, commit ${commit}, files to run: ${files.length}`);
   for (const kinds of STAGES) {
     const stage = files.filter(({ kind }) => kinds.includes(kind));
-    if (stage.length > 0 && !signal.aborted) await runTests(stage, { ...options, env, onOutcome });
+    if (stage.length > 0 && !signal.aborted)
+      await runTests(stage, { ...options, env, onOutcome, onJobPassed });
   }
   printSummary(state, print);
   return listPaths(state, 'failed', 'pending').length === 0;

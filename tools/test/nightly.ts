@@ -11,12 +11,12 @@ import {
   runCommand,
   type RunFlags,
 } from './command.ts';
-import { splitJobs } from './durations.ts';
+import { saveDurations, splitJobs } from './durations.ts';
 import { selectByChanges } from './gate-selection.ts';
 import { describeCommit, readChanges } from './git.ts';
 import { planJobs } from './jobs.ts';
 import { createState, listPaths, readState, runNightly, type NightlyState } from './nightly-run.ts';
-import { findMissing } from './requirements.ts';
+import { chooseInstallScope, listMissingNames } from './requirements.ts';
 import { Retries } from './retries.ts';
 import { findTestFiles, selectTestFiles, TIERS, type TestFile } from './test-files.ts';
 import type { RunOptions } from './test-run.ts';
@@ -38,6 +38,7 @@ interface Flags extends RunFlags {
   readonly resume?: true;
   readonly failed?: true;
   readonly restart?: true;
+  readonly saveDurations?: true;
   readonly list?: true;
   readonly state?: string;
 }
@@ -66,6 +67,10 @@ const program = createCommand('.ci/nightly')
     '--state <file>',
     `where the run is saved (default: ${STATE_FILE}, or ${PATHS_STATE_FILE} with paths)`,
   )
+  .option(
+    '--save-durations',
+    'copy the durations of the saved run to tools/test/durations.json, and run nothing',
+  )
   .option('--list', 'print the files without running them')
   .action(main);
 
@@ -74,6 +79,11 @@ async function main(args: readonly string[], flags: Flags): Promise<void> {
   const defaultFile = args.length === 0 && !flags.changed ? STATE_FILE : PATHS_STATE_FILE;
   const [stateFile = defaultFile] = resolvePaths(flags.state === undefined ? [] : [flags.state]);
   const saved = readState(stateFile);
+  if (flags.saveDurations) {
+    if (saved?.durations === undefined)
+      throw new Error(`There are no durations in ${stateFile}. Name a saved run with --state.`);
+    return saveDurations(saved.durations);
+  }
   const all = findTestFiles(ROOT);
   const requested = selectTestFiles(all, [...TIERS.all.kinds, 'soak'], resolvePaths(args));
   let plan: Plan;
@@ -115,6 +125,8 @@ async function main(args: readonly string[], flags: Flags): Promise<void> {
     stateFile,
     commit,
   });
+  if (isPassed && all.every(({ path }) => path in plan.state.files))
+    saveDurations(plan.state.durations ?? {});
   process.exitCode = isPassed ? 0 : 1;
 }
 
@@ -150,13 +162,10 @@ function installMissingPrograms(
   files: readonly TestFile[],
   { requirements, print }: RunOptions,
 ): void {
-  const missing = [...findMissing(files, requirements).values()].flat();
-  const names = new Set(
-    missing.filter(({ optionalInCi }) => !optionalInCi).map(({ name }) => name),
-  );
-  if (names.size === 0) return;
-  print(`Installing programs, because the tests need ${[...names].join(', ')} ...`);
-  const scope = names.has('llama') || names.has('assistant-model') ? 'soak' : 'all';
+  const names = listMissingNames(files, requirements);
+  if (names.length === 0) return;
+  print(`Installing programs, because the tests need ${names.join(', ')} ...`);
+  const scope = chooseInstallScope(names);
   spawnSync('bash', ['-c', `source .ci/install-tools ${scope}`], { cwd: ROOT, stdio: 'inherit' });
 }
 

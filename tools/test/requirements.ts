@@ -10,6 +10,7 @@ import type { TestFile } from './test-files.ts';
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const CHROMIUM = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'];
 const COMPILERS = ['/usr/bin/gcc', '/usr/bin/cc', '/usr/bin/clang'];
+const GATE_SCOPE = ['cc', 'chromium', 'curl', 'namespaces', 'openssl', 'python'];
 
 export const MLS_VECTORS: string =
   process.env['MLS_VECTORS'] ?? join(ROOT, '../shared/mls-vectors');
@@ -141,6 +142,21 @@ export function findMissing(
       }),
     ]),
   );
+}
+
+/** Returns the unmet requirements that would fail these files in CI. */
+export function listMissingNames(
+  files: readonly TestFile[],
+  requirements: Readonly<Record<string, Requirement>>,
+): string[] {
+  const missing = [...findMissing(files, requirements).values()].flat();
+  return [...new Set(missing.filter(({ optionalInCi }) => !optionalInCi).map(({ name }) => name))];
+}
+
+/** Returns the smallest scope of `.ci/install-tools` that provides these requirements. */
+export function chooseInstallScope(names: readonly string[]): 'gate' | 'all' | 'soak' {
+  if (names.includes('llama') || names.includes('assistant-model')) return 'soak';
+  return names.every((name) => GATE_SCOPE.includes(name)) ? 'gate' : 'all';
 }
 
 /** Cassandra 5 does not start on later versions, which may be the default. */

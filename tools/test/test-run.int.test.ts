@@ -129,6 +129,37 @@ describe('the test runner', () => {
     ]);
   });
 
+  it('runs the first files while the programs of later files are being installed', async () => {
+    writeFileSync(join(root, 'a.full.test.ts'), PASSES);
+    writeFileSync(join(root, 'b.full.test.ts'), `// @requires late\n${PASSES}`);
+    writeFileSync(join(root, 'c.full.test.ts'), `// @requires absent\n${PASSES}`);
+    const files = findTestFiles(root);
+    const lines: string[] = [];
+    const isMet = (): boolean => lines.length > 0;
+    await runTests(files.slice(0, 1), {
+      ...createOptions(lines),
+      requirements: { ...REQUIREMENTS, late: { isMet, fix: '' } },
+      laterFiles: waitFor(isMet, 'the first file').then(() => files.slice(1)),
+    });
+    assert.deepEqual(lines.slice(-2), [
+      'FAILED c.full.test.ts cannot run without absent (install it)',
+      '2 passed, 1 failed',
+    ]);
+  });
+
+  it('records durations in a nightly run, except for a part of a module', async () => {
+    for (const name of ['a.full', 'b', 'c'])
+      writeFileSync(join(root, `tests/${name}.test.ts`), PASSES);
+    const files = findTestFiles(root).slice(0, 2);
+    const stateFile = join(root, 'state.json');
+    await runNightly(files, createState(files, 2), {
+      ...createOptions([]),
+      stateFile,
+      commit: 'a',
+    });
+    assert.deepEqual(Object.keys(readState(stateFile)?.durations ?? {}), ['tests/a.full.test.ts']);
+  });
+
   it('stops at a file that fails twice', async () => {
     const { isPassed, lines } = await run(
       {

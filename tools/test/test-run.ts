@@ -1,4 +1,5 @@
 /** Runs a selection of test files: checks their requirements, runs and retries the jobs, and prints the summary. */
+import { once } from 'node:events';
 import { sortLongestFirst, type Durations } from './durations.ts';
 import { planJobs, runJobs, type Concurrency, type Job } from './jobs.ts';
 import { listFailedFiles, runMocha, type JobResult, type MochaOptions } from './mocha-process.ts';
@@ -21,6 +22,8 @@ export interface RunOptions extends MochaOptions {
   readonly shouldBail?: boolean;
   /** Stops the run without failing it. The unfinished files are printed as deferred. */
   readonly deadline?: AbortSignal;
+  /** More files, whose requirements are checked only when they arrive. */
+  readonly laterFiles?: Promise<readonly TestFile[]>;
   /** Called when a job ends without a failure or a retry. */
   readonly onJobPassed?: ((job: Job, result: JobResult) => void) | undefined;
   /** Called with each file's final outcome. An interrupted file has none. */
@@ -41,21 +44,32 @@ interface Summary {
 export async function runTests(files: readonly TestFile[], options: RunOptions): Promise<boolean> {
   const { print, durations, deadline, shouldBail = false } = options;
   const began = performance.now();
-  const { runnable, skipped, blocked } = checkRequirements(files, options);
-  // Also report these up front, so that the user does not have to wait for a run that is already going to fail.
-  for (const line of blocked) print(line);
-  const summary: Summary = { passed: 0, unfinished: new Set(runnable), flaky: [], failed: blocked };
+  const summary: Summary = { passed: 0, unfinished: new Set(), flaky: [], failed: [] };
+  const [runnable, skipped]: [TestFile[], string[]] = [[], []];
   const bail = new AbortController();
-  if (shouldBail && blocked.length > 0) bail.abort();
   const signal = AbortSignal.any([options.signal, bail.signal, ...(deadline ? [deadline] : [])]);
-  // The longest jobs start first, so that none of them ends up running alone at the end.
+  const admitFiles = (added: readonly TestFile[]): Job[] => {
+    const checked = checkRequirements(added, options);
+    runnable.push(...checked.runnable);
+    skipped.push(...checked.skipped);
+    summary.failed.push(...checked.blocked);
+    for (const file of checked.runnable) summary.unfinished.add(file);
+    // Also report these up front, so that the user does not have to wait for a run that is already going to fail.
+    for (const line of checked.blocked) print(line);
+    if (shouldBail && checked.blocked.length > 0) bail.abort();
+    // The longest jobs start first, so that none of them ends up running alone at the end.
+    return sortLongestFirst(planJobs(checked.runnable), durations);
+  };
+  const later =
+    options.laterFiles && Promise.race([options.laterFiles, once(signal, 'abort').then(() => [])]);
   await runJobs(
-    sortLongestFirst(planJobs(runnable), durations),
+    admitFiles(files),
     options.concurrency,
     async (job) => {
       await runWithRetries(job, summary, { ...options, signal });
       if (shouldBail && summary.failed.length > 0) bail.abort();
     },
+    later?.then(admitFiles),
   );
 
   const failures = [...summary.failed, ...(options.signal.aborted ? ['FAILED interrupted'] : [])];
