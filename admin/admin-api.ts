@@ -20,7 +20,8 @@ import { getRunningStatus, type NodeState } from './server-status.ts';
 import { sumFileBytes, type StorageScope } from '../services/media/storage-usage.ts';
 import type { AdminAccounts, AdminSettings } from './contract.ts';
 
-interface AdminApiOptions extends Pick<AdminServiceOptions, 'members' | 'workers' | 'backups'> {
+interface AdminApiOptions
+  extends Required<Pick<AdminServiceOptions, 'members' | 'workers' | 'backups'>> {
   readonly config: Config;
   readonly log: Logger;
   readonly audit: AuditLog;

@@ -55,7 +55,6 @@ describe('the admin command socket', () => {
       status: () => Promise.resolve({ running: true, connections: 7 }),
       cluster: noClusterHandlers(defaultConfig({ dataDir })),
       members: noClusterHandlers(defaultConfig({ dataDir })),
-      workers: () => undefined,
       backups: () => undefined,
       webhookPrivate: 'off',
     });

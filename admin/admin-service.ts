@@ -6,7 +6,11 @@ import type { AuditStore } from '../services/accounts/audit/contract.ts';
 import type { Administration, ReportRecord } from '../services/accounts/identity/administration.ts';
 import type { ReportAction } from '../services/accounts/identity/report-store.ts';
 import { validateUrl } from '../platform/outbound/public-address.ts';
-import type { AdminHandlers } from '../platform/service/admin-calls.ts';
+import {
+  type AdminHandlers,
+  ADMIN_METHODS,
+  noGatewayError,
+} from '../platform/service/admin-calls.ts';
 import type { GroupHandlers } from './groups.ts';
 import type { ApplicationRegistry } from '../services/accounts/applications/registry.ts';
 import { addApplicationNames, applicationHandlers } from './application-service.ts';
@@ -17,18 +21,12 @@ import { createUserGroupHandlers, type UserGroupAccounts } from './user-group-se
 import { privacyHandlers } from './privacy-service.ts';
 import { settingsHandlers, type SettingsServiceDependencies } from './settings-service.ts';
 import { signInHandlers } from './sign-in-service.ts';
-import type { ProjectionHandlers } from '../services/indexes/projections/projections.ts';
 import type { ModerationService } from './moderation-service.ts';
 import type { QuarantineService } from './quarantine-service.ts';
 import type { SetupCalls } from '../services/team/setup/contract.ts';
-import type { UsageHistory } from '../services/team/usage/usage-history.ts';
-import type { SearchHandlers } from '../services/indexes/search/search.ts';
-import type { WebhookHandlers } from '../services/backend/webhooks/webhooks.ts';
 import type { BackupHandlers } from '../services/recovery/backup/backups.ts';
-import type { PushHandlers } from '../services/push/push.ts';
-import type { HistoryHandlers } from '../services/import-export/history.ts';
-import type { ImportJobHandlers } from '../services/import-export/jobs/import-jobs.ts';
-import type { PrivacyOperations } from '../services/accounts/privacy/contract.ts';
+import type { ServiceHost } from '../platform/service/service-host.ts';
+import type { SERVICES } from '../services/service-list.ts';
 
 export interface AdminServiceOptions {
   /** Both functions reject while the accounts database is unavailable. */
@@ -46,8 +44,8 @@ export interface AdminServiceOptions {
   readonly sumFileBytes?: (application: number) => Promise<number>;
   /** Absent if no server is running. */
   readonly userGroups?: () => UserGroupAccounts;
-  /** Returns undefined if no workers run on this node. */
-  readonly workers: () => WorkerHandlers | undefined;
+  /** Absent if no server is running. */
+  readonly workers?: Host & { readonly conversations: ConversationTools | undefined };
   /** Returns undefined if no server is running. */
   readonly backups: () => BackupHandlers | undefined;
   /**
@@ -57,23 +55,14 @@ export interface AdminServiceOptions {
   readonly webhookPrivate: 'off' | 'on' | undefined;
 }
 
-/** A field is undefined if this server does not provide that feature. */
-interface WorkerHandlers {
-  /** The projection tables. */
-  readonly projections: ProjectionHandlers | undefined;
-  readonly search: SearchHandlers | undefined;
-  readonly webhooks: WebhookHandlers | undefined;
-  /** Imports and exports. */
-  readonly history: HistoryHandlers | undefined;
-  readonly importJobs: { readonly handlers: ImportJobHandlers } | undefined;
-  readonly groups: GroupHandlers | undefined;
-  readonly moderation: ModerationService | undefined;
-  readonly quarantine: QuarantineService | undefined;
-  readonly usage: UsageHistory | undefined;
-  /** Push notifications. */
-  readonly push: PushHandlers | undefined;
-  readonly trace: TraceHandlers | undefined;
-  readonly privacy: PrivacyOperations | undefined;
+type Host = ServiceHost<typeof SERVICES>;
+
+/** The handlers that need a connection to the brokers. */
+export interface ConversationTools {
+  readonly groups: GroupHandlers;
+  readonly moderation: ModerationService;
+  readonly quarantine: QuarantineService;
+  readonly trace: TraceHandlers;
 }
 
 export type ClusterHandlers = Pick<
@@ -108,8 +97,9 @@ export type MemberHandlers = Pick<AdminHandlers, 'addNode' | 'decommissionNode' 
 export type TraceHandlers = Pick<AdminHandlers, 'traceMessage'>;
 
 export function createAdminHandlers(options: AdminServiceOptions): AdminHandlers {
-  const moderation = (): ModerationService => requireGateway(options.workers()?.moderation);
+  const tools = (): ConversationTools => requireGateway(options.workers?.conversations);
   return {
+    ...(options.workers?.adminCalls ?? rejectServiceCalls()),
     getStatus: () => options.status(),
     ...options.cluster,
     addNode: (request) => options.members.addNode(request),
@@ -128,37 +118,23 @@ export function createAdminHandlers(options: AdminServiceOptions): AdminHandlers
     ...createUserGroupHandlers(() => requireGateway(options.userGroups)()),
     ...reportHandlers(options),
     ...privacyHandlers(options),
-    getProjections: async (request) => requireProjections(options).getProjections(request),
-    rebuildProjections: async (request) => requireProjections(options).rebuildProjections(request),
     importPeople: async (request) => (await options.administration()).importUsers(request),
     ...claimHandlers(options.administration, options.workspace),
-    importConversation: async (request) => requireHistory(options).importConversation(request),
-    importRows: async (request) => requireHistory(options).importRows(request),
-    importFile: async (request) => requireHistory(options).importFile(request),
-    importItems: async (request) => requireHistory(options).importItems(request),
-    endImport: async (request) => requireHistory(options).endImport(request),
     startExport: async (request) =>
-      requireHistory(options).startExport(
+      requireGateway(options.workers?.running.history).startExport(
         request,
         () => listDisabledUsers(options),
         async (ids) => (await options.administration()).privacy.findHeldNames(ids),
       ),
-    readExport: async (request) => requireHistory(options).readExport(request),
-    listGroups: async (request) => requireGateway(options.workers()?.groups).listGroups(request),
-    getGroup: async (request) => requireGateway(options.workers()?.groups).getGroup(request),
-    removeGroupMember: async (request) => moderation().removeGroupMember(request),
-    setGroupRole: async (request) => moderation().setGroupRole(request),
-    closeGroup: async (request) => moderation().closeGroup(request),
-    removeMessage: async (request) => moderation().removeMessage(request),
-    listQuarantines: async () => requireGateway(options.workers()?.quarantine).list(),
-    releaseQuarantine: async (request) =>
-      requireGateway(options.workers()?.quarantine).release(request),
-    getUsage: async ({ hours }) => requireGateway(options.workers()?.usage).read(hours),
+    listGroups: async (request) => tools().groups.listGroups(request),
+    getGroup: async (request) => tools().groups.getGroup(request),
+    removeGroupMember: async (request) => tools().moderation.removeGroupMember(request),
+    setGroupRole: async (request) => tools().moderation.setGroupRole(request),
+    closeGroup: async (request) => tools().moderation.closeGroup(request),
+    removeMessage: async (request) => tools().moderation.removeMessage(request),
+    listQuarantines: async () => tools().quarantine.list(),
+    releaseQuarantine: async (request) => tools().quarantine.release(request),
     updateWorkspace: async (request) => requireGateway(options.workspace).updateWorkspace(request),
-    getSearch: async (request) => requireSearch(options).getSearch(request),
-    rebuildSearch: async (request) => requireSearch(options).rebuildSearch(request),
-    ...importJobHandlers(options),
-    ...webhookHandlers(options),
     ...settingsHandlers(options.settings),
     ...signInHandlers(options.administration),
     ...auditHandlers({ administration: options.administration, log: options.audit }),
@@ -168,24 +144,19 @@ export function createAdminHandlers(options: AdminServiceOptions): AdminHandlers
       return trace.traceMessage({ message, user });
     },
     ...backupHandlers(options),
-    tracePush: async (request) => {
-      const push = options.workers()?.push;
-      if (push !== undefined) return push.tracePush(request);
-      throw new ParleyError(
-        'BAD_FIELD',
-        'this server does not send notifications: use a gateway node, and check PARLEY_FEATURES_OFF',
-      );
-    },
   };
 }
 
-function requireProjections({ workers }: AdminServiceOptions): ProjectionHandlers {
-  const tables = workers()?.projections;
-  if (tables !== undefined) return tables;
-  throw new ParleyError(
-    'BAD_FIELD',
-    'projections are not running: set PARLEY_PROJECTIONS=on and restart the server',
-  );
+/** Without a server, each call fails with its service's error. Only such a call loads the descriptors. */
+function rejectServiceCalls(): Host['adminCalls'] {
+  const reject = (name: string) => async (): Promise<unknown> => {
+    const { ServiceHost: IdleHost } = await import('../platform/service/service-host.ts');
+    const { adminCalls } = new IdleHost((await import('../services/service-list.ts')).SERVICES);
+    return Reflect.apply(Reflect.get(adminCalls, name), undefined, []);
+  };
+  const calls = ADMIN_METHODS.map(({ localName }) => [localName, reject(localName)]);
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the list has every method
+  return Object.fromEntries(calls) as Host['adminCalls'];
 }
 
 async function listDisabledUsers({
@@ -203,72 +174,14 @@ async function listDisabledUsers({
 }
 
 function requireTrace({ workers }: AdminServiceOptions): TraceHandlers {
-  const trace = workers()?.trace;
+  const trace = workers?.conversations?.trace;
   if (trace !== undefined) return trace;
   throw new ParleyError('BAD_FIELD', 'tracing a message requires a running gateway node');
 }
 
 function requireGateway<T>(service: T | undefined): T {
   if (service !== undefined) return service;
-  throw new ParleyError(
-    'BAD_FIELD',
-    'no gateway node is running on this data directory: start the server first',
-  );
-}
-
-function requireHistory({ workers }: AdminServiceOptions): HistoryHandlers {
-  return requireGateway(workers()?.history);
-}
-
-function requireSearch({ workers }: AdminServiceOptions): SearchHandlers {
-  const index = workers()?.search;
-  if (index !== undefined) return index;
-  throw new ParleyError(
-    'BAD_FIELD',
-    'this node has no search index: use a running gateway node, and check PARLEY_FEATURES_OFF',
-  );
-}
-
-function webhookHandlers({ workers }: AdminServiceOptions): WebhookHandlers {
-  const sent = (): WebhookHandlers => {
-    const sender = workers()?.webhooks;
-    if (sender !== undefined) return sender;
-    throw new ParleyError('BAD_FIELD', 'managing webhooks requires a running gateway node');
-  };
-  return {
-    addWebhook: async (request) => sent().addWebhook(request),
-    listWebhooks: async (request) => sent().listWebhooks(request),
-    removeWebhook: async (request) => sent().removeWebhook(request),
-    testWebhook: async (request) => sent().testWebhook(request),
-    rotateWebhook: async (request) => sent().rotateWebhook(request),
-    resumeWebhook: async (request) => sent().resumeWebhook(request),
-    listWebhookDeliveries: async (request) => sent().listWebhookDeliveries(request),
-    replayWebhook: async (request) => sent().replayWebhook(request),
-  };
-}
-
-function importJobHandlers({ workers }: AdminServiceOptions): ImportJobHandlers {
-  const jobs = (): ImportJobHandlers => {
-    const started = workers();
-    if (started === undefined)
-      throw new ParleyError(
-        'BACKEND_UNAVAILABLE',
-        'the server is not ready: try again in a moment',
-      );
-    if (started.importJobs !== undefined) return started.importJobs.handlers;
-    throw new ParleyError(
-      'FEATURE_DISABLED',
-      'this server does not accept uploads: set up file storage, or run parley import on the server',
-    );
-  };
-  return {
-    createImportJob: async (request) => jobs().createImportJob(request),
-    getImportJob: async (request) => jobs().getImportJob(request),
-    createImportPartLink: async (request) => jobs().createImportPartLink(request),
-    checkImportJob: async (request) => jobs().checkImportJob(request),
-    startImportJob: async (request) => jobs().startImportJob(request),
-    cancelImportJob: async (request) => jobs().cancelImportJob(request),
-  };
+  throw noGatewayError();
 }
 
 function backupHandlers({ backups }: AdminServiceOptions): BackupHandlers {
@@ -360,7 +273,7 @@ function reportHandlers({
       const { report, acts } = await (await administration()).viewReport(reportId, operator);
       return {
         ...toReport(report, acts),
-        ...(await workers()?.moderation?.readCurrentState(report)),
+        ...(await workers?.conversations?.moderation.readCurrentState(report)),
       };
     },
     closeReport: async ({ reportId, ...act }) => {

@@ -5,12 +5,12 @@ import type * as pb from '../proto/gen/parley/admin/v1/privacy_pb.ts';
 import type { Administration } from '../services/accounts/identity/administration.ts';
 import { isOnlyNameLeft, type ErasureRow } from '../services/accounts/identity/erasure-store.ts';
 import type { HoldRow } from '../services/accounts/identity/hold-store.ts';
-import type { AdminHandlers } from '../platform/service/admin-calls.ts';
+import { type AdminHandlers, noGatewayError } from '../platform/service/admin-calls.ts';
 import type { PrivacyOperations } from '../services/accounts/privacy/contract.ts';
 
 interface PrivacyServiceDependencies {
   readonly administration: () => Promise<Administration>;
-  readonly workers: () => { readonly privacy: PrivacyOperations | undefined } | undefined;
+  readonly workers?: { readonly running: { readonly privacy?: PrivacyOperations } };
 }
 
 type PrivacyHandlers = Pick<
@@ -35,16 +35,14 @@ export function privacyHandlers({
   workers,
 }: PrivacyServiceDependencies): PrivacyHandlers {
   const acts = async (): Promise<Administration['privacy']> => (await administration()).privacy;
-  const settled = async (): Promise<boolean> => (await workers()?.privacy?.syncHolds()) === true;
+  const settled = async (): Promise<boolean> =>
+    (await workers?.running.privacy?.syncHolds()) === true;
   const shown = async (row: ErasureRow): Promise<Fields<pb.Erasure>> =>
     toErasure(row, await (await acts()).listHolds());
   const requireWorker = (): PrivacyOperations => {
-    const work = workers()?.privacy;
+    const work = workers?.running.privacy;
     if (work !== undefined) return work;
-    throw new ParleyError(
-      'BAD_FIELD',
-      'no gateway node is running on this data directory: start the server first',
-    );
+    throw noGatewayError();
   };
   return {
     eraseUser: async ({ user, ...request }) => {

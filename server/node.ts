@@ -13,7 +13,6 @@ import {
   type Transferable,
   type Worker,
 } from 'node:worker_threads';
-import { FEATURE_LEVEL } from '../broker/conversation/features.ts';
 import { hex } from '../core/bytes.ts';
 import { ParleyError } from '../core/errors.ts';
 import { invariant } from '../core/invariant.ts';
@@ -59,7 +58,6 @@ import { createSecretWrap, type SecretWrap } from '../platform/data-directory/ke
 import { DeferredAccounts } from './accounts/deferred-accounts.ts';
 import { StoreGuard } from '../services/recovery/ownership/store-guard.ts';
 import { NodeSettings } from './live/node-settings.ts';
-import { startMedia, type MediaRuntime } from '../services/media/media-runtime.ts';
 import { createMediaProxy } from '../services/media/media-proxy.ts';
 import { MainStores, type MainStoresOptions } from '../cluster/links/main-stores.ts';
 import { MetricsPage, collectWithTimeout } from './monitoring/metrics.ts';
@@ -83,6 +81,8 @@ import { createBackups } from './workers/backups.ts';
 import { WorkProbe } from '../platform/database/work-probe.ts';
 import { copyPolicies } from '../services/accounts/access/policies.ts';
 import { LossWatch } from '../services/recovery/losses/loss-watch.ts';
+import { createChannelNames } from './workers/service-context.ts';
+import type { ConversationFinder } from '../services/indexes/queries/contract.ts';
 
 export interface NodeOptions {
   readonly config: Config;
@@ -111,11 +111,10 @@ export class ParleyNode {
   readonly #gatewayLinks: GatewayLinks;
   readonly #settings: NodeSettings;
   #grpc: GrpcFrontend | undefined;
-  #workers: Workers | undefined;
+  readonly #workers = new Workers();
   #backups: Backups | undefined;
-  #media: MediaRuntime | undefined;
   readonly #files = createMediaProxy(() =>
-    this.#accounts?.opened ? this.#media?.service : undefined,
+    this.#accounts?.opened ? this.#workers.running.media?.service : undefined,
   );
   #keyFile: KeyEncryptionKey | undefined;
   /** Used by a node that runs workers but does not serve clients. */
@@ -239,7 +238,7 @@ export class ParleyNode {
       members: this.#createMembers(cluster, keyFile),
       state: () => this.#getState(),
       accounts: () => this.#accounts,
-      workers: () => this.#workers,
+      workers: this.#workers,
       settings: this.#settings,
       backups: () => this.#backups,
       isStopping: () => this.#isStopping,
@@ -251,7 +250,7 @@ export class ParleyNode {
     if (keys !== undefined) this.#watchLosses(cluster, guard);
     // Wait for both promises to settle before throwing, so that `stop` can find everything that was started.
     await settleBoth(
-      keys,
+      keys && settleBoth(keys, this.#workers.load(config)),
       store?.start().then(() => removeMarker(data.path, 'joining')),
     );
     if (store !== undefined) void links?.finishBootstrap(store.waitForLeaders());
@@ -261,7 +260,8 @@ export class ParleyNode {
       keys !== undefined && isServing
         ? await this.#startFrontends(cluster, await keys, guard)
         : await this.#startHealth();
-    if (keys !== undefined) this.#startWorkers(cluster, wrap, await stores(), guard);
+    if (keys !== undefined && !isServing) this.#connectWorkers(cluster, await stores(), guard);
+    if (keys !== undefined) this.#workers.start();
     this.#backups.start();
     links?.followMap();
     return this.#addresses;
@@ -336,13 +336,7 @@ export class ParleyNode {
     this.#grpc = await this.#startGrpc(cluster);
     const gateway = await this.#startGateway(cluster, keys);
     this.#gateway = gateway;
-    this.#media = startMedia(config, {
-      files: guard.getFileStore(),
-      applications: this.#options.applications,
-      isDatabaseOpen: () => this.#accounts?.opened !== undefined,
-      ...{ secret: this.#keyFile?.secret, stores: this.#grpc.stores, log },
-      areNodesUpgraded: () => this.#clusterService.haveAllReached(FEATURE_LEVEL.hardening),
-    });
+    this.#connectWorkers(cluster, this.#grpc.stores, guard);
     await copyPolicies(this.#options.applications, gateway.calls, log);
     const ports = await gateway.start();
     this.#accountWatcher.start(this.#probe);
@@ -365,7 +359,7 @@ export class ParleyNode {
     const drained = this.#gateway?.calls.drainAndWait(stopMs * CLIENTS_SHARE);
     await Promise.all([drained, this.#clusterService.announceGateway()]);
     await Promise.all([
-      stopWorkers(stopMs, log, [this.#settings.stop(), this.#workers?.stop(), this.#media?.stop()]),
+      stopWorkers(stopMs, log, [this.#settings.stop(), this.#workers.stop()]),
       this.#grpc?.stop(),
       this.#gateway?.calls.stop(),
     ]);
@@ -494,7 +488,7 @@ export class ParleyNode {
       handleServerCall: (call) => grpc.serverApi.handleServerCall(call),
       waitForApplication: (id) => grpc.work.waitForApplication(id),
       chargeApplication: (id, cost) => grpc.work.chargeApplication(id, cost),
-      ...Workers.createCalls(() => this.#workers),
+      ...this.#workers.gatewayCalls,
     };
     return GatewayThreads.create({
       config,
@@ -517,21 +511,21 @@ export class ParleyNode {
     });
   }
 
-  #startWorkers(cluster: Cluster, keyWrap: SecretWrap, stores: Stores, guard: StoreGuard): void {
+  #connectWorkers(cluster: Cluster, stores: Stores, guard: StoreGuard): void {
     const { identity } = this.#requireAccounts();
-    invariant(this.#admin !== undefined, 'node.admin-started');
-    const own = { identity, keyWrap, nodes: this.#clusterService, files: this.#files };
+    const secret = this.#keyFile?.secret;
+    invariant(this.#admin !== undefined && secret !== undefined, 'node.admin-started');
+    const own = { identity, secret, nodes: this.#clusterService, files: this.#files };
     const getRowCount = async (): Promise<number> => (await this.#store?.calls.getRowCount()) ?? 0;
-    this.#workers = new Workers({
+    this.#workers.connect({
       ...this.#options,
       ...own,
-      secret: this.#keyFile?.secret,
+      keyWrap: createSecretWrap(secret),
       fileStore: guard.getFileStore(),
       admin: this.#admin,
       stores,
       getRowCount,
       accounts: this.#requireAccounts(),
-      isDatabaseOpen: () => this.#accounts?.opened !== undefined,
       gateway: this.#gateway?.calls,
       probe: this.#probe,
       cluster,
@@ -553,17 +547,20 @@ export class ParleyNode {
     const accounts = this.#requireAccounts();
     const stores = await this.#buildStoresOptions(cluster);
     const gateway = (): NodeGateway | undefined => this.#gateway?.calls;
-    const media = this.#files;
+    const [media, workers] = [this.#files, this.#workers];
     const { backends } = this.#accountWatcher;
     const services = {
       accounts,
       backends,
       media,
-      getWebhooks: () => this.#workers?.webhooks,
-      topics: Workers.createCalls(() => this.#workers),
-      search: Workers.createCalls(() => this.#workers),
-      channelNames: Workers.createChannelNames(() => this.#workers),
-      index: Workers.createFinder(() => this.#workers),
+      getWebhooks: () => workers.running.webhooks,
+      topics: workers.gatewayCalls,
+      search: workers.gatewayCalls,
+      channelNames: createChannelNames(workers),
+      index: {
+        find: async (query) => workers.services.queries.find(query),
+        markChanged: (conversation) => workers.running.queries?.markChanged(conversation),
+      } satisfies ConversationFinder,
     };
     return startGrpcFrontend({ ...this.#options, ...stores, ...services, gateway });
   }

@@ -29,7 +29,7 @@ import {
   type NodeResponse,
   type PushRecord,
 } from './traced-hops.ts';
-import type { PushHandlers } from '../../services/push/push.ts';
+import type { Push } from '../../services/push/push.ts';
 
 interface MessageTraceOptions {
   readonly broker: BrokerReader;
@@ -43,7 +43,7 @@ interface MessageTraceOptions {
     request: Fields<pb.FindHopsRequest>,
   ) => Promise<Plain<pb.FindHopsResponse>>;
   /** Returns undefined if this node does not send notifications. */
-  readonly push: () => PushHandlers | undefined;
+  readonly push: () => Pick<Push, 'tracePush'> | undefined;
 }
 
 /**

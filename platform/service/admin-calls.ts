@@ -9,6 +9,7 @@ import type { GenMessage } from '@bufbuild/protobuf/codegenv2';
 import { getCodec, type Codec, type Fields, type Plain } from '../../proto/codec.ts';
 import { DecodeError } from '../../proto/decode-error.ts';
 import { AdminService } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
+import { ParleyError } from '../../core/errors.ts';
 
 type Methods = typeof AdminService.method;
 type Request<N extends keyof Methods> = MessageShape<Methods[N]['input']>;
@@ -52,6 +53,13 @@ export async function handleCall(
     request: object,
   ) => Promise<object>;
   return anyCodec(method.output).encode(await handler(anyCodec(method.input).decode(request)));
+}
+
+export function noGatewayError(): ParleyError {
+  return new ParleyError(
+    'BAD_FIELD',
+    'no gateway node is running on this data directory: start the server first',
+  );
 }
 
 /** Returns the codec for inspecting a request in transit. */

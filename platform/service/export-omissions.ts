@@ -1,4 +1,4 @@
-/** The data that an export omits. testing/export-coverage.ts assigns each omitted table and field to an entry. */
+/** The data that an export omits. Each omitted table and API field names an entry. */
 
 /** `parley export` prints each `what`. */
 export const OMISSIONS = {

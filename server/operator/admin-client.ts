@@ -97,7 +97,6 @@ async function runInProcess<T>(
     status: () => getStoppedStatus(config),
     cluster: noClusterHandlers(config),
     members: noClusterHandlers(config),
-    workers: () => undefined,
     backups: () => undefined,
     webhookPrivate: undefined,
   });

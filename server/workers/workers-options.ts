@@ -1,4 +1,4 @@
-/** The dependencies that the background workers share. */
+/** The components that a node passes to its services. */
 import type { Logger } from '../../core/observe.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
 import type { ApplicationDirectory } from '../../services/accounts/applications/contract.ts';
@@ -27,16 +27,17 @@ export interface WorkersOptions {
   readonly accounts: DeferredAccounts;
   readonly keyWrap: KeyWrap;
   /** The secret from the key file. */
-  readonly secret: Uint8Array | undefined;
+  readonly secret: Uint8Array;
   readonly files: MediaService & MediaReader;
   readonly fileStore: FileStore | undefined;
   readonly admin: Pick<AdminApi, 'dispatch'>;
   readonly membership: { readonly nodes: readonly number[] };
   /** Queries each node about the users that it serves. */
-  readonly nodes: Pick<ClusterService, 'getLiveConnections' | 'fetchHops' | 'broadcastHint'>;
+  readonly nodes: Pick<
+    ClusterService,
+    'getLiveConnections' | 'fetchHops' | 'broadcastHint' | 'haveAllReached'
+  >;
   readonly audit: AuditLog & Pick<AuditStore, 'list'>;
-  /** False until the database's owner has been checked, if the node started during an outage. */
-  readonly isDatabaseOpen: () => boolean;
   readonly probe: WorkProbe;
   readonly log: Logger;
 }

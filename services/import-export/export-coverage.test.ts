@@ -3,8 +3,7 @@ import type { DescMessage } from '@bufbuild/protobuf';
 import { MethodOptions_IdempotencyLevel as Idempotency } from '@bufbuild/protobuf/wkt';
 import { describe, it } from 'mocha';
 import { SERVICES } from '../../proto/methods.ts';
-import { SCHEMAS } from '../recovery/inventory/tables.ts';
-import { RESOURCES, TABLES } from './testing/export-coverage.ts';
+import { RESOURCES } from './testing/export-coverage.ts';
 import { findCoverage, listNames } from './testing/coverage-lookup.ts';
 
 /** Returns the resources in the responses of read methods, and those in their exported fields. */
@@ -37,17 +36,6 @@ function assertSameNames(existing: readonly string[], declared: readonly string[
 }
 
 describe('the coverage of an export', () => {
-  it('declares every table as exported or omitted', () => {
-    assertSameNames(
-      SCHEMAS.flatMap(({ schema, tables }) =>
-        Object.keys(tables).map((table) => `${schema}.${table}`),
-      ),
-      Object.entries(TABLES).flatMap(([schema, names]) =>
-        listNames(names).map(([table]) => `${schema}.${table}`),
-      ),
-    );
-  });
-
   it('declares every field of the API’s resources as exported or omitted', () => {
     assertSameNames(
       [...listResources()].flatMap(({ name, fields }) =>

@@ -2,11 +2,9 @@
 import { ParleyError } from '../../core/errors.ts';
 import { parseId, type DeviceId, type SessionId, splitRawIds } from '../../core/ids.ts';
 import { hex } from '../../core/bytes.ts';
-import type { Logger } from '../../core/observe.ts';
-import { countShards, type ShardCount } from '../../core/shard-count.ts';
+import { countShards } from '../../core/shard-count.ts';
 import type { AuditLog, AuditStore } from '../accounts/audit/contract.ts';
-import { Database } from '../../platform/database/database.ts';
-import type { DatabaseTarget } from '../../platform/database/database-target.ts';
+import type { Database } from '../../platform/database/database.ts';
 import type { Caller, IdentityService } from '../accounts/identity/contract.ts';
 import { parseUserId } from '../accounts/identity/new-ids.ts';
 import { ANONYMOUS_CALLER } from '../accounts/identity/nobody.ts';
@@ -26,9 +24,10 @@ import type { AdminHandlers } from '../../platform/service/admin-calls.ts';
 import type { PublishDependencies } from '../../api/runtime/service-send.ts';
 import type { NameReservations } from '../../api/conversations/channel-names.ts';
 import type { SlotOwner } from './export-slots.ts';
-import type { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
+import type { ServiceOptions } from '../../platform/service/descriptor.ts';
+import { GroupDmBackfill } from './group-dm-backfill.ts';
 
-export interface HistoryHandlers
+interface HistoryHandlers
   extends ImportHandlers,
     Pick<AdminHandlers, 'readExport' | 'importItems'> {
   /** `gone` returns the disabled accounts. */
@@ -39,22 +38,15 @@ export interface HistoryHandlers
   ): ReturnType<AdminHandlers['startExport']>;
 }
 
-interface HistoryOptions extends OwnerSources {
-  readonly target: DatabaseTarget;
+interface HistoryOptions extends ServiceOptions, Omit<OwnerSources, 'broker'> {
   /** Identifies this server in exports. */
   readonly server: string;
-  readonly shards: ShardCount;
   readonly surroundings: PublishDependencies['surroundings'];
   readonly channelNames: NameReservations;
-  readonly broker: BrokerReader;
   readonly identity: IdentityService;
   readonly files: MediaService & MediaReader;
-  /** Returns undefined until the workspace services have started. */
-  readonly getWorkspace: () => WorkspacePort | undefined;
-  /** The secret that export links are derived from. */
-  readonly secret: Uint8Array;
   readonly audit: Pick<AuditLog, 'enqueue'> & Pick<AuditStore, 'list'>;
-  readonly log: Logger;
+  readonly services: { readonly team: WorkspacePort };
 }
 
 const NO_DEVICE = '' as DeviceId;
@@ -65,6 +57,7 @@ export class History implements HistoryHandlers, ExportCalls {
   readonly #imports: Imports;
   readonly #exports: Exports;
   readonly #database: Database;
+  readonly #groupDms: GroupDmBackfill;
   readonly #links: ExportLinks;
 
   constructor(options: HistoryOptions) {
@@ -72,14 +65,21 @@ export class History implements HistoryHandlers, ExportCalls {
     const { files, secret } = options;
     this.#imports = new Imports({ ...options, media: files });
     this.#exports = new Exports(options);
-    this.#database = new Database({ target: options.target, poolMax: 1 });
+    this.#database = options.database;
+    this.#groupDms = new GroupDmBackfill(options);
     this.#links = new ExportLinks(this.#database, secret, REAL_CLOCK);
+  }
+
+  start(): void {
+    this.#groupDms.start();
   }
 
   async stop(): Promise<void> {
     this.#exports.stop();
-    await this.#database.stop();
+    await this.#groupDms.stop();
   }
+
+  readonly metrics = (): [] => [];
 
   readonly importConversation: HistoryHandlers['importConversation'] = (request) =>
     this.#imports.importConversation(request);
@@ -148,9 +148,14 @@ export class History implements HistoryHandlers, ExportCalls {
   }
 
   get #workspace(): WorkspacePort {
-    const workspace = this.#options.getWorkspace();
-    if (workspace !== undefined) return workspace;
-    throw new ParleyError('BACKEND_UNAVAILABLE', 'the server is starting: try again shortly');
+    return this.#options.services.team;
+  }
+
+  async #exportServiceData(userId: string): Promise<object> {
+    const fields = {};
+    for (const service of this.#options.listServices())
+      Object.assign(fields, await service.exportUser?.(userId));
+    return fields;
   }
 
   /** Selects everything that the user can read, plus the user's own data. */
@@ -169,7 +174,7 @@ export class History implements HistoryHandlers, ExportCalls {
       },
       account: async () => ({
         ...(await exportAccount(identity, audit, caller)),
-        ...(await this.#workspace.exportUser(userId)),
+        ...(await this.#exportServiceData(userId)),
       }),
       // A message can mention any ID, which must not reveal a profile that the API hides.
       getUsers: async (ids) =>

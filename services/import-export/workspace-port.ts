@@ -10,9 +10,7 @@ import type { UserGroupStore } from '../team/user-groups/contract.ts';
 export interface WorkspacePort extends WorkspaceCalls {
   readonly emoji: Pick<EmojiService, 'exportAll' | 'importOne'>;
   readonly getUserGroups: () => UserGroupStore;
-  /** Returns additional fields for a user's own export. */
   listVisibleUsers(viewerId: string, ids: readonly string[]): Promise<readonly string[]>;
-  exportUser(userId: string): Promise<object>;
 }
 
 /** Use this only for methods whose handlers return every field. */

@@ -2,9 +2,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SEQUENCE_MAX } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
-import type { Stores } from '../../api/store-client/stores.ts';
-import { Database } from '../../platform/database/database.ts';
-import type { DatabaseTarget } from '../../platform/database/database-target.ts';
 import { AttachmentScans } from '../../services/media/attachment-scans.ts';
 import { LinkPreviews } from '../../services/media/link-previews.ts';
 import { Media } from '../../services/media/media.ts';
@@ -14,14 +11,9 @@ import { NameEncryption } from '../../services/media/name-encryption.ts';
 import { PlaintextLinks } from '../../services/media/plaintext-links.ts';
 import type { FileStore } from '../../services/media/ports.ts';
 import { MediaProcessing } from '../../services/media/processing.ts';
-import { findRunningDatabase } from '../../server/accounts/accounts.ts';
 import type { Config } from '../../platform/config/config-table.ts';
-import { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
-import {
-  getMediaPriority,
-  acceptsUploads,
-  getDirectorySlice,
-} from '../../platform/config/media-settings.ts';
+import type { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
+import { getMediaPriority, getDirectorySlice } from '../../platform/config/media-settings.ts';
 import { PreviewFetcher } from '../../services/media/preview-fetcher.ts';
 import type { ProcessJob } from '../../services/media/process-job.ts';
 import { createProcessRunner } from '../../services/media/process-runner.ts';
@@ -32,45 +24,18 @@ import type { ApplicationDirectory } from '../../services/accounts/applications/
 import { StorageLimits } from '../../services/media/storage-limits.ts';
 import { openFileDisk } from '../../services/media/file-disk.ts';
 import { COLLECTION_JOB, FILE_NAMES_JOB, type MediaService } from './contract.ts';
+import type { ServiceOptions } from '../../platform/service/descriptor.ts';
+import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 
-interface MediaRuntimeOptions {
-  /** The key file's secret. */
-  readonly secret: Uint8Array;
-  readonly files: FileStore;
-  readonly stores: Stores;
+interface MediaRuntimeOptions extends ServiceOptions {
   readonly applications: Pick<ApplicationDirectory, 'get'>;
-  /** Resolves to true when every node can read encrypted file names. */
-  readonly areNodesUpgraded: () => Promise<boolean>;
-  /** False until the database's owner has been checked, if the node started during an outage. */
-  readonly isDatabaseOpen: () => boolean;
-  readonly log: Logger;
+  readonly getFileStore: () => FileStore;
+  readonly nodes: { haveAllReached(level: number): Promise<boolean> };
 }
 
 const COLLECT_MS = 60_000;
-const POOL_MAX = 4;
-/** Longer than the interval at which the processing queues are polled, because connecting costs more than a poll. */
-const IDLE_MS = 40_000;
 /** During an upgrade, an upload waits at most this long for an unavailable node to report its version. */
 const NODES_WAIT_MS = 1_000;
-
-/** Requires the accounts database to have been opened at least once, or to be specified in the settings. */
-export function startMedia(
-  config: Config,
-  {
-    secret,
-    files,
-    ...parts
-  }: Omit<MediaRuntimeOptions, 'secret' | 'files'> & {
-    readonly secret: Uint8Array | undefined;
-    readonly files: FileStore | undefined;
-  },
-): MediaRuntime | undefined {
-  const target = acceptsUploads(config)
-    ? findRunningDatabase(config, parts.isDatabaseOpen)
-    : undefined;
-  if (target === undefined || secret === undefined) return undefined;
-  return files && new MediaRuntime(config, target, { ...parts, secret, files });
-}
 
 export class MediaRuntime {
   readonly service: MediaService;
@@ -78,22 +43,24 @@ export class MediaRuntime {
   readonly #processing: MediaProcessing;
   readonly #scans: AttachmentScans | undefined;
   readonly #previewFetcher: PreviewFetcher;
-  readonly #database: Database;
   readonly #names: NameEncryption;
   readonly #stopping = new AbortController();
   readonly #log: Logger;
-  readonly #jobs: readonly Job[];
+  readonly jobs: readonly Job[];
 
-  constructor(config: Config, target: DatabaseTarget, options: MediaRuntimeOptions) {
-    const { secret, files, stores, log } = options;
+  constructor(options: MediaRuntimeOptions) {
+    const { config, database, secret, broker, nodes, log } = options;
+    const files = options.getFileStore();
     this.#log = log;
     this.#previewFetcher = new PreviewFetcher(config, getMediaPriority(config));
-    this.#database = new Database({ target, poolMax: POOL_MAX, idleMs: IDLE_MS });
-    this.#names = new NameEncryption(this.#database, secret, () =>
-      Promise.race([options.areNodesUpgraded(), sleep(NODES_WAIT_MS, false, { ref: false })]),
+    this.#names = new NameEncryption(database, secret, () =>
+      Promise.race([
+        nodes.haveAllReached(FEATURE_LEVEL.hardening),
+        sleep(NODES_WAIT_MS, false, { ref: false }),
+      ]),
     );
     const limits = new StorageLimits({
-      database: this.#database,
+      database,
       disk: openFileDisk(config),
       getBytesMax: (scope) =>
         scope === 'server'
@@ -101,9 +68,9 @@ export class MediaRuntime {
           : (options.applications.get(scope)?.storageBytesMax ?? 0),
       clock: REAL_CLOCK,
     });
-    const tables = new MediaTables(this.#database, this.#names, limits);
+    const tables = new MediaTables(database, this.#names, limits);
     const shared = { tables, files, settings: config, clock: REAL_CLOCK };
-    this.#uses = new ReferenceTracker({ ...shared, messages: createMessageReader(stores), log });
+    this.#uses = new ReferenceTracker({ ...shared, messages: createMessageReader(broker), log });
     const processOptions = {
       tables,
       run: createProcessRunner(
@@ -117,7 +84,6 @@ export class MediaRuntime {
     this.#processing = new MediaProcessing(processOptions);
     this.#scans = config.mediaScanCommand === '' ? undefined : new AttachmentScans(processOptions);
     const readers = { scans: this.#scans, plaintext: new PlaintextLinks({ ...shared, secret }) };
-    this.#processing.start();
     const [uses, processing, random] = [this.#uses, this.#processing, REAL_RANDOM];
     const cards = new LinkPreviews({
       ...shared,
@@ -127,7 +93,7 @@ export class MediaRuntime {
     this.service = new Media({ ...shared, ...readers, uses, processing, cards, random });
     const periodic = { timers: REAL_TIMERS, log, everyMs: COLLECT_MS };
     const collect = (): Promise<void> => uses.collect(this.#stopping.signal);
-    this.#jobs = [
+    this.jobs = [
       new Job({ ...periodic, ...COLLECTION_JOB, firstWait: Infinity, run: collect }),
       new Job({
         ...periodic,
@@ -136,16 +102,20 @@ export class MediaRuntime {
         run: () => this.#encryptNames(),
       }),
     ];
-    for (const job of this.#jobs) job.start();
+  }
+
+  start(): void {
+    this.#processing.start();
   }
 
   async stop(): Promise<void> {
     this.#previewFetcher.stop();
     this.#scans?.stop();
     this.#stopping.abort();
-    await Promise.all([...this.#jobs.map((job) => job.stop()), this.#processing.stop()]);
-    await this.#database.stop();
+    await this.#processing.stop();
   }
+
+  readonly metrics = (): [] => [];
 
   async #encryptNames(): Promise<void> {
     if (await this.#names.backfill(this.#stopping.signal))
@@ -163,8 +133,7 @@ export function describeStore(config: Config, secret: Uint8Array): ProcessJob['s
   return { ...slice, secret: toBase64(slice.secret), linkKey: toBase64(slice.linkKey) };
 }
 
-function createMessageReader(stores: Stores): MessageReader {
-  const broker = new BrokerReader(stores);
+function createMessageReader(broker: BrokerReader): MessageReader {
   const journal = broker.journal;
   const listAfter = (
     conversation: Uint8Array,

@@ -13,14 +13,11 @@ import {
   type UserId,
 } from '../../core/ids.ts';
 import { isQuietTime } from '../../core/quiet-time.ts';
-import type { Logger, MetricSample } from '../../core/observe.ts';
+import type { MetricSample } from '../../core/observe.ts';
 import { NO_ID } from '../../core/command.ts';
-import type { ShardCount } from '../../core/shard-count.ts';
-import type { BrokerQueries, Conversations } from '../../platform/broker-client/broker-queries.ts';
 import { SharedPositions } from '../../platform/journal/shared-positions.ts';
-import type { PositionStore, Journal } from '../../platform/journal/contract.ts';
-import { Database } from '../../platform/database/database.ts';
-import type { DatabaseTarget } from '../../platform/database/database-target.ts';
+import type { PositionStore } from '../../platform/journal/contract.ts';
+import type { Database } from '../../platform/database/database.ts';
 import { NameEncryption } from '../accounts/identity/adapters/name-encryption.ts';
 import type { Caller, IdentityService, PushProvider } from '../accounts/identity/contract.ts';
 import type { KeyWrap } from '../accounts/identity/ports.ts';
@@ -45,7 +42,6 @@ import { requireScope } from '../accounts/identity/service-scope.ts';
 import { ANONYMOUS_CALLER } from '../accounts/identity/nobody.ts';
 import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import type { AdminHandlers } from '../../platform/service/admin-calls.ts';
-import type { WorkProbe } from '../../platform/database/work-probe.ts';
 import { PgContacts } from '../accounts/identity/adapters/pg-contacts.ts';
 import { SCHEMA } from './push-schema.ts';
 import { toUuid } from '../../platform/database/rows.ts';
@@ -56,33 +52,13 @@ import { resolveRecipient, type RecipientLookup } from './notice-recipient.ts';
 import { buildCallPush } from './call-push.ts';
 import { supportsSilentPush } from './candidates.ts';
 import { buildReadPush } from './push-content.ts';
-import type { Config } from '../../platform/config/config-table.ts';
+import type { ServiceOptions } from '../../platform/service/descriptor.ts';
 
-/** The server settings that push notifications use. */
-type PushSettings = Pick<
-  Config,
-  'publicUrl' | Extract<keyof Config, `${'push' | 'apns' | 'fcm'}${string}`>
->;
-
-export type PushHandlers = Pick<AdminHandlers, 'tracePush'>;
-
-export interface PushOptions extends RecipientLookup {
-  readonly config: PushSettings;
-  readonly target: DatabaseTarget;
+interface PushOptions extends ServiceOptions, RecipientLookup {
   readonly keyWrap: KeyWrap;
   readonly identity: IdentityService;
-  readonly broker: Pick<BrokerQueries, 'requireLevel'> & {
-    createEventSource(shards: ShardCount): Journal & Conversations;
-  };
-  readonly shards: ShardCount;
-  /** Identifies this node within the cluster. */
-  readonly worker: string;
-  /** If true, this node only sends notifications while no dedicated worker node is available. */
-  readonly isHelper: boolean;
-  readonly live: LiveUsers;
   readonly ids: PushIds;
-  readonly probe: WorkProbe;
-  readonly log: Logger;
+  readonly live: LiveUsers;
 }
 
 /** Looks ahead to the next probe, so that a deferred notification is not delayed. */
@@ -95,7 +71,7 @@ const STOP_MS = 1_000;
 const NAMES_AT_ONCE = 200;
 const RELATIONS_AT_ONCE = 500;
 
-export class Push implements PushCalls, PushHandlers {
+export class Push implements PushCalls {
   readonly #options: PushOptions;
   readonly #database: Database;
   readonly #sealing: NameEncryption;
@@ -108,9 +84,9 @@ export class Push implements PushCalls, PushHandlers {
   #isUpgradeFinished = false;
 
   constructor(options: PushOptions) {
-    const { target, keyWrap } = options;
+    const { database, keyWrap } = options;
     this.#options = options;
-    this.#database = new Database({ target, poolMax: 3 });
+    this.#database = database;
     this.#sealing = new NameEncryption(this.#database);
     this.#tables = new PushLedger({
       ...REAL,
@@ -135,7 +111,7 @@ export class Push implements PushCalls, PushHandlers {
   async stop(): Promise<void> {
     for (const job of this.#startupJobs) void job.stop();
     await Promise.race([this.#worker?.stop(), sleep(STOP_MS, undefined, { ref: false })]);
-    await Promise.race([this.#tables.stop(), sleep(STOP_MS, undefined, { ref: false })]);
+    await this.#tables.stop();
   }
 
   metrics(): readonly MetricSample[] {
@@ -204,7 +180,7 @@ export class Push implements PushCalls, PushHandlers {
       void this.#sender?.send(target, { ...read, lifeMs: CALL_RETRACTION_MS });
   }
 
-  readonly tracePush: PushHandlers['tracePush'] = async ({ message }) => {
+  readonly tracePush: AdminHandlers['tracePush'] = async ({ message }) => {
     await this.#open();
     const found = await this.#tables.trace(parseMessageRef(message));
     const names = await this.#fetchNames([...new Set(found.map(({ user }) => user))]);

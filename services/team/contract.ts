@@ -7,10 +7,11 @@ import type { MethodOf, RequestOf, ResponseOf } from '../../api/methods/method-n
 import type { Fields } from '../../proto/codec.ts';
 import type { ChannelOperations } from '../../api/routines/channel-operations.ts';
 import type { SpamLedger } from '../../api/validation/spam-limits.ts';
+import type { Service } from '../../platform/service/descriptor.ts';
 
 /** Has a handler for every method of the services that the method table routes here. A handler validates its request. */
-export type WorkspaceHandlers<Service extends string = string> = {
-  readonly [M in WorkspaceMethod & MethodOf<Service>]: (
+export type WorkspaceHandlers<Name extends string = string> = {
+  readonly [M in WorkspaceMethod & MethodOf<Name>]: (
     request: RequestOf<M>,
     caller: Caller,
   ) => Promise<Fields<ResponseOf<M>>>;
@@ -19,13 +20,9 @@ export type WorkspaceHandlers<Service extends string = string> = {
 /** Notifies the user's connected devices on every node. It never fails and does not wait for delivery. */
 export type SendHint = (hint: UserHint) => void;
 
-export interface WorkspaceService {
+export interface WorkspaceService
+  extends Partial<Pick<Service, 'start' | 'stop' | 'exportUser' | 'eraseUser'>> {
   readonly handlers: Partial<WorkspaceHandlers>;
-  /** Returns the fields that this service adds to the user's own data export. */
-  exportUser?(userId: string): Promise<object>;
-  /** Removes an erased user from rows that do not reference `users` with a cascading delete. Must be idempotent. */
-  eraseUser?(userId: string): Promise<void>;
-  stop?(): Promise<void>;
 }
 
 export interface WorkspaceCalls extends SpamLedger {

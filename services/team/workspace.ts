@@ -1,9 +1,6 @@
 /** Creates the services in services/team, which share one connection pool, and routes calls to them. */
 import { hkdfSync } from 'node:crypto';
 import type { UserGateways } from '../../api/store-client/user-gateways.ts';
-import type { ShardCount } from '../../core/shard-count.ts';
-import type { DatabaseTarget } from '../../platform/database/database-target.ts';
-import { Database } from '../../platform/database/database.ts';
 import { FieldCipher } from '../../platform/database/field-cipher.ts';
 import type {
   SendHint,
@@ -12,8 +9,6 @@ import type {
   WorkspaceService,
 } from '../../services/team/contract.ts';
 import { EmojiService } from '../../services/team/emoji/emoji-service.ts';
-import { GroupDmBackfill } from '../../services/import-export/group-dm-backfill.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { DefaultChannels } from '../../services/team/channels/default-channels.ts';
 import type { CallPusher } from '../../services/push/contract.ts';
 import { CallService } from '../../services/team/calls/call-service.ts';
@@ -24,8 +19,6 @@ import { ScheduleService } from '../../services/team/scheduling/schedule-service
 import type { SendHooks } from '../../services/backend/webhooks/send-hooks.ts';
 import { createSendContext } from '../../platform/broker-client/send-context.ts';
 import { ConversationStore } from '../../services/backend/server-api/conversation-store.ts';
-import type { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
-import type { WorkersOptions } from '../../server/workers/workers-options.ts';
 import { createPolicyLookup } from '../../services/accounts/access/policies.ts';
 import type { ChannelOperations } from '../../api/routines/channel-operations.ts';
 import { ChannelAuthority } from '../../services/team/channels/channel-authority.ts';
@@ -33,18 +26,24 @@ import { PgSpamLedger } from '../../services/team/spam/pg-spam-ledger.ts';
 import { PolicyCache } from '../../api/methods/policy-cache.ts';
 import { FileDisk } from '../../services/media/file-disk.ts';
 import { listVisibleUsers } from '../../services/team/visible-users.ts';
+import type { ServiceOptions } from '../../platform/service/descriptor.ts';
+import type { IdentityService } from '../accounts/identity/contract.ts';
+import type { ApplicationDirectory } from '../accounts/applications/contract.ts';
+import type { MediaService, MediaReader } from '../media/contract.ts';
+import type { UserId } from '../../core/ids.ts';
+import type { AuditLog } from '../accounts/audit/contract.ts';
+import type { KeyWrap } from '../accounts/identity/ports.ts';
 
-interface WorkspaceOptions extends WorkersOptions {
-  readonly target: DatabaseTarget;
-  readonly broker: BrokerReader;
+interface WorkspaceOptions extends ServiceOptions {
   readonly gateways: UserGateways;
-  readonly shards: ShardCount;
-  readonly sendHook: SendHooks;
-  readonly getPush: () => CallPusher | undefined;
-  /** A name for this node that is unique within the cluster. */
-  readonly worker: string;
-  /** True if this node takes background work only when no worker node does. */
-  readonly isHelper: boolean;
+  readonly identity: IdentityService;
+  readonly applications: ApplicationDirectory;
+  readonly accounts: { requireOpen(): { readonly userGroups: UserGroups } };
+  readonly audit: AuditLog;
+  readonly keyWrap: KeyWrap;
+  readonly files: MediaService & MediaReader;
+  readonly services: { readonly sendHooks: SendHooks };
+  readonly running: { readonly push?: CallPusher };
 }
 
 export class Workspace implements WorkspaceCalls {
@@ -56,71 +55,43 @@ export class Workspace implements WorkspaceCalls {
     ids: readonly string[],
   ) => Promise<readonly string[]>;
   readonly getUserGroups: () => UserGroups;
-  readonly #database: Database;
   readonly #services: readonly WorkspaceService[];
   readonly #handlers: WorkspaceHandlers;
-  readonly #groupDms: GroupDmBackfill;
 
   constructor(options: WorkspaceOptions) {
-    const database = new Database({ target: options.target, poolMax: 4 });
-    this.#database = database;
+    const { database, secret } = options;
     const cipher = new FieldCipher();
-    const secret = options.secret ?? options.cluster.hashKey;
     cipher.setSecret(new Uint8Array(hkdfSync('sha256', secret, '', 'parley.workspace.v1', 32)));
     const sendHint: SendHint = (hint) => void options.gateways.sendHint(hint);
     const isEnabled = (): boolean => !options.config.featuresOff.includes('channels');
-    const channels = new DefaultChannels({ ...options, database, isEnabled, timers: REAL_TIMERS });
-    channels.start();
+    const channels = new DefaultChannels({ ...options, isEnabled });
     const { hashKey } = options.cluster;
-    this.channelCalls = new ChannelAuthority({
-      ...options,
-      database,
-      hashKey,
-      clock: REAL_CLOCK,
-      timers: REAL_TIMERS,
-    });
-    this.#groupDms = new GroupDmBackfill({ ...options, database, timers: REAL_TIMERS });
-    this.#groupDms.start();
+    this.channelCalls = new ChannelAuthority({ ...options, hashKey });
     const getPolicy = createPolicyLookup(options.applications);
     const ledger = new PgSpamLedger({ database, hashKey });
     this.countOutreach = (...args) => ledger.countOutreach(...args);
-    const calls = new CallService({
+    const shared = {
       ...options,
       ledger,
       getPolicy,
-      database,
       cipher,
       sendHint,
-      clock: REAL_CLOCK,
-      timers: REAL_TIMERS,
-    });
-    calls.start();
+      sendHook: options.services.sendHooks,
+    };
+    const calls = new CallService({ ...shared, getPush: () => options.running.push });
     const schedule = new ScheduleService({
-      ...options,
-      timers: REAL_TIMERS,
-      ledger,
+      ...shared,
       limits: options.config,
       policyCache: new PolicyCache(),
-      getPolicy,
-      database,
-      cipher,
-      sendHint,
       store: new ConversationStore(options.stores),
       context: createSendContext(options.config, options.cluster),
-      clock: REAL_CLOCK,
     });
-    schedule.start();
-    this.listVisibleUsers = (...args) =>
-      listVisibleUsers({ ...options, getPolicy, ledger }, ...args);
+    this.listVisibleUsers = (...args) => listVisibleUsers(shared, ...args);
     const { postgresUrl, dataDir, diskFreePercentMin } = options.config;
     const disk = postgresUrl.isEmpty() ? new FileDisk(dataDir, diskFreePercentMin) : undefined;
     const emoji = new EmojiService({ database, cipher, disk });
     this.emoji = emoji;
-    const notifications = new Notifications({
-      ...options,
-      database,
-      sendHint,
-    });
+    const notifications = new Notifications(shared);
     const userData = new UserData({ database, cipher, sendHint });
     const getUserGroups = (): UserGroups => options.accounts.requireOpen().userGroups;
     this.getUserGroups = getUserGroups;
@@ -128,17 +99,24 @@ export class Workspace implements WorkspaceCalls {
       handlers: { 'UserGroups.List': async (...args) => getUserGroups().listVisible(...args) },
       exportUser: async (userId) => getUserGroups().exportUser(userId),
     } satisfies WorkspaceService;
-    this.#services = [calls, channels, schedule, emoji, notifications, userData, userGroups];
-    this.#handlers = {
-      ...calls.handlers,
-      ...channels.handlers,
-      ...schedule.handlers,
-      ...emoji.handlers,
-      ...notifications.handlers,
-      ...userData.handlers,
-      ...userGroups.handlers,
-    };
+    const services = [
+      calls,
+      channels,
+      schedule,
+      emoji,
+      notifications,
+      userData,
+      userGroups,
+    ] as const;
+    this.#services = services;
+    this.#handlers = mergeHandlers(services);
   }
+
+  start(): void {
+    for (const service of this.#services) service.start?.();
+  }
+
+  readonly metrics = (): [] => [];
 
   handleWorkspaceCall: WorkspaceCalls['handleWorkspaceCall'] = async (method, request, caller) => {
     // The request was decoded with this method's descriptor, so the cast is safe.
@@ -157,13 +135,24 @@ export class Workspace implements WorkspaceCalls {
     return fields;
   }
 
-  async eraseUser(userId: string): Promise<void> {
+  async eraseUser(userId: UserId): Promise<void> {
     for (const service of this.#services) await service.eraseUser?.(userId);
   }
 
   async stop(): Promise<void> {
-    await Promise.all(this.#services.map(async (service) => service.stop?.()));
-    await this.#groupDms.stop();
-    await this.#database.stop();
+    const stopping = this.#services.map(async (service) => service.stop?.());
+    // The pool closes next, so wait for every service before reporting a failure.
+    await Promise.allSettled(stopping);
+    await Promise.all(stopping);
   }
+}
+
+type Merged<T> = T extends readonly [{ handlers: infer H }, ...infer Rest]
+  ? H & Merged<Rest>
+  : unknown;
+
+/** The result keeps every handler's type, so a list that lacks a service does not compile. */
+function mergeHandlers<T extends readonly WorkspaceService[]>(services: T): Merged<T> {
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+  return Object.assign({}, ...services.map(({ handlers }) => handlers)) as Merged<T>;
 }

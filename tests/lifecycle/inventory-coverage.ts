@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { classifyDataEntry, FILE_AREAS } from '../../services/recovery/inventory/files.ts';
-import { listExistingTables, SCHEMAS } from '../../services/recovery/inventory/tables.ts';
+import { listExistingTables } from '../../services/recovery/inventory/tables.ts';
 import type { Installation } from './installation.ts';
+import { TABLES } from '../../services/service-list.ts';
 
 /** The durable tables that may be empty, each with the reason. */
 const EXEMPT_TABLES: Readonly<Record<string, string>> = {
@@ -22,15 +23,12 @@ export async function assertInventoryCovered(installation: Installation): Promis
   const problems: string[] = [];
   await installation.withDatabase(async (session) => {
     for (const { name, kind } of await listExistingTables(session))
-      if (kind === undefined)
-        problems.push(`table ${name} is not declared in services/recovery/inventory`);
-    for (const { schema, tables } of SCHEMAS)
-      for (const [table, kind] of Object.entries(tables)) {
-        const name = schema === '' ? table : `${schema}.${table}`;
-        if (kind !== 'durable' || name in EXEMPT_TABLES) continue;
-        if ((await session.run(`select from ${name} limit 1`)).length === 0)
-          problems.push(`durable table ${name} is empty: the step lost it, or no feature fills it`);
-      }
+      if (kind === undefined) problems.push(`table ${name} is not declared in a descriptor`);
+    for (const [name, { kind }] of TABLES) {
+      if (kind !== 'durable' || name in EXEMPT_TABLES) continue;
+      if ((await session.run(`select from ${name} limit 1`)).length === 0)
+        problems.push(`durable table ${name} is empty: the step lost it, or no feature fills it`);
+    }
   });
   const entries = installation.nodes.flatMap(({ dataDir }) => readdirSync(dataDir));
   const files = await listStoredFiles(installation);

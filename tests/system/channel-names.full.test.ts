@@ -8,7 +8,7 @@ import { after, before, describe, it } from 'mocha';
 import { EmbeddedPostgres, formatPostgresUrl } from '../../platform/postgres/embedded-postgres.ts';
 import { Database } from '../../platform/database/database.ts';
 import { migrate } from '../../platform/database/migrate.ts';
-import { MIGRATIONS } from '../../services/accounts/identity/adapters/pg-stores.ts';
+import { MIGRATIONS } from '../../platform/database/shared-schema.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { ChannelAuthority } from '../../services/team/channels/channel-authority.ts';
 

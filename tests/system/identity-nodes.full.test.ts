@@ -5,7 +5,7 @@ import { describe, it } from 'mocha';
 import { AccessTokenVerifier } from '../../services/accounts/identity/access-token-verifier.ts';
 import { Database } from '../../platform/database/database.ts';
 import { migrate, MIGRATION_LOCK } from '../../platform/database/migrate.ts';
-import { MIGRATIONS } from '../../services/accounts/identity/adapters/pg-stores.ts';
+import { MIGRATIONS } from '../../platform/database/shared-schema.ts';
 import { toCaller } from './identity-fixture.ts';
 import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
 import { captureRejection, assertRejected } from './rejection.ts';

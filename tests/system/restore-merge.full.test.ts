@@ -37,7 +37,7 @@ import {
 import type { DatabaseTarget } from '../../platform/database/database-target.ts';
 import { migrate } from '../../platform/database/migrate.ts';
 import { readId, toUuid } from '../../platform/database/rows.ts';
-import { MIGRATIONS } from '../../services/accounts/identity/adapters/pg-stores.ts';
+import { MIGRATIONS } from '../../platform/database/shared-schema.ts';
 import { Administration } from '../../services/accounts/identity/administration.ts';
 import type { AppUser } from '../../services/accounts/identity/app-users/app-user-store.ts';
 import type { Tokens } from '../../services/accounts/identity/contract.ts';
@@ -54,6 +54,7 @@ import { writeWholeFile } from '../../services/media/write-file.ts';
 import { Secret } from '../../platform/system/secret.ts';
 import { UserGroupTable } from '../../services/team/user-groups/user-group-table.ts';
 import { IdentityFixture, type Node, toCaller } from './identity-fixture.ts';
+import { TABLES } from '../../services/service-list.ts';
 
 const SECRET = new Uint8Array(32).fill(7);
 const ORIGIN = { address: '127.0.0.1' };
@@ -212,11 +213,7 @@ describe('accounts and files in backups and restores', () => {
   }
 
   it('every durable table has a merge rule', () => {
-    const durable = SCHEMAS.flatMap(({ schema, tables }) =>
-      Object.keys(tables)
-        .filter((name) => tables[name] === 'durable')
-        .map((name) => (schema === '' ? name : `${schema}.${name}`)),
-    );
+    const durable = [...TABLES].flatMap(([name, { kind }]) => (kind === 'durable' ? name : []));
     assert.deepEqual(Object.keys(MERGE_RULES).sort(), durable.sort());
   });
 

@@ -187,6 +187,7 @@ describe('the upgrade of the legacy index', () => {
   );
   let target: DatabaseTarget;
   let tables: SearchTables;
+  let database: Database;
   let upgrade: IndexUpgrade;
   let heldShards: number[] = [];
   let isFinished = false;
@@ -195,7 +196,7 @@ describe('the upgrade of the legacy index', () => {
   before(async () => {
     await bench.start();
     target = await bench.createDatabase();
-    const database = new Database({ target, poolMax: 1 });
+    database = new Database({ target, poolMax: 1 });
     await migrate(database, MIGRATIONS.slice(0, 2), undefined, SCHEMA);
     const id = `'${encodeUuid(conversation)}'::uuid`;
     const stems = (...texts: string[]): string =>
@@ -208,7 +209,7 @@ describe('the upgrade of the legacy index', () => {
        from generate_series(1, 400) n group by n / 64`,
     );
     tables = new SearchTables(database);
-    await tables.prepare();
+    await migrate(database, MIGRATIONS, undefined, SCHEMA);
     upgrade = new IndexUpgrade({
       ...{ tables, builder, hashes, shards: 16, clock: time },
       legacy: new LegacyIndex(database, hashes),
@@ -221,7 +222,7 @@ describe('the upgrade of the legacy index', () => {
     });
   });
   after(async () => {
-    await tables.stop();
+    await database.stop();
     await bench.stop();
   });
 

@@ -1,14 +1,11 @@
 /** Handles account erasure and legal holds on a node that serves clients. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { getSettingsKey } from '../../../broker/placement/shard-settings.ts';
 import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
 import { COMMAND_KIND, NO_ID } from '../../../core/command.ts';
 import { encodeCommand } from '../../../core/command-codec.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { decodeUuid, parseId, type UserId } from '../../../core/ids.ts';
-import type { Logger } from '../../../core/observe.ts';
 import type { AuditLog } from '../audit/contract.ts';
-import type { DatabaseTarget } from '../../../platform/database/database-target.ts';
 import { PgStores } from '../identity/adapters/pg-stores.ts';
 import type { IdentityService } from '../identity/contract.ts';
 import type { KeyWrap } from '../identity/ports.ts';
@@ -16,69 +13,64 @@ import type { MediaService } from '../../media/contract.ts';
 import { CreatedGroups } from './created-groups.ts';
 import { Eraser } from './eraser.ts';
 import { HoldManager } from './hold-manager.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
 import { LoggedChats } from './personal-chats.ts';
 import type { GroupDeletion, PrivacyOperations, RemovalPreview } from './contract.ts';
-import type { BrokerQueries } from '../../../platform/broker-client/broker-queries.ts';
-import type { WorkProbe } from '../../../platform/database/work-probe.ts';
+import type { ServiceOptions } from '../../../platform/service/descriptor.ts';
+import type { Job } from '../../../platform/jobs/job.ts';
 
-interface PrivacyOptions {
-  readonly target: DatabaseTarget;
+interface PrivacyOptions extends ServiceOptions {
   readonly keyWrap: KeyWrap;
-  readonly broker: BrokerQueries;
   readonly deletion: GroupDeletion;
   readonly identity: IdentityService;
   readonly files: MediaService;
   readonly audit: Pick<AuditLog, 'enqueue'>;
-  readonly cluster: { readonly shards: number; readonly epoch: number };
-  readonly redactWebhooks: (userId: string) => Promise<void>;
-  readonly eraseReferences: (userId: UserId) => Promise<void>;
-  readonly probe: WorkProbe;
-  readonly log: Logger;
+  readonly services: { readonly webhooks: { redactErasedUser(userId: string): Promise<void> } };
 }
 
-const STOP_MS = 1_000;
-
 export class Privacy implements PrivacyOperations {
+  readonly jobs: readonly Job[];
   readonly #options: PrivacyOptions;
   readonly #database: PgStores;
-  readonly #eraser: Eraser;
   readonly #groups: CreatedGroups;
   readonly #holds: HoldManager;
   #prepared: Promise<void> | undefined;
 
-  /** Background work starts as soon as the object is constructed. */
   constructor(options: PrivacyOptions) {
     this.#options = options;
-    this.#database = new PgStores({ ...options, poolMax: 2 });
+    this.#database = new PgStores(options);
     const { erasures, holds } = this.#database;
-    const times = { clock: REAL_CLOCK, timers: REAL_TIMERS };
     const prepare = (): Promise<void> => this.#prepare();
     const chats = new LoggedChats({ ...options, erasures });
-    const shared = { ...options, ...times, prepare, chats };
+    const shared = { ...options, prepare, chats };
     const { probe } = options;
     const whenDue = probe.whenExists('erasures where due_at <= now()');
     this.#groups = new CreatedGroups(options);
     const deleteIfCreated = (userId: UserId, conversation: string): Promise<boolean> =>
       this.#groups.deleteIfCreated(userId, decodeUuid(conversation) ?? NO_ID);
-    this.#eraser = new Eraser({ ...shared, store: erasures, holds, whenDue, deleteIfCreated });
+    const eraser = new Eraser({
+      ...shared,
+      store: erasures,
+      holds,
+      whenDue,
+      deleteIfCreated,
+      redactWebhooks: async (userId) => options.services.webhooks.redactErasedUser(userId),
+      eraseReferences: async (userId) => {
+        for (const service of options.listServices()) await service.eraseUser?.(userId);
+      },
+    });
     this.#holds = new HoldManager({
       ...shared,
       store: holds,
       whenUsed: probe.whenExists('(select from holds union all select from hold_shards) as used'),
-      shards: () => options.cluster.shards,
       epoch: options.cluster.epoch,
       writeHolds: (shard, held) => this.#sendHolds(shard, held),
     });
-    this.#eraser.start();
-    this.#holds.start();
+    this.jobs = [eraser, this.#holds];
   }
 
-  async stop(): Promise<void> {
-    const ended = Promise.all([this.#eraser.stop(), this.#holds.stop()]);
-    await Promise.race([ended, sleep(STOP_MS, undefined, { ref: false })]);
-    await Promise.race([this.#database.stop(), sleep(STOP_MS, undefined, { ref: false })]);
-  }
+  stop(): void {}
+
+  readonly metrics = (): [] => [];
 
   requireRemovalSupport(): Promise<void> {
     return this.#options.broker.requireLevel(getSettingsKey(0), FEATURE_LEVEL.spammerRemoval);

@@ -1,35 +1,48 @@
 /** Connects the cleanup of applications to the services that store their data. */
-import type { ApplicationId } from '../../../core/application.ts';
 import { COMMAND_KIND } from '../../../core/command.ts';
 import { toParleyError } from '../../../core/errors.ts';
 import { ROLE } from '../../../core/facts.ts';
-import { encodeId, parseId } from '../../../core/ids.ts';
+import { encodeId, parseId, type UserId } from '../../../core/ids.ts';
 import { ApplicationCleaner, type ApplicationData } from '../../accounts/applications/cleaner.ts';
 import type { IdResolver } from '../../accounts/applications/id-resolver.ts';
-import type { BrokerQueries } from '../../../platform/broker-client/broker-queries.ts';
 import type { PrivacyOperations } from '../../accounts/privacy/contract.ts';
 import type { ApplicationConversations } from '../../indexes/queries/contract.ts';
 import { ConversationStore } from '../server-api/conversation-store.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
-import type { WorkersOptions } from '../../../server/workers/workers-options.ts';
+import type { NodeContext } from '../../../platform/service/descriptor.ts';
+import type { ApplicationTable } from '../../accounts/applications/application-table.ts';
+import type { AppUsers } from '../../accounts/identity/app-users/app-users.ts';
+import type { MediaService } from '../../media/contract.ts';
+import type { AuditLog } from '../../accounts/audit/contract.ts';
 
-interface CleanupSources {
-  readonly broker: BrokerQueries;
+interface CleanupOptions extends NodeContext {
+  readonly accounts: { requireOpen(): { readonly applicationTable: ApplicationTable } };
+  readonly appUsers: AppUsers;
   readonly ids: IdResolver;
-  readonly privacy: PrivacyOperations;
-  readonly conversations: ApplicationConversations;
-  readonly subscriptions: readonly { removeApplication(id: ApplicationId): Promise<void> }[];
+  readonly files: MediaService;
+  readonly audit: AuditLog;
+  readonly services: {
+    readonly privacy: PrivacyOperations;
+    readonly queries: ApplicationConversations;
+  };
 }
 
-export function startCleaner(options: WorkersOptions, sources: CleanupSources): ApplicationCleaner {
-  const { accounts, cluster, files } = options;
+export class ApplicationCleanup extends ApplicationCleaner {
+  constructor(options: CleanupOptions) {
+    const table = (): ApplicationTable => options.accounts.requireOpen().applicationTable;
+    super({ ...options, table, data: connectData(options), epoch: options.cluster.epoch });
+  }
+
+  readonly eraseUser = (userId: UserId): Promise<void> => this.dismissErased(userId);
+  readonly metrics = (): [] => [];
+}
+
+function connectData(options: CleanupOptions): ApplicationData {
+  const { appUsers, broker, files, ids, services } = options;
   const store = new ConversationStore(options.stores);
-  const data: ApplicationData = {
-    listMemberships: (userId) => sources.broker.listConversations(parseId('usr', userId, 'user')),
+  return {
+    listMemberships: (userId) => broker.listConversations(parseId('usr', userId, 'user')),
     async removeMember(application, conversation, userId) {
-      const [found] = (
-        await sources.ids.resolveConversations([encodeId('cnv', conversation)])
-      ).values();
+      const [found] = (await ids.resolveConversations([encodeId('cnv', conversation)])).values();
       if (found?.application !== application || !found.isApplicationOwned) return;
       const removal = {
         kind: COMMAND_KIND.manageMembers,
@@ -40,27 +53,17 @@ export function startCleaner(options: WorkersOptions, sources: CleanupSources): 
       await store.change(conversation, { ...removal, users }, application).catch(ignoreUnknown);
     },
     async removeSubscriptions(application) {
-      for (const service of sources.subscriptions) await service.removeApplication(application);
+      for (const service of options.listServices()) await service.removeApplication?.(application);
     },
-    eraseUsers: (application) => accounts.appUsers.deleteAll(application),
-    syncHolds: () => sources.privacy.syncHolds(),
-    listConversations: (application) => sources.conversations.listAll(application),
+    eraseUsers: (application) => appUsers.deleteAll(application),
+    syncHolds: () => services.privacy.syncHolds(),
+    listConversations: (application) => services.queries.listAll(application),
     async deleteConversation(application, conversation) {
       await store.delete(conversation, application);
       // A node without clients has no media service. A periodic scan then releases the files.
       await files.mediaChanged({ conversation, sequence: 0 }).catch(() => undefined);
     },
   };
-  const cleaner = new ApplicationCleaner({
-    ...options,
-    data,
-    table: () => accounts.requireOpen().applicationTable,
-    epoch: cluster.epoch,
-    clock: REAL_CLOCK,
-    timers: REAL_TIMERS,
-  });
-  for (const job of cleaner.jobs) job.start();
-  return cleaner;
 }
 
 function ignoreUnknown(thrown: unknown): void {

@@ -187,10 +187,6 @@ export class EventTables {
     await this.#database.query({ name: 'recorded_drop', text }, []);
   }
 
-  async stop(): Promise<void> {
-    await this.#database.stop();
-  }
-
   async #upsertPositions(
     statement: string,
     name: string,

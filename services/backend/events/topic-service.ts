@@ -2,11 +2,7 @@
 import { BUILT_IN, type ApplicationId } from '../../../core/application.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { ApplicationDirectory } from '../../accounts/applications/contract.ts';
-import type { ShardCount } from '../../../core/shard-count.ts';
-import { Database } from '../../../platform/database/database.ts';
-import type { DatabaseTarget } from '../../../platform/database/database-target.ts';
 import type { IdentityService } from '../../accounts/identity/contract.ts';
-import type { Logger } from '../../../core/observe.ts';
 import { SharedPositions } from '../../../platform/journal/shared-positions.ts';
 import { ActionEvents, type ActionEventsOptions } from './action-events.ts';
 import { ApplicationGroups } from './application-groups.ts';
@@ -20,45 +16,33 @@ import { StatusRecorder } from './status-recorder.ts';
 import { Topics } from './topics.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
 import { requireScope } from '../../accounts/identity/service-scope.ts';
-import type { WorkProbe } from '../../../platform/database/work-probe.ts';
-import type { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
 import { LeaderPresenceBoard } from '../../../platform/broker-client/leader-presence-board.ts';
 import { getSettingsKey } from '../../../broker/placement/shard-settings.ts';
+import type { ServiceOptions } from '../../../platform/service/descriptor.ts';
 
-interface ServiceTopicsOptions extends Omit<ActionEventsOptions, 'tables'> {
+interface ServiceTopicsOptions extends ServiceOptions, Omit<ActionEventsOptions, 'tables'> {
   readonly applications: ApplicationDirectory;
   /** Whether the server itself reads under this group name, in which case a token must not move that position. */
   readonly isReservedGroup: (group: string) => boolean;
-  readonly target: DatabaseTarget;
-  readonly broker: BrokerReader;
-  readonly shards: ShardCount;
-  readonly initialShards: number;
   readonly identity: Pick<IdentityService, 'verifyServiceToken'>;
-  /** A name for this node that is unique within the cluster. */
-  readonly worker: string;
-  readonly probe: WorkProbe;
-  readonly log: Logger;
 }
 
 export class ServiceTopics implements TopicCalls {
   readonly #options: ServiceTopicsOptions;
   readonly #actions: ActionEvents;
   readonly #groups: ApplicationGroups;
-  readonly #tables: EventTables;
   readonly #recorder: StatusRecorder;
   readonly #reads = new Map<string, AbortController>();
   /** For internal server components, which do not need a token. */
   readonly topics: Topics;
 
   constructor(options: ServiceTopicsOptions) {
-    const { target, broker, shards, initialShards, worker, probe, log } = options;
-    const database = new Database({ target, poolMax: 3 });
+    const { database, broker, shards, cluster, worker, probe, log } = options;
     const tables = new EventTables(database);
     const lease = { database, isHelper: false };
     this.#options = options;
     this.#actions = new ActionEvents({ ...options, tables });
     this.#groups = new ApplicationGroups({ database, tables, clock: REAL_CLOCK });
-    this.#tables = tables;
     const logs = new LogSource({
       logs: {
         readLogged: (shard, range) =>
@@ -66,7 +50,7 @@ export class ServiceTopics implements TopicCalls {
       },
       conversations: broker.createEventSource(shards),
       shards,
-      initialShards,
+      initialShards: cluster.initialShards ?? cluster.shards,
       clock: REAL_CLOCK,
       timers: REAL_TIMERS,
     });
@@ -95,13 +79,17 @@ export class ServiceTopics implements TopicCalls {
       timers: REAL_TIMERS,
       log,
     });
+  }
+
+  start(): void {
     this.#recorder.start();
   }
 
   async stop(): Promise<void> {
     await this.#recorder.stop();
-    await this.#tables.stop();
   }
+
+  readonly metrics = (): [] => [];
 
   /** Deletes the consumer groups of a deleted application. */
   removeApplication(application: ApplicationId): Promise<void> {

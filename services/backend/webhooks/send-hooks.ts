@@ -71,6 +71,12 @@ export class SendHooks implements Metered {
     });
   }
 
+  /** Requests in flight end at their own deadline. */
+  stop(): void {}
+
+  readonly moderateMessage = (message: ModeratedMessage): Promise<Verdict> =>
+    this.moderate(message);
+
   async moderate(message: ModeratedMessage): Promise<Verdict> {
     const { kind, senderUserId } = message;
     const conversation = await this.#findConversation(message);

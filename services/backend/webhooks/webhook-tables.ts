@@ -83,10 +83,6 @@ export class WebhookTables implements WebhookLedger {
     await migrate(this.#database, MIGRATIONS, LOCK_MS, SCHEMA);
   }
 
-  async stop(): Promise<void> {
-    await this.#database.stop();
-  }
-
   listWebhooks(): Promise<readonly KeyedWebhook[]> {
     return this.#select('all', 'not is_removed', []);
   }

@@ -2,14 +2,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ApplicationId } from '../../../core/application.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import type { Logger, MetricSample } from '../../../core/observe.ts';
+import type { MetricSample } from '../../../core/observe.ts';
 import type { Fields } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { ApplicationDirectory } from '../../accounts/applications/contract.ts';
 import { SharedPositions } from '../../../platform/journal/shared-positions.ts';
 import type { Topics } from '../events/topics.ts';
-import { Database } from '../../../platform/database/database.ts';
-import type { DatabaseTarget } from '../../../platform/database/database-target.ts';
 import type { KeyWrap } from '../../accounts/identity/ports.ts';
 import { REAL_NETWORK } from '../../../platform/outbound/public-address.ts';
 import { PublicFetch } from '../../../platform/outbound/public-fetch.ts';
@@ -22,51 +20,32 @@ import { WebhookTables } from './webhook-tables.ts';
 import { SLOTS, WebhookWorker } from './webhook-worker.ts';
 import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../../platform/system/real-time.ts';
 import type { AdminHandlers } from '../../../platform/service/admin-calls.ts';
-import type { WorkProbe } from '../../../platform/database/work-probe.ts';
 import { SCHEMA } from './webhook-schema.ts';
+import type { ServiceOptions } from '../../../platform/service/descriptor.ts';
 
-export type WebhookHandlers = Pick<
-  AdminHandlers,
-  | 'addWebhook'
-  | 'listWebhooks'
-  | 'removeWebhook'
-  | 'testWebhook'
-  | 'rotateWebhook'
-  | 'resumeWebhook'
-  | 'listWebhookDeliveries'
-  | 'replayWebhook'
->;
-
-interface WebhooksOptions {
-  readonly target: DatabaseTarget;
+interface WebhooksOptions extends ServiceOptions {
   readonly keyWrap: KeyWrap;
-  readonly topics: Topics;
   readonly applications: ApplicationDirectory;
-  readonly allowsPrivate: boolean;
-  /** A cluster-wide unique name for this node. */
-  readonly worker: string;
-  /** If true, this node sends webhooks only when no dedicated node is available. */
-  readonly isHelper: boolean;
-  readonly probe: WorkProbe;
-  readonly log: Logger;
+  readonly services: { readonly events: { readonly topics: Topics } };
 }
 
 const STOP_MS = 1_000;
 
-export class Webhooks implements WebhookHandlers {
+export class Webhooks {
   readonly #applications: ApplicationDirectory;
   readonly #tables: WebhookTables;
   readonly #publicFetch: PublicFetch;
   readonly #service: WebhookAdminService;
   readonly #worker: WebhookWorker;
-  #prepared: Promise<void> | undefined;
+  readonly #prepare: () => Promise<void>;
 
-  /** Starts sending on construction. */
   constructor(options: WebhooksOptions) {
-    const { target, keyWrap, topics, allowsPrivate, worker, isHelper, probe, log } = options;
-    const database = new Database({ target, poolMax: 3 });
+    const { config, database, keyWrap, worker, isHelper, probe, log } = options;
+    const { topics } = options.services.events;
+    const allowsPrivate = config.webhookPrivate === 'on';
     const rules = { ...REAL_NETWORK, allowsPrivate, setting: 'PARLEY_WEBHOOK_PRIVATE' };
     this.#tables = new WebhookTables(database, keyWrap);
+    this.#prepare = options.prepare;
     this.#applications = options.applications;
     // The senders limit their own requests. A limit per host would let stalled webhooks block others on the same host.
     this.#publicFetch = new PublicFetch({ ...rules, socketsPerHostMax: Infinity });
@@ -99,6 +78,9 @@ export class Webhooks implements WebhookHandlers {
       }),
       ...{ timers: REAL_TIMERS, random: REAL_RANDOM, log },
     });
+  }
+
+  start(): void {
     this.#worker.start();
   }
 
@@ -107,8 +89,7 @@ export class Webhooks implements WebhookHandlers {
     await Promise.race([ended, sleep(STOP_MS, undefined, { ref: false })]);
     // In-flight requests fail now, and their events are redelivered later.
     this.#publicFetch.stop();
-    await Promise.race([ended, sleep(STOP_MS, undefined, { ref: false })]);
-    await Promise.race([this.#tables.stop(), sleep(STOP_MS, undefined, { ref: false })]);
+    await ended;
   }
 
   metrics(): readonly MetricSample[] {
@@ -126,55 +107,43 @@ export class Webhooks implements WebhookHandlers {
     await this.#tables.redactErasedUser(userId);
   }
 
-  readonly addWebhook: WebhookHandlers['addWebhook'] = async (request) => {
+  readonly addWebhook: AdminHandlers['addWebhook'] = async (request) => {
     const application = await this.#findApplication(request.application);
     const { webhook, secret } = await (await this.open()).add({ ...request, application });
     return { webhook: this.#toApiWebhook(webhook), secret };
   };
 
-  readonly listWebhooks: WebhookHandlers['listWebhooks'] = async ({ application }) => {
+  readonly listWebhooks: AdminHandlers['listWebhooks'] = async ({ application }) => {
     const webhooks = await (await this.open()).list(await this.#findApplication(application));
     return { webhooks: webhooks.map((one) => this.#toApiWebhook(one)) };
   };
 
-  readonly removeWebhook: WebhookHandlers['removeWebhook'] = async ({ webhookId }) =>
+  readonly removeWebhook: AdminHandlers['removeWebhook'] = async ({ webhookId }) =>
     this.#toApiWebhook(await (await this.open()).remove(webhookId));
 
-  readonly testWebhook: WebhookHandlers['testWebhook'] = async ({ webhookId }) => {
+  readonly testWebhook: AdminHandlers['testWebhook'] = async ({ webhookId }) => {
     const { isTaken, text, tookMs } = await (await this.open()).test(webhookId);
     return { taken: isTaken, answer: text, tookMs };
   };
 
-  readonly rotateWebhook: WebhookHandlers['rotateWebhook'] = async ({ webhookId }) =>
+  readonly rotateWebhook: AdminHandlers['rotateWebhook'] = async ({ webhookId }) =>
     (await this.open()).rotate(webhookId);
 
-  readonly resumeWebhook: WebhookHandlers['resumeWebhook'] = async ({ webhookId }) => {
+  readonly resumeWebhook: AdminHandlers['resumeWebhook'] = async ({ webhookId }) => {
     const { webhook, changed } = await (await this.open()).resume(webhookId);
     return { webhook: this.#toApiWebhook(webhook), changed };
   };
 
-  readonly listWebhookDeliveries: WebhookHandlers['listWebhookDeliveries'] = async (wanted) =>
+  readonly listWebhookDeliveries: AdminHandlers['listWebhookDeliveries'] = async (wanted) =>
     (await this.open()).listDeliveries(wanted);
 
-  readonly replayWebhook: WebhookHandlers['replayWebhook'] = async (request) => {
+  readonly replayWebhook: AdminHandlers['replayWebhook'] = async (request) => {
     const { webhookId, eventId, sinceTimeMs } = request;
     return { deliveries: await (await this.open()).replay(webhookId, eventId, sinceTimeMs) };
   };
 
-  /** A failure is not cached, so the next call retries. */
   async open(): Promise<WebhookAdminService> {
-    this.#prepared ??= this.#tables.prepare().catch((thrown: unknown) => {
-      this.#prepared = undefined;
-      throw thrown instanceof ParleyError
-        ? thrown
-        : new ParleyError(
-            'BACKEND_UNAVAILABLE',
-            'webhooks are temporarily unavailable',
-            {},
-            { cause: thrown },
-          );
-    });
-    await this.#prepared;
+    await this.#prepare();
     return this.#service;
   }
 

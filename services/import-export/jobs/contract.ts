@@ -92,3 +92,10 @@ export interface JobProcess {
 }
 
 export const IMPORT_JOB: JobKind = { name: 'running imports', table: 'import_jobs' };
+
+/** Starts the process for one stage. The node serves its admin calls. */
+export type ForkImport = (
+  jobId: string,
+  isDryRun: boolean,
+  host: Omit<JobHost, 'callAdmin'>,
+) => JobProcess;

@@ -20,7 +20,7 @@ import type { Job, JobChoices, JobDetails, JobHost, JobReview, JobState } from '
 import type { JobRunner } from './job-runner.ts';
 import { toArchiveKey, type JobTable } from './job-table.ts';
 
-export type ImportJobHandlers = Pick<
+type ImportJobHandlers = Pick<
   AdminHandlers,
   `${'create' | 'get' | 'check' | 'start' | 'cancel'}ImportJob` | 'createImportPartLink'
 >;

@@ -1,8 +1,8 @@
 /** Reads the declarations in export-coverage.ts. */
 import type { DescField } from '@bufbuild/protobuf';
-import { RESOURCES, type Coverage, type TABLES } from './export-coverage.ts';
+import { RESOURCES, type Coverage, type Names } from './export-coverage.ts';
 
-export function listNames(names: (typeof TABLES)[string]): (readonly [string, Coverage])[] {
+export function listNames(names: Names): (readonly [string, Coverage])[] {
   return Object.entries(names).flatMap(([coverage, list]) =>
     list.split(/\s+/).map((name) => [name, coverage as Coverage] as const),
   );

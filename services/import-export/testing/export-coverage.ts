@@ -1,41 +1,15 @@
 /**
- * Declares whether each table and each field of the API's resources survives an export and an import. When you add a
- * table or a field, either add it to the export format or name the omission that covers it.
+ * Declares whether each field of the API's resources survives an export and an import. When you add a
+ * field, either add it to the export format or name the omission that covers it.
  */
 import type { OMISSIONS } from '../../../platform/service/export-omissions.ts';
+import type { ExportRule } from '../../../platform/service/tables.ts';
 
 export type Omission = keyof typeof OMISSIONS;
-export type Coverage = 'exported' | Omission;
+export type Coverage = ExportRule;
 
 /** Lists names, separated by spaces, under their coverage. */
-type Names = Readonly<Partial<Record<Coverage, string>>>;
-
-/** The tables of services/recovery/inventory, by schema. The log engine's tables hold the conversations, which `RESOURCES` covers. */
-export const TABLES: Readonly<Record<string, Names>> = {
-  '': {
-    exported:
-      'users media media_uses custom_emoji scheduled_items user_data user_groups user_group_members',
-    credentials: `bot_tokens devices factors identity_keys provider_accounts push_keys recovery_codes sealing_keys
-      service_tokens sessions setup_codes sign_in_steps signup_codes signup_requests user_mails account_claims`,
-    preferences: 'contacts notification_settings',
-    encryption: 'account_keys key_packages keyed_devices vault_entries',
-    integrations: 'bot_urls',
-    applications: 'app_revocations applications',
-    administration: `audit_head audit_log erasures hold_shards holds live_settings media_quotas report_acts reports
-      usage_samples workspace_profile losses lost_files write_counters`,
-    recreated:
-      'backfills calls channel_name_claims import_jobs keyed_requests spam_counts user_words',
-  },
-  parley_events: { integrations: 'groups recorded statuses' },
-  parley_webhooks: { integrations: 'webhooks deliveries' },
-  parley_consumers: { recreated: 'positions workers' },
-  parley_push: { recreated: 'unread changes counted rounds deliveries notices' },
-  parley_queries: { recreated: 'conversations postings' },
-  parley_search: { recreated: 'parts conversations filters progress generations' },
-  parley_tables: {
-    recreated: 'projection projection_shards names conversations_N members_N messages_N',
-  },
-};
+export type Names = Readonly<Partial<Record<Coverage, string>>>;
 
 /** The protobuf messages that the client API's read methods return. A single omission covers a whole message. */
 export const RESOURCES: Readonly<Record<string, Names | Omission>> = {

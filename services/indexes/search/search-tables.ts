@@ -1,7 +1,7 @@
 /** Reads and writes the search index, which is stored in the PostgreSQL accounts database. */
 import { encodeUuid, ID_BYTES } from '../../../core/ids.ts';
 import type { Database, Statement, Value } from '../../../platform/database/database.ts';
-import { inTransaction, migrate } from '../../../platform/database/migrate.ts';
+import { inTransaction } from '../../../platform/database/migrate.ts';
 import { buildFilterCondition } from './bloom-filter.ts';
 import {
   BLOCK_ROWS,
@@ -24,10 +24,9 @@ import {
   LAST_TIME_MS,
   toScopeValues,
 } from './search-scope.ts';
-import { MIGRATIONS, SCHEMA } from './search-schema.ts';
+import { SCHEMA } from './search-schema.ts';
 import type { TokenQuery } from './tokens.ts';
 
-const LOCK_MS = 120_000;
 const WRITE_MS_MAX = 60_000;
 const FIND_MS_MAX = 10_000;
 /** Computes a conversation's shard in the same way as `getSlot` in core/ids.ts. $1 is the number of shards. */
@@ -68,10 +67,6 @@ export class SearchTables implements IndexStore {
 
   constructor(database: Database) {
     this.#database = database;
-  }
-
-  async prepare(): Promise<void> {
-    await migrate(this.#database, MIGRATIONS, LOCK_MS, SCHEMA);
   }
 
   async through(conversations: readonly Uint8Array[]): Promise<ReadonlyMap<string, IndexProgress>> {
@@ -272,10 +267,6 @@ export class SearchTables implements IndexStore {
       { name: 'search_clear', text: `truncate ${SCHEMA}.progress, ${SCHEMA}.filters` },
       [],
     );
-  }
-
-  async stop(): Promise<void> {
-    await this.#database.stop();
   }
 }
 

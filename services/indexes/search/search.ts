@@ -1,16 +1,11 @@
 /** A node's message search service. It populates the node's share of the index and serves queries from gateways. */
 import { hkdfSync } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { ParleyError } from '../../../core/errors.ts';
-import { counter, gauge, type Logger, type MetricSample } from '../../../core/observe.ts';
-import type { ShardCount } from '../../../core/shard-count.ts';
+import { counter, gauge, type MetricSample } from '../../../core/observe.ts';
 import type { Candidates, IndexQuery } from '../../../api/routines/search-parts.ts';
 import type { SearchPort } from '../../../api/routines/ports.ts';
 import type { AdminHandlers } from '../../../platform/service/admin-calls.ts';
 import type { BrokerQueries } from '../../../platform/broker-client/broker-queries.ts';
 import { SharedPositions } from '../../../platform/journal/shared-positions.ts';
-import { Database } from '../../../platform/database/database.ts';
-import type { DatabaseTarget } from '../../../platform/database/database-target.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
 import { BackgroundThrottle, getCpuTimes } from './background-throttle.ts';
 import type { SearchIndex } from './contract.ts';
@@ -19,38 +14,18 @@ import type { IndexDependencies } from './index-worker.ts';
 import { OpenSearchIndex } from './opensearch/opensearch-index.ts';
 import { parseSearchUrl } from '../../../platform/outbound/search-url.ts';
 import { PostgresIndex } from './postgres-index.ts';
-import { SearchTables } from './search-tables.ts';
 import { TailFinder } from './tail-finder.ts';
 import { TailSupport } from './tail-support.ts';
 import { TokenHashes } from './token-hashes.ts';
 import { readMachineResources } from '../../../platform/system/machine-resources.ts';
+import type { ServiceOptions } from '../../../platform/service/descriptor.ts';
 
-export type SearchHandlers = Pick<AdminHandlers, 'getSearch' | 'rebuildSearch'>;
-
-interface SearchOptions {
-  readonly target: DatabaseTarget;
-  /** PARLEY_SEARCH_URL and PARLEY_SEARCH_PREVIOUS_URL. Either may be empty. */
-  readonly url: string;
-  readonly previousUrl: string;
-  /** PARLEY_SEARCH_LAZY_RATE. */
-  readonly lazyRate: number;
-  /** The secret from the key file, which is the same on all nodes. */
-  readonly secret: Uint8Array;
-  readonly broker: BrokerQueries;
-  readonly shards: ShardCount;
-  /** Identifies this node within the cluster. */
-  readonly worker: string;
-  /** If true, this node does the indexing only while no dedicated search node is available. */
-  readonly isHelper: boolean;
+interface SearchOptions extends ServiceOptions {
   /** Returns the number of rows that this node's store has appended. */
   readonly getRowCount: () => Promise<number>;
-  readonly log: Logger;
 }
 
-const STOP_MS = 1_000;
-
-export class Search implements SearchPort, SearchHandlers {
-  readonly #tables: SearchTables;
+export class Search implements SearchPort {
   readonly #throttle: BackgroundThrottle;
   readonly #broker: BrokerQueries['search'];
   readonly #tailSupport: TailSupport;
@@ -61,14 +36,13 @@ export class Search implements SearchPort, SearchHandlers {
   readonly #switch: IndexSwitch | undefined;
   #tailSearches = 0;
   #incompleteSearches = 0;
-  #prepared: Promise<void> | undefined;
+  readonly #prepare: () => Promise<void>;
 
   /** Starts indexing on construction. */
   constructor(options: SearchOptions) {
-    const { target, secret, broker, shards, worker, isHelper, getRowCount, log } = options;
-    // One connection writes to the index. The others serve user queries.
-    const database = new Database({ target, poolMax: 4 });
-    this.#tables = new SearchTables(database);
+    const { config, database, secret, broker, shards, worker, isHelper, getRowCount, log } =
+      options;
+    this.#prepare = options.prepare;
     this.#broker = broker.search;
     this.#tailSupport = new TailSupport(broker);
     const { cores } = readMachineResources();
@@ -82,16 +56,16 @@ export class Search implements SearchPort, SearchHandlers {
     const key = hkdfSync('sha256', secret, '', 'parley.search.stems.v1', 32);
     const dependencies: IndexDependencies = {
       ...{ database, broker, shards, log },
-      prepare: () => this.#prepare(),
+      prepare: options.prepare,
       createPositions: (consumer) =>
         new SharedPositions({ database, consumer, worker, isHelper, shards }),
       hashes: new TokenHashes(new Uint8Array(key)),
       throttle: this.#throttle,
-      lazyRate: options.lazyRate,
+      lazyRate: config.searchLazyRate,
       tailSupport: this.#tailSupport,
     };
-    const [external, previous] = [options.url, options.previousUrl].map((url) =>
-      url === '' ? undefined : new OpenSearchIndex(parseSearchUrl(url), dependencies),
+    const [external, previous] = [config.searchUrl, config.searchPreviousUrl].map((url) =>
+      url.isEmpty() ? undefined : new OpenSearchIndex(parseSearchUrl(url.reveal()), dependencies),
     );
     const postgres = new PostgresIndex(dependencies);
     this.#external = external;
@@ -112,9 +86,7 @@ export class Search implements SearchPort, SearchHandlers {
 
   async stop(): Promise<void> {
     this.#throttle.stop();
-    const stopped = this.#switch?.stop() ?? this.#index.stopIndexing();
-    await Promise.race([stopped, sleep(STOP_MS, undefined, { ref: false })]);
-    await Promise.race([this.#tables.stop(), sleep(STOP_MS, undefined, { ref: false })]);
+    await (this.#switch?.stop() ?? this.#index.stopIndexing());
   }
 
   async findParts(wanted: IndexQuery): Promise<Candidates> {
@@ -133,7 +105,7 @@ export class Search implements SearchPort, SearchHandlers {
     return { parts: await index.find(wanted), tail };
   }
 
-  readonly getSearch: SearchHandlers['getSearch'] = async () => {
+  readonly getSearch: AdminHandlers['getSearch'] = async () => {
     await this.#prepare();
     const serving = (await this.#switch?.getServingIndex()) ?? this.#index;
     return {
@@ -145,7 +117,7 @@ export class Search implements SearchPort, SearchHandlers {
   };
 
   /** Clears the index. The workers then reindex all conversations. */
-  readonly rebuildSearch: SearchHandlers['rebuildSearch'] = async () => {
+  readonly rebuildSearch: AdminHandlers['rebuildSearch'] = async () => {
     await this.#prepare();
     await this.#index.rebuild();
     return {};
@@ -167,21 +139,5 @@ export class Search implements SearchPort, SearchHandlers {
       gauge('parley_search_lag_seconds', lag, lagMs / 1000),
       counter('parley_search_gave_way_seconds_total', rested, this.#throttle.restedMs / 1000),
     ];
-  }
-
-  /** A failure is not cached, so the next call retries. */
-  #prepare(): Promise<void> {
-    this.#prepared ??= this.#tables.prepare().catch((thrown: unknown) => {
-      this.#prepared = undefined;
-      throw thrown instanceof ParleyError
-        ? thrown
-        : new ParleyError(
-            'BACKEND_UNAVAILABLE',
-            'the search index is unavailable',
-            {},
-            { cause: thrown },
-          );
-    });
-    return this.#prepared;
   }
 }

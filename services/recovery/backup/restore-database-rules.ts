@@ -6,9 +6,10 @@
  * that return. In the statements, `t` is the real table, `b` is the base and `n` is the next backup.
  */
 import { HAS_IMPORTED_ID } from '../../accounts/identity/adapters/pg-claims.ts';
-import type { DurableTable } from '../inventory/tables.ts';
 import { buildReplays } from './restore-database-replays.ts';
 import { buildNotice } from './restore-report.ts';
+import type { RestoreRule } from '../../../platform/service/tables.ts';
+import { TABLES, type CustomMergedTable } from '../../service-list.ts';
 
 /** The times are SQL expressions. */
 export interface RestorePoint {
@@ -50,8 +51,6 @@ function merge(build: MergeRule['build']): MergeRule {
   return { readsBackups: true, build };
 }
 
-/** The rows describe work that was in progress. */
-const DISCARD = keepNewest(({ table }) => [`delete from ${table}`]);
 /** restore-database-users.ts merges the table before the other rules run. */
 const WITH_USERS = merge(() => []);
 
@@ -97,29 +96,20 @@ function rewindUntimed(condition: string): MergeRule {
   return merge((merged) => [...combine(merged, 'true'), ...replaceRows(merged, condition)]);
 }
 
-/** The rules run in this order, so a table must follow the tables that it references. */
-export const MERGE_RULES: Readonly<Record<DurableTable, MergeRule>> = {
+const STANDARD_RULES: Readonly<Record<Exclude<RestoreRule, 'custom'>, MergeRule>> = {
+  keepNewest: keepNewest(),
+  discard: keepNewest(({ table }) => [`delete from ${table}`]),
+  rewind: rewindUntimed('true'),
+  rewindPerUser: rewindUntimed(HAS_ACCOUNT),
+};
+
+const CUSTOM_RULES: Readonly<Record<CustomMergedTable, MergeRule>> = {
   users: WITH_USERS,
   erasures: WITH_USERS,
-  user_words: keepNewest(),
-  backfills: keepNewest(),
 
-  identity_keys: keepNewest(),
-  sealing_keys: keepNewest(),
-  push_keys: keepNewest(),
   sessions: keepNewest(({ startAt }) => [buildReplays(startAt).sessions]),
-  devices: keepNewest(),
-  keyed_devices: keepNewest(),
-  key_packages: keepNewest(),
-  recovery_codes: keepNewest(),
-  signup_codes: keepNewest(),
-  signup_requests: keepNewest(),
   account_claims: merge(mergeAccountClaims),
-  setup_codes: keepNewest(),
-  app_revocations: keepNewest(),
   applications: merge(mergeApplications),
-  bot_tokens: keepNewest(),
-  bot_urls: keepNewest(),
   service_tokens: keepNewest(({ at }) => [
     buildNotice(
       'revokedTokens',
@@ -144,19 +134,10 @@ export const MERGE_RULES: Readonly<Record<DurableTable, MergeRule>> = {
     buildReplays(merged.startAt).contacts,
   ]),
 
-  audit_log: keepNewest(),
-  audit_head: keepNewest(),
-  reports: keepNewest(),
-  report_acts: keepNewest(),
-  usage_samples: keepNewest(),
-  write_counters: keepNewest(),
-  lost_files: keepNewest(),
   // This restore checks every file again, and replaces the result of an earlier attempt.
   losses: keepNewest(({ endAt }) => [
     `delete from losses where accepted_at is null and (kind = 'files' or (kind = 'restore' and recorded_at > ${endAt}))`,
   ]),
-  // Each row names an earlier epoch, so the server sends the holds to its shard again.
-  hold_shards: keepNewest(),
   holds: merge((merged) => [
     ...combine(merged, 'true'),
     ...(['usr', 'cnv'] as const).map((kind) =>
@@ -168,14 +149,7 @@ export const MERGE_RULES: Readonly<Record<DurableTable, MergeRule>> = {
     ),
   ]),
 
-  sign_in_steps: DISCARD,
-  keyed_requests: DISCARD,
-  calls: DISCARD,
-
   live_settings: merge(mergeSettings),
-  workspace_profile: rewindUntimed('true'),
-  notification_settings: rewindUntimed(HAS_ACCOUNT),
-  media_quotas: rewindUntimed(HAS_ACCOUNT),
   custom_emoji: merge((merged) => [
     ...combine(merged, `n.created_at <= ${merged.at}`),
     ...replaceRows(merged, `${HAS_ACCOUNT} and b.created_at <= ${merged.endAt}`),
@@ -216,13 +190,22 @@ export const MERGE_RULES: Readonly<Record<DurableTable, MergeRule>> = {
     `delete from ${merged.table} where epoch > ${merged.baseEpoch} and name in (select name from base_groups)`,
     insertMissing(merged),
   ]),
-  'parley_events.statuses': keepNewest(),
   // The rule for `media` reads the backups of this table.
   'parley_events.recorded': merge(({ table }) => [
     // Old events expire, so a consumer's position can be above every remaining number.
     `select setval(s, greatest(nextval(s), (select max(position) from parley_events.groups where epoch = 0)))
       from pg_get_serial_sequence('${table}', 'number') s`,
   ]),
+};
+
+/** The rules run in this order, so a table must follow the tables that it references. */
+export const MERGE_RULES: typeof CUSTOM_RULES = {
+  ...CUSTOM_RULES,
+  ...Object.fromEntries(
+    [...TABLES].flatMap(([name, { restore }]) =>
+      restore === 'custom' || restore === 'reset' ? [] : [[name, STANDARD_RULES[restore]] as const],
+    ),
+  ),
 };
 
 /**

@@ -1,6 +1,6 @@
 /** Declares everything that Parley stores outside PostgreSQL. In a name, `*` stands for any text. */
 import { OWNER_MARKER } from '../../media/ports.ts';
-import type { StateKind } from './contract.ts';
+import type { StateKind } from '../../../platform/service/tables.ts';
 
 type Declarations = Readonly<Record<string, StateKind>>;
 

@@ -1,160 +1,12 @@
-/** Declares every table that Parley creates in PostgreSQL. */
-import * as consumers from '../../../platform/journal/shared-positions.ts';
+/** Combines the tables that the services declare with the remaining tables that Parley creates in PostgreSQL. */
 import type { ComponentSchema } from '../../../platform/database/account-tables.ts';
 import type { DatabaseSession } from '../../../platform/database/database.ts';
-import * as events from '../../backend/events/event-tables.ts';
-import { MIGRATIONS as ACCOUNTS } from '../../accounts/identity/adapters/pg-stores.ts';
-import * as projections from '../../indexes/projections/table-definitions.ts';
-import * as push from '../../push/push-schema.ts';
-import * as queries from '../../indexes/queries/query-schema.ts';
-import * as search from '../../indexes/search/search-schema.ts';
-import * as webhooks from '../../backend/webhooks/webhook-schema.ts';
-import type { StateKind } from './contract.ts';
+import type { StateKind } from '../../../platform/service/tables.ts';
+import { DECLARATIONS, TABLES } from '../../service-list.ts';
 
-interface SchemaDeclaration extends ComponentSchema {
-  /** In a table name, `_N` stands for a generation number. */
-  readonly tables: Readonly<Record<string, StateKind>>;
-  /** SQL `set` clauses for the tables that a restore must update instead of emptying. */
-  readonly resets?: Readonly<Record<string, string>>;
-}
-
-const ACCOUNT_TABLES = {
-  account_claims: 'durable',
-  account_keys: 'durable',
-  app_revocations: 'durable',
-  applications: 'durable',
-  audit_head: 'durable',
-  audit_log: 'durable',
-  backfills: 'durable',
-  bot_tokens: 'durable',
-  bot_urls: 'durable',
-  calls: 'durable',
-  channel_name_claims: 'temporary',
-  contacts: 'durable',
-  custom_emoji: 'durable',
-  devices: 'durable',
-  erasures: 'durable',
-  factors: 'durable',
-  // Without these rows, a shard would never learn that its last hold was released.
-  hold_shards: 'durable',
-  holds: 'durable',
-  identity_keys: 'durable',
-  import_jobs: 'temporary',
-  key_packages: 'durable',
-  keyed_devices: 'durable',
-  keyed_requests: 'durable',
-  live_settings: 'durable',
-  losses: 'durable',
-  lost_files: 'durable',
-  media: 'durable',
-  media_quotas: 'durable',
-  media_uses: 'durable',
-  notification_settings: 'durable',
-  provider_accounts: 'durable',
-  push_keys: 'durable',
-  recovery_codes: 'durable',
-  report_acts: 'durable',
-  reports: 'durable',
-  scheduled_items: 'durable',
-  sealing_keys: 'durable',
-  service_tokens: 'durable',
-  sessions: 'durable',
-  setup_codes: 'durable',
-  sign_in_steps: 'durable',
-  signup_codes: 'durable',
-  spam_counts: 'temporary',
-  signup_requests: 'durable',
-  usage_samples: 'durable',
-  user_data: 'durable',
-  user_group_members: 'durable',
-  user_groups: 'durable',
-  user_mails: 'durable',
-  user_words: 'durable',
-  users: 'durable',
-  vault_entries: 'durable',
-  workspace_profile: 'durable',
-  write_counters: 'durable',
-} as const;
-const EVENT_TABLES = { groups: 'durable', recorded: 'durable', statuses: 'durable' } as const;
-const WEBHOOK_TABLES = { webhooks: 'durable', deliveries: 'durable' } as const;
-
-type DurableIn<T> = { [K in keyof T]: T[K] extends 'durable' ? K : never }[keyof T] & string;
-
-/** The SQL name of a durable table. Each needs a rule in services/recovery/backup/restore-database-rules.ts. */
-export type DurableTable =
-  | DurableIn<typeof ACCOUNT_TABLES>
-  | `${typeof events.SCHEMA}.${DurableIn<typeof EVENT_TABLES>}`
-  | `${typeof webhooks.SCHEMA}.${DurableIn<typeof WEBHOOK_TABLES>}`;
-
-export const SCHEMAS: readonly SchemaDeclaration[] = [
-  {
-    schema: '',
-    migrations: ACCOUNTS,
-    tables: ACCOUNT_TABLES,
-    // The server deletes an uploaded export only while a row names it.
-    resets: { import_jobs: "state = 'canceled', expires_at = now()" },
-  },
-  {
-    schema: events.SCHEMA,
-    migrations: events.MIGRATIONS,
-    tables: EVENT_TABLES,
-  },
-  {
-    schema: webhooks.SCHEMA,
-    migrations: webhooks.MIGRATIONS,
-    tables: WEBHOOK_TABLES,
-  },
-  {
-    schema: consumers.SCHEMA,
-    migrations: consumers.MIGRATIONS,
-    tables: { positions: 'derived', workers: 'temporary' },
-  },
-  {
-    schema: push.SCHEMA,
-    migrations: push.MIGRATIONS,
-    tables: {
-      unread: 'derived',
-      changes: 'derived',
-      counted: 'derived',
-      rounds: 'temporary',
-      deliveries: 'temporary',
-      notices: 'temporary',
-    },
-  },
-  {
-    schema: queries.SCHEMA,
-    migrations: queries.MIGRATIONS,
-    tables: { conversations: 'derived', postings: 'derived' },
-  },
-  {
-    schema: search.SCHEMA,
-    migrations: search.MIGRATIONS,
-    tables: {
-      parts: 'derived',
-      conversations: 'derived',
-      filters: 'derived',
-      progress: 'derived',
-      generations: 'derived',
-    },
-    // The indexer deletes an OpenSearch index only while a row names it.
-    resets: { generations: "state = 'retired'" },
-  },
-  {
-    schema: projections.SCHEMA,
-    // The projector creates its tables itself, and rebuilds them in a new database.
-    migrations: [],
-    tables: {
-      projection: 'derived',
-      projection_shards: 'derived',
-      names: 'derived',
-      conversations_N: 'derived',
-      members_N: 'derived',
-      messages_N: 'derived',
-    },
-    // The row names the generation that the views read.
-    resets: { projection: "complete_at = null, holder = null, held_until = '-infinity'" },
-  },
-];
+export const SCHEMAS: readonly ComponentSchema[] = DECLARATIONS.flatMap(
+  ({ schema }) => schema ?? [],
+);
 
 /** This table lets a repeated restore report or apply the erasures that the first attempt undid. */
 export const UNDONE_ERASURES = 'parley_undone_erasures';
@@ -180,8 +32,10 @@ export const LOG_TABLES: Readonly<Record<string, StateKind>> = {
 };
 
 /** The schemas that a backup contains. */
-export const DURABLE_TABLES: readonly ComponentSchema[] = SCHEMAS.filter(({ tables }) =>
-  Object.values(tables).includes('durable'),
+export const DURABLE_TABLES: readonly ComponentSchema[] = SCHEMAS.filter(
+  ({ schema }) =>
+    schema === '' ||
+    [...TABLES].some(([name, { kind }]) => kind === 'durable' && name.startsWith(`${schema}.`)),
 );
 
 interface ExistingTable {
@@ -192,6 +46,7 @@ interface ExistingTable {
   readonly table: string;
   /** Undefined if the table is not declared. It may belong to another program. */
   readonly kind: StateKind | undefined;
+  readonly reset: string | undefined;
 }
 
 /** Lists the tables that exist in the database, except for PostgreSQL's own and the bookkeeping tables. */
@@ -207,8 +62,9 @@ export async function listExistingTables(
   );
   return rows.map((row) => {
     const [schema, table] = [String(row['schema']), String(row['relname'])];
-    const kind = findSchema(schema)?.tables[table.replace(/_\d+$/, '_N')];
-    return { name: String(row['name']), schema, table, kind };
+    const declared = (schema === '' ? table : `${schema}.${table}`).replace(/_\d+$/, '_N');
+    const { kind, reset } = TABLES.get(declared) ?? {};
+    return { name: String(row['name']), schema, table, kind, reset };
   });
 }
 
@@ -218,15 +74,10 @@ export async function listExistingTables(
  */
 export async function resetRebuiltTables(session: DatabaseSession): Promise<void> {
   const emptied: string[] = [];
-  for (const { name, schema, table, kind } of await listExistingTables(session)) {
+  for (const { name, kind, reset } of await listExistingTables(session)) {
     if (kind === undefined || kind === 'durable') continue;
-    const reset = findSchema(schema)?.resets?.[table];
     if (reset === undefined) emptied.push(name);
     else await session.run(`update ${name} set ${reset}`);
   }
   if (emptied.length > 0) await session.run(`truncate ${emptied.join(', ')}`);
-}
-
-function findSchema(name: string): SchemaDeclaration | undefined {
-  return SCHEMAS.find(({ schema }) => schema === name);
 }

@@ -5,7 +5,7 @@
 import type { Database, DatabaseSession, Row } from '../../../platform/database/database.ts';
 import { inTransaction } from '../../../platform/database/migrate.ts';
 import { acceptLosses, recordLoss } from './losses.ts';
-import { SCHEMAS } from './tables.ts';
+import { TABLES } from '../../service-list.ts';
 
 type Queries = Pick<Database, 'query'>;
 
@@ -16,13 +16,6 @@ export const TOTAL_WRITES = 'select coalesce(sum(counter), 0) from write_counter
 
 /** These tables also change on an idle server, or with every message. */
 const UNCOUNTED = /^(write_counters|usage_samples|hold_shards|parley_events\..*|.*\.deliveries)$/;
-const COUNTED: ReadonlySet<string> = new Set(
-  SCHEMAS.flatMap(({ schema, tables }) =>
-    Object.keys(tables)
-      .filter((table) => tables[table] === 'durable')
-      .map((table) => (schema === '' ? table : `${schema}.${table}`)),
-  ).filter((name) => !UNCOUNTED.test(name)),
-);
 /** The event numbers to skip for each lost count, because consumers may have seen them. */
 const SKIPPED_EVENTS = 1_000_000;
 const POSITIONS = 'parley_consumers.positions';
@@ -30,7 +23,7 @@ const POSITIONS = 'parley_consumers.positions';
 const REWIND_INDEXES = `update ${POSITIONS} set position = position - 1 where consumer ~ '^(search|queries)' and position > 0`;
 
 export function isCounted(table: string): boolean {
-  return COUNTED.has(table);
+  return TABLES.get(table)?.kind === 'durable' && !UNCOUNTED.test(table);
 }
 
 export async function readCounters(database: Queries): Promise<WriteCounters> {

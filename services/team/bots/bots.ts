@@ -5,38 +5,23 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { toParleyError } from '../../../core/errors.ts';
 import { encodeId, parseId } from '../../../core/ids.ts';
-import type { Logger, MetricSample } from '../../../core/observe.ts';
-import type { ShardCount } from '../../../core/shard-count.ts';
+import type { MetricSample } from '../../../core/observe.ts';
 import { BotDispatcher } from './bot-dispatcher.ts';
 import { type CallbackBot, type PostCallback, type Poster, BOT_JOB } from './contract.ts';
 import { JournalFollower } from '../../../platform/journal/journal-follower.ts';
 import { SharedPositions } from '../../../platform/journal/shared-positions.ts';
-import { Database } from '../../../platform/database/database.ts';
-import type { DatabaseTarget } from '../../../platform/database/database-target.ts';
 import type { IdentityService } from '../../accounts/identity/contract.ts';
 import { REAL_NETWORK } from '../../../platform/outbound/public-address.ts';
 import { PublicFetch } from '../../../platform/outbound/public-fetch.ts';
 import { parseSecret, buildSignedHeaders } from '../../../platform/outbound/signature.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
-import type { WorkProbe } from '../../../platform/database/work-probe.ts';
-import type { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
 import type { Job } from '../../../platform/jobs/job.ts';
 import { TriggeredJob } from '../../../platform/jobs/triggered-job.ts';
 import { createUserChats } from './user-chats.ts';
+import type { ServiceOptions } from '../../../platform/service/descriptor.ts';
 
-interface BotsOptions {
-  readonly target: DatabaseTarget;
+interface BotsOptions extends ServiceOptions {
   readonly identity: IdentityService;
-  readonly broker: BrokerReader;
-  readonly shards: ShardCount;
-  /** Identifies this node across the cluster. */
-  readonly worker: string;
-  /** A helper node only does this work when a dedicated node is not available. */
-  readonly isHelper: boolean;
-  /** Whether bot URLs may point to private networks. */
-  readonly allowsPrivate: boolean;
-  readonly probe: WorkProbe;
-  readonly log: Logger;
 }
 
 /** Has a row if a bot has a callback URL or an incoming webhook. */
@@ -50,29 +35,24 @@ const ANSWER_BYTES_MAX = 64 * 1024;
 export class Bots {
   readonly #options: BotsOptions;
   readonly #publicFetch: PublicFetch;
-  readonly #starter: Job;
+  readonly jobs: readonly [Job];
   #dispatcher: BotDispatcher | undefined;
   #follower: JournalFollower | undefined;
   /** URLs that were blocked locally, as opposed to rejected by the remote host. Each one is only logged once. */
   readonly #rejectedUrls = new Set<string>();
 
-  /** Most servers do not have any such bots. In that case the journal is not tailed. */
   constructor(options: BotsOptions) {
-    const { allowsPrivate } = options;
+    const allowsPrivate = options.config.webhookPrivate === 'on';
     const setting = 'PARLEY_WEBHOOK_PRIVATE';
     this.#options = options;
     this.#publicFetch = new PublicFetch({ ...REAL_NETWORK, allowsPrivate, setting });
-    this.#starter = new TriggeredJob(options.probe.whenExists(BOTS_TO_SERVE), {
-      ...BOT_JOB,
-      timers: REAL_TIMERS,
-      log: options.log,
-      run: () => this.#startIfNeeded(),
-    });
-    this.#starter.start();
+    const { probe, timers, log } = options;
+    // Most servers do not have any such bots. In that case the journal is not tailed.
+    const starter = { ...BOT_JOB, timers, log, run: () => this.#startIfNeeded() };
+    this.jobs = [new TriggeredJob(probe.whenExists(BOTS_TO_SERVE), starter)];
   }
 
   async stop(): Promise<void> {
-    void this.#starter.stop();
     this.#dispatcher?.stop();
     await Promise.race([this.#follower?.stop(), sleep(STOP_MS, undefined, { ref: false })]);
     this.#publicFetch.stop();
@@ -84,15 +64,14 @@ export class Bots {
 
   async #startIfNeeded(): Promise<number | undefined> {
     const [posters, called] = await Promise.all([this.#listPosters(), this.#listCallbackBots()]);
-    if (this.#starter.isStopped || posters.length + called.length === 0) return undefined;
+    if (this.jobs[0].isStopped || posters.length + called.length === 0) return undefined;
     this.#start();
     return Infinity;
   }
 
   #start(): void {
-    const { target, broker, shards, worker, isHelper, log } = this.#options;
+    const { database, broker, shards, worker, isHelper, log } = this.#options;
     const events = broker.createEventSource(shards);
-    const database = new Database({ target, poolMax: 1 });
     const positions = new SharedPositions({ database, consumer: 'bots', worker, isHelper, shards });
     const follower: JournalFollower = new JournalFollower({
       ...{ ...BOT_JOB, journal: events, positions },

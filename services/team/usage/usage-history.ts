@@ -1,25 +1,19 @@
 /** Saves this gateway's usage every five minutes, and reads the history of all gateways. */
 import { randomUUID } from 'node:crypto';
-import type { Clock, Timers } from '../../../core/clock.ts';
-import type { Logger } from '../../../core/observe.ts';
 import { MINUTE } from '../../../core/units.ts';
 import { badField } from '../../../api/validation/field-errors.ts';
 import type { Fields } from '../../../proto/codec.ts';
 import type { GetUsageResponse } from '../../../proto/gen/parley/admin/v1/workspace_pb.ts';
-import type { Database, Statement } from '../../../platform/database/database.ts';
+import type { Statement } from '../../../platform/database/database.ts';
 import { readNumber, readTime } from '../../../platform/database/rows.ts';
 import { Job } from '../../../platform/jobs/job.ts';
 import { USAGE_JOB } from '../contract.ts';
 import { toUsagePoint } from './usage-points.ts';
+import type { ServiceOptions } from '../../../platform/service/descriptor.ts';
 
-interface UsageHistoryOptions {
-  readonly database: Pick<Database, 'query' | 'stop'>;
+interface UsageHistoryOptions extends ServiceOptions {
   /** Returns the number of sends in each latency bucket since this process started. */
   readonly getSendCounts: () => Promise<readonly number[]>;
-  readonly accessTokenTtlMs: number;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly log: Logger;
 }
 
 const SAMPLE_MS = 5 * MINUTE;
@@ -74,12 +68,13 @@ export class UsageHistory {
   async stop(): Promise<void> {
     await this.#job?.stop();
     await this.#enqueueSample({ skipsIdle: true }).catch(() => undefined);
-    await this.#options.database.stop();
   }
 
-  async read(requestedHours: number): Promise<Fields<GetUsageResponse>> {
+  readonly metrics = (): [] => [];
+
+  async getUsage(request: { readonly hours: number }): Promise<Fields<GetUsageResponse>> {
     const { database, clock } = this.#options;
-    const hours = requestedHours || 24;
+    const hours = request.hours || 24;
     const minutes = STEP_MINUTES_BY_HOURS[hours];
     if (minutes === undefined) throw badField('hours', 'must be 3, 24 or 168');
     // The saved history stays readable while the job retries and reports the failure.
@@ -104,7 +99,7 @@ export class UsageHistory {
 
   /** Every connected device renews its token within this time. */
   get #activeWindowMs(): number {
-    return this.#options.accessTokenTtlMs + SAMPLE_MS;
+    return this.#options.config.accessTokenTtlMs + SAMPLE_MS;
   }
 
   #enqueueSample({ skipsIdle = false } = {}): Promise<void> {

@@ -1,0 +1,89 @@
+/** The migrations of the connection's default schema, which several services share. A new service gets its own schema. */
+import type { Migration } from './migrate.ts';
+import { ACCOUNTS } from './migrations/0001-accounts.ts';
+import { USER_WORDS } from './migrations/0002-user-words.ts';
+import { INVITES } from './migrations/0003-invites.ts';
+import { BACKFILLS } from './migrations/0004-backfills.ts';
+import { PUSH } from './migrations/0005-push.ts';
+import { MEDIA } from './migrations/0006-media.ts';
+import { USERS } from './migrations/0007-people.ts';
+import { MEDIA_MESSAGES } from './migrations/0008-media-messages.ts';
+import { BOTS } from './migrations/0009-bots.ts';
+import { ENCRYPTION } from './migrations/0010-encryption.ts';
+import { GOVERNANCE } from './migrations/0011-governance.ts';
+import { SIGN_IN } from './migrations/0012-sign-in.ts';
+import { PRIVACY } from './migrations/0013-privacy.ts';
+import { SETTINGS } from './migrations/0016-settings.ts';
+import { AUDIT_ACTS } from './migrations/0017-audit-acts.ts';
+import { QUOTAS } from './migrations/0018-quotas.ts';
+import { EXPORTS_AND_FILE_NAMES } from './migrations/0019-exports-and-file-names.ts';
+import { CREDENTIALS } from './migrations/0020-credentials.ts';
+import { PART_HASHES } from './migrations/0021-part-hashes.ts';
+import { APP_USERS } from './migrations/0022-app-users.ts';
+import { DEFAULT_CHANNELS } from './migrations/0023-default-channels.ts';
+import { NOTIFICATION_SETTINGS } from './migrations/0024-notification-settings.ts';
+import { USER_DATA } from './migrations/0025-user-data.ts';
+import { SCHEDULED_ITEMS } from './migrations/0026-scheduled-items.ts';
+import { CUSTOM_EMOJI } from './migrations/0027-custom-emoji.ts';
+import { WORKSPACE_SETUP } from './migrations/0028-workspace-setup.ts';
+import { CALLS } from './migrations/0029-calls.ts';
+import { APPLICATIONS } from './migrations/0030-applications.ts';
+import { APP_USER_TERMS } from './migrations/0031-app-user-terms.ts';
+import { FORMER_APP_USERS } from './migrations/0032-former-app-users.ts';
+import { USER_GROUPS } from './migrations/0033-user-groups.ts';
+import { SCHEDULED_PEERS } from './migrations/0034-scheduled-peers.ts';
+import { CHANNEL_RULES } from './migrations/0035-channel-rules.ts';
+import { PROFILE_DETAILS } from './migrations/0036-profile-details.ts';
+import { SILENT_CALLS_AND_LAYOUTS } from './migrations/0037-silent-calls-and-layouts.ts';
+import { IMPORT_JOBS } from './migrations/0038-import-jobs.ts';
+import { ACCOUNT_CLAIMS } from './migrations/0039-account-claims.ts';
+import { UNFINISHED_UPLOADS } from './migrations/0040-unfinished-uploads.ts';
+import { SCAN_VERDICTS } from './migrations/0041-scan-verdicts.ts';
+import { SPAM_COUNTS } from './migrations/0044-spam-counts.ts';
+import { SIGNUP_REQUESTS } from './migrations/0045-signup-requests.ts';
+import { LOSSES } from './migrations/0046-losses.ts';
+
+export const MIGRATIONS: readonly Migration[] = [
+  ACCOUNTS,
+  USER_WORDS,
+  INVITES,
+  BACKFILLS,
+  PUSH,
+  MEDIA,
+  USERS,
+  MEDIA_MESSAGES,
+  BOTS,
+  ENCRYPTION,
+  GOVERNANCE,
+  SIGN_IN,
+  PRIVACY,
+  SETTINGS,
+  AUDIT_ACTS,
+  QUOTAS,
+  EXPORTS_AND_FILE_NAMES,
+  CREDENTIALS,
+  PART_HASHES,
+  APP_USERS,
+  DEFAULT_CHANNELS,
+  NOTIFICATION_SETTINGS,
+  USER_DATA,
+  SCHEDULED_ITEMS,
+  CUSTOM_EMOJI,
+  WORKSPACE_SETUP,
+  CALLS,
+  APPLICATIONS,
+  APP_USER_TERMS,
+  FORMER_APP_USERS,
+  USER_GROUPS,
+  SCHEDULED_PEERS,
+  CHANNEL_RULES,
+  PROFILE_DETAILS,
+  SILENT_CALLS_AND_LAYOUTS,
+  IMPORT_JOBS,
+  ACCOUNT_CLAIMS,
+  UNFINISHED_UPLOADS,
+  SCAN_VERDICTS,
+  SPAM_COUNTS,
+  SIGNUP_REQUESTS,
+  LOSSES,
+];

@@ -1,0 +1,41 @@
+/** Webhook deliveries and the hooks that run before a send. */
+import type { ServiceDescriptor } from '../../../platform/service/descriptor.ts';
+import { durable } from '../../../platform/service/tables.ts';
+import { MIGRATIONS, SCHEMA } from './webhook-schema.ts';
+import { WEBHOOK_JOB, DELIVERY_JOB } from './contract.ts';
+
+export const WEBHOOKS = {
+  schema: { schema: SCHEMA, migrations: MIGRATIONS },
+  tables: {
+    'parley_webhooks.webhooks': durable('custom', 'integrations', 'noUserIds'),
+    'parley_webhooks.deliveries': durable('custom', 'integrations', 'retained'),
+  },
+  jobs: [WEBHOOK_JOB, DELIVERY_JOB],
+  pool: { poolMax: 3 },
+  gatewayCalls: [],
+  adminCalls: [
+    'addWebhook',
+    'listWebhooks',
+    'removeWebhook',
+    'testWebhook',
+    'rotateWebhook',
+    'resumeWebhook',
+    'listWebhookDeliveries',
+    'replayWebhook',
+  ],
+  stopMs: 2000,
+  adminMessage: 'managing webhooks requires a running gateway node',
+  load: async () => (await import('./webhooks.ts')).Webhooks,
+} as const satisfies ServiceDescriptor;
+
+/** Messages are rejected until this service starts, so that they cannot bypass the hooks. Clients resend them. */
+export const SEND_HOOKS = {
+  schema: undefined,
+  tables: {},
+  jobs: [],
+  pool: undefined,
+  gatewayCalls: ['moderateMessage'],
+  adminCalls: [],
+  stopMs: 1000,
+  load: async () => (await import('./send-hooks.ts')).SendHooks,
+} as const satisfies ServiceDescriptor;

@@ -1,0 +1,24 @@
+/** Uploaded files and link previews. Gateways call the service through media-proxy.ts. */
+import { hasRole } from '../../platform/config/config.ts';
+import { acceptsUploads } from '../../platform/config/media-settings.ts';
+import type { ServiceDescriptor } from '../../platform/service/descriptor.ts';
+import { durable } from '../../platform/service/tables.ts';
+import { COLLECTION_JOB, FILE_NAMES_JOB, PROCESSING_JOB } from './contract.ts';
+
+export const MEDIA = {
+  schema: undefined,
+  tables: {
+    media: durable('custom', 'exported', 'retained'),
+    media_uses: durable('custom', 'exported', 'noUserIds'),
+    media_quotas: durable('rewindPerUser', 'administration', 'cascade'),
+  },
+  jobs: [PROCESSING_JOB, COLLECTION_JOB, FILE_NAMES_JOB],
+  // A connection outlasts the interval between polls of the processing queues, because connecting costs more than a poll.
+  pool: { poolMax: 4, idleMs: 40_000 },
+  gatewayCalls: [],
+  adminCalls: [],
+  stopMs: Infinity,
+  isConfigured: (config) => hasRole(config, 'gateway') && acceptsUploads(config),
+  startsBeforeGateway: true,
+  load: async () => (await import('./media-runtime.ts')).MediaRuntime,
+} as const satisfies ServiceDescriptor;

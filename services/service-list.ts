@@ -1,0 +1,69 @@
+/** The only list of services. The node, the admin API, backups, restores and migrations iterate over it. */
+import { MIGRATIONS, SCHEMA } from '../platform/journal/shared-positions.ts';
+import type { Declaration } from '../platform/service/descriptor.ts';
+import { derived, durable, temporary, type TableDeclaration } from '../platform/service/tables.ts';
+import { ACCOUNTS } from './accounts/descriptor.ts';
+import { PRIVACY } from './accounts/privacy/descriptor.ts';
+import { CLEANUP } from './backend/cleanup/descriptor.ts';
+import { EVENTS } from './backend/events/descriptor.ts';
+import { KAFKA } from './backend/kafka/descriptor.ts';
+import { WEBHOOKS, SEND_HOOKS } from './backend/webhooks/descriptor.ts';
+import { HISTORY, IMPORT_JOBS } from './import-export/descriptor.ts';
+import { PROJECTIONS } from './indexes/projections/descriptor.ts';
+import { QUERIES } from './indexes/queries/descriptor.ts';
+import { SEARCH } from './indexes/search/descriptor.ts';
+import { MEDIA } from './media/descriptor.ts';
+import { PUSH } from './push/descriptor.ts';
+import { TEAM } from './team/descriptor.ts';
+import { BOTS } from './team/bots/descriptor.ts';
+import { USAGE } from './team/usage/descriptor.ts';
+import { BACKUP_JOB } from './recovery/backup/contract.ts';
+import { LOSS_JOB, REPAIR_JOB } from './recovery/inventory/contract.ts';
+
+/** Services start in this order, so a constructor can use only the services above it. */
+export const SERVICES = {
+  media: MEDIA,
+  privacy: PRIVACY,
+  push: PUSH,
+  search: SEARCH,
+  queries: QUERIES,
+  projections: PROJECTIONS,
+  events: EVENTS,
+  webhooks: WEBHOOKS,
+  sendHooks: SEND_HOOKS,
+  kafka: KAFKA,
+  cleanup: CLEANUP,
+  team: TEAM,
+  bots: BOTS,
+  usage: USAGE,
+  history: HISTORY,
+  importJobs: IMPORT_JOBS,
+};
+
+/** The state and jobs of platform/, of recovery/ and of the node itself. */
+const NODE = {
+  schema: { schema: SCHEMA, migrations: MIGRATIONS },
+  tables: {
+    backfills: durable('keepNewest', 'recreated', 'noUserIds'),
+    live_settings: durable('custom', 'administration', 'noUserIds'),
+    'parley_consumers.positions': derived('noUserIds'),
+    'parley_consumers.workers': temporary('noUserIds'),
+    losses: durable('custom', 'administration', 'noUserIds'),
+    lost_files: durable('keepNewest', 'administration', 'noUserIds'),
+    write_counters: durable('keepNewest', 'administration', 'noUserIds'),
+  },
+  jobs: [BACKUP_JOB, LOSS_JOB, REPAIR_JOB],
+} as const satisfies Declaration;
+
+const ALL = [ACCOUNTS, NODE, ...Object.values(SERVICES)];
+export const DECLARATIONS: readonly Declaration[] = ALL;
+
+/** Every table, by its SQL name. */
+export const TABLES: ReadonlyMap<string, TableDeclaration> = new Map(
+  DECLARATIONS.flatMap(({ tables }) => Object.entries(tables)),
+);
+
+/** The tables that need their own rule in recovery/backup/restore-database-rules.ts. */
+export type CustomMergedTable<T = (typeof ALL)[number]['tables']> = T extends unknown
+  ? { [Name in keyof T]: T[Name] extends { restore: 'custom' } ? Name : never }[keyof T]
+  : never;
