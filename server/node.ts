@@ -331,7 +331,7 @@ export class ParleyNode {
     keys: VerificationKeys,
     guard: StoreGuard,
   ): Promise<Addresses> {
-    const { config, log } = this.#options;
+    const { log } = this.#options;
     // Start the gRPC port and the media service first, so that they accept calls by the time the gateway reports that it is ready.
     this.#grpc = await this.#startGrpc(cluster);
     const gateway = await this.#startGateway(cluster, keys);
