@@ -908,6 +908,7 @@ export type Trouble = {
   readonly node?: number;
   readonly what: string;
   readonly advice: string;
+  readonly code?: string;
 };
 
 export type HealthCheck = {
