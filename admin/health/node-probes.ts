@@ -8,7 +8,7 @@ import type { AdminCalls } from '../../platform/service/admin-calls.ts';
 import type { ApplicationDirectory } from '../../services/accounts/applications/contract.ts';
 import { readDamageSummary } from '../../services/recovery/backup/damage.ts';
 import { openBackups } from '../../services/recovery/backup/open-backups.ts';
-import { listStalls } from '../../platform/jobs/stalls.ts';
+import { listStalls } from '../../platform/jobs/job.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { ConversationStore } from '../../services/backend/server-api/conversation-store.ts';
 import { REAL_CLOCK } from '../../platform/system/real-time.ts';
@@ -53,8 +53,6 @@ export interface ProbeSources {
 const PROBE_MS = 10_000;
 /** How long a routine evaluation reuses the successful result of an expensive probe. */
 const REUSE_MS = 600_000;
-/** Longer than an election, a lease takeover or a database failover. */
-const STALL_MS = 60_000;
 
 export class NodeProbes {
   readonly files: FileProbe;
@@ -177,7 +175,7 @@ export class NodeProbes {
   async #probeConsumers(): Promise<ProbeResult> {
     const { config, cluster } = this.#sources;
     const stale = await findStalePositions(this.#requireData().database, requireStarted(cluster()));
-    const stalls = [...listStalls(STALL_MS)].map(([task, cause]) => ({
+    const stalls = [...listStalls()].map(([task, cause]) => ({
       node: config.nodeId,
       what: `has made no progress with ${task} for over a minute: ${cause}`,
       advice: 'fix that cause or any problems above; the work then catches up automatically',

@@ -45,7 +45,7 @@ export interface JobOptions extends JobKind {
 
 /** Much longer than any request timeout or throttling pause. */
 export const STEP_MS_MAX: number = 10 * MINUTE;
-/** A job is stalled once it, or one of its items, has failed for this long without a success in between. */
+/** A failure that lasts this long is a stall. Longer than an election, a lease takeover or a database failover. */
 const STALL_MS = MINUTE;
 export const RETRY_MS = 1_000;
 const RETRY_MS_MAX = 4_000;
