@@ -3,8 +3,8 @@ import { ParleyError } from '../core/errors.ts';
 import type { Fields } from '../proto/codec.ts';
 import type * as pb from '../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { AuditStore } from '../services/accounts/audit/contract.ts';
+import type { ReportAction } from '../services/accounts/identity/adapters/pg-reports.ts';
 import type { Administration, ReportRecord } from '../services/accounts/identity/administration.ts';
-import type { ReportAction } from '../services/accounts/identity/report-store.ts';
 import { validateUrl } from '../platform/outbound/public-address.ts';
 import {
   type AdminHandlers,

@@ -1,9 +1,9 @@
 /** A WebAuthn authenticator for `localhost` with an Ed25519 key, which always verifies its user. */
 import { createHash, generateKeyPairSync, randomBytes, sign } from 'node:crypto';
+import type { PasskeySecret } from '../../services/accounts/identity/adapters/pg-factors.ts';
 // Import this library up front. The server loads it lazily, and it defines globals, which Mocha would report as leaks
 // during a test.
 import '@simplewebauthn/server';
-import type { PasskeySecret } from '../../services/accounts/identity/sign-in/factor-store.ts';
 
 /** The bytes that precede x in the COSE key {kty: OKP, alg: EdDSA, crv: Ed25519, x: 32 bytes} (RFC 9053 §7.2). */
 const COSE_PREFIX = Buffer.from('a4010103272006215820', 'hex');

@@ -3,15 +3,16 @@ import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
 import { buildAccountRow, usernameTaken } from './accounts.ts';
-import type { AdministrationStore, StorageUsage } from './administration-store.ts';
+import type { PgAccounts } from './adapters/pg-accounts.ts';
+import type { PgAdministration, StorageUsage } from './adapters/pg-administration.ts';
 import { rejectCommonPassword } from './common-passwords.ts';
 import { generatePassword } from './generate-password.ts';
-import type { AccountRow, AccountStore, PasswordHasher } from './ports.ts';
+import type { AccountRow, PasswordHasher } from './ports.ts';
 import { checkName, checkPassword, checkUsername } from './text-rules.ts';
 
 interface AccountAdminDependencies {
-  readonly accounts: AccountStore;
-  readonly store: AdministrationStore;
+  readonly accounts: PgAccounts;
+  readonly store: PgAdministration;
   readonly passwords: Pick<PasswordHasher, 'hash'>;
   readonly clock: Clock;
 }

@@ -4,12 +4,12 @@ import { ParleyError } from '../../../core/errors.ts';
 import type { DeviceId, UserId } from '../../../core/ids.ts';
 import type { AuditLog } from '../audit/contract.ts';
 import { RepeatFilter } from '../audit/repeat-filter.ts';
+import type { PgAccounts } from './adapters/pg-accounts.ts';
 import type { Caller, Origin, SignInResult, UserRole } from './contract.ts';
-import type { AccountStore } from './ports.ts';
 
 interface AccountAuditDependencies {
   readonly audit: Pick<AuditLog, 'enqueue'>;
-  readonly accounts: Pick<AccountStore, 'findByUsername'>;
+  readonly accounts: Pick<PgAccounts, 'findByUsername'>;
   readonly clock: Clock;
 }
 

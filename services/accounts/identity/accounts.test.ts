@@ -3,11 +3,12 @@ import { describe, it } from 'mocha';
 import { ParleyError } from '../../../core/errors.ts';
 import { newId, type DeviceId, type SessionId, type UserId } from '../../../core/ids.ts';
 import { Accounts, hashClaimCode } from './accounts.ts';
+import type { PgAccounts } from './adapters/pg-accounts.ts';
 import type { SignupMode } from './contract.ts';
 import type { Devices } from './devices.ts';
 import type { KeyRotationStores } from './key-rotation.ts';
 import { LoginThrottle } from './login-throttle.ts';
-import type { AccountRow, AccountStore, RevokeMatch } from './ports.ts';
+import type { AccountRow, RevokeMatch } from './ports.ts';
 import type { Sessions } from './sessions.ts';
 import type { SignupPolicy } from './sign-in/signup-policy.ts';
 
@@ -74,7 +75,7 @@ class Fixture {
         },
         insertAccount: () => Promise.resolve('made'),
         consumeSignupCode: (hash: Uint8Array) => Promise.resolve(this.codes.delete(hash.join())),
-      } as unknown as AccountStore,
+      } as unknown as PgAccounts,
       passwords: {
         hash: (password) => Promise.resolve(password),
         verify: async (hash, password) => {

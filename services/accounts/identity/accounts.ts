@@ -2,6 +2,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
+import type { PgAccounts } from './adapters/pg-accounts.ts';
 import { CallBatcher } from './call-batcher.ts';
 import type { UserId } from '../../../core/ids.ts';
 import type { AccountAudit } from './account-audit.ts';
@@ -20,7 +21,7 @@ import type { Devices } from './devices.ts';
 import { type KeyRotationStores, removeKeyHolders } from './key-rotation.ts';
 import type { LoginThrottle } from './login-throttle.ts';
 import { newUserId } from './new-ids.ts';
-import type { AccountRow, AccountStore, PasswordHasher } from './ports.ts';
+import type { AccountRow, PasswordHasher } from './ports.ts';
 import { toUser } from './profiles.ts';
 import type { Sessions } from './sessions.ts';
 import { notApprovedError, type ApprovalQueue } from './sign-in/approval-queue.ts';
@@ -30,7 +31,7 @@ import type { PasswordResetStep, SignupStep } from './sign-in/steps.ts';
 import { checkName, checkPassword, checkUsername, getPasswordForms } from './text-rules.ts';
 
 interface AccountsOptions {
-  readonly store: AccountStore;
+  readonly store: PgAccounts;
   readonly passwords: PasswordHasher;
   readonly throttle: LoginThrottle;
   readonly sessions: Sessions;
@@ -461,7 +462,7 @@ export class Accounts {
 
 /** Creates a sign-up code for PARLEY_SIGNUP=invite that can be used for `uses` new accounts. */
 export async function createSignupCode(
-  store: AccountStore,
+  store: PgAccounts,
   clock: Clock,
   uses: number,
 ): Promise<string> {

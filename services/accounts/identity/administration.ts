@@ -7,65 +7,40 @@ import { BUILT_IN_NAME } from '../../../core/application.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { decodeId, decodeUuid, type UserId } from '../../../core/ids.ts';
-import type { ApplicationRecord, ApplicationTable } from '../applications/application-table.ts';
+import type { ApplicationRecord } from '../applications/application-table.ts';
 import { checkApplicationName, unknownApplicationError } from '../applications/settings.ts';
 import { AccountAdmin } from './account-admin.ts';
 import { hashInviteCode, createSignupCode } from './accounts.ts';
 import type {
-  AdministrationStore,
-  InviteRecord,
+  PgAdministration,
   UserPage,
   UserRecord,
-} from './administration-store.ts';
+  InviteRecord,
+} from './adapters/pg-administration.ts';
+import type { ClaimRecord } from './adapters/pg-claims.ts';
+import type { ReportRow, ReportAction } from './adapters/pg-reports.ts';
+import type { PgStores } from './adapters/pg-stores.ts';
 import { parseAppReference, rejectAppUser } from './app-users/app-user-rules.ts';
 import { parseCommands } from './bot-commands.ts';
 import { Bots } from './bots.ts';
-import type { ClaimRecord } from './claim-store.ts';
 import { Claims } from './claims.ts';
 import type { Revocation, ServiceToken } from './contract.ts';
 import { importUsers, type ImportUsersResult, type ImportRequest } from './imported-users.ts';
-import type { HoldStore } from './hold-store.ts';
 import { PrivacyActions } from './privacy-actions.ts';
-import type { ReportAction, ReportRow } from './report-store.ts';
 import type { Mailer } from './sign-in/email.ts';
 import { buildSignupLink } from './sign-in/redirects.ts';
 import { SignInAdminService } from './sign-in/sign-in-admin.ts';
 import { SignupApprovals } from './sign-in/signup-approvals.ts';
-import type { SignupRequestStore } from './sign-in/signup-request-store.ts';
 import { parseSessionId, parseUserId } from './new-ids.ts';
 import { rejectCommonPassword } from './common-passwords.ts';
 import { removeKeyHolders } from './key-rotation.ts';
 import { generatePassword } from './generate-password.ts';
-import type {
-  AccountRow,
-  IdentityStores,
-  ListedSession,
-  PasswordHasher,
-  RevokeMatch,
-} from './ports.ts';
+import type { AccountRow, ListedSession, PasswordHasher, RevokeMatch } from './ports.ts';
 import { ServiceTokens } from './service-tokens.ts';
 import { checkName, checkPassword, checkFreeText, foldName } from './text-rules.ts';
 
 interface AdministrationOptions {
-  readonly stores: Pick<
-    IdentityStores,
-    | 'accounts'
-    | 'claims'
-    | 'signIn'
-    | 'factors'
-    | 'sessions'
-    | 'devices'
-    | 'serviceTokens'
-    | 'reports'
-    | 'bots'
-    | 'erasures'
-    | 'vaults'
-  > & {
-    readonly administration: AdministrationStore;
-    readonly applications: Pick<ApplicationTable, 'find' | 'findAll'>;
-    readonly holds: HoldStore;
-    readonly signupRequests: SignupRequestStore;
-  };
+  readonly stores: PgStores;
   readonly passwords: Pick<PasswordHasher, 'hash'>;
   readonly clock: Clock;
   /** Called for each revocation once its row is durable. If a call is missed, the revocation stays pending. */
@@ -490,7 +465,7 @@ export class Administration {
     return { ...row, reporter, user };
   }
 
-  get #store(): AdministrationStore {
+  get #store(): PgAdministration {
     return this.#options.stores.administration;
   }
 

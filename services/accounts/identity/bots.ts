@@ -9,18 +9,19 @@ import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { SessionId, UserId } from '../../../core/ids.ts';
 import { buildAccountRow } from './accounts.ts';
+import type { BotScope, BotTokenRow } from './adapters/pg-bots.ts';
+import type { PgStores } from './adapters/pg-stores.ts';
 import { rejectAppUser } from './app-users/app-user-rules.ts';
 import { generateSecret, formatSecret } from '../../../platform/outbound/signature.ts';
 import { serializeCommands } from './bot-commands.ts';
-import type { BotScope, BotTokenRow } from './bot-store.ts';
 import type { BotCommand, BotUrl, BotSession, Caller, Hook, HookTarget, User } from './contract.ts';
 import { checkId, newDeviceId, newSessionId, newUserId, parseUserId } from './new-ids.ts';
-import type { AccountRow, IdentityStores, RevokeMatch } from './ports.ts';
+import type { AccountRow, RevokeMatch } from './ports.ts';
 import { toUser } from './profiles.ts';
 import { checkName, checkUsername } from './text-rules.ts';
 
 interface BotsDependencies {
-  readonly stores: Pick<IdentityStores, 'accounts' | 'sessions' | 'devices' | 'bots'>;
+  readonly stores: Pick<PgStores, 'accounts' | 'sessions' | 'devices' | 'bots'>;
   readonly clock: Clock;
   /** Ends sessions and announces the revocations. */
   readonly revoke: (match: RevokeMatch) => Promise<unknown>;

@@ -5,14 +5,14 @@ import type { Clock } from '../../../core/clock.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
 import { hashClaimCode } from './accounts.ts';
-import type { ClaimCode, ClaimRecord, ClaimStore } from './claim-store.ts';
+import type { PgClaims, ClaimRecord, ClaimCode } from './adapters/pg-claims.ts';
 import { parseUserId } from './new-ids.ts';
 import { getEmailTemplates } from './sign-in/email-templates.ts';
 import { checkEmail, type Mailer } from './sign-in/email.ts';
 import { buildSignupLink } from './sign-in/redirects.ts';
 
 interface ClaimsOptions {
-  readonly store: ClaimStore;
+  readonly store: PgClaims;
   readonly clock: Clock;
   readonly mailer: Mailer | undefined;
   readonly publicUrl: string;

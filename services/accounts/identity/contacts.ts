@@ -8,6 +8,8 @@ import { ParleyError } from '../../../core/errors.ts';
 import { CONTACT_STATES } from '../../../core/field-limits.ts';
 import type { UserId } from '../../../core/ids.ts';
 import { isDelayedByQuarantine } from '../../../core/quarantine-error.ts';
+import type { PgAccounts } from './adapters/pg-accounts.ts';
+import type { PgContacts } from './adapters/pg-contacts.ts';
 import type { VisibilityFilter } from './app-users/user-boundary.ts';
 import {
   type Caller,
@@ -18,11 +20,10 @@ import {
   type Relation,
 } from './contract.ts';
 import { parseUserId } from './new-ids.ts';
-import type { AccountStore, ContactStore } from './ports.ts';
 
 interface ContactsDependencies {
-  readonly store: ContactStore;
-  readonly accounts: Pick<AccountStore, 'filterExisting'>;
+  readonly store: PgContacts;
+  readonly accounts: Pick<PgAccounts, 'filterExisting'>;
   readonly clock: Clock;
   readonly filterVisible: VisibilityFilter;
   /** Propagates a contact change to the conversation log. Rejects if the outcome is unknown. */

@@ -5,9 +5,10 @@
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { DeviceId, UserId } from '../../../core/ids.ts';
+import type { PgDevices } from './adapters/pg-devices.ts';
 import type { Caller, Device, DeviceInput, DevicePatch } from './contract.ts';
 import { parseDeviceId, newDeviceId } from './new-ids.ts';
-import type { DeviceRow, DeviceStore } from './ports.ts';
+import type { DeviceRow } from './ports.ts';
 import { parseRegistration } from './push-registration.ts';
 import type { Sessions } from './sessions.ts';
 import { checkName } from './text-rules.ts';
@@ -16,11 +17,11 @@ import type { TimePosition } from '../../../core/time-pages.ts';
 const PUSHED_MAX = 50;
 
 export class Devices {
-  readonly #store: DeviceStore;
+  readonly #store: PgDevices;
   readonly #sessions: Sessions;
   readonly #clock: Clock;
 
-  constructor(store: DeviceStore, sessions: Sessions, clock: Clock) {
+  constructor(store: PgDevices, sessions: Sessions, clock: Clock) {
     this.#store = store;
     this.#sessions = sessions;
     this.#clock = clock;

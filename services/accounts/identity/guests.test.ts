@@ -3,9 +3,10 @@ import { randomUUID } from 'node:crypto';
 import { describe, it } from 'mocha';
 import { BUILT_IN, getApplicationOfId } from '../../../core/application.ts';
 import { newId, type DeviceId, type UserId } from '../../../core/ids.ts';
+import type { PgAccounts } from './adapters/pg-accounts.ts';
 import type { Devices } from './devices.ts';
 import { Guests } from './guests.ts';
-import type { AccountRow, AccountStore, RevokeMatch } from './ports.ts';
+import type { AccountRow, RevokeMatch } from './ports.ts';
 import type { Sessions } from './sessions.ts';
 
 const ORIGIN = { address: '' };
@@ -26,7 +27,7 @@ class Fixture {
       },
       findAccounts: async (ids: readonly UserId[]) =>
         ids.flatMap((userId) => this.rows.get(userId) ?? []),
-    } as unknown as AccountStore,
+    } as unknown as PgAccounts,
     sessions: {
       open: async (userId: UserId) => {
         this.beforeOpen();

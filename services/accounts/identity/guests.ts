@@ -8,17 +8,18 @@ import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { decodeUuid, encodeId, type UserId } from '../../../core/ids.ts';
 import { buildAccountRow } from './accounts.ts';
+import type { PgAccounts } from './adapters/pg-accounts.ts';
 import type { GuestRequest, Origin, SignInResult } from './contract.ts';
 import type { Devices } from './devices.ts';
 import { newUserId, parseUserId } from './new-ids.ts';
-import type { AccountRow, AccountStore } from './ports.ts';
+import type { AccountRow } from './ports.ts';
 import { toUser } from './profiles.ts';
 import type { Sessions } from './sessions.ts';
 import type { SignupPolicy } from './sign-in/signup-policy.ts';
 import { checkName } from './text-rules.ts';
 
 interface GuestDependencies {
-  readonly store: AccountStore;
+  readonly store: PgAccounts;
   readonly policy: Pick<SignupPolicy, 'admitGuest'>;
   readonly sessions: Sessions;
   readonly devices: Devices;

@@ -9,8 +9,9 @@ import type { AuditLog } from '../audit/contract.ts';
 import { ACCESS_TOKEN_AUDIENCE, AccessTokenIssuer } from './access-tokens.ts';
 import { AccountAudit } from './account-audit.ts';
 import { Accounts, createDummyHash, createSignupCode } from './accounts.ts';
+import type { ReportRow } from './adapters/pg-reports.ts';
+import type { PgStores } from './adapters/pg-stores.ts';
 import { getAppRole, isAppUser } from './app-users/app-user-rules.ts';
-import type { AppUserStore } from './app-users/app-user-store.ts';
 import { AppUsers } from './app-users/app-users.ts';
 import type { ApplicationVerifiers } from './app-users/application-verifiers.ts';
 import { JWT_AGE_MS_MAX } from './app-users/jwt-verifier.ts';
@@ -71,11 +72,10 @@ import type {
 } from './key-types.ts';
 import { KnownUsers } from './known-users.ts';
 import { LoginThrottle, type ThrottleLimits } from './login-throttle.ts';
-import type { IdentityStores, KeyWrap, PasswordHasher } from './ports.ts';
+import type { KeyWrap, PasswordHasher } from './ports.ts';
 import { Profiles } from './profiles.ts';
 import { PublicKeys } from './public-keys.ts';
 import { RefreshTokens } from './refresh-tokens.ts';
-import type { ReportRow } from './report-store.ts';
 import { Reports } from './reports.ts';
 import { ServiceTokens } from './service-tokens.ts';
 import { Sessions, type SessionLimits } from './sessions.ts';
@@ -83,7 +83,6 @@ import type { Mailer } from './sign-in/email.ts';
 import type { SyncGroups, Provider } from './sign-in/provider.ts';
 import { SignIn, type SignInRules } from './sign-in/sign-in.ts';
 import { createSignInTools, type SignInTools } from './sign-in/sign-in-tools.ts';
-import type { SignupRequestStore } from './sign-in/signup-request-store.ts';
 import { loadOrCreateKeys, loadVerificationKeys } from './signing-keys.ts';
 import { Vaults } from './vaults.ts';
 import type { TimePosition } from '../../../core/time-pages.ts';
@@ -98,10 +97,7 @@ interface IdentitySettings extends SessionLimits, ThrottleLimits, SignInRules {
 }
 
 interface IdentityOptions {
-  readonly stores: IdentityStores & {
-    readonly appUsers: AppUserStore;
-    readonly signupRequests: SignupRequestStore;
-  };
+  readonly stores: PgStores;
   readonly passwords: PasswordHasher;
   readonly keyWrap: KeyWrap;
   readonly clock: Clock;

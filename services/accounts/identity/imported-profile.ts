@@ -5,7 +5,8 @@ import { PROFILE_TEXT_MAX } from '../../../core/field-limits.ts';
 import { decodeId } from '../../../core/ids.ts';
 import { isBlank } from '../../../core/text-cleanup.ts';
 import { truncateLine } from '../../../core/truncate-line.ts';
-import type { AccountRow, AccountStore } from './ports.ts';
+import type { PgAccounts } from './adapters/pg-accounts.ts';
+import type { AccountRow } from './ports.ts';
 import { isTimeZone } from './profile-details.ts';
 
 export interface ImportedProfile {
@@ -20,7 +21,7 @@ export function needsPhoto(row: AccountRow): boolean {
 
 /** Ignores invalid values. If the user changes the profile at the same time, that change wins. */
 export async function fillProfile(
-  { accounts, clock }: { readonly accounts: AccountStore; readonly clock: Clock },
+  { accounts, clock }: { readonly accounts: PgAccounts; readonly clock: Clock },
   row: AccountRow,
   { title: givenTitle = '', timeZone = '', pictureMediaId = '' }: ImportedProfile,
 ): Promise<void> {

@@ -11,11 +11,12 @@ import { encodeId, type UserId } from '../../../core/ids.ts';
 import { truncateLine } from '../../../core/truncate-line.ts';
 import { normalizeUnicode } from '../../../core/normalize-unicode.ts';
 import { buildAccountRow } from './accounts.ts';
-import type { AdministrationStore } from './administration-store.ts';
-import type { ClaimStore } from './claim-store.ts';
+import type { PgAccounts } from './adapters/pg-accounts.ts';
+import type { PgAdministration } from './adapters/pg-administration.ts';
+import type { PgClaims } from './adapters/pg-claims.ts';
 import { fillProfile, needsPhoto, type ImportedProfile } from './imported-profile.ts';
 import { parseUserId } from './new-ids.ts';
-import type { AccountRow, AccountStore } from './ports.ts';
+import type { AccountRow } from './ports.ts';
 import { isEmail } from './sign-in/email.ts';
 
 export interface ImportedUser extends ImportedProfile {
@@ -56,9 +57,9 @@ interface ImportedAccount {
 }
 
 interface ImportDependencies {
-  readonly accounts: AccountStore;
-  readonly administration: AdministrationStore;
-  readonly claims: Pick<ClaimStore, 'register'>;
+  readonly accounts: PgAccounts;
+  readonly administration: PgAdministration;
+  readonly claims: Pick<PgClaims, 'register'>;
   readonly clock: Clock;
 }
 

@@ -4,12 +4,12 @@
  * that has keys.
  */
 import { decodeId, type DeviceId, type UserId } from '../../../core/ids.ts';
-import type { VaultStore } from './key-stores.ts';
-import type { DeviceStore } from './ports.ts';
+import type { PgDevices } from './adapters/pg-devices.ts';
+import type { PgVaults } from './adapters/pg-vaults.ts';
 
 export interface KeyRotationStores {
-  readonly vaults: VaultStore;
-  readonly devices: Pick<DeviceStore, 'removeDevice'>;
+  readonly vaults: PgVaults;
+  readonly devices: Pick<PgDevices, 'removeDevice'>;
 }
 
 const ROTATE = 'rotate';

@@ -6,7 +6,7 @@
 import { BoundedSet } from '../../../core/bounded-map.ts';
 import { invariant } from '../../../core/invariant.ts';
 import type { UserId } from '../../../core/ids.ts';
-import type { AccountStore } from './ports.ts';
+import type { PgAccounts } from './adapters/pg-accounts.ts';
 
 const REMEMBERED_MAX = 100_000;
 const BATCH_MAX = 1_000;
@@ -17,11 +17,11 @@ interface Batch {
 }
 
 export class KnownUsers {
-  readonly #store: Pick<AccountStore, 'filterExisting'>;
+  readonly #store: Pick<PgAccounts, 'filterExisting'>;
   readonly #cache = new BoundedSet<UserId>(REMEMBERED_MAX);
   #batch: Batch | undefined;
 
-  constructor(store: Pick<AccountStore, 'filterExisting'>) {
+  constructor(store: Pick<PgAccounts, 'filterExisting'>) {
     this.#store = store;
   }
 

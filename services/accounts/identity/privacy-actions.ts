@@ -2,17 +2,18 @@
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { parseId, type UserId } from '../../../core/ids.ts';
-import type { UserRecord } from './administration-store.ts';
+import type { PgAccounts } from './adapters/pg-accounts.ts';
+import type { UserRecord } from './adapters/pg-administration.ts';
 import type { ErasureRow, ErasureStore, HeldName } from './erasure-store.ts';
 import { AccountEraser, type ErasureResult } from './account-eraser.ts';
 import type { HoldRow, HoldStore } from './hold-store.ts';
 import { parseUserId } from './new-ids.ts';
-import type { AccountStore, RevokeMatch } from './ports.ts';
+import type { RevokeMatch } from './ports.ts';
 import { checkName, checkFreeText } from './text-rules.ts';
 
 interface PrivacyActionsOptions {
   readonly stores: {
-    readonly accounts: Pick<AccountStore, 'findAccounts'>;
+    readonly accounts: Pick<PgAccounts, 'findAccounts'>;
     readonly erasures: ErasureStore;
     readonly holds: HoldStore;
   };

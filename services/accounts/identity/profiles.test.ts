@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { newId, type DeviceId, type SessionId, type UserId } from '../../../core/ids.ts';
+import type { PgAccounts } from './adapters/pg-accounts.ts';
 import type { Caller } from './contract.ts';
-import type { AccountRow, AccountStore } from './ports.ts';
+import type { AccountRow } from './ports.ts';
 import { Profiles } from './profiles.ts';
 
 function createCaller(n: number): Caller {
@@ -26,7 +27,7 @@ describe('user search', () => {
     const clock = { nowMs: () => 1, monotonicMs: () => 1 };
     const store = { searchAccounts, findAccounts: () => Promise.resolve([]) };
     const profiles = new Profiles(
-      store as unknown as AccountStore,
+      store as unknown as PgAccounts,
       clock,
       async (_, ids) => ids,
       () => Promise.resolve([]),

@@ -12,6 +12,7 @@ import type { UserId } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
 import { isBlank, toSingleLine } from '../../../core/text-cleanup.ts';
 import type { JsonObject } from '../../../proto/json-value.ts';
+import type { PgAccounts } from './adapters/pg-accounts.ts';
 import { isAppUser, rejectAppUser } from './app-users/app-user-rules.ts';
 import type { VisibilityFilter } from './app-users/user-boundary.ts';
 import { parseCommands } from './bot-commands.ts';
@@ -26,7 +27,7 @@ import type {
   UserStatus,
 } from './contract.ts';
 import { checkId, parseUserId } from './new-ids.ts';
-import type { AccountRow, AccountStore, ProfileFields } from './ports.ts';
+import type { AccountRow, ProfileFields } from './ports.ts';
 import { dropExpiredStatus, patchDetails } from './profile-details.ts';
 import { parseQuietHours, patchQuietHours } from './quiet-hours.ts';
 import { checkName, checkUrl, checkUsername } from './text-rules.ts';
@@ -55,7 +56,7 @@ const SYSTEM_PROFILE: User = {
 type RelationLookup = (viewer: UserId, userIds: readonly UserId[]) => Promise<readonly Relation[]>;
 
 export class Profiles {
-  readonly #store: AccountStore;
+  readonly #store: PgAccounts;
   readonly #clock: Clock;
   readonly #filterVisible: VisibilityFilter;
   readonly #getRelations: RelationLookup;
@@ -63,7 +64,7 @@ export class Profiles {
   readonly #searches = new Map<UserId, Promise<unknown>>();
 
   constructor(
-    store: AccountStore,
+    store: PgAccounts,
     clock: Clock,
     filterVisible: VisibilityFilter,
     relations: RelationLookup,

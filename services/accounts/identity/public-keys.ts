@@ -10,11 +10,11 @@ import {
   KEY_PACKAGES_MAX,
   USER_IDS_MAX,
 } from '../../../core/field-limits.ts';
+import type { PgPublicKeys } from './adapters/pg-public-keys.ts';
 import type { VisibilityFilter } from './app-users/user-boundary.ts';
 import type { Caller } from './contract.ts';
 import type { AccountKeys, ClaimedPackage, PutKeysRequest } from './key-types.ts';
 import { badFieldError, checkSize } from './key-rules.ts';
-import type { PublicKeyStore } from './key-stores.ts';
 import { parseUserId } from './new-ids.ts';
 import { ANONYMOUS_CALLER } from './nobody.ts';
 
@@ -27,11 +27,11 @@ const CLAIMS_KEPT_MS = DAY_MS;
 const EXHAUSTED_AGAIN_MS = 60_000;
 
 export class PublicKeys {
-  readonly #store: PublicKeyStore;
+  readonly #store: PgPublicKeys;
   readonly #clock: Clock;
   readonly #filterVisible: VisibilityFilter;
 
-  constructor(store: PublicKeyStore, clock: Clock, filterVisible: VisibilityFilter) {
+  constructor(store: PgPublicKeys, clock: Clock, filterVisible: VisibilityFilter) {
     this.#store = store;
     this.#clock = clock;
     this.#filterVisible = filterVisible;

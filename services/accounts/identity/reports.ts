@@ -6,13 +6,13 @@ import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { decodeUuid, newId } from '../../../core/ids.ts';
 import { isZero } from '../../../core/bytes.ts';
+import type { PgAccounts } from './adapters/pg-accounts.ts';
+import type { PgReports, ReportRow } from './adapters/pg-reports.ts';
 import type { VisibilityFilter } from './app-users/user-boundary.ts';
 import type { Caller, CreatedReport, ReportedMessage, ReportRequest } from './contract.ts';
 import { verifyProof } from './message-proof.ts';
 import { parseUserId } from './new-ids.ts';
-import type { AccountStore } from './ports.ts';
 import type { PublicKeys } from './public-keys.ts';
-import type { ReportRow, ReportStore } from './report-store.ts';
 import { checkFreeText } from './text-rules.ts';
 
 const HOUR_MS = 3_600_000;
@@ -20,16 +20,16 @@ const REPORTS_PER_HOUR_MAX = 10;
 const CLOSED_KEPT_MS = 90 * 24 * HOUR_MS;
 
 interface ReportsDependencies {
-  readonly store: ReportStore;
-  readonly accounts: Pick<AccountStore, 'findAccounts'>;
+  readonly store: PgReports;
+  readonly accounts: Pick<PgAccounts, 'findAccounts'>;
   readonly keys: Pick<PublicKeys, 'find'>;
   readonly clock: Clock;
   readonly filterVisible: VisibilityFilter;
 }
 
 export class Reports {
-  readonly #store: ReportStore;
-  readonly #accounts: Pick<AccountStore, 'findAccounts'>;
+  readonly #store: PgReports;
+  readonly #accounts: Pick<PgAccounts, 'findAccounts'>;
   readonly #keys: Pick<PublicKeys, 'find'>;
   readonly #clock: Clock;
   readonly #filterVisible: VisibilityFilter;

@@ -4,8 +4,8 @@ import { BUILT_IN, type ApplicationId } from '../../../core/application.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { encodeUuid, newRawId, decodeUuid } from '../../../core/ids.ts';
+import type { PgServiceTokens } from './adapters/pg-secrets.ts';
 import { SERVICE_SCOPES, type ServiceScope, type ServiceToken } from './contract.ts';
-import type { ServiceTokenStore } from './ports.ts';
 import { checkName } from './text-rules.ts';
 
 const PREFIX = 'pst_';
@@ -15,10 +15,10 @@ const TEXT = /^pst_(app_)?[A-Za-z0-9_-]{43}$/;
 const SERVER_WIDE_SCOPES: ReadonlySet<ServiceScope> = new Set(['admin', 'edge']);
 
 export class ServiceTokens {
-  readonly #store: ServiceTokenStore;
+  readonly #store: PgServiceTokens;
   readonly #clock: Clock;
 
-  constructor(store: ServiceTokenStore, clock: Clock) {
+  constructor(store: PgServiceTokens, clock: Clock) {
     this.#store = store;
     this.#clock = clock;
   }

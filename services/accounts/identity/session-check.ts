@@ -1,10 +1,11 @@
 /** Reports a revocation or an erasure to a device that no longer has a valid token. */
+import type { PgAccounts } from './adapters/pg-accounts.ts';
+import type { PgSessions } from './adapters/pg-sessions.ts';
 import { parseSessionId, parseUserId } from './new-ids.ts';
-import type { AccountStore, SessionStore } from './ports.ts';
 
 /** Without one of the user's session IDs, the response does not distinguish an existing user from an unknown one. */
 export async function checkSession(
-  { accounts, sessions }: { readonly accounts: AccountStore; readonly sessions: SessionStore },
+  { accounts, sessions }: { readonly accounts: PgAccounts; readonly sessions: PgSessions },
   request: { readonly userId: string; readonly sessionId: string },
 ): Promise<{ revoked: boolean; erased: boolean }> {
   const userId = parseUserId(request.userId, 'userId');

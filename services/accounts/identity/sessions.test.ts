@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { newId, type DeviceId, type UserId } from '../../../core/ids.ts';
 import type { AccessTokenIssuer } from './access-tokens.ts';
-import type { SessionRow, SessionStore } from './ports.ts';
+import type { PgSessions } from './adapters/pg-sessions.ts';
+import type { SessionRow } from './ports.ts';
 import { RefreshTokens } from './refresh-tokens.ts';
 import { Sessions } from './sessions.ts';
 
@@ -28,7 +29,7 @@ class Fixture {
     },
   };
   readonly sessions: Sessions = new Sessions({
-    store: this.#store as unknown as SessionStore,
+    store: this.#store as unknown as PgSessions,
     clock: { nowMs: () => this.nowMs, monotonicMs: () => this.nowMs },
     limits: { accessTokenTtlMs: 10 * MINUTE, refreshTtlMs: 30 * DAY, refreshTotalTtlMs: 180 * DAY },
     issuer: { issue: () => 'access' } as unknown as AccessTokenIssuer,

@@ -9,10 +9,11 @@ import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { DeviceId, SessionId, UserId } from '../../../core/ids.ts';
 import type { AccessTokenIssuer } from './access-tokens.ts';
+import type { PgSessions } from './adapters/pg-sessions.ts';
 import type { Caller, Revocation, Session, Tokens } from './contract.ts';
 import { TokenReuseDetector } from './token-reuse-detector.ts';
 import { newSessionId, parseSessionId } from './new-ids.ts';
-import type { RevokeMatch, SessionRow, SessionStore } from './ports.ts';
+import type { RevokeMatch, SessionRow } from './ports.ts';
 import type { RefreshTokens } from './refresh-tokens.ts';
 import type { TimePosition } from '../../../core/time-pages.ts';
 import type { Config } from '../../../platform/config/config-table.ts';
@@ -20,7 +21,7 @@ import type { Config } from '../../../platform/config/config-table.ts';
 export type SessionLimits = Pick<Config, 'accessTokenTtlMs' | 'refreshTtlMs' | 'refreshTotalTtlMs'>;
 
 interface SessionOptions {
-  readonly store: SessionStore;
+  readonly store: PgSessions;
   readonly clock: Clock;
   readonly limits: SessionLimits;
   readonly issuer: AccessTokenIssuer;
@@ -126,7 +127,7 @@ export class Sessions {
     return { ...tokens, accessToken: this.#options.issuer.issue(request) };
   }
 
-  count(userId: UserId): ReturnType<SessionStore['countSessions']> {
+  count(userId: UserId): ReturnType<PgSessions['countSessions']> {
     return this.#options.store.countSessions(userId);
   }
 

@@ -6,8 +6,9 @@ import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { SigningKey } from './access-tokens.ts';
+import type { PgKeys } from './adapters/pg-secrets.ts';
 import type { VerificationKey } from './contract.ts';
-import type { KeyStore, KeyWrap, StoredKey } from './ports.ts';
+import type { KeyWrap, StoredKey } from './ports.ts';
 
 interface IdentityKeys {
   /** The newest key, used for signing. */
@@ -21,7 +22,7 @@ const REFRESH_KEY = 'refresh-1';
 
 /** Reads the keys, creating the initial keys if the store is empty. */
 export async function loadOrCreateKeys(
-  store: KeyStore,
+  store: PgKeys,
   wrap: KeyWrap,
   clock: Clock,
 ): Promise<IdentityKeys> {
@@ -49,7 +50,7 @@ export async function loadOrCreateKeys(
   };
 }
 
-export async function loadVerificationKeys(store: KeyStore): Promise<readonly VerificationKey[]> {
+export async function loadVerificationKeys(store: PgKeys): Promise<readonly VerificationKey[]> {
   const keys = await store.listKeys();
   return keys
     .filter((key) => key.kind === 'sign')

@@ -11,16 +11,16 @@ import {
   VAULT_NAMES_MAX,
 } from '../../../core/field-limits.ts';
 import type { DeviceId } from '../../../core/ids.ts';
+import type { PgDevices } from './adapters/pg-devices.ts';
+import type { PgVaults } from './adapters/pg-vaults.ts';
 import type { Caller } from './contract.ts';
 import type { GetVaultRequest, VaultEntry, VaultPage } from './key-types.ts';
 import { badFieldError, checkSize } from './key-rules.ts';
-import type { VaultStore } from './key-stores.ts';
 import { parseDeviceId } from './new-ids.ts';
-import type { DeviceStore } from './ports.ts';
 
 interface VaultsOptions {
-  readonly store: VaultStore;
-  readonly devices: Pick<DeviceStore, 'findDevice'>;
+  readonly store: PgVaults;
+  readonly devices: Pick<PgDevices, 'findDevice'>;
   /** The limit for all of an account's entries combined. */
   readonly limits: { readonly vaultBytesMax: number };
 }

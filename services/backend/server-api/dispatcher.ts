@@ -14,6 +14,7 @@ import {
 } from '../../../api/codecs/server-methods.ts';
 import type { ApplicationDirectory } from '../../accounts/applications/contract.ts';
 import type { AuditLog } from '../../accounts/audit/contract.ts';
+import type { PgKeyedRequests } from '../../accounts/identity/adapters/pg-keyed-requests.ts';
 import type { IdentityService, ServiceToken } from '../../accounts/identity/contract.ts';
 import { CallAuditor } from './call-auditor.ts';
 import type {
@@ -25,7 +26,6 @@ import type {
 } from './contract.ts';
 import { matchesEtag } from '../../../api/validation/etags.ts';
 import { applySafetyHeaders, getHeaderRule } from '../../../api/codecs/server-headers.ts';
-import type { KeyedRequestStore } from '../../accounts/identity/keyed-request-store.ts';
 import { versionConflictError } from './request-rules.ts';
 import { StoredResponses } from './stored-responses.ts';
 import { countDecodedElements, decodeRequest } from '../../../api/codecs/decode-request.ts';
@@ -41,7 +41,7 @@ interface DispatcherOptions {
   readonly handlers: ServerHandlers;
   readonly identity: Pick<IdentityService, 'verifyServiceToken'>;
   readonly applications: Pick<ApplicationDirectory, 'find'>;
-  readonly keyedRequests: KeyedRequestStore;
+  readonly keyedRequests: PgKeyedRequests;
   readonly work: ApplicationWork;
   readonly codecs: BodyCodecPool;
   readonly audit: AuditLog;

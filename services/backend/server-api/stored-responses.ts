@@ -4,10 +4,10 @@ import type { ServerMethod } from '../../../api/codecs/server-methods.ts';
 import type { Timers } from '../../../core/clock.ts';
 import { ParleyError, type Code } from '../../../core/errors.ts';
 import type {
-  KeyClaim,
+  PgKeyedRequests,
   KeyedRequest,
-  KeyedRequestStore,
-} from '../../accounts/identity/keyed-request-store.ts';
+  KeyClaim,
+} from '../../accounts/identity/adapters/pg-keyed-requests.ts';
 import type { HandlerResponse } from './contract.ts';
 import { stringifySorted } from '../../../core/custom-data.ts';
 import { encodeInSlices } from '../../../platform/system/time-slices.ts';
@@ -31,10 +31,10 @@ const TRANSIENT_CODES: ReadonlySet<string> = new Set<Code>([
 ]);
 
 export class StoredResponses {
-  readonly #store: KeyedRequestStore;
+  readonly #store: PgKeyedRequests;
   readonly #timers: Timers;
 
-  constructor(store: KeyedRequestStore, timers: Timers) {
+  constructor(store: PgKeyedRequests, timers: Timers) {
     this.#store = store;
     this.#timers = timers;
   }

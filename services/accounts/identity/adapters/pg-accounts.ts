@@ -1,7 +1,7 @@
 /** Stores accounts in PostgreSQL. See name-encryption.ts for how names are stored. */
 import type { UserId } from '../../../../core/ids.ts';
 import type { DisabledFilter, Seen } from '../contract.ts';
-import type { AccountRow, AccountStore, InsertOutcome, ProfileWrite } from '../ports.ts';
+import type { AccountRow, InsertOutcome, ProfileWrite } from '../ports.ts';
 import {
   UniqueViolation,
   type Database,
@@ -224,7 +224,7 @@ const INSERT_CODE: Statement = {
  */
 const FOUND_PER_SHOWN = 8;
 
-export class PgAccounts implements AccountStore {
+export class PgAccounts {
   readonly #database: Pick<Database, 'query'>;
   readonly #encryption: NameEncryption;
 
@@ -233,6 +233,11 @@ export class PgAccounts implements AccountStore {
     this.#encryption = sealing;
   }
 
+  /**
+   * Atomically creates the account and consumes one use of the sign-up code. If both the name and the code are
+   * rejected, `no_code` takes precedence. If `subject` is given, the new account is linked to that provider account,
+   * and the result is `taken` if another account is already linked to it.
+   */
   async insertAccount(
     row: AccountRow,
     codeHash: Uint8Array | undefined,
@@ -270,6 +275,7 @@ export class PgAccounts implements AccountStore {
     }
   }
 
+  /** Stores a team's layout and notification level for a user who has never signed in. Call this before opening a session. */
   async applyTeamDefaults(userId: UserId): Promise<void> {
     await this.#database.query(APPLY_TEAM_DEFAULTS, [toUuid('usr', userId)]);
   }
@@ -288,6 +294,10 @@ export class PgAccounts implements AccountStore {
     return this.#toAccounts(await this.#database.query(BY_ID, [ids]));
   }
 
+  /**
+   * Returns the accounts whose username starts with the query, followed by those in which every query word is a prefix
+   * of some part of the name (core/name-search.ts).
+   */
   async searchAccounts(query: string, limit: number): Promise<readonly AccountRow[]> {
     const clear = this.#database.query(SEARCH, buildSearchValues(query, limit));
     if (!this.#encryption.isOn) return (await clear).map((row) => this.#toAccount(row));
@@ -308,6 +318,7 @@ export class PgAccounts implements AccountStore {
     return sorted.slice(0, limit).map(({ account }) => account);
   }
 
+  /** Returns the first page of searchable users, sorted by username. */
   async listFirstAccounts(limit: number): Promise<readonly AccountRow[]> {
     return this.#toAccounts(await this.#database.query(FIRST, [limit]));
   }
@@ -345,6 +356,7 @@ export class PgAccounts implements AccountStore {
     return (await this.#database.query(FIND_HANDLE, [key])).length > 0 ? 'taken' : 'stale';
   }
 
+  /** Returns false if the stored hash no longer equals `replaced`, which means that the password was changed concurrently. */
   async setPasswordHash(
     userId: UserId,
     { replaced, passwordHash }: { readonly replaced: string; readonly passwordHash: string },
@@ -353,10 +365,15 @@ export class PgAccounts implements AccountStore {
     return (await this.#database.query(SET_PASSWORD, values)).length === 1;
   }
 
+  /** Filters the given users down to those who can be messaged. Guests are excluded. */
   filterExisting(userIds: readonly UserId[]): Promise<readonly UserId[]> {
     return this.#queryUserIds(EXISTING, userIds);
   }
 
+  /**
+   * Returns disabled and erased users. The filter either checks a given list of users or selects all users disabled
+   * since a given time.
+   */
   async listDisabledUsers(filter: DisabledFilter): Promise<readonly UserId[]> {
     if ('among' in filter) return this.#queryUserIds(DISABLED_AMONG, filter.among);
     const rows = await this.#database.query(DISABLED_SINCE, [new Date(filter.sinceMs)]);
@@ -367,6 +384,7 @@ export class PgAccounts implements AccountStore {
     return this.#queryUserIds(HIDING_READS, userIds);
   }
 
+  /** Returns the users whose profile has changed since the given time, newest change first. */
   async listChangedProfiles(
     sinceMs: number,
     limit: number,
@@ -393,6 +411,7 @@ export class PgAccounts implements AccountStore {
     await this.#database.query(INSERT_CODE, [codeHash, uses, new Date(timeMs)]);
   }
 
+  /** Consumes one use of the code. Returns false if it is unknown, revoked or used up. */
   async consumeSignupCode(codeHash: Uint8Array, userId: UserId): Promise<boolean> {
     return (await this.#database.query(TAKE_CODE, [codeHash, toUuid('usr', userId)])).length === 1;
   }

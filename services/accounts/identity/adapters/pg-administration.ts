@@ -1,15 +1,9 @@
-/** PostgreSQL queries for the admin commands. */
+/**
+ * PostgreSQL queries for the admin commands. List methods return up to `limit` items following the key `after` ('' to
+ * start from the beginning).
+ */
 import { BUILT_IN, BUILT_IN_NAME } from '../../../../core/application.ts';
 import type { SessionId, UserId } from '../../../../core/ids.ts';
-import type {
-  AdministrationStore,
-  StorageUsage,
-  InviteRecord,
-  Page,
-  UserPage,
-  UserRecord,
-  UserSelector,
-} from '../administration-store.ts';
 import type { AppReference } from '../app-users/app-user-rules.ts';
 import type { ServiceToken, UserRole } from '../contract.ts';
 import type { ListedSession } from '../ports.ts';
@@ -35,6 +29,59 @@ import {
   readUserId,
   toUuid,
 } from '../../../../platform/database/rows.ts';
+
+interface Page {
+  readonly after: string;
+  readonly limit: number;
+}
+
+export interface UserPage {
+  /** Start after this user, or from the beginning if undefined. */
+  readonly after: UserId | undefined;
+  readonly limit: number;
+  /** Part of a name, folded with `foldName`. An empty string matches all users. */
+  readonly search: string;
+  readonly disabledOnly: boolean;
+  readonly unclaimedOnly?: boolean;
+  /** Ignored if there are too many names to decrypt. */
+  readonly sortByName?: boolean;
+}
+
+type UserSelector = { userId: UserId } | { username: string } | AppReference;
+
+/** The operator's view of a user. */
+export interface UserRecord {
+  readonly userId: UserId;
+  readonly username: string;
+  readonly displayName: string;
+  readonly createTimeMs: number;
+  readonly lastSeenTimeMs: number | undefined;
+  readonly disableTimeMs: number | undefined;
+  readonly role: UserRole;
+  /** Present only if an application manages the account. */
+  readonly externalId?: string;
+  /** Present only for an active imported account that has not been claimed. */
+  readonly unclaimed?: boolean;
+}
+
+/** How much file storage a user is using. */
+export interface StorageUsage {
+  readonly usedBytes: number;
+  /** Undefined if the user has the default quota. */
+  readonly ownBytesMax: number | undefined;
+  readonly isGuest: boolean;
+}
+
+/** An invite for PARLEY_SIGNUP=invite, without its code. */
+export interface InviteRecord {
+  /** A prefix of the code's hash, which identifies the code without revealing it. */
+  readonly inviteId: string;
+  /** Undefined if the invite was created by a version that did not record this. */
+  readonly uses: number | undefined;
+  readonly usesLeft: number;
+  readonly createTimeMs: number;
+  readonly revokeTimeMs: number | undefined;
+}
 
 const COUNT: Statement = {
   name: 'admin_users_count',
@@ -175,7 +222,7 @@ const LIST_TOKENS: Statement = {
 const USERS_READ = 1_000;
 const FIRST_ID = '00000000-0000-0000-0000-000000000000';
 
-export class PgAdministration implements AdministrationStore {
+export class PgAdministration {
   readonly #database: Database;
   readonly #sealer: FieldCipher;
 
@@ -189,6 +236,7 @@ export class PgAdministration implements AdministrationStore {
     return { total: readNumber(row, 'total'), disabled: readNumber(row, 'disabled') };
   }
 
+  /** Counts the users who have a device that has refreshed its session since `sinceMs`. All active devices refresh their sessions. */
   async countActive(sinceMs: number): Promise<number> {
     const [row = {}] = await this.#database.query(COUNT_ACTIVE, [new Date(sinceMs)]);
     return readNumber(row, 'active');
@@ -217,6 +265,7 @@ export class PgAdministration implements AdministrationStore {
     return this.#database.query(BY_EXTERNAL_ID, [hashExternalId(this.#sealer, id, externalId)]);
   }
 
+  /** Lists users in sign-up order by default. */
   async listUsers(page: UserPage): Promise<readonly UserRecord[]> {
     if (page.sortByName !== true || (await this.#database.query(ARE_MANY, [])).length > 0)
       return this.#scanUsers(page);
@@ -248,6 +297,7 @@ export class PgAdministration implements AdministrationStore {
     }
   }
 
+  /** Disables the account as of `timeMs`, or enables it if undefined. Returns false if nothing changed. */
   async setDisabled(userId: UserId, timeMs: number | undefined): Promise<boolean> {
     const user = toUuid('usr', userId);
     const changed =
@@ -257,6 +307,7 @@ export class PgAdministration implements AdministrationStore {
     return changed.length === 1;
   }
 
+  /** Returns false if the user already had this role. */
   async setRole(userId: UserId, role: UserRole, timeMs: number): Promise<boolean> {
     const values = [toUuid('usr', userId), role, new Date(timeMs)];
     return (await this.#database.query(SET_ROLE, values)).length === 1;
@@ -271,12 +322,14 @@ export class PgAdministration implements AdministrationStore {
     };
   }
 
+  /** An undefined value restores the default quota. */
   async setQuota(userId: UserId, bytesMax: number | undefined): Promise<void> {
     const user = toUuid('usr', userId);
     if (bytesMax === undefined) await this.#database.query(DROP_QUOTA, [user]);
     else await this.#database.query(SET_QUOTA, [user, bytesMax]);
   }
 
+  /** Lists active sessions, most recent sign-in first. */
   async listSessions(
     userId: UserId,
     { after, limit }: { readonly after: SessionId | undefined; readonly limit: number },
@@ -289,6 +342,7 @@ export class PgAdministration implements AdministrationStore {
     );
   }
 
+  /** Newest first. */
   async listInvites(
     page: Page & { readonly withoutClaims?: boolean },
   ): Promise<readonly InviteRecord[]> {
@@ -301,11 +355,13 @@ export class PgAdministration implements AdministrationStore {
     return row === undefined ? undefined : toInviteRecord(row);
   }
 
+  /** Returns false if the invite was already revoked or does not exist. */
   async revokeInvite(inviteId: string, timeMs: number): Promise<boolean> {
     const revoked = await this.#database.query(REVOKE_INVITE, [inviteId, new Date(timeMs)]);
     return revoked.length > 0;
   }
 
+  /** Oldest first. */
   async listServiceTokens({ after, limit }: Page): Promise<readonly ServiceToken[]> {
     const values = [after === '' ? null : after, limit];
     return (await this.#database.query(LIST_TOKENS, values)).map(toServiceToken);

@@ -10,12 +10,7 @@ import {
   toUuid,
 } from '../../../../platform/database/rows.ts';
 import { isAppUser } from '../app-users/app-user-rules.ts';
-import type {
-  AppUser,
-  AppUserStore,
-  SessionRequest,
-  UserQuery,
-} from '../app-users/app-user-store.ts';
+import type { AppUser, SessionRequest, UserQuery } from '../app-users/app-user-store.ts';
 import type { SessionRow } from '../ports.ts';
 import {
   encryptDetails,
@@ -128,7 +123,7 @@ const PRUNE: Statement = {
   text: 'delete from app_revocations where revoked_at < $1',
 };
 
-export class PgAppUsers implements AppUserStore {
+export class PgAppUsers {
   readonly #database: Database;
   readonly #encryption: NameEncryption;
   readonly #index: PgAppUserIndex;
@@ -139,6 +134,7 @@ export class PgAppUsers implements AppUserStore {
     this.#index = new PgAppUserIndex(database, encryption.sealer);
   }
 
+  /** Returns false while older nodes may be running. They would neither restrict these users nor erase their data. */
   async prepare(areNodesUpgraded: () => Promise<boolean>): Promise<boolean> {
     // Push token encryption starts at the same feature level, and its marker can be read even while a node is down.
     if (!(await isPushEncryptionOn(this.#database)) && !(await areNodesUpgraded())) return false;
@@ -157,10 +153,12 @@ export class PgAppUsers implements AppUserStore {
     );
   }
 
+  /** Returns every user who has the terms, and possibly others, in the order of their IDs. */
   listCandidates(application: ApplicationId, query: UserQuery): Promise<readonly AppUser[]> {
     return this.#index.listCandidates(application, query);
   }
 
+  /** Returns the users that were inserted, skipping those whose external ID is taken. */
   async insert(application: ApplicationId, users: readonly AppUser[]): Promise<readonly AppUser[]> {
     if (users.length === 0) return [];
     const rows = await this.#database.query(INSERT, [
@@ -176,6 +174,7 @@ export class PgAppUsers implements AppUserStore {
     return users.filter(({ userId }) => inserted.has(userId));
   }
 
+  /** Locks the users, applies `change` and returns the results. A user that `change` returns as is is not written. */
   async update(
     application: ApplicationId,
     externalIds: readonly string[],
@@ -201,6 +200,7 @@ export class PgAppUsers implements AppUserStore {
     );
   }
 
+  /** Extends or creates the device's session. Returns undefined if the user is disabled or deleted. */
   openSession({ device, fresh, validUntilMs }: SessionRequest): Promise<SessionRow | undefined> {
     const deviceId = toUuid('dev', fresh.deviceId);
     const times = [fresh.createTimeMs, fresh.refreshExpireTimeMs, fresh.expireTimeMs, validUntilMs];
@@ -228,11 +228,13 @@ export class PgAppUsers implements AppUserStore {
     return rows.map(readSessionId);
   }
 
+  /** Returns the user's devices, except the `kept` most recently used. */
   async listExcessDevices(userId: UserId, kept: number): Promise<readonly DeviceId[]> {
     const rows = await this.#database.query(EXCESS_DEVICES, [toUuid('usr', userId), kept]);
     return rows.map(readDeviceId);
   }
 
+  /** Invalidates the application JWTs that were issued up to this time. */
   async revokeJwts(
     application: ApplicationId,
     externalIds: readonly string[],

@@ -1,12 +1,5 @@
 /** Stores bots in PostgreSQL, alongside their accounts. */
-import type { UserId } from '../../../../core/ids.ts';
-import type {
-  BotAddress,
-  BotStore,
-  BotTokenRow,
-  BotSummary,
-  BotTokenRecord,
-} from '../bot-store.ts';
+import type { UserId, DeviceId, SessionId } from '../../../../core/ids.ts';
 import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
 import type { Database, Row, Statement } from '../../../../platform/database/database.ts';
 import {
@@ -20,6 +13,42 @@ import {
   readUserId,
   toUuid,
 } from '../../../../platform/database/rows.ts';
+
+/**
+ * `chat`: can do everything that a member can. `send`: can only send messages. `hook`: can only send messages to one
+ * conversation, through a URL that does not require a separate token.
+ */
+export type BotScope = 'chat' | 'send' | 'hook';
+
+export interface BotTokenRow {
+  readonly userId: UserId;
+  readonly deviceId: DeviceId;
+  /** A token is valid as long as its session is. */
+  readonly sessionId: SessionId;
+  readonly scope: BotScope;
+  /** For a webhook, the only conversation that it can post to. Otherwise ''. */
+  readonly conversationId: string;
+  /** The user who created the hook. */
+  readonly creatorId: UserId | undefined;
+  readonly createTimeMs: number;
+}
+
+interface BotTokenRecord extends BotTokenRow {
+  readonly isRevoked: boolean;
+  readonly isSuspended: boolean;
+}
+
+interface BotAddress {
+  readonly url: string;
+  /** The secret used to sign requests to the URL. */
+  readonly secret: string;
+}
+
+interface BotSummary {
+  readonly userId: UserId;
+  /** The number of active tokens. */
+  readonly tokens: number;
+}
 
 const COLUMNS = `t.user_id, t.device_id, t.session_id, t.scope, t.conversation_id, t.creator_id,
   t.created_at`;
@@ -75,7 +104,7 @@ const LIST: Statement = {
   isRead: true,
 };
 
-export class PgBots implements BotStore {
+export class PgBots {
   readonly #database: Database;
   readonly #sealer: FieldCipher;
 
@@ -107,17 +136,20 @@ export class PgBots implements BotStore {
     };
   }
 
+  /** Lists a conversation's active hooks, or all active hooks if the ID is '', newest first. */
   async listHooks(conversationId: string, limit: number): Promise<readonly BotTokenRow[]> {
     const where = conversationId === '' ? null : toUuid('cnv', conversationId);
     return (await this.#database.query(HOOKS, [where, limit])).map(toBotToken);
   }
 
+  /** Sets the URL that receives the bot's updates. Pass undefined to remove it. */
   async setBotUrl(userId: UserId, at: BotAddress | undefined): Promise<void> {
     const user = toUuid('usr', userId);
     if (at === undefined) await this.#database.query(UNSET_URL, [user]);
     else await this.#database.query(SET_URL, [user, this.#sealer.seal(getUrlContext(userId), at)]);
   }
 
+  /** Lists the URLs of bots that are not disabled. */
   async listBotUrls(limit: number): Promise<readonly (BotAddress & { readonly userId: UserId })[]> {
     const rows = await this.#database.query(URLS, [limit]);
     return rows.map((row) => {
@@ -129,11 +161,13 @@ export class PgBots implements BotStore {
     });
   }
 
+  /** `commands` must already be serialized for storage. */
   async setCommands(userId: UserId, commands: string, timeMs: number): Promise<void> {
     const values = [toUuid('usr', userId), commands, new Date(timeMs)];
     await this.#database.query(SET_COMMANDS, values);
   }
 
+  /** Lists the bots that are not disabled, oldest first, starting after `after`. */
   async listBots(after: UserId | undefined, limit: number): Promise<readonly BotSummary[]> {
     const behind = after === undefined ? null : toUuid('usr', after);
     const rows = await this.#database.query(LIST, [behind, limit]);

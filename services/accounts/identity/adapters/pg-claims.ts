@@ -10,8 +10,24 @@ import {
   readUserId,
   toUuid,
 } from '../../../../platform/database/rows.ts';
-import type { ClaimCode, ClaimRecord, ClaimStore } from '../claim-store.ts';
 import { readNames } from './name-columns.ts';
+
+/** See `Claim` in claims.proto. */
+export interface ClaimRecord {
+  readonly userId: UserId;
+  readonly username: string;
+  readonly displayName: string;
+  readonly email: string;
+  readonly state: 'arrived' | 'failed' | 'mailed' | 'linked' | 'revoked' | 'new';
+  readonly mailTimeMs: number | undefined;
+  readonly mailError: string;
+}
+
+export interface ClaimCode {
+  readonly userId: UserId;
+  readonly codeHash: Uint8Array;
+  readonly timeMs: number;
+}
 
 /** The IDs of imported accounts have the timestamp 0. */
 export const HAS_IMPORTED_ID = `users.user_id < '00000000-0001-0000-0000-000000000000'`;
@@ -97,7 +113,7 @@ const FINISH: Statement = {
 const RESET = `update account_claims set mailed_at = null, mail_error = '', sending_until = null,
   old_codes_ended = true`;
 
-export class PgClaims implements ClaimStore {
+export class PgClaims {
   readonly #database: Database;
   readonly #cipher: FieldCipher;
 
@@ -106,6 +122,7 @@ export class PgClaims implements ClaimStore {
     this.#cipher = cipher;
   }
 
+  /** Records that an import included the account. The address is stored only if the account is unclaimed and has none. */
   async register(userId: UserId, email: string): Promise<void> {
     await this.#database.query(REGISTER, [toUuid('usr', userId), this.#encrypt(userId, email)]);
   }
@@ -125,29 +142,38 @@ export class PgClaims implements ClaimStore {
     return row && this.#toRecord(row);
   }
 
+  /** Returns false if the account has a password, uses single sign-on, or cannot sign in. */
   async addCode(code: ClaimCode): Promise<boolean> {
     return (await this.#database.query(ADD_CODE, toValues(code))).length === 1;
   }
 
+  /**
+   * Stores the code and returns the address to send it to. Returns undefined if there is no address, if another call is
+   * sending, or if an email was sent after `mailedBeforeMs`.
+   */
   async beginMail(code: ClaimCode, mailedBeforeMs: number): Promise<string | undefined> {
     const times = [new Date(code.timeMs + SENDING_MS), new Date(mailedBeforeMs)];
     const [row] = await this.#database.query(BEGIN_MAIL, [...toValues(code), ...times]);
     return this.#decrypt(code.userId, row);
   }
 
+  /** An `error` other than '' deletes the code. */
   async endMail(code: ClaimCode, error: string): Promise<void> {
     await this.#database.query(END_MAIL, [...toValues(code), error]);
   }
 
+  /** Invalidates all of the account's codes. */
   revoke(userId: UserId, timeMs: number): Promise<void> {
     return this.#reset(userId, 'revoked_at = $2', new Date(timeMs));
   }
 
+  /** Also invalidates all of the account's codes. */
   setEmail(userId: UserId, email: string): Promise<void> {
     const assignments = 'encrypted_email = $2, revoked_at = null';
     return this.#reset(userId, assignments, this.#encrypt(userId, email) ?? REMOVED_EMAIL);
   }
 
+  /** Deletes the address and the codes. Returns the address if the code that claimed the account was sent there. */
   async finish(userId: UserId, codeHash: Uint8Array): Promise<string | undefined> {
     const [row] = await this.#database.query(FINISH, [toUuid('usr', userId), codeHash]);
     return this.#decrypt(userId, row);

@@ -4,7 +4,7 @@
  */
 import type { UserId } from '../../../../core/ids.ts';
 import type { ContactChange } from '../contract.ts';
-import type { ContactsQuery, ContactStore, KeyedContact } from '../ports.ts';
+import type { ContactsQuery, KeyedContact } from '../ports.ts';
 import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
 import type { Database, Row, Statement } from '../../../../platform/database/database.ts';
 import { buildHorizonFilter } from '../../../../platform/database/change-horizon.ts';
@@ -62,7 +62,11 @@ const PRUNE: Statement = {
   text: 'delete from contacts where is_over and changed_at < $1 and untold = 0',
 };
 
-export class PgContacts implements ContactStore {
+/**
+ * Stores one row for each (user, contact) pair. A removed contact is retained for a while so that devices can sync the
+ * removal.
+ */
+export class PgContacts {
   readonly #database: Database;
   readonly #sealer: FieldCipher;
 
@@ -71,6 +75,10 @@ export class PgContacts implements ContactStore {
     this.#sealer = sealer;
   }
 
+  /**
+   * Writes the contact and marks it as not yet sent to the log. The new row's timestamp is always later than the
+   * previous row's. Returns `full` if the user has too many contacts.
+   */
   async setContact(change: ContactChange, countMax: number): Promise<ContactChange | 'full'> {
     const { ownerId, userId, state, updateTimeMs } = change;
     const key = this.#hashPair(ownerId, userId);
@@ -81,16 +89,22 @@ export class PgContacts implements ContactStore {
     return row === undefined ? 'full' : this.#toContact(row);
   }
 
-  /** A later change may have reached the log before this one. In that case, `listUnsettled` returns the later change again. */
+  /**
+   * Records that this row has been written to the log. The row stays marked as unsent if another call for the same pair
+   * of users is still pending.
+   * A later change may have reached the log before this one. In that case, `listUnsettled` returns the later change again.
+   */
   async markSettled({ ownerId, userId, updateTimeMs }: ContactChange): Promise<void> {
     const key = this.#hashPair(ownerId, userId);
     await this.#database.query(SETTLED, [toUuid('usr', ownerId), key, new Date(updateTimeMs)]);
   }
 
+  /** Returns the rows that were written before the given time and have not been sent to the log yet. */
   async listUnsettled(beforeMs: number, limit: number): Promise<readonly ContactChange[]> {
     return this.#toContacts(await this.#database.query(UNSETTLED, [new Date(beforeMs), limit]));
   }
 
+  /** Records that the row's current state has been written to the log. Does nothing if the row has changed since. */
   async markAllSettled({ ownerId, userId, updateTimeMs }: ContactChange): Promise<void> {
     const key = this.#hashPair(ownerId, userId);
     await this.#database.query(ALL_SETTLED, [toUuid('usr', ownerId), key, new Date(updateTimeMs)]);
@@ -105,6 +119,7 @@ export class PgContacts implements ContactStore {
     return this.#toContacts(await this.#database.query(LIST, values));
   }
 
+  /** Returns all rows between the user and these other users, in both directions. */
   async listBetween(userId: UserId, others: readonly UserId[]): Promise<readonly ContactChange[]> {
     const keys = others.flatMap((other) => [
       this.#hashPair(userId, other),
@@ -133,6 +148,7 @@ export class PgContacts implements ContactStore {
     return this.#toContacts(rows).toReversed();
   }
 
+  /** Deletes contacts that were removed before the given time. */
   async pruneContacts(endedBeforeMs: number): Promise<void> {
     await this.#database.query(PRUNE, [new Date(endedBeforeMs)]);
   }

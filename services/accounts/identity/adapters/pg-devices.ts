@@ -1,6 +1,6 @@
 /** Stores devices in PostgreSQL. */
 import type { DeviceId, UserId } from '../../../../core/ids.ts';
-import type { DeviceRow, DeviceStore } from '../ports.ts';
+import type { DeviceRow } from '../ports.ts';
 import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
 import type { Database, Row, Statement, Value } from '../../../../platform/database/database.ts';
 import { toDeviceColumns, readDeviceNames } from './name-columns.ts';
@@ -67,7 +67,7 @@ const REMOVE: Statement = {
   text: 'delete from devices where device_id = $1 and user_id = $2 returning device_id',
 };
 
-export class PgDevices implements DeviceStore {
+export class PgDevices {
   readonly #database: Database;
   readonly #encryption: NameEncryption;
 
@@ -101,6 +101,10 @@ export class PgDevices implements DeviceStore {
     return rows.map((row) => this.#toDevice(row));
   }
 
+  /**
+   * Returns undefined if the device was changed or removed concurrently. If any other device is registered with the
+   * same push destination, that registration is removed, since it must belong to a previous owner.
+   */
   async updateDevice(row: DeviceRow, version: number): Promise<DeviceRow | undefined> {
     const { sealer } = this.#encryption;
     const id = toUuid('dev', row.deviceId);

@@ -2,7 +2,6 @@
 import { ParleyError } from '../../../../core/errors.ts';
 import type { UserId } from '../../../../core/ids.ts';
 import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
-import type { FactorRow, FactorStore } from '../sign-in/factor-store.ts';
 import type { Database, Row, Statement } from '../../../../platform/database/database.ts';
 import {
   readBytes,
@@ -13,6 +12,37 @@ import {
   readUserId,
   toUuid,
 } from '../../../../platform/database/rows.ts';
+
+export const FACTOR_KINDS = ['totp', 'passkey'] as const;
+export type FactorKind = (typeof FACTOR_KINDS)[number];
+
+interface TotpSecret {
+  readonly kind: 'totp';
+  /** In base32, as authenticator apps expect. */
+  readonly secret: string;
+}
+
+export interface PasskeySecret {
+  readonly kind: 'passkey';
+  readonly credentialId: string;
+  /** Encoded as base64url. */
+  readonly publicKey: string;
+  readonly transports: readonly string[];
+}
+
+export interface FactorRow {
+  /** A UUID. */
+  readonly factorId: string;
+  readonly userId: UserId;
+  readonly name: string;
+  readonly proof: TotpSecret | PasskeySecret;
+  /** For TOTP, the counter of the last code used. For a passkey, its last signature counter. */
+  readonly counter: number;
+  readonly createTimeMs: number;
+  readonly useTimeMs: number | undefined;
+  /** This flag is set on all of the account's passkeys whenever the password changes, in case an attacker added one of them. */
+  readonly needsPassword?: boolean;
+}
 
 const COLUMNS = 'factor_id, user_id, sealed, counter, created_at, used_at, needs_password';
 const LIST: Statement = {
@@ -60,7 +90,7 @@ const COUNT_CODES: Statement = {
   isRead: true,
 };
 
-export class PgFactors implements FactorStore {
+export class PgFactors {
   readonly #database: Database;
   readonly #sealer: FieldCipher;
 
@@ -69,6 +99,7 @@ export class PgFactors implements FactorStore {
     this.#sealer = sealer;
   }
 
+  /** Oldest first. */
   async listFactors(userId: UserId): Promise<readonly FactorRow[]> {
     const rows = await this.#database.query(LIST, [toUuid('usr', userId)]);
     return rows.map((row) => this.#toFactor(row));
@@ -79,6 +110,7 @@ export class PgFactors implements FactorStore {
     return row === undefined ? undefined : this.#toFactor(row);
   }
 
+  /** Returns false if the passkey is already registered. */
   async insertFactor(row: FactorRow): Promise<boolean> {
     const { factorId, userId, name, proof, counter, createTimeMs } = row;
     const rows = await this.#database.query(INSERT, [
@@ -93,25 +125,30 @@ export class PgFactors implements FactorStore {
     return rows.length === 1;
   }
 
+  /** Returns false if this counter value or a later one was already used. Passkeys without a counter always report 0. */
   async useFactor(factorId: string, counter: number, timeMs: number): Promise<boolean> {
     const values = [factorId, counter, new Date(timeMs)];
     return (await this.#database.query(USE, values)).length === 1;
   }
 
+  /** Clears `needsPassword`. */
   async confirmPasskey(factorId: string): Promise<void> {
     await this.#database.query(CONFIRM, [factorId]);
   }
 
+  /** Returns false if the user does not have a factor with this ID. */
   async removeFactor(userId: UserId, factorId: string): Promise<boolean> {
     const values = [toUuid('usr', userId), factorId];
     return (await this.#database.query(REMOVE, values)).length === 1;
   }
 
+  /** Replaces the previous codes. An empty list just deletes them. */
   async setRecoveryCodes(userId: UserId, codes: readonly string[]): Promise<void> {
     const hashes = codes.map((code) => this.#hashRecoveryCode(userId, code));
     await this.#database.query(SET_CODES, [toUuid('usr', userId), hashes]);
   }
 
+  /** Returns false if the code is invalid or already used. */
   async consumeRecoveryCode(userId: UserId, code: string): Promise<boolean> {
     const values = [toUuid('usr', userId), this.#hashRecoveryCode(userId, code)];
     return (await this.#database.query(TAKE_CODE, values)).length === 1;

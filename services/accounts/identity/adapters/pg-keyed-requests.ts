@@ -4,7 +4,23 @@
  */
 import type { Database, Statement, Value } from '../../../../platform/database/database.ts';
 import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
-import type { KeyClaim, KeyedRequest, KeyedRequestStore } from '../keyed-request-store.ts';
+
+export interface KeyedRequest {
+  readonly caller: string;
+  readonly method: string;
+  readonly key: string;
+  /** Equal for requests with the same content. */
+  readonly fingerprint: string;
+}
+
+export type KeyClaim =
+  | {
+      readonly state: 'claimed';
+      readonly finish: (response: Uint8Array) => Promise<unknown>;
+      readonly release: () => Promise<unknown>;
+    }
+  | { readonly state: 'done'; readonly response: Uint8Array }
+  | { readonly state: 'running' | 'conflict' };
 
 /** Responses contain profiles, which must not outlast an erasure for long. */
 const RETENTION = "interval '1 hour'";
@@ -44,7 +60,7 @@ const PRUNE: Statement = {
     returning 1`,
 };
 
-export class PgKeyedRequests implements KeyedRequestStore {
+export class PgKeyedRequests {
   readonly #database: Database;
   readonly #cipher: FieldCipher;
 
@@ -53,6 +69,7 @@ export class PgKeyedRequests implements KeyedRequestStore {
     this.#cipher = cipher;
   }
 
+  /** Among concurrent requests with the same caller, method and key, only one gets `claimed`. */
   async claim({ caller, method, key, fingerprint }: KeyedRequest): Promise<KeyClaim> {
     const id = [caller, method, this.#cipher.hash('idempotency key', key).toString('hex')];
     const requestHash = this.#cipher.hash('keyed request', fingerprint).toString('hex');

@@ -1,7 +1,6 @@
 /** Stores public keys and key packages in PostgreSQL. */
-import type { UserId } from '../../../../core/ids.ts';
-import type { AccountKeys, ClaimedPackage } from '../key-types.ts';
-import type { KeysQuery, KeysWrite, PublicKeyStore } from '../key-stores.ts';
+import type { UserId, DeviceId } from '../../../../core/ids.ts';
+import type { AccountKeys, ClaimedPackage, PutKeysRequest } from '../key-types.ts';
 import type {
   Database,
   DatabaseSession,
@@ -15,6 +14,26 @@ import {
   readUserId,
   toUuid,
 } from '../../../../platform/database/rows.ts';
+
+interface KeysWrite extends PutKeysRequest {
+  readonly userId: UserId;
+  /** The uploading device, which is considered able to read encrypted conversations from now on. */
+  readonly deviceId: DeviceId;
+  readonly timeMs: number;
+  /** The maximum number of packages to keep. Older ones are dropped. */
+  readonly packagesMax: number;
+  /** A package that was claimed after this time is not restored if it is uploaded again. */
+  readonly claimsKeptSinceMs: number;
+}
+
+interface KeysQuery {
+  readonly userIds: readonly UserId[];
+  /** The user whose packages are counted. */
+  readonly callerId: UserId;
+  readonly timeMs: number;
+  /** Devices that have not been seen since this time are ignored. */
+  readonly activeSinceMs: number;
+}
 
 /** Locks the row until the transaction ends, which serializes key uploads from two devices. */
 const PUT_KEY = `insert into account_keys as known (user_id, account_key, last_package, since_at)
@@ -80,13 +99,14 @@ const CLAIM: Statement = {
     from asked a left join oldest o on o.user_id = a.user_id`,
 };
 
-export class PgPublicKeys implements PublicKeyStore {
+export class PgPublicKeys {
   readonly #database: Database;
 
   constructor(database: Database) {
     this.#database = database;
   }
 
+  /** Returns the number of remaining packages. If the account has a different key, returns `other-key` and does not change anything. */
   putKeys(put: KeysWrite): Promise<number | 'other-key'> {
     return this.#database.shortSession((session) =>
       inTransaction(session, () => putInSession(session, put)),
@@ -109,6 +129,11 @@ export class PgPublicKeys implements PublicKeyStore {
     }));
   }
 
+  /**
+   * Claims one package from each user. If any user has run out of packages, nothing is claimed. That user is then
+   * omitted from the result, and the other users' packages are empty. A package is also empty if another caller has
+   * just claimed the last one.
+   */
   async claimPackages(
     userIds: readonly UserId[],
     timeMs: number,

@@ -1,8 +1,7 @@
 /** Stores reports in PostgreSQL. The reported user, the text and the messages are encrypted. */
 import { ParleyError } from '../../../../core/errors.ts';
-import { decodeId } from '../../../../core/ids.ts';
-import type { CreatedReport } from '../contract.ts';
-import type { NewReport, ReportAction, ReportRow, ReportStore } from '../report-store.ts';
+import { decodeId, type UserId } from '../../../../core/ids.ts';
+import type { CreatedReport, ReportedMessage } from '../contract.ts';
 import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
 import type { Database, Row, Statement } from '../../../../platform/database/database.ts';
 import {
@@ -13,6 +12,32 @@ import {
   readUserId,
   toUuid,
 } from '../../../../platform/database/rows.ts';
+
+export interface ReportRow extends CreatedReport {
+  readonly reporterId: UserId;
+  readonly userId: UserId;
+  readonly conversationId: string;
+  readonly messages: readonly ReportedMessage[];
+  readonly text: string;
+  readonly closeTimeMs: number | undefined;
+}
+
+/** Records that an operator viewed or closed a report. */
+export interface ReportAction {
+  readonly timeMs: number;
+  readonly act: 'read' | 'closed';
+  /** The operator's name, as reported by the operator's machine. */
+  readonly by: string;
+  readonly note: string;
+}
+
+interface NewReport {
+  readonly row: ReportRow;
+  readonly requestId: string;
+  /** A reporter may submit at most `countMax` reports in the period that starts at this time. */
+  readonly sinceMs: number;
+  readonly countMax: number;
+}
 
 const COLUMNS = 'report_id, reporter_id, sealed, created_at, closed_at';
 
@@ -60,7 +85,7 @@ const PRUNE: Statement = {
 
 type EncryptedFields = Pick<ReportRow, 'userId' | 'conversationId' | 'messages' | 'text'>;
 
-export class PgReports implements ReportStore {
+export class PgReports {
   readonly #database: Database;
   readonly #sealer: FieldCipher;
 
@@ -69,6 +94,7 @@ export class PgReports implements ReportStore {
     this.#sealer = sealer;
   }
 
+  /** If the request is a duplicate, returns the existing report. */
   async insertReport(report: NewReport): Promise<CreatedReport | 'limited'> {
     const { row, requestId, sinceMs, countMax } = report;
     const { reportId, reporterId, createTimeMs, userId, conversationId, messages, text } = row;
@@ -94,6 +120,7 @@ export class PgReports implements ReportStore {
     return 'limited';
   }
 
+  /** Returns reports newest first. `after` is the ID of the last report seen, or '' to start from the beginning. */
   async listReports(page: {
     readonly after: string;
     readonly limit: number;
@@ -109,6 +136,7 @@ export class PgReports implements ReportStore {
     return row === undefined ? undefined : this.#toReport(row);
   }
 
+  /** Returns false if the report was already closed. */
   async closeReport(reportId: string, timeMs: number): Promise<boolean> {
     const closed = await this.#database.query(CLOSE, [parseReportId(reportId), new Date(timeMs)]);
     return closed.length === 1;
@@ -119,6 +147,7 @@ export class PgReports implements ReportStore {
     await this.#database.query(INSERT_ACT, [parseReportId(reportId), new Date(timeMs), sealed]);
   }
 
+  /** Oldest first. */
   async listActions(reportId: string): Promise<readonly ReportAction[]> {
     const rows = await this.#database.query(LIST_ACTS, [parseReportId(reportId)]);
     return rows.map((row) => {

@@ -1,6 +1,6 @@
 /** Stores wrapped keys and service tokens in PostgreSQL. */
 import { SERVICE_SCOPES, type ServiceToken } from '../contract.ts';
-import type { KeyStore, ServiceTokenStore, StoredKey } from '../ports.ts';
+import type { StoredKey } from '../ports.ts';
 import type { Database, Row, Statement } from '../../../../platform/database/database.ts';
 import {
   readBytes,
@@ -23,7 +23,7 @@ const INSERT_KEY: Statement = {
     values ($1, $2, $3, $4, $5) on conflict (key_id) do nothing`,
 };
 
-export class PgKeys implements KeyStore {
+export class PgKeys {
   readonly #database: Database;
 
   constructor(database: Database) {
@@ -41,6 +41,10 @@ export class PgKeys implements KeyStore {
     }));
   }
 
+  /**
+   * Does nothing if a key with that ID already exists, so if two nodes start at the same time, only one of them inserts
+   * its key.
+   */
   async insertKey(key: StoredKey): Promise<void> {
     const { keyId, kind, wrapped, publicKey, createTimeMs } = key;
     const values = [keyId, kind, Buffer.from(wrapped), publicKey, new Date(createTimeMs)];
@@ -70,7 +74,7 @@ const REVOKE_TOKEN: Statement = {
     where token_id = $1 returning ${TOKEN_COLUMNS}`,
 };
 
-export class PgServiceTokens implements ServiceTokenStore {
+export class PgServiceTokens {
   readonly #database: Database;
 
   constructor(database: Database) {

@@ -4,7 +4,7 @@
  */
 import type { SessionId, UserId } from '../../../../core/ids.ts';
 import type { Revocation } from '../contract.ts';
-import type { ListedSession, RevokeMatch, Rotation, SessionRow, SessionStore } from '../ports.ts';
+import type { ListedSession, RevokeMatch, Rotation, SessionRow } from '../ports.ts';
 import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
 import type { Database, Row, Statement } from '../../../../platform/database/database.ts';
 import { buildHorizonFilter } from '../../../../platform/database/change-horizon.ts';
@@ -123,7 +123,7 @@ const PRUNE: Statement = {
     and (revoked_at is null or announced_at is not null)`,
 };
 
-export class PgSessions implements SessionStore {
+export class PgSessions {
   readonly #database: Database;
   readonly #sealer: FieldCipher;
   readonly #rotations = new CallBatcher({
@@ -186,6 +186,7 @@ export class PgSessions implements SessionStore {
     return row === undefined ? undefined : toSession(row);
   }
 
+  /** Atomically increments an active session's refresh count by two, regardless of its current value. */
   async skipToken(rotation: Omit<Rotation, 'refreshCount'>): Promise<SessionRow | undefined> {
     const { sessionId, timeMs, refreshTtlMs } = rotation;
     const values = [toUuid('ses', sessionId), new Date(timeMs), new Date(timeMs + refreshTtlMs)];
@@ -198,6 +199,7 @@ export class PgSessions implements SessionStore {
     return row === undefined ? undefined : toSession(row);
   }
 
+  /** Returns the user's active sessions, most recently used first. */
   async listSessions(
     userId: UserId,
     timeMs: number,
@@ -211,6 +213,7 @@ export class PgSessions implements SessionStore {
     return rows.map((row) => toListedSession(row, this.#sealer));
   }
 
+  /** Counts the sessions that have not been pruned. */
   async countSessions(
     userId: UserId,
   ): Promise<{ readonly total: number; readonly revoked: number }> {
@@ -218,6 +221,7 @@ export class PgSessions implements SessionStore {
     return { total: readNumber(row, 'total'), revoked: readNumber(row, 'revoked') };
   }
 
+  /** Revokes the user's matching active sessions and returns them. */
   async revoke(match: RevokeMatch, timeMs: number): Promise<readonly Revocation[]> {
     const { userId, sessionId, deviceId, exceptSessionId } = match;
     const rows = await this.#database.query(REVOKE, [
@@ -246,6 +250,7 @@ export class PgSessions implements SessionStore {
     return rows.map(toRevocation);
   }
 
+  /** Deletes sessions that expired before the given time, except those whose revocation has not been published yet. */
   async prune(expiredBeforeMs: number): Promise<void> {
     await this.#database.query(PRUNE, [new Date(expiredBeforeMs)]);
   }

@@ -1,12 +1,21 @@
-/** Stores sign-in steps and provider accounts in PostgreSQL. */
+/** Stores sign-in steps and provider accounts in PostgreSQL. Personal data is encrypted or stored as a keyed hash. */
 import type { UserId } from '../../../../core/ids.ts';
 import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
 import { normalizeEmail } from '../sign-in/email.ts';
-import type { SignInStore } from '../sign-in/sign-in-store.ts';
 import type { Database, Statement } from '../../../../platform/database/database.ts';
 import { inTransaction } from '../../../../platform/database/migrate.ts';
 import { readBytes, readUserId, toUuid } from '../../../../platform/database/rows.ts';
 import { HAS_IMPORTED_ID } from './pg-claims.ts';
+
+export interface StepStore {
+  insertStep(ticketHash: Uint8Array, step: object, expireTimeMs: number): Promise<void>;
+  /** Counts an attempt. Returns undefined if the step does not exist, has expired or has reached `triesMax`. */
+  tryStep(ticketHash: Uint8Array, triesMax: number, timeMs: number): Promise<object | undefined>;
+  /** If several callers complete a step concurrently, this returns true for only one of them. */
+  consumeStep(ticketHash: Uint8Array): Promise<boolean>;
+  /** Deletes steps that expired before the given time. */
+  pruneSteps(timeMs: number): Promise<void>;
+}
 
 const INSERT_STEP: Statement = {
   name: 'sign_in_steps_insert',
@@ -70,7 +79,7 @@ const WITH_EMAIL: Statement = {
   isRead: true,
 };
 
-export class PgSignIn implements SignInStore {
+export class PgSignIn {
   readonly #database: Pick<Database, 'query' | 'shortSession'>;
   readonly #sealer: FieldCipher;
 
@@ -104,12 +113,14 @@ export class PgSignIn implements SignInStore {
     await this.#database.query(PRUNE_STEPS, [new Date(timeMs)]);
   }
 
+  /** Returns the user linked to this provider account. */
   async findProviderAccount(subject: string): Promise<UserId | undefined> {
     const values = [hashSubject(this.#sealer, subject)];
     const [row] = await this.#database.query(FIND_PROVIDER, values);
     return row === undefined ? undefined : readUserId(row);
   }
 
+  /** Returns false if either the subject or the account is already linked. */
   async linkProviderAccount(subject: string, userId: UserId): Promise<boolean> {
     const id = toUuid('usr', userId);
     const linked = await this.#database.shortSession((session) =>
@@ -124,6 +135,7 @@ export class PgSignIn implements SignInStore {
     return linked.length === 1;
   }
 
+  /** Returns false if the account was not linked. */
   async unlinkProviderAccounts(userId: UserId): Promise<boolean> {
     return (await this.#database.query(UNLINK_PROVIDER, [toUuid('usr', userId)])).length > 0;
   }
@@ -139,6 +151,7 @@ export class PgSignIn implements SignInStore {
     return String(this.#sealer.open(`email ${id}`, readBytes(row, 'sealed')));
   }
 
+  /** Passing undefined removes the account's address. */
   async setEmail(userId: UserId, email: string | undefined): Promise<void> {
     const id = toUuid('usr', userId);
     if (email === undefined) await this.#database.query(REMOVE_EMAIL, [id]);
@@ -148,6 +161,7 @@ export class PgSignIn implements SignInStore {
     }
   }
 
+  /** Several accounts can share an address. */
   async findUsersByEmail(email: string, limit: number): Promise<readonly UserId[]> {
     const rows = await this.#database.query(WITH_EMAIL, [this.#hashEmail(email), limit]);
     return rows.map((row) => readUserId(row));

@@ -1,19 +1,39 @@
-/** Stores sign-up requests in PostgreSQL, encrypted at rest. */
+/** Stores the sign-ups that wait for an admin's approval, encrypted at rest. An applicant has no account until then. */
 import type { Database, Row, Statement } from '../../../../platform/database/database.ts';
 import { inTransaction } from '../../../../platform/database/migrate.ts';
 import { readBytes, readNumber, readText, readTime } from '../../../../platform/database/rows.ts';
 import type { AccountRow } from '../ports.ts';
-import type {
-  Applicant,
-  ApplicantKey,
-  QueueOutcome,
-  QueueTerms,
-  SignupRequest,
-  SignupRequestStore,
-} from '../sign-in/signup-request-store.ts';
 import type { NameEncryption } from './name-encryption.ts';
 import { PgAccounts } from './pg-accounts.ts';
 import { PgSignIn } from './pg-sign-in.ts';
+
+export interface Applicant extends Pick<AccountRow, 'username' | 'displayName' | 'passwordHash'> {
+  /** A verified address, or ''. */
+  readonly email: string;
+  readonly language: string;
+  /** The identity at the SSO provider, if the applicant has no password. */
+  readonly subject?: string;
+}
+
+/** The subject identifies an SSO applicant, and the username identifies any other. */
+export type ApplicantKey = Pick<Applicant, 'username' | 'subject'>;
+
+export interface SignupRequest extends Applicant {
+  /** A UUID that sorts by creation time. */
+  readonly requestId: string;
+  readonly createTimeMs: number;
+  readonly isRejected: boolean;
+}
+
+interface QueueTerms {
+  /** The applicant's public IP address, or '' if no limit per address applies. */
+  readonly address: string;
+  readonly perAddressMax: number;
+  readonly waitingMax: number;
+  readonly expireTimeMs: number;
+}
+
+type QueueOutcome = 'queued' | 'duplicate' | 'queue_full' | 'address_full';
 
 const COLUMNS = 'request_id, encrypted, is_rejected, created_at';
 const FIND: Statement = {
@@ -50,7 +70,7 @@ const PRUNE: Statement = {
   text: 'delete from signup_requests where expires_at < $1',
 };
 
-export class PgSignupRequests implements SignupRequestStore {
+export class PgSignupRequests {
   readonly #database: Database;
   readonly #encryption: NameEncryption;
 
@@ -85,6 +105,7 @@ export class PgSignupRequests implements SignupRequestStore {
     return row && this.#toRequest(row);
   }
 
+  /** Returns the waiting requests, oldest first. */
   async list(after: string | undefined, limit: number): Promise<readonly SignupRequest[]> {
     const rows = await this.#database.query(LIST, [after ?? null, limit]);
     return rows.map((row) => this.#toRequest(row));
@@ -95,10 +116,13 @@ export class PgSignupRequests implements SignupRequestStore {
     return readNumber(counts, 'waiting');
   }
 
+  /** Atomically replaces a waiting request with the first of the candidate accounts whose username is free. */
   approve(
     requestId: string,
     listCandidates: (request: SignupRequest) => readonly AccountRow[],
-  ): ReturnType<SignupRequestStore['approve']> {
+  ): Promise<
+    { readonly request: SignupRequest; readonly account: AccountRow } | 'unknown' | 'taken'
+  > {
     return this.#database.shortSession((session) =>
       inTransaction(session, async () => {
         await session.run(LOCK);
@@ -125,6 +149,7 @@ export class PgSignupRequests implements SignupRequestStore {
     );
   }
 
+  /** Returns the number of requests that were still waiting. */
   async reject(requestIds: readonly string[], expireTimeMs: number): Promise<number> {
     return (await this.#database.query(REJECT, [requestIds, new Date(expireTimeMs)])).length;
   }

@@ -1,9 +1,9 @@
 /**
  * Groups all of the identity service's stores, which share a single PostgreSQL database and are opened, migrated and
- * closed together.
+ * closed together. Each store method is atomic. Stores convert backend failures to BACKEND_UNAVAILABLE.
  */
 import { PgAuditStore } from '../../audit/pg-audit-store.ts';
-import type { IdentityStores, KeyWrap } from '../ports.ts';
+import type { KeyWrap } from '../ports.ts';
 import { Database, type DatabaseOptions } from '../../../../platform/database/database.ts';
 import { migrate } from '../../../../platform/database/migrate.ts';
 import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
@@ -38,7 +38,7 @@ type PgStoresOptions = (DatabaseOptions | { readonly database: Database }) & {
   readonly keyWrap: KeyWrap;
 };
 
-export class PgStores implements IdentityStores {
+export class PgStores {
   readonly accounts: PgAccounts;
   readonly administration: PgAdministration;
   readonly appUsers: PgAppUsers;

@@ -1,8 +1,28 @@
 /** Stores vaults in PostgreSQL. A deleted entry is kept as an empty entry, so that its version numbers are never reused. */
+import type { DeviceId, UserId } from '../../../../core/ids.ts';
 import type { VaultEntry } from '../key-types.ts';
-import type { EntriesQuery, EntryWrite, VaultStore } from '../key-stores.ts';
 import type { Database, Statement, Value } from '../../../../platform/database/database.ts';
 import { readBytes, readNumber, readText, toUuid } from '../../../../platform/database/rows.ts';
+
+interface EntryWrite extends VaultEntry {
+  readonly userId: UserId;
+  /** If set, the entry is deleted when this device is removed. */
+  readonly deviceId: DeviceId | undefined;
+  /** The size limit for all of the user's entries combined. */
+  readonly bytesMax: number;
+}
+
+interface EntriesQuery {
+  readonly userId: UserId;
+  /** If empty, all entries match. */
+  readonly names: readonly string[];
+  readonly prefix: string;
+  /** The last name seen, or '' to start from the beginning. */
+  readonly after: string;
+  readonly limit: number;
+  /** The maximum total size of the returned entries. At least one entry is always returned. */
+  readonly bytesMax: number;
+}
 
 /** The overhead charged per entry, so that a vault cannot hold an unlimited number of empty entries. */
 const ENTRY_BYTES = 256;
@@ -49,13 +69,17 @@ const LIST: Statement = {
   isRead: true,
 };
 
-export class PgVaults implements VaultStore {
+export class PgVaults {
   readonly #database: Database;
 
   constructor(database: Database) {
     this.#database = database;
   }
 
+  /**
+   * Writes the entry if its current version is `put.version` (0 if it does not exist) and the vault has room. Returns
+   * the new version. An empty `sealed` deletes the entry.
+   */
   async putEntry(put: EntryWrite): Promise<number | undefined> {
     const { version, deviceId } = put;
     const [row] =
@@ -68,7 +92,14 @@ export class PgVaults implements VaultStore {
     return row === undefined ? undefined : readNumber(row, 'version');
   }
 
-  async diagnosePut(put: EntryWrite): ReturnType<VaultStore['diagnosePut']> {
+  /** Determines why `put` failed. */
+  async diagnosePut(put: EntryWrite): Promise<{
+    /** 0 if the entry does not exist. */
+    readonly version: number;
+    /** True if the entry already has the intended content. */
+    readonly isWritten: boolean;
+    readonly hasRoom: boolean;
+  }> {
     const [row = {}] = await this.#database.query(OBSTACLE, toEntryValues(put));
     return {
       version: readNumber(row, 'version'),
@@ -77,7 +108,10 @@ export class PgVaults implements VaultStore {
     };
   }
 
-  async listEntries(request: EntriesQuery): ReturnType<VaultStore['listEntries']> {
+  /** Returns entries sorted by name. */
+  async listEntries(
+    request: EntriesQuery,
+  ): Promise<{ readonly entries: readonly VaultEntry[]; readonly hasMore: boolean }> {
     const { userId, names, prefix, after, limit, bytesMax } = request;
     const values = [toUuid('usr', userId), after, names, prefix, limit, bytesMax];
     const rows = await this.#database.query(LIST, values);

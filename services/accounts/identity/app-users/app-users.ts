@@ -9,9 +9,10 @@ import { invariant } from '../../../../core/invariant.ts';
 import { DEFAULT_ROLE } from '../../../../core/permissions.ts';
 import type { AccountEraser } from '../account-eraser.ts';
 import { buildAccountRow } from '../accounts.ts';
+import type { PgStores } from '../adapters/pg-stores.ts';
 import type { Tokens } from '../contract.ts';
 import { newDeviceId, newUserId } from '../new-ids.ts';
-import type { AccountRow, IdentityStores } from '../ports.ts';
+import type { AccountRow } from '../ports.ts';
 import { dropExpiredStatus, omitStatus } from '../profile-details.ts';
 import type { SessionLimits, Sessions } from '../sessions.ts';
 import {
@@ -22,7 +23,7 @@ import {
   parseParleyReference,
   type ApplicationScope,
 } from './app-user-rules.ts';
-import type { AppUser, AppUserStore, UserQuery } from './app-user-store.ts';
+import type { AppUser, UserQuery } from './app-user-store.ts';
 
 /** Validated fields. An absent field keeps its value. */
 export interface AppUserPatch {
@@ -36,9 +37,7 @@ export interface AppUserPatch {
 }
 
 interface AppUsersOptions {
-  readonly stores: Pick<IdentityStores, 'accounts' | 'devices'> & {
-    readonly appUsers: AppUserStore;
-  };
+  readonly stores: Pick<PgStores, 'accounts' | 'devices' | 'appUsers'>;
   readonly sessions: Sessions;
   readonly eraser: AccountEraser;
   readonly clock: Clock;

@@ -2,12 +2,13 @@
 import { ParleyError } from '../../../../core/errors.ts';
 import { invariant } from '../../../../core/invariant.ts';
 import type { AccountAudit } from '../account-audit.ts';
+import type { PgAppUsers } from '../adapters/pg-app-users.ts';
 import type { ExchangeRequest, Origin, Tokens } from '../contract.ts';
 import type { Sessions } from '../sessions.ts';
 import { sanitizeDisplayName } from '../sign-in/provider-accounts.ts';
 import { checkUrl } from '../text-rules.ts';
 import type { ApplicationScope } from './app-user-rules.ts';
-import type { AppUser, AppUserStore } from './app-user-store.ts';
+import type { AppUser } from './app-user-store.ts';
 import type { AppUsers } from './app-users.ts';
 import type { ApplicationVerifiers } from './application-verifiers.ts';
 import type { AppClaims } from './jwt-verifier.ts';
@@ -15,7 +16,7 @@ import type { AppClaims } from './jwt-verifier.ts';
 interface ExchangeDependencies {
   readonly verifiers: Pick<ApplicationVerifiers, 'find'> | undefined;
   readonly users: AppUsers;
-  readonly store: Pick<AppUserStore, 'isJwtRevoked'>;
+  readonly store: Pick<PgAppUsers, 'isJwtRevoked'>;
   readonly sessions: Pick<Sessions, 'revoke'>;
   readonly audit: Pick<AccountAudit, 'recordSignUp' | 'recordTokenExchange'>;
 }

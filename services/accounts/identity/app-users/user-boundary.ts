@@ -4,8 +4,9 @@ import { BoundedMap } from '../../../../core/bounded-map.ts';
 import type { UserId } from '../../../../core/ids.ts';
 import { SYSTEM_USER_ID } from '../../../../core/system-user.ts';
 import type { ApplicationDirectory } from '../../applications/contract.ts';
+import type { PgAccounts } from '../adapters/pg-accounts.ts';
 import { ANONYMOUS_CALLER } from '../nobody.ts';
-import type { AccountRow, AccountStore } from '../ports.ts';
+import type { AccountRow } from '../ports.ts';
 
 /** Returns the users who are not hidden from the viewer. They do not necessarily exist. */
 export type VisibilityFilter = (
@@ -19,13 +20,13 @@ type Owner = ApplicationId | 'workspace' | 'erased';
 const OWNERS_MAX = 50_000;
 
 export class UserBoundary {
-  readonly #accounts: Pick<AccountStore, 'findAccounts'>;
+  readonly #accounts: Pick<PgAccounts, 'findAccounts'>;
   readonly #applications: Pick<ApplicationDirectory, 'get'>;
   /** An account never changes its owner. */
   readonly #owners = new BoundedMap<UserId, Owner>(OWNERS_MAX);
 
   constructor(
-    accounts: Pick<AccountStore, 'findAccounts'>,
+    accounts: Pick<PgAccounts, 'findAccounts'>,
     applications: Pick<ApplicationDirectory, 'get'>,
   ) {
     this.#accounts = accounts;

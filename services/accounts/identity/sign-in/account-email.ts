@@ -1,17 +1,17 @@
 /** Manages an account's email address. A new address is only stored once the user has entered the code that was sent to it. */
 import { ParleyError } from '../../../../core/errors.ts';
 import type { Accounts } from '../accounts.ts';
+import type { PgSignIn } from '../adapters/pg-sign-in.ts';
 import type { Caller } from '../contract.ts';
 import { verifyCode } from './codes.ts';
 import type { EmailCodes } from './email-codes.ts';
 import { checkEmail } from './email.ts';
 import { getEmailTemplates } from './email-templates.ts';
-import type { SignInStore } from './sign-in-store.ts';
 import type { Steps } from './steps.ts';
 
 interface AccountEmailOptions {
   readonly accounts: Accounts;
-  readonly store: SignInStore;
+  readonly store: PgSignIn;
   readonly steps: Steps;
   readonly codes: EmailCodes;
   readonly background: (name: string, work: () => Promise<void>) => void;

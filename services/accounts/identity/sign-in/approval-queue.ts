@@ -3,17 +3,17 @@ import type { Clock } from '../../../../core/clock.ts';
 import { ParleyError } from '../../../../core/errors.ts';
 import { encodeUuid, newRawId } from '../../../../core/ids.ts';
 import type { AuditLog } from '../../audit/contract.ts';
-import type { Origin } from '../contract.ts';
-import { getPublicAddress } from './signup-policy.ts';
 import type {
+  PgSignupRequests,
   Applicant,
   ApplicantKey,
   SignupRequest,
-  SignupRequestStore,
-} from './signup-request-store.ts';
+} from '../adapters/pg-signup-requests.ts';
+import type { Origin } from '../contract.ts';
+import { getPublicAddress } from './signup-policy.ts';
 
 interface ApprovalQueueOptions {
-  readonly store: SignupRequestStore;
+  readonly store: PgSignupRequests;
   readonly audit: Pick<AuditLog, 'enqueue'>;
   readonly clock: Clock;
 }

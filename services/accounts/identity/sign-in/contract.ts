@@ -1,6 +1,6 @@
 /** The interface for sign-in methods other than a plain password. Gateways translate it to their own protocols. */
+import type { FactorKind } from '../adapters/pg-factors.ts';
 import type { Caller, DeviceInput, Origin, SignInResult } from '../contract.ts';
-import type { FactorKind } from './factor-store.ts';
 import type { ForgotPasswordRequest, ResetRequest } from './password-reset.ts';
 import type { SetEmailRequest } from './account-email.ts';
 import type { AddFactorRequest, NewFactor } from './two-factor.ts';

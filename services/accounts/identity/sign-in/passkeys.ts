@@ -8,8 +8,8 @@ import type {
   RegistrationResponseJSON as Registration,
 } from '@simplewebauthn/server';
 import { ParleyError } from '../../../../core/errors.ts';
+import type { PasskeySecret, FactorRow } from '../adapters/pg-factors.ts';
 import { wrongCodeError } from './codes.ts';
-import type { FactorRow, PasskeySecret } from './factor-store.ts';
 import type { RedirectRules } from './redirects.ts';
 
 /** Loaded on the first passkey request. */

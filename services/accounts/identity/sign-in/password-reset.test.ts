@@ -5,11 +5,11 @@ import { VirtualTime } from '../../../../core/testing/virtual-time.ts';
 import type { AuditEvent } from '../../audit/contract.ts';
 import { AccountAudit } from '../account-audit.ts';
 import { buildAccountRow, type Accounts } from '../accounts.ts';
-import type { AccountStore } from '../ports.ts';
+import type { PgAccounts } from '../adapters/pg-accounts.ts';
+import type { PgSignIn } from '../adapters/pg-sign-in.ts';
 import type { Email } from './email.ts';
 import type { EmailCodes } from './email-codes.ts';
 import { PasswordResetService } from './password-reset.ts';
-import type { SignInStore } from './sign-in-store.ts';
 import type { PasswordResetStep, Steps } from './steps.ts';
 
 describe('a password reset by link', () => {
@@ -24,7 +24,7 @@ describe('a password reset by link', () => {
   beforeEach(() => {
     noted = [];
     email = 'ann@example.org';
-    const accountStore = {} as AccountStore;
+    const accountStore = {} as PgAccounts;
     const link = { is: 'forgotten', userId: row.userId, email: 'ann@example.org' };
     forgotten = new PasswordResetService({
       accounts: {
@@ -44,7 +44,7 @@ describe('a password reset by link', () => {
         complete: () => Promise.resolve(),
       } as unknown as Steps,
       accountStore,
-      store: { findEmail: () => Promise.resolve(email) } as Partial<SignInStore> as SignInStore,
+      store: { findEmail: () => Promise.resolve(email) } as Partial<PgSignIn> as PgSignIn,
       codes: {} as EmailCodes,
       background: () => undefined,
       host: 'chat.example.org',
@@ -88,11 +88,11 @@ describe('password reset email', () => {
       steps: {
         begin: async ({ userId }: PasswordResetStep) => `ticket-${byId.get(userId)?.username}`,
       } as unknown as Steps,
-      accountStore: { findAccounts: async () => accounts } as unknown as AccountStore,
+      accountStore: { findAccounts: async () => accounts } as unknown as PgAccounts,
       store: {
         findUsersByEmail: async () => [...byId.keys()],
         findEmail: async (userId) => byId.get(userId)?.email,
-      } as Partial<SignInStore> as SignInStore,
+      } as Partial<PgSignIn> as PgSignIn,
       codes: { deliver: async (email: Email) => void sent.push(email) } as unknown as EmailCodes,
       background: (_name, work) => void (sending = work()),
       host: 'chat.example.org',

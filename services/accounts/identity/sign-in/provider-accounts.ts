@@ -7,8 +7,11 @@ import { ParleyError } from '../../../../core/errors.ts';
 import type { UserId } from '../../../../core/ids.ts';
 import { truncate } from '../../../../core/text-cleanup.ts';
 import { requireInviteHash, buildAccountRow, signupClosed } from '../accounts.ts';
+import type { PgAccounts } from '../adapters/pg-accounts.ts';
+import type { PgAdministration } from '../adapters/pg-administration.ts';
+import type { PgSignIn } from '../adapters/pg-sign-in.ts';
 import type { Origin, UserRole } from '../contract.ts';
-import type { AccountRow, AccountStore, RoleStore } from '../ports.ts';
+import type { AccountRow } from '../ports.ts';
 import { checkName } from '../text-rules.ts';
 import { isEmail, hasAllowedDomain } from './email.ts';
 import { notApprovedError, type ApprovalQueue } from './approval-queue.ts';
@@ -20,7 +23,6 @@ import {
   type SignupPolicy,
 } from './signup-policy.ts';
 import type { ProviderUser } from './provider.ts';
-import type { SignInStore } from './sign-in-store.ts';
 import type { Config } from '../../../../platform/config/config-table.ts';
 
 export type ProviderRules = AdmissionRules &
@@ -30,9 +32,9 @@ export type ProviderRules = AdmissionRules &
   >;
 
 interface ProviderAccountsOptions {
-  readonly accounts: AccountStore;
-  readonly store: SignInStore;
-  readonly roles: RoleStore;
+  readonly accounts: PgAccounts;
+  readonly store: PgSignIn;
+  readonly roles: Pick<PgAdministration, 'setRole'>;
   readonly approvals: Pick<ApprovalQueue, 'add'>;
   readonly policy: Pick<SignupPolicy, 'admitVerifiedEmail'>;
   readonly clock: Clock;

@@ -3,17 +3,17 @@ import type { Clock } from '../../../../core/clock.ts';
 import { ParleyError, toParleyError } from '../../../../core/errors.ts';
 import type { UserId } from '../../../../core/ids.ts';
 import { createSignupCode } from '../accounts.ts';
-import type { AccountStore } from '../ports.ts';
+import type { PgAccounts } from '../adapters/pg-accounts.ts';
+import type { PgFactors, FactorKind } from '../adapters/pg-factors.ts';
+import type { PgSignIn } from '../adapters/pg-sign-in.ts';
 import { checkEmail, type Mailer } from './email.ts';
 import { getEmailTemplates } from './email-templates.ts';
-import type { FactorKind, FactorStore } from './factor-store.ts';
 import { buildSignupLink } from './redirects.ts';
-import type { SignInStore } from './sign-in-store.ts';
 
 interface SignInAdminOptions {
-  readonly store: SignInStore;
-  readonly accounts: AccountStore;
-  readonly factors: FactorStore;
+  readonly store: PgSignIn;
+  readonly accounts: PgAccounts;
+  readonly factors: PgFactors;
   readonly clock: Clock;
   readonly mailer: Mailer | undefined;
   readonly publicUrl: string;

@@ -1,13 +1,12 @@
 /** Dependencies shared by password sign-in and all other sign-in methods. */
 import type { Clock } from '../../../../core/clock.ts';
 import type { AuditLog } from '../../audit/contract.ts';
+import type { PgStores } from '../adapters/pg-stores.ts';
 import type { LoginThrottle } from '../login-throttle.ts';
-import type { IdentityStores } from '../ports.ts';
 import { ApprovalQueue } from './approval-queue.ts';
 import { EmailCodes } from './email-codes.ts';
 import type { Mailer } from './email.ts';
 import { SignupPolicy, type SignupRules } from './signup-policy.ts';
-import type { SignupRequestStore } from './signup-request-store.ts';
 import type { RedirectRules } from './redirects.ts';
 import { Passkeys } from './passkeys.ts';
 import { TwoFactorService, type FactorRules } from './two-factor.ts';
@@ -28,9 +27,7 @@ export interface SignInTools {
 }
 
 interface SignInToolsOptions {
-  readonly stores: Pick<IdentityStores, 'signIn' | 'factors'> & {
-    readonly signupRequests: SignupRequestStore;
-  };
+  readonly stores: Pick<PgStores, 'signIn' | 'factors' | 'signupRequests'>;
   readonly audit: Pick<AuditLog, 'enqueue'>;
   readonly clock: Clock;
   readonly throttle: LoginThrottle;

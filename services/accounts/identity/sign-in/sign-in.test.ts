@@ -4,8 +4,8 @@ import { VirtualTime } from '../../../../core/testing/virtual-time.ts';
 import type { AuditEvent } from '../../audit/contract.ts';
 import { AccountAudit } from '../account-audit.ts';
 import { buildAccountRow, type Accounts } from '../accounts.ts';
+import type { PgStores } from '../adapters/pg-stores.ts';
 import type { Caller } from '../contract.ts';
-import type { IdentityStores } from '../ports.ts';
 import { wrongCodeError } from './codes.ts';
 import type { Email } from './email.ts';
 import type { TwoFactorService } from './two-factor.ts';
@@ -42,7 +42,7 @@ describe('sign-in steps', () => {
     const row = buildAccountRow({ username: 'ann', displayName: '', passwordHash: 'hash' }, 1);
     const noted: AuditEvent[] = [];
     const clock = new VirtualTime();
-    const stores = {} as IdentityStores;
+    const stores = {} as PgStores;
     const audit = { enqueue: (act: AuditEvent) => void noted.push(act) };
     const signIn = new SignIn({
       stores,

@@ -7,8 +7,8 @@ import { ParleyError } from '../../../../core/errors.ts';
 import { decodeUuid } from '../../../../core/ids.ts';
 import type { AccountAudit } from '../account-audit.ts';
 import type { Accounts } from '../accounts.ts';
+import type { PgStores } from '../adapters/pg-stores.ts';
 import type { Caller, Origin, SignInResult } from '../contract.ts';
-import type { IdentityStores } from '../ports.ts';
 import type { Sessions } from '../sessions.ts';
 import { verifyCode } from './codes.ts';
 import type {
@@ -44,7 +44,7 @@ interface SignInOptions extends SignInTools {
   readonly accounts: Accounts;
   readonly sessions: Pick<Sessions, 'revoke'>;
   readonly acts: AccountAudit;
-  readonly stores: IdentityStores;
+  readonly stores: PgStores;
   /** Undefined if no provider is configured. */
   readonly provider: Provider | undefined;
   readonly syncGroups?: SyncGroups | undefined;

@@ -3,13 +3,13 @@ import type { Clock } from '../../../../core/clock.ts';
 import { ParleyError, toParleyError } from '../../../../core/errors.ts';
 import { decodeUuid, type UserId } from '../../../../core/ids.ts';
 import { buildAccountRow } from '../accounts.ts';
+import type { PgSignupRequests, SignupRequest } from '../adapters/pg-signup-requests.ts';
 import type { Mailer } from './email.ts';
 import { getEmailTemplates } from './email-templates.ts';
 import { listUsernameVariants } from './provider-accounts.ts';
-import type { SignupRequest, SignupRequestStore } from './signup-request-store.ts';
 
 interface SignupApprovalsOptions {
-  readonly store: SignupRequestStore;
+  readonly store: PgSignupRequests;
   readonly clock: Clock;
   readonly mailer: Mailer | undefined;
   readonly publicUrl: string;

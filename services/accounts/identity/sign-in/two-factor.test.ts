@@ -5,8 +5,8 @@ import { Secret, TOTP } from 'otpauth';
 import { toParleyError } from '../../../../core/errors.ts';
 import { VirtualTime } from '../../../../core/testing/virtual-time.ts';
 import { buildAccountRow } from '../accounts.ts';
+import type { PgFactors, FactorRow } from '../adapters/pg-factors.ts';
 import { LoginThrottle } from '../login-throttle.ts';
-import type { FactorRow, FactorStore } from './factor-store.ts';
 import type { Passkeys } from './passkeys.ts';
 import { TwoFactorService } from './two-factor.ts';
 import type { FactorStep, Step, Steps } from './steps.ts';
@@ -24,7 +24,7 @@ describe('2FA against an attacker who knows the password', () => {
     time = new VirtualTime();
     rows = [];
     begun = [];
-    const store: Partial<FactorStore> = {
+    const store: Partial<PgFactors> = {
       listFactors: () => Promise.resolve([...rows]),
       insertFactor: (row) => Promise.resolve(rows.push(row) > 0),
       useFactor: () => Promise.resolve(true),
@@ -35,7 +35,7 @@ describe('2FA against an attacker who knows the password', () => {
       begin: (step) => Promise.resolve(`ticket ${begun.push(step)}`),
     };
     factors = new TwoFactorService({
-      store: store as FactorStore,
+      store: store as PgFactors,
       steps: steps as Steps,
       passkeys: {} as Passkeys,
       throttle: new LoginThrottle(time, {

@@ -7,12 +7,12 @@ import { randomUUID } from 'node:crypto';
 import type { Clock } from '../../../../core/clock.ts';
 import { ParleyError } from '../../../../core/errors.ts';
 import { FACTOR_KINDS } from '../../../../core/field-limits.ts';
+import type { PgFactors, FactorRow } from '../adapters/pg-factors.ts';
 import type { Caller, Origin } from '../contract.ts';
 import type { LoginThrottle } from '../login-throttle.ts';
 import type { AccountRow } from '../ports.ts';
 import { checkName } from '../text-rules.ts';
 import { normalizeCode, wrongCodeError } from './codes.ts';
-import type { FactorRow, FactorStore } from './factor-store.ts';
 import { readCredentialId, type Passkeys } from './passkeys.ts';
 import { generateRecoveryCodes, parseRecoveryCode } from './recovery-codes.ts';
 import type { FactorStep, NewFactorStep, Steps } from './steps.ts';
@@ -23,7 +23,7 @@ export interface FactorRules {
 }
 
 interface TwoFactorOptions {
-  readonly store: FactorStore;
+  readonly store: PgFactors;
   readonly steps: Steps;
   readonly passkeys: Passkeys;
   readonly throttle: LoginThrottle;
