@@ -25,9 +25,9 @@ import {
   escapeControls,
   formatDate,
   formatStorage,
-  formatTable,
   printMessage,
   printOutput,
+  printTable,
 } from './output.ts';
 
 interface UpdateOptions extends JsonOption {
@@ -72,14 +72,7 @@ function listCommand(): Command {
   const command = new Command('list').description('list applications');
   return withPagination(command, 'key').action(async (options: ListOptions) => {
     const applications = await callServer(command, (admin) =>
-      listAll(
-        options,
-        async (page) => {
-          const result = await admin.listApplications(page);
-          return { items: result.applications, hasMore: result.hasMore };
-        },
-        ({ key }) => key,
-      ),
+      listAll(options, admin.listApplications, 'applications', ({ key }) => key),
     );
     printResult(options, applications, () => {
       const rows = applications.map(({ name, state, staffCount, createTimeMs }) => [
@@ -88,7 +81,7 @@ function listCommand(): Command {
         String(staffCount),
         createTimeMs === 0 ? 'built in' : formatDate(createTimeMs),
       ]);
-      printOutput(formatTable(['NAME', 'STATE', 'STAFF', 'CREATED'], rows));
+      printTable(['NAME', 'STATE', 'STAFF', 'CREATED'], rows);
     });
   });
 }

@@ -11,7 +11,7 @@ import {
   withJson,
 } from './command-support.ts';
 import type { JsonOption, ListOptions } from './command-support.ts';
-import { formatJson, printOutput, printMessage, formatSecond, formatTable } from './output.ts';
+import { formatJson, printOutput, printMessage, formatSecond, printTable } from './output.ts';
 import { formatCsvLine, CSV_BOM } from './csv.ts';
 
 interface Filters {
@@ -65,10 +65,8 @@ function listCommand(): Command {
     const entries = await callServer(command, (admin) =>
       listAll(
         options,
-        async (page) => {
-          const answer = await admin.listAudit({ ...query, ...page });
-          return { items: answer.entries, hasMore: answer.hasMore };
-        },
+        (page) => admin.listAudit({ ...query, ...page }),
+        'entries',
         ({ entryId }) => entryId,
       ),
     );
@@ -83,12 +81,7 @@ function listCommand(): Command {
         one.aboutName || one.about,
         formatDetails(one.details),
       ]);
-      printOutput(
-        formatTable(
-          ['TIME (UTC)', 'ACTION', 'OUTCOME', 'ACTOR', 'SOURCE', 'TARGET', 'DETAILS'],
-          rows,
-        ),
-      );
+      printTable(['TIME (UTC)', 'ACTION', 'OUTCOME', 'ACTOR', 'SOURCE', 'TARGET', 'DETAILS'], rows);
     });
   });
 }

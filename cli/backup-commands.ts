@@ -18,14 +18,7 @@ import {
   withJson,
   type JsonOption,
 } from './command-support.ts';
-import {
-  pluralize,
-  formatUtcTime,
-  printOutput,
-  printMessage,
-  formatSize,
-  formatTable,
-} from './output.ts';
+import { pluralize, formatUtcTime, printMessage, formatSize, printTable } from './output.ts';
 import { formatRestoreRanges } from './restore-ranges.ts';
 
 const EXIT_FAILED = 1;
@@ -174,7 +167,7 @@ function listCommand(): Command {
         backup.users < 0 ? 'none' : String(backup.users),
         describeCondition(backup),
       ]);
-      printOutput(formatTable(titles, rows));
+      printTable(titles, rows);
       for (const line of formatCoverage(backups.find(({ test }) => test?.coverage)?.test))
         printMessage(line);
       for (const line of formatRestoreRanges(backups)) printMessage(line);

@@ -2,7 +2,7 @@
 import { Command } from 'commander';
 import { callServer, listAll, withPagination, printResult, withJson } from './command-support.ts';
 import type { JsonOption, ListOptions } from './command-support.ts';
-import { pluralize, formatDate, printOutput, printMessage, formatTable } from './output.ts';
+import { pluralize, formatDate, printOutput, printMessage, printTable } from './output.ts';
 
 const BOT = 'username or user ID (usr_…)';
 
@@ -40,14 +40,7 @@ function listCommand(): Command {
   const command = new Command('list').description('list bots, excluding removed bots');
   return withPagination(command, 'user-id').action(async (options: ListOptions) => {
     const bots = await callServer(command, (admin) =>
-      listAll(
-        options,
-        async (page) => {
-          const answer = await admin.listBots(page);
-          return { items: answer.bots, hasMore: answer.hasMore };
-        },
-        ({ user }) => user?.userId ?? '',
-      ),
+      listAll(options, admin.listBots, 'bots', ({ user }) => user?.userId ?? ''),
     );
     printResult(options, bots, () => {
       if (bots.length === 0) return printMessage('No bots found.');
@@ -58,7 +51,7 @@ function listCommand(): Command {
         commands.map((name) => `/${name}`).join(' '),
         user?.displayName ?? '',
       ]);
-      printOutput(formatTable(['BOT', 'CREATED', 'TOKENS', 'COMMANDS', 'NAME'], rows));
+      printTable(['BOT', 'CREATED', 'TOKENS', 'COMMANDS', 'NAME'], rows);
     });
   });
 }

@@ -14,7 +14,7 @@ function createFakeLister(requests: ListRequest[]) {
 
 describe('lists in operator commands', () => {
   const list = async (options: object): Promise<string> =>
-    (await listAll(options, createFakeLister([]), (letter) => letter)).join('');
+    (await listAll(options, createFakeLister([]), 'items', (letter) => letter)).join('');
 
   it('read all pages if there is no limit', async () => {
     assert.equal(await list({}), 'abcdefgh');
@@ -26,6 +26,7 @@ describe('lists in operator commands', () => {
     const found = await listAll(
       { limit: 4, after: 'b' },
       createFakeLister(requests),
+      'items',
       (letter) => letter,
     );
     assert.equal(found.join(''), 'cdef');
@@ -41,7 +42,7 @@ describe('lists in operator commands', () => {
     process.stderr.write = (text: unknown): boolean => written.push(String(text)) > 0;
     try {
       const options = { limit: 2, json: false };
-      const found = await listAll(options, createFakeLister([]), (letter) => letter);
+      const found = await listAll(options, createFakeLister([]), 'items', (letter) => letter);
       printResult(options, found, () => void written.push(found.join('')));
     } finally {
       process.stderr.write = write;

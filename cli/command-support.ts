@@ -26,6 +26,9 @@ export interface ListRequest {
   readonly limit: number;
 }
 
+/** A response that has its items in `Field`. */
+type ListPage<Field extends string> = Record<Field, readonly unknown[]> & { hasMore: boolean };
+
 const LIMIT = 100;
 const LIMIT_MAX = 1_000_000;
 
@@ -106,19 +109,18 @@ export function withPagination(command: Command, key: string): Command {
  * Fetches pages until the limit is reached. If there are more items, `printResult` adds a note after the list when it is
  * called with the same `options` object.
  */
-export async function listAll<T>(
+export async function listAll<Field extends string, Page extends ListPage<Field>>(
   options: ListOptions,
-  page: (
-    request: ListRequest,
-  ) => Promise<{ readonly items: readonly T[]; readonly hasMore: boolean }>,
-  keyOf: (item: T) => string,
-): Promise<readonly T[]> {
+  page: (request: ListRequest) => Promise<Page>,
+  field: Field,
+  keyOf: (item: Page[Field][number]) => string,
+): Promise<readonly Page[Field][number][]> {
   const { limit = Infinity, after = '' } = options;
-  const found: T[] = [];
+  const found: Page[Field][number][] = [];
   let last = after;
   for (;;) {
     const wanted = limit - found.length;
-    const { items, hasMore } = await page({
+    const { [field]: items, hasMore } = await page({
       after: last,
       limit: Number.isFinite(wanted) ? wanted : 0,
     });

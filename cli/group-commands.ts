@@ -8,7 +8,7 @@ import {
   printOutput,
   printMessage,
   escapeControls,
-  formatTable,
+  printTable,
 } from './output.ts';
 
 type Group = Awaited<ReturnType<AdminCalls['listGroups']>>['groups'][number];
@@ -39,7 +39,7 @@ function listCommand(): Command {
           ? one.name
           : `${one.name} (app/${one.application}${one.key && `:${one.key}`})`,
       ]);
-      printOutput(formatTable(['GROUP', 'UPDATED (UTC)', 'MEMBERS', 'MESSAGES', '', 'NAME'], rows));
+      printTable(['GROUP', 'UPDATED (UTC)', 'MEMBERS', 'MESSAGES', '', 'NAME'], rows);
     });
   });
 }
@@ -76,7 +76,7 @@ function showCommand(): Command {
         one.username,
         one.displayName,
       ]);
-      printOutput(formatTable(['ROLE', 'SINCE', 'USER', 'NAME'], rows));
+      printTable(['ROLE', 'SINCE', 'USER', 'NAME'], rows);
     });
   });
 }

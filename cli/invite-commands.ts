@@ -3,7 +3,7 @@ import { Command } from 'commander';
 import { buildSignupLink } from '../services/accounts/identity/sign-in/redirects.ts';
 import { callServer, listAll, withPagination, printResult, withJson } from './command-support.ts';
 import type { JsonOption, ListOptions } from './command-support.ts';
-import { pluralize, formatDate, printOutput, printMessage, formatTable } from './output.ts';
+import { pluralize, formatDate, printOutput, printMessage, printTable } from './output.ts';
 
 const INT32_MAX = 2 ** 31 - 1;
 
@@ -68,14 +68,7 @@ function listCommand(): Command {
   );
   return withPagination(command, 'invite').action(async (options: ListOptions) => {
     const invites = await callServer(command, (admin) =>
-      listAll(
-        options,
-        async (page) => {
-          const answer = await admin.listInvites(page);
-          return { items: answer.invites, hasMore: answer.hasMore };
-        },
-        ({ inviteId }) => inviteId,
-      ),
+      listAll(options, admin.listInvites, 'invites', ({ inviteId }) => inviteId),
     );
     printResult(options, invites, () => {
       if (invites.length === 0) return printMessage('No invites found.');
@@ -85,7 +78,7 @@ function listCommand(): Command {
         uses === 0 ? String(usesLeft) : `${usesLeft} of ${uses}`,
         formatState(revokeTimeMs, usesLeft),
       ]);
-      printOutput(formatTable(['INVITE', 'CREATED', 'USES LEFT', 'STATE'], rows));
+      printTable(['INVITE', 'CREATED', 'USES LEFT', 'STATE'], rows);
     });
   });
 }

@@ -13,7 +13,7 @@ import {
   withJson,
   type JsonOption,
 } from './command-support.ts';
-import { printOutput, printMessage, formatTable } from './output.ts';
+import { printMessage, printTable } from './output.ts';
 
 const OWN = 'own';
 /** Pass this value to use the URL from the settings, which keeps the password out of the process list. */
@@ -40,9 +40,7 @@ function statusCommand(): Command {
         `${one.ledOnEngine.length}`,
         describeEngine(one),
       ]);
-      printOutput(
-        formatTable(['NODE', 'SHARDS LED (LOCAL)', 'SHARDS LED (ENGINE)', 'ENGINE'], rows),
-      );
+      printTable(['NODE', 'SHARDS LED (LOCAL)', 'SHARDS LED (ENGINE)', 'ENGINE'], rows);
       printDurability(logs);
     });
   });

@@ -63,6 +63,10 @@ export function formatTable(
     .join('\n');
 }
 
+export function printTable(titles: readonly string[], rows: readonly (readonly string[])[]): void {
+  printOutput(formatTable(titles, rows));
+}
+
 function truncateToWidth(text: string, columns: number): string {
   let used = 0;
   let kept = '';

@@ -13,7 +13,7 @@ import {
   printOutput,
   printMessage,
   escapeControls,
-  formatTable,
+  printTable,
 } from './output.ts';
 
 const UNITS_MS = { h: 3_600_000, d: 86_400_000, w: 7 * 86_400_000, y: 365 * 86_400_000 } as const;
@@ -64,14 +64,7 @@ export function userErasedCommand(): Command {
         return printResult(options, erasure, () => printErasure(erasure));
       }
       const erasures = await callServer(command, (admin) =>
-        listAll(
-          options,
-          async (page) => {
-            const answer = await admin.listErasures(page);
-            return { items: answer.erasures, hasMore: answer.hasMore };
-          },
-          ({ userId }) => userId,
-        ),
+        listAll(options, admin.listErasures, 'erasures', ({ userId }) => userId),
       );
       printResult(options, erasures, () => {
         if (erasures.length === 0) return printMessage('No accounts have been erased.');
@@ -82,7 +75,7 @@ export function userErasedCommand(): Command {
           formatDate(one.endTimeMs),
           one.askedBy,
         ]);
-        printOutput(formatTable(['USER', 'REQUESTED (UTC)', 'STATE', 'ENDS', 'BY'], rows));
+        printTable(['USER', 'REQUESTED (UTC)', 'STATE', 'ENDS', 'BY'], rows);
       });
     },
   );
@@ -122,7 +115,7 @@ function printErasure(erasure: Plain<Erasure>): void {
     count === 0 ? '' : String(count),
     what,
   ]);
-  printOutput(formatTable(['WHEN (UTC)', 'COUNT', 'ERASED'], rows));
+  printTable(['WHEN (UTC)', 'COUNT', 'ERASED'], rows);
 }
 
 export function conversationCommand(): Command {
@@ -205,7 +198,7 @@ function holdListCommand(): Command {
         one.addedBy,
         one.reason,
       ]);
-      printOutput(formatTable(['HELD', 'SINCE (UTC)', 'STATE', 'BY', 'REASON'], rows));
+      printTable(['HELD', 'SINCE (UTC)', 'STATE', 'BY', 'REASON'], rows);
     });
   });
 }

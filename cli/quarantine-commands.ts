@@ -2,7 +2,7 @@
 import { Command } from 'commander';
 import { ParleyError } from '../core/errors.ts';
 import { callServer, printResult, withJson, type JsonOption } from './command-support.ts';
-import { formatMinute, formatTable, printMessage, printOutput } from './output.ts';
+import { formatMinute, printMessage, printTable } from './output.ts';
 
 interface ReleaseOptions extends JsonOption {
   readonly discard?: boolean;
@@ -31,9 +31,7 @@ function listCommand(): Command {
         String(one.keptCommands),
       ]);
       if (rows.length > 0) {
-        printOutput(
-          formatTable(['ID', 'SENT (UTC)', 'COMMAND', 'USER', 'SHARD/ENTRY', 'KEPT'], rows),
-        );
+        printTable(['ID', 'SENT (UTC)', 'COMMAND', 'USER', 'SHARD/ENTRY', 'KEPT'], rows);
         printMessage('To retry the kept commands, run: parley quarantine release <id>');
       } else if (unavailableShards.length === 0) printMessage('Nothing is quarantined.');
     });

@@ -8,7 +8,7 @@ import {
   printOutput,
   printMessage,
   escapeControls,
-  formatTable,
+  printTable,
 } from './output.ts';
 
 const REPORT = 'report ID from "report list"';
@@ -37,10 +37,8 @@ function listReportsCommand(): Command {
       const reports = await callServer(command, (admin) =>
         listAll(
           options,
-          async (page) => {
-            const answer = await admin.listReports({ ...page, includeClosed });
-            return { items: answer.reports, hasMore: answer.hasMore };
-          },
+          (page) => admin.listReports({ ...page, includeClosed }),
+          'reports',
           ({ reportId }) => reportId,
         ),
       );
@@ -56,11 +54,9 @@ function listReportsCommand(): Command {
           one.reporter?.username ?? '',
           one.text,
         ]);
-        printOutput(
-          formatTable(
-            ['REPORT', 'CREATED (UTC)', 'STATE', 'USER', 'MESSAGES', 'REPORTER', 'COMMENT'],
-            rows,
-          ),
+        printTable(
+          ['REPORT', 'CREATED (UTC)', 'STATE', 'USER', 'MESSAGES', 'REPORTER', 'COMMENT'],
+          rows,
         );
       });
     },

@@ -2,7 +2,7 @@
 import { Command } from 'commander';
 import { callServer, listAll, withPagination, printResult, withJson } from './command-support.ts';
 import type { JsonOption, ListOptions } from './command-support.ts';
-import { pluralize, formatMinute, printOutput, printMessage, formatTable } from './output.ts';
+import { pluralize, formatMinute, printMessage, printTable } from './output.ts';
 
 export function sessionCommand(): Command {
   const session = new Command('session').description('manage user sessions');
@@ -20,10 +20,8 @@ function listSessionsCommand(): Command {
       const sessions = await callServer(command, (admin) =>
         listAll(
           options,
-          async (page) => {
-            const answer = await admin.listSessions({ ...page, user });
-            return { items: answer.sessions, hasMore: answer.hasMore };
-          },
+          (page) => admin.listSessions({ ...page, user }),
+          'sessions',
           ({ sessionId }) => sessionId,
         ),
       );
@@ -35,7 +33,7 @@ function listSessionsCommand(): Command {
           formatMinute(one.lastSeenTimeMs),
           [one.deviceName, one.platform].filter(Boolean).join(', '),
         ]);
-        printOutput(formatTable(['SESSION', 'SIGNED IN (UTC)', 'REFRESHED (UTC)', 'DEVICE'], rows));
+        printTable(['SESSION', 'SIGNED IN (UTC)', 'REFRESHED (UTC)', 'DEVICE'], rows);
       });
     },
   );

@@ -4,7 +4,7 @@ import { formatLargerUnit } from '../platform/config/config-text.ts';
 import type { AdminCalls } from '../platform/service/admin-calls.ts';
 import { callServer, printResult, withJson } from './command-support.ts';
 import type { JsonOption } from './command-support.ts';
-import { formatUtcTime, printOutput, printMessage, formatTable } from './output.ts';
+import { formatUtcTime, printMessage, printTable } from './output.ts';
 
 type Setting = Awaited<ReturnType<AdminCalls['listSettings']>>['settings'][number];
 
@@ -35,7 +35,7 @@ function listSettingsCommand(): Command {
           return printMessage(
             'No matching settings. Use --all to include settings that require a restart.',
           );
-        printOutput(formatTable(['SETTING', 'SOURCE', 'VALUE'], shown.map(toRow)));
+        printTable(['SETTING', 'SOURCE', 'VALUE'], shown.map(toRow));
       });
     },
   );
@@ -67,7 +67,7 @@ function unsetCommand(): Command {
 }
 
 function printChanges(settings: readonly Setting[]): void {
-  printOutput(formatTable(['SETTING', 'SOURCE', 'VALUE'], settings.map(toRow)));
+  printTable(['SETTING', 'SOURCE', 'VALUE'], settings.map(toRow));
   printMessage('All nodes will apply the change within seconds.');
 }
 

@@ -9,7 +9,7 @@ import type { AdminCalls } from '../platform/service/admin-calls.ts';
 import { callCluster } from './awaited-nodes.ts';
 import { callServer, parseSmallNumber, printResult, withJson } from './command-support.ts';
 import type { JsonOption } from './command-support.ts';
-import { printOutput, printMessage, formatTable } from './output.ts';
+import { printMessage, printTable } from './output.ts';
 
 const SPLIT_POLL_MS = 500;
 /** How long the command waits for a doubling that makes no progress. */
@@ -39,18 +39,16 @@ function listShardsCommand(): Command {
   return command.action(async (options: JsonOption) => {
     const { shards } = await callCluster(command, (admin) => admin.getCluster({}));
     printResult(options, shards, () =>
-      printOutput(
-        formatTable(
-          ['SHARD', 'LEADER', 'FOLLOWERS'],
-          shards.map(({ shard, leader, followers, stoppedNodes }) => [
-            `${shard}`,
-            leader === 0 ? 'none' : `node ${leader}`,
-            [
-              ...followers.map(formatFollower),
-              ...stoppedNodes.map((node) => `node ${node} stopped after a fault`),
-            ].join(', '),
-          ]),
-        ),
+      printTable(
+        ['SHARD', 'LEADER', 'FOLLOWERS'],
+        shards.map(({ shard, leader, followers, stoppedNodes }) => [
+          `${shard}`,
+          leader === 0 ? 'none' : `node ${leader}`,
+          [
+            ...followers.map(formatFollower),
+            ...stoppedNodes.map((node) => `node ${node} stopped after a fault`),
+          ].join(', '),
+        ]),
       ),
     );
   });

@@ -5,10 +5,10 @@ import type { JsonOption, ListOptions } from './command-support.ts';
 import {
   escapeControls,
   formatMinute,
-  formatTable,
   pluralize,
   printMessage,
   printOutput,
+  printTable,
 } from './output.ts';
 
 export function signupCommand(): Command {
@@ -23,14 +23,7 @@ function listCommand(): Command {
   const command = new Command('list').description('list waiting sign-ups, oldest first');
   return withPagination(command, 'request').action(async (options: ListOptions) => {
     const signups = await callServer(command, (admin) =>
-      listAll(
-        options,
-        async (page) => {
-          const { signups: items, hasMore } = await admin.listSignups(page);
-          return { items, hasMore };
-        },
-        ({ requestId }) => requestId,
-      ),
+      listAll(options, admin.listSignups, 'signups', ({ requestId }) => requestId),
     );
     printResult(options, signups, () => {
       if (signups.length === 0) return printMessage('No sign-ups are waiting.');
@@ -42,9 +35,7 @@ function listCommand(): Command {
         one.email,
         one.displayName,
       ]);
-      printOutput(
-        formatTable(['REQUEST', 'SINCE (UTC)', 'SIGN-IN', 'USERNAME', 'EMAIL', 'NAME'], rows),
-      );
+      printTable(['REQUEST', 'SINCE (UTC)', 'SIGN-IN', 'USERNAME', 'EMAIL', 'NAME'], rows);
     });
   });
 }

@@ -4,7 +4,7 @@ import { ParleyError } from '../core/errors.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { PreviewSpammerRemovalResponse } from '../proto/gen/parley/admin/v1/privacy_pb.ts';
 import { callServer, printResult, withJson, type JsonOption } from './command-support.ts';
-import { formatTable, pluralize, printMessage, printOutput } from './output.ts';
+import { pluralize, printMessage, printOutput, printTable } from './output.ts';
 
 export function removeSpammerCommand(): Command {
   const command = new Command('remove-spammer')
@@ -50,6 +50,6 @@ function printPreview(preview: Plain<PreviewSpammerRemovalResponse>): void {
     one.held ? 'yes' : 'no',
     one.channel ? `#${one.name}` : one.name,
   ]);
-  printOutput(formatTable(['CONVERSATION', 'MEMBERS', 'MESSAGES', 'LEGAL HOLD', 'NAME'], rows));
+  printTable(['CONVERSATION', 'MEMBERS', 'MESSAGES', 'LEGAL HOLD', 'NAME'], rows);
   if (groupCount > groups.length) printOutput(`… and ${groupCount - groups.length} more.`);
 }

@@ -58,14 +58,7 @@ function listTokensCommand(): Command {
     .option('--json', 'print the result as a JSON array');
   return command.action(async (options: ListOptions) => {
     const tokens = await callServer(command, (admin) =>
-      listAll(
-        options,
-        async (page) => {
-          const answer = await admin.listTokens(page);
-          return { items: answer.tokens, hasMore: answer.hasMore };
-        },
-        ({ tokenId }) => tokenId,
-      ),
+      listAll(options, admin.listTokens, 'tokens', ({ tokenId }) => tokenId),
     );
     printResult(options, tokens, () => {
       if (tokens.length === 0) return printMessage('No tokens found.');

@@ -19,7 +19,7 @@ import {
   printMessage,
   escapeControls,
   formatSize,
-  formatTable,
+  printTable,
 } from './output.ts';
 import { readPassword } from './read-password.ts';
 import { removeSpammerCommand } from './spammer-command.ts';
@@ -58,10 +58,8 @@ function listUsersCommand(): Command {
       const users = await callServer(command, (admin) =>
         listAll(
           options,
-          async (page) => {
-            const answer = await admin.listUsers({ ...page, search, disabledOnly });
-            return { items: answer.users, hasMore: answer.hasMore };
-          },
+          (page) => admin.listUsers({ ...page, search, disabledOnly }),
+          'users',
           ({ username }) => username,
         ),
       );
@@ -76,7 +74,7 @@ function listUsersCommand(): Command {
           formatMinute(one.lastSeenTimeMs),
           one.displayName,
         ]);
-        printOutput(formatTable(['USER', 'STATE', 'CREATED', 'LAST SEEN (UTC)', 'NAME'], rows));
+        printTable(['USER', 'STATE', 'CREATED', 'LAST SEEN (UTC)', 'NAME'], rows);
       });
     },
   );

@@ -3,7 +3,7 @@ import { Command } from 'commander';
 import { ParleyError } from '../core/errors.ts';
 import type { AdminCalls } from '../platform/service/admin-calls.ts';
 import { callServer, printResult, withJson, type JsonOption } from './command-support.ts';
-import { escapeControls, formatTable, pluralize, printMessage, printOutput } from './output.ts';
+import { escapeControls, pluralize, printMessage, printOutput, printTable } from './output.ts';
 
 type Change = Omit<Parameters<AdminCalls['updateUserGroup']>[0], 'userGroupId'>;
 
@@ -69,7 +69,7 @@ function listCommand(): Command {
         ssoGroup,
         name,
       ]);
-      printOutput(formatTable(['USER GROUP', 'HANDLE', 'MEMBERS', 'SSO GROUP', 'NAME'], rows));
+      printTable(['USER GROUP', 'HANDLE', 'MEMBERS', 'SSO GROUP', 'NAME'], rows);
     });
   });
 }
@@ -94,7 +94,7 @@ function showCommand(): Command {
         disabled ? 'disabled' : '',
         displayName,
       ]);
-      printOutput(formatTable(['USER', '', 'NAME'], rows));
+      printTable(['USER', '', 'NAME'], rows);
     });
   });
 }

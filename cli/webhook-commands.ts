@@ -17,7 +17,7 @@ import {
   formatUtcTime,
   printOutput,
   printMessage,
-  formatTable,
+  printTable,
 } from './output.ts';
 
 const WEBHOOK = 'webhook ID from "webhook list"';
@@ -86,7 +86,7 @@ function listWebhooksCommand(): Command {
         one.url,
         one.application,
       ]);
-      printOutput(formatTable(['webhook', 'state', 'topics', 'url', 'application'], rows));
+      printTable(['webhook', 'state', 'topics', 'url', 'application'], rows);
       for (const { webhookId, pauseReason } of webhooks)
         if (pauseReason !== '')
           printMessage(
@@ -167,20 +167,14 @@ function deliveriesCommand(): Command {
       const found = await callServer(command, (admin) =>
         listAll(
           options,
-          async (page) => {
-            const request = { ...page, webhookId, onlyUntaken };
-            const answer = await admin.listWebhookDeliveries(request);
-            return { items: answer.deliveries, hasMore: answer.hasMore };
-          },
+          (page) => admin.listWebhookDeliveries({ ...page, webhookId, onlyUntaken }),
+          'deliveries',
           ({ eventId }) => eventId,
         ),
       );
       printResult(options, found, () => {
         if (found.length === 0) printMessage('No deliveries found.');
-        else
-          printOutput(
-            formatTable(['event', 'time (UTC)', 'type', 'state', 'response'], found.map(toRow)),
-          );
+        else printTable(['event', 'time (UTC)', 'type', 'state', 'response'], found.map(toRow));
       });
     },
   );
