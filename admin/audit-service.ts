@@ -1,6 +1,6 @@
 /** The admin.v1 handlers for the audit log. Entries are returned with users' current names. */
 import { decodeId, decodeUuid, type UserId } from '../core/ids.ts';
-import { ParleyError } from '../core/errors.ts';
+import { ParleyError, fieldError } from '../core/errors.ts';
 import type { AuditEntry, AuditStore } from '../services/accounts/audit/contract.ts';
 import type { Administration } from '../services/accounts/identity/administration.ts';
 import { listRoutineReads } from './admin-rules.ts';
@@ -52,12 +52,9 @@ export function auditHandlers({
       const store = await log();
       if (holds === '') return store.verify(parseEntryId(after));
       if (!/^[0-9a-f]{32}$/.test(holds))
-        throw new ParleyError(
-          'BAD_FIELD',
+        throw fieldError(
+          'holds',
           'the hash must be 32 hexadecimal digits, as printed by "audit verify"',
-          {
-            field: 'holds',
-          },
         );
       const isThere = await store.holds(holds);
       return { hash: holds, fault: isThere ? '' : 'the entry with this hash no longer exists' };
@@ -67,7 +64,7 @@ export function auditHandlers({
 
 function parseEntryId(after: string): string {
   if (after === '' || decodeUuid(after) !== undefined) return after.toLowerCase();
-  throw new ParleyError('BAD_FIELD', 'after is not a valid entry ID', { field: 'after' });
+  throw fieldError('after', 'after is not a valid entry ID');
 }
 
 /** Returns every identifier that the audit log may have used for this name. */

@@ -44,6 +44,11 @@ export const TRANSIENT_REASONS: ReadonlySet<Reason> = new Set<Reason>([
   'COMMIT_UNKNOWN',
 ]);
 
+/** Returns the error for an invalid request field. The details name the field, so that a form can mark it. */
+export function fieldError(field: string, message: string): ParleyError {
+  return new ParleyError('BAD_FIELD', message, { field });
+}
+
 export function getReasonRule(reason: Reason): ReasonRule {
   return REASONS[reason];
 }

@@ -1,5 +1,5 @@
 /** The admin.v1 handlers behind the `losses` check and `parley accept-loss`. */
-import { ParleyError } from '../../core/errors.ts';
+import { ParleyError, fieldError } from '../../core/errors.ts';
 import { decodeUuid, parseId } from '../../core/ids.ts';
 import type { AdminHandlers } from '../../platform/service/admin-calls.ts';
 import { acceptLosses } from '../../services/recovery/inventory/losses.ts';
@@ -60,7 +60,7 @@ export class LossService {
     assertUuid(value, 'value');
     const probe = this.#requireWatch().getProbe(store);
     if (probe !== undefined) return { found: await probe.has(value) };
-    throw new ParleyError('BAD_FIELD', 'this node does not use that store', { field: 'store' });
+    throw fieldError('store', 'this node does not use that store');
   };
 
   #requireWatch(): LossWatch {
@@ -72,5 +72,5 @@ export class LossService {
 
 function assertUuid(text: string, field: string): void {
   if (decodeUuid(text) === undefined)
-    throw new ParleyError('BAD_FIELD', `${field} has a value that is not a UUID`, { field });
+    throw fieldError(field, `${field} has a value that is not a UUID`);
 }

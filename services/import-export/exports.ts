@@ -7,7 +7,7 @@ import { PassThrough, Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { ZipFile } from 'yazl';
 import { splitIntoChunks } from '../../core/chunks.ts';
-import { ParleyError, toParleyError } from '../../core/errors.ts';
+import { toParleyError, fieldError } from '../../core/errors.ts';
 import { encodeId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import { FORMAT_VERSION } from './native-format.ts';
@@ -124,9 +124,7 @@ export class Exports {
   async read(id: string): Promise<Uint8Array> {
     const running = this.#running.get(id);
     if (running === undefined)
-      throw new ParleyError('BAD_FIELD', 'this export has ended: start a new one', {
-        field: 'exportId',
-      });
+      throw fieldError('exportId', 'this export has ended: start a new one');
     clearTimeout(running.idle);
     this.#slots.recordRequest(id);
     try {

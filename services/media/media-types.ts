@@ -1,5 +1,5 @@
 /** Determines a file's type, and whether a browser may display it. */
-import { ParleyError } from '../../core/errors.ts';
+import { fieldError } from '../../core/errors.ts';
 import { MEDIA_KINDS } from '../../core/field-limits.ts';
 
 export type MediaKind = 'image' | 'video' | 'audio' | 'file';
@@ -14,9 +14,7 @@ export function parseMimeType(text: string): string {
   const type = (text.split(';')[0] ?? '').trim().toLowerCase();
   if (type === '') return 'application/octet-stream';
   if (!MIME.test(type))
-    throw new ParleyError('BAD_FIELD', 'mimeType must be a MIME type such as image/png', {
-      field: 'mimeType',
-    });
+    throw fieldError('mimeType', 'mimeType must be a MIME type such as image/png');
   return type;
 }
 
@@ -25,9 +23,7 @@ export function resolveKind(given: string, mimeType: string): MediaKind {
   const natural = MEDIA_KINDS.find((kind) => mimeType.startsWith(`${kind}/`)) ?? 'file';
   if (given === '' || given === natural) return natural;
   if (given === 'file') return 'file';
-  throw new ParleyError('BAD_FIELD', `kind must be ${natural} or file for ${mimeType}`, {
-    field: 'kind',
-  });
+  throw fieldError('kind', `kind must be ${natural} or file for ${mimeType}`);
 }
 
 export function isAllowed(mimeType: string, patterns: readonly string[]): boolean {

@@ -3,6 +3,7 @@
  * the file store. Callers use the log to authorize access to a file.
  */
 import { createHash } from 'node:crypto';
+import { badField } from '../../api/validation/field-errors.ts';
 import type { Clock, Random } from '../../core/clock.ts';
 import { sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
@@ -474,10 +475,6 @@ function parseRequestId(given: string): string {
 function findMissingParts(sizeBytes: number, received: ReadonlySet<number>): readonly number[] {
   const numbers = Array.from({ length: countParts(sizeBytes) }, (_, i) => i + 1);
   return numbers.filter((number) => !received.has(number));
-}
-
-function badField(field: string, problem: string): ParleyError {
-  return new ParleyError('BAD_FIELD', `${field} ${problem}`, { field });
 }
 
 /** An empty `declared` hash matches any file. */

@@ -1,6 +1,6 @@
 /** Lets the operator create accounts for other people and manage their storage quotas. */
 import type { Clock } from '../../../core/clock.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { fieldError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
 import { buildAccountRow, usernameTaken } from './accounts.ts';
 import type { PgAccounts } from './adapters/pg-accounts.ts';
@@ -93,9 +93,8 @@ export function parseQuota(size: string, field = 'size'): number | undefined {
     Number(count.replace(',', '.')) * (binary === 'i' ? 1024 : 1000) ** power,
   );
   if (bytes <= BYTES_MAX) return bytes;
-  throw new ParleyError(
-    'BAD_FIELD',
+  throw fieldError(
+    field,
     'a quota must be a size with a unit, such as 500 MB or 1.5 GB (up to 1000 TB), 0, or default',
-    { field },
   );
 }

@@ -3,7 +3,7 @@
  * then erases the stored data (services/accounts/privacy).
  */
 import type { Clock } from '../../../core/clock.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { fieldError } from '../../../core/errors.ts';
 import { ERASURE_MODES } from '../../../core/field-limits.ts';
 import type { UserId } from '../../../core/ids.ts';
 import type { ErasureRow, ErasureStore } from './erasure-store.ts';
@@ -61,5 +61,5 @@ export class AccountEraser {
 export function shouldDeleteMessages(messages: string): boolean {
   if (messages === '' || ERASURE_MODES.some((mode) => mode === messages))
     return messages === 'delete';
-  throw new ParleyError('BAD_FIELD', 'messages must be keep or delete', { field: 'messages' });
+  throw fieldError('messages', 'messages must be keep or delete');
 }

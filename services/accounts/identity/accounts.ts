@@ -1,7 +1,7 @@
 /** Handles sign-up, sign-in and passwords. */
 import { createHash, randomBytes } from 'node:crypto';
 import type { Clock } from '../../../core/clock.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { ParleyError, fieldError } from '../../../core/errors.ts';
 import type { PgAccounts } from './adapters/pg-accounts.ts';
 import { CallBatcher } from './call-batcher.ts';
 import type { UserId } from '../../../core/ids.ts';
@@ -467,13 +467,7 @@ export async function createSignupCode(
   uses: number,
 ): Promise<string> {
   if (!Number.isInteger(uses) || uses < 1 || uses > SIGNUP_CODE_USES_MAX)
-    throw new ParleyError(
-      'BAD_FIELD',
-      `uses must be an integer from 1 to ${SIGNUP_CODE_USES_MAX}`,
-      {
-        field: 'uses',
-      },
-    );
+    throw fieldError('uses', `uses must be an integer from 1 to ${SIGNUP_CODE_USES_MAX}`);
   // Avoid a leading dash, which an operator command would parse as an option.
   const code = randomBytes(12).toString('base64url').replace(/^-/, '_');
   await store.insertSignupCode(hashInviteCode(code), uses, clock.nowMs());

@@ -5,7 +5,7 @@
  */
 import { BUILT_IN_NAME } from '../../../core/application.ts';
 import type { Clock } from '../../../core/clock.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { ParleyError, fieldError } from '../../../core/errors.ts';
 import { decodeId, decodeUuid, type UserId } from '../../../core/ids.ts';
 import type { ApplicationRecord } from '../applications/application-table.ts';
 import { checkApplicationName, unknownApplicationError } from '../applications/settings.ts';
@@ -172,13 +172,7 @@ export class Administration {
     const [account] = await stores.accounts.findAccounts([user.userId]);
     rejectAppUser(account, 'have a password');
     if (account?.kind === 'bot' || account?.kind === 'service')
-      throw new ParleyError(
-        'BAD_FIELD',
-        'a bot has no password; run "bot token" to create a token',
-        {
-          field: 'user',
-        },
-      );
+      throw fieldError('user', 'a bot has no password; run "bot token" to create a token');
     const hashes = { replaced: account?.passwordHash ?? '', passwordHash };
     if (!(await stores.accounts.setPasswordHash(user.userId, hashes)))
       throw new ParleyError(
@@ -213,16 +207,13 @@ export class Administration {
     named: string,
     role: string,
   ): Promise<{ readonly user: UserRecord; readonly changed: boolean }> {
-    if (role !== 'admin' && role !== 'none')
-      throw new ParleyError('BAD_FIELD', 'role must be admin or none', { field: 'role' });
+    if (role !== 'admin' && role !== 'none') throw fieldError('role', 'role must be admin or none');
     const { userId } = await this.user(named);
     const [account] = await this.#options.stores.accounts.findAccounts([userId]);
     // Otherwise, a service token that can issue this user's tokens could reach the admin API.
     if (role === 'admin') rejectAppUser(account, 'be an admin');
     if (role === 'admin' && account?.kind !== 'person')
-      throw new ParleyError('BAD_FIELD', 'only a person can be an admin; services use tokens', {
-        field: 'user',
-      });
+      throw fieldError('user', 'only a person can be an admin; services use tokens');
     const nowMs = this.#options.clock.nowMs();
     const changed = await this.#store.setRole(userId, role === 'none' ? '' : role, nowMs);
     return { user: await this.user(userId), changed };
@@ -250,10 +241,9 @@ export class Administration {
     const sessionId = parseSessionId(id, 'sessionId');
     const found = await this.#options.stores.sessions.findSession(sessionId);
     if (found === undefined)
-      throw new ParleyError(
-        'BAD_FIELD',
+      throw fieldError(
+        'sessionId',
         'there is no session with this id; run "session list" to see a user’s sessions',
-        { field: 'sessionId' },
       );
     const { userId } = found;
     return { user: await this.user(userId), ended: await this.#revoke({ userId, sessionId }) };
@@ -319,7 +309,7 @@ export class Administration {
   async listTokens(request: PageRequest): Promise<ListPage<TokenRecord>> {
     const { after } = request;
     if (after !== '' && decodeUuid(after) === undefined)
-      throw new ParleyError('BAD_FIELD', 'after is not a token id', { field: 'after' });
+      throw fieldError('after', 'after is not a token id');
     return readPage(request, async (limit) => {
       const tokens = await this.#store.listServiceTokens({ after, limit });
       const ids = tokens.map(({ application }) => application);
@@ -401,9 +391,7 @@ export class Administration {
     const { userId } = await this.user(named);
     const [account] = await this.#options.stores.accounts.findAccounts([userId]);
     if (account?.kind === 'bot') return account;
-    throw new ParleyError('BAD_FIELD', 'this account is not a bot; run "bot list" to see bots', {
-      field: 'bot',
-    });
+    throw fieldError('bot', 'this account is not a bot; run "bot list" to see bots');
   }
 
   async listReports(
@@ -449,13 +437,7 @@ export class Administration {
   async #requireReport(reportId: string): Promise<ReportRecord> {
     const row = await this.#options.stores.reports.findReport(reportId);
     if (row !== undefined) return this.#toReportRecord(row);
-    throw new ParleyError(
-      'BAD_FIELD',
-      'there is no such report; run "report list" to see reports',
-      {
-        field: 'reportId',
-      },
-    );
+    throw fieldError('reportId', 'there is no such report; run "report list" to see reports');
   }
 
   async #toReportRecord(row: ReportRow): Promise<ReportRecord> {
@@ -472,13 +454,7 @@ export class Administration {
   async #requireInvite(inviteId: string): Promise<InviteRecord> {
     const found = await this.#store.findInvite(inviteId);
     if (found !== undefined) return found;
-    throw new ParleyError(
-      'BAD_FIELD',
-      'there is no such invite; run "invite list" to see invites',
-      {
-        field: 'invite',
-      },
-    );
+    throw fieldError('invite', 'there is no such invite; run "invite list" to see invites');
   }
 
   /** Returns the number of sessions ended. */

@@ -1,5 +1,5 @@
 /** Validates a bot's commands and converts them to and from their stored form. */
-import { ParleyError } from '../../../core/errors.ts';
+import { fieldError } from '../../../core/errors.ts';
 import { BOT_COMMANDS_MAX, BOT_COMMAND_PATTERN } from '../../../core/field-limits.ts';
 import type { BotCommand } from './contract.ts';
 import { checkName } from './text-rules.ts';
@@ -7,12 +7,10 @@ import { checkName } from './text-rules.ts';
 /** Returns the commands in their stored form, or '' if there are none. */
 export function serializeCommands(commands: readonly BotCommand[]): string {
   if (commands.length > BOT_COMMANDS_MAX)
-    throw new ParleyError('BAD_FIELD', `a bot can have at most ${BOT_COMMANDS_MAX} commands`, {
-      field: 'commands',
-    });
+    throw fieldError('commands', `a bot can have at most ${BOT_COMMANDS_MAX} commands`);
   const kept = commands.map(validateCommand);
   if (new Set(kept.map(({ name }) => name)).size < kept.length)
-    throw new ParleyError('BAD_FIELD', 'command names must be unique', { field: 'commands' });
+    throw fieldError('commands', 'command names must be unique');
   return kept.length === 0 ? '' : JSON.stringify(kept);
 }
 
@@ -25,12 +23,9 @@ export function parseCommands(text: string): readonly BotCommand[] {
 function validateCommand({ name, description, hidden }: BotCommand, i: number): BotCommand {
   const field = `commands[${i}]`;
   if (!BOT_COMMAND_PATTERN.test(name))
-    throw new ParleyError(
-      'BAD_FIELD',
+    throw fieldError(
+      `${field}.name`,
       `${field}.name must have 1 to 32 characters from a-z 0-9 _ -`,
-      {
-        field: `${field}.name`,
-      },
     );
   return { name, description: checkName(description, `${field}.description`), hidden };
 }

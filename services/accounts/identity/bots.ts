@@ -6,7 +6,7 @@
  */
 import { createHash, randomBytes } from 'node:crypto';
 import type { Clock } from '../../../core/clock.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { ParleyError, fieldError } from '../../../core/errors.ts';
 import type { SessionId, UserId } from '../../../core/ids.ts';
 import { buildAccountRow } from './accounts.ts';
 import type { BotScope, BotTokenRow } from './adapters/pg-bots.ts';
@@ -65,7 +65,7 @@ export class Bots {
   ): Promise<{ readonly token: string; readonly sessionId: SessionId }> {
     const { scope } = request;
     if (scope !== 'chat' && scope !== 'send')
-      throw new ParleyError('BAD_FIELD', 'a bot’s scope must be chat or send', { field: 'scope' });
+      throw fieldError('scope', 'a bot’s scope must be chat or send');
     const name = checkName(request.name, 'name');
     return this.#openSession(userId, name, { scope, conversationId: '', creatorId: undefined });
   }
@@ -85,7 +85,7 @@ export class Bots {
   /** Pass undefined as the URL to stop notifications. Returns the secret, which is regenerated on every call. */
   async setUrl(userId: UserId, url: string | undefined): Promise<string> {
     if (url !== undefined && !/^https?:\/\/\S+$/.test(url))
-      throw new ParleyError('BAD_FIELD', 'the URL must use http or https', { field: 'url' });
+      throw fieldError('url', 'the URL must use http or https');
     const secret = formatSecret(generateSecret());
     await this.#deps.stores.bots.setBotUrl(userId, url === undefined ? undefined : { url, secret });
     return url === undefined ? '' : secret;

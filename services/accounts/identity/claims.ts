@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock } from '../../../core/clock.ts';
-import { ParleyError, toParleyError } from '../../../core/errors.ts';
+import { ParleyError, toParleyError, fieldError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
 import { hashClaimCode } from './accounts.ts';
 import type { PgClaims, ClaimRecord, ClaimCode } from './adapters/pg-claims.ts';
@@ -164,16 +164,15 @@ export class Claims {
   async #requireUnclaimed(id: string): Promise<ClaimRecord> {
     const claim = await this.#options.store.find(parseUserId(id, 'userId'));
     if (claim !== undefined && claim.state !== 'arrived') return claim;
-    throw new ParleyError(
-      'BAD_FIELD',
+    throw fieldError(
+      'userId',
       claim === undefined
         ? 'this account was not imported, is disabled or is a bot, so it has no invitation'
         : 'this account has already been claimed: if the wrong person claimed it, disable it',
-      { field: 'userId' },
     );
   }
 }
 
 function badCountError(range: string): ParleyError {
-  return new ParleyError('BAD_FIELD', `provide ${range} users`, { field: 'userIds' });
+  return fieldError('userIds', `provide ${range} users`);
 }

@@ -4,7 +4,7 @@
  * changes from calls that were interrupted before that step.
  */
 import type { Clock } from '../../../core/clock.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { ParleyError, fieldError } from '../../../core/errors.ts';
 import { CONTACT_STATES } from '../../../core/field-limits.ts';
 import type { UserId } from '../../../core/ids.ts';
 import { isDelayedByQuarantine } from '../../../core/quarantine-error.ts';
@@ -66,9 +66,7 @@ export class Contacts {
         path: 'state',
       });
     if (userId === caller.userId)
-      throw new ParleyError('BAD_FIELD', 'you cannot add yourself as a contact', {
-        field: 'userId',
-      });
+      throw fieldError('userId', 'you cannot add yourself as a contact');
     if ((await accounts.filterExisting(await filterVisible(caller.userId, [userId]))).length === 0)
       throw new ParleyError('USER_UNKNOWN', 'there is no user with this id');
     const wanted = { ownerId: caller.userId, userId, state, updateTimeMs: clock.nowMs() };
@@ -105,9 +103,7 @@ export class Contacts {
 
   async getRelations(viewer: UserId, userIds: readonly UserId[]): Promise<readonly Relation[]> {
     if (userIds.length > RELATIONS_MAX)
-      throw new ParleyError('BAD_FIELD', `at most ${RELATIONS_MAX} ids are allowed per request`, {
-        field: 'ids',
-      });
+      throw fieldError('ids', `at most ${RELATIONS_MAX} ids are allowed per request`);
     const others = userIds.filter((userId) => userId !== viewer);
     if (others.length === 0) return [];
     const found = new Map<UserId, Relation>();

@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import { text, utf8 } from '../../../core/bytes.ts';
 import type { Clock } from '../../../core/clock.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { ParleyError, fieldError } from '../../../core/errors.ts';
 import { encodeId, type UserId } from '../../../core/ids.ts';
 import { truncateLine } from '../../../core/truncate-line.ts';
 import { normalizeUnicode } from '../../../core/normalize-unicode.ts';
@@ -76,11 +76,8 @@ export async function importUsers(
   { source, people: users, existing }: ImportRequest,
 ): Promise<ImportUsersResult> {
   if (users.length > USERS_MAX)
-    throw new ParleyError('BAD_FIELD', `people has more than ${USERS_MAX} entries`, {
-      field: 'people',
-    });
-  if (!EXISTING.includes(existing))
-    throw new ParleyError('BAD_FIELD', 'existing must be same or new', { field: 'existing' });
+    throw fieldError('people', `people has more than ${USERS_MAX} entries`);
+  if (!EXISTING.includes(existing)) throw fieldError('existing', 'existing must be same or new');
   const ids = users.map(({ key }) => deriveImportedUserId(source, key));
   const known = new Map((await deps.accounts.findAccounts(ids)).map((row) => [row.userId, row]));
   const accounts: ImportedAccount[] = [];

@@ -1,10 +1,6 @@
 /** Validates the format of keys and vault entries. Each error identifies the offending field. */
 import { ParleyError } from '../../../core/errors.ts';
 
-export function badFieldError(field: string, why: string): ParleyError {
-  return new ParleyError('BAD_FIELD', `${field} ${why}`, { field });
-}
-
 /** Throws PAYLOAD_TOO_LARGE if the value exceeds `bytesMax`. */
 export function checkSize(bytes: Uint8Array, bytesMax: number, field: string): void {
   if (bytes.length > bytesMax)

@@ -1,6 +1,6 @@
 /** The operator's privacy and legal compliance actions: account erasure and holds. */
 import type { Clock } from '../../../core/clock.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { ParleyError, fieldError } from '../../../core/errors.ts';
 import { parseId, type UserId } from '../../../core/ids.ts';
 import type { PgAccounts } from './adapters/pg-accounts.ts';
 import type { UserRecord } from './adapters/pg-administration.ts';
@@ -71,9 +71,7 @@ export class PrivacyActions {
     const [account] = await this.#options.stores.accounts.findAccounts([userId]);
     if (account?.kind === 'bot') throw botError();
     if (role !== 'admin') return userId;
-    throw new ParleyError('BAD_FIELD', 'this account is an admin: remove its admin role first', {
-      field: 'user',
-    });
+    throw fieldError('user', 'this account is an admin: remove its admin role first');
   }
 
   async removeSpammer(named: string, operator: string): Promise<ErasureRow> {
@@ -131,9 +129,7 @@ export class PrivacyActions {
   async removeHold(of: string): Promise<HoldRow> {
     const removed = await this.#options.stores.holds.removeHold(await this.#resolveHeldId(of));
     if (removed !== undefined) return removed;
-    throw new ParleyError('BAD_FIELD', 'there is no such hold; run "hold list" to see holds', {
-      field: 'of',
-    });
+    throw fieldError('of', 'there is no such hold; run "hold list" to see holds');
   }
 
   /** An erased user can be identified only by ID. */
@@ -153,7 +149,5 @@ export class PrivacyActions {
 }
 
 function botError(): ParleyError {
-  return new ParleyError('BAD_FIELD', 'this account is a bot; run "bot remove" instead', {
-    field: 'user',
-  });
+  return fieldError('user', 'this account is a bot; run "bot remove" instead');
 }

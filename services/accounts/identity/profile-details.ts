@@ -1,6 +1,6 @@
 /** Validates and updates a profile's title, time zone and status. */
+import { badField } from '../../../api/validation/field-errors.ts';
 import { canonicalEmoji } from '../../../core/emoji-forms.ts';
-import { ParleyError } from '../../../core/errors.ts';
 import {
   STATUS_EMOJI_MAX,
   STATUS_EXPIRE_TIME_MAX,
@@ -84,8 +84,4 @@ function checkEmoji(text: string | null): string {
 function checkExpiry(timeMs: number | null, nowMs: number): number {
   if (!timeMs || (timeMs > nowMs && timeMs <= STATUS_EXPIRE_TIME_MAX)) return timeMs ?? 0;
   throw badField('statusExpireTimeMs', 'must be a future time in milliseconds, or 0 for no expiry');
-}
-
-function badField(field: string, rule: string): ParleyError {
-  return new ParleyError('BAD_FIELD', `${field} ${rule}`, { field });
 }

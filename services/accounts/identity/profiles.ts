@@ -1,7 +1,7 @@
 /** Handles profiles (both the owner's view and other users' view), user search, and the status that is stored with an account. */
 import { BUILT_IN, getApplicationOfId } from '../../../core/application.ts';
 import type { Clock } from '../../../core/clock.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { ParleyError, fieldError } from '../../../core/errors.ts';
 import {
   USER_IDS_MAX,
   STATUSES,
@@ -84,9 +84,7 @@ export class Profiles {
 
   async getMany(caller: Caller, userIds: readonly string[]): Promise<readonly User[]> {
     if (userIds.length > USER_IDS_MAX)
-      throw new ParleyError('BAD_FIELD', `at most ${USER_IDS_MAX} ids are allowed per request`, {
-        field: 'ids',
-      });
+      throw fieldError('ids', `at most ${USER_IDS_MAX} ids are allowed per request`);
     const ids = userIds.map((id) => parseUserId(id, 'ids'));
     const visible = await this.#filterVisible(caller.userId, [...new Set(ids)]);
     const rows = await this.#store.findAccounts(visible);
@@ -96,17 +94,13 @@ export class Profiles {
 
   async filterHidingReads(userIds: readonly UserId[]): Promise<readonly UserId[]> {
     if (userIds.length > HIDING_MAX)
-      throw new ParleyError('BAD_FIELD', `at most ${HIDING_MAX} ids are allowed per request`, {
-        field: 'ids',
-      });
+      throw fieldError('ids', `at most ${HIDING_MAX} ids are allowed per request`);
     return this.#store.filterHidingReads(userIds);
   }
 
   async getPresences(userIds: readonly UserId[]): Promise<readonly UserPresence[]> {
     if (userIds.length > PRESENCES_MAX)
-      throw new ParleyError('BAD_FIELD', `at most ${PRESENCES_MAX} ids are allowed per request`, {
-        field: 'ids',
-      });
+      throw fieldError('ids', `at most ${PRESENCES_MAX} ids are allowed per request`);
     const rows = await this.#store.findAccounts(userIds);
     return rows.map(({ userId, status, lastSeenTimeMs, lastSeenPrivacy, version }) => {
       const isShown = lastSeenPrivacy !== 'none';

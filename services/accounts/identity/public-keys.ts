@@ -2,6 +2,7 @@
  * The keys that other users need in order to encrypt messages for an account: its public key and its key packages. Each
  * conversation consumes one key package. The server cannot decrypt anything that is encrypted with these keys.
  */
+import { badField } from '../../../api/validation/field-errors.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import {
@@ -14,7 +15,7 @@ import type { PgPublicKeys } from './adapters/pg-public-keys.ts';
 import type { VisibilityFilter } from './app-users/user-boundary.ts';
 import type { Caller } from './contract.ts';
 import type { AccountKeys, ClaimedPackage, PutKeysRequest } from './key-types.ts';
-import { badFieldError, checkSize } from './key-rules.ts';
+import { checkSize } from './key-rules.ts';
 import { parseUserId } from './new-ids.ts';
 import { ANONYMOUS_CALLER } from './nobody.ts';
 
@@ -41,11 +42,11 @@ export class PublicKeys {
     const { userId, deviceId } = caller;
     const { accountKey, packages, lastPackage, replace } = request;
     if (accountKey.length !== ACCOUNT_KEY_BYTES)
-      throw badFieldError('accountKey', `must be ${ACCOUNT_KEY_BYTES} bytes long`);
+      throw badField('accountKey', `must be ${ACCOUNT_KEY_BYTES} bytes long`);
     if (packages.length > KEY_PACKAGES_MAX)
-      throw badFieldError('packages', `must have at most ${KEY_PACKAGES_MAX} entries`);
+      throw badField('packages', `must have at most ${KEY_PACKAGES_MAX} entries`);
     for (const [i, one] of packages.entries()) {
-      if (one.length === 0) throw badFieldError(`packages[${i}]`, 'is empty');
+      if (one.length === 0) throw badField(`packages[${i}]`, 'is empty');
       checkSize(one, KEY_PACKAGE_BYTES_MAX, `packages[${i}]`);
     }
     checkSize(lastPackage, KEY_PACKAGE_BYTES_MAX, 'lastPackage');
@@ -108,6 +109,6 @@ export class PublicKeys {
 /** Removes duplicates. */
 function parseUserIds(ids: readonly string[]): ReturnType<typeof parseUserId>[] {
   if (ids.length > USER_IDS_MAX)
-    throw badFieldError('userIds', `must have at most ${USER_IDS_MAX} entries`);
+    throw badField('userIds', `must have at most ${USER_IDS_MAX} entries`);
   return [...new Set(ids.map((id, i) => parseUserId(id, `userIds[${i}]`)))];
 }

@@ -1,5 +1,5 @@
 /** The push notification destination that a device's app registers. */
-import { ParleyError } from '../../../core/errors.ts';
+import { ParleyError, fieldError } from '../../../core/errors.ts';
 import { PUSH_PROVIDERS, PUSH_PREVIEWS, PUSH_TOKEN_MAX } from '../../../core/field-limits.ts';
 import type { DevicePush, PushProvider } from './contract.ts';
 
@@ -33,7 +33,7 @@ function parseEnum<T extends string>(
 ): T {
   const found = set.find((each) => each === given);
   if (found !== undefined) return found;
-  throw new ParleyError('BAD_FIELD', `${field} must be one of ${set.join(', ')}`, { field });
+  throw fieldError(field, `${field} must be one of ${set.join(', ')}`);
 }
 
 function checkToken(provider: PushProvider, token: string): string {
@@ -73,5 +73,5 @@ function parseKey(given: unknown, bytes: number, name: string): string {
 }
 
 function badTokenError(what: string): ParleyError {
-  return new ParleyError('BAD_FIELD', `push.token ${what}`, { field: 'push.token' });
+  return fieldError('push.token', `push.token ${what}`);
 }

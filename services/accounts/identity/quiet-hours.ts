@@ -5,7 +5,7 @@
  * DAYS has seven comma-separated entries, starting with Monday. An entry is empty, or holds its start and end in minutes
  * as three base-36 digits each, so that a full week fits the column's 100 characters.
  */
-import { ParleyError } from '../../../core/errors.ts';
+import { badField } from '../../../api/validation/field-errors.ts';
 import { END_OF_DAY_PATTERN, TIME_OF_DAY_PATTERN } from '../../../core/field-limits.ts';
 import type { QuietDay } from '../../../core/quiet-time.ts';
 import type { QuietHours, UserPatch } from './contract.ts';
@@ -81,8 +81,4 @@ function decodeTime(digits: string): string {
   return [Math.floor(minutes / 60), minutes % 60]
     .map((part) => String(part).padStart(2, '0'))
     .join(':');
-}
-
-function badField(field: string, rule: string): ParleyError {
-  return new ParleyError('BAD_FIELD', `${field} ${rule}`, { field });
 }

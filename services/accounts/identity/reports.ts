@@ -3,7 +3,7 @@
  * submit a few per hour.
  */
 import type { Clock } from '../../../core/clock.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { ParleyError, fieldError } from '../../../core/errors.ts';
 import { decodeUuid, newId } from '../../../core/ids.ts';
 import { isZero } from '../../../core/bytes.ts';
 import type { PgAccounts } from './adapters/pg-accounts.ts';
@@ -48,8 +48,7 @@ export class Reports {
     if (raw === undefined || isZero(raw))
       throw new ParleyError('BAD_ID', 'requestId is not a UUID', { field: 'requestId' });
     const userId = parseUserId(request.userId, 'userId');
-    if (userId === caller.userId)
-      throw new ParleyError('BAD_FIELD', 'you cannot report yourself', { field: 'userId' });
+    if (userId === caller.userId) throw fieldError('userId', 'you cannot report yourself');
     const text = checkFreeText(request.text, 'text');
     const visible = await this.#filterVisible(caller.userId, [userId]);
     if ((await this.#accounts.findAccounts(visible)).length === 0)

@@ -2,7 +2,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { BUILT_IN, type ApplicationId } from '../../../core/application.ts';
 import type { Clock } from '../../../core/clock.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { ParleyError, fieldError } from '../../../core/errors.ts';
 import { encodeUuid, newRawId, decodeUuid } from '../../../core/ids.ts';
 import type { PgServiceTokens } from './adapters/pg-secrets.ts';
 import { SERVICE_SCOPES, type ServiceScope, type ServiceToken } from './contract.ts';
@@ -29,15 +29,14 @@ export class ServiceTokens {
     readonly application?: ApplicationId;
   }): Promise<{ readonly token: string; readonly serviceToken: ServiceToken }> {
     const name = checkName(request.name, 'name');
-    if (name.trim() === '') throw new ParleyError('BAD_FIELD', 'name is empty', { field: 'name' });
+    if (name.trim() === '') throw fieldError('name', 'name is empty');
     const scopes = [...new Set(request.scopes.map(parseScope))];
-    if (scopes.length === 0)
-      throw new ParleyError('BAD_FIELD', 'a token needs at least one scope', { field: 'scopes' });
+    if (scopes.length === 0) throw fieldError('scopes', 'a token needs at least one scope');
     const { application = BUILT_IN } = request;
     const wide = scopes.find((scope) => SERVER_WIDE_SCOPES.has(scope));
     if (application !== BUILT_IN && wide !== undefined) {
       const message = `the ${wide} scope applies to the whole server: remove the scope, or create the token without an application`;
-      throw new ParleyError('BAD_FIELD', message, { field: 'scopes' });
+      throw fieldError('scopes', message);
     }
     const nowMs = this.#clock.nowMs();
     const tokenId = encodeUuid(newRawId(nowMs));
@@ -58,9 +57,7 @@ export class ServiceTokens {
         ? undefined
         : await this.#store.revokeServiceToken(tokenId, this.#clock.nowMs());
     if (found !== undefined) return found;
-    throw new ParleyError('BAD_FIELD', 'there is no service token with this id', {
-      field: 'tokenId',
-    });
+    throw fieldError('tokenId', 'there is no service token with this id');
   }
 
   async verify(token: string): Promise<ServiceToken> {
@@ -81,7 +78,5 @@ function hashToken(token: string): Uint8Array {
 function parseScope(text: string): ServiceScope {
   const scope = SERVICE_SCOPES.find((each) => each === text);
   if (scope !== undefined) return scope;
-  throw new ParleyError('BAD_FIELD', `scope must be one of ${SERVICE_SCOPES.join(', ')}`, {
-    field: 'scopes',
-  });
+  throw fieldError('scopes', `scope must be one of ${SERVICE_SCOPES.join(', ')}`);
 }

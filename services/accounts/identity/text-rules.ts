@@ -1,5 +1,5 @@
 /** Validation rules for names, passwords and other text. Errors name the field but do not include its value. */
-import { ParleyError } from '../../../core/errors.ts';
+import { ParleyError, fieldError } from '../../../core/errors.ts';
 import {
   USERNAME_PATTERN,
   PROFILE_TEXT_MAX,
@@ -92,7 +92,7 @@ export function checkUrl(text: unknown, field: string): string {
     text.length <= PICTURE_URL_MAX &&
     PICTURE_URL_PATTERN.test(text) &&
     !CONTROL.test(text);
-  if (!isUrl) throw new ParleyError('BAD_FIELD', `${field} is not an http or https URL`, { field });
+  if (!isUrl) throw fieldError(field, `${field} is not an http or https URL`);
   return text;
 }
 

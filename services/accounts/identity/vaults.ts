@@ -3,6 +3,7 @@
  * the entry's version, so that devices do not overwrite each other's changes. When a device is removed, its entries are
  * removed too.
  */
+import { badField } from '../../../api/validation/field-errors.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import {
   VAULT_NAME_PATTERN,
@@ -15,7 +16,7 @@ import type { PgDevices } from './adapters/pg-devices.ts';
 import type { PgVaults } from './adapters/pg-vaults.ts';
 import type { Caller } from './contract.ts';
 import type { GetVaultRequest, VaultEntry, VaultPage } from './key-types.ts';
-import { badFieldError, checkSize } from './key-rules.ts';
+import { checkSize } from './key-rules.ts';
 import { parseDeviceId } from './new-ids.ts';
 
 interface VaultsOptions {
@@ -42,7 +43,7 @@ export class Vaults {
     const { vaultBytesMax: bytesMax } = limits;
     const { name, sealed, version } = entry;
     checkName(name, 'name');
-    if (version < 0) throw badFieldError('version', 'is negative');
+    if (version < 0) throw badField('version', 'is negative');
     checkSize(sealed, VAULT_ENTRY_BYTES_MAX, 'sealed');
     const deviceId = await this.#findDevice(caller, name);
     const put = { userId: caller.userId, name, sealed, version, deviceId, bytesMax };
@@ -61,12 +62,11 @@ export class Vaults {
   async get(caller: Caller, request: GetVaultRequest): Promise<VaultPage> {
     const { names, prefix, pageToken } = request;
     if (names.length > VAULT_NAMES_MAX)
-      throw badFieldError('names', `must have at most ${VAULT_NAMES_MAX} entries`);
+      throw badField('names', `must have at most ${VAULT_NAMES_MAX} entries`);
     for (const [i, name] of names.entries()) checkName(name, `names[${i}]`);
-    if (!VAULT_PREFIX_PATTERN.test(prefix))
-      throw badFieldError('prefix', 'is not a valid name prefix');
+    if (!VAULT_PREFIX_PATTERN.test(prefix)) throw badField('prefix', 'is not a valid name prefix');
     if (names.length > 0 && prefix !== '')
-      throw badFieldError('prefix', 'cannot be combined with names');
+      throw badField('prefix', 'cannot be combined with names');
     if (!VAULT_PREFIX_PATTERN.test(pageToken))
       throw new ParleyError('BAD_PAGE_TOKEN', 'this page token is not valid for this list');
     const { entries, hasMore } = await this.#options.store.listEntries({
@@ -92,5 +92,5 @@ export class Vaults {
 
 function checkName(name: string, field: string): void {
   if (!VAULT_NAME_PATTERN.test(name))
-    throw badFieldError(field, 'must have 1 to 100 characters from a-z A-Z 0-9 . _ / -');
+    throw badField(field, 'must have 1 to 100 characters from a-z A-Z 0-9 . _ / -');
 }

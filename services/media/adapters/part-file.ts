@@ -17,7 +17,7 @@ import {
   randomBytes,
 } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
-import { ParleyError } from '../../../core/errors.ts';
+import { ParleyError, fieldError } from '../../../core/errors.ts';
 import { freeBytes, sameBytes } from '../../../core/bytes.ts';
 
 const MAGIC = Buffer.from('PMED\u0001\0\0\0', 'latin1');
@@ -72,9 +72,7 @@ export async function writePart(
     }
   }
   if (size !== content.sizeBytes)
-    throw new ParleyError('BAD_FIELD', 'the part does not match its declared size', {
-      field: 'sizeBytes',
-    });
+    throw fieldError('sizeBytes', 'the part does not match its declared size');
   if (!sameBytes(hash.digest(), content.sha256))
     throw new ParleyError(
       'CHECKSUM_MISMATCH',

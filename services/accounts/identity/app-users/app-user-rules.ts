@@ -1,6 +1,6 @@
 /** The format of external IDs, and the restriction on accounts that have one. */
 import { BUILT_IN_NAME, getApplicationOfId } from '../../../../core/application.ts';
-import { ParleyError } from '../../../../core/errors.ts';
+import { ParleyError, fieldError } from '../../../../core/errors.ts';
 import { APP_ROLE_PATTERN, KEY_LENGTH_MAX } from '../../../../core/field-limits.ts';
 import { decodeId, type UserId } from '../../../../core/ids.ts';
 import { DEFAULT_ROLE } from '../../../../core/permissions.ts';
@@ -82,5 +82,5 @@ export function rejectAppUser(account: AccountRow | undefined, action: string): 
 }
 
 function badField(field: string, problem: string): ParleyError {
-  return new ParleyError('BAD_FIELD', `${field} ${problem}`, { field });
+  return fieldError(field, `${field} ${problem}`);
 }

@@ -1,6 +1,6 @@
 /** Email support: address handling and the mailer interface. */
 import { domainToASCII } from 'node:url';
-import { ParleyError } from '../../../../core/errors.ts';
+import { fieldError } from '../../../../core/errors.ts';
 import { normalizeUnicode } from '../../../../core/normalize-unicode.ts';
 
 export interface Email {
@@ -24,7 +24,7 @@ const ADDRESS_MAX = 254;
 export function checkEmail(text: unknown): string {
   const address = typeof text === 'string' ? text.trim().replace(/^mailto:/i, '') : '';
   if (isEmail(address)) return address;
-  throw new ParleyError('BAD_FIELD', 'invalid email address', { field: 'email' });
+  throw fieldError('email', 'invalid email address');
 }
 
 export function isEmail(text: string): boolean {

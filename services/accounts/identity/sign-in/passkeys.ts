@@ -7,7 +7,7 @@ import type {
   AuthenticationResponseJSON as Authentication,
   RegistrationResponseJSON as Registration,
 } from '@simplewebauthn/server';
-import { ParleyError } from '../../../../core/errors.ts';
+import { ParleyError, fieldError } from '../../../../core/errors.ts';
 import type { PasskeySecret, FactorRow } from '../adapters/pg-factors.ts';
 import { wrongCodeError } from './codes.ts';
 import type { RedirectRules } from './redirects.ts';
@@ -166,7 +166,7 @@ function parseResponse<T extends CredentialResponse>(text: string): T {
   } catch {
     // Fall through to the error below.
   }
-  throw new ParleyError('BAD_FIELD', 'malformed passkey response', { field: 'passkey' });
+  throw fieldError('passkey', 'malformed passkey response');
 }
 
 function readOrigin(clientData: string): string {

@@ -1,5 +1,5 @@
 /** The allowed redirect targets: this server's own pages, and those of clients that the operator has approved. */
-import { ParleyError } from '../../../../core/errors.ts';
+import { ParleyError, fieldError } from '../../../../core/errors.ts';
 
 export interface RedirectRules {
   /** The URL at which users reach this server. If empty, the server is assumed to be reachable only on this machine. */
@@ -34,7 +34,7 @@ export function checkReturnUrl(
 }
 
 function badReturnUrlError(message: string): ParleyError {
-  return new ParleyError('BAD_FIELD', message, { field: 'returnUrl' });
+  return fieldError('returnUrl', message);
 }
 
 /** Returns the URL of the sign-up page for this code. `site` is the address that users open. */

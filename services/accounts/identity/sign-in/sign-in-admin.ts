@@ -1,6 +1,6 @@
 /** Operator actions for managing how users sign in. */
 import type { Clock } from '../../../../core/clock.ts';
-import { ParleyError, toParleyError } from '../../../../core/errors.ts';
+import { ParleyError, toParleyError, fieldError } from '../../../../core/errors.ts';
 import type { UserId } from '../../../../core/ids.ts';
 import { createSignupCode } from '../accounts.ts';
 import type { PgAccounts } from '../adapters/pg-accounts.ts';
@@ -76,9 +76,7 @@ export class SignInAdminService {
     if (mailer === undefined)
       throw new ParleyError('FEATURE_DISABLED', 'email is not configured: set PARLEY_SMTP_URL');
     if (emails.length === 0 || emails.length > INVITES_MAX)
-      throw new ParleyError('BAD_FIELD', `provide 1 to ${INVITES_MAX} addresses`, {
-        field: 'emails',
-      });
+      throw fieldError('emails', `provide 1 to ${INVITES_MAX} addresses`);
     // Validate all addresses before sending any email.
     const addresses = [...new Set(emails.map(checkEmail))];
     const host = new URL(publicUrl).host;

@@ -1,6 +1,6 @@
 /** The admin's side of sign-up by approval. */
 import type { Clock } from '../../../../core/clock.ts';
-import { ParleyError, toParleyError } from '../../../../core/errors.ts';
+import { ParleyError, toParleyError, fieldError } from '../../../../core/errors.ts';
 import { decodeUuid, type UserId } from '../../../../core/ids.ts';
 import { buildAccountRow } from '../accounts.ts';
 import type { PgSignupRequests, SignupRequest } from '../adapters/pg-signup-requests.ts';
@@ -93,9 +93,7 @@ export class SignupApprovals {
   async reject(requestIds: readonly string[]): Promise<number> {
     const { store, clock } = this.#options;
     if (requestIds.length === 0 || requestIds.length > REJECTIONS_MAX)
-      throw new ParleyError('BAD_FIELD', `provide 1 to ${REJECTIONS_MAX} request IDs`, {
-        field: 'requestIds',
-      });
+      throw fieldError('requestIds', `provide 1 to ${REJECTIONS_MAX} request IDs`);
     return store.reject(
       requestIds.map((id) => checkId(id, 'requestIds')),
       clock.nowMs() + REJECTED_MS,

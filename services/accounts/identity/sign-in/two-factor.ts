@@ -5,7 +5,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { Clock } from '../../../../core/clock.ts';
-import { ParleyError } from '../../../../core/errors.ts';
+import { ParleyError, fieldError } from '../../../../core/errors.ts';
 import { FACTOR_KINDS } from '../../../../core/field-limits.ts';
 import type { PgFactors, FactorRow } from '../adapters/pg-factors.ts';
 import type { Caller, Origin } from '../contract.ts';
@@ -192,8 +192,7 @@ export class TwoFactorService {
   async begin(row: AccountRow, requested: string): Promise<NewFactor> {
     const { store, steps, passkeys, host } = this.#options;
     const kind = FACTOR_KINDS.find((known) => known === requested);
-    if (kind === undefined)
-      throw new ParleyError('BAD_FIELD', 'kind must be totp or passkey', { field: 'kind' });
+    if (kind === undefined) throw fieldError('kind', 'kind must be totp or passkey');
     if (row.passwordHash === '')
       throw new ParleyError(
         'BAD_FIELD',
@@ -251,7 +250,7 @@ export class TwoFactorService {
     const createTimeMs = clock.nowMs();
     const row = { ...factor, factorId: randomUUID(), createTimeMs, useTimeMs: undefined };
     if (!(await store.insertFactor(row)))
-      throw new ParleyError('BAD_FIELD', 'this passkey is already in use', { field: 'passkey' });
+      throw fieldError('passkey', 'this passkey is already in use');
     return (await store.countRecoveryCodes(userId)) > 0 ? [] : this.newCodes(userId);
   }
 
