@@ -48,6 +48,15 @@ export function text(bytes: Uint8Array): string {
   return decoder.decode(bytes);
 }
 
+/** Returns undefined if the text is not valid JSON. */
+export function tryParseJson(json: string): unknown {
+  try {
+    return JSON.parse(json);
+  } catch {
+    return undefined;
+  }
+}
+
 export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length !== b.length) return false;
   for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;

@@ -12,7 +12,7 @@ import { CreditWindow, type RelayLink } from './credit-window.ts';
 
 const PROTOCOL_VERSION = 1;
 const CONTROL = { hello: 1, credit: 2, close: 3 } as const;
-const CONTROL_BYTES = 12;
+export const CONTROL_BYTES = 12;
 
 /** A transport that delivers frames to the peer in order. */
 export interface FrameTransport {
@@ -152,7 +152,7 @@ function decodeCloseReason(detail: Uint8Array): ParleyError {
   }
 }
 
-function encodeControl(kind: number, value: number): Buffer {
+export function encodeControl(kind: number, value = 0): Buffer {
   const frame = Buffer.alloc(CONTROL_BYTES);
   frame.writeUInt32LE(kind, 4);
   frame.writeUInt32LE(value, 8);

@@ -5,6 +5,7 @@
  */
 import type { X509Certificate } from 'node:crypto';
 import { connect, type TLSSocket } from 'node:tls';
+import { tryParseJson } from '../../core/bytes.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import { parseHost, parsePort } from '../../platform/config/node-address.ts';
 import { computeFingerprint, checkOwnCertificate } from './node-trust.ts';
@@ -112,15 +113,11 @@ function findCertificateProblem(
 }
 
 function parseResponse(received: string, address: string): JoinResponse {
-  try {
-    const answer: unknown = JSON.parse(received);
-    if (typeof answer === 'object' && answer !== null) {
-      if ('sealed' in answer && typeof answer.sealed === 'string') return { sealed: answer.sealed };
-      if ('refusal' in answer && typeof answer.refusal === 'string')
-        return { refusal: answer.refusal };
-    }
-  } catch {
-    // A truncated response is reported below.
+  const answer = tryParseJson(received);
+  if (typeof answer === 'object' && answer !== null) {
+    if ('sealed' in answer && typeof answer.sealed === 'string') return { sealed: answer.sealed };
+    if ('refusal' in answer && typeof answer.refusal === 'string')
+      return { refusal: answer.refusal };
   }
   throw unreachableError(address, 'it closed the connection without responding');
 }

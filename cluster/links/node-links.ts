@@ -15,6 +15,7 @@ import {
   type ServiceDefinition,
   type ServiceError,
 } from '@grpc/grpc-js';
+import { tryParseJson } from '../../core/bytes.ts';
 import type { UserHint } from '../../core/user-hint.ts';
 import type { DescMethod } from '@bufbuild/protobuf';
 import { ParleyError } from '../../core/errors.ts';
@@ -513,12 +514,7 @@ function isLane(text: string): text is NodeLane {
 }
 
 function parseIntroduction(bytes: Buffer): Introduction | undefined {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(bytes.toString());
-  } catch {
-    return undefined;
-  }
+  const parsed = tryParseJson(bytes.toString());
   if (typeof parsed !== 'object' || parsed === null) return undefined;
   if (!('clusterFile' in parsed) || !('isFounding' in parsed)) return undefined;
   const { clusterFile, isFounding } = parsed;

@@ -4,11 +4,12 @@
  * with the highest bit set.
  */
 import type { TLSSocket } from 'node:tls';
+import { tryParseJson } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { SLAB_BYTES, Slab } from '../../core/record.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import type { RelayLink } from './credit-window.ts';
-import { FramedLink, type FrameTransport } from './framed-link.ts';
+import { FramedLink, type FrameTransport, encodeControl, CONTROL_BYTES } from './framed-link.ts';
 import { LinkKeepalive, SILENT_MS_MAX, type KeepaliveTime } from './link-keepalive.ts';
 
 const FRAME_BYTES_MAX = 32 * 1024 * 1024;
@@ -18,7 +19,6 @@ const CONTROL_BIT = 0x8000_0000;
 const POOLED_MAX = 16;
 const PING = 0;
 const GREETING = 5;
-const CONTROL_BYTES = 12;
 const REAL_TIME: KeepaliveTime = { clock: REAL_CLOCK, timers: REAL_TIMERS };
 
 /** The ALPN name of this protocol. */
@@ -96,21 +96,9 @@ export function rejectTlsLink(socket: TLSSocket, reason: ParleyError): void {
 
 function parseGreeting({ words, bytes: all }: Slab, bytes: number): Greeting | undefined {
   if (words[0] !== 0 || words[1] !== GREETING) return undefined;
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(Buffer.from(all.subarray(CONTROL_BYTES, bytes)).toString());
-  } catch {
-    return undefined;
-  }
+  const parsed = tryParseJson(Buffer.from(all.subarray(CONTROL_BYTES, bytes)).toString());
   if (typeof parsed !== 'object' || parsed === null) return undefined;
   return Object.fromEntries(Object.entries(parsed).map(([name, value]) => [name, String(value)]));
-}
-
-function encodeControl(kind: number, value = 0): Buffer {
-  const control = Buffer.alloc(CONTROL_BYTES);
-  control.writeUInt32LE(kind, 4);
-  control.writeUInt32LE(value, 8);
-  return control;
 }
 
 class TlsTransport implements FrameTransport {

@@ -3,6 +3,7 @@
  * indentation as the first, is parsed separately, so that one damaged entry does not cause the other messages to be
  * lost.
  */
+import { tryParseJson } from '../../core/bytes.ts';
 export interface ListEntry {
   /** 1-based. */
   readonly line: number;
@@ -31,11 +32,7 @@ export function salvageEntries(text: string): readonly ListEntry[] {
 }
 
 function parseEntry(entry: string): unknown {
-  try {
-    return JSON.parse(entry.slice(0, entry.lastIndexOf('}') + 1));
-  } catch {
-    return undefined;
-  }
+  return tryParseJson(entry.slice(0, entry.lastIndexOf('}') + 1));
 }
 
 function countNewlines(text: string): number {

@@ -4,7 +4,7 @@
  */
 import { findFile, type Archive } from './archive.ts';
 import { readLines } from '../../platform/system/file-text.ts';
-import { isObject, getObjects, getString, type Json } from './json-fields.ts';
+import { isObject, getObjects, getString, parseObject } from './json-fields.ts';
 
 const JSON_LINES = /\.(jsonl|ndjson)$/i;
 const NAMES_JSON_LINES = /\.(jsonl?|ndjson)\\?"/i;
@@ -65,14 +65,4 @@ function findAttachedFiles(archive: Archive, text: string): readonly string[] {
   return [...getObjects(files, 'files'), ...attachments].flatMap(
     (file) => findFile(archive, getString(file, 'path')) ?? [],
   );
-}
-
-/** Returns an empty object for a damaged line, which the readers report later. */
-function parseObject(line: string): Json {
-  try {
-    const value: unknown = JSON.parse(line);
-    return isObject(value) ? value : {};
-  } catch {
-    return {};
-  }
 }

@@ -2,6 +2,7 @@
  * Imports parsed history into a server: first the accounts, then the conversations, several at a time. It can be killed
  * and restarted at any point, because the server deduplicates rows by ID.
  */
+import { splitIntoChunks } from '../../core/chunks.ts';
 import { SYSTEM_USER_ID } from '../../core/system-user.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { encodeId, groupConversationRaw, parseId } from '../../core/ids.ts';
@@ -84,7 +85,7 @@ export class Importer {
   ): Promise<readonly string[]> {
     const shapes = [...users].map((user) => toImportedPerson(user, options)).filter(isActive);
     const taken: string[] = [];
-    for (const some of paginate(shapes, USERS_AT_ONCE)) {
+    for (const some of splitIntoChunks(shapes, USERS_AT_ONCE)) {
       const request = { source: options.source, people: some, existing: '' };
       taken.push(...(await options.port.importPeople(request)).taken);
     }
@@ -101,7 +102,7 @@ export class Importer {
     await fetchMissingEmails(this.#options);
     const people = [...history.people.values()];
     const active = people.filter((user) => isActive(toImportedPerson(user, this.#options)));
-    for (const some of paginate(active, USERS_AT_ONCE)) this.#importUsers(some);
+    for (const some of splitIntoChunks(active, USERS_AT_ONCE)) this.#importUsers(some);
     const users = await Promise.all(active.map(async ({ key }) => this.#users.get(key)));
     this.#userGroupIds = await importUserGroups({ ...this.#options, ...this.#resolver });
     if (onFiles !== undefined) await this.#uploadFiles(onFiles);
@@ -112,7 +113,7 @@ export class Importer {
     await importItems({ ...this.#options, ...this.#resolver });
     const getImportBotId = (): Promise<string> => this.#getImportBotId();
     await importEmoji({ ...this.#options, ...this.#resolver, getImportBotId });
-    for (const some of paginate(people, PHOTOS_AT_ONCE))
+    for (const some of splitIntoChunks(people, PHOTOS_AT_ONCE))
       await Promise.all(some.map((user) => this.#importPhoto(user)));
     for (const user of people) await this.#reportUser(user);
     return users.filter((user) => user !== undefined);
@@ -417,10 +418,4 @@ function toImportedPerson(
   const gone = isGone || (isGuest === true && enableGuests !== true);
   const { email = '', title = '', timeZone = '' } = profile;
   return { key, username, displayName, bot: isBot, gone, email, title, timeZone };
-}
-
-function paginate<T>(items: readonly T[], size: number): readonly (readonly T[])[] {
-  return Array.from({ length: Math.ceil(items.length / size) }, (_, i) =>
-    items.slice(i * size, (i + 1) * size),
-  );
 }

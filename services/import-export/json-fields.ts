@@ -1,15 +1,29 @@
 /** Reads fields from third-party JSON. A field of the wrong type is treated as missing. */
+import { tryParseJson } from '../../core/bytes.ts';
 
 export type Json = Readonly<Record<string, unknown>>;
 
 const LONG_NUMBER = /\d{16}/;
 
-/** Keeps integers above 2^53, such as 64-bit IDs, as strings. If they were parsed as numbers, adjacent IDs would become equal. */
+/**
+ * Returns undefined for invalid JSON. Keeps integers above 2^53, such as 64-bit IDs, as strings. If they were parsed as
+ * numbers, adjacent IDs would become equal.
+ */
 export function parseJson(text: string): unknown {
-  if (!LONG_NUMBER.test(text)) return JSON.parse(text);
-  return JSON.parse(text, (_key, value: unknown, context?: { readonly source?: string }) =>
-    Number.isInteger(value) && !Number.isSafeInteger(value) ? (context?.source ?? value) : value,
-  );
+  try {
+    if (!LONG_NUMBER.test(text)) return JSON.parse(text);
+    return JSON.parse(text, (_key, value: unknown, context?: { readonly source?: string }) =>
+      Number.isInteger(value) && !Number.isSafeInteger(value) ? (context?.source ?? value) : value,
+    );
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns an empty object unless the text is a JSON object. */
+export function parseObject(text: string): Json {
+  const value = tryParseJson(text);
+  return isObject(value) ? value : {};
 }
 
 export function isObject(value: unknown): value is Json {

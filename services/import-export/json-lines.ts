@@ -13,17 +13,9 @@ export async function forEachObject(
     const where = `${path}:${number}`;
     if (text === undefined) sink.reportSkipped('lines that are too long', where);
     else if (text.trim() !== '') {
-      const value = tryParse(text);
+      const value = parseJson(text);
       if (isObject(value)) take(value, where);
       else sink.reportSkipped('lines that are not JSON objects', where);
     }
-  }
-}
-
-function tryParse(text: string): unknown {
-  try {
-    return parseJson(text);
-  } catch {
-    return undefined;
   }
 }

@@ -13,7 +13,7 @@ import {
   type PublicRequest,
   type PublicResponse,
 } from '../../platform/outbound/public-fetch.ts';
-import { getObject, getObjects, getString, isObject, type Json } from './json-fields.ts';
+import { getObject, getObjects, getString, type Json, parseObject } from './json-fields.ts';
 import { isSlackFileUrl } from './slack-hosts.ts';
 
 export interface LinkFetcherOptions {
@@ -228,15 +228,6 @@ function checkAnswer(answer: PublicResponse | ParleyError): PublicResponse | Fet
   if (status === 404 || status === 410)
     return { kind: 'deleted', cause: 'the host no longer has the file' };
   return { kind: 'other', cause: `the host returned status ${status}` };
-}
-
-function parseObject(text: string): Json {
-  try {
-    const value: unknown = JSON.parse(text);
-    return isObject(value) ? value : {};
-  } catch {
-    return {};
-  }
 }
 
 /** The file is unlinked while it is open, so a crash leaves nothing behind. */

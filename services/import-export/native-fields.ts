@@ -37,7 +37,7 @@ export function readBoolean(line: Json, name: string): boolean {
 /** Returns undefined for a missing list. SQLite and MySQL return nested JSON as a string. */
 export function readList(line: Json, name: string): readonly unknown[] | undefined {
   const given = line[name] ?? undefined;
-  const value = typeof given === 'string' ? parseNestedJson(given) : given;
+  const value = typeof given === 'string' ? parseJson(given) : given;
   // An aggregate over an outer join yields [null].
   if (Array.isArray(value)) return (value as readonly unknown[]).filter((each) => each !== null);
   if (given === undefined) return undefined;
@@ -98,12 +98,4 @@ function unwrapExtendedJson(value: unknown): unknown {
       ? (outer['$oid'] ?? outer['$date'] ?? outer['$numberLong'] ?? outer['$numberInt'] ?? outer)
       : outer;
   return unwrap(unwrap(value));
-}
-
-function parseNestedJson(text: string): unknown {
-  try {
-    return parseJson(text);
-  } catch {
-    return undefined;
-  }
 }

@@ -1,4 +1,5 @@
 /** The push notification destination that a device's app registers. */
+import { tryParseJson } from '../../../core/bytes.ts';
 import { ParleyError, fieldError } from '../../../core/errors.ts';
 import { PUSH_PROVIDERS, PUSH_PREVIEWS, PUSH_TOKEN_MAX } from '../../../core/field-limits.ts';
 import type { DevicePush, PushProvider } from './contract.ts';
@@ -52,12 +53,9 @@ function checkToken(provider: PushProvider, token: string): string {
 
 /** Parses the output of `PushSubscription.toJSON()` and drops the unused fields. */
 function parseSubscription(token: string): object {
-  let read: unknown;
-  try {
-    read = JSON.parse(token);
-  } catch {
+  const read = tryParseJson(token);
+  if (read === undefined)
     throw badTokenError('must be the subscription as JSON: {"endpoint":"https://…","keys":{…}}');
-  }
   const { endpoint, keys } = (read ?? {}) as { endpoint?: unknown; keys?: Record<string, unknown> };
   if (typeof endpoint !== 'string' || !URL.canParse(endpoint) || !/^https?:/.test(endpoint))
     throw badTokenError('must have an https URL as its endpoint');

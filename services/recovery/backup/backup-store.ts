@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
 import { crc32 } from 'node:zlib';
+import { tryParseJson } from '../../../core/bytes.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
 import type { BackupKey } from './backup-key.ts';
 import {
@@ -470,9 +471,5 @@ function sha256Hex(bytes: Uint8Array): string {
 }
 
 function tryParseJson(bytes: Uint8Array): unknown {
-  try {
-    return JSON.parse(Buffer.from(bytes).toString());
-  } catch {
-    return undefined;
-  }
+  return tryParseJson(Buffer.from(bytes).toString());
 }
