@@ -16,7 +16,7 @@ import { DecodeError } from '../proto/decode-error.ts';
 import type { StoredSetting } from '../platform/config/pg-settings.ts';
 import type { FindHopsRequest, FindHopsResponse } from '../proto/gen/parley/admin/v1/trace_pb.ts';
 import type { Trouble } from '../proto/gen/parley/admin/v1/troubles_pb.ts';
-import type { IdentityService } from '../services/accounts/identity/contract.ts';
+import type { IdentityService } from '../services/accounts/identity/identity.ts';
 import type { ProviderFailure } from '../services/accounts/identity/sign-in/provider.ts';
 import { FEATURE_LEVEL } from '../broker/conversation/features.ts';
 import { formatIdentity, type Cluster } from '../platform/data-directory/cluster.ts';

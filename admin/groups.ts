@@ -9,7 +9,7 @@ import type { Fields, Plain } from '../proto/codec.ts';
 import type * as pb from '../proto/gen/parley/admin/v1/groups_pb.ts';
 import type { Conversation } from '../proto/gen/parley/v1/types_pb.ts';
 import type { ApplicationDirectory } from '../services/accounts/applications/contract.ts';
-import type { IdentityService } from '../services/accounts/identity/contract.ts';
+import type { IdentityService } from '../services/accounts/identity/identity.ts';
 import { foldName } from '../services/accounts/identity/text-rules.ts';
 import type { BrokerReader } from '../platform/broker-client/broker-reader.ts';
 import { ANONYMOUS_CALLER } from '../services/accounts/identity/nobody.ts';

@@ -5,9 +5,9 @@ import { ParleyError } from '../core/errors.ts';
 import { decodeId } from '../core/ids.ts';
 import type { OperatorCall, OperatorPort } from '../api/routines/ports.ts';
 import type { Administration } from '../services/accounts/identity/administration.ts';
-import type { IdentityService } from '../services/accounts/identity/contract.ts';
 import { ADMIN_METHODS } from '../platform/service/admin-calls.ts';
 import { EMPTY } from '../core/bytes.ts';
+import type { IdentityService } from '../services/accounts/identity/identity.ts';
 import type { AdminDispatcher, Operator } from './admin-dispatcher.ts';
 import { getRule } from './admin-rules.ts';
 

@@ -73,3 +73,6 @@ export const BATCH_ITEMS_MAX = 1000;
 export const KEY_LENGTH_MAX = 255;
 /** In base64, a file of this size still fits in a request of the server-side API. */
 export const BACKEND_FILE_BYTES_MAX: number = 5 * 1024 * 1024;
+
+/** The page size of an account's session and device lists. */
+export const ACCOUNT_PAGE_SIZE = 200;

@@ -18,7 +18,6 @@ import { createMessageHandlers } from '../services/backend/server-api/message-ha
 import { MessageSender } from '../services/backend/server-api/message-sender.ts';
 import { BackendFiles } from '../services/backend/server-api/backend-files.ts';
 import { createUnreadHandlers } from '../services/backend/server-api/unread-handlers.ts';
-import type { MediaService } from '../services/media/contract.ts';
 import { createModerationHandlers } from '../services/backend/server-api/moderation-handlers.ts';
 import { createQueryHandlers } from '../services/backend/server-api/query-handlers.ts';
 import { createSearchHandlers } from '../services/backend/server-api/search-handlers.ts';
@@ -29,6 +28,7 @@ import {
   type GetWebhooks,
 } from '../services/backend/server-api/webhook-handlers.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../platform/system/real-time.ts';
+import type { MediaService } from '../services/media/media.ts';
 import { createGroupMentionResolver } from '../services/team/user-groups/service-mentions.ts';
 import type { BackendGrace } from '../services/backend/server-api/backend-grace.ts';
 import type { DeferredAccounts } from './accounts/deferred-accounts.ts';

@@ -16,7 +16,7 @@ import { countShards, type ShardCount } from '../../core/shard-count.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type * as pb from '../../proto/gen/parley/admin/v1/trace_pb.ts';
 import type { Message, Receipt } from '../../proto/gen/parley/v1/types_pb.ts';
-import type { IdentityService } from '../../services/accounts/identity/contract.ts';
+import type { IdentityService } from '../../services/accounts/identity/identity.ts';
 import type { LiveUsers } from '../../services/push/contract.ts';
 import type { TraceHandlers } from '../admin-service.ts';
 import type { BrokerReader } from '../../platform/broker-client/broker-reader.ts';

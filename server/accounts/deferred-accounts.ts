@@ -9,13 +9,9 @@ import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { MetricSample } from '../../core/observe.ts';
 import type { ApplicationDirectory } from '../../services/accounts/applications/contract.ts';
 import { AppUsers } from '../../services/accounts/identity/app-users/app-users.ts';
-import type {
-  IdentityService,
-  VerificationKeys,
-} from '../../services/accounts/identity/contract.ts';
-import { Identity } from '../../services/accounts/identity/identity.ts';
-import type { SignInService } from '../../services/accounts/identity/sign-in/contract.ts';
-import { SignIn } from '../../services/accounts/identity/sign-in/sign-in.ts';
+import type { VerificationKeys } from '../../services/accounts/identity/contract.ts';
+import { Identity, type IdentityService } from '../../services/accounts/identity/identity.ts';
+import { SignIn, type SignInService } from '../../services/accounts/identity/sign-in/sign-in.ts';
 import { startAccounts, type Accounts, type AccountsOptions } from './accounts.ts';
 import { cacheApplications } from '../../services/accounts/access/application-cache.ts';
 import { isWrongStore } from '../../services/recovery/ownership/wrong-store.ts';

@@ -4,7 +4,7 @@ import { encodeId, newRawId, type UserId } from '../../core/ids.ts';
 import { RouteTable } from '../../gateways/rest/routes.ts';
 import { getMethod } from '../../api/codecs/methods.ts';
 import type { IdentityMethod } from '../../api/methods/method-table.ts';
-import type { IdentityService } from '../../services/accounts/identity/contract.ts';
+import type { IdentityService } from '../../services/accounts/identity/identity.ts';
 import { IdentityGateway } from './identity-port.ts';
 
 const ids = { userId: encodeId('usr', newRawId(1)), user: newRawId(1), device: newRawId(1) };

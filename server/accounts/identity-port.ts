@@ -26,20 +26,18 @@ import type {
   Caller,
   Device,
   DevicePatch,
-  IdentityService,
   UserEvents,
   Seen,
   Session,
   SignUpRequest,
   UserPatch,
 } from '../../services/accounts/identity/contract.ts';
+import type { IdentityService } from '../../services/accounts/identity/identity.ts';
+import type { SignInService } from '../../services/accounts/identity/sign-in/sign-in.ts';
 import type { WorkspaceCalls } from '../../services/team/contract.ts';
 import { readUntilCanceled } from '../../services/backend/events/cancelable-read.ts';
 import type { TopicCalls } from '../../services/backend/events/contract.ts';
-import type {
-  SignInService,
-  SignInMethods,
-} from '../../services/accounts/identity/sign-in/contract.ts';
+import type { SignInMethods } from '../../services/accounts/identity/sign-in/contract.ts';
 import type { PushCalls } from '../../services/push/contract.ts';
 import {
   toAuthResponse,

@@ -27,16 +27,16 @@ import type { GatewayAddress } from '../../gateways/rest/gateway-list.ts';
 import { SessionForwarder } from '../../gateways/live/sessions/session-forwarder.ts';
 import { AccessTokenVerifier } from '../../services/accounts/identity/access-token-verifier.ts';
 import type {
-  IdentityService,
   Revocation,
   VerificationKeys,
   UserEvents,
 } from '../../services/accounts/identity/contract.ts';
-import type { SignInService } from '../../services/accounts/identity/sign-in/contract.ts';
-import type { MediaService } from '../../services/media/contract.ts';
+import type { IdentityService } from '../../services/accounts/identity/identity.ts';
+import type { SignInService } from '../../services/accounts/identity/sign-in/sign-in.ts';
 import type { ExportCalls } from '../../services/import-export/export-calls.ts';
 import type { PolicyChanges } from '../../services/accounts/access/policies.ts';
 import { listRevokedSessions } from '../../services/accounts/access/grace-revocations.ts';
+import type { MediaService } from '../../services/media/media.ts';
 import { IdentityGateway, type UserWrite } from '../accounts/identity-port.ts';
 import { createLinkSource } from '../../cluster/links/link-source.ts';
 import { MessagePortLink } from '../../cluster/links/message-port-link.ts';

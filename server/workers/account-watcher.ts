@@ -8,11 +8,11 @@ import type { Database } from '../../platform/database/database.ts';
 import type { DatabaseTarget } from '../../platform/database/database-target.ts';
 import {
   type ContactChange,
-  type IdentityService,
   type Revocation,
   REVOCATION_JOB,
 } from '../../services/accounts/identity/contract.ts';
 import { REAL_TIMERS } from '../../platform/system/real-time.ts';
+import type { IdentityService } from '../../services/accounts/identity/identity.ts';
 import { BackendGrace } from '../../services/backend/server-api/backend-grace.ts';
 import { listRevokedSessions } from '../../services/accounts/access/grace-revocations.ts';
 import { OutageDetector, probeDatabase } from '../../services/accounts/access/outage-detector.ts';

@@ -10,9 +10,9 @@ import { splitIntoChunks } from '../../core/chunks.ts';
 import { toParleyError, fieldError } from '../../core/errors.ts';
 import { encodeId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
+import type { MediaReader } from '../media/media.ts';
 import { FORMAT_VERSION } from './native-format.ts';
 import { decryptFile } from '../media/decrypt-file.ts';
-import type { MediaReader } from '../media/contract.ts';
 import {
   exportConversation,
   formatLine,

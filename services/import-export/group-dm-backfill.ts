@@ -19,7 +19,7 @@ import type { BrokerQueries } from '../../platform/broker-client/broker-queries.
 import type { Database, Statement } from '../../platform/database/database.ts';
 import { readText, readUserId, toUuid } from '../../platform/database/rows.ts';
 import { Job } from '../../platform/jobs/job.ts';
-import type { IdentityService } from '../accounts/identity/contract.ts';
+import type { IdentityService } from '../accounts/identity/identity.ts';
 import { ANONYMOUS_CALLER } from '../accounts/identity/nobody.ts';
 import {
   encodeGroupDmAlias,

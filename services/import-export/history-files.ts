@@ -39,7 +39,7 @@ export async function findHistoryFiles(archive: Archive): Promise<readonly strin
   return found;
 }
 
-/** Returns the first `type` found in the file's first lines, or ''. */
+/** Returns the first `type` found in the file's first lines, or ''. The readers report damaged lines later. */
 export async function readFirstLineType(archive: Archive, path: string): Promise<string> {
   for await (const { number, text = '' } of readLines(await archive.open(path))) {
     const type = getString(parseObject(text), 'type').trim().toLowerCase();

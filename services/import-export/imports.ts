@@ -31,10 +31,10 @@ import {
 import { getCodec, type Fields, type Plain } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
+import type { IdentityService } from '../accounts/identity/identity.ts';
+import type { MediaService } from '../media/media.ts';
 import { deriveConversationTag, deriveGroupRequestId, deriveUnorderedName } from './row-names.ts';
-import type { IdentityService } from '../accounts/identity/contract.ts';
 import { parseUserId } from '../accounts/identity/new-ids.ts';
-import type { MediaService } from '../media/contract.ts';
 import { PART_BYTES, countParts } from '../media/ports.ts';
 import { ImportedGroups } from './imported-groups.ts';
 import { prepareImportedSend, prepareRow } from './imported-row.ts';

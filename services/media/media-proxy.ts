@@ -3,8 +3,7 @@
  * while its database is unavailable.
  */
 import { ParleyError } from '../../core/errors.ts';
-import { Media } from './media.ts';
-import type { MediaReader, MediaService } from './contract.ts';
+import { Media, type MediaService, type MediaReader } from './media.ts';
 
 export function createMediaProxy(
   current: () => MediaService | undefined,

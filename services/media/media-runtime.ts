@@ -4,7 +4,7 @@ import { SEQUENCE_MAX } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import { AttachmentScans } from '../../services/media/attachment-scans.ts';
 import { LinkPreviews } from '../../services/media/link-previews.ts';
-import { Media } from '../../services/media/media.ts';
+import { Media, type MediaService } from './media.ts';
 import { MediaTables } from '../../services/media/media-tables.ts';
 import { ReferenceTracker, type MessageReader } from '../../services/media/reference-tracker.ts';
 import { NameEncryption } from '../../services/media/name-encryption.ts';
@@ -23,7 +23,7 @@ import { Job } from '../../platform/jobs/job.ts';
 import type { ApplicationDirectory } from '../../services/accounts/applications/contract.ts';
 import { StorageLimits } from '../../services/media/storage-limits.ts';
 import { openFileDisk } from '../../services/media/file-disk.ts';
-import { COLLECTION_JOB, FILE_NAMES_JOB, type MediaService } from './contract.ts';
+import { COLLECTION_JOB, FILE_NAMES_JOB } from './contract.ts';
 import type { ServiceOptions } from '../../platform/service/descriptor.ts';
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 

@@ -24,8 +24,6 @@ import type { AttachmentScans, KeyedFile } from './attachment-scans.ts';
 import { createByteSource } from './byte-source.ts';
 import type {
   ListedMedia,
-  MediaReader,
-  MediaService,
   MediaSettings,
   MediaProblem,
   ReferencingMessage,
@@ -58,6 +56,11 @@ import {
 } from './ports.ts';
 import type { TimePosition } from '../../core/time-pages.ts';
 
+/** The methods that gateways call. IDs are strings, and owners are signed-in users. */
+export type MediaService = Omit<Media, keyof MediaReader>;
+/** Methods for callers on the same thread. */
+export type MediaReader = Pick<Media, 'readMedia' | 'readHeldMedia'>;
+
 export interface MediaOptions {
   readonly tables: MediaTables;
   readonly files: FileStore;
@@ -77,7 +80,8 @@ const LINK_STEP_MS = 5 * 60_000;
 const NO_HASH = 'must be a SHA-256 hash: 32 bytes in base64';
 const SOON_MS = 10_000;
 
-export class Media implements MediaService, MediaReader {
+/** Every method rejects with MEDIA_UNKNOWN if the file does not exist or the caller is not allowed to modify it. */
+export class Media {
   readonly #options: MediaOptions;
   readonly #hashes: PartHashes;
 
@@ -86,6 +90,7 @@ export class Media implements MediaService, MediaReader {
     this.#hashes = new PartHashes(options);
   }
 
+  /** Can reject with BAD_FIELD, MEDIA_TYPE, PAYLOAD_TOO_LARGE or QUOTA_EXCEEDED. */
   async createMedia(
     owner: string,
     request: Plain<CreateMediaRequest>,
@@ -148,6 +153,7 @@ export class Media implements MediaService, MediaReader {
     return this.#buildUpload(await this.#getOwnedRow(owner, mediaId), parts);
   }
 
+  /** Rejects with MEDIA_NOT_READY while parts are missing. Can also reject with CHECKSUM_MISMATCH. */
   async completeMedia(
     owner: string,
     mediaId: string,
@@ -204,10 +210,15 @@ export class Media implements MediaService, MediaReader {
     return this.#toResourceWithLinks({ ...row, state, sha256: whole });
   }
 
+  /**
+   * Does not check access. The caller must be authorized beforehand. The file must pass the virus scan with each of
+   * `keys`, which come from the reader's message. Can reject with MEDIA_NOT_READY or BACKEND_UNAVAILABLE.
+   */
   async showMedia(mediaId: string, keys: readonly Uint8Array[]): Promise<Fields<MediaResource>> {
     return this.#showScanned(await this.#getRow(mediaId), keys);
   }
 
+  /** Like `showMedia`, but adds `plaintextUrl` if one of the keys decrypts the file or is empty. */
   async showPlaintext(
     reader: string,
     mediaId: string,
@@ -226,6 +237,7 @@ export class Media implements MediaService, MediaReader {
     return { ...media, plaintextUrl };
   }
 
+  /** Reads a chunk of a `plaintextUrl`, counted from 0. Can reject with TOKEN_INVALID or TOKEN_EXPIRED. */
   async readPlaintext({ mediaId, token }: PlaintextLink, number: number): Promise<PlaintextChunk> {
     const { plaintext } = this.#options;
     const grant = plaintext.verify(mediaId, token, number);
@@ -239,6 +251,7 @@ export class Media implements MediaService, MediaReader {
     return this.#toResourceWithLinks(row);
   }
 
+  /** Returns the bytes of a file as they are served to users. Can reject with MEDIA_UNKNOWN. */
   async readMedia(mediaId: string): Promise<AsyncIterable<Uint8Array>> {
     const row = await this.#getRow(mediaId);
     if (row.state !== 'ready' || (await this.#options.scans?.isInfected(mediaId)) === true)
@@ -246,6 +259,7 @@ export class Media implements MediaService, MediaReader {
     return this.#read(row);
   }
 
+  /** Reads a file that is under a hold, regardless of who deleted it. */
   async readHeldMedia(mediaId: string): Promise<AsyncIterable<Uint8Array>> {
     const row = await this.#options.tables.findHeld(mediaId);
     if (row === undefined) throw unknownMediaError();
@@ -256,6 +270,7 @@ export class Media implements MediaService, MediaReader {
     return this.#options.files.read(toServedRef(row));
   }
 
+  /** Returns the URL of a profile or group image. The image is available to anyone who knows its ID. */
   async getImageUrl(mediaId: string): Promise<string> {
     const row = await this.#getRow(mediaId);
     if (row.encrypted || !(await this.#options.tables.isPublicImage(mediaId)))
@@ -267,11 +282,16 @@ export class Media implements MediaService, MediaReader {
     return (await this.#getRow(mediaId)).uploaderId === owner;
   }
 
+  /** Returns up to 50 messages that reference or used to reference the file, newest first. */
   async placesOfMedia(mediaId: string): Promise<readonly ReferencingMessage[]> {
     await this.#getRow(mediaId);
     return this.#options.uses.findMessages(mediaId);
   }
 
+  /**
+   * Retains these files for the message. If any file has a problem, none of the files are retained. Rejects with
+   * MEDIA_NOT_READY during a virus scan, and with MESSAGE_REFUSED if a file does not pass it.
+   */
   async nameMedia(owner: string, naming: MediaReferences): Promise<readonly MediaProblem[]> {
     const { tables, uses, scans } = this.#options;
     const files: KeyedFile[] = [];
@@ -294,6 +314,7 @@ export class Media implements MediaService, MediaReader {
     return [];
   }
 
+  /** Notifies the service that a message might have stopped referencing its files. Sequence 0 means every message. */
   mediaChanged({ conversation, sequence }: ReferencingMessage): Promise<void> {
     return this.#options.uses.onMessageChange(conversation, sequence);
   }
@@ -303,6 +324,7 @@ export class Media implements MediaService, MediaReader {
     if (!(await this.#options.tables.hide(mediaId))) await this.#options.uses.remove(row);
   }
 
+  /** Stores a part uploaded through a gateway. The last part may be smaller than its declared size. */
   async putMediaPart(
     owner: string,
     mediaId: string,
@@ -320,6 +342,7 @@ export class Media implements MediaService, MediaReader {
     await this.#options.files.put(toFileRef(row), part, bytes);
   }
 
+  /** Completes a file that is smaller than its declared size, and records its actual size. */
   async setMediaSize(owner: string, mediaId: string, sizeBytes: number): Promise<void> {
     const row = await this.#getOwnedRow(owner, mediaId);
     if (sizeBytes > row.sizeBytes) throw badField('sizeBytes', 'exceeds the declared size');
@@ -330,10 +353,15 @@ export class Media implements MediaService, MediaReader {
     await this.#complete(row, new Uint8Array(0), sizeBytes);
   }
 
+  /** Lists the owner's files, newest first. */
   listMedia(owner: string, limit: number, after?: TimePosition): Promise<readonly ListedMedia[]> {
     return this.#options.tables.listByUploader(owner, limit, after);
   }
 
+  /**
+   * Creates a preview for a link that the user is typing. If the page cannot be fetched, the response does not include
+   * a preview. Can reject with RATE_LIMITED or OVERLOADED.
+   */
   async makeLinkCard(owner: string, url: string): Promise<Fields<MakeLinkCardResponse>> {
     const card = await this.#options.cards.create(owner, url);
     return card === undefined ? {} : { card };

@@ -19,7 +19,8 @@ import { SharedPositions } from '../../platform/journal/shared-positions.ts';
 import type { PositionStore } from '../../platform/journal/contract.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { NameEncryption } from '../accounts/identity/adapters/name-encryption.ts';
-import type { Caller, IdentityService, PushProvider } from '../accounts/identity/contract.ts';
+import type { Caller, PushProvider } from '../accounts/identity/contract.ts';
+import type { IdentityService } from '../accounts/identity/identity.ts';
 import type { KeyWrap } from '../accounts/identity/ports.ts';
 import {
   type CallPush,

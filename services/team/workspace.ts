@@ -27,12 +27,12 @@ import { PolicyCache } from '../../api/methods/policy-cache.ts';
 import { FileDisk } from '../../services/media/file-disk.ts';
 import { listVisibleUsers } from '../../services/team/visible-users.ts';
 import type { ServiceOptions } from '../../platform/service/descriptor.ts';
-import type { IdentityService } from '../accounts/identity/contract.ts';
 import type { ApplicationDirectory } from '../accounts/applications/contract.ts';
-import type { MediaService, MediaReader } from '../media/contract.ts';
+import type { IdentityService } from '../accounts/identity/identity.ts';
 import type { UserId } from '../../core/ids.ts';
 import type { AuditLog } from '../accounts/audit/contract.ts';
 import type { KeyWrap } from '../accounts/identity/ports.ts';
+import type { MediaService, MediaReader } from '../media/media.ts';
 
 interface WorkspaceOptions extends ServiceOptions {
   readonly gateways: UserGateways;

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
 import { ParleyError } from '../../../core/errors.ts';
-import type { Caller, IdentityService, User } from '../identity/contract.ts';
+import type { Caller, User } from '../identity/contract.ts';
 import { IdentityGateway } from '../../../server/accounts/identity-port.ts';
+import type { IdentityService } from '../identity/identity.ts';
 
 const NAMES = ['ann', 'bob', 'cid'];
 

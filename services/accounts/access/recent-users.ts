@@ -7,7 +7,8 @@ import { BoundedMap } from '../../../core/bounded-map.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { USER_IDS_MAX } from '../../../core/field-limits.ts';
 import { decodeId, type UserId } from '../../../core/ids.ts';
-import type { Caller, IdentityService, Relation, User } from '../identity/contract.ts';
+import type { Caller, Relation, User } from '../identity/contract.ts';
+import type { IdentityService } from '../identity/identity.ts';
 import type { Relations } from './relations.ts';
 
 interface CacheEntry {

@@ -5,7 +5,8 @@
 import { BoundedMap } from '../../../core/bounded-map.ts';
 import type { Clock } from '../../../core/clock.ts';
 import type { UserId } from '../../../core/ids.ts';
-import type { ContactChange, IdentityService, Relation } from '../identity/contract.ts';
+import type { ContactChange, Relation } from '../identity/contract.ts';
+import type { IdentityService } from '../identity/identity.ts';
 
 interface CacheEntry {
   readonly relation: Relation | undefined;

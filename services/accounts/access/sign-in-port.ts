@@ -1,5 +1,5 @@
 /** Sign-in methods other than passwords, defined in terms of the public API types. */
-import type { SignInService } from '../identity/sign-in/contract.ts';
+import type { SignInService } from '../identity/sign-in/sign-in.ts';
 import { toAuthResponse, toDeviceInput, requireCaller } from './identity-conversions.ts';
 import type { IdentityHandlers } from './identity-handlers.ts';
 

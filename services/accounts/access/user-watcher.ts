@@ -9,12 +9,8 @@ import { encodeCommand } from '../../../core/command-codec.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { directConversationRaw, parseId } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/observe.ts';
-import {
-  type ContactChange,
-  type IdentityService,
-  type UserEvents,
-  USER_CHANGE_JOB,
-} from '../identity/contract.ts';
+import { type ContactChange, type UserEvents, USER_CHANGE_JOB } from '../identity/contract.ts';
+import type { IdentityService } from '../identity/identity.ts';
 import { ChangeCursor } from './change-cursor.ts';
 import type { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
 import { Job, RETRY_MS } from '../../../platform/jobs/job.ts';

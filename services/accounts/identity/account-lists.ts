@@ -1,8 +1,8 @@
 /** An account's sessions and devices, as lists that are read in pages, most recently used first. */
+import { ACCOUNT_PAGE_SIZE } from '../../../core/field-limits.ts';
 import type { TimeList } from '../../../core/time-pages.ts';
-import type { Caller, Device, IdentityService, Session } from './contract.ts';
-
-export const ACCOUNT_PAGE_SIZE = 200;
+import type { Caller, Device, Session } from './contract.ts';
+import type { IdentityService } from './identity.ts';
 
 export function getSessionList(
   identity: Pick<IdentityService, 'listSessions'>,

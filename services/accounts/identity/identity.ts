@@ -1,4 +1,4 @@
-/** The identity service. Wires together the components that implement the contract. It is stateless except for caches. */
+/** The identity service. Wires together its components. It is stateless except for caches. */
 import { getApplicationOfId } from '../../../core/application.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { isOrWasAppUser } from '../../../core/conversation-owner.ts';
@@ -35,7 +35,6 @@ import type {
   GuestRequest,
   Hook,
   HookTarget,
-  IdentityService,
   ListContactsRequest,
   LogInRequest,
   CreatedReport,
@@ -87,6 +86,16 @@ import { loadOrCreateKeys, loadVerificationKeys } from './signing-keys.ts';
 import { Vaults } from './vaults.ts';
 import type { TimePosition } from '../../../core/time-pages.ts';
 
+/**
+ * The calls that gateways and other services make, possibly from another thread. User requests include the caller,
+ * which the gateway has already verified. All errors are ParleyErrors. Changes are durable by the time a method
+ * returns. If a method fails with BACKEND_UNAVAILABLE, the change may or may not have been applied, so retry it.
+ */
+export type IdentityService = Omit<
+  Identity,
+  'signIn' | 'appUsers' | 'clearFailures' | 'findReport'
+>;
+
 /** Some of these settings can change at runtime. */
 interface IdentitySettings extends SessionLimits, ThrottleLimits, SignInRules {
   readonly signup: SignupMode;
@@ -133,7 +142,7 @@ const CHANGES_MAX = 5_000;
 /** Much longer than any token's lifetime. The session list does not show expired sessions anyway. */
 const EXPIRED_KEPT_MS = 24 * 60 * 60_000;
 
-export class Identity implements IdentityService {
+export class Identity {
   readonly #options: IdentityOptions;
   readonly #sessions: Sessions;
   readonly #devices: Devices;
@@ -255,6 +264,10 @@ export class Identity implements IdentityService {
     });
   }
 
+  /**
+   * Creates an account and signs in. If the call is repeated with the same password, it just signs in and returns
+   * `created: false`.
+   */
   signUp(
     request: SignUpRequest,
     origin: Origin,
@@ -278,16 +291,22 @@ export class Identity implements IdentityService {
     );
   }
 
+  /** Creates a guest and signs in. Other users cannot find, add or message a guest. */
   async createGuest(request: GuestRequest, origin: Origin): Promise<SignInResult> {
     const signedIn = await this.#guests.create(request, origin);
     this.#actions.recordGuestSignUp(signedIn);
     return signedIn;
   }
 
+  /** Ends all sessions for any of these users who are guests. */
   revokeGuestSessions(userIds: readonly UserId[]): Promise<void> {
     return this.#guests.end(userIds);
   }
 
+  /**
+   * Exchanges a refresh token for a new access token and the next refresh token. Each refresh token has exactly one
+   * successor.
+   */
   async refresh(refreshToken: string): Promise<SignInResult> {
     const result = await this.#accounts.refresh(refreshToken);
     const { userId, externalId } = result.user;
@@ -303,6 +322,7 @@ export class Identity implements IdentityService {
     return checkSession(this.#options.stores, request);
   }
 
+  /** Signs in with an application's JWT, and creates the user if necessary. */
   exchangeToken(request: ExchangeRequest, origin: Origin): Promise<Tokens> {
     const dependencies = {
       verifiers: this.#options.appJwts,
@@ -314,10 +334,12 @@ export class Identity implements IdentityService {
     return exchangeToken(dependencies, request, origin);
   }
 
+  /** Returns the application's ID for the caller, or undefined if no application manages the account. */
   async getExternalId({ userId }: Caller): Promise<string | undefined> {
     return (await this.#accounts.getAccount(userId)).external?.id;
   }
 
+  /** Also ends all of the user's other sessions. */
   changePassword(
     caller: Caller,
     request: { readonly oldPassword: string; readonly newPassword: string },
@@ -328,6 +350,10 @@ export class Identity implements IdentityService {
     );
   }
 
+  /**
+   * Permanently deletes the account. Rejects with LOGIN_FAILED for a wrong password, and with STEP_UP_REQUIRED if the
+   * account has no password and the caller did not sign in recently.
+   */
   async deleteMe(
     caller: Caller,
     { password, messages }: { readonly password: string; readonly messages: string },
@@ -347,11 +373,13 @@ export class Identity implements IdentityService {
     return this.#sessions.list(caller, after);
   }
 
+  /** Accepts `current` or one of the caller's session IDs. Idempotent. */
   async revokeSession(caller: Caller, sessionId: string): Promise<void> {
     await this.#sessions.revokeOne(caller, sessionId);
     this.#actions.recordSessionEnd(caller, sessionId);
   }
 
+  /** Returns the revocations that have not been written to the account log yet, oldest first. A sweep appends them to the log. */
   listPendingRevocations(limit: number): Promise<readonly Revocation[]> {
     return this.#options.stores.sessions.listPendingRevocations(Math.min(limit, REVOCATIONS_MAX));
   }
@@ -360,6 +388,10 @@ export class Identity implements IdentityService {
     return this.#options.stores.sessions.markAnnounced(sessionIds, this.#options.clock.nowMs());
   }
 
+  /**
+   * Returns all sessions revoked since the given time. A gateway that is starting up must reject their tokens until
+   * they expire. A `horizon` (change-horizon.ts) omits the changes of older transactions.
+   */
   listRevokedSince(timeMs: number, horizon?: number): Promise<readonly Revocation[]> {
     return this.#options.stores.sessions.listRevokedSince(timeMs, horizon);
   }
@@ -377,23 +409,34 @@ export class Identity implements IdentityService {
     return this.#devices.update(caller, deviceId, patch, ifMatch);
   }
 
+  /** Also ends the device's sessions. */
   async removeDevice(caller: Caller, deviceId: string): Promise<void> {
     await this.#devices.remove(caller, deviceId);
     this.#actions.recordDeviceRemoval(caller, deviceId);
   }
 
+  /**
+   * Publishes keys for other users to fetch, and records that the caller's device can read encrypted content. Rejects
+   * with VERSION_CONFLICT if the account already has a different key.
+   */
   putKeys(caller: Caller, request: PutKeysRequest): Promise<{ readonly packages: number }> {
     return this.#publicKeys.put(caller, request);
   }
 
+  /** Accepts up to 200 IDs. Pass an empty list to get the caller's own keys. Users who don't have keys are omitted. */
   findKeys(caller: Caller, userIds: readonly string[]): Promise<readonly AccountKeys[]> {
     return this.#publicKeys.find(caller, userIds);
   }
 
+  /** Exclusively claims one key package for each of up to 200 users. Rejects with KEYS_EXHAUSTED if any of them has run out. */
   claimKeys(caller: Caller, userIds: readonly string[]): Promise<readonly ClaimedPackage[]> {
     return this.#publicKeys.claim(caller, userIds);
   }
 
+  /**
+   * Only writes the entry if the version matches. Otherwise rejects with VERSION_CONFLICT, which includes the current
+   * version.
+   */
   putVault(caller: Caller, entry: VaultEntry): Promise<{ readonly version: number }> {
     return this.#vaults.put(caller, entry);
   }
@@ -402,14 +445,17 @@ export class Identity implements IdentityService {
     return this.#vaults.get(caller, request);
   }
 
+  /** Accepts `me` or an ID. */
   getUser(caller: Caller, userId: string): Promise<User> {
     return this.#profiles.get(caller, userId);
   }
 
+  /** Accepts at most 200 IDs. Unknown IDs are omitted. */
   getUsers(caller: Caller, userIds: readonly string[]): Promise<readonly User[]> {
     return this.#profiles.getMany(caller, userIds);
   }
 
+  /** Omits the users whom an application's boundary hides. Every call with a caller treats them as unknown. */
   filterVisibleUsers(viewer: UserId, userIds: readonly UserId[]): Promise<readonly UserId[]> {
     return this.#boundary.filterVisible(viewer, userIds);
   }
@@ -433,34 +479,43 @@ export class Identity implements IdentityService {
     return this.#profiles.setStatus(caller, request);
   }
 
+  /** Returns the IDs that do not belong to any account. Concurrent calls share one query. */
   findUnknownUsers(userIds: readonly UserId[]): Promise<readonly UserId[]> {
     return this.#knownUsers.findUnknown(userIds);
   }
 
+  /** Returns the users whose accounts an application manages. */
   async findAppUsers(userIds: readonly UserId[]): Promise<readonly UserId[]> {
     const accounts = await this.#options.stores.accounts.findAccounts(userIds);
     return accounts.filter(isOrWasAppUser).map(({ userId }) => userId);
   }
 
-  async findAppRoles(userIds: readonly UserId[]): ReturnType<IdentityService['findAppRoles']> {
+  /** Like `findAppUsers`, with the role that the application gave each user. */
+  async findAppRoles(
+    userIds: readonly UserId[],
+  ): Promise<readonly { readonly userId: UserId; readonly role: string }[]> {
     const accounts = await this.#options.stores.accounts.findAccounts(userIds);
     return accounts
       .filter(isAppUser)
       .map((user) => ({ userId: user.userId, role: getAppRole(user) }));
   }
 
+  /** Returns disabled and erased users. */
   findDisabledUsers(filter: DisabledFilter): Promise<readonly UserId[]> {
     return this.#options.stores.accounts.listDisabledUsers(filter);
   }
 
+  /** Returns the subset of the given users (at most 500) who hide their read receipts (`privacy.reads` is none). */
   findHidingReads(userIds: readonly UserId[]): Promise<readonly UserId[]> {
     return this.#profiles.filterHidingReads(userIds);
   }
 
+  /** Returns the presence settings of at most 500 users. Unknown users are omitted. */
   getPresenceSettings(userIds: readonly UserId[]): Promise<readonly UserPresence[]> {
     return this.#profiles.getPresences(userIds);
   }
 
+  /** By the time this returns, the change is durable and in effect, so the log is already enforcing any new block. */
   setContact(caller: Caller, userId: string, state: string): Promise<Contact> {
     return this.#contacts.set(caller, userId, state);
   }
@@ -469,10 +524,15 @@ export class Identity implements IdentityService {
     return this.#contacts.list(caller, request);
   }
 
+  /**
+   * Returns the viewer's relationship with each of the given users (at most 500). Users who have no relationship with
+   * the viewer are omitted.
+   */
   getRelations(viewer: UserId, userIds: readonly UserId[]): Promise<readonly Relation[]> {
     return this.#contacts.getRelations(viewer, userIds);
   }
 
+  /** Returns the changes since the given time. Each change is timestamped by the node that made it. */
   async listEventsSince(timeMs: number, horizon?: number): Promise<UserEvents> {
     const { contacts, accounts } = this.#options.stores;
     const [changed, profiles] = await Promise.all([
@@ -482,6 +542,7 @@ export class Identity implements IdentityService {
     return { contacts: changed, profiles };
   }
 
+  /** Propagates any blocks that did not reach the log because the original call was interrupted. */
   reconcileContacts(): Promise<void> {
     return this.#contacts.reconcile();
   }
@@ -490,10 +551,12 @@ export class Identity implements IdentityService {
     return this.#reports.find(reportId);
   }
 
+  /** Rejects with RATE_LIMITED after a few reports per hour. */
   report(caller: Caller, request: ReportRequest): Promise<CreatedReport> {
     return this.#reports.create(caller, request);
   }
 
+  /** Updates last-seen times. They never move backward, and they are not updated for invisible users. */
   recordLastSeen(seen: readonly Seen[]): Promise<void> {
     return this.#options.stores.accounts.recordSeen(seen);
   }
@@ -503,6 +566,7 @@ export class Identity implements IdentityService {
     return { issuer: this.#options.settings.tokenIssuer, audience: ACCESS_TOKEN_AUDIENCE, keys };
   }
 
+  /** The token is returned only once, and only its hash is stored. */
   createServiceToken(request: {
     readonly name: string;
     readonly scopes: readonly string[];
@@ -518,18 +582,22 @@ export class Identity implements IdentityService {
     return this.#serviceTokens.revoke(tokenId);
   }
 
+  /** Rejects with TOKEN_INVALID unless the token is active. */
   verifyServiceToken(token: string): Promise<ServiceToken> {
     return this.#serviceTokens.verify(token);
   }
 
+  /** Returns the session for a bot or hook token. Rejects with TOKEN_INVALID or SESSION_REVOKED. */
   getBotSession(token: string): Promise<BotSession> {
     return this.#bots.getSession(token);
   }
 
+  /** Rejects with SCOPE_REQUIRED if the caller is not a bot. */
   setCommands(caller: Caller, commands: readonly BotCommand[]): Promise<User> {
     return this.#bots.setCommands(caller, commands);
   }
 
+  /** The caller is responsible for checking that the user is allowed to manage the conversation's webhooks. */
   createHook(
     caller: Caller,
     request: { readonly conversationId: string; readonly name: string },
@@ -537,6 +605,7 @@ export class Identity implements IdentityService {
     return this.#bots.createHook(caller, request);
   }
 
+  /** Returns the conversation's webhooks, newest first. */
   listHooks(conversationId: string): Promise<readonly Hook[]> {
     return this.#bots.listHooks(conversationId);
   }
@@ -553,10 +622,12 @@ export class Identity implements IdentityService {
     return this.#bots.listUrls();
   }
 
+  /** Creates an invite code for PARLEY_SIGNUP=invite that can be used to create `uses` accounts. */
   createSignupCode(uses: number): Promise<string> {
     return createSignupCode(this.#options.stores.accounts, this.#options.clock, uses);
   }
 
+  /** Removes expired data. Call it about once an hour. Concurrent calls are safe. */
   async maintain(): Promise<void> {
     const expiredMs = this.#options.clock.nowMs() - EXPIRED_KEPT_MS;
     await this.#options.stores.sessions.prune(expiredMs);

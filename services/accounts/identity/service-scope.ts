@@ -1,6 +1,7 @@
 /** Scope checks for requests from other services. */
 import { ParleyError } from '../../../core/errors.ts';
-import type { IdentityService, ServiceScope, ServiceToken } from './contract.ts';
+import type { ServiceScope, ServiceToken } from './contract.ts';
+import type { IdentityService } from './identity.ts';
 
 /** Rejects with TOKEN_INVALID or SCOPE_REQUIRED. */
 export async function requireScope(

@@ -7,11 +7,11 @@ import { ApplicationCleaner, type ApplicationData } from '../../accounts/applica
 import type { IdResolver } from '../../accounts/applications/id-resolver.ts';
 import type { PrivacyOperations } from '../../accounts/privacy/contract.ts';
 import type { ApplicationConversations } from '../../indexes/queries/contract.ts';
+import type { MediaService } from '../../media/media.ts';
 import { ConversationStore } from '../server-api/conversation-store.ts';
 import type { NodeContext } from '../../../platform/service/descriptor.ts';
 import type { ApplicationTable } from '../../accounts/applications/application-table.ts';
 import type { AppUsers } from '../../accounts/identity/app-users/app-users.ts';
-import type { MediaService } from '../../media/contract.ts';
 import type { AuditLog } from '../../accounts/audit/contract.ts';
 
 interface CleanupOptions extends NodeContext {

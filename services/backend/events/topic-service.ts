@@ -2,8 +2,8 @@
 import { BUILT_IN, type ApplicationId } from '../../../core/application.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { ApplicationDirectory } from '../../accounts/applications/contract.ts';
-import type { IdentityService } from '../../accounts/identity/contract.ts';
 import { SharedPositions } from '../../../platform/journal/shared-positions.ts';
+import type { IdentityService } from '../../accounts/identity/identity.ts';
 import { ActionEvents, type ActionEventsOptions } from './action-events.ts';
 import { ApplicationGroups } from './application-groups.ts';
 import type { Audience, TopicCalls } from './contract.ts';

@@ -16,8 +16,8 @@ import type {
   UploadFileRequest,
 } from '../../../proto/gen/parley/server/v1/server_pb.ts';
 import type { Media } from '../../../proto/gen/parley/v1/types_pb.ts';
-import type { MediaService } from '../../media/contract.ts';
 import { unknownMediaError } from '../../media/file-names.ts';
+import type { MediaService } from '../../media/media.ts';
 import type { ResolvedUser, ServerCallContext } from './contract.ts';
 import type { ConversationAccess } from './conversation-access.ts';
 import type { ConversationStore } from './conversation-store.ts';

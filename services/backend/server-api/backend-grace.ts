@@ -15,11 +15,8 @@ import {
 } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
 import { SYSTEM_USER, SYSTEM_USER_ID } from '../../../core/system-user.ts';
-import type {
-  IdentityService,
-  Revocation,
-  ServiceToken,
-} from '../../accounts/identity/contract.ts';
+import type { Revocation, ServiceToken } from '../../accounts/identity/contract.ts';
+import type { IdentityService } from '../../accounts/identity/identity.ts';
 import type { ResolvedUser, UserFallback } from './contract.ts';
 import { GraceRevocations } from '../../accounts/access/grace-revocations.ts';
 import { GRACE_MS } from '../../accounts/access/token-grace.ts';

@@ -15,7 +15,8 @@ import {
 import type { ApplicationDirectory } from '../../accounts/applications/contract.ts';
 import type { AuditLog } from '../../accounts/audit/contract.ts';
 import type { PgKeyedRequests } from '../../accounts/identity/adapters/pg-keyed-requests.ts';
-import type { IdentityService, ServiceToken } from '../../accounts/identity/contract.ts';
+import type { ServiceToken } from '../../accounts/identity/contract.ts';
+import type { IdentityService } from '../../accounts/identity/identity.ts';
 import { CallAuditor } from './call-auditor.ts';
 import type {
   BodyCodecPool,

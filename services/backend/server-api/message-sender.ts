@@ -14,7 +14,7 @@ import { resolveCaller, type PublishDependencies } from '../../../api/runtime/se
 import { getCodec, type Fields } from '../../../proto/codec.ts';
 import type { Commit } from '../../../proto/gen/parley/client/v1/messages_pb.ts';
 import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
-import type { MediaService } from '../../media/contract.ts';
+import type { MediaService } from '../../media/media.ts';
 import type { ResolvedUser } from './contract.ts';
 import { unknownConversationError, type ConversationStore } from './conversation-store.ts';
 import { findMessage } from './pages.ts';

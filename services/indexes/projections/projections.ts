@@ -1,6 +1,6 @@
 /** Optional projection tables in the PostgreSQL accounts database (services/indexes/projections). */
 import { countShards, type ShardCount } from '../../../core/shard-count.ts';
-import type { IdentityService } from '../../accounts/identity/contract.ts';
+import type { IdentityService } from '../../accounts/identity/identity.ts';
 import { ProjectedTables } from './projected-tables.ts';
 import { Projector } from './projector.ts';
 import { ANONYMOUS_CALLER } from '../../accounts/identity/nobody.ts';

@@ -12,7 +12,7 @@ import { readMessageAt } from '../../../api/routines/read-message.ts';
 import type { Query, QueryResponse } from '../../../api/routines/routine.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { Conversation } from '../../../proto/gen/parley/v1/types_pb.ts';
-import type { IdentityService } from '../../accounts/identity/contract.ts';
+import type { IdentityService } from '../../accounts/identity/identity.ts';
 import type { Call } from './call-state.ts';
 import type { QueryMethod } from '../../../core/query.ts';
 import { requirePermission } from '../../../api/policy/grants.ts';

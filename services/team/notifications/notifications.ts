@@ -11,11 +11,8 @@ import type { Database, Statement } from '../../../platform/database/database.ts
 import type { FieldCipher } from '../../../platform/database/field-cipher.ts';
 import { readText, toUuid } from '../../../platform/database/rows.ts';
 import { NameEncryption } from '../../accounts/identity/adapters/name-encryption.ts';
-import type {
-  Caller as IdentityCaller,
-  IdentityService,
-  QuietHours,
-} from '../../accounts/identity/contract.ts';
+import type { Caller as IdentityCaller, QuietHours } from '../../accounts/identity/contract.ts';
+import type { IdentityService } from '../../accounts/identity/identity.ts';
 import type { KeyWrap } from '../../accounts/identity/ports.ts';
 import { parseQuietDays, parseQuietHours } from '../../accounts/identity/quiet-hours.ts';
 import {

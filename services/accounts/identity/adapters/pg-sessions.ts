@@ -2,6 +2,7 @@
  * Stores sessions and their revocations in PostgreSQL. A revocation takes effect as soon as its row is written.
  * Publishing it is a separate step.
  */
+import { ACCOUNT_PAGE_SIZE } from '../../../../core/field-limits.ts';
 import type { SessionId, UserId } from '../../../../core/ids.ts';
 import type { Revocation } from '../contract.ts';
 import type { ListedSession, RevokeMatch, Rotation, SessionRow } from '../ports.ts';
@@ -20,7 +21,6 @@ import {
   toPositionValues,
 } from '../../../../platform/database/rows.ts';
 import type { TimePosition } from '../../../../core/time-pages.ts';
-import { ACCOUNT_PAGE_SIZE } from '../account-lists.ts';
 import { CallBatcher } from '../call-batcher.ts';
 
 const ROTATIONS_MAX = 25;

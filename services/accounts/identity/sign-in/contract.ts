@@ -1,9 +1,6 @@
-/** The interface for sign-in methods other than a plain password. Gateways translate it to their own protocols. */
+/** The requests and results of sign-in methods other than a plain password. */
 import type { FactorKind } from '../adapters/pg-factors.ts';
-import type { Caller, DeviceInput, Origin, SignInResult } from '../contract.ts';
-import type { ForgotPasswordRequest, ResetRequest } from './password-reset.ts';
-import type { SetEmailRequest } from './account-email.ts';
-import type { AddFactorRequest, NewFactor } from './two-factor.ts';
+import type { DeviceInput, SignInResult } from '../contract.ts';
 
 /** The information that a sign-in page needs before the user is authenticated. */
 export interface SignInMethods {
@@ -60,41 +57,4 @@ export interface AccountSignInMethods {
   readonly hasPassword: boolean;
   readonly factors: readonly Factor[];
   readonly recoveryCodesLeft: number;
-}
-
-/** Methods reject with ParleyErrors, as in IdentityService. */
-export interface SignInService {
-  getSignInMethods(): Promise<SignInMethods>;
-  /** Rejects with BAD_FIELD if the return URL is a third-party page, or BACKEND_UNAVAILABLE if the provider is unavailable. */
-  beginProvider(request: { readonly returnUrl: string }): Promise<ProviderPage>;
-  beginPasskey(): Promise<PasskeyChallenge>;
-  /**
-   * Rejects with STEP_EXPIRED, CODE_WRONG, NOT_ADMITTED, SIGNUP_CLOSED or USERNAME_TAKEN. SECOND_FACTOR_REQUIRED means
-   * that one more step is needed.
-   */
-  continueSignIn(request: ContinueRequest, origin: Origin): Promise<Entered>;
-  /** Returns immediately, with the same result whether or not the account exists. */
-  forgotPassword(request: ForgotPasswordRequest, origin: Origin): Promise<void>;
-  /** Rejects with STEP_EXPIRED, WEAK_PASSWORD or SECOND_FACTOR_REQUIRED. */
-  resetForgottenPassword(request: ResetRequest, origin: Origin): Promise<SignInResult>;
-
-  getAccountMethods(caller: Caller): Promise<AccountSignInMethods>;
-  /** Returns the ticket for confirming the code that was sent to the new address, or '' if the address was removed. */
-  setEmail(caller: Caller, request: SetEmailRequest): Promise<string>;
-  confirmEmail(
-    caller: Caller,
-    request: { readonly ticket: string; readonly code: string },
-  ): Promise<void>;
-  beginFactor(
-    caller: Caller,
-    request: { readonly kind: string; readonly password: string },
-  ): Promise<NewFactor>;
-  /** Returns recovery codes if this is the account's first factor. */
-  addFactor(caller: Caller, request: AddFactorRequest): Promise<readonly string[]>;
-  removeFactor(
-    caller: Caller,
-    request: { readonly factorId: string; readonly password: string },
-  ): Promise<void>;
-  /** Replaces all previous recovery codes. */
-  regenerateRecoveryCodes(caller: Caller, password: string): Promise<readonly string[]>;
 }

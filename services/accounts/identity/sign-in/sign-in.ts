@@ -17,7 +17,6 @@ import type {
   AccountSignInMethods,
   PasskeyChallenge,
   ProviderPage,
-  SignInService,
   SignInMethods,
 } from './contract.ts';
 import { buildFactorAddedEmail } from './email-templates.ts';
@@ -34,6 +33,9 @@ import type { SyncGroups, Provider } from './provider.ts';
 import type { SignInTools } from './sign-in-tools.ts';
 import type { FactorStep, SignupStep, PasskeyStep, ProviderStep } from './steps.ts';
 import type { AddFactorRequest, FactorRules, NewFactor } from './two-factor.ts';
+
+/** The public methods, which other threads call through a proxy. */
+export type SignInService = Pick<SignIn, keyof SignIn>;
 
 export interface SignInRules extends RedirectRules, ProviderRules, SignupRules, FactorRules {
   readonly passwords: 'on' | 'off';
@@ -53,7 +55,8 @@ interface SignInOptions extends SignInTools {
 
 const SECRET_BYTES = 32;
 
-export class SignIn implements SignInService {
+/** Methods reject with ParleyErrors, as in IdentityService. */
+export class SignIn {
   readonly #options: SignInOptions;
   readonly #providerAccounts: ProviderAccounts;
   readonly #accountEmail: AccountEmail;
@@ -91,6 +94,7 @@ export class SignIn implements SignInService {
     };
   }
 
+  /** Rejects with BAD_FIELD if the return URL is a third-party page, or BACKEND_UNAVAILABLE if the provider is unavailable. */
   async beginProvider(request: { readonly returnUrl: string }): Promise<ProviderPage> {
     const { steps, rules } = this.#options;
     const returnUrl = checkReturnUrl(request.returnUrl, rules);
@@ -113,6 +117,10 @@ export class SignIn implements SignInService {
     return { options, ticket: await steps.begin({ is: 'passkey', challenge }) };
   }
 
+  /**
+   * Rejects with STEP_EXPIRED, CODE_WRONG, NOT_ADMITTED, SIGNUP_CLOSED or USERNAME_TAKEN. SECOND_FACTOR_REQUIRED means
+   * that one more step is needed.
+   */
   async continueSignIn(request: ContinueRequest, origin: Origin): Promise<Entered> {
     const { steps, acts } = this.#options;
     const kinds = ['provider', 'newcomer', 'factor', 'passkey'] as const;
@@ -196,10 +204,12 @@ export class SignIn implements SignInService {
     return accounts.signInWithPassword(row, device);
   }
 
+  /** Returns immediately, with the same result whether or not the account exists. */
   async forgotPassword(request: ForgotPasswordRequest, origin: Origin): Promise<void> {
     this.#passwordReset.requestLink(request, origin);
   }
 
+  /** Rejects with STEP_EXPIRED, WEAK_PASSWORD or SECOND_FACTOR_REQUIRED. */
   resetForgottenPassword(request: ResetRequest, origin: Origin): Promise<SignInResult> {
     const signedIn = this.#passwordReset.reset(request, origin);
     return this.#options.acts.recordAlternativeSignIn({ way: 'forgotten' }, origin, signedIn);
@@ -219,6 +229,7 @@ export class SignIn implements SignInService {
     };
   }
 
+  /** Returns the ticket for confirming the code that was sent to the new address, or '' if the address was removed. */
   setEmail(caller: Caller, request: SetEmailRequest): Promise<string> {
     return this.#accountEmail.set(caller, request);
   }
@@ -239,6 +250,7 @@ export class SignIn implements SignInService {
     return factors.begin(await accounts.reauthenticate(caller, password), kind);
   }
 
+  /** Returns recovery codes if this is the account's first factor. */
   async addFactor(caller: Caller, request: AddFactorRequest): Promise<readonly string[]> {
     const { factors, acts } = this.#options;
     const codes = await factors.add(caller, request);
@@ -270,6 +282,7 @@ export class SignIn implements SignInService {
     acts.recordSignInChange(caller, 'factor.removed');
   }
 
+  /** Replaces all previous recovery codes. */
   async regenerateRecoveryCodes(caller: Caller, password: string): Promise<readonly string[]> {
     const { accounts, factors, stores, acts } = this.#options;
     await accounts.reauthenticate(caller, password);
