@@ -42,7 +42,7 @@ interface DispatcherOptions {
   readonly handlers: ServerHandlers;
   readonly identity: Pick<IdentityService, 'verifyServiceToken'>;
   readonly applications: Pick<ApplicationDirectory, 'find'>;
-  readonly keyedRequests: PgKeyedRequests;
+  readonly keyedRequests: Pick<PgKeyedRequests, 'claim'>;
   readonly work: ApplicationWork;
   readonly codecs: BodyCodecPool;
   readonly audit: AuditLog;

@@ -31,10 +31,10 @@ const TRANSIENT_CODES: ReadonlySet<string> = new Set<Code>([
 ]);
 
 export class StoredResponses {
-  readonly #store: PgKeyedRequests;
+  readonly #store: Pick<PgKeyedRequests, 'claim'>;
   readonly #timers: Timers;
 
-  constructor(store: PgKeyedRequests, timers: Timers) {
+  constructor(store: Pick<PgKeyedRequests, 'claim'>, timers: Timers) {
     this.#store = store;
     this.#timers = timers;
   }

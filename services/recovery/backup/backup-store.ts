@@ -401,7 +401,7 @@ export class BackupStore {
     const [, signature = '', backup = ''] =
       /^\{"signature":"([0-9a-f]{64})","backup":(\{.*\})\}\n$/s.exec(text) ?? [];
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-    const found = tryParseJson(Buffer.from(backup)) as Backup | undefined;
+    const found = parseJsonBytes(Buffer.from(backup)) as Backup | undefined;
     const number = toBackupNumber(found?.id ?? '');
     if (typeof found?.key !== 'string' || Number.isNaN(number)) return undefined;
     // A backup made with a different key file cannot be verified, and a restore reports the mismatch. If the signature
@@ -443,7 +443,7 @@ async function assertMounted(folders: readonly BackupStorage[], advice = ''): Pr
 /** A damaged result counts as no result. */
 async function readTestFile(storage: BackupStorage, name: string): Promise<BackupTest | undefined> {
   const bytes = await readStoredFile(storage, name);
-  const test = bytes && (tryParseJson(bytes) as BackupTest | undefined);
+  const test = bytes && (parseJsonBytes(bytes) as BackupTest | undefined);
   if (typeof test?.fault !== 'string') return undefined;
   const numbers = [
     test.timeMs,
@@ -470,6 +470,6 @@ function sha256Hex(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex');
 }
 
-function tryParseJson(bytes: Uint8Array): unknown {
+function parseJsonBytes(bytes: Uint8Array): unknown {
   return tryParseJson(Buffer.from(bytes).toString());
 }
