@@ -4,6 +4,7 @@ import { Icon } from '@parley/react/internal/art/icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import { openPdf, type PdfDocument, ViewerError } from './pdf-document.ts';
 import type { PdfPagesProps } from '@parley/react/internal/chat/host.ts';
+import './pdf-pages.css';
 
 export function PdfPages({ blob, onError }: PdfPagesProps): ReactNode {
   const text = strings.writing.file;
