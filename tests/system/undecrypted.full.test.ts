@@ -93,8 +93,7 @@ describe('a message that its recipient cannot decrypt', () => {
 
     const copy = chat.resend(first.key);
     await waitFor(() => list(shown).join() === '?,first', 'the copy');
-    // The server counts the original as unread until Bo's marker arrives, which can be after the copy.
-    await waitFor(() => theirs.info.get().unread === 1, 'only the copy is unread');
+    assert.equal(theirs.info.get().unread, 1);
     theirs.markRead((await copy.accepted).sequence);
     await waitForState(copy, 'READ');
     assert.deepEqual(first.state.get(), { is: 'DELIVERED', undecrypted: true });

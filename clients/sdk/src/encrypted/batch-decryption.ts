@@ -96,9 +96,10 @@ export class BatchDecryption {
     if (!isVoid) await this.#updateCached(targets);
     await this.#dropDeleted();
     if (this.#isTouched && log !== undefined) {
-      const { above = 0, head } = log.unread;
+      const { above = 0, head, since } = log.unread;
+      const readThrough = since.find(({ sequence }) => sequence < head)?.sequence ?? above;
       log.resource = { ...log.resource, ...getLocalFields(record) };
-      log.unread = { ...log.unread, mentions: countMentions(record, { readThrough: above, head }) };
+      log.unread = { ...log.unread, mentions: countMentions(record, { readThrough, head }) };
       this.events.push({ is: 'read', conversationId: id, sequence: 0 });
     }
     this.#addLocalCounts();

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
+import { TEST_SEED } from '../../test/test-seed.ts';
 import {
   NOTHING_UNREAD,
   type Unread,
@@ -61,6 +62,45 @@ describe('unread count', () => {
     assert.equal(unreadCount(unread).messages, 0);
     unread = withArrival(unread, arrival(11));
     assert.equal(unreadCount(unread).messages, 1);
+  });
+
+  it('excludes messages whose read marker has not reached the server (S8)', () => {
+    let unread = withRead(withServerCount(NOTHING_UNREAD, serverCount(1, 3, 2)), 3);
+    // Row 4 is not a message. Each delivery receipt makes the server push its count.
+    unread = withServerCount(unread, serverCount(1, 4, 2));
+    assert.equal(unreadCount(unread).messages, 0);
+    unread = withServerCount(withArrival(unread, arrival(5)), serverCount(2, 5, 2));
+    assert.equal(unreadCount(unread).messages, 1);
+    assert.equal(unreadCount({ ...unread, readThrough: 2 }).messages, 2, 'after a rewind');
+    assert.equal(unreadCount(withServerCount(unread, serverCount(1, 5, 3))).messages, 1);
+    const afterDeletion = withServerCount(unread, serverCount(1, 6, 2));
+    assert.equal(unreadCount(afterDeletion).messages, 1);
+  });
+
+  it('never hides an unread message, however far the server’s marker lags (S8)', () => {
+    const steps = fc.array(fc.tuple(fc.nat(4), fc.nat(3)), { maxLength: 60, size: 'max' });
+    fc.assert(
+      fc.property(steps, (all) => {
+        let unread = withServerCount(NOTHING_UNREAD, serverCount(0, 0, 0));
+        let [head, marker] = [0, 0];
+        for (const [step, lag] of all) {
+          if (step < 2) unread = withArrival(unread, arrival(++head, 1, 1));
+          else if (step === 2) unread = withRead(unread, head - lag);
+          else if (step === 3) marker = Math.max(marker, unread.readThrough - lag);
+          else {
+            head += lag;
+            const count = head - marker;
+            unread = withServerCount(unread, { count, mentions: count, head, readThrough: marker });
+          }
+          const { messages, mentions } = unreadCount(unread);
+          assert.ok(
+            messages >= head - unread.readThrough && messages <= head - (unread.above ?? 0),
+          );
+          assert.equal(mentions, messages);
+        }
+      }),
+      { seed: TEST_SEED, numRuns: 500 },
+    );
   });
 
   it('counts a duplicate row once', () => {

@@ -4,7 +4,7 @@
  * pure.
  */
 export interface Unread {
-  /** The server's counts. */
+  /** The server's counts, without the messages in `since`. */
   readonly count: number;
   readonly mentions: number;
   /** The conversation's head when the server computed the counts. */
@@ -13,7 +13,7 @@ export interface Unread {
   readonly above?: number;
   /**
    * Messages from other users after `head`, in ascending order. `n` is greater than 1 if we only know how many messages
-   * there were.
+   * there were. A first entry below `head` holds the messages that the server counted although this device had read them.
    */
   readonly since: readonly {
     readonly sequence: number;
@@ -23,6 +23,8 @@ export interface Unread {
   /** This user's read marker: the higher of the local value and the server's. */
   readonly readThrough: number;
 }
+
+type ServerCount = Pick<Unread, 'count' | 'mentions' | 'head' | 'readThrough'>;
 
 export const NOTHING_UNREAD: Unread = { count: 0, mentions: 0, head: 0, since: [], readThrough: 0 };
 
@@ -48,10 +50,7 @@ export function unreadCount(unread: Unread): {
   return { messages, mentions };
 }
 
-export function withServerCount(
-  unread: Unread,
-  server: { count: number; mentions: number; head: number; readThrough: number },
-): Unread {
+export function withServerCount(unread: Unread, server: ServerCount): Unread {
   const readThrough = Math.max(unread.readThrough, server.readThrough);
   // A stale response would be missing messages that we have counted since. If two responses have the same head, the one
   // with the lower marker is older. A response with a lower marker but a higher head is newer, and means that the
@@ -60,14 +59,33 @@ export function withServerCount(
     server.head < unread.head ||
     (server.head === unread.head && server.readThrough < (unread.above ?? 0));
   if (isOlder) return { ...unread, readThrough };
+  const since = unread.since.filter((each) => each.sequence > server.head);
+  const next = { ...server, above: server.readThrough, since, readThrough };
+  const read = findUnreportedReads(unread, server);
+  if (read === undefined) return next;
   return {
-    count: server.count,
-    mentions: server.mentions,
-    head: server.head,
-    above: server.readThrough,
-    since: unread.since.filter((each) => each.sequence > server.head),
-    readThrough,
+    ...next,
+    count: server.count - read.n,
+    mentions: server.mentions - read.mentions,
+    since: [read, ...since],
   };
+}
+
+/** Returns the part of the server's count that this device has already read, if that part is known. */
+function findUnreportedReads(
+  unread: Unread,
+  server: ServerCount,
+): Unread['since'][number] | undefined {
+  // The previous count cannot be divided at a marker inside its range.
+  if (server.readThrough !== unread.above && server.readThrough < unread.head) return undefined;
+  const since = unread.since.filter((each) => each.sequence <= server.head);
+  const expected = unreadCount({ ...unread, since, readThrough: server.readThrough });
+  const left = unreadCount({ ...unread, since });
+  const n = expected.messages - left.messages;
+  // After a deletion, the read messages may no longer be part of the count.
+  const hasShrunk = server.count < expected.messages || server.mentions < expected.mentions;
+  if (n <= 0 || hasShrunk || unread.readThrough >= server.head) return undefined;
+  return { sequence: unread.readThrough, n, mentions: expected.mentions - left.mentions };
 }
 
 export function withArrival(
