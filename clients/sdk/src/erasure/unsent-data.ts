@@ -30,7 +30,7 @@ export function checkUncachedConversations(
       const head = Math.max(0, ...entries.map(({ above }) => above?.sequence ?? 0));
       const epoch = entries[0]?.above?.epoch ?? 0;
       sync.machine.adopt(ConversationLog.of({ conversationId, epoch, head }));
-      sync.push({ is: 'gone', conversationId, checked: { isDeleted, pushCount } });
+      sync.push({ is: 'gone', conversationId, checked: { isDeleted }, pushCount });
     });
 }
 

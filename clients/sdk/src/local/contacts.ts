@@ -59,6 +59,11 @@ export class Contacts {
   async read(): Promise<void> {
     const contacts: Contact[] = [];
     const since = this.#syncToken;
+    // Their current times keep a full list from removing a contact that is pushed during the request.
+    const before = [...this.known.get().keys()].map((userId) => ({
+      userId,
+      updateTimeMs: this.#times.get(userId) ?? 0,
+    }));
     let page: ContactsPage = { nextPageToken: '' };
     while (page.nextPageToken !== undefined) {
       const pageToken = page.nextPageToken;
@@ -68,9 +73,8 @@ export class Contacts {
     }
     this.#syncToken = page.syncToken ?? '';
     const named = new Set(contacts.map(({ userId }) => userId));
-    const gone =
-      page.whole === true ? [...this.known.get().keys()].filter((id) => !named.has(id)) : [];
-    this.take([...contacts, ...gone.map((userId) => ({ userId }))]);
+    const gone = page.whole === true ? before.filter(({ userId }) => !named.has(userId)) : [];
+    this.take([...contacts, ...gone]);
   }
 
   take(contacts: readonly Contact[]): void {

@@ -93,12 +93,15 @@ export class ConversationLog {
   /** Out-of-order rows, buffered until a sync fetches the rows in between. */
   #buffered: LogRow[] = [];
   readonly #controls: RecentControls;
-  /** The latest pushed resource: its number among all pushed resources, and its head. */
+  /** The latest pushed resource: its number among all pushes, and its head. */
   #lastPush = { number: 0, head: 0 };
+  /** The head at which the server read the resource. Rows advance `resource.head`, but do not update the role or name. */
+  #resourceAsOf: Sequence;
 
   constructor(record: LogRecord) {
     this.id = record.resource.conversationId;
     this.resource = record.resource;
+    this.#resourceAsOf = record.resource.head ?? 0;
     this.epoch = record.epoch;
     this.cursor = record.cursor;
     this.head = record.head;
@@ -124,7 +127,7 @@ export class ConversationLog {
       unread: NOTHING_UNREAD,
       first: Math.max(1, resource.me?.historyFrom ?? 1),
     });
-    log.#applyUnread(resource);
+    log.#applyUnread(resource.me, head);
     return log;
   }
 
@@ -166,17 +169,19 @@ export class ConversationLog {
     const head = resource.head ?? 0;
     const isNewEpoch = this.isOlderEpoch(resource);
     const { number, head: pushedHead } = this.#lastPush;
-    const isOvertaken = !isNewEpoch && number > pushCount && pushedHead >= head;
+    const isOvertaken = number > pushCount && pushedHead >= head;
     if (isNewEpoch) this.#resetEpoch(head);
     this.epoch = resource.epoch ?? this.epoch;
-    const heldHead = this.resource.head ?? 0;
-    // A group that becomes a channel reveals its earlier history.
-    if (resource.channel && !this.resource.channel && head >= heldHead) this.first = 1;
-    if ((head >= heldHead && !isOvertaken) || resource.me?.role !== this.resource.me?.role)
-      this.resource = mergePreview(this.resource, resource);
-    else this.#offerPreview(resource.lastMessage);
+    if (isNewEpoch || (head >= this.#resourceAsOf && !isOvertaken)) {
+      // A group that becomes a channel reveals its earlier history.
+      if (resource.channel && !this.resource.channel) this.first = 1;
+      const { head: heldHead = 0, messageCount = 0 } = this.resource;
+      const current = head < heldHead ? { ...resource, head: heldHead, messageCount } : resource;
+      this.resource = mergePreview(this.resource, current);
+      this.#resourceAsOf = head;
+    } else this.#offerPreview(resource.lastMessage);
     this.first = Math.max(this.first, resource.me?.historyFrom ?? 0);
-    this.#applyUnread(resource);
+    this.#applyUnread(resource.me, head);
     this.#applyPeerMarkers(resource);
     this.receipts.setReported(resource.me?.deliveredThrough ?? 0, 0);
     if (head > this.head) this.head = head;
@@ -224,14 +229,7 @@ export class ConversationLog {
     const root = frame.thread && messages?.get(frame.thread.root);
     if (root && frame.thread) messages?.set(root.sequence, withSummary(root, frame.thread));
     this.receipts.take(frame);
-    if (frame.me === undefined) return;
-    const { unreadCount, mentionCount, head, readThrough } = frame.me;
-    this.unread = withServerCount(this.unread, {
-      count: unreadCount ?? 0,
-      mentions: mentionCount ?? 0,
-      head: head ?? this.resource.head ?? 0,
-      readThrough: readThrough ?? 0,
-    });
+    this.#applyUnread(frame.me, frame.me?.head ?? this.resource.head ?? 0);
   }
 
   read(sequence: Sequence): void {
@@ -501,8 +499,7 @@ export class ConversationLog {
   /** Called when this user has left or been removed from the conversation, or when it no longer exists. */
   leave(): void {
     this.isDoubtful = false;
-    const { me: _me, ...rest } = this.resource;
-    this.resource = { ...rest, me: { role: '' } };
+    this.resource = { ...this.resource, me: { role: '' } };
     this.head = this.cursor;
     this.unread = NOTHING_UNREAD;
   }
@@ -543,15 +540,11 @@ export class ConversationLog {
     this.#controls.restart(this.cursor);
   }
 
-  #applyUnread(resource: ConversationResource): void {
-    if (resource.me === undefined) return;
-    this.receipts.setReported(0, resource.me.readThrough ?? 0);
-    this.unread = withServerCount(this.unread, {
-      count: resource.me.unreadCount ?? 0,
-      mentions: resource.me.mentionCount ?? 0,
-      head: resource.head ?? 0,
-      readThrough: resource.me.readThrough ?? 0,
-    });
+  #applyUnread(me: ReceiptsFrame['me'], head: Sequence): void {
+    if (me === undefined) return;
+    const { unreadCount: count = 0, mentionCount: mentions = 0, readThrough = 0 } = me;
+    this.receipts.setReported(0, readThrough);
+    this.unread = withServerCount(this.unread, { count, mentions, head, readThrough });
   }
 
   #applyPeerMarkers(resource: ConversationResource): void {

@@ -73,6 +73,11 @@ export class History {
     return cached ?? (await this.readPage(id, { sequence })).messages?.[0];
   }
 
+  /** Read this before a request, and pass it to `push` with the response. */
+  get pushCount(): number {
+    return this.#hooks.sync().machine.pushCount;
+  }
+
   /** Applies data that the caller fetched itself. */
   push(event: SyncEvent): void {
     this.#hooks.sync().push(event);
@@ -81,13 +86,14 @@ export class History {
   /** Fetches a page from the server. On return, the page has been stored and added to every open timeline. */
   async readPage(id: ConversationId, request: PageRequest): Promise<ListMessagesAnswer> {
     for (let tries = 0; tries < PAGE_TRIES; tries++) {
+      const { pushCount } = this;
       const answer = await this.#hooks.client.call<ListMessagesAnswer>('Messages.List', {
         conversationId: id,
         ...request,
       });
       const covers = getCoveredRange(request, answer);
       const isTaken = await new Promise<boolean>((done) =>
-        this.#hooks.sync().push({ is: 'page', conversationId: id, answer, covers, done }),
+        this.push({ is: 'page', conversationId: id, answer, covers, pushCount, done }),
       );
       if (isTaken) return answer;
     }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { ANA, BO, ClientFixture } from '../../test/client-fixture.ts';
+import { ANA, BO, ClientFixture, CY } from '../../test/client-fixture.ts';
+import { holdResponse } from '../../test/hold-response.ts';
 import type { Conversation } from '../conversation-interface.ts';
 import type { ConversationResource, ServerFrame } from '../protocol/contract.ts';
 
@@ -14,6 +15,7 @@ interface Request {
   readonly respond: (resource: ConversationResource) => object;
 }
 
+const REQUEST_ID = '00000000-0000-4000-8000-000000000001';
 const REQUESTS: Record<string, Request> = {
   'Conversations.Get': {
     trigger: ({ push, conversationId }) =>
@@ -62,4 +64,131 @@ describe('a response that contains a conversation', () => {
       await fixture.advance(1_000);
       assert.equal(conversation.info.get().markedUnread, false, 'a later response applies');
     });
+});
+
+describe('a delayed response (S23)', () => {
+  async function startInGroup() {
+    const fixture = new ClientFixture();
+    const { server } = fixture;
+    const group = server.group(BO, REQUEST_ID, { name: 'Crew', members: [ANA, CY] });
+    const { client } = await fixture.startDevice(ANA);
+    const conversation = client.conversation(group.id);
+    const push = (frame: ServerFrame): void => server.pushToUser(ANA, frame);
+    const member = group.members.get(ANA);
+    assert.ok(member);
+    return {
+      fixture,
+      server,
+      group,
+      client,
+      conversation,
+      push,
+      trigger: (method: string) =>
+        REQUESTS[method]?.trigger({ ...group.getResource(ANA), push, conversation }),
+      promote: () => {
+        group.members.set(ANA, { ...member, role: 'admin' });
+        server.append(group, BO, { member: { userIds: [ANA] } });
+      },
+      remove: () => {
+        group.members.delete(ANA);
+        push({ conversations: { removed: [group.id] } });
+      },
+      /** Runs the steps in order, and lets the client finish its work after each. */
+      run: async (...steps: (() => unknown)[]) => {
+        for (const step of steps) {
+          step();
+          await fixture.advance(400);
+        }
+      },
+    };
+  }
+
+  for (const method of Object.keys(REQUESTS))
+    for (const [change, role] of [
+      ['promote', 'admin'],
+      ['remove', undefined],
+    ] as const)
+      it(`to ${method} does not undo a ${role ? 'role change' : 'removal'}`, async () => {
+        const { server, conversation, trigger, run, ...changes } = await startInGroup();
+        const release = holdResponse(server, method);
+        await run(() => trigger(method), changes[change]);
+        const roles = new Set([conversation.info.get().role]);
+        conversation.info.subscribe(() => roles.add(conversation.info.get().role));
+        await run(release);
+        assert.deepEqual([...roles], [role]);
+      });
+
+  it('to a new device does not list a conversation that the user has just left', async () => {
+    const { fixture, server, remove, run } = await startInGroup();
+    const release = holdResponse(server, 'Sync.ListConversations');
+    const { client } = await fixture.startDevice(ANA);
+    await run(remove, release);
+    assert.equal(client.conversations({ filter: 'all' }).get().total, 0);
+  });
+
+  for (const method of ['Sync.SyncConversation', 'Sync.ListConversations'])
+    it(`to ${method} does not remove a user who was added again`, async () => {
+      const { server, client, group, trigger, push, promote, run } = await startInGroup();
+      const stale =
+        method === 'Sync.SyncConversation'
+          ? { error: { reason: 'NOT_A_MEMBER' } }
+          : { result: { removed: [group.id] } };
+      const release = holdResponse(server, method, stale);
+      const removals: unknown[] = [];
+      client.on('removed', (event) => removals.push(event));
+      const add = (): void => push({ conversations: { items: [group.getResource(ANA)] } });
+      await run(() => trigger(method), promote, add, release);
+      assert.deepEqual(removals, []);
+    });
+
+  it('still applies a new name and role if only a message overtook it', async () => {
+    for (const role of ['admin', 'member']) {
+      const { server, group, conversation, promote, run } = await startInGroup();
+      const release = holdResponse(server, 'Conversations.Get');
+      group.name = 'Renamed';
+      server.append(group, BO, { update: {} });
+      if (role === 'admin') promote();
+      await run(
+        () => undefined,
+        () => server.postMessage(group, BO, 'hi'),
+        release,
+      );
+      assert.partialDeepStrictEqual(conversation.info.get(), { name: 'Renamed', role, unread: 1 });
+    }
+  });
+
+  it('does not leave the member list outdated', async () => {
+    const { server, group, conversation, run } = await startInGroup();
+    const { members } = conversation;
+    const release = holdResponse(server, 'Conversations.ListMembers');
+    const removeCy = (): void => {
+      group.members.delete(CY);
+      server.append(group, BO, { member: { change: 'removed', userIds: [CY] } });
+    };
+    await run(() => members.subscribe(() => undefined), removeCy, release);
+    assert.deepEqual(members.get().items, [{ userId: BO }, { userId: ANA }]);
+  });
+
+  it('does not lower the receipt counts', async () => {
+    const { server, group, conversation, run } = await startInGroup();
+    const { sequence } = server.postMessage(group, ANA, 'hi');
+    const release = holdResponse(server, 'Messages.ListReceipts');
+    const receipts = conversation.receipts(sequence);
+    await run(
+      () => undefined,
+      () => server.setMarker(BO, 'read', { conversationId: group.id, sequence }),
+      release,
+    );
+    assert.equal(receipts.get().read, 1);
+  });
+
+  it('does not undo a block', async () => {
+    const { fixture, server, push, run } = await startInGroup();
+    server.features = ['contacts'];
+    const release = holdResponse(server, 'Users.ListContacts', { result: { whole: true } });
+    const { client } = await fixture.startDevice(ANA);
+    const block = { userId: BO, state: 'blocked', updateTimeMs: 5 } as const;
+    await run(() => push({ contacts: { items: [block] } }), release);
+    assert.equal(client.people.contacts.get().get(BO), 'blocked');
+  });
 });

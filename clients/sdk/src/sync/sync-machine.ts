@@ -13,6 +13,7 @@ import type {
   LogRow,
   Message,
   Ready,
+  ReceiptsFrame,
   Sequence,
   ServerFrame,
   SyncConversationAnswer,
@@ -28,6 +29,8 @@ import { unreadCount } from '../log/unread.ts';
 
 /** The maximum number of cursors that the server accepts in one hello. */
 const CURSORS_MAX = 50;
+/** The number of pushed thread summaries that are kept for responses in flight. */
+const THREAD_PUSHES_MAX = 64;
 
 export type Resume = NonNullable<NonNullable<ClientFrame['hello']>['resume']>;
 
@@ -54,6 +57,7 @@ export type SyncEvent =
       readonly conversationId: ConversationId;
       readonly answer: ListMessagesAnswer;
       readonly covers: { readonly from?: Sequence; readonly through?: Sequence };
+      readonly pushCount?: number | undefined;
       /** `isTaken` is false if the page must be fetched again. */
       done(isTaken: boolean): void;
     }
@@ -70,7 +74,8 @@ export type SyncEvent =
       readonly is: 'gone';
       readonly conversationId: ConversationId;
       /** Set if `Conversations.Get` reported the removal. Only its error distinguishes a deletion. */
-      readonly checked?: { readonly isDeleted: boolean; readonly pushCount: number };
+      readonly checked?: { readonly isDeleted: boolean };
+      readonly pushCount?: number;
     }
   | { readonly is: 'hidden'; readonly conversationId: ConversationId; readonly hiding: PendingHide }
   | {
@@ -148,8 +153,11 @@ export interface SyncPorts {
 }
 
 export class SyncMachine {
-  /** The number of resources that the server has pushed. */
+  /** Counts pushed resources, removals and thread summaries, which a response's head alone cannot order. */
   pushCount = 0;
+  /** The `pushCount` after each removal that still applies. A removal can arrive before its conversation has a log. */
+  readonly #removals = new Map<ConversationId, number>();
+  readonly #threadPushes: [pushCount: number, frame: ReceiptsFrame][] = [];
   readonly logs: Map<ConversationId, ConversationLog> = new Map();
   readonly #ports: SyncPorts;
   #syncToken = '';
@@ -294,7 +302,7 @@ export class SyncMachine {
         outcome.touched.add(event.conversationId);
         return;
       case 'gone':
-        return this.#onChecked(event, messages, outcome);
+        return this.#onGone(event, messages, outcome);
       case 'hidden':
         return this.#onHidden(event, outcome);
       case 'truncated':
@@ -357,13 +365,17 @@ export class SyncMachine {
       }
     }
     for (const resource of frame.conversations?.items ?? []) {
+      this.#removals.delete(resource.conversationId);
       this.#onResource({ resource, pushCount: this.pushCount++ }, messages, outcome);
       this.logs.get(resource.conversationId)?.recordPush(this.pushCount, resource);
     }
-    for (const id of frame.conversations?.removed ?? []) this.#onGone(id, outcome);
+    for (const conversationId of frame.conversations?.removed ?? [])
+      this.#onGone({ conversationId }, messages, outcome);
     if (frame.receipts !== undefined) {
       const id = frame.receipts.conversationId;
       this.logs.get(id)?.applyReceipts(frame.receipts, messages.of(id));
+      if (frame.receipts.thread?.head) this.#threadPushes.push([++this.pushCount, frame.receipts]);
+      if (this.#threadPushes.length > THREAD_PUSHES_MAX) this.#threadPushes.shift();
       outcome.touched.add(id);
     }
     if (frame.gap !== undefined) this.#onGap(frame.gap, outcome);
@@ -411,6 +423,7 @@ export class SyncMachine {
     messages: MessageBatch,
     outcome: SyncOutcome,
   ): void {
+    if (this.#checkRemoval(resource.conversationId, pushCount, outcome)) return;
     this.#listed?.add(resource.conversationId);
     const known = this.logs.get(resource.conversationId);
     // A response from before the deletion must not restore the conversation.
@@ -445,7 +458,8 @@ export class SyncMachine {
     const { answer, pushCount } = event;
     for (const resource of answer.conversations ?? [])
       this.#onResource({ resource, pushCount }, messages, outcome);
-    for (const id of answer.removed ?? []) this.#onGone(id, outcome);
+    for (const conversationId of answer.removed ?? [])
+      this.#onGone({ conversationId, pushCount }, messages, outcome);
     // Ignore a fetch that started before the current round, because it does not include changes that we missed after it
     // started.
     if ((answer.nextPageToken ?? '') !== '' || event.round !== this.#listRound) return;
@@ -474,13 +488,26 @@ export class SyncMachine {
     if (log === undefined) return;
     const isLast = (event.answer.nextPageToken ?? '') === '';
     const o = { asked: event.asked, isLast, pushCount: event.pushCount };
+    const answer = { ...event.answer };
+    if (this.#checkRemoval(log.id, event.pushCount, outcome)) delete answer.conversation;
     this.#applyAndTrim(log, outcome, () =>
-      this.#recordRows(
-        log,
-        log.applySync(event.answer, o, this.#getRowContext(log, messages)),
-        outcome,
-      ),
+      this.#recordRows(log, log.applySync(answer, o, this.#getRowContext(log, messages)), outcome),
     );
+    this.#replayThreadPushes(log, messages, event.pushCount);
+  }
+
+  /** Returns true if the user was removed during a request. The response may follow a rejoin, so the server is queried. */
+  #checkRemoval(id: ConversationId, pushCount: number, outcome: SyncOutcome): boolean {
+    const wasRemoved = (this.#removals.get(id) ?? 0) > pushCount;
+    if (wasRemoved) outcome.absent.add(id);
+    return wasRemoved;
+  }
+
+  /** Reading or following a thread adds no row, so at the same head, a summary pushed during the request is newer. */
+  #replayThreadPushes(log: ConversationLog, messages: MessageBatch, pushCount = Infinity): void {
+    for (const [number, frame] of this.#threadPushes)
+      if (number > pushCount && frame.conversationId === log.id)
+        log.applyReceipts(frame, messages.of(log.id));
   }
 
   #onPage(
@@ -495,6 +522,7 @@ export class SyncMachine {
     }
     const context = this.#getRowContext(log, messages);
     const isTaken = log.applyPage(event.answer, event.covers, context);
+    this.#replayThreadPushes(log, messages, event.pushCount);
     for (const message of isTaken ? (event.answer.messages ?? []) : [])
       if (message.senderUserId === context.me)
         outcome.own.push({ conversationId: log.id, row: message });
@@ -519,26 +547,26 @@ export class SyncMachine {
     return log?.resource.deleted ? undefined : log;
   }
 
-  #onGone(id: ConversationId, outcome: SyncOutcome, isChecked = false): void {
-    const log = this.#getUndeleted(id);
-    if (log === undefined) return;
-    if (log.resource.me?.role !== '') outcome.removed.push(id);
-    log.leave();
-    outcome.touched.add(id);
-    // The flag is stored with the sync token, so that the check survives a restart.
-    log.isDoubtful = !isChecked && log.isOnServer;
-    if (log.isDoubtful) outcome.absent.add(id);
-  }
-
-  #onChecked(
-    { conversationId, checked }: Extract<SyncEvent, { is: 'gone' }>,
+  #onGone(
+    {
+      conversationId,
+      checked,
+      pushCount = Infinity,
+    }: Omit<Extract<SyncEvent, { is: 'gone' }>, 'is'>,
     messages: MessageBatch,
     outcome: SyncOutcome,
   ): void {
     const log = this.#getUndeleted(conversationId);
     // The user may have been added again during the request. If not, another removal follows the push.
-    if (log === undefined || (checked && log.wasPushedSince(checked.pushCount))) return;
-    this.#onGone(conversationId, outcome, checked !== undefined);
+    if (log?.wasPushedSince(pushCount)) return;
+    this.#removals.set(conversationId, ++this.pushCount);
+    if (log === undefined) return;
+    if (log.resource.me?.role !== '') outcome.removed.push(conversationId);
+    log.leave();
+    outcome.touched.add(conversationId);
+    // The flag is stored with the sync token, so that the check survives a restart.
+    log.isDoubtful = !checked && log.isOnServer;
+    if (log.isDoubtful) outcome.absent.add(conversationId);
     if (checked?.isDeleted !== true) return;
     this.logs.set(conversationId, log.toDeleted());
     messages.drop(conversationId);

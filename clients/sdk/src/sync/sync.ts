@@ -369,9 +369,10 @@ export class Sync {
       if (this.machine.logs.get(id)?.owesSync !== true) continue;
       this.#cancelDelayed(id);
       this.#inFlight.add(id);
+      const { pushCount } = this.machine;
       this.syncOne(id)
         .then(() => GRACE_MS)
-        .catch((error: unknown) => this.#onSyncFailed(id, error))
+        .catch((error: unknown) => this.#onSyncFailed(id, error, pushCount))
         .then((againMs) => this.#onSyncEnded(id, againMs))
         .catch(() => undefined);
     }
@@ -427,13 +428,13 @@ export class Sync {
   }
 
   /** Returns how long to wait before retrying the conversation, if it still needs a sync by then. */
-  #onSyncFailed(conversationId: ConversationId, error: unknown): number {
+  #onSyncFailed(conversationId: ConversationId, error: unknown, pushCount: number): number {
     const reason = getReason(error);
     if (reason === 'CURSOR_TRUNCATED' || reason === 'BAD_CURSOR') {
       const first = Number(error instanceof ClientError ? (error.metadata['first'] ?? 0) : 0);
       this.push({ is: 'truncated', conversationId, first });
     } else if (reason === 'NOT_A_MEMBER' || reason === 'CONVERSATION_UNKNOWN')
-      this.push({ is: 'gone', conversationId });
+      this.push({ is: 'gone', conversationId, pushCount });
     // Also drop any sync requested in the meantime, because it would fail with the same error.
     this.#pending.delete(conversationId);
     return getRetryDelay(error);
@@ -520,7 +521,7 @@ export class Sync {
     const reason = getReason(error);
     if (reason === 'NOT_A_MEMBER' || reason === 'CONVERSATION_UNKNOWN')
       this.#finishRefresh(
-        { is: 'gone', conversationId, checked: { isDeleted, pushCount } },
+        { is: 'gone', conversationId, checked: { isDeleted }, pushCount },
         conversationId,
       );
     else if (isPermanentError(error)) this.#staleResources.delete(conversationId);

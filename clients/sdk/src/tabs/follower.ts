@@ -13,6 +13,14 @@ import { MessageBatch } from '../sync/message-batch.ts';
 import type { SyncEvent } from '../sync/sync-machine.ts';
 import { CACHED_MAX } from '../views/users.ts';
 import type { EngineInternals } from '../engine.ts';
+import type {
+  FollowerConnection,
+  FollowerEngine,
+  FollowerMarkers,
+  FollowerSettings,
+  FollowerStore,
+  FollowerSync,
+} from './follower-methods.ts';
 import type { LeaderLink } from './leader-link.ts';
 import { OutboxMirror } from './outbox-mirror.ts';
 import { Overrides } from './overrides.ts';
@@ -66,8 +74,9 @@ export class Follower {
     this.#overrides.restore();
   }
 
-  applySnapshot({ state, logs, sends }: Snapshot): void {
+  applySnapshot({ state, logs, sends, pushCount = 0 }: Snapshot): void {
     const { engine, views, directs } = this.#internals;
+    this.#internals.getSync().machine.pushCount = pushCount;
     this.#applyLogs(logs);
     engine.groups.adoptAll();
     directs.adoptAll();
@@ -99,6 +108,8 @@ export class Follower {
   }
 
   onLeaderLost(): void {
+    // The next leader counts from 0.
+    this.#internals.getSync().machine.pushCount = 0;
     const { phase, slow, saved } = this.#internals.engine.connection.state.get();
     const flags = { readOnly: false, passive: false, follower: false };
     this.#setConnection({
@@ -154,7 +165,7 @@ export class Follower {
         }
         return connection.isReady;
       },
-    });
+    } satisfies FollowerConnection);
     const callLocally = engine.callWhenReady.bind(engine);
     this.#overrides.replace(engine, {
       callWhenReady: async <T>(method: string, request: unknown) => {
@@ -170,14 +181,14 @@ export class Follower {
         return (await link.request('callWhenReady', method, request)) as T;
       },
       syncNow: (id) => link.send('syncNow', id),
-    });
-    this.#overrides.replace(markers, { read: () => undefined });
+    } satisfies FollowerEngine);
+    this.#overrides.replace(markers, { read: () => undefined } satisfies FollowerMarkers);
     this.#overrides.replace(settings, {
       set: (id, patch) => {
         engine.own.addPatch(id, patch);
         settings.apply(id);
       },
-    });
+    } satisfies FollowerSettings);
     // A hidden leader does not notice that the user has returned.
     this.#overrides.defer(
       engine.host.onSignal(() => {
@@ -189,20 +200,28 @@ export class Follower {
   }
 
   #forwardSync(): void {
-    this.#overrides.replace(this.#internals.store, { writeCache: async () => undefined });
+    this.#overrides.replace(this.#internals.store, {
+      writeCache: async () => undefined,
+    } satisfies FollowerStore);
     this.#overrides.replace(this.#internals.getSync(), {
       push: (event) => {
         this.#lastPush = this.#push(event).catch(() => event.is === 'page' && event.done(false));
       },
       waitForQueue: async () => void (await this.#lastPush),
-    });
+    } satisfies FollowerSync);
   }
 
   async #push(event: SyncEvent): Promise<void> {
     if (event.is === 'committed') return;
     if (event.is !== 'page') return this.#link.request('push', event);
-    const { is, conversationId, answer, covers } = event;
-    const decrypted = await this.#link.request('pushPage', { is, conversationId, answer, covers });
+    const { is, conversationId, answer, covers, pushCount } = event;
+    const decrypted = await this.#link.request('pushPage', {
+      is,
+      conversationId,
+      answer,
+      covers,
+      pushCount,
+    });
     Object.assign(answer, decrypted);
     event.done(decrypted !== undefined);
   }
@@ -246,8 +265,9 @@ export class Follower {
     this.#internals.loadLogs(logs);
   }
 
-  #applySync({ outcome, logs, messages }: SyncUpdate, isStale: boolean): void {
+  #applySync({ outcome, logs, messages, pushCount = 0 }: SyncUpdate, isStale: boolean): void {
     const { engine, views, events } = this.#internals;
+    this.#internals.getSync().machine.pushCount = pushCount;
     const batch = new MessageBatch();
     for (const [id, changed] of messages)
       for (const [sequence, message] of changed) batch.of(id).set(sequence, message);

@@ -96,6 +96,7 @@ export class Leader {
     const isLive = this.#internals.engine.connection.state.get().phase === 'live';
     this.#post({
       is: 'synced',
+      pushCount: this.#internals.getSync().machine.pushCount,
       outcome: { ...outcome, afterwards: [], own: [], arrived: isLive ? outcome.arrived : [] },
       logs: this.#getRecords(outcome.touched),
       messages: messages.changed(),
@@ -232,8 +233,14 @@ export class Leader {
   }
 
   #buildSnapshot(): LeaderMessage {
-    const logs = this.#getRecords(this.#internals.getSync().machine.logs.keys());
-    return { is: 'snapshot', state: this.#getState(), logs, sends: this.#publisher.getAll() };
+    const { logs, pushCount } = this.#internals.getSync().machine;
+    return {
+      is: 'snapshot',
+      state: this.#getState(),
+      pushCount,
+      logs: this.#getRecords(logs.keys()),
+      sends: this.#publisher.getAll(),
+    };
   }
 
   #getState(): LeaderState {

@@ -9,6 +9,7 @@ import type { ConversationId } from '../protocol/contract.ts';
 import { ClientError, featureDisabledError, getReason } from '../protocol/errors.ts';
 import type { OwnTable, StorePut } from '../storage/store-port.ts';
 import type { EngineInternals } from '../engine.ts';
+import type { FollowerOutbox, FollowerOutboxMachine } from './follower-methods.ts';
 import type { Overrides } from './overrides.ts';
 import type { QueuedCommand, QueueWriter } from './send-queue.ts';
 import type { MirroredSend, OutboxChange } from './tab-messages.ts';
@@ -41,11 +42,11 @@ export class OutboxMirror {
       add: this.#add,
       rewrite: this.#rewrite,
       setPaused: () => undefined,
-    });
+    } satisfies FollowerOutbox);
     overrides.replace(outbox.machine, {
       entry: (key) => this.#getEntry(key),
       getEntries: (id) => this.#getIndex().get(id) ?? [],
-    });
+    } satisfies FollowerOutboxMachine);
   }
 
   /** Replaces the entries with those of a new leader. */

@@ -4,6 +4,7 @@ import type { EncryptedConversations, EncryptionInfo } from '../encrypted/encryp
 import type { ConversationId } from '../protocol/contract.ts';
 import { type Cell, isShallowEqual } from '../store.ts';
 import type { EngineInternals } from '../engine.ts';
+import type { FollowerEncryption, FollowerKeys } from './follower-methods.ts';
 import { KEY_METHODS, type LeaderApi } from './leader-api.ts';
 import type { LeaderLink } from './leader-link.ts';
 import type { Overrides } from './overrides.ts';
@@ -31,7 +32,7 @@ export class RemoteEncryption {
       (...args: unknown[]) => link.request('callKeys', method, args),
     ]);
     overrides.replace(options.e2ee as EndToEnd, {
-      ...(Object.fromEntries(forwarded) as Partial<EndToEnd>),
+      ...(Object.fromEntries(forwarded) as Pick<EndToEnd, (typeof KEY_METHODS)[number]>),
       link: async (scanned) => {
         const code = await link.request('beginLink', scanned);
         const linked = link.request('waitForLink');
@@ -39,7 +40,7 @@ export class RemoteEncryption {
         linked.catch(() => undefined);
         return { code, linked };
       },
-    });
+    } satisfies FollowerKeys);
     const getLocalInfo = sealed.info.bind(sealed);
     overrides.replace<EncryptedConversations>(sealed, {
       info: (id) => this.#getInfo(id, getLocalInfo(id)),
@@ -54,7 +55,7 @@ export class RemoteEncryption {
         encrypt: (...args) => link.request('callSignals', 'encrypt', args) as Promise<string>,
         decrypt: (...args) => link.request('callSignals', 'decrypt', args),
       },
-    });
+    } satisfies FollowerEncryption);
   }
 
   applyState({ encryption, isEncryptionInUse }: LeaderState): void {

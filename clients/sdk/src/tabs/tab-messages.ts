@@ -45,12 +45,14 @@ export interface OutboxChange {
 
 export interface Snapshot {
   readonly is: 'snapshot';
+  /** The leader's `SyncMachine.pushCount`. Absent if the leader runs an earlier version. */
+  readonly pushCount?: number;
   readonly state: LeaderState;
   readonly logs: readonly LogRecord[];
   readonly sends: readonly MirroredSend[];
 }
 
-export interface SyncUpdate {
+export interface SyncUpdate extends Pick<Snapshot, 'pushCount'> {
   readonly is: 'synced';
   readonly outcome: SyncOutcome;
   readonly logs: readonly LogRecord[];

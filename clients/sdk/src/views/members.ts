@@ -63,7 +63,8 @@ export class LiveMembers implements Members {
 
   /** Called when a row or the conversation resource indicates a membership change. */
   changed(): void {
-    if (this.#isLoaded || this.#state.isWatched) this.load().catch(() => undefined);
+    if (this.#isLoaded || this.#loading || this.#state.isWatched)
+      this.#reload().catch(() => undefined);
   }
 
   erase(): void {
@@ -83,7 +84,7 @@ export class LiveMembers implements Members {
       userIds: users,
       ...(role === undefined ? {} : { role }),
     });
-    await this.load();
+    await this.#reload();
   }
 
   async remove(user: UserId): Promise<void> {
@@ -91,13 +92,13 @@ export class LiveMembers implements Members {
       conversationId: this.#id,
       userId: user,
     });
-    if (user !== this.#context.me()) await this.load();
+    if (user !== this.#context.me()) await this.#reload();
   }
 
   async setRole(user: UserId, role: Role): Promise<void> {
     const request = { conversationId: this.#id, userId: user, role };
     await this.#context.callWhenReady('Conversations.UpdateMember', request);
-    await this.load();
+    await this.#reload();
   }
 
   async handOver(user: UserId): Promise<void> {
@@ -109,6 +110,12 @@ export class LiveMembers implements Members {
     const failed = this.#context.localGroup(this.#id)?.failed;
     if (failed && !shouldRetryLater(failed)) this.#context.groups.discard(this.#id);
     else await this.remove(this.#context.me());
+  }
+
+  /** A load in flight may predate the change. All changes during that load share the next one. */
+  #reload(): Promise<void> {
+    const load = (): Promise<void> => this.load();
+    return this.#loading?.then(load, load) ?? load();
   }
 
   async #load(): Promise<void> {

@@ -91,10 +91,11 @@ export class MessageReceipts {
   async #fetch(sequence: Sequence): Promise<ReceiptsResponse> {
     if (this.#cells.has(sequence)) this.#pending.add(sequence);
     const request = { conversationId: this.#id, sequence };
+    const before = this.#context.getLog(this.#id)?.receipts.getCounts(sequence);
     try {
       const answer = await this.#context.call<ReceiptsResponse>('Messages.ListReceipts', request);
       this.#pending.delete(sequence);
-      this.#applyCounts(sequence, answer.counts);
+      this.#applyCounts(sequence, answer.counts, before);
       return answer;
     } catch (error) {
       if (isPermanentError(error)) this.#pending.delete(sequence);
@@ -102,9 +103,17 @@ export class MessageReceipts {
     }
   }
 
-  #applyCounts(sequence: Sequence, counts: ReceiptCounts | undefined): void {
+  #applyCounts(
+    sequence: Sequence,
+    counts: ReceiptCounts | undefined,
+    before: Receipts | undefined,
+  ): void {
     const log = this.#context.getLog(this.#id);
     if (counts === undefined || log === undefined) return;
+    // Counts have no version, and fall when a member leaves. Only higher counts pushed during the request are newer.
+    const held = log.receipts.getCounts(sequence);
+    const { delivered = 0, read = 0 } = counts;
+    if (held && held !== before && held.delivered + held.read > delivered + read) return;
     log.applyReceipts({ conversationId: this.#id, counts: [{ ...counts, sequence }] });
     this.#onChange();
   }

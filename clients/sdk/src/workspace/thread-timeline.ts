@@ -36,6 +36,8 @@ interface ThreadPage {
 interface ThreadHooks {
   onSummary(summary: ThreadSummary): void;
   markRead(sequence: Sequence): void;
+  /** Keeps the read marker from being reported, or releases it. */
+  holdRead(isHeld: boolean): void;
   onOnline(): void;
   onClose(): void;
 }
@@ -84,6 +86,7 @@ export class ThreadTimeline implements AttachedTimeline {
     this.#isClosed = true;
     this.#loadId += 1;
     this.#conversation.closed(this);
+    this.#hooks.holdRead(false);
     this.#hooks.onClose();
   }
 
@@ -102,14 +105,16 @@ export class ThreadTimeline implements AttachedTimeline {
   }
 
   moveTo(place: Place): Promise<void> {
+    const { context, id } = this.#conversation;
+    // Reading a cached reply clears the mark.
+    const initialMark = context.markedUnread.find(id, this.threadRoot);
     return this.#load('jump', async () => {
       if (this.#messages.size === 0) await this.reload();
       const target = await this.#locate(place);
       const page = await this.#fetch(target === undefined ? {} : { around: target });
       const { unreadCount, readThrough = 0 } = page.root.thread ?? {};
       const span = this.#toWindow(page);
-      const { context, id } = this.#conversation;
-      const mark = context.markedUnread.find(id, this.threadRoot);
+      const mark = context.markedUnread.find(id, this.threadRoot) ?? initialMark;
       const { unreadFrom } = withUnreadMark({ unread: 0, mentions: 0, readThrough }, mark);
       if (place !== 'first-unread' || !(unreadCount || unreadFrom)) return span;
       this.#newFrom = unreadFrom ?? Math.max(readThrough, this.threadRoot) + 1;
@@ -207,6 +212,8 @@ export class ThreadTimeline implements AttachedTimeline {
     const loadId = ++this.#loadId;
     this.#loading = kind;
     this.#failure = undefined;
+    // The user can read cached replies during a jump. Their marker would clear the count that the divider depends on.
+    this.#hooks.holdRead(kind === 'jump');
     this.refresh();
     const result = await read().catch(getReason);
     if (loadId !== this.#loadId) return;
@@ -217,6 +224,7 @@ export class ThreadTimeline implements AttachedTimeline {
     this.#trim(kind !== 'older');
     if (this.#span.through < END) this.#isFollowing = false;
     this.refresh();
+    this.#hooks.holdRead(false);
   }
 
   async #locate(place: Place): Promise<Sequence | undefined> {
@@ -236,9 +244,12 @@ export class ThreadTimeline implements AttachedTimeline {
       throw new ClientError('BACKEND_UNAVAILABLE', 'not connected');
     const request = { conversationId: id, root: this.threadRoot, limit: PAGE_ROWS, ...position };
     for (let tries = 0; tries < PAGE_TRIES; tries++) {
+      const { pushCount } = context.history;
       const page = await context.call<ThreadPage>('Threads.Get', request);
       const { root, replies = [], asOf = 0 } = page;
-      const stored = await Promise.all([root, ...replies].map((each) => this.#store(each, asOf)));
+      const stored = await Promise.all(
+        [root, ...replies].map((each) => this.#store(each, { asOf, pushCount })),
+      );
       if (stored.includes(false)) continue;
       if (position.before === undefined && !page.hasNewer) this.#checkedThrough = asOf;
       return page;
@@ -247,7 +258,10 @@ export class ThreadTimeline implements AttachedTimeline {
   }
 
   /** Stores the message as its own page, because the rows between two replies are unknown. Returns false if it is outdated. */
-  async #store(message: Message, asOf: Sequence): Promise<boolean> {
+  async #store(
+    message: Message,
+    { asOf, pushCount }: { asOf: Sequence; pushCount: number },
+  ): Promise<boolean> {
     const { context, id } = this.#conversation;
     const covers = { from: message.sequence, through: message.sequence };
     const isTaken = await new Promise<boolean>((done) =>
@@ -256,6 +270,7 @@ export class ThreadTimeline implements AttachedTimeline {
         conversationId: id,
         answer: { messages: [message], asOf },
         covers,
+        pushCount,
         done,
       }),
     );

@@ -55,6 +55,7 @@ export function openThread(conversation: Conversation, root: Sequence): Thread {
       const timeline = new ThreadTimeline(parent, root, {
         onSummary: (summary) => state.setSummary(summary),
         markRead: (sequence) => state.markRead(sequence),
+        holdRead: (isHeld) => state.holdRead(isHeld),
         onOnline: () => state.reportRead(),
         onClose: () => draft.flush(),
       });
@@ -101,6 +102,7 @@ class ThreadState {
   readonly #root: Sequence;
   #read: Sequence = 0;
   #reported: Sequence = 0;
+  #isHeld = false;
 
   constructor(parent: LiveConversation, root: Sequence) {
     this.#parent = parent;
@@ -118,10 +120,15 @@ class ThreadState {
     this.reportRead();
   }
 
+  holdRead(isHeld: boolean): void {
+    this.#isHeld = isHeld;
+    this.reportRead();
+  }
+
   /** Only followers have a read marker. A failed report is repeated with the next marker or connection. */
   reportRead(): void {
     const { following, readThrough = 0 } = this.summary.get();
-    if (!following || !this.#parent.context.isReady()) return;
+    if (!following || this.#isHeld || !this.#parent.context.isReady()) return;
     const after = Math.max(this.#root, this.#reported, readThrough);
     const through = this.#read;
     if (through <= after) return;
