@@ -8,7 +8,7 @@ import type * as pb from '../../../proto/gen/parley/admin/v1/troubles_pb.ts';
 import type { AdminCalls } from '../../../platform/service/admin-calls.ts';
 import type { AuditLog } from '../../accounts/audit/contract.ts';
 import type { Database } from '../../../platform/database/database.ts';
-import type { WorkProbe } from '../../../platform/database/work-probe.ts';
+import type { WorkProbe, WorkTrigger } from '../../../platform/database/work-probe.ts';
 import { subscribeToWrites } from '../../../platform/database/write-channel.ts';
 import { listLosses } from '../inventory/losses.ts';
 import { TOTAL_WRITES } from '../inventory/write-counters.ts';
@@ -24,11 +24,16 @@ import { createDatabaseProbe, createFileProbe, type CopyProbe } from './copy-pro
 import { DatabaseWatch } from './database-watch.ts';
 import { FileWatch } from './file-watch.ts';
 import { KnownWrites } from './known-writes.ts';
-import { DUE_REPAIRS, isRepairPending, repairRevocations } from './revocation-repair.ts';
-import { SerialTask } from './serial-task.ts';
+import {
+  DUE_REPAIRS,
+  isRepairPending,
+  repairRevocations,
+  createRepairQueue,
+} from './revocation-repair.ts';
 import { SplitWatch } from './split-watch.ts';
 import { runRoutine } from '../../../platform/broker-client/routine-runner.ts';
 import { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
+import { QueueJob } from '../../../platform/jobs/queue-job.ts';
 
 interface LossWatchDependencies {
   readonly config: Config;
@@ -47,6 +52,7 @@ const FIRST_CHECK_MS = 3000;
 const CHECK_MS = 60_000;
 /** A report waits this long for a repair, which is enough for a small installation. */
 const REPAIR_WAIT_MS = 3000;
+const REPAIR_POLL_MS = 100;
 /** An unresponsive database must not delay shutdown. */
 const STOP_MS = 500;
 
@@ -56,7 +62,6 @@ export class LossWatch {
   readonly #database: DatabaseWatch;
   readonly #files: FileWatch;
   readonly #splits: readonly SplitWatch[];
-  readonly #repair = new SerialTask(() => this.#runRepair());
   readonly #stopping = new AbortController();
   #jobs: readonly Job[] = [];
   #repairJob: Job | undefined;
@@ -90,12 +95,7 @@ export class LossWatch {
     // The health checks report a store that cannot be checked.
     const check = async (): Promise<void> =>
       void (await this.#checkStores(this.#deps.membership.nodes, true));
-    this.#repairJob = new TriggeredJob(probe.whenExists(DUE_REPAIRS), {
-      ...{ ...shared, ...REPAIR_JOB, limitMs: Infinity },
-      // The probe does not fire if another node finishes the repair.
-      run: (job): Promise<number | undefined> =>
-        this.#repair.run().then(() => (job.isFailing ? RETRY_MS : undefined)),
-    });
+    this.#repairJob = this.#createRepairJob(probe);
     this.#jobs = [
       this.#repairJob,
       new TriggeredJob(whenWritten, {
@@ -126,10 +126,14 @@ export class LossWatch {
   async check(nodes: readonly number[], isRoutine: boolean): Promise<Plain<pb.LossReport>> {
     const database = this.requireDatabase();
     const { splits, unchecked } = await this.#checkStores(nodes, isRoutine);
-    if (await isRepairPending(database))
-      await Promise.race([this.#repair.run(), sleep(REPAIR_WAIT_MS, undefined, { ref: false })]);
-    const [losses, repairing] = [await listLosses(database), await isRepairPending(database)];
-    return { losses, splits, unchecked, repairing };
+    const untilMs = REAL_CLOCK.monotonicMs() + REPAIR_WAIT_MS;
+    let repairing = await isRepairPending(database);
+    if (repairing && this.#deps.stores() !== undefined) this.#repairJob?.wake();
+    while (repairing && REAL_CLOCK.monotonicMs() < untilMs) {
+      await sleep(REPAIR_POLL_MS, undefined, { ref: false });
+      repairing = await isRepairPending(database);
+    }
+    return { losses: await listLosses(database), splits, unchecked, repairing };
   }
 
   /** Returns undefined if this node does not use the store. */
@@ -175,18 +179,28 @@ export class LossWatch {
     return hasRole(config, 'gateway') && acceptsUploads(config) ? files : undefined;
   }
 
-  async #runRepair(): Promise<void> {
-    const [database, stores] = [this.#deps.database(), this.#deps.stores()];
-    if (database === undefined || stores === undefined) return;
-    // A failed repair keeps its lease, so a run without an error does not show that it has recovered.
-    if (!(await isRepairPending(database))) return this.#repairJob?.succeed('sessions');
-    await repairRevocations({
-      ...this.#deps,
-      database,
-      listRevokedSessions: (user) =>
-        runRoutine(listRevokedSessions(user, true), { broker: new BrokerReader(stores) }),
-      nowMs: () => REAL_CLOCK.nowMs(),
-      signal: this.#stopping.signal,
-    }).catch((error: unknown) => this.#repairJob?.fail('sessions', toErrorMessage(error)));
+  #createRepairJob(probe: WorkProbe): Job {
+    const deps = this.#deps;
+    // The probe also fires while the node is starting.
+    const whenDue: WorkTrigger = (fire) =>
+      probe.whenExists(DUE_REPAIRS)(() => deps.database() && deps.stores() && fire());
+    return new QueueJob({
+      ...{ ...REPAIR_JOB, clock: REAL_CLOCK, timers: REAL_TIMERS, log: deps.log },
+      ...{ whenDue, firstWait: whenDue, concurrency: 1 },
+      getQueue: () => createRepairQueue(this.requireDatabase()),
+      work: async (repair, checkpoint) => {
+        const stores = deps.stores();
+        if (stores === undefined) return;
+        const options = {
+          ...deps,
+          database: this.requireDatabase(),
+          listRevokedSessions: (user: Uint8Array) =>
+            runRoutine(listRevokedSessions(user, true), { broker: new BrokerReader(stores) }),
+          nowMs: () => REAL_CLOCK.nowMs(),
+          signal: this.#stopping.signal,
+        };
+        await repairRevocations(options, repair, checkpoint);
+      },
+    });
   }
 }

@@ -8,7 +8,12 @@ import { SYSTEM_USER } from '../../../core/system-user.ts';
 import type { AuditLog } from '../../accounts/audit/contract.ts';
 import type { Database, Row, Value } from '../../../platform/database/database.ts';
 import { readText } from '../../../platform/database/rows.ts';
-import { buildLeaseEnd } from '../../../platform/jobs/lease.ts';
+import {
+  createTableQueue,
+  type QueueTable,
+  type RowLease,
+} from '../../../platform/jobs/table-queue.ts';
+import type { Queue, Checkpoint } from '../../../platform/jobs/queue-job.ts';
 
 interface RepairOptions {
   readonly database: Pick<Database, 'query'>;
@@ -19,15 +24,25 @@ interface RepairOptions {
   readonly log: Logger;
 }
 
+interface Repair {
+  /** The last user whose sessions are repaired. */
+  readonly after: string;
+  readonly lease: RowLease;
+}
+
 export const DUE_REPAIRS = 'losses where repair_at <= now()';
 
 const USERS_AT_ONCE = 100;
-const LEASE = buildLeaseEnd(5_000);
+const REPAIRS: QueueTable = {
+  table: 'losses',
+  key: ['loss_id'],
+  isDue: 'repair_at <= now()',
+  isPending: 'repair_at is not null',
+  orderBy: 'repair_at',
+  columns: `coalesce(repaired_user_id, '${'0'.repeat(32)}') as after`,
+  lease: { column: 'repair_at', durationMs: 5_000 },
+};
 const STATEMENTS = {
-  claim: `update losses set repair_at = ${LEASE} where loss_id = (select loss_id from ${DUE_REPAIRS} limit 1 for update skip locked)
-    returning loss_id, coalesce(repaired_user_id, '${'0'.repeat(32)}') as after`,
-  advance: `update losses set repaired_user_id = $2, repair_at = case when $2::uuid is not null then ${LEASE} end
-    where loss_id = $1 and repair_at is not null`,
   users: `select distinct user_id from sessions where user_id > $1 and revoked_at is null order by user_id limit ${USERS_AT_ONCE}`,
   sessions: `update sessions set revoked_at = $2 where session_id = any($1) and revoked_at is null returning user_id as id`,
   tokens: `update service_tokens set revoked_at = $2 where token_id = any($1) and revoked_at is null returning token_id as id`,
@@ -38,15 +53,24 @@ export async function isRepairPending(database: Pick<Database, 'query'>): Promis
   return (await database.query({ name: 'repair_pending', text, isRead: true }, [])).length > 0;
 }
 
-/** Returns at once if no repair is due. */
-export async function repairRevocations(options: RepairOptions): Promise<void> {
-  const [claimed] = await run(options, 'claim', []);
-  if (claimed === undefined) return;
+export function createRepairQueue(database: Pick<Database, 'query'>): Queue<Repair> {
+  return createTableQueue(database, REPAIRS, (row, lease) => ({
+    after: readText(row, 'after'),
+    lease,
+  }));
+}
+
+export async function repairRevocations(
+  options: RepairOptions,
+  repair: Repair,
+  checkpoint: Checkpoint,
+): Promise<void> {
   // In the account log, a service token is a session of the system user.
   const tokens = await revoke(options, 'tokens', [SYSTEM_USER]);
   let sessions = 0;
-  for (let after: string | null = readText(claimed, 'after'); after !== null; ) {
+  for (let after: string | null = repair.after; after !== null; ) {
     if (options.signal.aborted) return;
+    checkpoint();
     const ids: string[] = (await run(options, 'users', [after])).map((row) =>
       readText(row, 'user_id'),
     );
@@ -56,8 +80,9 @@ export async function repairRevocations(options: RepairOptions): Promise<void> {
       ids.flatMap((id) => decodeUuid(id) ?? []),
     );
     after = ids[USERS_AT_ONCE - 1] ?? null;
-    await run(options, 'advance', [readText(claimed, 'loss_id'), after]);
+    if (after !== null) await repair.lease.update('repaired_user_id = $1', [after]);
   }
+  await repair.lease.release('repaired_user_id = null, repair_at = null');
   options.log.info('the revocations in the log were applied again', { sessions, tokens });
 }
 
