@@ -7,12 +7,10 @@ import type { MetricSample } from '../core/observe.ts';
 import type { SlowOperation } from '../core/slow-log.ts';
 import type { ProviderFailure } from '../services/accounts/identity/sign-in/provider.ts';
 import type { Config } from '../platform/config/config-table.ts';
-import type { FaultCode } from './health/fault-codes.ts';
 
 export interface Problem {
   readonly what: string;
   readonly advice: string;
-  readonly code?: FaultCode;
 }
 
 /** How far back to look for slow disk syncs. */
@@ -78,7 +76,6 @@ const BOUNDS: readonly (Problem & { readonly metric: string; readonly above: num
   {
     metric: 'parley_search_engine_failing',
     above: 0,
-    code: 'search-index',
     what: 'cannot open, create or delete a search index',
     advice:
       'find the cause in the log under "search index maintenance is delayed"; messaging is not affected',
@@ -96,9 +93,9 @@ export function findProblems(
   samples: readonly MetricSample[],
   slow: readonly SlowOperation[],
 ): readonly Problem[] {
-  const found: Problem[] = BOUNDS.filter(({ metric, above }) =>
+  const found = BOUNDS.filter(({ metric, above }) =>
     samples.some(({ name, value }) => name === metric && value > above),
-  ).map(({ what, advice, code }) => ({ what, advice, ...(code && { code }) }));
+  ).map(({ what, advice }) => ({ what, advice }));
   const syncs = slow.filter(({ what }) => what === 'disk').map(({ tookMs }) => tookMs);
   const longestMs = Math.max(0, ...syncs);
   if (syncs.length >= SLOW_TIMES_MIN || longestMs >= VERY_SLOW_MS)

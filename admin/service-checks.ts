@@ -20,19 +20,18 @@ import {
   checkTunnel,
   type ProxyDestination,
 } from '../platform/outbound/proxy-check.ts';
-import type { FaultCode } from './health/fault-codes.ts';
-import type { Finding } from './health/contract.ts';
 
 interface ServiceCheck {
   /** The service's name, which follows "cannot use" in the message. */
   readonly service: string;
-  readonly code: FaultCode | undefined;
   /** Returns undefined if the service works. */
   readonly run: () => Promise<Diagnosis | undefined>;
 }
 
+type NodeProblem = Problem & { readonly node: number };
+
 interface CheckResults {
-  readonly troubles: readonly Finding[];
+  readonly troubles: readonly NodeProblem[];
   readonly services: readonly string[];
   readonly notes: readonly string[];
 }
@@ -85,8 +84,8 @@ function buildChecks(config: Config, isReplicated: boolean): readonly ServiceChe
   const { postgresUrl, kafkaUrl, redisUrl, mediaS3Url } = config;
   const isGateway = hasRole(config, 'gateway');
   const checks: ServiceCheck[] = [];
-  const add = (service: string, run: ServiceCheck['run'], code?: FaultCode): void =>
-    void checks.push({ service, run, code });
+  const add = (service: string, run: ServiceCheck['run']): void =>
+    void checks.push({ service, run });
   if (!config.outboundProxyUrl.isEmpty()) {
     add('the outbound proxy (PARLEY_OUTBOUND_PROXY_URL)', () =>
       checkProxy(config.outboundProxyUrl.reveal()),
@@ -100,21 +99,15 @@ function buildChecks(config: Config, isReplicated: boolean): readonly ServiceChe
     );
   if (!isGateway && !hasRole(config, 'worker')) return checks;
   if (!postgresUrl.isEmpty())
-    add(
-      'PostgreSQL (PARLEY_POSTGRES_URL)',
-      () => checkDatabase({ url: postgresUrl.reveal() }),
-      'database',
-    );
+    add('PostgreSQL (PARLEY_POSTGRES_URL)', () => checkDatabase({ url: postgresUrl.reveal() }));
   if (!kafkaUrl.isEmpty())
     add('Kafka (PARLEY_KAFKA_URL)', async () => {
       const { checkKafka } = await import('../services/backend/kafka/tcp-producer.ts');
       return checkKafka(parseKafkaUrl(kafkaUrl.reveal()));
     });
   if (!config.searchUrl.isEmpty())
-    add(
-      'the search engine (PARLEY_SEARCH_URL)',
-      () => checkSearchEngine(config.searchUrl.reveal()),
-      'search-engine',
+    add('the search engine (PARLEY_SEARCH_URL)', () =>
+      checkSearchEngine(config.searchUrl.reveal()),
     );
   if (!mediaS3Url.isEmpty())
     add('the S3 bucket (PARLEY_MEDIA_S3_URL)', async () => {
@@ -168,11 +161,7 @@ function listProxyDestinations(config: Config): (readonly [string, ProxyDestinat
 }
 
 /** Returns a string for advice that does not fail the check. */
-async function runCheck({
-  service,
-  run,
-  code,
-}: ServiceCheck): Promise<Problem | string | undefined> {
+async function runCheck({ service, run }: ServiceCheck): Promise<Problem | string | undefined> {
   const late = sleep(CHECK_MS_MAX, diagnoseTimeout(CHECK_MS_MAX), { ref: false });
   const diagnosis = await Promise.race([run(), late]).catch(
     (thrown: unknown): Diagnosis => ({
@@ -181,15 +170,10 @@ async function runCheck({
     }),
   );
   if (diagnosis?.isAdvice === true) return `In ${service}, ${diagnosis.cause}: ${diagnosis.fix}.`;
-  return diagnosis && describeProblem(service, diagnosis, code);
+  return diagnosis && describeProblem(service, diagnosis);
 }
 
-/** `parley doctor` treats a problem with a code as a root cause, so a service that still works gets no code. */
-export function describeProblem(
-  service: string,
-  { cause, fix, isUsable }: Diagnosis,
-  code?: FaultCode,
-): Problem {
-  if (isUsable === true) return { what: `${service}: ${cause}`, advice: fix };
-  return { what: `cannot use ${service}: ${cause}`, advice: fix, ...(code && { code }) };
+/** `parley doctor` lists "cannot use PostgreSQL" as a root cause, so a service that still works is worded differently. */
+export function describeProblem(service: string, { cause, fix, isUsable }: Diagnosis): Problem {
+  return { what: `${isUsable === true ? '' : 'cannot use '}${service}: ${cause}`, advice: fix };
 }

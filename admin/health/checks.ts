@@ -16,7 +16,6 @@ import {
 } from './node-findings.ts';
 import { checkReplicas } from './replica-check.ts';
 import { formatCount, formatIdList } from './wording.ts';
-import { isFault } from './fault-codes.ts';
 
 type ProbeName = 'store' | 'database' | 'files' | 'attachments' | 'consumers';
 
@@ -37,6 +36,13 @@ const CHECKS: Readonly<Record<string, (facts: Facts) => CheckResult | undefined>
 
 export const CHECK_NAMES: readonly string[] = Object.keys(CHECKS);
 
+/** Nodes report their problems as text, so these patterns match the messages in admin/. */
+const LOG_ENGINE_FAILURE =
+  /^cannot use the log engine|that the log engine (has lost|no longer has)$/;
+const DATABASE_FAILURE = /^cannot use PostgreSQL /;
+const SEARCH_ENGINE_FAILURE = /^cannot use the search engine /;
+const SEARCH_INDEX_FAILURE = /^cannot open, create or delete a search index/;
+
 export function evaluateChecks(facts: Facts): Plain<HealthReport> {
   const checks = Object.entries(CHECKS).flatMap(([name, check]): Plain<HealthCheck>[] => {
     const result = check(facts);
@@ -45,7 +51,7 @@ export function evaluateChecks(facts: Facts): Plain<HealthReport> {
     // Several nodes report the same problem with shared state.
     const troubles = [
       ...new Map(result.troubles.map((one) => [`${one.node} ${one.what}`, one])).values(),
-    ].map(({ node, what, advice }) => ({ node, what, advice }));
+    ];
     return [
       {
         name,
@@ -71,7 +77,7 @@ function checkNodes({ cluster, reported, outsiders }: Facts): CheckResult {
   return {
     summary: `${cluster.nodes.filter(isReachable).length} of ${cluster.nodes.length} responding`,
     troubles: [
-      ...reported.filter((one) => isFault(one, 'log-engine')),
+      ...reported.filter(({ what }) => LOG_ENGINE_FAILURE.test(what)),
       ...findNodeFaults(cluster),
       ...outsiders.map((node) => ({
         node,
@@ -87,11 +93,11 @@ function checkDatabase(facts: Facts): CheckResult {
   const { cluster, reported, services } = facts;
   const probes = listProbes(facts, 'database');
   const canSend =
-    !reported.some((one) => isFault(one, 'log-engine')) &&
+    !reported.some(({ what }) => LOG_ENGINE_FAILURE.test(what)) &&
     findOutages(cluster, true).length === 0 &&
     !cluster.nodes.filter(isReachable).some(isDiskLow);
   // A failed connection test has the exact cause, so it replaces the generic finding.
-  const tested = services?.troubles.filter((one) => isFault(one, 'database')) ?? [];
+  const tested = services?.troubles.filter(({ what }) => DATABASE_FAILURE.test(what)) ?? [];
   const failed = probes
     .filter(({ node, error }) => error !== '' && !tested.some((one) => one.node === node))
     .map(({ node, error }) => ({
@@ -209,17 +215,17 @@ function checkConsumers(facts: Facts): CheckResult {
 function checkSystem(facts: Facts): CheckResult {
   const { cluster, reported, services } = facts;
   // A node's failed connection test already gives the cause of its search index failure.
-  const isRedundant = (finding: Finding): boolean =>
-    isFault(finding, 'search-index') &&
+  const isRedundant = ({ node, what }: Finding): boolean =>
+    SEARCH_INDEX_FAILURE.test(what) &&
     (services?.troubles ?? []).some(
-      (one) => one.node === finding.node && isFault(one, 'search-engine'),
+      (one) => one.node === node && SEARCH_ENGINE_FAILURE.test(one.what),
     );
   return {
     summary: 'disks, clocks, certificates and settings',
     notes: [...new Set(listProbes(facts, 'database').flatMap(({ notes }) => notes))],
     troubles: [
       ...cluster.nodes.filter(isReachable).flatMap(diagnoseNode),
-      ...reported.filter((one) => !isFault(one, 'log-engine') && !isRedundant(one)),
+      ...reported.filter((one) => !LOG_ENGINE_FAILURE.test(one.what) && !isRedundant(one)),
     ],
     unchecked: listUnchecked(facts, 'store'),
   };
