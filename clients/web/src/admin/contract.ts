@@ -908,7 +908,6 @@ export type Trouble = {
   readonly node?: number;
   readonly what: string;
   readonly advice: string;
-  readonly code?: string;
 };
 
 export type HealthCheck = {
