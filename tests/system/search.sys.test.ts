@@ -157,6 +157,17 @@ describe('searching messages', () => {
     await waitFor(() => parley('search', 'status').includes('up to date'), 'the rebuild');
     await isFound('strassenfest', 89);
   });
+
+  it('stops and restarts the service when an operator switches the feature', async () => {
+    parley('settings', 'set', 'features-off', 'search');
+    assert.throws(() => parley('search', 'status'), /has no search index/);
+    await call('POST /messages', ann, { receiver_id: bob?.user_id, content: 'meanwhile' });
+    parley('settings', 'unset', 'features-off');
+    await isFound('meanwhile', 1);
+    assert.equal(await server.stop(), 0);
+    assert.doesNotMatch(server.log, /failed to stop/);
+    assert.throws(() => parley('search', 'status'), /has no search index/);
+  });
 });
 
 describe('the upgrade of the legacy index', () => {

@@ -38,6 +38,7 @@ function createFixture() {
     timers,
     log: NOOP_LOGGER,
   });
+  subject.start();
   const getServingAfter = async (ms = 60_000): Promise<string> => {
     await timers.advance(ms);
     return (await subject.getServingIndex()).name;

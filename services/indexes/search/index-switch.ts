@@ -32,10 +32,12 @@ export class IndexSwitch {
   #unusedChecks = 0;
   #lastError = '';
 
-  /** Starts on construction. */
   constructor(options: IndexSwitchOptions) {
     this.#options = options;
     this.#job = new Job({ ...options, ...INDEX_SWITCH_JOB, run: () => this.#runCheck() });
+  }
+
+  start(): void {
     this.#job.start();
   }
 

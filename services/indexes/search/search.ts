@@ -38,7 +38,6 @@ export class Search implements SearchPort {
   #incompleteSearches = 0;
   readonly #prepare: () => Promise<void>;
 
-  /** Starts indexing on construction. */
   constructor(options: SearchOptions) {
     const { config, database, secret, broker, shards, worker, isHelper, getRowCount, log } =
       options;
@@ -73,8 +72,7 @@ export class Search implements SearchPort {
     const others = [previous ?? [], postgres]
       .flat()
       .filter(({ name }) => name !== this.#index.name);
-    if (others.length === 0) void postgres.maintain();
-    else
+    if (others.length > 0)
       this.#switch = new IndexSwitch({
         target: this.#index,
         others,
@@ -82,6 +80,11 @@ export class Search implements SearchPort {
         timers: REAL_TIMERS,
         log,
       });
+  }
+
+  start(): void {
+    if (this.#switch === undefined) void this.#index.maintain();
+    else this.#switch.start();
   }
 
   async stop(): Promise<void> {
