@@ -2,33 +2,32 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SEQUENCE_MAX } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
-import { AttachmentScans } from '../../services/media/attachment-scans.ts';
-import { LinkPreviews } from '../../services/media/link-previews.ts';
+import { AttachmentScans } from './attachment-scans.ts';
+import { LinkPreviews } from './link-previews.ts';
 import { Media, type MediaService } from './media.ts';
-import { MediaTables } from '../../services/media/media-tables.ts';
-import { ReferenceTracker, type MessageReader } from '../../services/media/reference-tracker.ts';
-import { NameEncryption } from '../../services/media/name-encryption.ts';
-import { PlaintextLinks } from '../../services/media/plaintext-links.ts';
-import type { FileStore } from '../../services/media/ports.ts';
-import { MediaProcessing } from '../../services/media/processing.ts';
+import { MediaTables } from './media-tables.ts';
+import { ReferenceTracker, type MessageReader } from './reference-tracker.ts';
+import { NameEncryption } from './name-encryption.ts';
+import { PlaintextLinks } from './plaintext-links.ts';
+import type { FileStore } from './ports.ts';
+import { MediaProcessing } from './processing.ts';
 import type { Config } from '../../platform/config/config-table.ts';
 import type { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
 import { getMediaPriority, getDirectorySlice } from '../../platform/config/media-settings.ts';
-import { PreviewFetcher } from '../../services/media/preview-fetcher.ts';
-import type { ProcessJob } from '../../services/media/process-job.ts';
-import { createProcessRunner } from '../../services/media/process-runner.ts';
+import { PreviewFetcher } from './preview-fetcher.ts';
+import type { ProcessJob } from './process-job.ts';
+import { createProcessRunner } from './process-runner.ts';
 import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { getOutboundProxy } from '../../platform/outbound/proxy.ts';
 import { Job } from '../../platform/jobs/job.ts';
-import type { ApplicationDirectory } from '../../services/accounts/applications/contract.ts';
-import { StorageLimits } from '../../services/media/storage-limits.ts';
-import { openFileDisk } from '../../services/media/file-disk.ts';
+import { StorageLimits } from './storage-limits.ts';
+import { openFileDisk } from './file-disk.ts';
 import { COLLECTION_JOB, FILE_NAMES_JOB } from './contract.ts';
 import type { ServiceOptions } from '../../platform/service/descriptor.ts';
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 
 interface MediaRuntimeOptions extends ServiceOptions {
-  readonly applications: Pick<ApplicationDirectory, 'get'>;
+  readonly applications: { get(id: number): { readonly storageBytesMax: number } | undefined };
   readonly getFileStore: () => FileStore;
   readonly nodes: { haveAllReached(level: number): Promise<boolean> };
 }

@@ -2,30 +2,25 @@
 import { hkdfSync } from 'node:crypto';
 import type { UserGateways } from '../../api/store-client/user-gateways.ts';
 import { FieldCipher } from '../../platform/database/field-cipher.ts';
-import type {
-  SendHint,
-  WorkspaceCalls,
-  WorkspaceHandlers,
-  WorkspaceService,
-} from '../../services/team/contract.ts';
-import { EmojiService } from '../../services/team/emoji/emoji-service.ts';
-import { DefaultChannels } from '../../services/team/channels/default-channels.ts';
-import type { CallPusher } from '../../services/push/contract.ts';
-import { CallService } from '../../services/team/calls/call-service.ts';
-import { Notifications } from '../../services/team/notifications/notifications.ts';
-import { UserData } from '../../services/team/user-data/user-data.ts';
-import type { UserGroups } from '../../services/team/user-groups/user-groups.ts';
-import { ScheduleService } from '../../services/team/scheduling/schedule-service.ts';
-import type { SendHooks } from '../../services/backend/webhooks/send-hooks.ts';
+import type { SendHint, WorkspaceCalls, WorkspaceHandlers, WorkspaceService } from './contract.ts';
+import { EmojiService } from './emoji/emoji-service.ts';
+import { DefaultChannels } from './channels/default-channels.ts';
+import type { CallPusher } from '../push/contract.ts';
+import { CallService } from './calls/call-service.ts';
+import { Notifications } from './notifications/notifications.ts';
+import { UserData } from './user-data/user-data.ts';
+import type { UserGroups } from './user-groups/user-groups.ts';
+import { ScheduleService } from './scheduling/schedule-service.ts';
+import type { SendHooks } from '../backend/webhooks/send-hooks.ts';
 import { createSendContext } from '../../platform/broker-client/send-context.ts';
-import { ConversationStore } from '../../services/backend/server-api/conversation-store.ts';
-import { createPolicyLookup } from '../../services/accounts/access/policies.ts';
+import { ConversationStore } from '../backend/server-api/conversation-store.ts';
+import { createPolicyLookup } from '../accounts/access/policies.ts';
 import type { ChannelOperations } from '../../api/routines/channel-operations.ts';
-import { ChannelAuthority } from '../../services/team/channels/channel-authority.ts';
-import { PgSpamLedger } from '../../services/team/spam/pg-spam-ledger.ts';
+import { ChannelAuthority } from './channels/channel-authority.ts';
+import { PgSpamLedger } from './spam/pg-spam-ledger.ts';
 import { PolicyCache } from '../../api/methods/policy-cache.ts';
-import { FileDisk } from '../../services/media/file-disk.ts';
-import { listVisibleUsers } from '../../services/team/visible-users.ts';
+import { FileDisk } from '../media/file-disk.ts';
+import { listVisibleUsers } from './visible-users.ts';
 import type { ServiceOptions } from '../../platform/service/descriptor.ts';
 import type { ApplicationDirectory } from '../accounts/applications/contract.ts';
 import type { IdentityService } from '../accounts/identity/identity.ts';
