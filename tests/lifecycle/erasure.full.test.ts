@@ -1,4 +1,4 @@
-// @covers services/accounts/privacy services/recovery/inventory platform/database/migrations services/accounts/identity/adapters/pg-erasures services/push/push-schema tests/lifecycle docs/administer/retention-and-privacy
+// @covers services/service-list services/accounts/privacy services/recovery/inventory platform/database/migrations services/accounts/identity/adapters/pg-erasures services/push/push-schema tests/lifecycle docs/administer/retention-and-privacy
 // @no-rerun
 /** Erases the users of a server that uses every feature, and scans every table for their IDs. */
 import assert from 'node:assert/strict';
@@ -161,7 +161,7 @@ describe('erasing the users of a server that uses every feature', function () {
     await features.fill(true);
     await features.write();
     await features.probe({});
-    await world.callAdmin('RemoveHold', { of: states['legalHolds'] });
+    await world.callAdmin('RemoveHold', { of: (states['legalHolds'] as Json)['group'] });
     await fillTraces();
   });
 
