@@ -34,13 +34,12 @@ import { REAL_CLOCK, REAL_TIMERS } from '../platform/system/real-time.ts';
 import { createSendContext } from '../platform/broker-client/send-context.ts';
 import { markTransferable } from '../cluster/links/rpc.ts';
 import { startTelemetry } from './monitoring/telemetry.ts';
-import { createGroupMentionResolver } from '../services/team/user-groups/service-mentions.ts';
-import { ConversationStore } from '../services/backend/server-api/conversation-store.ts';
 import type { GatewayCalls } from './threads/gateway-thread.ts';
 import type { ApplicationId } from '../core/application.ts';
 import type { NameReservations } from '../api/conversations/channel-names.ts';
 import { ApplicationWork } from '../api/admission/application-work.ts';
 import { toRawIds, toUserIds } from '../api/methods/address.ts';
+import { runRoutine } from '../platform/broker-client/routine-runner.ts';
 
 interface GrpcFrontendOptions extends MainStoresOptions {
   readonly config: Config;
@@ -56,7 +55,7 @@ interface GrpcFrontendOptions extends MainStoresOptions {
     | Pick<GatewayCalls, 'getState' | 'connectEdge' | 'countApplication'>
     | undefined;
   readonly topics: TopicCalls;
-  readonly media: MediaService | undefined;
+  readonly media: MediaService;
 }
 
 export interface GrpcFrontend {
@@ -105,18 +104,19 @@ export async function startGrpcFrontend(options: GrpcFrontendOptions): Promise<G
   const connectEdge = async (port: MessagePort): Promise<void> =>
     options.gateway()?.connectEdge(markTransferable(port)) ?? port.close();
   const sessions = new SessionsService({ connectEdge, admission, timers: REAL_TIMERS });
+  const services = {
+    broker: new BrokerReader(stores),
+    accounts: options.accounts,
+    files: options.media,
+  };
   const broker = new BrokerCalls({
     countApplication,
     ...{ stores, subscriptions, access, readRows, work },
     users: new KnownUsers(new IdentityGateway(identity, REAL_CLOCK), REAL_TIMERS),
     senders,
     surroundings: createSendContext(config, cluster),
-    requireImportSupport: (conversation) => new BrokerReader(stores).requireLevel(conversation),
-    resolveGroupMentions: createGroupMentionResolver(
-      new ConversationStore(stores),
-      options.accounts,
-    ),
-    media: options.media,
+    requireImportSupport: (conversation) => services.broker.requireLevel(conversation),
+    runRoutine: (routine) => runRoutine(routine, services),
     admission,
   });
   const server = new GrpcPort({

@@ -29,7 +29,6 @@ import {
 } from '../services/backend/server-api/webhook-handlers.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../platform/system/real-time.ts';
 import type { MediaService } from '../services/media/media.ts';
-import { createGroupMentionResolver } from '../services/team/user-groups/service-mentions.ts';
 import type { BackendGrace } from '../services/backend/server-api/backend-grace.ts';
 import type { DeferredAccounts } from './accounts/deferred-accounts.ts';
 import { IdentityGateway } from './accounts/identity-port.ts';
@@ -52,7 +51,7 @@ interface ServerApiOptions {
   readonly channelNames: NameReservations;
   readonly stores: Stores;
   readonly work: ApplicationWork;
-  readonly media: MediaService | undefined;
+  readonly media: MediaService;
 }
 
 export function createBrokerAccess({
@@ -89,11 +88,10 @@ export function createServerApi(options: ServerApiOptions): ServerApiPort {
     revokeGuests: (guests) => identity.revokeGuests(guests),
   });
   const context = createSendContext(config, cluster);
-  const resolveGroupMentions = createGroupMentionResolver(store, accounts);
-  const sender = new MessageSender({ store, media, context, resolveGroupMentions });
+  const sender = new MessageSender({ store, media, context, accounts });
   const files = new BackendFiles({ store, access, media, context });
   const releaseFiles = async (conversation: Uint8Array): Promise<void> =>
-    media?.mediaChanged({ conversation, sequence: 0 });
+    media.mediaChanged({ conversation, sequence: 0 });
   const conversations = {
     access,
     store,

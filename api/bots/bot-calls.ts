@@ -4,7 +4,6 @@
  * once over any of the bot's connections, and is queued while the bot is offline. A press on a system message
  * becomes an event for the application's backend instead.
  */
-import { NO_ID } from '../../core/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { decodeUuid, encodeUuid, parseId } from '../../core/ids.ts';
 import { SYSTEM_USER_ID } from '../../core/system-user.ts';
@@ -12,7 +11,7 @@ import type { Plain } from '../../proto/codec.ts';
 import type { PressRequest, RunRequest } from '../../proto/gen/parley/client/v1/bots_pb.ts';
 import { parseAddress, type Address } from '../methods/address.ts';
 import { EVENTS } from '../roles/bots.ts';
-import type { Caller } from '../methods/caller.ts';
+import { type Caller, ANONYMOUS } from '../methods/caller.ts';
 import type { Content, GatewayContext } from '../methods/contract.ts';
 import { isEncrypted } from '../encryption/encryption-rules.ts';
 import { FEATURES } from '../methods/features.ts';
@@ -163,9 +162,8 @@ function* requireBotMember(
 }
 
 function createBotCaller(userId: string): Caller {
-  const none = { deviceId: '', device: NO_ID, sessionId: '', session: NO_ID };
   const user = parseId('usr', userId, 'userId');
-  return { userId, user, ...none, scopes: [EVENTS], expiresAtMs: Infinity };
+  return { ...ANONYMOUS, userId, user, scopes: [EVENTS], expiresAtMs: Infinity };
 }
 
 function buildEventContent({ event, words: body }: BotNotification): Content {

@@ -40,6 +40,13 @@ export interface MediaSend {
   readonly content?: Content | undefined;
 }
 
+/** Decides which files a send can reference. */
+export interface FileAccess {
+  /** This user's uploads are always allowed. */
+  readonly owner: string;
+  readonly allowsForeign?: (mediaId: string) => Routine<boolean>;
+}
+
 export const MEDIA_HANDLERS: Handlers<MethodOf<'Media'> & RoutineMethod> = {
   'Media.Create': (request, caller) =>
     toReply(callMedia('createMedia', caller.userId, request, isGuest(caller))),
@@ -101,7 +108,7 @@ function* readKeysAt(
 }
 
 /** Only end-to-end encrypted content is exempt from the virus scan. The log rejects it in any other conversation. */
-export function toMediaReferences(send: MediaSend): Omit<MediaReferences, 'readable'> {
+function toMediaReferences(send: MediaSend): Omit<MediaReferences, 'readable'> {
   const { conversation, clientMessageId, mediaIds, content, changes: sequence } = send;
   const keys = [...new Set(mediaIds)].flatMap((mediaId) => {
     const given = content === undefined ? [EMPTY] : getFileKeys(content.edit ?? content, mediaId);
@@ -110,22 +117,29 @@ export function toMediaReferences(send: MediaSend): Omit<MediaReferences, 'reada
   return { conversation, clientMessageId, mediaIds, keys, sequence };
 }
 
+/** Like `retainFiles`, for the files that the caller uploaded or can read. */
+export function retainMedia(send: MediaSend, caller: Caller): Routine<Reason | undefined> {
+  return retainFiles(send, {
+    owner: caller.userId,
+    *allowsForeign(mediaId) {
+      return (yield* findKeys(mediaId, caller, send.conversation)) !== undefined;
+    },
+  });
+}
+
 /** Retains the files that the message references, or returns the reason that the message cannot be sent. */
-export function* retainMedia(send: MediaSend, caller: Caller): Routine<Reason | undefined> {
+export function* retainFiles(
+  send: MediaSend,
+  { owner, allowsForeign }: FileAccess,
+): Routine<Reason | undefined> {
+  if (send.mediaIds.length === 0) return undefined;
   const naming = toMediaReferences(send);
   const readable: string[] = [];
-  let problems = yield* callMedia('nameMedia', caller.userId, {
-    ...naming,
-    readable,
-  });
+  let problems = yield* callMedia('nameMedia', owner, { ...naming, readable });
   for (const { mediaId, trouble: problem } of problems)
-    if (
-      problem === 'foreign' &&
-      (yield* findKeys(mediaId, caller, send.conversation)) !== undefined
-    )
+    if (problem === 'foreign' && allowsForeign && (yield* allowsForeign(mediaId)))
       readable.push(mediaId);
-  if (readable.length > 0)
-    problems = yield* callMedia('nameMedia', caller.userId, { ...naming, readable });
+  if (readable.length > 0) problems = yield* callMedia('nameMedia', owner, { ...naming, readable });
   if (problems.length === 0) return undefined;
   const isLate = problems.every(({ trouble: problem }) => problem === 'not-ready');
   return isLate ? 'MEDIA_NOT_READY' : 'MEDIA_UNKNOWN';

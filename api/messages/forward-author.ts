@@ -11,6 +11,16 @@ export function removeForwardAuthor(content: Content | undefined): Content | und
   return { ...content, message: { ...content.message, forwardUserId: '' } };
 }
 
+/** Returns the content as the sender's own message or edit. */
+export function removeForward(content: Content | undefined): Content | undefined {
+  const original = content?.message ?? content?.edit?.message;
+  if (content === undefined || original === undefined) return content;
+  const message = { ...original, forwardOf: '' };
+  return content.edit
+    ? { ...content, edit: { ...content.edit, message } }
+    : { ...content, message };
+}
+
 /** Returns the content with its author, or undefined unless it is a faithful copy of the source. */
 export function addForwardAuthor(
   content: Content | undefined,

@@ -6,9 +6,10 @@ import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { RoutineRequest } from '../routines/routine.ts';
 import { FEATURES } from '../methods/features.ts';
-import { resolveCaller } from '../runtime/service-send.ts';
 import { checkSend, type SendDecision } from './send-checks.ts';
 import { type PreparedSend, prepareSend } from './send.ts';
+import { SEND_PATHS } from './send-paths.ts';
+import { resolveCaller } from '../methods/caller.ts';
 
 const contents = getCodec(ContentSchema);
 const caller = resolveCaller(newId('usr', 1), []);
@@ -38,7 +39,10 @@ function check(groups: [string, string[]][], hookText?: string): SendDecision {
       return { members: groups.flatMap(([, ids]) => ids.map((userId) => ({ userId }))) };
     return { userGroups: groups.map(([userGroupId, userIds]) => ({ userGroupId, userIds })) };
   };
-  const routine = checkSend(send, caller, { hasSendHook: () => hookText !== undefined });
+  const routine = checkSend(send, caller, {
+    path: SEND_PATHS.client,
+    hasSendHook: () => hookText !== undefined,
+  });
   let step = routine.next([]);
   while (step.done !== true) step = routine.next(step.value.map(respond));
   return step.value;
@@ -49,7 +53,10 @@ describe('group mentions', () => {
 
   it('cost a message without them no lookup', () => {
     const send = prepare([{ type: 'mention', length: 4, userId: caller.userId }]);
-    assert.equal(checkSend(send, caller, { hasSendHook: () => false }).next([]).done, true);
+    assert.equal(
+      checkSend(send, caller, { path: SEND_PATHS.client, hasSendHook: () => false }).next([]).done,
+      true,
+    );
   });
 
   it('never carry a client’s users on a path that does not resolve them', () => {

@@ -1,11 +1,7 @@
 /** Implements the methods of MessagesService that need more than a store read. */
 import { ParleyError } from '../../core/errors.ts';
-import { encodeId, messageIdRaw } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
-import type {
-  Commit as CommitMessage,
-  ReportRequest,
-} from '../../proto/gen/parley/client/v1/messages_pb.ts';
+import type { ReportRequest } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { parseAddress } from '../methods/address.ts';
 import { isBot } from '../roles/bots.ts';
 import { encodeDecidedSend, toSenderError, type SendDecision } from './send-checks.ts';
@@ -16,7 +12,7 @@ import type { RequestOf } from '../methods/method-names.ts';
 import { badField } from '../validation/field-errors.ts';
 import { runCommand, type RoutineRequest, type Routine } from '../routines/routine.ts';
 import { searchMessages } from '../search/search-calls.ts';
-import { prepareSend, type PreparedSend, type SendRequest } from './send.ts';
+import { prepareSend, type PreparedSend, type SendRequest, toCommitResponse } from './send.ts';
 import type { Caller, Commit } from '../methods/caller.ts';
 import type { GatewayContext, ReportedMarker } from '../methods/contract.ts';
 import { isQuarantinedError } from '../../core/quarantine-error.ts';
@@ -53,17 +49,6 @@ function withoutUnsetZeros(request: RequestOf<'Messages.List'>): RequestOf<'Mess
   return { ...request, ...left };
 }
 
-/** Converts a commit to the form that clients receive. */
-function toCommitResponse(
-  commit: Commit,
-  conversation: Uint8Array,
-  conversationId: string,
-): Plain<CommitMessage> {
-  const { sequence, timeMs, queued, replayed } = commit;
-  const messageId = encodeId('msg', messageIdRaw(timeMs, sequence, conversation));
-  return { conversationId, sequence, messageId, timeMs, queued, replayed };
-}
-
 function* handleSend(
   request: SendRequest,
   caller: Caller,
@@ -74,7 +59,7 @@ function* handleSend(
   const commit = yield* commitSend(send, judgement);
   yield* reportMediaChange(send);
   return {
-    response: toCommitResponse(commit, send.conversation, send.conversationId),
+    response: toCommitResponse(commit, send),
     replayed: commit.replayed,
   };
 }

@@ -11,8 +11,9 @@ import { publish } from '../../gateways/grpc/publish.ts';
 import type { TestUser } from '../../gateways/testing/fake-identity.ts';
 import { ListeningFixture } from '../../gateways/testing/listening-fixture.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
-import { resolveCaller } from '../runtime/service-send.ts';
 import { prepareSend } from './send.ts';
+import { createPublishOptions } from '../../gateways/testing/publish-options.ts';
+import { resolveCaller } from '../methods/caller.ts';
 
 const fixture = new ListeningFixture();
 const poll = { question: 'Lunch?', options: ['Soup', 'Salad'] };
@@ -38,16 +39,7 @@ const SENDERS = {
     const reply = await new Promise<object>((write) => {
       const fields = { metadata: new Metadata(), pause: ignore, resume: ignore, write };
       const stream = Object.assign(new EventEmitter(), fields);
-      const { stores, users, surroundings } = fixture.running.gateway;
-      const deps: Parameters<typeof publish>[1] = {
-        ...{ stores, users, surroundings, requireImportSupport: () => Promise.resolve() },
-        senders: { isDisabled: (_user, done) => done(false) },
-        access: {
-          allowsSend: () => true,
-          allowsFiles: () => Promise.resolve(true),
-          resolveSend: () => Promise.reject(new Error('unused')),
-        },
-      };
+      const deps = createPublishOptions(fixture.running.gateway);
       const token = { scopes: ['broker', 'act_as'], application: 0 };
       publish(stream as unknown as Parameters<typeof publish>[0], deps, token);
       stream.emit(

@@ -65,15 +65,10 @@ export function* readPollShape(
     const target = yield* readMessageAt(send.conversation, send.pollTarget, service);
     return toPollShape(target?.content?.message?.poll);
   } catch (error) {
-    ignoreUnreadable(error);
+    const { reason } = toParleyError(error);
+    if (TRANSIENT_REASONS.has(reason) || reason === 'OVERLOADED' || reason === 'DEADLINE')
+      throw error;
+    // An error about the conversation or its rows is left to the broker, which first checks the sender's access.
     return 0;
   }
-}
-
-/** An error about the conversation or its rows is left to the broker, which first checks the sender's access. */
-export function ignoreUnreadable(error: unknown): undefined {
-  const { reason } = toParleyError(error);
-  if (TRANSIENT_REASONS.has(reason) || reason === 'OVERLOADED' || reason === 'DEADLINE')
-    throw error;
-  return undefined;
 }

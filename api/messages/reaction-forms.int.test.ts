@@ -13,6 +13,7 @@ import { prepareSend } from './send.ts';
 import { ListeningFixture } from '../../gateways/testing/listening-fixture.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
 import type { TestUser } from '../../gateways/testing/fake-identity.ts';
+import { createPublishOptions } from '../../gateways/testing/publish-options.ts';
 
 const [THUMB, VARIANT] = ['👍', '👍\ufe0f'];
 const fixture = new ListeningFixture();
@@ -46,7 +47,6 @@ const reactOverWebSocket: ReactionSender = async ({ token }, to, emoji, op) => {
 };
 
 const reactOverPublish: ReactionSender = async ({ userId }, to, emoji, op) => {
-  const { stores, users, surroundings: context } = fixture.running.gateway;
   const request = getCodec(PublishRequestSchema).fromJson({
     as: userId,
     send: buildReactionSend(to, emoji, op),
@@ -59,15 +59,7 @@ const reactOverPublish: ReactionSender = async ({ userId }, to, emoji, op) => {
       resume: ignore,
       write,
     });
-    const deps: Parameters<typeof publish>[1] = {
-      ...{ stores, users, surroundings: context, requireImportSupport: () => Promise.resolve() },
-      senders: { isDisabled: (_user, done) => done(false) },
-      access: {
-        allowsSend: () => true,
-        allowsFiles: () => Promise.resolve(true),
-        resolveSend: () => Promise.reject(new Error('unused')),
-      },
-    };
+    const deps = createPublishOptions(fixture.running.gateway);
     publish(stream as unknown as Parameters<typeof publish>[0], deps, {
       scopes: ['broker', 'act_as'],
       application: 0,

@@ -26,14 +26,8 @@ export function* findStoredReaction(
   const target = send.content?.reaction?.target;
   if (target === undefined || target.sequence === 0) return undefined;
   const message = yield* readMessageAt(send.conversation, target.sequence, caller);
-  return matchExistingForm(send.content, message?.reactions ?? []);
-}
-
-export function matchExistingForm(
-  content: Content | undefined,
-  existing: Parameters<typeof chooseReactionForm>[1],
-): Content | undefined {
-  return withEmoji(content, chooseReactionForm(content?.reaction?.emoji ?? '', existing));
+  const emoji = send.content?.reaction?.emoji ?? '';
+  return withEmoji(send.content, chooseReactionForm(emoji, message?.reactions ?? []));
 }
 
 function withEmoji(content: Content | undefined, emoji: string): Content | undefined {

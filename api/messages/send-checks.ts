@@ -15,20 +15,18 @@ import { readMessageAt } from '../routines/read-message.ts';
 import { findStoredReaction } from './reaction-forms.ts';
 import { runCommand, type Routine } from '../routines/routine.ts';
 import { prepareSend, type PreparedSend } from './send.ts';
-import { addForwardAuthor } from './forward-author.ts';
 import { resolveGroupMentions } from './group-mentions.ts';
-import { callSendHook, isModerated, refusedError } from './send-hook-calls.ts';
+import { callSendHook, refusedError } from './send-hook-calls.ts';
 import { badField } from '../validation/field-errors.ts';
 import { MENTIONS_MAX } from '../validation/limits.ts';
 import { findVeto } from './send-veto.ts';
 import { getVisibleContent } from './visible-fields.ts';
 import { markServerAdmin } from '../../core/command.ts';
 import { overridePinRole } from '../roles/server-admins.ts';
+import type { SendSource } from './send-paths.ts';
 
 export interface SendDecision {
   readonly veto?: Reason | undefined;
-  /** The rejection message from the operator's rules. */
-  readonly refusal?: string;
   /** The error that the veto stands for. */
   readonly error?: ParleyError;
   /** The content that replaces the original. */
@@ -55,13 +53,30 @@ const PLAINTEXT_REJECTED =
 const POLL_REJECTED =
   "this server's rules do not allow the poll's wording: change it and try again";
 
+/**
+ * Returns false if the content needs no lookup, as for plain text. A path can then skip `checkSend`, provided that it
+ * has checked the peer and has no send hook. Every new rule in `checkSend` needs its condition here.
+ */
+export function needsContentCheck(send: PreparedSend): boolean {
+  return (
+    send.forwardOf !== undefined ||
+    send.mediaIds.length > 0 ||
+    send.commit !== undefined ||
+    send.isVariantReaction ||
+    send.mentionsGroups ||
+    send.pollTarget > 0 ||
+    send.content?.pin !== undefined ||
+    isMissedCall(send.content)
+  );
+}
+
 /** Fails if a required lookup is unavailable. */
 export function* checkSend(
   send: PreparedSend,
   caller: Caller,
-  context: Pick<GatewayContext, 'hasSendHook'>,
+  source: SendSource,
 ): Routine<SendDecision> {
-  let decision = yield* applyRules(send, caller, context);
+  let decision = yield* applyRules(send, caller, source);
   if (send.mentionsGroups && decision.veto === undefined)
     decision = yield* checkGroupMentions(send, caller, decision);
   if (isMissedCall(send.content) && decision.veto === undefined) {
@@ -74,7 +89,7 @@ export function* checkSend(
 }
 
 /** Adds the users of the mentioned groups. The groups may have grown since an earlier attempt, so a rejection is a veto. */
-export function* checkGroupMentions(
+function* checkGroupMentions(
   send: PreparedSend,
   caller: Caller,
   decision: SendDecision,
@@ -96,32 +111,34 @@ export function* checkGroupMentions(
 function* applyRules(
   send: PreparedSend,
   caller: Caller,
-  context: Pick<GatewayContext, 'hasSendHook'>,
+  source: SendSource,
 ): Routine<SendDecision> {
   if (send.commit !== undefined) yield* requireKeyUpdate(send.commit);
-  let attributed: SendDecision = {};
+  const { path, hasSendHook } = source;
+  let attributed: SendDecision;
   try {
-    const veto = yield* findVeto(send, caller, (source) => {
-      attributed = { changed: addForwardAuthor(send.content, source) };
-    });
-    if (veto !== undefined) return { ...attributed, veto };
+    attributed = yield* findVeto(send, caller, source);
+    if (attributed.veto !== undefined) return attributed;
   } catch (error) {
     // A file did not pass the virus scan.
     if (error instanceof ParleyError && error.reason === 'MESSAGE_REFUSED') return toVeto(error);
     throw error;
   }
   if (send.content?.pin !== undefined)
-    return { isServerAdmin: yield* overridePinRole(send.conversation, caller) };
-  const visible = send.content && isModerated(caller, context) && getVisibleContent(send.content);
-  if (visible && context.hasSendHook(caller, visible.kind)) {
+    return {
+      isServerAdmin: path.allowsAdminPins && (yield* overridePinRole(send.conversation, caller)),
+    };
+  const visible =
+    send.content && path.callsSendHook && hasSendHook?.(caller) && getVisibleContent(send.content);
+  if (visible && hasSendHook?.(caller, visible.kind)) {
     const verdict = yield* callSendHook(visible, send, caller);
-    if (verdict.is === 'refuse') return { veto: TRANSPORT, refusal: verdict.text };
+    if (verdict.is === 'refuse') return toVeto(refusedError(verdict.text));
     const poll = send.content?.message?.poll;
     if (verdict.is === 'change' && poll && findPollProblem(poll, verdict.text) !== undefined)
-      return { veto: TRANSPORT, refusal: POLL_REJECTED };
+      return toVeto(refusedError(POLL_REJECTED));
     if (verdict.is === 'change')
       return visible.body?.message === undefined
-        ? { veto: TRANSPORT, refusal: '' }
+        ? toVeto(refusedError(''))
         : { changed: replaceText(send.content, verdict.text) };
   }
   return send.isVariantReaction ? { changed: yield* findStoredReaction(send, caller) } : attributed;
@@ -139,15 +156,18 @@ export function toVeto(error: ParleyError): SendDecision {
 
 /** Returns the error that the sender receives in place of the log's result. */
 export function toSenderError(
-  { refusal: rejection, error: cause }: SendDecision,
+  decision: SendDecision,
   error: ParleyError,
   { content }: Pick<PreparedSend, 'content'>,
 ): ParleyError {
   if (error.reason === 'ENCRYPTION_MISMATCH' && content?.sealed === undefined)
     return new ParleyError(error.reason, PLAINTEXT_REJECTED);
-  if (cause !== undefined && error.reason === TRANSPORT) return cause;
-  if (rejection === undefined || error.reason !== TRANSPORT) return error;
-  return refusedError(rejection);
+  return explainVeto(error, decision.error);
+}
+
+/** Returns the decision's error if the log responded with its veto. */
+export function explainVeto(error: ParleyError, cause: ParleyError | undefined): ParleyError {
+  return cause !== undefined && error.reason === TRANSPORT ? cause : error;
 }
 
 /**

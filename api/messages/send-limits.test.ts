@@ -8,9 +8,9 @@ import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import { encodeContent } from '../codecs/request-codecs.ts';
 import { prepareSend } from '../messages/send.ts';
 import { PolicyCache } from '../methods/policy-cache.ts';
-import { resolveCaller } from '../runtime/service-send.ts';
 import type { SpamContext } from '../spam/outreach.ts';
 import { applySendLimits } from './send-limits.ts';
+import { resolveCaller } from '../methods/caller.ts';
 
 const CHANNEL = encodeId('cnv', groupConversationRaw(newRawId(1), newRawId(1)));
 const PEER = newId('usr', 1);

@@ -9,6 +9,8 @@ import type { PolicyContext } from '../roles/confinement.ts';
 import { canReachPeer, isExistingDirect, isRestrictedPeer } from '../policy/direct-access.ts';
 import { requirePermission } from '../policy/grants.ts';
 import { applySendLimits } from './send-limits.ts';
+import { SEND_PATHS } from './send-paths.ts';
+import { isUserTraffic } from '../roles/bots.ts';
 
 const DENIALS: ReadonlySet<string> = new Set([
   'MESSAGE_REFUSED',
@@ -37,7 +39,10 @@ export function* authorizeSend(
   } catch (error) {
     return toDenial(error);
   }
-  const decision = yield* checkSend(send, caller, context);
+  const decision = yield* checkSend(send, caller, {
+    path: isUserTraffic(caller) ? SEND_PATHS.client : SEND_PATHS.bot,
+    hasSendHook: (sender, kind) => context.hasSendHook(sender, kind),
+  });
   if (decision.veto !== undefined) return decision;
   try {
     yield* applySendLimits(send, caller, context, decision.changed);

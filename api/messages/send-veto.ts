@@ -4,48 +4,81 @@
  * the command as a veto, so that a retried send still returns its original commit.
  */
 import { sameBytes } from '../../core/bytes.ts';
-import type { Reason } from '../../core/errors.ts';
+import { type Reason, ParleyError } from '../../core/errors.ts';
 import { ID_BYTES, messageIdRaw, readMessageId, SEQUENCE_MAX } from '../../core/ids.ts';
 import type { Caller } from '../methods/caller.ts';
 import { readDirectory } from '../sync/directory.ts';
 import { findNonRegularUsers } from '../encryption/encryption-rules.ts';
 import { canCopyBetween } from '../policy/copy-boundary.ts';
-import type { ForwardSource } from './forward-author.ts';
-import { retainMedia, type MediaSend } from '../media/media-calls.ts';
+import { type ForwardSource, addForwardAuthor, removeForward } from './forward-author.ts';
+import { retainMedia, retainFiles } from '../media/media-calls.ts';
 import { readMessageAt } from '../routines/read-message.ts';
-import { findUnknownUsers, type Routine } from '../routines/routine.ts';
+import { findUnknownUsers, type Routine, perform } from '../routines/routine.ts';
 import type { PreparedSend } from './send.ts';
+import type { Content } from '../methods/contract.ts';
+import type { SendSource } from './send-paths.ts';
 
-/**
- * Returns undefined if there is no veto. Passes the forwarded message to `onSource`, and fails if that message cannot be
- * looked up right now.
- */
+interface Findings {
+  readonly veto?: Reason | undefined;
+  /** The content with its forward's author, or without its forward. */
+  readonly changed?: Content | undefined;
+}
+
+/** Fails if a lookup that could reject the send is unavailable. */
 export function* findVeto(
-  send: VetoInput,
+  send: PreparedSend,
   caller: Caller,
-  onSource?: (source: ForwardSource) => void,
-): Routine<Reason | undefined> {
-  const { peer, forwardOf, mediaIds, commit } = send;
-  if (peer !== undefined && (yield* isConfirmedUnknown(peer))) return 'USER_UNKNOWN';
+  source: SendSource,
+): Routine<Findings> {
+  const { peer, commit } = send;
+  const { path, token } = source;
+  if (peer !== undefined && path.checksPeer && (yield* isConfirmedUnknown(peer)))
+    return { veto: 'USER_UNKNOWN' };
   const founds = peer !== undefined && commit?.mlsEpoch === 0;
   if (founds && (yield* hasConfirmedNonHuman([peer, caller.user], caller)))
-    return 'ENCRYPTION_MISMATCH';
-  if (forwardOf !== undefined) {
+    return { veto: 'ENCRYPTION_MISMATCH' };
+  const forward = yield* checkForward(send, caller, source);
+  if (forward.veto !== undefined || send.mediaIds.length === 0) return forward;
+  if (path.files === 'readable') return { ...forward, veto: yield* retainMedia(send, caller) };
+  const access = path.files === 'own' ? { owner: caller.userId } : token?.files;
+  return { ...forward, veto: access ? yield* retainFiles(send, access) : 'MEDIA_UNKNOWN' };
+}
+
+function* checkForward(
+  { forwardOf, conversation, content, isImported }: PreparedSend,
+  caller: Caller,
+  { path, token }: SendSource,
+): Routine<Findings> {
+  const isStrict = path.unreadableForward === 'reject';
+  // The original of an imported forward may not be on this server.
+  if (forwardOf === undefined || path.unreadableForward === 'keep' || (isImported && !isStrict))
+    return {};
+  const deny = (veto: Reason): Findings =>
+    isStrict ? { veto } : { changed: removeForward(content) };
+  try {
     const source = yield* findForwardSource(forwardOf, caller);
-    if (typeof source === 'string') return source;
-    if (!(yield* canCopyBetween(source.conversation, send.conversation, caller)))
-      return 'MESSAGE_UNKNOWN';
-    onSource?.(source.message);
+    if (typeof source === 'string') return deny(source);
+    if (!(yield* canCopyBetween(source.conversation, conversation, caller)))
+      return deny('MESSAGE_UNKNOWN');
+    if (
+      token &&
+      !(yield* perform({ ask: 'check', run: () => token.hasConversation(source.conversation) }))
+    )
+      return deny('MESSAGE_UNKNOWN');
+    return token?.canReadMessages === false
+      ? {}
+      : { changed: addForwardAuthor(content, source.message) };
+  } catch (error) {
+    if (isStrict || !(error instanceof ParleyError)) throw error;
+    // A backend's send must not depend on other shards, so the forward is stored without an author.
+    return {};
   }
-  return mediaIds.length > 0 ? yield* retainMedia(send, caller) : undefined;
 }
 
 interface LocatedSource {
   readonly conversation: Uint8Array;
   readonly message: ForwardSource;
 }
-
-type VetoInput = Pick<PreparedSend, 'peer' | 'forwardOf' | 'mediaIds' | 'commit'> & MediaSend;
 
 /**
  * If the user lookup is unavailable, the send goes ahead, as it does on a live connection. At worst, we end up with a

@@ -6,12 +6,15 @@
 import { isZero, utf8 } from '../../core/bytes.ts';
 import { encodeSend, NO_ID, SEND_FLAG } from '../../core/command.ts';
 import { ParleyError, type Reason } from '../../core/errors.ts';
-import { decodeUuid } from '../../core/ids.ts';
+import { decodeUuid, encodeId, messageIdRaw } from '../../core/ids.ts';
 import { setOriginTime } from '../../core/origin-time.ts';
 import { toPollShape } from '../../core/poll-shape.ts';
 import { BODY_KIND } from '../../core/row.ts';
 import type { Plain } from '../../proto/codec.ts';
-import type { SendRequest as SendRequestMessage } from '../../proto/gen/parley/client/v1/messages_pb.ts';
+import type {
+  SendRequest as SendRequestMessage,
+  Commit as CommitMessage,
+} from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { parseAddress, type Address } from '../methods/address.ts';
 import { authorizeContent } from '../roles/bots.ts';
 import { checkContent } from './content.ts';
@@ -26,7 +29,7 @@ import { badField, tooLarge } from '../validation/field-errors.ts';
 import type { Sealed } from '../encryption/encrypted-content.ts';
 import { removeForwardAuthor } from './forward-author.ts';
 import { KEEPS_GROUP_MENTIONS, setGroupMentions } from './group-mentions.ts';
-import type { Caller } from '../methods/caller.ts';
+import type { Caller, Commit } from '../methods/caller.ts';
 import type { Content, GatewayContext } from '../methods/contract.ts';
 
 export type SendRequest = Plain<SendRequestMessage>;
@@ -152,6 +155,15 @@ export function prepareSend(
       return command;
     },
   };
+}
+
+/** Converts a commit to the form that senders receive. */
+export function toCommitResponse(
+  { sequence, timeMs, queued, replayed }: Commit,
+  { conversation, conversationId }: Omit<Address, 'peer'>,
+): Plain<CommitMessage> {
+  const messageId = encodeId('msg', messageIdRaw(timeMs, sequence, conversation));
+  return { conversationId, sequence, messageId, timeMs, queued, replayed };
 }
 
 function checkSize(body: Uint8Array, content: Content | undefined): void {

@@ -1,5 +1,7 @@
 /** Describes the caller of a request and the outcome of a write. */
 import { NO_ID } from '../../core/command.ts';
+import { ParleyError } from '../../core/errors.ts';
+import { parseId } from '../../core/ids.ts';
 
 /** The user, device and session that a verified token represents. */
 export interface Caller {
@@ -49,4 +51,21 @@ export interface CallerContext {
   readonly serviceToken?: string | undefined;
   /** Set for event reads. Aborted once the request has ended or its client has disconnected. */
   readonly signal?: AbortSignal | undefined;
+}
+
+/** Returns the user that a service is sending on behalf of. The returned caller does not have a device. */
+export function resolveCaller(as: string, scopes: readonly string[]): Caller {
+  if (as === '')
+    throw new ParleyError(
+      'BAD_FIELD',
+      'a service has no user of its own: set `as` to the user to send as',
+      { field: 'as' },
+    );
+  return {
+    ...ANONYMOUS,
+    userId: as,
+    user: parseId('usr', as, 'as'),
+    scopes,
+    expiresAtMs: Infinity,
+  };
 }

@@ -78,6 +78,8 @@ export type RoutineRequest =
   | { readonly ask: 'outreach'; readonly userId: string; readonly outreach: Outreach }
   /** Returns the subset of `users` who list the caller as a friend. */
   | { readonly ask: 'friends'; readonly users: readonly Uint8Array[]; readonly caller: Caller }
+  /** Returns the result of a check that the routine's caller supplied. */
+  | { readonly ask: 'check'; readonly run: () => Promise<boolean> }
   | { readonly ask: 'button-press'; readonly press: SystemButtonPress }
   | { readonly ask: 'report'; readonly matter: ReportSubject; readonly caller: Caller };
 
@@ -160,6 +162,7 @@ export type Routine<T> = Generator<readonly RoutineRequest[], T, readonly unknow
 /** The result types of the requests whose results do not depend on a method. */
 interface Results {
   command: Commit;
+  check: boolean;
   blocked: readonly Uint8Array[];
   'disabled-users': readonly Uint8Array[];
   'unknown-users': readonly Uint8Array[];

@@ -35,6 +35,7 @@ export interface BackendAccess {
     senderUserId: string,
     mediaIds: readonly string[],
   ): Promise<boolean>;
+  hasConversation(application: ApplicationId, conversation: Uint8Array): Promise<boolean>;
   /** Does not check access, because a subscribed conversation may not exist yet. */
   parseTarget(
     application: ApplicationId,

@@ -274,6 +274,8 @@ export class RoutineRunner {
         return this.#settle(identity.findDisabledUsers(request.users), done);
       case 'blocked':
         return this.#settle(this.#findBlocked(request), done);
+      case 'check':
+        return this.#settle(request.run(), done);
       case 'button-press':
         return this.#settle(this.#recordButtonPress(request), done);
       case 'report':

@@ -6,11 +6,10 @@
 import type { ServerDuplexStream } from '@grpc/grpc-js';
 import type { Span } from '@opentelemetry/api';
 import { ParleyError } from '../../core/errors.ts';
-import { encodeId, messageIdRaw } from '../../core/ids.ts';
 import type { PublishRequest } from '../../proto/gen/parley/broker/v1/broker_pb.ts';
 import { parseAddress, type Address } from '../../api/methods/address.ts';
-import { prepareSend, type SendRequest } from '../../api/messages/send.ts';
-import type { Caller, Commit } from '../../api/methods/caller.ts';
+import { prepareSend, type SendRequest, toCommitResponse } from '../../api/messages/send.ts';
+import { type Caller, type Commit, resolveCaller } from '../../api/methods/caller.ts';
 import { startSpan, endSpan } from '../http/spans.ts';
 import {
   readTraceparent,
@@ -22,13 +21,11 @@ import {
 import type { TokenAccess } from '../../api/roles/authorize.ts';
 import type { BackendAccess, SendNames } from '../../api/runtime/backend-access.ts';
 import { getPublishCost, type PublishResult } from './publish-codec.ts';
-import {
-  buildCommand,
-  resolveCaller,
-  type PublishDependencies,
-} from '../../api/runtime/service-send.ts';
+import { buildCommand, type PublishDependencies } from '../../api/runtime/service-send.ts';
 import { BUILT_IN, type ApplicationId } from '../../core/application.ts';
 import type { ApplicationWork } from '../../api/admission/application-work.ts';
+import { explainVeto } from '../../api/messages/send-checks.ts';
+import type { TokenReach } from '../../api/messages/send-paths.ts';
 
 const PUBLISH_IN_FLIGHT = 1024;
 /** Sends that wait for a lookup keep their decoded content in memory, so their limit is lower. */
@@ -39,7 +36,10 @@ const SPAN_NAME = 'parley.broker.v1.BrokerService/Publish';
 type PublishStream = ServerDuplexStream<Received<PublishRequest>, PublishResult>;
 
 export interface PublishOptions extends PublishDependencies {
-  readonly access: Pick<BackendAccess, 'allowsSend' | 'allowsFiles' | 'resolveSend'>;
+  readonly access: Pick<
+    BackendAccess,
+    'allowsSend' | 'allowsFiles' | 'resolveSend' | 'hasConversation'
+  >;
   readonly work?: ApplicationWork;
   /** Returns undefined if the application has no rate limit. */
   readonly countApplication?: (application: ApplicationId) => Promise<void> | undefined;
@@ -58,6 +58,8 @@ class PendingSend {
   /** Set between the end of the lookups and the proposal. */
   command: Uint8Array | undefined;
   address: Address | undefined;
+  /** The error that the command's veto stands for. */
+  cause: ParleyError | undefined;
   result: PublishResult | undefined;
   /** Repeats a lookup once every earlier send has finished. */
   retry: (() => void) | undefined;
@@ -73,7 +75,7 @@ export function publish(stream: PublishStream, deps: PublishOptions, token: Toke
 
 class PublishCall {
   readonly #stream: PublishStream;
-  readonly #deps: PublishOptions;
+  readonly #deps: PublishOptions & { readonly token: TokenReach };
   readonly #token: TokenAccess;
   /** Responses wait here until all earlier responses have been sent. */
   readonly #unanswered: PendingSend[] = [];
@@ -88,7 +90,10 @@ class PublishCall {
 
   constructor(stream: PublishStream, deps: PublishOptions, token: TokenAccess) {
     this.#stream = stream;
-    this.#deps = deps;
+    const hasConversation = (conversation: Uint8Array): Promise<boolean> =>
+      deps.access.hasConversation(token.application, conversation);
+    // The `broker` scope, which this method requires, also permits Read.
+    this.#deps = { ...deps, token: { canReadMessages: true, hasConversation } };
     this.#token = token;
   }
 
@@ -185,7 +190,10 @@ class PublishCall {
         'ENCRYPTION_MISMATCH',
         'services have no encryption keys and cannot send MLS commits',
       );
-    const done = (outcome: Uint8Array | ParleyError): void => this.#onPrepared(pending, outcome);
+    const done = (outcome: Uint8Array | ParleyError, cause?: ParleyError): void => {
+      pending.cause = cause;
+      this.#onPrepared(pending, outcome);
+    };
     if (send.mediaIds.length === 0) return buildCommand(send, caller, this.#deps, done);
     // A staff member's uploads belong to the workspace.
     if (isStaff) return done(send.command('MEDIA_UNKNOWN'));
@@ -226,7 +234,7 @@ class PublishCall {
     if (command === undefined || address === undefined) return;
     pending.command = undefined;
     this.#deps.stores.command(command, (outcome) => {
-      if (outcome instanceof ParleyError) rejectSend(pending, outcome);
+      if (outcome instanceof ParleyError) rejectSend(pending, explainVeto(outcome, pending.cause));
       else commitSend(pending, outcome, address);
       this.#writeResponses();
     });
@@ -257,12 +265,7 @@ function rejectSend(pending: PendingSend, error: ParleyError): void {
   pending.result = toPublishError(error);
 }
 
-function commitSend(
-  pending: PendingSend,
-  { sequence, timeMs, queued, replayed }: Commit,
-  { conversation, conversationId }: Address,
-): void {
+function commitSend(pending: PendingSend, commit: Commit, address: Address): void {
   endSpan(pending.span, undefined);
-  const messageId = encodeId('msg', messageIdRaw(timeMs, sequence, conversation));
-  pending.result = { commit: { conversationId, sequence, messageId, timeMs, queued, replayed } };
+  pending.result = { commit: toCommitResponse(commit, address) };
 }

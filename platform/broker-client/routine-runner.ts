@@ -77,6 +77,8 @@ async function executeRequest(request: RoutineRequest, deps: Supplied): Promise<
       const files = use('files');
       return Reflect.apply(files[request.call], files, request.args);
     }
+    case 'check':
+      return request.run();
     case 'moderate':
       return use('sendHook').moderate(request.message);
     case 'outreach':

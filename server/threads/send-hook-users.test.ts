@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { resolveCaller } from '../../api/runtime/service-send.ts';
 import { newApplicationUser } from '../../core/application.ts';
 import { encodeId } from '../../core/ids.ts';
 import { SendHookUsers } from './send-hook-users.ts';
+import { resolveCaller } from '../../api/methods/caller.ts';
 
 describe('SendHookUsers', () => {
   it('has only the users and current staff of applications with a hook', () => {

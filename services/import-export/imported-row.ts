@@ -1,8 +1,8 @@
 /** Validates an imported row. The server and the dry run share this code, so they reject the same rows. */
 import { ParleyError } from '../../core/errors.ts';
 import { directConversationRaw, encodeId, encodeUuid, parseId } from '../../core/ids.ts';
-import { resolveCaller, type PublishDependencies } from '../../api/runtime/service-send.ts';
-import type { Caller } from '../../api/methods/caller.ts';
+import type { PublishDependencies } from '../../api/runtime/service-send.ts';
+import { type Caller, resolveCaller } from '../../api/methods/caller.ts';
 import { KEEPS_GROUP_MENTIONS } from '../../api/messages/group-mentions.ts';
 import { prepareSend, type PreparedSend } from '../../api/messages/send.ts';
 import type { Plain } from '../../proto/codec.ts';

@@ -23,11 +23,7 @@ import { REMINDER_KEY_PREFIX } from '../../core/conversation-owner.ts';
 import { deriveKeyedGroup } from '../../core/system-user.ts';
 import { setOriginTime } from '../../core/origin-time.ts';
 import type { ShardCount } from '../../core/shard-count.ts';
-import {
-  referenceFiles,
-  resolveCaller,
-  type PublishDependencies,
-} from '../../api/runtime/service-send.ts';
+import type { PublishDependencies } from '../../api/runtime/service-send.ts';
 import { getCodec, type Fields, type Plain } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
@@ -41,7 +37,9 @@ import { prepareImportedSend, prepareRow } from './imported-row.ts';
 import type { AdminHandlers } from '../../platform/service/admin-calls.ts';
 import type { BrokerQueries } from '../../platform/broker-client/broker-queries.ts';
 import type { NameReservations } from '../../api/conversations/channel-names.ts';
-import type { Commit } from '../../api/methods/caller.ts';
+import { type Commit, resolveCaller } from '../../api/methods/caller.ts';
+import { retainFiles } from '../../api/media/media-calls.ts';
+import { runRoutine } from '../../platform/broker-client/routine-runner.ts';
 
 export type ImportHandlers = Pick<
   AdminHandlers,
@@ -399,7 +397,8 @@ export class Imports implements ImportHandlers {
   ): Promise<Uint8Array> {
     const { surroundings: context, media } = this.#options;
     const { send, caller } = prepareRow(request, row, target, context);
-    const command = send.command(await referenceFiles(send, caller, media));
+    const retained = retainFiles(send, { owner: caller.userId });
+    const command = send.command(await runRoutine(retained, { files: media }));
     // Silent rows do not appear in Activity. Imported messages are already silent.
     if (row.body?.reaction !== undefined)
       command[COMMAND_OFFSET.flags] = (command[COMMAND_OFFSET.flags] ?? 0) | SEND_FLAG.silent;

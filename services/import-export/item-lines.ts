@@ -1,9 +1,9 @@
 /** Converts the workspace's accounts, user groups, custom emoji, private records and scheduled items to export lines. */
-import { resolveCaller } from '../../api/runtime/service-send.ts';
 import type { Database, Statement } from '../../platform/database/database.ts';
 import { readUserId } from '../../platform/database/rows.ts';
 import { formatLine, toExportedContent, type ExportReferences } from './conversation-lines.ts';
 import { callWorkspace, type WorkspacePort } from './workspace-port.ts';
+import { resolveCaller } from '../../api/methods/caller.ts';
 
 const LIST_USERS: Statement = {
   name: 'export_users',

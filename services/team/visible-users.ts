@@ -2,12 +2,12 @@
 import { perform } from '../../api/routines/routine.ts';
 import { PolicyCache } from '../../api/methods/policy-cache.ts';
 import { filterVisibleUsers } from '../../api/policy/visible-users.ts';
-import { resolveCaller } from '../../api/runtime/service-send.ts';
 import {
   type RoutineDependencies,
   runRoutine,
 } from '../../platform/broker-client/routine-runner.ts';
 import type { PolicyContext } from '../../api/roles/confinement.ts';
+import { resolveCaller } from '../../api/methods/caller.ts';
 
 export async function listVisibleUsers(
   deps: RoutineDependencies & PolicyContext,

@@ -16,6 +16,7 @@ import type { Account } from './virtual-accounts.ts';
 import type { VirtualGateway } from './virtual-gateway.ts';
 import type { Scope } from './virtual-time.ts';
 import { digestContent, asNumber, asObject, asString, type Json } from './wire.ts';
+import { createPublishOptions } from '../../gateways/testing/publish-options.ts';
 
 interface PublisherOptions {
   readonly time: Scope;
@@ -83,20 +84,7 @@ export class ServicePublisher {
     if (gateway === undefined) return;
     this.#gatewayScope = scope;
     const stream = this.#openStream([...this.#unanswered], scope);
-    const requireImportSupport = (): Promise<void> => Promise.resolve();
-    const { stores, users, surroundings: environment } = gateway;
-    const deps: Parameters<typeof publish>[1] = {
-      stores,
-      users,
-      surroundings: environment,
-      requireImportSupport,
-      senders: { isDisabled: (_user, done) => done(false) },
-      access: {
-        allowsSend: () => true,
-        allowsFiles: () => Promise.resolve(true),
-        resolveSend: () => Promise.reject(new Error('unused')),
-      },
-    };
+    const deps = createPublishOptions(gateway);
     publish(stream, deps, { scopes: ['broker', 'act_as'], application: 0 });
   }
 

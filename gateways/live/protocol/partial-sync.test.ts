@@ -14,6 +14,7 @@ import { findVeto } from '../../../api/messages/send-veto.ts';
 import { decodeSyncToken, type SyncPosition } from '../../../api/sync/sync-token.ts';
 import { newConversationRaw } from '../../testing/new-conversation.ts';
 import { createRowEvent, SCRIPT_EPOCH, ScriptedProtocol } from '../../testing/scripted-protocol.ts';
+import { SEND_PATHS } from '../../../api/messages/send-paths.ts';
 
 type Query = Extract<RoutineRequest, { ask: 'query' }>;
 
@@ -366,7 +367,9 @@ describe('other requests with an unavailable shard', () => {
   it('fail a forward instead of rejecting it for good if its source may be in that shard', () => {
     const { script, lost } = new Fixture();
     const send = { forwardOf: messageIdRaw(1000, 1, lost), mediaIds: [] };
-    const routine = findVeto(send as unknown as Parameters<typeof findVeto>[0], script.caller);
+    const routine = findVeto(send as unknown as Parameters<typeof findVeto>[0], script.caller, {
+      path: SEND_PATHS.client,
+    });
     const [first] = routine.next([]).value as readonly Query[];
     assert.equal(
       (first?.request as { skipDeliveryWait?: boolean } | undefined)?.skipDeliveryWait,

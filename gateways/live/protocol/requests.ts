@@ -20,6 +20,7 @@ import {
   encodeDecidedSend,
   notifySender,
   type SendDecision,
+  needsContentCheck,
 } from '../../../api/messages/send-checks.ts';
 import { isModerated } from '../../../api/messages/send-hook-calls.ts';
 import { prepareSend, type PreparedSend, type SendRequest } from '../../../api/messages/send.ts';
@@ -202,16 +203,13 @@ export class Requests {
 
   /** Runs the checks that the log cannot perform, then proposes the message. Subsequent sends are queued in the meantime. */
   #beginSend(id: number, send: PreparedSend, lane: Lane, isUnknown: boolean | undefined): void {
-    const { peer, forwardOf, mediaIds, commit } = send;
+    const { peer } = send;
     const needsCheck =
-      send.isVariantReaction ||
-      send.mentionsGroups ||
-      send.pollTarget > 0 ||
-      send.content?.pin !== undefined ||
+      needsContentCheck(send) ||
       isRestrictedPeer(send.peer, this.#caller(), this.#context) ||
       needsSendLimits(send, this.#caller(), this.#context) ||
       isModerated(this.#caller(), this.#context);
-    if (forwardOf !== undefined || mediaIds.length > 0 || commit !== undefined || needsCheck) {
+    if (needsCheck) {
       lane.waiting = [];
       this.#emit({
         is: 'run',

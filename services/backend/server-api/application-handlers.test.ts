@@ -18,6 +18,7 @@ async function update(
   await handlers.updateApplication(codec.decode(codec.encode(change)), {
     application: { ...UNCHANGED_BUILT_IN, id },
     addTarget: () => undefined,
+    hasScope: () => true,
     requireScope: (scope) => void scopes.push(scope),
   });
   return scopes;

@@ -2,14 +2,14 @@
 import { hash } from 'node:crypto';
 import { EMPTY, sameBytes } from '../../../core/bytes.ts';
 import { NO_ID } from '../../../core/command.ts';
-import { ParleyError, toParleyError, type Reason } from '../../../core/errors.ts';
+import { ParleyError, toParleyError } from '../../../core/errors.ts';
 import { BACKEND_FILE_BYTES_MAX } from '../../../core/field-limits.ts';
 import { encodeId, SEQUENCE_MAX } from '../../../core/ids.ts';
 import { getFileKeys, getMediaIds } from '../../../core/message-media.ts';
 import { getSystemUser } from '../../../core/system-user.ts';
 import type { GatewayContext } from '../../../api/methods/contract.ts';
 import { badField } from '../../../api/validation/field-errors.ts';
-import { toMediaReferences, type MediaSend } from '../../../api/media/media-calls.ts';
+import { retainFiles, type FileAccess } from '../../../api/media/media-calls.ts';
 import type { Fields, Plain } from '../../../proto/codec.ts';
 import type {
   GetFileRequest,
@@ -23,9 +23,11 @@ import type { ConversationAccess } from './conversation-access.ts';
 import type { ConversationStore } from './conversation-store.ts';
 import { findMessage } from './pages.ts';
 import { deriveRequestId } from './request-rules.ts';
+import { perform } from '../../../api/routines/routine.ts';
+import { runRoutine } from '../../../platform/broker-client/routine-runner.ts';
 
 interface BackendFilesOptions {
-  readonly media: MediaService | undefined;
+  readonly media: MediaService;
   readonly store: ConversationStore;
   readonly access: ConversationAccess;
   readonly context: Pick<GatewayContext, 'features'>;
@@ -100,25 +102,15 @@ export class BackendFiles {
     return found.flat();
   }
 
-  /** Retains the files of a send, or returns its veto. A backend can attach its own files and the sender's. */
-  async retain(
-    send: MediaSend,
-    sender: ResolvedUser | undefined,
-    call: ServerCallContext,
-  ): Promise<Reason | undefined> {
-    const { media } = this.#options;
-    if (send.mediaIds.length === 0) return undefined;
-    if (media === undefined) return 'MEDIA_UNKNOWN';
-    const readable: string[] = [];
-    const references = { ...toMediaReferences(send), readable };
-    let problems = await media.nameMedia(getOwner(call), references);
-    for (const { mediaId, trouble: problem } of problems)
-      if (problem === 'foreign' && sender && (await this.#canAttachAs(sender, mediaId, call)))
-        readable.push(mediaId);
-    if (readable.length > 0) problems = await media.nameMedia(getOwner(call), references);
-    if (problems.length === 0) return undefined;
-    const isLate = problems.every(({ trouble: problem }) => problem === 'not-ready');
-    return isLate ? 'MEDIA_NOT_READY' : 'MEDIA_UNKNOWN';
+  /** A backend can attach its own files and the sender's. */
+  getAccess(sender: ResolvedUser | undefined, call: ServerCallContext): FileAccess {
+    const owner = getOwner(call);
+    if (sender === undefined) return { owner };
+    return {
+      owner,
+      allowsForeign: (id) =>
+        perform({ ask: 'check', run: () => this.#canAttachAs(sender, id, call) }),
+    };
   }
 
   /** A group's photo is served to anyone who knows its ID, so it must be one of the backend's own files. */
@@ -129,7 +121,7 @@ export class BackendFiles {
   ): Promise<void> {
     const media = this.#requireMedia();
     const photo = { conversation: group, clientMessageId: NO_ID, mediaIds: [mediaId], changes: 0 };
-    const veto = await this.retain(photo, undefined, call);
+    const veto = await runRoutine(retainFiles(photo, { owner: getOwner(call) }), { files: media });
     if (veto !== undefined)
       throw new ParleyError(
         veto,
@@ -144,7 +136,7 @@ export class BackendFiles {
   /** Whether the uploader shared the file in another application, and nowhere within the caller's reach. */
   async isForeign(uploader: string, mediaId: string, call: Call): Promise<boolean> {
     const { media, store } = this.#options;
-    if (media === undefined || !(await media.isMediaOf(uploader, mediaId))) return false;
+    if (!(await media.isMediaOf(uploader, mediaId))) return false;
     for (const { conversation } of await media.placesOfMedia(mediaId)) {
       const details = await store.readDetails(conversation).catch((thrown: unknown) => {
         if (toParleyError(thrown).reason !== 'CONVERSATION_UNKNOWN') throw thrown;
@@ -188,7 +180,7 @@ export class BackendFiles {
 
   #requireMedia(): MediaService {
     const { media, context } = this.#options;
-    if (media !== undefined && context.features.includes('media')) return media;
+    if (context.features.includes('media')) return media;
     throw new ParleyError(
       'FEATURE_DISABLED',
       'files are disabled on this server: remove media from PARLEY_FEATURES_OFF',

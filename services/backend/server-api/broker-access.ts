@@ -108,6 +108,11 @@ export class BrokerAccess implements BackendAccess {
     }
   }
 
+  async hasConversation(id: ApplicationId, conversation: Uint8Array): Promise<boolean> {
+    const application = await this.#requireApplication(id);
+    return (await this.#options.access.find(conversation, application)) !== undefined;
+  }
+
   parseTarget(
     application: ApplicationId,
     { conversationId, conversation }: Readonly<Record<'conversationId' | 'conversation', string>>,

@@ -15,6 +15,7 @@ type Methods = typeof ServerService.method;
 export interface ServerCallContext {
   /** The token's application. */
   readonly application: Application;
+  hasScope(scope: ServiceScope): boolean;
   /** Throws SCOPE_REQUIRED if the token lacks an additional scope. */
   requireScope(scope: ServiceScope): void;
   /**

@@ -150,6 +150,7 @@ export class ServerApiDispatcher implements ServerApiPort {
         handler(request, {
           application,
           addTarget,
+          hasScope: (scope) => hasScope(token, scope),
           requireScope: (scope) => requireScope(token, scope),
         }),
       );
@@ -256,10 +257,13 @@ export class ServerApiDispatcher implements ServerApiPort {
   }
 }
 
-function requireScope({ scopes, application }: ServiceToken, scope: string): void {
+function requireScope(token: ServiceToken, scope: string): void {
+  if (!hasScope(token, scope)) throw missingScopeError(token, [scope]);
+}
+
+function hasScope({ scopes, application }: ServiceToken, scope: string): boolean {
   // The built-in application's settings override the operator's configuration, so they need an explicit scope.
   const isImplied =
     SERVER_SCOPES.has(scope) && !(application === BUILT_IN && scope.startsWith('application:'));
-  if (scopes.some((held) => held === scope || (held === 'server' && isImplied))) return;
-  throw missingScopeError({ scopes, application }, [scope]);
+  return scopes.some((held) => held === scope || (held === 'server' && isImplied));
 }

@@ -102,5 +102,9 @@ async function prepareMessage(
   call: ServerCallContext,
 ): ReturnType<MessageSender['prepare']> {
   const resolved = await resolveSend(request, lookUp, access, call);
-  return sender.prepare(resolved, (send) => files.retain(send, resolved.sender, call));
+  return sender.prepare(resolved, () => ({
+    canReadMessages: call.hasScope('messages:read'),
+    hasConversation: async (raw) => (await access.find(raw, call.application)) !== undefined,
+    files: files.getAccess(resolved.sender, call),
+  }));
 }

@@ -1,16 +1,13 @@
 /** Sends messages as a user or as the system, with the validation and deduplication that apply to clients. */
 import type { ApplicationId } from '../../../core/application.ts';
-import { ParleyError, toParleyError, type Reason } from '../../../core/errors.ts';
-import { encodeId, messageIdRaw } from '../../../core/ids.ts';
+import { ParleyError, toParleyError } from '../../../core/errors.ts';
+import { encodeId } from '../../../core/ids.ts';
 import { getSystemUser, SYSTEM_USER_ID } from '../../../core/system-user.ts';
 import type { Content } from '../../../api/methods/contract.ts';
 import { FEATURES } from '../../../api/methods/features.ts';
 import { badField } from '../../../api/validation/field-errors.ts';
-import { toPollShape } from '../../../core/poll-shape.ts';
-import { ignoreUnreadable } from '../../../api/messages/poll.ts';
-import { matchExistingForm } from '../../../api/messages/reaction-forms.ts';
-import { prepareSend, type PreparedSend } from '../../../api/messages/send.ts';
-import { resolveCaller, type PublishDependencies } from '../../../api/runtime/service-send.ts';
+import { prepareSend, type PreparedSend, toCommitResponse } from '../../../api/messages/send.ts';
+import type { PublishDependencies } from '../../../api/runtime/service-send.ts';
 import { getCodec, type Fields } from '../../../proto/codec.ts';
 import type { Commit } from '../../../proto/gen/parley/client/v1/messages_pb.ts';
 import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
@@ -19,6 +16,20 @@ import type { ResolvedUser } from './contract.ts';
 import { unknownConversationError, type ConversationStore } from './conversation-store.ts';
 import { findMessage } from './pages.ts';
 import { deriveRequestId } from './request-rules.ts';
+import { reportMediaChange } from '../../../api/media/media-calls.ts';
+import {
+  checkSend,
+  encodeDecidedSend,
+  explainVeto,
+  needsContentCheck,
+  type SendDecision,
+} from '../../../api/messages/send-checks.ts';
+import { SEND_PATHS, type TokenReach } from '../../../api/messages/send-paths.ts';
+import {
+  runRoutine,
+  type RoutineDependencies,
+} from '../../../platform/broker-client/routine-runner.ts';
+import { resolveCaller } from '../../../api/methods/caller.ts';
 
 /** Proposes a validated message. Messages to one conversation are stored in the order of these calls. */
 type Proposal = () => Promise<Fields<Commit>>;
@@ -33,10 +44,10 @@ export interface ResolvedSend {
   readonly idempotencyKey: string;
 }
 
-interface MessageSenderOptions extends Pick<PublishDependencies, 'resolveGroupMentions'> {
+interface MessageSenderOptions extends Partial<Pick<RoutineDependencies, 'accounts'>> {
   readonly store: ConversationStore;
   readonly context: PublishDependencies['surroundings'];
-  readonly media: Pick<MediaService, 'mediaChanged'> | undefined;
+  readonly media: MediaService;
 }
 
 const NO_OUTBOX = { outboxId: '', clientSeq: 0, after: 0 };
@@ -50,9 +61,9 @@ export class MessageSender {
 
   async prepare(
     { application, to, sender, body, idempotencyKey }: ResolvedSend,
-    retainFiles: (send: PreparedSend) => Promise<Reason | undefined>,
+    getReach: () => TokenReach,
   ): Promise<Proposal> {
-    const { store, context, resolveGroupMentions } = this.#options;
+    const { store, context, media } = this.#options;
     if (body.sealed !== undefined) throw encryptedError();
     const senderId = sender?.userId ?? encodeId('usr', getSystemUser(application));
     const caller = resolveCaller(senderId, ['import']);
@@ -68,20 +79,13 @@ export class MessageSender {
         );
     }
     // The rejection passes through the log, so that a retry of an accepted message still gets its original response.
-    const isSuspended = sender?.isDisabled === true && !send.isImported;
-    const veto = isSuspended ? 'ACCOUNT_SUSPENDED' : await retainFiles(send);
-    const reactedTo = send.isVariantReaction
-      ? await findMessage(store, send.conversation, body.reaction?.target?.sequence ?? 0)
-      : undefined;
-    const changed = reactedTo && matchExistingForm(send.content, reactedTo.reactions);
-    const groups = send.mentionsGroups ? await resolveGroupMentions?.(send, caller) : undefined;
-    const target =
-      send.pollTarget > 0
-        ? await findMessage(store, send.conversation, send.pollTarget).catch(ignoreUnreadable)
-        : undefined;
-    const shape = toPollShape(target?.content?.message?.poll);
-    return () =>
-      this.#commit(send, send.command(veto ?? groups?.veto, changed ?? groups?.changed, shape));
+    if (sender?.isDisabled === true && !send.isImported)
+      return () => this.#commit(send, { veto: 'ACCOUNT_SUSPENDED' });
+    if (!needsContentCheck(send)) return () => this.#commit(send, {});
+    const path = sender === undefined ? SEND_PATHS.system : SEND_PATHS.serverApi;
+    const check = checkSend(send, caller, { path, token: getReach() });
+    const decision = await runRoutine(check, { ...this.#options, broker: store, files: media });
+    return () => this.#commit(send, decision);
   }
 
   /** Deletes any message, even if the server does not let users delete theirs. */
@@ -96,16 +100,18 @@ export class MessageSender {
     const caller = resolveCaller(encodeId('usr', getSystemUser(application)), []);
     const send = prepareSend(request, caller, { ...context, features: FEATURES });
     await store.requireUpgrade(conversation);
-    await this.#commit(send, send.command());
+    await this.#commit(send, {});
   }
 
-  async #commit(send: PreparedSend, command: Uint8Array): Promise<Fields<Commit>> {
+  async #commit(send: PreparedSend, decision: SendDecision): Promise<Fields<Commit>> {
     const { store, media } = this.#options;
-    const { conversation, conversationId } = send;
+    const { conversation } = send;
+    const command = encodeDecidedSend(send, decision);
     const commit = await store.propose(command).catch(async (thrown: unknown) => {
-      const { reason } = toParleyError(thrown);
+      const error = explainVeto(toParleyError(thrown), decision.error);
+      const { reason } = error;
       if (reason === 'ENCRYPTION_MISMATCH') throw encryptedError();
-      if (reason !== 'CONVERSATION_UNKNOWN' && reason !== 'NOT_A_MEMBER') throw thrown;
+      if (reason !== 'CONVERSATION_UNKNOWN' && reason !== 'NOT_A_MEMBER') throw error;
       // The broker hides a conversation from non-members. This query fails only if the conversation does not exist.
       if ((await store.readDetails(conversation)).deleted) throw unknownConversationError();
       throw new ParleyError(
@@ -113,11 +119,8 @@ export class MessageSender {
         'the sender is not a member of this conversation: add them with UpsertMembers',
       );
     });
-    // An edit or a deletion can release files. If this report fails, a periodic scan releases them.
-    if (send.changes > 0)
-      await media?.mediaChanged({ conversation, sequence: send.changes }).catch(() => undefined);
-    const messageId = encodeId('msg', messageIdRaw(commit.timeMs, commit.sequence, conversation));
-    return { ...commit, conversationId, messageId };
+    if (send.changes > 0) await runRoutine(reportMediaChange(send), { files: media });
+    return toCommitResponse(commit, send);
   }
 }
 

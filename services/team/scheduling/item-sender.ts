@@ -9,16 +9,17 @@ import {
 import { encodeId } from '../../../core/ids.ts';
 import { SCHEDULE_OUTBOX_ID } from '../../../core/schedule-outbox.ts';
 import { getSystemUser } from '../../../core/system-user.ts';
-import type { Caller } from '../../../api/methods/caller.ts';
+import { type Caller, resolveCaller } from '../../../api/methods/caller.ts';
 import { perform, type Routine } from '../../../api/routines/routine.ts';
 import {
   checkSend,
   type SendDecision,
   toSenderError,
   toVeto,
+  encodeDecidedSend,
 } from '../../../api/messages/send-checks.ts';
 import { type PreparedSend, prepareSend } from '../../../api/messages/send.ts';
-import { type PublishDependencies, resolveCaller } from '../../../api/runtime/service-send.ts';
+import type { PublishDependencies } from '../../../api/runtime/service-send.ts';
 import { getCodec } from '../../../proto/codec.ts';
 import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
 import type { ConversationStore } from '../../backend/server-api/conversation-store.ts';
@@ -43,6 +44,7 @@ import {
   type RoutineDependencies,
   runRoutine,
 } from '../../../platform/broker-client/routine-runner.ts';
+import { SEND_PATHS } from '../../../api/messages/send-paths.ts';
 
 export interface SenderDependencies extends RoutineDependencies, SpamContext {
   readonly store: ConversationStore;
@@ -96,7 +98,7 @@ export async function sendItem(
   const propose = async (prepared: PreparedSend): Promise<ParleyError | undefined> => {
     if (clock.monotonicMs() > deadlineMs)
       throw new ParleyError('BACKEND_UNAVAILABLE', 'the claim is about to expire');
-    const command = prepared.command(checked.veto, checked.changed);
+    const command = encodeDecidedSend(prepared, checked);
     return deps.broker.propose(command).then(() => undefined, toParleyError);
   };
   let error = await propose(send);
@@ -161,8 +163,11 @@ async function checkItem(
   if (claim.isRevoked) throw new ParleyError('SESSION_REVOKED', REVOKED_TEXT);
   if (!deps.context.features.includes('scheduling')) return { veto: 'FEATURE_DISABLED' };
   if (claim.message !== undefined) await runRoutine(checkPolicy(send, caller, deps), deps);
-  const hasSendHook = (): boolean => claim.message !== undefined;
-  const decision = await runRoutine(checkSend(send, caller, { hasSendHook }), deps);
+  const path = claim.message ? SEND_PATHS.scheduled : SEND_PATHS.reminder;
+  const decision = await runRoutine(
+    checkSend(send, caller, { path, hasSendHook: () => true }),
+    deps,
+  );
   if (claim.message && decision.veto === undefined && needsSendLimits(send, caller, deps)) {
     const appRole = await runRoutine(perform({ ask: 'app-role', user: caller.user }), deps);
     await runRoutine(applySendLimits(send, { ...caller, appRole }, deps, decision.changed), deps);
