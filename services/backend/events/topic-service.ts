@@ -16,7 +16,7 @@ import { StatusRecorder } from './status-recorder.ts';
 import { Topics } from './topics.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
 import { requireScope } from '../../accounts/identity/service-scope.ts';
-import { LeaderPresenceBoard } from '../../../platform/broker-client/leader-presence-board.ts';
+import { LeaderPresenceBoard } from './leader-presence-board.ts';
 import { getSettingsKey } from '../../../broker/placement/shard-settings.ts';
 import type { ServiceOptions } from '../../../platform/service/descriptor.ts';
 

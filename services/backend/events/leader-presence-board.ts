@@ -1,11 +1,11 @@
 /** Reads presence from the stores that lead the users' shards (broker/service/presence-tracker.ts). */
-import { getSettingsKey } from '../../broker/placement/shard-settings.ts';
-import { decodeUuid, encodeUuid } from '../../core/ids.ts';
-import type { Plain } from '../../proto/codec.ts';
-import type { PresenceState } from '../../proto/gen/parley/broker/v1/link_pb.ts';
-import type { UserStatus } from '../../services/backend/events/event-tables.ts';
-import type { StatusSource } from '../../services/backend/events/status-recorder.ts';
-import type { BrokerReader } from './broker-reader.ts';
+import { getSettingsKey } from '../../../broker/placement/shard-settings.ts';
+import { decodeUuid, encodeUuid } from '../../../core/ids.ts';
+import type { Plain } from '../../../proto/codec.ts';
+import type { PresenceState } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
+import type { UserStatus } from './event-tables.ts';
+import type { StatusSource } from './status-recorder.ts';
+import type { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
 
 export class LeaderPresenceBoard implements StatusSource {
   readonly #broker: BrokerReader;
