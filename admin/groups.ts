@@ -11,7 +11,7 @@ import type { Conversation } from '../proto/gen/parley/v1/types_pb.ts';
 import type { ApplicationDirectory } from '../services/accounts/applications/contract.ts';
 import type { IdentityService } from '../services/accounts/identity/identity.ts';
 import { foldName } from '../services/accounts/identity/text-rules.ts';
-import type { BrokerReader } from '../platform/broker-client/broker-reader.ts';
+import type { BrokerClient } from '../platform/broker-client/broker-client.ts';
 import { ANONYMOUS_CALLER } from '../services/accounts/identity/nobody.ts';
 import type { AdminHandlers } from '../platform/service/admin-calls.ts';
 import { countMessages } from './message-count.ts';
@@ -19,7 +19,7 @@ import { countMessages } from './message-count.ts';
 export type GroupHandlers = Pick<AdminHandlers, 'listGroups' | 'getGroup'>;
 
 interface GroupServiceOptions {
-  readonly broker: Pick<BrokerReader, 'journal' | 'readDetails' | 'pages'>;
+  readonly broker: Pick<BrokerClient, 'journal' | 'readDetails' | 'pages'>;
   readonly applications: Pick<ApplicationDirectory, 'get'>;
   readonly shards: ShardCount;
   readonly identity: Pick<IdentityService, 'getUsers'>;

@@ -8,13 +8,13 @@ import type { Stores } from '../api/store-client/stores.ts';
 import type { Plain } from '../proto/codec.ts';
 import type * as pb from '../proto/gen/parley/admin/v1/quarantine_pb.ts';
 import type { QuarantineItem } from '../proto/gen/parley/broker/v1/quarantine_link_pb.ts';
-import { BrokerReader } from '../platform/broker-client/broker-reader.ts';
+import { BrokerClient } from '../platform/broker-client/broker-client.ts';
 
 export class QuarantineService {
-  readonly #broker: BrokerReader;
+  readonly #broker: BrokerClient;
 
   constructor(stores: Stores) {
-    this.#broker = new BrokerReader(stores);
+    this.#broker = new BrokerClient(stores);
   }
 
   async list(): Promise<Plain<pb.ListQuarantinesResponse>> {

@@ -25,7 +25,7 @@ import type { BackendGrace } from '../services/backend/server-api/backend-grace.
 import type { MediaService } from '../services/media/media.ts';
 import type { DeferredAccounts } from './accounts/deferred-accounts.ts';
 import { createBrokerAccess, createServerApi } from './server-api.ts';
-import { BrokerReader } from '../platform/broker-client/broker-reader.ts';
+import { BrokerClient } from '../platform/broker-client/broker-client.ts';
 import type { Config } from '../platform/config/config-table.ts';
 import { IdentityGateway } from './accounts/identity-port.ts';
 import { MainStores, type MainStoresOptions } from '../cluster/links/main-stores.ts';
@@ -105,7 +105,7 @@ export async function startGrpcFrontend(options: GrpcFrontendOptions): Promise<G
     options.gateway()?.connectEdge(markTransferable(port)) ?? port.close();
   const sessions = new SessionsService({ connectEdge, admission, timers: REAL_TIMERS });
   const services = {
-    broker: new BrokerReader(stores),
+    broker: new BrokerClient(stores),
     accounts: options.accounts,
     files: options.media,
   };

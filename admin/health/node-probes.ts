@@ -12,7 +12,7 @@ import { listStalls } from '../../platform/jobs/job.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { ConversationStore } from '../../services/backend/server-api/conversation-store.ts';
 import { REAL_CLOCK } from '../../platform/system/real-time.ts';
-import { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
+import { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 import { hasRole, type Config } from '../../platform/config/config.ts';
 import type { Cluster } from '../../platform/data-directory/cluster.ts';
 import { listApplicationAdvice } from './application-advice.ts';
@@ -169,7 +169,7 @@ export class NodeProbes {
     const { shards, isRecovered } = requireStarted(this.#sources.cluster());
     if (!isRecovered || this.#sources.config.mediaRetentionMs > 0) return {};
     const { database, stores } = this.#requireData();
-    return probeAttachments(database, new BrokerReader(requireStarted(stores)).journal, shards);
+    return probeAttachments(database, new BrokerClient(requireStarted(stores)).journal, shards);
   }
 
   async #probeConsumers(): Promise<ProbeResult> {

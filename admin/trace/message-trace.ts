@@ -19,7 +19,7 @@ import type { Message, Receipt } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { IdentityService } from '../../services/accounts/identity/identity.ts';
 import type { LiveUsers } from '../../services/push/contract.ts';
 import type { TraceHandlers } from '../admin-service.ts';
-import type { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
+import type { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 import { ANONYMOUS_CALLER } from '../../services/accounts/identity/nobody.ts';
 import { findMessage } from './find-message.ts';
 import {
@@ -32,7 +32,7 @@ import {
 import type { Push } from '../../services/push/push.ts';
 
 interface MessageTraceOptions {
-  readonly broker: BrokerReader;
+  readonly broker: BrokerClient;
   readonly shards: ShardCount;
   readonly identity: Pick<IdentityService, 'getUsers'>;
   readonly live: LiveUsers;

@@ -1,7 +1,5 @@
-/** The broker queries that services use to read conversations. The server implements them over its Links. */
-import type { ShardCount } from '../../core/shard-count.ts';
+/** The parts of the broker client that services depend on separately, so that their tests can implement them. */
 import type { Fields, Plain } from '../../proto/codec.ts';
-import type { ChannelsQuery } from '../../proto/gen/parley/broker/v1/channel_link_pb.ts';
 import type {
   ChangedAnswer,
   ChangedQuery,
@@ -10,9 +8,7 @@ import type {
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { TailAnswer, TailQuery } from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
 import type * as messages from '../../proto/gen/parley/client/v1/messages_pb.ts';
-import type { Member, Row } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { Journal } from '../journal/contract.ts';
-import type { Commit } from '../../api/methods/caller.ts';
 
 /** The position up to which a conversation's rows have been copied (StandingQuery in link.proto). */
 export interface CopyPosition {
@@ -69,30 +65,4 @@ export interface Conversations {
   getShard(conversation: Uint8Array): number;
   /** All conversations that the user is in. */
   listConversations(user: Uint8Array): Promise<readonly Uint8Array[]>;
-}
-
-export interface BrokerQueries {
-  propose(command: Uint8Array): Promise<Commit>;
-  readonly search: SearchQueries;
-  /** Reads pages of a conversation as seen by a given user, or the whole conversation if no user is given. */
-  readonly pages: ConversationPages;
-  /** The current state of conversations, for readers that keep their own copy. */
-  readonly journal: BrokerJournal;
-  /**
-   * Rejects with FEATURE_DISABLED while the cluster includes a node running an older version. `key` is any ID that
-   * belongs to the shard whose feature level should be checked.
-   */
-  requireLevel(key: Uint8Array, level?: number): Promise<void>;
-  /** Returns the conversations that the user is or was a member of. */
-  listConversations(user: Uint8Array): Promise<readonly Uint8Array[]>;
-  isQuarantined(conversation: Uint8Array): Promise<boolean>;
-  /** Whether a quarantine in any shard keeps a command by or about the user. */
-  hasQuarantinedCommands(user: Uint8Array): Promise<boolean>;
-  /** Returns the IDs of the matching channels, up to `search.limit` from each shard. */
-  findChannels(shards: ShardCount, search: Fields<ChannelsQuery>): Promise<readonly string[]>;
-  isDefaultChannel(conversation: Uint8Array): Promise<boolean>;
-  /** Returns the current members. */
-  listMembers(conversation: Uint8Array): Promise<readonly Plain<Member>[]>;
-  /** Yields the rows that were erased while the conversation was on hold, page by page. */
-  listHeldRows(conversation: Uint8Array): AsyncGenerator<Plain<Row>>;
 }

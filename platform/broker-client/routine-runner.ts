@@ -18,7 +18,7 @@ import type {
 import type { SpamLedger } from '../../api/validation/spam-limits.ts';
 import { pauseAfter } from '../system/time-slices.ts';
 import { getWorkContext } from '../system/work-context.ts';
-import type { BrokerReader } from './broker-reader.ts';
+import type { BrokerClient } from './broker-client.ts';
 
 /** `requireOpen` throws until the database has been opened. */
 interface UserGroupSource {
@@ -30,7 +30,7 @@ interface UserGroupSource {
 }
 
 export interface RoutineDependencies {
-  readonly broker: BrokerReader;
+  readonly broker: BrokerClient;
   readonly accounts: UserGroupSource;
   readonly identity: {
     findUnknownUsers(userIds: readonly UserId[]): Promise<readonly UserId[]>;

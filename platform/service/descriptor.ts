@@ -4,7 +4,7 @@ import type { ApplicationId } from '../../core/application.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
 import type { UserId } from '../../core/ids.ts';
 import type { Logger, Metered } from '../../core/observe.ts';
-import type { BrokerReader } from '../broker-client/broker-reader.ts';
+import type { BrokerClient } from '../broker-client/broker-client.ts';
 import type { Config } from '../config/config-table.ts';
 import type { Cluster } from '../data-directory/cluster.ts';
 import type { ComponentSchema } from '../database/account-tables.ts';
@@ -75,7 +75,7 @@ export interface NodeContext {
   /** True if this node takes background work only when no worker node does. */
   readonly isHelper: boolean;
   readonly stores: Stores;
-  readonly broker: BrokerReader;
+  readonly broker: BrokerClient;
   readonly probe: WorkProbe;
   /** Returns the running services, each before those that it depends on. */
   readonly listServices: () => readonly Service[];

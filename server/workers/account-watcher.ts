@@ -21,7 +21,7 @@ import { Revocations, appendRevocation } from '../../services/accounts/access/re
 import type { GatewayCalls } from '../threads/gateway-thread.ts';
 import type { WorkProbe } from '../../platform/database/work-probe.ts';
 import { runRoutine } from '../../platform/broker-client/routine-runner.ts';
-import { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
+import { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 import { type Job, RETRY_MS } from '../../platform/jobs/job.ts';
 import { TriggeredJob } from '../../platform/jobs/triggered-job.ts';
 import type { NodeDirectory } from '../../services/accounts/applications/node-directory.ts';
@@ -54,9 +54,9 @@ export class AccountWatcher {
   constructor(deps: AccountWatcherDependencies) {
     const { identity, gateway, stores, log } = deps;
     this.#log = log;
-    const broker = (): BrokerReader | undefined => {
+    const broker = (): BrokerClient | undefined => {
       const started = stores();
-      return started && new BrokerReader(started);
+      return started && new BrokerClient(started);
     };
     this.backends = new BackendGrace({
       ...deps,

@@ -8,7 +8,7 @@ import type { Stores } from '../../api/store-client/stores.ts';
 import type { BackupPeers } from '../../services/recovery/backup/backup-coordinator.ts';
 import type { BackupProcess } from '../../services/recovery/backup/backup-runner.ts';
 import { Backups } from '../../services/recovery/backup/backups.ts';
-import { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
+import { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 import type { Config } from '../../platform/config/config-table.ts';
 import { hasRole, toEnvName, getNonDefaultSettings } from '../../platform/config/config.ts';
 import type { Cluster } from '../../platform/data-directory/cluster.ts';
@@ -47,7 +47,7 @@ export function createBackups(options: BackupsOptions): Backups {
     getLayout: () => describeLayout(options),
     hasAccounts: !config.postgresUrl.isEmpty(),
     hasFiles: hasRole(config, 'gateway'),
-    journal: async () => new BrokerReader(await stores()).journal,
+    journal: async () => new BrokerClient(await stores()).journal,
     log,
   });
 }

@@ -4,7 +4,7 @@ import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threa
 import type { Logger } from '../../core/observe.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
-import { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
+import { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 import { readCluster } from '../../platform/data-directory/cluster.ts';
 import type { Config } from '../../platform/config/config-table.ts';
 import { createSecretWrap } from '../../platform/data-directory/key-wrap.ts';
@@ -23,7 +23,7 @@ const CACHE_BYTES: number = 8 * MIB;
 
 export class RestoredStore {
   readonly shards: number;
-  readonly broker: BrokerReader;
+  readonly broker: BrokerClient;
   readonly #stores: Stores;
   readonly #calls: StoreCalls;
   readonly #worker: Worker;
@@ -38,7 +38,7 @@ export class RestoredStore {
     this.#stores = parts.stores;
     this.#calls = parts.calls;
     this.#worker = parts.worker;
-    this.broker = new BrokerReader(parts.stores);
+    this.broker = new BrokerClient(parts.stores);
   }
 
   static async open(config: Config, log: Logger): Promise<RestoredStore> {

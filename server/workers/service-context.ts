@@ -3,7 +3,7 @@ import type { NameReservations } from '../../api/conversations/channel-names.ts'
 import { UserGateways } from '../../api/store-client/user-gateways.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
-import { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
+import { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 import { createSendContext } from '../../platform/broker-client/send-context.ts';
 import { hasRole } from '../../platform/config/config.ts';
 import { getEnabledFeatures } from '../../platform/config/config-slices.ts';
@@ -25,7 +25,7 @@ export type ServiceContext = ReturnType<typeof createServiceContext>;
 export function createServiceContext(options: WorkersOptions, host: ServiceHost<typeof SERVICES>) {
   const { config, cluster, accounts, fileStore } = options;
   const times = { clock: REAL_CLOCK, timers: REAL_TIMERS };
-  const broker = new BrokerReader(options.stores);
+  const broker = new BrokerClient(options.stores);
   const gateways = new UserGateways({ ...options, ...times });
   return {
     ...options,

@@ -7,10 +7,10 @@ import type { DetailsAnswer, DetailsQuery } from '../../proto/gen/parley/broker/
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type { Attachment } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
-import type { BrokerQueries } from '../../platform/broker-client/broker-queries.ts';
-import type { OwnerSources, OwningApplication } from './export-owners.ts';
+import type { OwningApplication } from './export-owners.ts';
 import { APPLICATION_PREFIX } from './native-format.ts';
 import { readHistoryLimits } from './history-limits.ts';
+import type { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 
 /** A file that a message references, and its path in the export. */
 export interface ExportedFile {
@@ -36,8 +36,6 @@ export interface ExportedConversation {
   readonly owner: OwningApplication | undefined;
 }
 
-type Broker = BrokerQueries & OwnerSources['broker'];
-
 const TRUE_BY_DEFAULT: ReadonlySet<string> = new Set(['membersCanPin', 'membersCanSetTopic']);
 const PAGE = 200;
 /** Stays below ext4's 255-byte limit on file names. */
@@ -46,7 +44,7 @@ const WINDOWS_DEVICE = /^(con|prn|aux|nul|com\d|lpt\d)(\.|$)/i;
 
 /** Yields the parts of the conversation that `reader` can see, or the whole conversation if there is no reader. */
 export async function* exportConversation(
-  broker: Broker,
+  broker: BrokerClient,
   { raw, reader, owner }: ExportedConversation,
   named: ExportReferences,
 ): AsyncGenerator<string> {
@@ -149,7 +147,7 @@ function hasReplies({ thread }: Plain<Message>): boolean {
 
 /** Returns the fields that are not part of the conversation's API resource. */
 async function describeGroup(
-  broker: Broker,
+  broker: BrokerClient,
   { raw, reader, channel }: Omit<ExportedConversation, 'owner'> & { readonly channel: boolean },
   named: ExportReferences,
 ): Promise<object> {
@@ -178,7 +176,7 @@ async function describeGroup(
 
 /** Returns undefined if the shard's leader runs a version that does not know the query or one of its fields. */
 async function readDetails(
-  broker: Broker,
+  broker: BrokerClient,
   raw: Uint8Array,
   wanted: Fields<DetailsQuery>,
 ): Promise<Plain<DetailsAnswer> | undefined> {
@@ -256,7 +254,7 @@ function sanitizeFileName(name: string): string {
 }
 
 async function fetchReactions(
-  { pages }: BrokerQueries,
+  { pages }: BrokerClient,
   at: {
     readonly raw: Uint8Array;
     readonly reader: Uint8Array | undefined;

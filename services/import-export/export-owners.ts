@@ -2,10 +2,11 @@
 import { BUILT_IN, type ApplicationId } from '../../core/application.ts';
 import { isApplicationOwned } from '../../core/conversation-owner.ts';
 import { toParleyError } from '../../core/errors.ts';
-import type { Fields, Plain } from '../../proto/codec.ts';
-import type { DetailsAnswer, DetailsQuery } from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import type { Plain } from '../../proto/codec.ts';
+import type { DetailsAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { ApplicationDirectory } from '../accounts/applications/contract.ts';
 import type { IdResolver } from '../accounts/applications/id-resolver.ts';
+import type { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 
 export interface OwningApplication {
   readonly name: string;
@@ -17,12 +18,7 @@ export interface OwningApplication {
 export interface OwnerSources {
   readonly applications: Pick<ApplicationDirectory, 'get'>;
   readonly ids: Pick<IdResolver, 'resolveUsers'>;
-  readonly broker: {
-    readDetails(
-      conversation: Uint8Array,
-      wanted?: Fields<DetailsQuery>,
-    ): Promise<Plain<DetailsAnswer>>;
-  };
+  readonly broker: Pick<BrokerClient, 'readDetails'>;
 }
 
 /** Returns undefined for the workspace's conversations. */

@@ -11,9 +11,8 @@ import { openArchive } from './archive.ts';
 import { readText } from '../../platform/system/file-text.ts';
 import { Exports, type ExportSelection } from './exports.ts';
 import type { AccountExport } from './account-export.ts';
-import type { OwnerSources } from './export-owners.ts';
 import { renderExportPage } from './export-html.ts';
-import type { BrokerQueries } from '../../platform/broker-client/broker-queries.ts';
+import type { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 
 const ANA = new Uint8Array(16).fill(1);
 const CONVERSATION = new Uint8Array(16).fill(2);
@@ -49,7 +48,7 @@ function createExports(key: Uint8Array): Exports {
     },
   };
   return new Exports({
-    broker: broker as unknown as BrokerQueries & OwnerSources['broker'],
+    broker: broker as unknown as BrokerClient,
     applications: { get: () => undefined },
     ids: { resolveUsers: async () => new Map() },
     files: files as unknown as MediaReader,

@@ -25,9 +25,9 @@ import { findConversationOwner, findUserOwners, type OwnerSources } from './expo
 import { exportHeldRows } from './held-lines.ts';
 import type { AccountExport } from './account-export.ts';
 import { renderExportPage } from './export-html.ts';
-import type { BrokerQueries } from '../../platform/broker-client/broker-queries.ts';
 import { REAL_CLOCK } from '../../platform/system/real-time.ts';
 import { ExportSlots, type SlotOwner } from './export-slots.ts';
+import type { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 
 export interface ExportedUser {
   readonly userId: string;
@@ -55,7 +55,7 @@ export interface ExportSelection {
 }
 
 interface ExportsOptions extends OwnerSources {
-  readonly broker: BrokerQueries & OwnerSources['broker'];
+  readonly broker: BrokerClient;
   readonly files: MediaReader;
   /** Identifies this server. */
   readonly server: string;

@@ -15,7 +15,6 @@ import { SYSTEM_USER_ID } from '../../core/system-user.ts';
 import { MINUTE } from '../../core/units.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
-import type { BrokerQueries } from '../../platform/broker-client/broker-queries.ts';
 import type { Database, Statement } from '../../platform/database/database.ts';
 import { readText, readUserId, toUuid } from '../../platform/database/rows.ts';
 import { Job } from '../../platform/jobs/job.ts';
@@ -28,10 +27,11 @@ import {
   wasGroupDm,
 } from './imported-group-dms.ts';
 import { GROUP_DM_JOB } from './contract.ts';
+import type { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 
 interface GroupDmBackfillOptions {
   readonly database: Database;
-  readonly broker: BrokerQueries;
+  readonly broker: BrokerClient;
   readonly identity: Pick<IdentityService, 'getUsers'>;
   readonly cluster: { readonly epoch: number };
   readonly timers: Timers;

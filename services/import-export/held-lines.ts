@@ -4,10 +4,10 @@
  */
 import { encodeId } from '../../core/ids.ts';
 import { referenceFile, type ExportReferences } from './conversation-lines.ts';
-import type { BrokerQueries } from '../../platform/broker-client/broker-queries.ts';
+import type { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 
 export async function* exportHeldRows(
-  broker: Pick<BrokerQueries, 'listHeldRows'>,
+  broker: Pick<BrokerClient, 'listHeldRows'>,
   raw: Uint8Array,
   named: ExportReferences,
 ): AsyncGenerator<string> {

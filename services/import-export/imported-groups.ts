@@ -26,15 +26,15 @@ import type { StandingAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts
 import type { Member } from '../../proto/gen/parley/v1/types_pb.ts';
 import { DEFAULTS_MAX } from '../team/channels/default-channels.ts';
 import { deriveGroupRequestId } from './row-names.ts';
-import type { BrokerQueries } from '../../platform/broker-client/broker-queries.ts';
 import type { NameReservations } from '../../api/conversations/channel-names.ts';
 import { createChannel } from './imported-channels.ts';
+import type { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 
 type GroupRequest = Plain<admin.ImportConversationRequest>;
 
 interface ImportedGroupsOptions {
   readonly broker: Pick<
-    BrokerQueries,
+    BrokerClient,
     'journal' | 'pages' | 'requireLevel' | 'findChannels' | 'listMembers'
   >;
   readonly shards: ShardCount;

@@ -11,16 +11,16 @@ import { badField } from '../../api/validation/field-errors.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { UpdateThreadRequest } from '../../proto/gen/parley/client/v1/threads_pb.ts';
-import type { BrokerQueries } from '../../platform/broker-client/broker-queries.ts';
 import { IMPORT_SESSION } from '../team/scheduling/schedule-table.ts';
 import type { NewUserGroup, UserGroupStore } from '../team/user-groups/contract.ts';
 import { EMOJI_BYTES_MAX } from './contract.ts';
 import { isTemporary } from './import-port.ts';
 import { callWorkspace, type WorkspacePort } from './workspace-port.ts';
+import type { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 
 interface ItemDependencies {
   readonly workspace: WorkspacePort;
-  readonly broker: Pick<BrokerQueries, 'requireLevel' | 'propose'>;
+  readonly broker: Pick<BrokerClient, 'requireLevel' | 'propose'>;
   readonly clock: Clock;
 }
 

@@ -35,11 +35,11 @@ import { PART_BYTES, countParts } from '../media/ports.ts';
 import { ImportedGroups } from './imported-groups.ts';
 import { prepareImportedSend, prepareRow } from './imported-row.ts';
 import type { AdminHandlers } from '../../platform/service/admin-calls.ts';
-import type { BrokerQueries } from '../../platform/broker-client/broker-queries.ts';
 import type { NameReservations } from '../../api/conversations/channel-names.ts';
 import { type Commit, resolveCaller } from '../../api/methods/caller.ts';
 import { retainFiles } from '../../api/media/media-calls.ts';
 import { runRoutine } from '../../platform/broker-client/routine-runner.ts';
+import type { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 
 export type ImportHandlers = Pick<
   AdminHandlers,
@@ -47,7 +47,7 @@ export type ImportHandlers = Pick<
 >;
 
 export interface ImportsOptions {
-  readonly broker: BrokerQueries;
+  readonly broker: BrokerClient;
   readonly shards: ShardCount;
   readonly surroundings: PublishDependencies['surroundings'];
   readonly identity: Pick<IdentityService, 'findHidingReads'>;

@@ -12,7 +12,7 @@ import { PlaintextLinks } from './plaintext-links.ts';
 import type { FileStore } from './ports.ts';
 import { MediaProcessing } from './processing.ts';
 import type { Config } from '../../platform/config/config-table.ts';
-import type { BrokerReader } from '../../platform/broker-client/broker-reader.ts';
+import type { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 import { getMediaPriority, getDirectorySlice } from '../../platform/config/media-settings.ts';
 import { PreviewFetcher } from './preview-fetcher.ts';
 import type { ProcessJob } from './process-job.ts';
@@ -132,7 +132,7 @@ export function describeStore(config: Config, secret: Uint8Array): ProcessJob['s
   return { ...slice, secret: toBase64(slice.secret), linkKey: toBase64(slice.linkKey) };
 }
 
-function createMessageReader(broker: BrokerReader): MessageReader {
+function createMessageReader(broker: BrokerClient): MessageReader {
   const journal = broker.journal;
   const listAfter = (
     conversation: Uint8Array,

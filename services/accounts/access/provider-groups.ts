@@ -14,7 +14,7 @@ import type { Logger } from '../../../core/observe.ts';
 import { Tasks } from '../../../core/tasks.ts';
 import type { Stores } from '../../../api/store-client/stores.ts';
 import type { AuditLog } from '../audit/contract.ts';
-import { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
+import { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 import { parseChatGroup, type Config } from '../../../platform/config/config-table.ts';
 
 interface ProviderGroupsOptions {
@@ -91,7 +91,7 @@ export class ProviderGroups {
   async #applyMembership({ userId, conversationId, belongs }: Membership): Promise<boolean> {
     const stores = this.#options.chats();
     if (stores === undefined) throw new ParleyError('BACKEND_UNAVAILABLE', 'the node is starting');
-    const broker = new BrokerReader(stores);
+    const broker = new BrokerClient(stores);
     const key = parseId('cnv', conversationId, 'conversationId');
     if ((await broker.isMember(key, userId)) === belongs) return false;
     const user = parseId('usr', userId, 'userId');
@@ -132,7 +132,7 @@ export class ProviderGroups {
  * change.
  */
 async function findActingOwner(
-  broker: BrokerReader,
+  broker: BrokerClient,
   key: Uint8Array,
   user: Uint8Array,
   isAdding: boolean,

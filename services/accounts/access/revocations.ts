@@ -17,7 +17,7 @@ import type { Stores } from '../../../api/store-client/stores.ts';
 import { type Revocation, REVOCATION_JOB } from '../identity/contract.ts';
 import { ChangeCursor } from './change-cursor.ts';
 import type { OutageDetector } from './outage-detector.ts';
-import { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
+import { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 
 interface RevocationOptions {
   /** Returns the revocations that have not been published yet, oldest first. */
@@ -186,7 +186,7 @@ export function appendRevocation(
     caller: NO_ID,
     session,
   });
-  return new BrokerReader(stores).propose(command).then(
+  return new BrokerClient(stores).propose(command).then(
     () => true,
     () => false,
   );

@@ -12,7 +12,7 @@ import type { Logger } from '../../../core/observe.ts';
 import { type ContactChange, type UserEvents, USER_CHANGE_JOB } from '../identity/contract.ts';
 import type { IdentityService } from '../identity/identity.ts';
 import { ChangeCursor } from './change-cursor.ts';
-import type { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
+import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 import { Job, RETRY_MS } from '../../../platform/jobs/job.ts';
 import { TriggeredJob } from '../../../platform/jobs/triggered-job.ts';
 import type { WorkProbe } from '../../../platform/database/work-probe.ts';
@@ -20,7 +20,7 @@ import type { WorkProbe } from '../../../platform/database/work-probe.ts';
 interface UserWatcherDependencies {
   readonly identity: () => Pick<IdentityService, 'listEventsSince' | 'reconcileContacts'>;
   readonly readHorizon: () => Promise<number>;
-  readonly broker: () => Pick<BrokerReader, 'propose'> | undefined;
+  readonly broker: () => Pick<BrokerClient, 'propose'> | undefined;
   readonly notifyGateway: (changes: UserEvents) => Promise<void>;
   readonly clock: Clock;
   readonly timers: Timers;

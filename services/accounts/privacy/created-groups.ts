@@ -4,11 +4,11 @@ import { encodeUuid, parseId, type UserId } from '../../../core/ids.ts';
 import { isDelayedByQuarantine } from '../../../core/quarantine-error.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { CreatedGroup } from '../../../proto/gen/parley/admin/v1/privacy_pb.ts';
-import type { BrokerQueries } from '../../../platform/broker-client/broker-queries.ts';
 import type { GroupDeletion, RemovalPreview } from './contract.ts';
+import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 
 interface CreatedGroupsDependencies {
-  readonly broker: Pick<BrokerQueries, 'listConversations' | 'journal' | 'isDefaultChannel'>;
+  readonly broker: Pick<BrokerClient, 'listConversations' | 'journal' | 'isDefaultChannel'>;
   readonly deletion: GroupDeletion;
 }
 

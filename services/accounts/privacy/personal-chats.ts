@@ -21,12 +21,12 @@ import type { PgErasures } from '../identity/adapters/pg-erasures.ts';
 import type { IdentityService } from '../identity/identity.ts';
 import type { LeaveResult, UserConversations } from './contract.ts';
 import { ANONYMOUS_CALLER } from '../identity/nobody.ts';
-import type { BrokerQueries } from '../../../platform/broker-client/broker-queries.ts';
 import { SYSTEM_USER_ID } from '../../../core/system-user.ts';
 import { quarantinedError } from '../../../core/quarantine-error.ts';
+import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 
 interface PersonalChatsDependencies {
-  readonly broker: BrokerQueries;
+  readonly broker: BrokerClient;
   readonly identity: Pick<IdentityService, 'getUsers'>;
   readonly files: Pick<MediaService, 'mediaChanged'>;
   readonly erasures: Pick<PgErasures, 'releaseFiles'>;

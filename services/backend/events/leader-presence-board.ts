@@ -5,14 +5,14 @@ import type { Plain } from '../../../proto/codec.ts';
 import type { PresenceState } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { UserStatus } from './event-tables.ts';
 import type { StatusSource } from './status-recorder.ts';
-import type { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
+import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 
 export class LeaderPresenceBoard implements StatusSource {
-  readonly #broker: BrokerReader;
+  readonly #broker: BrokerClient;
   /** For each store, how far we have read its changes. */
   readonly #positions = new Map<number, number>();
 
-  constructor(broker: BrokerReader) {
+  constructor(broker: BrokerClient) {
     this.#broker = broker;
   }
 

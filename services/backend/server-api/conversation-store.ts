@@ -17,7 +17,7 @@ import type * as link from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 import { splitIntoChunks } from '../../../core/chunks.ts';
 import { versionConflictError } from './request-rules.ts';
 import { getWorkContext } from '../../../platform/system/work-context.ts';
-import { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
+import { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 
 type ChangeListener = (conversation: Uint8Array) => void;
 type WithoutHeader<C> = C extends unknown ? Omit<C, 'timeMs' | 'key' | 'caller'> : never;
@@ -30,7 +30,7 @@ const REQUEST_COST = 512;
 const LONG_BYTES = 2048;
 const LONG_BYTE_COST = 32;
 
-export class ConversationStore extends BrokerReader {
+export class ConversationStore extends BrokerClient {
   readonly #onChange: ChangeListener | undefined;
   /** A shard's feature level never decreases. */
   readonly #shardLevels = new Map<number, number>();

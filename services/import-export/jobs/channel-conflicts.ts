@@ -9,12 +9,12 @@ import {
   SEQUENCE_MAX,
 } from '../../../core/ids.ts';
 import type { ShardCount } from '../../../core/shard-count.ts';
-import type { BrokerQueries } from '../../../platform/broker-client/broker-queries.ts';
 import { deriveGroupRequestId } from '../row-names.ts';
 import type { ChannelConflict, SourceChannel } from './contract.ts';
+import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 
 interface ConflictSources {
-  readonly broker: Pick<BrokerQueries, 'findChannels' | 'journal' | 'pages'>;
+  readonly broker: Pick<BrokerClient, 'findChannels' | 'journal' | 'pages'>;
   readonly shards: ShardCount;
 }
 

@@ -2,10 +2,7 @@
 import { toParleyError } from '../../../core/errors.ts';
 import type { Logger } from '../../../core/observe.ts';
 import { countShards, type ShardCount } from '../../../core/shard-count.ts';
-import type {
-  BrokerJournal,
-  BrokerQueries,
-} from '../../../platform/broker-client/broker-queries.ts';
+import type { BrokerJournal } from '../../../platform/broker-client/broker-queries.ts';
 import { RENEW_MS, type PositionStore } from '../../../platform/journal/contract.ts';
 import { JournalFollower } from '../../../platform/journal/journal-follower.ts';
 import type { SharedPositions } from '../../../platform/journal/shared-positions.ts';
@@ -19,6 +16,7 @@ import { SearchIndexer } from './indexer.ts';
 import type { PartBuilder } from './part-builder.ts';
 import type { TailSupport } from './tail-support.ts';
 import type { TokenHashes } from './token-hashes.ts';
+import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 
 /** Shared by all indexes of a node. */
 export interface IndexDependencies {
@@ -26,7 +24,7 @@ export interface IndexDependencies {
   /** Migrates the search schema. */
   readonly prepare: () => Promise<void>;
   readonly createPositions: (consumer: string) => SharedPositions;
-  readonly broker: BrokerQueries;
+  readonly broker: BrokerClient;
   readonly shards: ShardCount;
   readonly hashes: TokenHashes;
   readonly throttle: BackgroundThrottle;

@@ -3,7 +3,6 @@ import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
 import { ID_BYTES } from '../../../core/ids.ts';
 import { countShards } from '../../../core/shard-count.ts';
 import type { IndexQuery } from '../../../api/routines/search-parts.ts';
-import type { BrokerQueries } from '../../../platform/broker-client/broker-queries.ts';
 import type { SharedPositions } from '../../../platform/journal/shared-positions.ts';
 import { REAL_CLOCK } from '../../../platform/system/real-time.ts';
 import type { IndexCoverage, IndexStatus, PartMatch, SearchIndex } from './contract.ts';
@@ -12,6 +11,7 @@ import { IndexWorker, type IndexDependencies } from './index-worker.ts';
 import { LegacyIndex } from './legacy-index.ts';
 import { PartBuilder } from './part-builder.ts';
 import { SearchTables } from './search-tables.ts';
+import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 
 /** Nodes running 0.2.0 maintain the legacy index as the consumer `search`, and divide all shards among themselves. */
 const CONSUMER = 'search-filters';
@@ -118,7 +118,7 @@ export class PostgresIndex implements SearchIndex {
 }
 
 /** The first shard reaches this level only after every node has finished the upgrade. */
-function areNodesUpgraded(broker: BrokerQueries): Promise<boolean> {
+function areNodesUpgraded(broker: BrokerClient): Promise<boolean> {
   return broker.requireLevel(new Uint8Array(ID_BYTES), FEATURE_LEVEL.hardening).then(
     () => true,
     () => false,

@@ -4,7 +4,6 @@ import { counter, gauge, type MetricSample } from '../../../core/observe.ts';
 import type { Candidates, IndexQuery } from '../../../api/routines/search-parts.ts';
 import type { SearchPort } from '../../../api/routines/ports.ts';
 import type { AdminHandlers } from '../../../platform/service/admin-calls.ts';
-import type { BrokerQueries } from '../../../platform/broker-client/broker-queries.ts';
 import { SharedPositions } from '../../../platform/journal/shared-positions.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
 import { BackgroundThrottle, getCpuTimes } from './background-throttle.ts';
@@ -19,6 +18,7 @@ import { TailSupport } from './tail-support.ts';
 import { TokenHashes } from './token-hashes.ts';
 import { readMachineResources } from '../../../platform/system/machine-resources.ts';
 import type { ServiceOptions } from '../../../platform/service/descriptor.ts';
+import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 
 interface SearchOptions extends ServiceOptions {
   /** Returns the number of rows that this node's store has appended. */
@@ -27,7 +27,7 @@ interface SearchOptions extends ServiceOptions {
 
 export class Search implements SearchPort {
   readonly #throttle: BackgroundThrottle;
-  readonly #broker: BrokerQueries['search'];
+  readonly #broker: BrokerClient['search'];
   readonly #tailSupport: TailSupport;
   /** The configured index. */
   readonly #index: SearchIndex;

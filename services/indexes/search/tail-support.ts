@@ -5,14 +5,14 @@
 import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
 import { toParleyError } from '../../../core/errors.ts';
 import { ID_BYTES } from '../../../core/ids.ts';
-import type { BrokerQueries } from '../../../platform/broker-client/broker-queries.ts';
+import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 
 export class TailSupport {
-  readonly #broker: Pick<BrokerQueries, 'requireLevel'>;
+  readonly #broker: Pick<BrokerClient, 'requireLevel'>;
   #state: 'unknown' | 'missing' | 'confirmed' = 'unknown';
   #checking: Promise<void> | undefined;
 
-  constructor(broker: Pick<BrokerQueries, 'requireLevel'>) {
+  constructor(broker: Pick<BrokerClient, 'requireLevel'>) {
     this.#broker = broker;
     void this.#check();
   }

@@ -32,7 +32,7 @@ import {
 } from './revocation-repair.ts';
 import { SplitWatch } from './split-watch.ts';
 import { runRoutine } from '../../../platform/broker-client/routine-runner.ts';
-import { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
+import { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 import { QueueJob } from '../../../platform/jobs/queue-job.ts';
 
 interface LossWatchDependencies {
@@ -195,7 +195,7 @@ export class LossWatch {
           ...deps,
           database: this.requireDatabase(),
           listRevokedSessions: (user: Uint8Array) =>
-            runRoutine(listRevokedSessions(user, true), { broker: new BrokerReader(stores) }),
+            runRoutine(listRevokedSessions(user, true), { broker: new BrokerClient(stores) }),
           nowMs: () => REAL_CLOCK.nowMs(),
           signal: this.#stopping.signal,
         };

@@ -2,10 +2,10 @@
 import { toParleyError } from '../../../core/errors.ts';
 import { encodeId } from '../../../core/ids.ts';
 import { encodeMarkerCommand } from '../../../api/conversations/mark-command.ts';
-import type { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
+import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 import type { UserChats } from './contract.ts';
 
-export function createUserChats(broker: BrokerReader): UserChats {
+export function createUserChats(broker: BrokerClient): UserChats {
   return {
     list: (user) => broker.listOpenConversations(user),
     async getDeliveryState(user, conversation) {

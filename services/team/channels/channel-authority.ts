@@ -11,13 +11,13 @@ import type { Clock, Timers } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { ShardCount } from '../../../core/shard-count.ts';
 import type { AuditLog } from '../../accounts/audit/contract.ts';
-import type { BrokerQueries } from '../../../platform/broker-client/broker-queries.ts';
 import type { Database, Statement } from '../../../platform/database/database.ts';
 import { toUuid } from '../../../platform/database/rows.ts';
+import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 
 interface ChannelAuthorityOptions {
   readonly database: Pick<Database, 'query'>;
-  readonly broker: Pick<BrokerQueries, 'findChannels'>;
+  readonly broker: Pick<BrokerClient, 'findChannels'>;
   readonly shards: ShardCount;
   readonly audit: Pick<AuditLog, 'record'>;
   readonly hashKey: Uint8Array;

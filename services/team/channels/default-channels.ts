@@ -10,7 +10,6 @@ import type { ShardCount } from '../../../core/shard-count.ts';
 import type { Caller } from '../../../api/methods/caller.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { SetDefaultChannelRequest } from '../../../proto/gen/parley/client/v1/channels_pb.ts';
-import type { BrokerQueries } from '../../../platform/broker-client/broker-queries.ts';
 import type { Database, Statement } from '../../../platform/database/database.ts';
 import { readUserId, toUuid } from '../../../platform/database/rows.ts';
 import type { WorkProbe } from '../../../platform/database/work-probe.ts';
@@ -31,10 +30,11 @@ import {
   markSkipped,
   SKIPPED_USERS,
 } from './skipped-users.ts';
+import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 
 interface DefaultChannelsOptions {
   readonly database: Database;
-  readonly broker: BrokerQueries;
+  readonly broker: BrokerClient;
   readonly shards: ShardCount;
   readonly isEnabled: () => boolean;
   readonly probe: WorkProbe;

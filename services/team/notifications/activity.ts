@@ -4,7 +4,7 @@ import { encodeId, parseId, splitRawIds } from '../../../core/ids.ts';
 import type { Fields, Plain } from '../../../proto/codec.ts';
 import type * as link from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 import type * as pb from '../../../proto/gen/parley/client/v1/notifications_pb.ts';
-import type { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
+import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 
 interface ActivityRequest extends Plain<pb.ListActivityRequest> {
   readonly user: Uint8Array;
@@ -17,7 +17,7 @@ const CONVERSATIONS_MAX = 50;
 const AGE_MS_MAX = 14 * 24 * 3_600_000;
 
 export async function collectActivity(
-  broker: BrokerReader,
+  broker: BrokerClient,
   { user, keywords, nowMs, conversationId, ifChangedAfter }: ActivityRequest,
 ): Promise<Plain<pb.ListActivityResponse>> {
   const scan = (
@@ -55,7 +55,7 @@ export async function collectActivity(
 }
 
 async function listRecentConversations(
-  broker: BrokerReader,
+  broker: BrokerClient,
   user: Uint8Array,
 ): Promise<readonly { readonly raw: Uint8Array; readonly timeMs: number }[]> {
   const byShard = new Map<number, [Uint8Array, ...Uint8Array[]]>();

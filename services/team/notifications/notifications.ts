@@ -23,13 +23,13 @@ import {
 import { REAL_CLOCK } from '../../../platform/system/real-time.ts';
 import type { SendHint, WorkspaceHandlers, WorkspaceService } from '../contract.ts';
 import { collectActivity } from './activity.ts';
-import type { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
+import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 
 interface NotificationsDependencies {
   readonly database: Database;
   readonly keyWrap: KeyWrap;
   readonly identity: IdentityService;
-  readonly broker: BrokerReader;
+  readonly broker: BrokerClient;
   readonly sendHint: SendHint;
 }
 

@@ -11,7 +11,7 @@ import { getCodec } from '../../../proto/codec.ts';
 import { ContentSchema, TextMessageSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
 import { sendItem } from './item-sender.ts';
 import type { Claim } from './schedule-table.ts';
-import { BrokerReader } from '../../../platform/broker-client/broker-reader.ts';
+import { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 
 type SenderDependencies = Parameters<typeof sendItem>[1];
 
@@ -33,7 +33,7 @@ describe('a scheduled message that violates a newer content rule', () => {
         hashPayload: () => randomBytes(16),
         features: ['scheduling'],
       },
-      broker: new BrokerReader({
+      broker: new BrokerClient({
         command(bytes: Uint8Array, done: (error: ParleyError) => void): void {
           const veto = text(new SendView(bytes).body);
           done(isReason(veto) ? new ParleyError(veto, 'vetoed') : assert.fail());
@@ -71,7 +71,7 @@ describe('a scheduled message from the workspace to an application’s user', ()
         findUnknownUsers: async () => [],
       },
       sendHook: { moderate: async () => ({ is: 'allow' }) },
-      broker: new BrokerReader({
+      broker: new BrokerClient({
         query(_query: object, _bytes: Uint8Array, done: (outcome: object) => void): void {
           const unknown = new ParleyError('CONVERSATION_UNKNOWN', 'conversation not found');
           done(now.hasDirect ? { bytes: new Uint8Array(0) } : unknown);

@@ -14,7 +14,6 @@ import type { ChannelsQuery } from '../../proto/gen/parley/broker/v1/channel_lin
 import type { Journal } from '../journal/contract.ts';
 import type {
   BrokerJournal,
-  BrokerQueries,
   ConversationPages,
   SearchQueries,
   Conversations,
@@ -39,7 +38,7 @@ interface BrokerClientOptions {
   readonly chargeResponse?: (cost: number) => void;
 }
 
-export class BrokerReader implements BrokerQueries {
+export class BrokerClient {
   readonly #stores: BrokerStores;
   readonly #options: BrokerClientOptions;
 
@@ -95,6 +94,7 @@ export class BrokerReader implements BrokerQueries {
     );
   }
 
+  /** Reads pages of a conversation as seen by a given user, or the whole conversation if no user is given. */
   get pages(): ConversationPages {
     return {
       messages: this.#createQuery('Messages.List'),
@@ -103,6 +103,10 @@ export class BrokerReader implements BrokerQueries {
     };
   }
 
+  /**
+   * Rejects with FEATURE_DISABLED while the cluster includes a node running an older version. `key` is any ID that
+   * belongs to the shard whose feature level should be checked.
+   */
   async requireLevel(key: Uint8Array, level: number = FEATURE_LEVEL.imports): Promise<void> {
     const conversation = key.slice();
     conversation[6] = 0x80;
@@ -110,6 +114,7 @@ export class BrokerReader implements BrokerQueries {
     await this.query('Link.Level', key, { conversationId: encodeId('cnv', conversation), level });
   }
 
+  /** Returns the conversations that the user is or was a member of. */
   async listConversations(user: Uint8Array): Promise<readonly Uint8Array[]> {
     // Older stores reject the field, and have no quarantines.
     const { open, left } =
@@ -139,6 +144,7 @@ export class BrokerReader implements BrokerQueries {
     );
   }
 
+  /** Returns the current members. */
   async listMembers(conversation: Uint8Array): Promise<readonly Plain<Member>[]> {
     const members: Plain<Member>[] = [];
     const conversationId = encodeId('cnv', conversation);
@@ -154,6 +160,7 @@ export class BrokerReader implements BrokerQueries {
     }
   }
 
+  /** Returns the IDs of the matching channels, up to `search.limit` from each shard. */
   async findChannels(
     shards: ShardCount,
     search: Fields<ChannelsQuery>,
@@ -195,6 +202,7 @@ export class BrokerReader implements BrokerQueries {
     return items.some(({ quarantine }) => quarantine?.id === encodeId('cnv', conversation));
   }
 
+  /** Whether a quarantine in any shard keeps a command by or about the user. */
   async hasQuarantinedCommands(user: Uint8Array): Promise<boolean> {
     for (let shard = 0; shard < this.#stores.shardCount; shard++)
       if ((await this.listQuarantines(shard, user)).length > 0) return true;
@@ -215,6 +223,7 @@ export class BrokerReader implements BrokerQueries {
     }
   }
 
+  /** Yields the rows that were erased while the conversation was on hold, page by page. */
   async *listHeldRows(conversation: Uint8Array): AsyncGenerator<Plain<Row>> {
     for (let above = 0; ; ) {
       const { rows } = await this.query('Link.Held', conversation, { conversation, above });
@@ -236,6 +245,7 @@ export class BrokerReader implements BrokerQueries {
     };
   }
 
+  /** The current state of conversations, for readers that keep their own copy. */
   get journal(): BrokerJournal {
     return {
       ...this.#createJournal({}),
