@@ -99,9 +99,9 @@ export async function findStalePositions(
 export async function findSkippedUsers(database: Queries): Promise<Finding[]> {
   return (await countSkipped(database)).map(({ conversationId, count }) => ({
     node: 0,
-    what: `the default channel ${conversationId} is full or quarantined, and has skipped ${formatCount(count, 'new user')}`,
+    what: `the default channel ${conversationId} is full, quarantined or unavailable, and has skipped ${formatCount(count, 'new user')}`,
     advice:
-      'raise PARLEY_CHANNEL_MEMBERS_MAX, remove members or end the quarantine, and the users join automatically; to stop waiting, turn off Default channel in its Details',
+      'raise PARLEY_CHANNEL_MEMBERS_MAX, remove members, end the quarantine or fix any problems above, and the users join automatically; to stop waiting, turn off Default channel in its Details',
   }));
 }
 

@@ -127,12 +127,13 @@ export class DefaultChannels implements WorkspaceService {
     const users = (await database.query(LIST_NEW, [])).map((row) => readUserId(row));
     if (users.length === 0) return undefined;
     await runEach(isEnabled() ? await this.#listDefaults() : [], async (conversationId) => {
-      const done = await this.#joinAll(conversationId, users);
+      // The other job repeats and reports failed joins. Throwing here would block the users after this batch.
+      const done = await this.#joinAll(conversationId, users, []);
       const skipped = users.filter((userId) => !done.includes(userId));
       if (skipped.length === 0) return;
       await markSkipped(database, conversationId, skipped);
       log.warn(
-        'a default channel is full or quarantined, so new users will join it later: run parley doctor',
+        'a default channel is full, quarantined or unavailable, so new users will join it later: run parley doctor',
         { conversationId, users: skipped.length },
       );
     });
@@ -147,12 +148,13 @@ export class DefaultChannels implements WorkspaceService {
     if (channels.length === 0) return undefined;
     const defaults = isEnabled() ? await this.#listDefaults() : [];
     let delayMs = RETRY_MS;
+    const errors: unknown[] = [];
     await runEach(channels, async ({ conversationId }) => {
       const isDefault = defaults.includes(conversationId);
       const limit = isDefault ? await this.#countFreePlaces(conversationId) : USERS_AT_ONCE;
       if (limit <= 0) return;
       const users = await listSkipped(database, conversationId, Math.min(limit, USERS_AT_ONCE));
-      const done = isDefault ? await this.#joinAll(conversationId, users) : users;
+      const done = isDefault ? await this.#joinAll(conversationId, users, errors) : users;
       if (done.length === 0) return;
       await clearSkipped(database, conversationId, done);
       if (isDefault)
@@ -162,6 +164,7 @@ export class DefaultChannels implements WorkspaceService {
         });
       delayMs = 0;
     });
+    if (errors.length > 0) throw errors[0];
     return delayMs;
   }
 
@@ -175,11 +178,19 @@ export class DefaultChannels implements WorkspaceService {
     return membersMax - memberCount;
   }
 
-  /** Returns the users who need no further attempt. */
-  async #joinAll(conversationId: string, users: readonly string[]): Promise<readonly string[]> {
+  /** Returns the users who need no further attempt, and adds unexpected failures to `errors`. */
+  async #joinAll(
+    conversationId: string,
+    users: readonly string[],
+    errors: unknown[],
+  ): Promise<readonly string[]> {
     const key = parseId('cnv', conversationId, 'conversationId');
-    const isDone = await Promise.all(users.map((userId) => this.#join(key, userId)));
-    return users.filter((_, i) => isDone[i]);
+    const isDone = await Promise.all(
+      users.map((userId) =>
+        this.#join(key, userId).catch((error: unknown) => void errors.push(error)),
+      ),
+    );
+    return users.filter((_, i) => isDone[i] === true);
   }
 
   async #join(key: Uint8Array, userId: string): Promise<boolean> {
@@ -190,7 +201,6 @@ export class DefaultChannels implements WorkspaceService {
       );
     } catch (error) {
       if (!(error instanceof ParleyError)) throw error;
-      // Retrying here would keep new users out of the other default channels.
       if (isQuarantinedError(error) || error.reason === 'GROUP_FULL') return false;
       if (!FINAL_REASONS.has(error.reason)) throw error;
     }
