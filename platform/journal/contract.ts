@@ -86,7 +86,7 @@ export interface Consumer {
   /**
    * Processes the changes from several shards. Each change is delivered at least once. Returns the shards that could
    * not be fully processed, so that their changes are redelivered. If the promise rejects, all shards are treated as
-   * failed.
+   * failed. After an unexpected error, each of them is retried in a separate call.
    */
   process(changes: readonly ShardChanges[]): Promise<ShardFailures>;
   /**

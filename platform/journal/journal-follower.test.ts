@@ -243,6 +243,28 @@ describe('the journal follower', () => {
     assert.deepEqual(taker.taken, ['1:2', '0:2']);
   });
 
+  it('continues with the other shards if one conversation makes the consumer throw', async () => {
+    const [journal, consumer] = [new FakeJournal(0, 0), new RecordingConsumer()];
+    const time = follow(journal, new FakePositionStore(0, 1), consumer);
+    await time.advance(300);
+    const { process } = consumer;
+    let failures = 0;
+    consumer.process = async (changes) => {
+      if (changes.every(({ shard }) => shard !== 0)) return process(changes);
+      failures++;
+      throw new ParleyError('INVARIANT', 'a bad row');
+    };
+    journal.heads.fill(1);
+    await time.advance(5000);
+    journal.heads.fill(2);
+    await time.advance(200);
+    assert.deepEqual(consumer.taken, ['1:1', '1:2']);
+    assert.deepEqual([failures, listStalls(0).get('a test')], [3, 'shard 0: a bad row']);
+    consumer.process = process;
+    await time.advance(3000);
+    assert.deepEqual(consumer.taken, ['1:1', '1:2', '0:1', '0:2']);
+  });
+
   it('pauses before it repeats a failed page that has more changes behind it', async () => {
     const [journal, consumer] = [new FakeJournal(1), new RecordingConsumer()];
     const time = follow(journal, new FakePositionStore(0), consumer);

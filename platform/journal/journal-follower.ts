@@ -82,6 +82,8 @@ export class JournalFollower extends Job {
   /** Positions that have advanced since they were last saved. */
   readonly #unsaved = new Map<number, ShardPosition>();
   readonly #requests = new Map<number, ShardRequest>();
+  /** The shards of a batch that the consumer rejected, each with the time at which it is retried alone. */
+  readonly #isolated = new Map<number, number>();
   #renewMs = -Infinity;
   /** When the journal last signaled a change, and when the last poll started. */
   #lastHintMs = 0;
@@ -243,7 +245,7 @@ export class JournalFollower extends Job {
     for (const [shard, position] of this.#held) {
       const pending = this.#requests.get(shard);
       if (pending && startMs - pending.startMs > STEP_MS_MAX) this.fail(nameShard(shard), HANG);
-      if (pending) continue;
+      if (pending || startMs < (this.#isolated.get(shard) ?? -Infinity)) continue;
       const answer = this.#pollShard(shard, position).then(
         (result) => void Object.assign(request, { look: result, isOver: true }),
         (thrown: unknown) => {
@@ -370,7 +372,7 @@ export class JournalFollower extends Job {
     const failed =
       changed.length === 0
         ? new Map<number, string>()
-        : await renewWhile(timers, RENEW_MS, renew, () => consumer.process(changed));
+        : await renewWhile(timers, RENEW_MS, renew, () => this.#process(changed));
     // Interrupted work must not advance a position.
     if (this.isStopped) throw new LeaseLostError('the server is stopping');
     const taken = results.filter(({ changes }) => !failed.has(changes.shard));
@@ -384,6 +386,30 @@ export class JournalFollower extends Job {
     }
     if (mustSave) await this.#savePositions();
     for (const { next } of taken) this.#held.set(next.shard, next);
+    return failed;
+  }
+
+  /** An unexpected error may come from one conversation, which must not block the other shards. */
+  async #process(changed: readonly ShardChanges[]): Promise<ShardFailures> {
+    const { consumer, clock } = this.#options;
+    const failed = new Map<number, string>();
+    const batches = changed.filter(({ shard }) => this.#isolated.has(shard)).map((one) => [one]);
+    batches.push(changed.filter(({ shard }) => !this.#isolated.has(shard)));
+    for (const batch of batches) {
+      if (batch.length === 0 || this.isStopped) continue;
+      try {
+        for (const [shard, cause] of await consumer.process(batch)) failed.set(shard, cause);
+        for (const { shard } of batch) this.#isolated.delete(shard);
+      } catch (thrown) {
+        const { reason, message } = toParleyError(thrown);
+        if (thrown instanceof LeaseLostError || reason !== 'INVARIANT') throw thrown;
+        this.#renewMs = -Infinity;
+        for (const { shard } of batch) {
+          failed.set(shard, message);
+          this.#isolated.set(shard, clock.monotonicMs() + AGAIN_MS);
+        }
+      }
+    }
     return failed;
   }
 

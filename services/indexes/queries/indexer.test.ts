@@ -42,6 +42,13 @@ describe('the conversation indexer', () => {
     assert.deepEqual(state.flushes, [3]);
   });
 
+  it('never defers a shard that has failed, which would look like a recovery', async () => {
+    const { state, deliver } = await createPausedIndexer();
+    state.isDown = true;
+    await deliver(0, 1);
+    assert.deepEqual(await deliver(2), new Map([[0, 'no leader']]));
+  });
+
   it('keeps deferred changes while their shard is unavailable', async () => {
     const { state, deliver } = await createPausedIndexer();
     await deliver(2, 1, 2);

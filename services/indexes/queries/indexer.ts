@@ -20,6 +20,8 @@ interface IndexerOptions {
 interface Deferred {
   readonly since: number;
   readonly conversations: IdMap<Uint8Array>;
+  /** Deferring the shard again would clear its failure report. */
+  hasFailed?: boolean;
 }
 
 const POLL_MS = 500;
@@ -47,18 +49,20 @@ export class ConversationIndexer implements Consumer {
     const isDue = !this.hasCaughtUp || startMs >= this.#flushAtMs;
     const failed = new Map<number, string>();
     for (const { shard, since, conversations } of changes) {
-      const deferred = this.#deferred.get(shard) ?? {
+      const deferred: Deferred = this.#deferred.get(shard) ?? {
         since,
         conversations: new IdMap<Uint8Array>(),
       };
       this.#deferred.set(shard, deferred);
       for (const id of conversations) deferred.conversations.set(id, id);
       // A scan, whose `since` is 0, saves its progress regardless of deferred changes.
-      if (!isDue && since > 0 && deferred.conversations.size < DEFERRED_PER_SHARD_MAX) continue;
+      const mayDefer = !isDue && since > 0 && deferred.hasFailed !== true;
+      if (mayDefer && deferred.conversations.size < DEFERRED_PER_SHARD_MAX) continue;
       try {
         await refresh([...deferred.conversations.values()]);
         this.#deferred.delete(shard);
       } catch (thrown) {
+        deferred.hasFailed = true;
         if (toParleyError(thrown).reason !== 'SHARD_UNAVAILABLE') throw thrown;
         failed.set(shard, toParleyError(thrown).message);
       }
