@@ -8,6 +8,8 @@ import { encodeUuid, newRawId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { Database } from '../../platform/database/database.ts';
 import type { FieldCipher } from '../../platform/database/field-cipher.ts';
+import { Job } from '../../platform/jobs/job.ts';
+import { PUSH_JOB } from './contract.ts';
 import type { Deletion } from './deletions.ts';
 import { groupBy } from './group-by.ts';
 import {
@@ -68,6 +70,8 @@ export class PushLedger extends PushTables {
   readonly #open = new Map<Round, number>();
   /** The deliveries that those rounds send, by key. */
   readonly #sending = new Map<string, RoundEntry>();
+  readonly #mergeRetry: Job;
+  #failedBatch = '';
   #queue: Promise<unknown> = Promise.resolve();
   #merging: Promise<void> = Promise.resolve();
   #closeTimer: Timer | undefined;
@@ -80,12 +84,15 @@ export class PushLedger extends PushTables {
     this.#options = options;
     this.#rounds = new RoundTables(options.database);
     this.#members = new MemberStates(this.#rounds);
+    const run = (): Promise<void> => this.#rounds.merge(this.#failedBatch, 2 * MERGE_MS);
+    this.#mergeRetry = new Job({ ...PUSH_JOB, timers: options.timers, log: options.log, run });
   }
 
   override stop(): Promise<void> {
     this.#isStopped = true;
     this.#closeTimer?.cancel();
     this.#mergeTimer?.cancel();
+    void this.#mergeRetry.stop();
     return super.stop();
   }
 
@@ -367,7 +374,7 @@ export class PushLedger extends PushTables {
     else if (this.#members.hasBatch) this.#mergeTimer ??= timers.after(MERGE_MS, merge);
   }
 
-  /** Rounds continue meanwhile. If the merge fails, a later one finds the batch abandoned. */
+  /** Rounds continue meanwhile. A job repeats the latest failed merge, and later merges find older batches abandoned. */
   #merge(): void {
     this.#mergeTimer?.cancel();
     this.#mergeTimer = undefined;
@@ -375,7 +382,11 @@ export class PushLedger extends PushTables {
     const previous = this.#merging;
     this.#merging = previous
       .then(() => this.#rounds.merge(batch, 2 * MERGE_MS))
-      .catch((cause: unknown) => this.#logDelay(cause));
+      .catch(() => {
+        this.#failedBatch = batch;
+        this.#mergeRetry.wake();
+        this.#mergeRetry.start();
+      });
     // If merges fall behind, rounds wait, which bounds the number of batches.
     void this.#serialize(() => previous);
   }
@@ -387,11 +398,10 @@ export class PushLedger extends PushTables {
   }
 
   async #runInBackground(work: () => Promise<unknown>): Promise<void> {
-    await this.#serialize(work).catch((cause: unknown) => this.#logDelay(cause));
-  }
-
-  #logDelay(cause: unknown): void {
-    this.#options.log.debug('cannot update the push ledger yet', { cause: String(cause) });
+    await this.#serialize(work).catch((cause: unknown) => {
+      // If a round stays open until it is due, `claim` repeats the write, and the worker reports its failure.
+      this.#options.log.debug('cannot update the push ledger yet', { cause: String(cause) });
+    });
   }
 }
 

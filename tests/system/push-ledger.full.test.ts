@@ -7,10 +7,13 @@ import { afterEach, beforeEach, describe, it } from 'mocha';
 import { WRITTEN_ROWS } from '../../bench/written-rows.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
+import { waitFor } from '../../core/testing/wait-for.ts';
+import { listStalls } from '../../platform/jobs/job.ts';
 import { SharedPositions } from '../../platform/journal/shared-positions.ts';
 import { Database, type Row } from '../../platform/database/database.ts';
 import { toUuid } from '../../platform/database/rows.ts';
 import { NameEncryption } from '../../services/accounts/identity/adapters/name-encryption.ts';
+import { PUSH_JOB } from '../../services/push/contract.ts';
 import { PushLedger } from '../../services/push/push-ledger.ts';
 import { QUEUED, type DeliveryWrite, type UnreadCount } from '../../services/push/push-tables.ts';
 import { toCaller } from './identity-fixture.ts';
@@ -155,6 +158,17 @@ describe('the push ledger', () => {
       const retried = [await add(a, write), (await createLedger().claim(10, 60_000)).length];
       assert.deepEqual(retried, isCommitted ? [0, 1] : [1, 0]);
     }
+  });
+
+  it('reports a failed merge, and repeats it without further traffic', async () => {
+    await deliver(a, createWrite());
+    await sql('alter table parley_push.unread add constraint broken check (false)');
+    await a.flush();
+    await waitFor(() => listStalls(0).get(PUSH_JOB.name)?.includes('23514') === true, 'the report');
+    await sql('alter table parley_push.unread drop constraint broken');
+    await time.advance(1_000);
+    await waitFor(async () => (await count('changes')) === 0, 'the merge');
+    assert.equal(await count('unread'), 1);
   });
 
   for (const stage of ['unmerged', 'merged', 'from many workers', 'from a held upgrade'])
