@@ -88,6 +88,7 @@ export interface NodeOptions {
   readonly config: Config;
   readonly origins: ConfigOrigins;
   readonly log: Logger;
+  /** Called as soon as a key file is created, because startup may still fail or be interrupted. */
   readonly onNewKeyFile: (path: string) => void;
   /** Called when a component has failed permanently. The process exits with this code. */
   readonly onFatal: (code: number) => void;

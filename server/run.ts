@@ -10,14 +10,9 @@ import { ParleyError } from '../core/errors.ts';
 import { InvariantViolation } from '../core/invariant.ts';
 import type { Logger } from '../core/observe.ts';
 import { getCleartextWarnings } from '../platform/config/cleartext-warnings.ts';
-import {
-  createConfigCommand,
-  hasRole,
-  loadConfig,
-  type Config,
-  type ConfigOrigins,
-} from '../platform/config/config.ts';
+import { createConfigCommand, hasRole, loadConfig } from '../platform/config/config.ts';
 import { divideMemory, getMemoryWarnings } from '../platform/config/memory-budget.ts';
+import type { NodeOptions } from './node.ts';
 import { clearMainHeapFlag, limitHeapGrowth } from './threads/heap-flags.ts';
 import { createLogger } from './monitoring/log.ts';
 import { readSettingsFile } from '../platform/config/settings-file.ts';
@@ -35,16 +30,9 @@ export interface Service {
   stop(): Promise<void>;
 }
 
-export interface ServiceOptions {
-  readonly config: Config;
-  readonly origins: ConfigOrigins;
-  readonly log: Logger;
+export interface ServiceOptions extends NodeOptions {
   /** Prints a line to the operator's terminal. */
   readonly print: (line: string) => void;
-  /** Called as soon as a key file is created, because startup may still fail or be interrupted. */
-  readonly onNewKeyFile: (path: string) => void;
-  /** Reports an unrecoverable component failure. The process exits with this code. */
-  readonly onFatal: (code: number) => void;
 }
 
 export interface RunOptions {

@@ -9,7 +9,7 @@ import type { ReceiptsPayload } from '../../core/link-payload.ts';
 import { widenHold } from '../../core/record.ts';
 
 /** The fields of a row frame that both encodings need. */
-interface RowFrameFields {
+export interface RowFrameFields {
   readonly conversationId: string;
   readonly epoch: number;
   readonly head: number;

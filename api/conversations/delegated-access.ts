@@ -11,16 +11,11 @@ import type { InviteAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
 import { parseAddress, type Address } from '../methods/address.ts';
 import type { Caller } from '../methods/caller.ts';
+import type { VerifiedHook } from '../routines/ports.ts';
 import { badField } from '../validation/field-errors.ts';
 import { perform, query, type Routine } from '../routines/routine.ts';
 import { listMutedMembers } from './muted-members.ts';
 import { isManager, managesAsServerAdmin, overrideRole } from '../roles/server-admins.ts';
-
-interface HookCreator {
-  readonly caller: Caller;
-  readonly conversationId: string;
-  readonly creatorId: string;
-}
 
 /** A member whose account has been erased gets CONVERSATION_UNKNOWN. */
 const FORMER_MEMBER: ReadonlySet<string> = new Set(['NOT_A_MEMBER', 'CONVERSATION_UNKNOWN']);
@@ -42,7 +37,7 @@ export function* isInviteAuthorized(
 }
 
 /** Rejects unless the webhook's creator has an active account, manages the group, and is not muted. */
-export function* requireHookCreator(hook: HookCreator, nowMs: number): Routine<void> {
+export function* requireHookCreator(hook: VerifiedHook, nowMs: number): Routine<void> {
   if (!(yield* canCreatorManage(hook)))
     throw new ParleyError(
       'ROLE_REQUIRED',
@@ -59,7 +54,7 @@ export function* canCreatorManage({
   caller,
   conversationId,
   creatorId,
-}: HookCreator): Routine<boolean> {
+}: VerifiedHook): Routine<boolean> {
   const view = yield* readAsMember(creatorId, conversationId, caller);
   if (view === undefined || !isManager(view)) return yield* managesAsServerAdmin(view, creatorId);
   return !(yield* isDisabled(parseId('usr', creatorId, 'creatorId')));

@@ -46,8 +46,9 @@ export interface Commit {
 export interface CallerContext {
   /** Undefined for methods that do not require a token. */
   readonly caller: Caller | undefined;
+  /** The peer's address, used for sign-in rate limits. Empty if unknown. */
   readonly address: string;
-  /** The calling service's token, for service-only methods. */
+  /** The calling service's token, for service-only methods. It has not been verified yet. */
   readonly serviceToken?: string | undefined;
   /** Set for event reads. Aborted once the request has ended or its client has disconnected. */
   readonly signal?: AbortSignal | undefined;

@@ -5,7 +5,7 @@
 import type { Fields } from '../../proto/codec.ts';
 import type { PresenceReport } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { IdentityMethod } from '../methods/method-table.ts';
-import type { Caller } from '../methods/caller.ts';
+import type { Caller, CallerContext } from '../methods/caller.ts';
 import type { Candidates, IndexQuery } from './search-parts.ts';
 import type { ReportSubject, SystemButtonPress, ModeratedMessage, Verdict } from './routine.ts';
 import type { MediaOperations } from './media-operations.ts';
@@ -94,17 +94,6 @@ export interface ServerApiPort {
 /** Checks messages against the operator's rules. Always returns within a deadline, even if the rule check does not respond. */
 export interface MessageModerator {
   moderateMessage(message: ModeratedMessage): Promise<Verdict>;
-}
-
-export interface IdentityContext {
-  /** Undefined for methods that do not require a token. */
-  readonly caller: Caller | undefined;
-  /** The peer's address, used for sign-in rate limits. Empty if unknown. */
-  readonly address: string;
-  /** The token presented by another service that is calling a service method. It has not been verified yet. */
-  readonly serviceToken?: string | undefined;
-  /** Set for event reads. Aborted once the request has ended or its client has disconnected. */
-  readonly signal?: AbortSignal | undefined;
 }
 
 /** The amount that a node has counted for one caller since its last report. */
@@ -201,10 +190,11 @@ export interface SignupPolicy {
 /** The sign-in methods that this server offers. */
 export interface SignInMethods {
   readonly passwords: boolean;
+  /** The SSO provider. `name` is its button label, or '' if the operator did not set one. */
   readonly provider?: { readonly name: string };
   /** True if the server can send email. */
   readonly emails: boolean;
-  /** New accounts need an email address in one of these domains. */
+  /** New accounts need an email address in one of these domains. If empty, no address is required. */
   readonly signupDomains: readonly string[];
 }
 
@@ -218,17 +208,22 @@ export interface ListedMedia {
   readonly createTimeMs: number;
 }
 
+export interface PlaintextLink {
+  readonly mediaId: string;
+  readonly token: string;
+}
+
+export interface PlaintextChunk {
+  readonly bytes: Uint8Array;
+  readonly chunkCount: number;
+  /** The size of the whole decrypted file. */
+  readonly fileBytes: number;
+}
+
 /** The file operations of services/media. Access to a file is authorized here in the gateway, using the log. */
 export interface MediaPort extends MediaOperations {
   getImageUrl(mediaId: string): Promise<string>;
-  readPlaintext(
-    link: { readonly mediaId: string; readonly token: string },
-    number: number,
-  ): Promise<{
-    readonly bytes: Uint8Array;
-    readonly chunkCount: number;
-    readonly fileBytes: number;
-  }>;
+  readPlaintext(link: PlaintextLink, number: number): Promise<PlaintextChunk>;
   putMediaPart(owner: string, mediaId: string, number: number, bytes: Uint8Array): Promise<void>;
   setMediaSize(owner: string, mediaId: string, sizeBytes: number): Promise<void>;
   listMedia(owner: string, limit: number, after?: TimePosition): Promise<readonly ListedMedia[]>;
@@ -245,7 +240,7 @@ export interface SearchPort {
 
 export interface IdentityPort extends SpamLedger {
   /** Calls a unary method of the Auth, Users or Devices service. The request and response are plain objects. */
-  call(method: IdentityMethod, request: object, context: IdentityContext): Promise<object>;
+  call(method: IdentityMethod, request: object, context: CallerContext): Promise<object>;
   /** Returns the subset of the given users that do not exist. Accepts at most 500 users. */
   findUnknownUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]>;
   /**

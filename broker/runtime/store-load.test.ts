@@ -8,9 +8,9 @@ import { testId } from '../conversation/test-kit.ts';
 import { ShardMap } from '../placement/shard-map.ts';
 import {
   PENDING_LOADS_MAX,
-  LocalStoreReads,
+  StoreReads,
   STORED_READS_MAX,
-  type LocalStoreReadsDependencies,
+  type StoreReadsDependencies,
 } from './store-reads.ts';
 import {
   ALL_ROWS,
@@ -121,7 +121,7 @@ describe('an overloaded store', () => {
       residency: { waiting: PENDING_LOADS_MAX },
       budget: { countRejection: (kind: string) => rejections.push(kind) },
     };
-    const reads = new LocalStoreReads(parts as unknown as LocalStoreReadsDependencies);
+    const reads = new StoreReads(parts as unknown as StoreReadsDependencies);
     await assert.rejects(reads.loadConversation(DIRECT), { reason: 'OVERLOADED' });
     assert.deepEqual(rejections, ['queries']);
   });

@@ -14,12 +14,13 @@ import type { ConversationMachine } from '../conversation/contract.ts';
 import type { RenderConversation } from '../fanout/planner.ts';
 import type { ClusterMap, NodeList } from '../placement/cluster-map.ts';
 import type { ShardSettings } from '../placement/shard-settings.ts';
-import type { QueryHandler, StoreReads } from './contract.ts';
+import type { QueryHandler } from './contract.ts';
 import type { EngineOptions } from './log/engine-manager.ts';
 import type { RaftShardLogOptions } from './log/raft-shard-log.ts';
 import type { ShardLog } from './log/shard-log.ts';
 import type { PeerLinksOptions } from './peers/peer-links.ts';
 import type { ArchiveOptions } from './archive/archiver.ts';
+import type { StoreReads } from './store-reads.ts';
 
 export interface StoreLimits {
   /** The shard count when the cluster was created. */

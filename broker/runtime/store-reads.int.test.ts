@@ -198,7 +198,7 @@ describe('store reads', () => {
       const rows = await node.until(node.store.reads.readRows(DIRECT, ALL_ROWS));
       assert.deepEqual(getBodies(rows), expected);
       const page = await node.until(
-        node.store.reads.readMessages(DIRECT, { from: 1, through: 60, limit: 50, newest: true }),
+        node.store.reads.readRows(DIRECT, { from: 1, through: 60, limit: 50, newest: true }),
       );
       assert.deepEqual(getBodies(page), expected.slice(10, 60));
       const at = new RowView(rows[41]?.row ?? new Uint8Array(0)).timeMs;

@@ -1,11 +1,12 @@
 /**
- * Implements the reads in contract.ts. Conversations come from the state machines and are loaded on demand. Rows are
- * returned with their overlays. Recent changes come from the heads, and older ones from the conversation headers.
+ * The reads that broker/service uses to answer queries. Conversations come from the state machines and are loaded on
+ * demand. Rows are returned with their overlays. Recent changes come from the heads, and older ones from the
+ * conversation headers.
  */
 import { EMPTY, sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeArrival, type Arrival } from '../../core/link-payload.ts';
-import { BODY_KIND, countsAsMessage, redactRow, RowView } from '../../core/row.ts';
+import { redactRow, RowView } from '../../core/row.ts';
 import type { StateStore } from '../../storage-engine/contract.ts';
 import type { AccountMachine, DirectoryView } from '../account/contract.ts';
 import type { ConversationMachine, ConversationView } from '../conversation/contract.ts';
@@ -20,7 +21,6 @@ import {
   type LogRange,
   type RowRange,
   type CurrentRow,
-  type StoreReads,
 } from './contract.ts';
 import type { Erasures } from './flush/erasures.ts';
 import { readStoredHeldRows, type HeldRows } from './flush/held-rows.ts';
@@ -46,9 +46,6 @@ import type { ChannelIndex } from './shard/channel-index.ts';
 import { quarantinedError } from '../../core/quarantine-error.ts';
 import type { Quarantine, QuarantineTable } from './quarantine/quarantine-table.ts';
 
-/** The maximum number of rows per read when scanning for messages. */
-const SCAN_ROWS_MAX = 128;
-const SCAN_ROWS_MORE = 4;
 /** The maximum number of row reads waiting for the state store. Additional reads would miss their deadline. */
 export const STORED_READS_MAX = 4096;
 /** The maximum number of pending conversation and account loads. Loads are batched, so even a long queue drains quickly. */
@@ -70,7 +67,7 @@ interface ReadableShard {
   getUnflushedChanges(after: number): UnflushedChanges;
 }
 
-export interface LocalStoreReadsDependencies {
+export interface StoreReadsDependencies {
   readonly state: StateStore;
   readonly map: ShardMap;
   readonly shards: readonly ReadableShard[];
@@ -86,11 +83,11 @@ interface Change {
   readonly changeSequence: number;
 }
 
-export class LocalStoreReads implements StoreReads {
-  readonly #deps: LocalStoreReadsDependencies;
+export class StoreReads {
+  readonly #deps: StoreReadsDependencies;
   #storedReads = 0;
 
-  constructor(deps: LocalStoreReadsDependencies) {
+  constructor(deps: StoreReadsDependencies) {
     this.#deps = deps;
   }
 
@@ -105,6 +102,7 @@ export class LocalStoreReads implements StoreReads {
     return this.#deps.map.getShard(raw);
   }
 
+  /** Resolves to an applied index that includes everything acknowledged before the call. */
   readIndex(shard: number): Promise<number> {
     return this.#getShardAt(shard).shard.readIndex();
   }
@@ -113,18 +111,28 @@ export class LocalStoreReads implements StoreReads {
     return this.#getShardAt(shard).shard.applied;
   }
 
+  /**
+   * Returns an index that is higher than any index read from a previous leader of the shard. The value does not change
+   * as long as this node remains the leader.
+   */
   getLeaderStartIndex(shard: number): number {
     return this.#getShardAt(shard).shard.ledSince;
   }
 
+  /** Returns the group's member limit. The group does not need to exist yet. */
   membersMax(raw: Uint8Array): number {
     return this.#getShardById(raw).machine.settings.membersMax;
   }
 
+  /** Returns the feature level supported by all replicas of the conversation's shard (broker/conversation/features.ts). */
   featureLevel(raw: Uint8Array): number {
     return this.#getShardById(raw).machine.settings.featureLevel;
   }
 
+  /**
+   * Returns the conversation, loading it if necessary, or undefined if it does not exist. The view is only valid in the
+   * current event loop iteration, so copy what you need before you await.
+   */
   async loadConversation(raw: Uint8Array): Promise<ConversationView | undefined> {
     const { machine, shard } = this.#getShardById(raw);
     while (!machine.isResident(raw)) await this.#load(machine, raw);
@@ -132,6 +140,7 @@ export class LocalStoreReads implements StoreReads {
     return machine.view(raw);
   }
 
+  /** Loads several conversations in one batch and calls `each` for every conversation, in the order given. */
   async loadConversations(
     raws: readonly Uint8Array[],
     each: (i: number, view: ConversationView | undefined) => void,
@@ -147,6 +156,7 @@ export class LocalStoreReads implements StoreReads {
     }
   }
 
+  /** Returns the rows in the range, oldest first. */
   async readRows(raw: Uint8Array, range: RowRange): Promise<readonly CurrentRow[]> {
     const extent = await this.#loadExtent(raw);
     if (extent === undefined) return [];
@@ -154,36 +164,20 @@ export class LocalStoreReads implements StoreReads {
     return this.#readCurrentRows(extent, from, through);
   }
 
-  async readMessages(raw: Uint8Array, range: RowRange): Promise<readonly CurrentRow[]> {
-    const extent = await this.#loadExtent(raw);
-    if (extent === undefined) return [];
-    const low = Math.max(1, range.from);
-    const high = Math.min(extent.head, range.through);
-    const found: CurrentRow[] = [];
-    // A preview only needs one message, and the latest row is usually a message, so start by reading just a few rows.
-    let span = Math.min(range.limit + SCAN_ROWS_MORE, SCAN_ROWS_MAX);
-    if (range.newest) {
-      for (let at = high; at >= low && found.length < range.limit; at -= span) {
-        span = at === high ? span : Math.min(span * 2, SCAN_ROWS_MAX);
-        const rows = await this.#readCurrentRows(extent, Math.max(low, at - span + 1), at);
-        for (let i = rows.length - 1; i >= 0 && found.length < range.limit; i--)
-          collectMessage(found, rows[i]);
-      }
-      return found.reverse();
-    }
-    for (let at = low; at <= high && found.length < range.limit; ) {
-      const rows = await this.#readCurrentRows(extent, at, Math.min(high, at + span - 1));
-      for (let i = 0; i < rows.length && found.length < range.limit; i++)
-        collectMessage(found, rows[i]);
-      at += span;
-      span = Math.min(span * 2, SCAN_ROWS_MAX);
-    }
-    return found;
-  }
-
+  /**
+   * Returns the rows up to sequence number `through` that were modified by a row after sequence number `above`, in the
+   * order they were modified. The result is limited by `limit` and `bytesMax`, but the first row is always included.
+   */
   async changed(
     raw: Uint8Array,
-    range: Parameters<StoreReads['changed']>[1],
+    range: {
+      readonly above: number;
+      readonly through: number;
+      readonly limit: number;
+      readonly bytesMax: number;
+      /** Also returns the root of each changed reply. The change index omits a root that lost a reply. */
+      readonly withThreadRoots?: boolean;
+    },
   ): Promise<ChangedRows> {
     const { above, limit, bytesMax } = range;
     const extent = await this.#loadExtent(raw);
@@ -237,12 +231,14 @@ export class LocalStoreReads implements StoreReads {
     return { changes, isWhole };
   }
 
+  /** Returns the thread index of each conversation. All conversations must be in one shard. */
   async readThreadIndexes(raws: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
     if (raws[0] === undefined) return [];
     const { overlays } = this.#getShardById(raws[0]);
     return this.#readStored((reads) => reads.readThreadIndexes(raws, overlays));
   }
 
+  /** Returns the sequence number of the newest row at or before the given time, or 0 if there is none. */
   async findSequenceAt(raw: Uint8Array, timeMs: number): Promise<number> {
     const extent = await this.#loadExtent(raw);
     if (extent === undefined) return 0;
@@ -262,6 +258,11 @@ export class LocalStoreReads implements StoreReads {
     return low;
   }
 
+  /**
+   * Checks the given conversations, all in one shard, and returns the ones that changed for the user after
+   * `sinceIndex`, along with when they changed. Recent indexes are served from memory, and older ones from the
+   * conversation headers.
+   */
   async findChangedConversations(question: {
     readonly shard: number;
     readonly sinceIndex: number;
@@ -309,10 +310,15 @@ export class LocalStoreReads implements StoreReads {
     };
   }
 
+  /**
+   * Resolves once everything committed before the call, in any shard, has reached the user's account log. Wait for this
+   * before requesting the directory's read index.
+   */
   waitForDelivery(user: Uint8Array): Promise<void> {
     return this.#deps.waits.wait(user);
   }
 
+  /** Like `waitForDelivery`, but returns the `skipped` shards and the shards that timed out instead of rejecting. */
   waitForAvailableDelivery(user: Uint8Array, skipped: readonly number[]): Promise<number[]> {
     return this.#deps.waits.waitForAvailable(user, skipped);
   }
@@ -329,6 +335,7 @@ export class LocalStoreReads implements StoreReads {
     return accounts.view(user);
   }
 
+  /** Returns the shard's conversations that changed after the given index, for readers that maintain their own cursor. */
   async readChanges(shard: number, after: number): Promise<JournalChanges> {
     await this.readIndex(shard);
     const unflushed = this.#getShardAt(shard).getUnflushedChanges(after);
@@ -336,6 +343,7 @@ export class LocalStoreReads implements StoreReads {
     return { ...changes, conversations: this.#filterOwned(shard, changes.conversations) };
   }
 
+  /** If the range starts before the oldest record in the journal, the page starts at that record instead. */
   async readLog(shard: number, range: LogRange): Promise<LogPage> {
     await this.readIndex(shard);
     const at = this.#getShardAt(shard);
@@ -348,6 +356,7 @@ export class LocalStoreReads implements StoreReads {
     return page;
   }
 
+  /** Whether users must not read the conversation. A kept command may have ended their access. */
   isQuarantined(raw: Uint8Array): boolean {
     return this.#getShardById(raw).quarantine.get(raw) !== undefined;
   }
@@ -358,10 +367,18 @@ export class LocalStoreReads implements StoreReads {
       .filter(({ key }) => this.getShard(key) === shard);
   }
 
+  /**
+   * Whether the conversation is on hold, which prevents its data from being permanently erased. Must be called in the
+   * same event loop iteration in which the conversation was read.
+   */
   isHeld(raw: Uint8Array): boolean {
     return this.#getShardById(raw).machine.isHeld(raw);
   }
 
+  /**
+   * Returns the original content of the rows that were erased while the conversation was on hold, oldest first,
+   * starting after the given sequence number.
+   */
   async readHeldRows(
     raw: Uint8Array,
     range: { readonly above: number; readonly limit: number },
@@ -384,6 +401,10 @@ export class LocalStoreReads implements StoreReads {
     return sorted.map(([, row]) => row);
   }
 
+  /**
+   * Returns the shard's stored conversations after `after`, or from the start if `after` is empty. An empty result
+   * means that there are no more. Changes after `through` may be missing.
+   */
   async listStored(
     shard: number,
     after: Uint8Array,
@@ -395,19 +416,23 @@ export class LocalStoreReads implements StoreReads {
     return { conversations: await listStored(state, place, after), through };
   }
 
+  /** Searches a shard's channels. Call `readIndex` first. */
   searchChannels(request: Plain<ChannelsQuery>): Promise<Plain<ChannelMatch>[]> {
     const { state, map } = this.#deps;
     return this.#getShardAt(request.shard).channels.search(state, request, map.shards);
   }
 
+  /** Returns the number of members, excluding the sender, who do not have a connected device. */
   countQueued(view: ConversationView, sender: Uint8Array): number {
     return this.#deps.planner.countQueued(view, sender);
   }
 
+  /** Whether the user is connected to more than one gateway. */
   isShared(user: Uint8Array): boolean {
     return this.#deps.planner.isShared(user);
   }
 
+  /** Notifies the user's gateways of where a device's connection falls in the arrival order. */
   notifyArrival(user: Uint8Array, device: Uint8Array, arrival: Arrival): void {
     const place = { shard: this.getShard(user), epoch: this.epoch, index: 0 };
     this.#deps.planner.sendArrival(place, user, encodeArrival(device, arrival));
@@ -513,11 +538,4 @@ function clamp(extent: Extent, range: RowRange): { from: number; through: number
   return range.newest
     ? { from: Math.max(from, through - range.limit + 1), through }
     : { from, through: Math.min(through, from + range.limit - 1) };
-}
-
-/** Adds the row to the results if it is a message, even a deleted one. Other rows are skipped. */
-function collectMessage(found: CurrentRow[], current: CurrentRow | undefined): void {
-  if (current === undefined) return;
-  const row = new RowView(current.row);
-  if (row.bodyKind === BODY_KIND.message || countsAsMessage(row)) found.push(current);
 }

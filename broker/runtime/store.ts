@@ -23,7 +23,6 @@ import { REJECTIONS } from './commands/rejections.ts';
 import { Residency } from './commands/residency.ts';
 import { StoreBudget } from './commands/store-budget.ts';
 import { SettingsReconciler } from './settings-reconciler.ts';
-import type { StoreReads } from './contract.ts';
 import { ErasedShards } from './flush/compaction.ts';
 import type { Flusher } from './flush/flusher.ts';
 import { DeliveryBarrier } from './journal/delivery-barrier.ts';
@@ -49,7 +48,7 @@ import { createFlusher } from './store-flusher.ts';
 import { StoreLoop } from './store-loop.ts';
 import { collectStoreMetrics } from './store-metrics.ts';
 import { getLogSettings, type StoreOptions } from './store-options.ts';
-import { LocalStoreReads } from './store-reads.ts';
+import { StoreReads } from './store-reads.ts';
 import { loadSettings, recoverStore, restoreShard, type StoredShard } from './store-recovery.ts';
 
 export class Store implements Metered {
@@ -435,7 +434,7 @@ export class Store implements Metered {
       request: (replica, question, answered) =>
         this.#peers.awaitDelivery(replica, question, answered),
     });
-    this.#reads = new LocalStoreReads({ ...deps, state, shards: units, waits });
+    this.#reads = new StoreReads({ ...deps, state, shards: units, waits });
     this.gateways.serve({ ...deps, units, queries: this.options.createQueryHandler(this.#reads) });
     const settings = new SettingsReconciler({
       ...this.options,

@@ -8,7 +8,7 @@ import { RECORD } from '../../core/record.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ArrivalsQuerySchema } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import { testId } from '../conversation/test-kit.ts';
-import type { StoreReads } from '../runtime/contract.ts';
+import type { StoreReads } from '../runtime/store-reads.ts';
 import { ANA, BO } from '../runtime/testing/test-commands.ts';
 import { TestCluster } from '../runtime/testing/test-cluster.ts';
 import type { TestGateway } from '../runtime/testing/test-gateway.ts';

@@ -14,8 +14,9 @@ import type {
   LoggedQuery,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { ConversationView } from '../conversation/contract.ts';
-import type { CurrentRow, StoreReads } from '../runtime/contract.ts';
+import type { CurrentRow } from '../runtime/contract.ts';
 import type { MarkerRef, RowRef } from '../runtime/journal/log-page.ts';
+import type { StoreReads } from '../runtime/store-reads.ts';
 import type { ReadContext, ReadResult } from './read-context.ts';
 import { PAGE_BYTES_MAX, readRow } from './message-reads.ts';
 import { isErased } from './render.ts';

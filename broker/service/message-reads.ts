@@ -15,7 +15,8 @@ import {
 } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import type { Receipt } from '../../proto/gen/parley/v1/types_pb.ts';
 import { ArchiveError } from '../runtime/archive/archive-error.ts';
-import { getRowBytes, type CurrentRow, type StoreReads } from '../runtime/contract.ts';
+import { getRowBytes, type CurrentRow } from '../runtime/contract.ts';
+import type { StoreReads } from '../runtime/store-reads.ts';
 import { unknownConversationError, openReadable, type ReadableConversation } from './access.ts';
 import type { ReadContext, ReadResult, Reads } from './read-context.ts';
 import { encodeMessages } from './message-writer.ts';

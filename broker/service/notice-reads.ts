@@ -15,7 +15,8 @@ import type {
 import type { ConversationView } from '../conversation/contract.ts';
 import { decodeOverlay, getMentions } from '../conversation/overlay.ts';
 import { ignoreArchiveError } from '../runtime/archive/archive-error.ts';
-import { getRowBytes, type CurrentRow, type StoreReads } from '../runtime/contract.ts';
+import { getRowBytes, type CurrentRow } from '../runtime/contract.ts';
+import type { StoreReads } from '../runtime/store-reads.ts';
 import type { ReadContext, ReadResult } from './read-context.ts';
 import { listMemberIds } from './conversation-reads.ts';
 import { PAGE_BYTES_MAX } from './message-reads.ts';

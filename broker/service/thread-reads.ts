@@ -23,8 +23,9 @@ import {
   getFollowerState,
   type ThreadState,
 } from '../conversation/thread-state.ts';
-import { getRowBytes, type CurrentRow, type StoreReads } from '../runtime/contract.ts';
+import { getRowBytes, type CurrentRow } from '../runtime/contract.ts';
 import { ignoreArchiveError } from '../runtime/archive/archive-error.ts';
+import type { StoreReads } from '../runtime/store-reads.ts';
 import { openReadable, type ReadableConversation } from './access.ts';
 import { clampPageSize, PAGE_BYTES_MAX, readMessage, readRow } from './message-reads.ts';
 import type { ReadContext, ReadResult, Reads } from './read-context.ts';

@@ -13,6 +13,11 @@ const DEADLINE_MS = 30_000;
 /** Applies to `start`, and to calls that wait for the thread to load its modules, which is slow on a busy machine. */
 const START_DEADLINE_FACTOR = 5;
 
+/** The methods of a class that another thread can call: those that return a promise. */
+export type RemoteCalls<T> = {
+  [K in keyof T as T[K] extends (...args: never[]) => Promise<unknown> ? K : never]: T[K];
+};
+
 interface Request {
   readonly id: number;
   readonly method: string;

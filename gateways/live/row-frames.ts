@@ -9,20 +9,17 @@ import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { ServerFrame } from '../../api/methods/contract.ts';
 import type { RowEvent } from './protocol/contract.ts';
-import { encodeRowJson, encodeRowProto, decodeTextContent } from '../../api/codecs/hot-frames.ts';
+import {
+  encodeRowJson,
+  encodeRowProto,
+  decodeTextContent,
+  type RowFrameFields,
+} from '../../api/codecs/hot-frames.ts';
 import { encodeFrame, type Format } from './wire.ts';
 
 type RowForm = 'full' | 'stub' | 'head';
 
-interface RowFields {
-  readonly sequence: number;
-  readonly timeMs: number;
-  readonly senderUserId: string;
-  readonly senderDeviceId: string;
-  readonly outboxId: string;
-  readonly clientSeq: number;
-  readonly clientMessageId: string;
-}
+type RowFields = Omit<RowFrameFields, 'conversationId' | 'epoch' | 'head' | 'body'>;
 
 const contentCodec = getCodec(ContentSchema);
 

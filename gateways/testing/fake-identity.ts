@@ -5,7 +5,6 @@ import { decodeId, encodeId, newRawId } from '../../core/ids.ts';
 import type {
   Relationship,
   PresenceSettings,
-  IdentityContext,
   HookVerifier,
   IdentityPort,
   SignInMethods,
@@ -15,7 +14,7 @@ import type {
   UserStatus,
 } from '../../api/routines/ports.ts';
 import type { IdentityMethod } from '../../api/methods/method-table.ts';
-import type { Caller } from '../../api/methods/caller.ts';
+import type { Caller, CallerContext } from '../../api/methods/caller.ts';
 import type { ReportSubject } from '../../api/routines/routine.ts';
 
 export interface TestUser extends Caller {
@@ -173,7 +172,7 @@ export class FakeIdentity implements IdentityPort, TokenVerifier, HookVerifier {
     return Promise.resolve({ reportId: `rpt_${this.reports.length}` });
   }
 
-  async call(method: IdentityMethod, request: object, context: IdentityContext): Promise<object> {
+  async call(method: IdentityMethod, request: object, context: CallerContext): Promise<object> {
     await Promise.resolve();
     this.addresses.push(context.address);
     const fields = request as Record<string, unknown>;
@@ -276,7 +275,7 @@ export class FakeIdentity implements IdentityPort, TokenVerifier, HookVerifier {
     return Promise.resolve();
   }
 
-  #hook(name: string, conversationId: string, context: IdentityContext): object {
+  #hook(name: string, conversationId: string, context: CallerContext): object {
     const { user, device } = this.person(name);
     const caller = this.issueToken({ user, device, scopes: ['hook', 'bot'] });
     const secret = `phk_${this.#hooks.size}`;
@@ -322,7 +321,7 @@ export class FakeIdentity implements IdentityPort, TokenVerifier, HookVerifier {
     };
   }
 
-  #update(fields: Record<string, unknown>, context: IdentityContext): object {
+  #update(fields: Record<string, unknown>, context: CallerContext): object {
     const account = this.#account('me', context.caller);
     const ifMatch = String(fields['ifMatch']);
     if (!['', '*', String(account.version)].includes(ifMatch))

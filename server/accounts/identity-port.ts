@@ -12,14 +12,14 @@ import type * as types from '../../proto/gen/parley/v1/types_pb.ts';
 import type {
   Relationship,
   PresenceSettings,
-  IdentityContext,
   IdentityPort,
   LastSeenUpdate,
   SignupPolicy,
   UserStatus,
+  SignInMethods,
 } from '../../api/routines/ports.ts';
 import { isHandledBy, type IdentityMethod } from '../../api/methods/method-table.ts';
-import type { Caller as SessionCaller } from '../../api/methods/caller.ts';
+import type { Caller as SessionCaller, CallerContext } from '../../api/methods/caller.ts';
 import type { ReportSubject, SystemButtonPress } from '../../api/routines/routine.ts';
 import { decodeId, type UserId } from '../../core/ids.ts';
 import type {
@@ -31,13 +31,13 @@ import type {
   Session,
   SignUpRequest,
   UserPatch,
+  Status,
 } from '../../services/accounts/identity/contract.ts';
 import type { IdentityService } from '../../services/accounts/identity/identity.ts';
 import type { SignInService } from '../../services/accounts/identity/sign-in/sign-in.ts';
 import type { WorkspaceCalls } from '../../services/team/contract.ts';
 import { readUntilCanceled } from '../../services/backend/events/cancelable-read.ts';
 import type { TopicCalls } from '../../services/backend/events/contract.ts';
-import type { SignInMethods } from '../../services/accounts/identity/sign-in/contract.ts';
 import type { PushCalls } from '../../services/push/contract.ts';
 import {
   toAuthResponse,
@@ -95,7 +95,7 @@ export class IdentityGateway implements IdentityPort {
     this.#handlers = this.#createHandlers();
   }
 
-  call(method: IdentityMethod, request: object, context: IdentityContext): Promise<object> {
+  call(method: IdentityMethod, request: object, context: CallerContext): Promise<object> {
     if (isHandledBy(method, 'workspace')) {
       invariant(context.caller !== undefined, 'workspace.caller-known');
       return this.#requireExtraServices().handleWorkspaceCall(method, request, context.caller);
@@ -424,7 +424,7 @@ function toSignUpRequest(request: Plain<pb.SignUpRequest>): SignUpRequest {
 }
 
 /** Returns the service token. Rejects signed-in callers that are not services. */
-function requireServiceToken({ serviceToken }: IdentityContext): string {
+function requireServiceToken({ serviceToken }: CallerContext): string {
   if (serviceToken !== undefined) return serviceToken;
   throw new ParleyError('SCOPE_REQUIRED', 'this method requires a service token');
 }
@@ -503,12 +503,7 @@ function toApiSession(session: Session): Fields<types.Session> {
   return { ...session };
 }
 
-function toUserStatus(status: {
-  userId: string;
-  status: string;
-  statusText: string;
-  lastSeenTimeMs?: number;
-}): UserStatus {
+function toUserStatus(status: Status): UserStatus {
   return {
     userId: status.userId,
     status: status.status,

@@ -15,6 +15,7 @@ import {
 import { HttpError } from '../../gateways/http/http-error.ts';
 import { FILES_PATH, type DirectoryStore } from '../../services/media/adapters/directory-store.ts';
 import { formatDisposition } from '../../services/media/disposition.ts';
+import type { ByteRange } from '../../services/media/ports.ts';
 import type { SignedLinks } from '../../services/media/signed-links.ts';
 
 interface FilePagesOptions {
@@ -31,12 +32,6 @@ const NOTHING_RUNS = "default-src 'none'; style-src 'unsafe-inline'; sandbox";
 
 /** Each request writes its own temporary copy of a part, which no quota counts. */
 const REQUESTS_PER_PART_MAX = 2;
-
-interface Range {
-  readonly from: number;
-  /** The end offset, exclusive. */
-  readonly until: number;
-}
 
 export class FilePages implements HttpService {
   readonly #options: FilePagesOptions;
@@ -145,7 +140,7 @@ function parseRange(
   condition: string,
   etag: string,
   size: number,
-): Range | undefined {
+): ByteRange | undefined {
   if (condition !== '' && condition !== etag) return undefined;
   const found = /^bytes=(\d*)-(\d*)$/.exec((header ?? '').trim());
   const [, first = '', last = ''] = found ?? [];

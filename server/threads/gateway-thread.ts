@@ -50,7 +50,12 @@ import { RedisPresence } from '../../platform/redis/redis-presence.ts';
 import type { WorkspaceCalls } from '../../services/team/contract.ts';
 import type { TopicCalls } from '../../services/backend/events/contract.ts';
 import type { PushCalls } from '../../services/push/contract.ts';
-import { createRpcClient, serveCalls, markTransferable } from '../../cluster/links/rpc.ts';
+import {
+  createRpcClient,
+  serveCalls,
+  markTransferable,
+  type RemoteCalls,
+} from '../../cluster/links/rpc.ts';
 import { sampleThreadTime } from '../monitoring/thread-time.ts';
 import { startTelemetry } from '../monitoring/telemetry.ts';
 import { LocalVerifier } from '../../services/accounts/access/token-verifier.ts';
@@ -145,44 +150,14 @@ export interface GatewaySettings {
 }
 
 /** Calls from the main thread to a gateway. */
-export interface GatewayCalls extends AdminGateway {
-  start(): Promise<void>;
-  /** Opens the configured ports, or the ports that this thread shares with others. */
-  listen(shared: GatewayPorts | undefined): Promise<GatewayPorts>;
-  onRevoked(revocations: readonly Revocation[]): Promise<void>;
-  /** Reports the time at which an outage of the accounts database started, or undefined once it has ended. */
-  setDatabaseOutage(startMs: number | undefined): Promise<void>;
-  /** Reports contact and profile changes made on this or another node. */
-  onUserEvents(events: UserEvents): Promise<void>;
-  /** Reports a change made through this node, before the user gets the response. */
-  onUserWrite(write: UserWrite): Promise<void>;
-  metrics(): Promise<readonly MetricSample[]>;
-  /** Applies settings that an operator changed. */
-  configure(changed: GatewaySettings): Promise<void>;
-  setPolicies(changes: PolicyChanges): Promise<void>;
-  /** Counts a call to the gRPC port toward its application's rate limit. */
-  countApplication(id: ApplicationId): Promise<void>;
-  getState(): Promise<GatewayState>;
-  getSendCounts(): Promise<readonly number[]>;
-  /** Accepts a Link from another gateway, which forwards requests from clients whose sessions are on this gateway. */
-  connectGateway(port: MessagePort): Promise<void>;
-  /** Accepts a `broker.v1.Sessions` stream. Closes the port if the gateway is not running. */
-  connectEdge(port: MessagePort): Promise<void>;
-  /** Sets the gateways on other nodes, which are advertised to clients along with this one. */
-  setRemoteGateways(gateways: readonly GatewayAddress[]): Promise<void>;
-  /** Sets the lines about this node's store that /readyz lists below `ready`. */
-  setStoreWarnings(warnings: readonly string[]): Promise<void>;
-  /** Drains before shutdown. Resolves when all clients have left or the deadline passes. */
-  drainAndWait(deadlineMs: number): Promise<void>;
-  stop(): Promise<void>;
-}
+export type GatewayCalls = RemoteCalls<GatewayThread>;
 
 const DRAIN_POLL_MS = 50;
 /** The time that a client needs to reconnect to another gateway during a drain. */
 const LEAVE_MS = 2000;
 const SOCKETS_FREED_MS = 50;
 
-class GatewayThread implements GatewayCalls {
+class GatewayThread implements AdminGateway {
   readonly #options: GatewayThreadOptions;
   readonly #log: Logger;
   readonly #main: MainCalls;
@@ -306,6 +281,7 @@ class GatewayThread implements GatewayCalls {
     if (this.#options.nodes.length > 1) this.#cutOffWatch = this.#watchCutOff();
   }
 
+  /** Opens the configured ports, or the ports that this thread shares with others. */
   listen(shared: GatewayPorts | undefined): Promise<GatewayPorts> {
     return this.#frontend.start(shared);
   }
@@ -323,6 +299,7 @@ class GatewayThread implements GatewayCalls {
     return Promise.resolve();
   }
 
+  /** Reports the time at which an outage of the accounts database started, or undefined once it has ended. */
   setDatabaseOutage(startMs: number | undefined): Promise<void> {
     this.#verifier.setOutage(startMs);
     return Promise.resolve();
@@ -333,12 +310,14 @@ class GatewayThread implements GatewayCalls {
     return Promise.resolve();
   }
 
+  /** Reports contact and profile changes made on this or another node. */
   onUserEvents(events: UserEvents): Promise<void> {
     this.#identity.invalidate(events);
     this.#gateway.applyUserChanges(events);
     return Promise.resolve();
   }
 
+  /** Reports a change made through this node, before the user gets the response. */
   onUserWrite(write: UserWrite): Promise<void> {
     this.#identity.invalidateWrite(write);
     if (write.hidesReads !== undefined) {
@@ -362,13 +341,14 @@ class GatewayThread implements GatewayCalls {
     ]);
   }
 
-  /** Updates the features and limits in place, because the gateway reads them on each use. */
+  /** Applies settings that an operator changed. Updates them in place, because they are read on every use. */
   configure({ features, limits }: GatewaySettings): Promise<void> {
     this.#features.splice(0, Infinity, ...features);
     Object.assign(this.#options.limits, limits);
     return Promise.resolve();
   }
 
+  /** Sets the lines about this node's store that /readyz lists below `ready`. */
   setStoreWarnings(warnings: readonly string[]): Promise<void> {
     this.#storeWarnings = warnings;
     return Promise.resolve();
@@ -385,6 +365,7 @@ class GatewayThread implements GatewayCalls {
     return Promise.resolve();
   }
 
+  /** Counts a call to the gRPC port toward its application's rate limit. */
   async countApplication(id: ApplicationId): Promise<void> {
     countApplicationRequest(id, this.#gateway);
   }
@@ -411,16 +392,19 @@ class GatewayThread implements GatewayCalls {
     });
   }
 
+  /** Accepts a Link from another gateway, which forwards requests from clients whose sessions are on this gateway. */
   connectGateway(port: MessagePort): Promise<void> {
     this.#frontend.serveForwarded(new MessagePortLink(port));
     return Promise.resolve();
   }
 
+  /** Accepts a `broker.v1.Sessions` stream. Closes the port if the gateway is not running. */
   connectEdge(port: MessagePort): Promise<void> {
     this.#frontend.sessionHost.serve(port);
     return Promise.resolve();
   }
 
+  /** Sets the gateways on other nodes, which are advertised to clients along with this one. */
   setRemoteGateways(gateways: readonly GatewayAddress[]): Promise<void> {
     this.#remoteGateways = gateways;
     return Promise.resolve();
@@ -432,6 +416,7 @@ class GatewayThread implements GatewayCalls {
     return Promise.resolve();
   }
 
+  /** Drains before shutdown. Resolves when all clients have left or the deadline passes. */
   async drainAndWait(deadlineMs: number): Promise<void> {
     this.#setDraining(true);
     const beganMs = REAL_CLOCK.monotonicMs();

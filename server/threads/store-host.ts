@@ -53,7 +53,7 @@ import { MessagePortLink } from '../../cluster/links/message-port-link.ts';
 import { createLogger, type LogLevel } from '../monitoring/log.ts';
 import { openLogEngine } from '../../platform/data-directory/open-log-engine.ts';
 import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../platform/system/real-time.ts';
-import { createRpcClient, serveCalls } from '../../cluster/links/rpc.ts';
+import { createRpcClient, serveCalls, type RemoteCalls } from '../../cluster/links/rpc.ts';
 import {
   createSnapshotOptions,
   type SnapshotSlice,
@@ -111,53 +111,7 @@ export interface StoreEvents {
 }
 
 /** The calls that the main thread can make to a store. */
-export interface StoreCalls {
-  /** Acquires the kernel lock on the store. Fails while another process holds the lock, wherever that process runs. */
-  open(): Promise<void>;
-  /** Call after `open`. Resolves once the store has recovered and is the leader of its shards. */
-  start(): Promise<void>;
-  /** Call after `start`. Resolves to true once every shard has a leader, or to false if the store stops first. */
-  waitForLeaders(): Promise<boolean>;
-  /** Accepts a Link from a gateway on this node. */
-  connect(port: MessagePort): Promise<void>;
-  metrics(): Promise<readonly MetricSample[]>;
-  /** Unlike `metrics`, this does not reset the gauges that cover the time since the last scrape. */
-  getHistoryMetrics(): Promise<readonly MetricSample[]>;
-  /** Returns the number of rows that the store has appended to conversations since it started. */
-  getRowCount(): Promise<number>;
-  /** Applies settings that an operator changed. */
-  configure(changed: StoreSettings): Promise<void>;
-  report(): Promise<StoreReport>;
-  /** Returns true while the store rejects sends because its disk is nearly full. */
-  isDiskLow(): Promise<boolean>;
-  /** Returns the slow operations in this wall-clock time range. */
-  getSlowOperations(fromMs: number, throughMs: number): Promise<readonly SlowOperation[]>;
-  /** Stays in effect until it is undone. */
-  drain(isDrained: boolean): Promise<void>;
-  changeClusterMap(change: MapChange): Promise<ClusterMap>;
-  /** Prepares a doubling to this shard count for a short time. Returns the number of replicas that are not prepared yet. */
-  prepareSplit(shards: number): Promise<number>;
-  /** Commits the cluster to a doubling to this shard count. */
-  beginSplit(shards: number): Promise<void>;
-  /** Transfers leadership of a shard from this store to another node's store. */
-  transferShard(shard: number, node: number): Promise<void>;
-  /** Returns undefined if none of this store's logs are stored in a log engine. */
-  engineReport(): Promise<EngineReport | undefined>;
-  /**
-   * Starts migrating the logs that this store leads to the given engine, or back to the nodes. If `isCheck` is set,
-   * only opens the engine.
-   */
-  stepLogMove(url: string | undefined, isCheck: boolean): Promise<void>;
-  /** Creates a point-in-time copy of all files in another directory. The copies share their data with the originals. */
-  hold(to: string): Promise<void>;
-  /**
-   * Waits until this store has applied the given per-shard indexes, then preserves the log segments created since the
-   * `hold` call. Rejects on timeout.
-   */
-  holdThrough(to: string, indexes: readonly number[]): Promise<void>;
-  /** Flushes and closes the log cleanly. */
-  stop(): Promise<void>;
-}
+export type StoreCalls = RemoteCalls<StoreHost>;
 
 /** The settings that can be changed while a store is running. */
 export interface StoreSettings {
@@ -179,7 +133,7 @@ const HOLD_POLL_MS = 20;
 /** Opens a Link to another node's store. */
 type DialPeer = (node: number, lane: PeerLane) => Link;
 
-export class StoreHost implements StoreCalls {
+export class StoreHost {
   readonly #dialPeer: DialPeer;
   readonly #checkpoints: DiskCheckpoints | undefined;
   readonly #options: StoreThreadOptions;
@@ -204,6 +158,7 @@ export class StoreHost implements StoreCalls {
     serveCalls(options.control, this.#log, this);
   }
 
+  /** Acquires the kernel lock on the store. Fails while another process holds the lock, wherever that process runs. */
   async open(): Promise<void> {
     const { limits, settings, node, nodes, isJoining, cluster } = this.#options;
     const store = new Store({
@@ -244,11 +199,13 @@ export class StoreHost implements StoreCalls {
     this.#opened = store;
   }
 
+  /** Call after `open`. Resolves once the store has recovered and is the leader of its shards. */
   async start(): Promise<void> {
     const store = await this.#recover();
     await Promise.race([store.waitForLeaders(), sleep(LEADERS_MS, undefined, { ref: false })]);
   }
 
+  /** Call after `start`. Resolves to true once every shard has a leader, or to false if the store stops first. */
   async waitForLeaders(): Promise<boolean> {
     return (await this.#opened?.waitForLeaders()) === true;
   }
@@ -261,6 +218,7 @@ export class StoreHost implements StoreCalls {
     return store;
   }
 
+  /** Accepts a Link from a gateway on this node. */
   async connect(port: MessagePort): Promise<void> {
     this.accept(new MessagePortLink(port), 'gateway');
   }
@@ -276,10 +234,12 @@ export class StoreHost implements StoreCalls {
     return Promise.resolve([...(this.#store?.metrics() ?? []), ...sampleThreadTime('store')]);
   }
 
+  /** Unlike `metrics`, this does not reset the gauges that cover the time since the last scrape. */
   async getHistoryMetrics(): Promise<readonly MetricSample[]> {
     return archiveMetrics(this.#requireStore());
   }
 
+  /** Returns the number of rows that the store has appended to conversations since it started. */
   async getRowCount(): Promise<number> {
     return this.#requireStore().units.reduce((sum, { effects }) => sum + effects.rows, 0);
   }
@@ -291,7 +251,7 @@ export class StoreHost implements StoreCalls {
     return frames - Number(isInFlight);
   }
 
-  /** Update both objects in place, because the store reads them on every use. */
+  /** Applies settings that an operator changed. Updates them in place, because they are read on every use. */
   configure({ limits, settings }: StoreSettings): Promise<void> {
     Object.assign(this.#options.limits, limits);
     Object.assign(this.#options.settings, settings);
@@ -302,14 +262,17 @@ export class StoreHost implements StoreCalls {
     return this.#requireStore().report();
   }
 
+  /** Returns true while the store rejects sends because its disk is nearly full. */
   async isDiskLow(): Promise<boolean> {
     return this.#requireStore().budget.isDiskLow;
   }
 
+  /** Returns the slow operations in this wall-clock time range. */
   async getSlowOperations(fromMs: number, throughMs: number): Promise<readonly SlowOperation[]> {
     return this.#requireStore().loop.slow.findBetween(fromMs, throughMs);
   }
 
+  /** Stays in effect until it is undone. */
   async drain(isDrained: boolean): Promise<void> {
     this.#requireStore().drain(isDrained);
   }
@@ -318,22 +281,30 @@ export class StoreHost implements StoreCalls {
     return this.#requireStore().changeClusterMap(change);
   }
 
+  /** Prepares a doubling to this shard count for a short time. Returns the number of replicas that are not prepared yet. */
   async prepareSplit(shards: number): Promise<number> {
     return (await this.#requireStore().splitter?.prepare(shards)) ?? 0;
   }
 
+  /** Commits the cluster to a doubling to this shard count. */
   async beginSplit(shards: number): Promise<void> {
     await this.#requireStore().splitter?.begin(shards);
   }
 
+  /** Transfers leadership of a shard from this store to another node's store. */
   async transferShard(shard: number, node: number): Promise<void> {
     await this.#requireStore().transferShard(shard, toReplicaId(node));
   }
 
+  /** Returns undefined if none of this store's logs are stored in a log engine. */
   async engineReport(): Promise<EngineReport | undefined> {
     return this.#requireStore().engines.getReport();
   }
 
+  /**
+   * Starts migrating the logs that this store leads to the given engine, or back to the nodes. If `isCheck` is set,
+   * only opens the engine.
+   */
   async stepLogMove(url: string | undefined, isCheck: boolean): Promise<void> {
     const { engines, units } = this.#requireStore();
     if (url !== undefined && units.some((unit) => isSplitPending(unit, units)))
@@ -348,6 +319,7 @@ export class StoreHost implements StoreCalls {
     }
   }
 
+  /** Creates a point-in-time copy of all files in another directory. The copies share their data with the originals. */
   async hold(to: string): Promise<void> {
     this.#replacedAtHold = this.#requireStore().peerCounts.replaced;
     const { directory } = this.#options;
@@ -358,6 +330,10 @@ export class StoreHost implements StoreCalls {
     await pinFiles(join(directory, WAL_DIRECTORY), join(to, WAL_DIRECTORY), isSegment);
   }
 
+  /**
+   * Waits until this store has applied the given per-shard indexes, then preserves the log segments created since the
+   * `hold` call. Rejects on timeout.
+   */
   async holdThrough(to: string, indexes: readonly number[]): Promise<void> {
     const untilMs = REAL_CLOCK.monotonicMs() + HOLD_MS;
     const { shards } = this.#requireStore().report();
@@ -389,6 +365,7 @@ export class StoreHost implements StoreCalls {
     throw new ParleyError('BACKEND_UNAVAILABLE', 'the store is starting: try again in a moment');
   }
 
+  /** Flushes and closes the log cleanly. */
   async stop(): Promise<void> {
     const store = this.#store;
     this.#store = undefined;

@@ -1,4 +1,5 @@
 /** Stores file metadata and references in the accounts database (PostgreSQL). */
+import type { ListedMedia } from '../../api/routines/ports.ts';
 import type { Database, Row, Statement, Value } from '../../platform/database/database.ts';
 import {
   readId,
@@ -14,7 +15,6 @@ import { HAS_UNACCEPTED_ROLLBACK } from '../../platform/database/unaccepted-roll
 import type { Queue } from '../../platform/jobs/queue-job.ts';
 import { createTableQueue, type QueueTable } from '../../platform/jobs/table-queue.ts';
 import { decodeUuid, encodeUuid } from '../../core/ids.ts';
-import type { ListedMedia } from './contract.ts';
 import type { NameEncryption } from './name-encryption.ts';
 import type { Part } from './ports.ts';
 import type { TimePosition } from '../../core/time-pages.ts';

@@ -3,6 +3,12 @@
  * the file store. Callers use the log to authorize access to a file.
  */
 import { createHash } from 'node:crypto';
+import type {
+  MediaReferences,
+  MediaProblem,
+  MessageLocation,
+} from '../../api/routines/media-operations.ts';
+import type { ListedMedia, PlaintextLink, PlaintextChunk } from '../../api/routines/ports.ts';
 import { badField } from '../../api/validation/field-errors.ts';
 import type { Clock, Random } from '../../core/clock.ts';
 import { sameBytes } from '../../core/bytes.ts';
@@ -22,15 +28,7 @@ import type {
 import type { Media as MediaResource } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { AttachmentScans, KeyedFile } from './attachment-scans.ts';
 import { createByteSource } from './byte-source.ts';
-import type {
-  ListedMedia,
-  MediaSettings,
-  MediaProblem,
-  ReferencingMessage,
-  MediaReferences,
-  PlaintextChunk,
-  PlaintextLink,
-} from './contract.ts';
+import type { MediaSettings } from './contract.ts';
 import {
   toFileRef,
   toStorageKey,
@@ -283,7 +281,7 @@ export class Media {
   }
 
   /** Returns up to 50 messages that reference or used to reference the file, newest first. */
-  async placesOfMedia(mediaId: string): Promise<readonly ReferencingMessage[]> {
+  async placesOfMedia(mediaId: string): Promise<readonly MessageLocation[]> {
     await this.#getRow(mediaId);
     return this.#options.uses.findMessages(mediaId);
   }
@@ -315,7 +313,7 @@ export class Media {
   }
 
   /** Notifies the service that a message might have stopped referencing its files. Sequence 0 means every message. */
-  mediaChanged({ conversation, sequence }: ReferencingMessage): Promise<void> {
+  mediaChanged({ conversation, sequence }: MessageLocation): Promise<void> {
     return this.#options.uses.onMessageChange(conversation, sequence);
   }
 

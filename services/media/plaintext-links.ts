@@ -4,11 +4,11 @@
  */
 import { hkdfSync } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
+import type { PlaintextChunk } from '../../api/routines/ports.ts';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { FairPool } from '../../core/fair-pool.ts';
 import { FieldCipher } from '../../platform/database/field-cipher.ts';
-import type { PlaintextChunk } from './contract.ts';
 import { decryptChunk, ENCRYPTED_CHUNK_BYTES, TAG_BYTES } from './decrypt-file.ts';
 import { toServedRef } from './file-names.ts';
 import type { MediaRow } from './media-tables.ts';

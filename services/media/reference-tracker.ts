@@ -4,6 +4,7 @@
  * confirm that it still references the file. This check is repeated periodically, so it also detects deletions that
  * were never reported.
  */
+import type { MediaReferences, MessageLocation } from '../../api/routines/media-operations.ts';
 import type { Clock } from '../../core/clock.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { decodeUuid } from '../../core/ids.ts';
@@ -13,7 +14,7 @@ import type { Logger } from '../../core/observe.ts';
 import { runEach } from '../../platform/jobs/run-each.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
-import type { MediaSettings, ReferencingMessage, MediaReferences } from './contract.ts';
+import type { MediaSettings } from './contract.ts';
 import {
   GROUP_IMAGE,
   REPLACED_IMAGE,
@@ -86,8 +87,8 @@ export class ReferenceTracker {
   }
 
   /** Returns the messages that reference or used to reference the file, newest first. */
-  async findMessages(mediaId: string): Promise<readonly ReferencingMessage[]> {
-    const places: ReferencingMessage[] = [];
+  async findMessages(mediaId: string): Promise<readonly MessageLocation[]> {
+    const places: MessageLocation[] = [];
     for (const use of await this.#options.tables.listReferences(mediaId)) {
       if (sameBytes(use.namedBy, GROUP_IMAGE)) continue;
       const sequence = use.sequence > 0 ? use.sequence : await this.#findSequence(use);

@@ -9,9 +9,9 @@ import {
   type ServerFrame,
 } from '@parley/sdk';
 import { endToEnd } from '@parley/sdk/e2ee';
+import type { CallerContext } from '../../api/methods/caller.ts';
 import type { IdentityMethod } from '../../api/methods/method-table.ts';
 import { FEATURES } from '../../api/methods/features.ts';
-import type { IdentityContext } from '../../api/routines/ports.ts';
 import { TestNode } from '../../broker/runtime/testing/test-node.ts';
 import type { TestGateway } from '../../broker/runtime/testing/test-gateway.ts';
 import { createQueryHandler } from '../../broker/service/query-service.ts';
@@ -39,11 +39,7 @@ const TINY_CACHES = { residentBytesMax: 1, hotTailBytesMax: 1, blockCacheBytesMa
 class Accounts extends FakeIdentity {
   handlers: MethodHandlers = {};
 
-  override call(
-    method: IdentityMethod,
-    request: object,
-    context: IdentityContext,
-  ): Promise<object> {
+  override call(method: IdentityMethod, request: object, context: CallerContext): Promise<object> {
     return this.handlers[method]?.(request) ?? super.call(method, request, context);
   }
 }

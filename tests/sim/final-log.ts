@@ -1,8 +1,8 @@
 /** The final ground truth: every conversation read in full from the store, and the state derived from it. */
+import type { StoreReads } from '../../broker/runtime/store-reads.ts';
 import { encodeId, encodeUuid } from '../../core/ids.ts';
 import { isZero } from '../../core/bytes.ts';
 import { BODY_KIND, ROW_FLAG, RowView } from '../../core/row.ts';
-import type { StoreReads } from '../../broker/runtime/contract.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { FinalLog, FinalRow } from '../checker/history.ts';

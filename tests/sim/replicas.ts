@@ -1,5 +1,5 @@
 /** Checks that all replicas of each shard end with the same state, regardless of which one was the last leader. */
-import type { StoreReads } from '../../broker/runtime/contract.ts';
+import type { StoreReads } from '../../broker/runtime/store-reads.ts';
 import { getSlot } from '../../core/ids.ts';
 import { readConversation, type ExpectedConversation } from './final-log.ts';
 import { createReplicaReads, type VirtualCluster } from './virtual-cluster.ts';

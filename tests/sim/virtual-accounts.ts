@@ -5,7 +5,6 @@ import { decodeId, encodeId } from '../../core/ids.ts';
 import type {
   Relationship,
   PresenceSettings,
-  IdentityContext,
   IdentityPort,
   SignInMethods,
   SignupPolicy,
@@ -13,7 +12,7 @@ import type {
   UserStatus,
 } from '../../api/routines/ports.ts';
 import type { IdentityMethod } from '../../api/methods/method-table.ts';
-import type { Caller } from '../../api/methods/caller.ts';
+import type { Caller, CallerContext } from '../../api/methods/caller.ts';
 import type { SimRandom } from './sim-random.ts';
 import { SIMULATION_START_MS, type Scope } from './virtual-time.ts';
 
@@ -167,7 +166,7 @@ class ScopedAccounts implements IdentityPort, TokenVerifier {
     return this.#later(() => ({}));
   }
 
-  call(method: IdentityMethod, request: object, context: IdentityContext): Promise<object> {
+  call(method: IdentityMethod, request: object, context: CallerContext): Promise<object> {
     return this.#later(() => {
       const { userId } = request as { userId?: string };
       if (method === 'Users.Get') {

@@ -5,10 +5,9 @@
 import { isNewerMap, type ClusterMap } from '../../broker/placement/cluster-map.ts';
 import { placeShards, type Placement } from '../../broker/placement/replica-placement.ts';
 import { inherit } from '../../broker/placement/shard-map.ts';
-import type { StoreReads } from '../../broker/runtime/contract.ts';
 import { isSplitPending } from '../../broker/runtime/split/split-progress.ts';
 import type { Store } from '../../broker/runtime/store.ts';
-import { LocalStoreReads } from '../../broker/runtime/store-reads.ts';
+import { StoreReads } from '../../broker/runtime/store-reads.ts';
 import { TRANSIENT_REASONS, ParleyError } from '../../core/errors.ts';
 import type { ReplicaId } from '../../core/ids.ts';
 import { createCounters, type Counters } from './counters.ts';
@@ -192,7 +191,7 @@ export function createReplicaReads(store: Store): StoreReads {
   const { map, residency, blockReads, budget, units } = store;
   if (residency === undefined || blockReads === undefined)
     throw new TypeError('it has not started');
-  return new LocalStoreReads({
+  return new StoreReads({
     state: store.options.storage.state,
     map,
     residency,

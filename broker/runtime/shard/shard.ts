@@ -23,13 +23,9 @@ import type { ConversationMachine } from '../../conversation/contract.ts';
 import type { Owner } from '../../placement/owner.ts';
 import type { Responder } from '../commands/pending-responses.ts';
 import { detachRows } from '../commands/attached-rows.ts';
-import type { CommandArena } from '../commands/command-arena.ts';
-import type { CommandLoader } from '../commands/command-loader.ts';
-import { InFlightCommands } from '../commands/in-flight-commands.ts';
+import { InFlightCommands, type InFlightCommandsOptions } from '../commands/in-flight-commands.ts';
 import { REJECTIONS, toRejectionError, type RejectionKind } from '../commands/rejections.ts';
-import type { StoreBudget } from '../commands/store-budget.ts';
 import type { ShardLogEntry, ShardLog, ShardLogEvents } from '../log/shard-log.ts';
-import type { StampClock } from '../log/stamp-clock.ts';
 import { AppliedSpans } from './applied-spans.ts';
 import { ReadRounds } from './read-rounds.ts';
 import type { ShardEffects } from './shard-effects.ts';
@@ -59,16 +55,11 @@ export interface ApplyFault {
   readonly unacknowledgedTerm: number;
 }
 
-export interface ShardOptions {
-  readonly shard: number;
+export interface ShardOptions extends InFlightCommandsOptions {
   readonly machine: ConversationMachine;
   readonly accounts: AccountMachine;
   readonly owner: Owner;
-  readonly needs: CommandLoader;
   readonly effects: ShardEffects;
-  readonly arena: CommandArena;
-  readonly budget: StoreBudget;
-  readonly stamps: StampClock;
   readonly log: Logger;
   /** Schedules the store's next iteration. Called when there is something to propose or apply. */
   readonly schedule: () => void;

@@ -9,12 +9,13 @@ import type { StateStore } from '../../../storage-engine/contract.ts';
 import { getBucket } from '../../../storage-engine/keys.ts';
 import type { ConversationView } from '../../conversation/contract.ts';
 import { decodeOverlay } from '../../conversation/overlay.ts';
-import type { CurrentRow, StoreReads } from '../contract.ts';
+import type { CurrentRow } from '../contract.ts';
 import { scanConversations } from '../peers/shard-content.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import type { StoreLimits } from '../store-options.ts';
 import { ignoreArchiveError } from '../archive/archive-error.ts';
 import { ParleyError, TRANSIENT_REASONS } from '../../../core/errors.ts';
+import type { StoreReads } from '../store-reads.ts';
 
 /** The number of rows to scan or trim at a time. */
 const ROWS_AT_ONCE = 256;

@@ -8,18 +8,12 @@
  * so it is resent whenever a feed resumes, and a last time after about five minutes. The number of resends is limited
  * because a marker that changes nothing has no receipt.
  */
+import type { ReportedMarker } from '../../../api/methods/contract.ts';
 import { EMPTY } from '../../../core/bytes.ts';
 import { MARKER_INTERVAL_MS, MARKERS_PER_REPORT_MAX } from '../../../api/validation/limits.ts';
 import { encodeMarkerCommand } from '../../../api/conversations/mark-command.ts';
 
-export interface Marker {
-  readonly conversation: Uint8Array;
-  readonly conversationId: string;
-  readonly deliveredThrough: number;
-  readonly readThrough: number;
-}
-
-export type MarkerPositions = Pick<Marker, 'deliveredThrough' | 'readThrough'>;
+export type MarkerPositions = Pick<ReportedMarker, 'deliveredThrough' | 'readThrough'>;
 
 interface MarkerState {
   /** Empty until this connection reports a marker. */
@@ -64,7 +58,7 @@ export class MarkerCoalescer {
 
   /** Returns the command if the marker may be sent immediately. Otherwise the marker is either queued or redundant. */
   offer(
-    mark: Marker,
+    mark: ReportedMarker,
     caller: Uint8Array,
     intervalMs: number,
     nowMs: number,

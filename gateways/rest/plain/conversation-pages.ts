@@ -4,6 +4,7 @@
  * can stop scanning that list as soon as none of the remaining entries could belong on the page.
  */
 import { PAGE_DEFAULT, PAGE_MAX } from '../../../api/validation/limits.ts';
+import type { TimePosition } from '../../../core/time-pages.ts';
 import { asList, asNumber, asObject, asString, type Json } from './columns.ts';
 
 interface PageRequest {
@@ -12,12 +13,7 @@ interface PageRequest {
   readonly pageToken: string;
 }
 
-interface SortKey {
-  readonly timeMs: number;
-  readonly id: string;
-}
-
-interface Entry extends SortKey {
+interface Entry extends TimePosition {
   readonly conversation: Json;
   /** The Sync.ListConversations page that the conversation came from. */
   readonly source: { readonly number: number; readonly token: string };
@@ -61,7 +57,7 @@ export async function pageByLastMessage(
 }
 
 /** A conversation without messages is sorted by its creation time. */
-function getSortKey(conversation: Json): SortKey {
+function getSortKey(conversation: Json): TimePosition {
   const timeMs = asObject(conversation['lastMessage'])['timeMs'] ?? conversation['createTimeMs'];
   return {
     timeMs: Math.min(asNumber(timeMs), asNumber(conversation['updateTimeMs'])),
@@ -69,6 +65,6 @@ function getSortKey(conversation: Json): SortKey {
   };
 }
 
-function compareNewestFirst(a: SortKey, b: SortKey): number {
+function compareNewestFirst(a: TimePosition, b: TimePosition): number {
   return b.timeMs - a.timeMs || Number(a.id > b.id) - Number(a.id < b.id);
 }

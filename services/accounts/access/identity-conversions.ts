@@ -1,8 +1,7 @@
 /** Conversions between the public API types and the identity service's types. */
 import { ParleyError } from '../../../core/errors.ts';
 import { parseId, type DeviceId, type SessionId, type UserId } from '../../../core/ids.ts';
-import type { IdentityContext } from '../../../api/routines/ports.ts';
-import type { Caller as SessionCaller } from '../../../api/methods/caller.ts';
+import type { Caller as SessionCaller, CallerContext } from '../../../api/methods/caller.ts';
 import type { Fields, Plain } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/client/v1/users_pb.ts';
 import type * as types from '../../../proto/gen/parley/v1/types_pb.ts';
@@ -24,7 +23,7 @@ export function toIdentityCaller(
   };
 }
 
-export function requireCaller(context: IdentityContext): Caller {
+export function requireCaller(context: CallerContext): Caller {
   if (context.caller === undefined) throw new ParleyError('TOKEN_INVALID', 'sign in first');
   return toIdentityCaller(context.caller);
 }

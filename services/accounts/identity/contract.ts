@@ -1,4 +1,5 @@
 /** The identity service's requests and resources: accounts, sign-in, sessions, devices, profiles and tokens. */
+import type { DisclosedContent } from '../../../api/routines/routine.ts';
 import type { QuietDay } from '../../../core/quiet-time.ts';
 import type { ApplicationId } from '../../../core/application.ts';
 import type { CONTACT_STATES } from '../../../core/field-limits.ts';
@@ -191,13 +192,6 @@ export interface ReportedMessage {
 
 /** Whether the sender signed the message. `unknown` means that this cannot be verified because the sender's keys have changed. */
 export type SignatureStatus = 'holds' | 'fails' | 'unknown';
-
-/** The content of an encrypted message as disclosed by a reader's device, and the context that its encryption was bound to. */
-export interface DisclosedContent {
-  readonly bound: string;
-  readonly content: Uint8Array;
-  readonly signature: Uint8Array;
-}
 
 export interface ReportRequest {
   /** A UUID chosen by the reporter. Requests with the same ID refer to the same report. */

@@ -4,7 +4,8 @@
  * and the message's position.
  */
 import { createHash, createPublicKey, verify } from 'node:crypto';
-import type { SignatureStatus, DisclosedContent } from './contract.ts';
+import type { DisclosedContent } from '../../../api/routines/routine.ts';
+import type { SignatureStatus } from './contract.ts';
 import type { AccountKeys } from './key-types.ts';
 
 const SIGNED = 'parley message 1|';

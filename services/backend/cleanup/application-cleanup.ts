@@ -6,7 +6,7 @@ import { encodeId, parseId, type UserId } from '../../../core/ids.ts';
 import { ApplicationCleaner, type ApplicationData } from '../../accounts/applications/cleaner.ts';
 import type { IdResolver } from '../../accounts/applications/id-resolver.ts';
 import type { PrivacyOperations } from '../../accounts/privacy/contract.ts';
-import type { ApplicationConversations } from '../../indexes/queries/contract.ts';
+import type { ConversationIndex } from '../../indexes/queries/conversation-index.ts';
 import type { MediaService } from '../../media/media.ts';
 import { ConversationStore } from '../server-api/conversation-store.ts';
 import type { NodeContext } from '../../../platform/service/descriptor.ts';
@@ -22,7 +22,7 @@ interface CleanupOptions extends NodeContext {
   readonly audit: AuditLog;
   readonly services: {
     readonly privacy: PrivacyOperations;
-    readonly queries: ApplicationConversations;
+    readonly queries: Pick<ConversationIndex, 'listAll'>;
   };
 }
 

@@ -2,13 +2,14 @@
  * The `action-events` topic: abuse reports, and presses of the buttons on system messages. Each event is encrypted at
  * rest and stored under the user who acted, so erasing that user deletes it. A retried request has the same event ID.
  */
+import type { SystemButtonPress } from '../../../api/routines/routine.ts';
 import { text, utf8 } from '../../../core/bytes.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
 import type { IdResolver } from '../../accounts/applications/id-resolver.ts';
 import { toUuid } from '../../../platform/database/rows.ts';
 import type { ReportRow } from '../../accounts/identity/adapters/pg-reports.ts';
 import type { KeyWrap } from '../../accounts/identity/ports.ts';
-import { ACTION_TOPIC, type ButtonPress, type SourceEvent } from './contract.ts';
+import { ACTION_TOPIC, type SourceEvent } from './contract.ts';
 import { deriveEventId } from './event-id.ts';
 import type { EventTables, RecordedEvent } from './event-tables.ts';
 import { toStringFields } from './log-events.ts';
@@ -30,7 +31,7 @@ export class ActionEvents {
     this.#options = options;
   }
 
-  async recordButtonPress(press: ButtonPress): Promise<void> {
+  async recordButtonPress(press: SystemButtonPress): Promise<void> {
     const { conversationId, sequence, userId, buttonId, label, requestId } = press;
     const [conversation] = (
       await this.#options.ids.resolveConversations([conversationId])

@@ -1,4 +1,5 @@
 /** Types for the topics that other services consume, including their events, readers and sources. */
+import type { SystemButtonPress } from '../../../api/routines/routine.ts';
 import type { ApplicationId } from '../../../core/application.ts';
 import type { JobKind } from '../../../platform/jobs/job.ts';
 import type { Plain } from '../../../proto/codec.ts';
@@ -29,15 +30,6 @@ export interface TopicEvent {
 export interface SourceEvent extends TopicEvent {
   /** Its `type` is empty if the shard's leader runs an older version. */
   readonly conversation?: ConversationIds;
-}
-
-export interface ButtonPress {
-  readonly conversationId: string;
-  readonly sequence: number;
-  readonly userId: string;
-  readonly buttonId: string;
-  readonly label: string;
-  readonly requestId: string;
 }
 
 export interface TopicPage {
@@ -107,7 +99,7 @@ export interface ShardLogs {
  */
 export interface TopicCalls {
   /** The caller must have checked that the user can see the button. */
-  recordButtonPress(press: ButtonPress): Promise<void>;
+  recordButtonPress(press: SystemButtonPress): Promise<void>;
   recordReport(reportId: string): Promise<void>;
   listTopics(serviceToken: string): Promise<readonly string[]>;
   readTopic(

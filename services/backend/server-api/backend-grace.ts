@@ -17,7 +17,7 @@ import { invariant } from '../../../core/invariant.ts';
 import { SYSTEM_USER, SYSTEM_USER_ID } from '../../../core/system-user.ts';
 import type { Revocation, ServiceToken } from '../../accounts/identity/contract.ts';
 import type { IdentityService } from '../../accounts/identity/identity.ts';
-import type { ResolvedUser, UserFallback } from './contract.ts';
+import type { ResolvedUser } from './contract.ts';
 import { GraceRevocations } from '../../accounts/access/grace-revocations.ts';
 import { GRACE_MS } from '../../accounts/access/token-grace.ts';
 
@@ -43,7 +43,8 @@ const UNCONFIRMED_MS = 30_000;
 /** Polls overlap by this much, to allow for a slow write and for another node's clock being behind. */
 const LATE_MS = 60_000;
 
-export class BackendGrace implements UserFallback {
+/** Remembers users, so that sends can resolve them while the accounts database is unavailable. */
+export class BackendGrace {
   readonly #options: BackendGraceOptions;
   /** By the token's hash. A revoked token stays, because only a definite rejection ends its open streams. */
   readonly #tokens = new BoundedMap<string, ServiceToken | 'revoked'>(TOKENS_MAX);
@@ -95,6 +96,7 @@ export class BackendGrace implements UserFallback {
     });
   }
 
+  /** Pass undefined if the reference no longer names a user. */
   remember(reference: string, user: ResolvedUser | undefined): void {
     if (user === undefined || user.isDisabled) {
       if (user !== undefined) this.forgetUser(user.userId);

@@ -1,11 +1,9 @@
 /** The interfaces between the dispatcher of the server-side API and its handlers. */
 import type { MessageShape } from '@bufbuild/protobuf';
-import type { ParleyError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
 import type { Fields, Plain } from '../../../proto/codec.ts';
 import type { ServerService } from '../../../proto/gen/parley/server/v1/server_pb.ts';
 import type { Application } from '../../accounts/applications/contract.ts';
-import type { ApplicationScope } from '../../accounts/identity/app-users/app-user-rules.ts';
 import type { ServiceScope } from '../../accounts/identity/contract.ts';
 import type { ServerApiCall } from '../../../api/routines/ports.ts';
 
@@ -81,30 +79,4 @@ export interface ResolvedUser {
   readonly isGuest: boolean;
   /** False for a workspace account. */
   readonly isAppUser: boolean;
-}
-
-/** Remembers users, so that sends can resolve them while the accounts database is unavailable. */
-export interface UserFallback {
-  /** Pass undefined if the reference no longer names a user. */
-  remember(reference: string, user: ResolvedUser | undefined): void;
-  forgetUser(userId: UserId): void;
-  resolve(
-    references: readonly string[],
-    lookUp: () => Promise<readonly (ResolvedUser | ParleyError)[]>,
-  ): Promise<readonly (ResolvedUser | ParleyError)[]>;
-}
-
-/** Translates user references, which are an application's own IDs or `parley:usr_…`. Results are in request order. */
-export interface UserReferences {
-  /** Returns USER_UNKNOWN or BAD_FIELD in place of a user who cannot be resolved or is outside the application. */
-  resolve(
-    references: readonly string[],
-    application: ApplicationScope,
-  ): Promise<readonly (ResolvedUser | ParleyError)[]>;
-  /** Like `resolve`, but uses remembered users during a database outage. */
-  resolveForSend(
-    references: readonly string[],
-    application: ApplicationScope,
-  ): Promise<readonly (ResolvedUser | ParleyError)[]>;
-  format(userIds: readonly UserId[], application: ApplicationScope): Promise<readonly string[]>;
 }

@@ -10,7 +10,7 @@ import type {
   ConversationResult,
   UpsertConversationRequest,
 } from '../../../proto/gen/parley/server/v1/server_pb.ts';
-import type { ServerCallContext, ServerHandlers, UserReferences } from './contract.ts';
+import type { ServerCallContext, ServerHandlers } from './contract.ts';
 import { unknownConversationError, type ConversationStore } from './conversation-store.ts';
 import { parseGroupFields } from './group-fields.ts';
 import { parseMember, type GroupMembers } from './group-members.ts';
@@ -35,6 +35,7 @@ import {
 } from '../../../api/routines/channel-operations.ts';
 import type { DetailsAnswer } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 import { mapChunks } from '../../../platform/system/time-slices.ts';
+import type { UserDirectory } from './user-directory.ts';
 
 interface ConversationDependencies {
   readonly access: ConversationAccess;
@@ -45,7 +46,7 @@ interface ConversationDependencies {
   readonly store: ConversationStore;
   readonly channelNames: NameReservations;
   readonly members: GroupMembers;
-  readonly users: UserReferences;
+  readonly users: UserDirectory;
 }
 
 type Details = Plain<DetailsAnswer> | undefined;

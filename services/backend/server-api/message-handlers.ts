@@ -8,7 +8,7 @@ import type {
   SendResult,
 } from '../../../proto/gen/parley/server/v1/server_pb.ts';
 import type { BackendFiles } from './backend-files.ts';
-import type { ServerCallContext, ServerHandlers, UserReferences } from './contract.ts';
+import type { ServerCallContext, ServerHandlers } from './contract.ts';
 import type { ConversationAccess } from './conversation-access.ts';
 import type { ConversationStore } from './conversation-store.ts';
 import type { MessageSender } from './message-sender.ts';
@@ -17,13 +17,14 @@ import { checkBatch, toFailedItem } from './request-rules.ts';
 import { formatUsers, loadUsers, type UserLookup } from './request-targets.ts';
 import { listSendUsers, resolveSend } from './send-request.ts';
 import { mapChunks, mapInSlices } from '../../../platform/system/time-slices.ts';
+import type { UserDirectory } from './user-directory.ts';
 
 interface MessageDependencies {
   readonly access: ConversationAccess;
   readonly files: BackendFiles;
   readonly store: ConversationStore;
   readonly sender: MessageSender;
-  readonly users: UserReferences;
+  readonly users: UserDirectory;
 }
 
 export function createMessageHandlers(

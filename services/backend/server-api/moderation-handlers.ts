@@ -8,20 +8,21 @@ import type {
   BanMemberRequest,
   Restriction,
 } from '../../../proto/gen/parley/server/v1/server_pb.ts';
-import type { ServerCallContext, ServerHandlers, UserReferences } from './contract.ts';
+import type { ServerCallContext, ServerHandlers } from './contract.ts';
 import type { ConversationStore } from './conversation-store.ts';
 import type { GroupMembers } from './group-members.ts';
 import type { MessageSender } from './message-sender.ts';
 import { decodeReference } from './request-rules.ts';
 import { formatUsers, loadUser } from './request-targets.ts';
 import type { ConversationAccess } from './conversation-access.ts';
+import type { UserDirectory } from './user-directory.ts';
 
 interface ModerationDependencies {
   readonly access: ConversationAccess;
   readonly store: ConversationStore;
   readonly members: GroupMembers;
   readonly sender: MessageSender;
-  readonly users: UserReferences;
+  readonly users: UserDirectory;
   readonly clock: Clock;
 }
 

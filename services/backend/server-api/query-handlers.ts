@@ -16,17 +16,18 @@ import type {
 } from '../../indexes/queries/contract.ts';
 import { toEntry } from '../../indexes/queries/conversation-source.ts';
 import { parseFilterTerms } from '../../indexes/queries/terms.ts';
-import type { ServerCallContext, ServerHandlers, UserReferences } from './contract.ts';
+import type { ServerCallContext, ServerHandlers } from './contract.ts';
 import type { ConversationAccess } from './conversation-access.ts';
 import { toServerConversation } from './conversation-resource.ts';
 import type { ConversationStore } from './conversation-store.ts';
 import { loadUser } from './request-targets.ts';
 import { mapChunks } from '../../../platform/system/time-slices.ts';
+import type { UserDirectory } from './user-directory.ts';
 
 export interface QueryDependencies {
   readonly store: ConversationStore;
   readonly access: ConversationAccess;
-  readonly users: UserReferences;
+  readonly users: UserDirectory;
   readonly index: ConversationFinder;
 }
 

@@ -3,8 +3,9 @@ import { ParleyError } from '../../../core/errors.ts';
 import { parseId, type UserId } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
 import { splitIntoChunks } from '../../../core/chunks.ts';
-import type { ResolvedUser, ServerCallContext, UserReferences } from './contract.ts';
+import type { ResolvedUser, ServerCallContext } from './contract.ts';
 import { PARLEY_PREFIX } from './request-rules.ts';
+import type { UserDirectory } from './user-directory.ts';
 
 export interface TargetUser extends ResolvedUser {
   readonly raw: Uint8Array;
@@ -24,7 +25,7 @@ export function formatConversation({
 
 /** Loads all users of a request at once, so that a batch does not query the database for each item. */
 export async function loadUsers(
-  users: Pick<UserReferences, 'resolve'>,
+  users: Pick<UserDirectory, 'resolve'>,
   references: readonly string[],
   call: ServerCallContext,
 ): Promise<UserLookup> {
@@ -43,7 +44,7 @@ export async function loadUsers(
 }
 
 export async function loadUser(
-  users: UserReferences,
+  users: UserDirectory,
   reference: string,
   call: ServerCallContext,
 ): Promise<TargetUser> {
@@ -58,7 +59,7 @@ export function requireAccount(user: TargetUser, field: string): TargetUser {
 
 /** Maps user IDs that the broker returned to references. */
 export async function formatUsers(
-  users: UserReferences,
+  users: UserDirectory,
   userIds: readonly string[],
   call: Pick<ServerCallContext, 'application'>,
 ): Promise<Record<string, string>> {

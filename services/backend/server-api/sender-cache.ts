@@ -4,10 +4,11 @@ import type { Clock, Timers } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { invariant } from '../../../core/invariant.ts';
 import type { Application } from '../../accounts/applications/contract.ts';
-import type { ResolvedUser, UserReferences } from './contract.ts';
+import type { ResolvedUser } from './contract.ts';
+import type { UserDirectory } from './user-directory.ts';
 
 export interface SenderCacheOptions {
-  readonly users: UserReferences;
+  readonly users: UserDirectory;
   readonly clock: Clock;
   readonly timers: Timers;
 }

@@ -8,16 +8,17 @@ import { UNREADABLE } from '../../../api/routines/read-message.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { UnreadConversation } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 import { splitIntoChunks } from '../../../core/chunks.ts';
-import type { ServerCallContext, ServerHandlers, UserReferences } from './contract.ts';
+import type { ServerCallContext, ServerHandlers } from './contract.ts';
 import type { ConversationAccess } from './conversation-access.ts';
 import type { ConversationStore } from './conversation-store.ts';
 import { selectUnreadPage } from './pages.ts';
 import { formatConversation, loadUser, type TargetUser } from './request-targets.ts';
+import type { UserDirectory } from './user-directory.ts';
 
 interface UnreadDependencies {
   readonly store: ConversationStore;
   readonly access: ConversationAccess;
-  readonly users: UserReferences;
+  readonly users: UserDirectory;
 }
 
 const CHECKS_AT_ONCE = 32;

@@ -11,15 +11,17 @@ import {
 } from '../../accounts/identity/app-users/app-user-rules.ts';
 import type { AppUsers } from '../../accounts/identity/app-users/app-users.ts';
 import type { AccountRow } from '../../accounts/identity/ports.ts';
-import type { ResolvedUser, UserFallback, UserReferences } from './contract.ts';
+import type { BackendGrace } from './backend-grace.ts';
+import type { ResolvedUser } from './contract.ts';
 import { PARLEY_PREFIX } from './request-rules.ts';
 import { mapChunks, mapInSlices } from '../../../platform/system/time-slices.ts';
 
-export class UserDirectory implements UserReferences {
+/** Translates user references, which are an application's own IDs or `parley:usr_…`. Results are in request order. */
+export class UserDirectory {
   readonly #appUsers: AppUsers;
-  readonly fallback: UserFallback;
+  readonly fallback: BackendGrace;
 
-  constructor(appUsers: AppUsers, fallback: UserFallback) {
+  constructor(appUsers: AppUsers, fallback: BackendGrace) {
     this.fallback = fallback;
     this.#appUsers = appUsers;
   }
@@ -55,6 +57,7 @@ export class UserDirectory implements UserReferences {
     });
   }
 
+  /** Returns USER_UNKNOWN or BAD_FIELD in place of a user who cannot be resolved or is outside the application. */
   async resolve(
     references: readonly string[],
     application: ApplicationScope,
@@ -64,6 +67,7 @@ export class UserDirectory implements UserReferences {
     );
   }
 
+  /** Like `resolve`, but uses remembered users during a database outage. */
   async resolveForSend(
     references: readonly string[],
     application: ApplicationScope,

@@ -2,14 +2,6 @@
 import type { ApplicationId } from '../../../core/application.ts';
 import type { JobKind } from '../../../platform/jobs/job.ts';
 
-export interface ApplicationConversations {
-  /**
-   * Yields the raw IDs of all of a named application's conversations, including DMs, in batches that can overlap. It reads the broker,
-   * so it does not depend on the index being current. It throws while a shard has no leader.
-   */
-  listAll(application: ApplicationId): AsyncGenerator<readonly Uint8Array[]>;
-}
-
 /** The state of an application's conversation that queries can select. */
 export interface ConversationEntry {
   readonly conversation: Uint8Array;

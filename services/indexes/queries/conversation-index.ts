@@ -5,12 +5,7 @@ import { migrate } from '../../../platform/database/migrate.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import type { Job } from '../../../platform/jobs/job.ts';
 import { TriggeredJob } from '../../../platform/jobs/triggered-job.ts';
-import {
-  type ApplicationConversations,
-  type ConversationFinder,
-  type ConversationQuery,
-  QUERY_INDEX_JOB,
-} from './contract.ts';
+import { type ConversationFinder, type ConversationQuery, QUERY_INDEX_JOB } from './contract.ts';
 import { IndexWorker, type IndexWorkerOptions } from './index-worker.ts';
 import { MIGRATIONS, SCHEMA } from './query-schema.ts';
 import type { NodeContext } from '../../../platform/service/descriptor.ts';
@@ -25,7 +20,7 @@ interface ConversationIndexOptions extends NodeContext {
 const IN_USE = `pg_namespace where nspname = '${SCHEMA}'`;
 const LOCK_MS = 10_000;
 
-export class ConversationIndex implements ConversationFinder, ApplicationConversations {
+export class ConversationIndex implements ConversationFinder {
   readonly #options: ConversationIndexOptions & IndexWorkerOptions;
   readonly jobs: readonly [Job];
   #starting: Promise<IndexWorker> | undefined;
@@ -49,6 +44,10 @@ export class ConversationIndex implements ConversationFinder, ApplicationConvers
     this.#worker?.markChanged(conversation);
   }
 
+  /**
+   * Yields the raw IDs of all of a named application's conversations, including DMs, in batches that can overlap. It reads the broker,
+   * so it does not depend on the index being current. It throws while a shard has no leader.
+   */
   listAll(application: ApplicationId): AsyncGenerator<readonly Uint8Array[]> {
     return this.#options.source.listAll(application);
   }

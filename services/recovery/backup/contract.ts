@@ -11,19 +11,11 @@
  *   leases/*.seen-by-*      when another node first read that lease
  *   node-<node>/            the same layout, with backups of one cluster node alone
  */
+import type { SnapshotFiles } from '../../../broker/runtime/snapshots/contract.ts';
 import type { JobKind } from '../../../platform/jobs/job.ts';
 
 /** A directory or a bucket. Names are relative paths that use `/` as the separator. */
-export interface BackupStorage {
-  /** A human-readable label. Does not contain secrets. */
-  readonly label: string;
-  /** Returns undefined if the file does not exist. */
-  read(name: string): Promise<Uint8Array | undefined>;
-  /** Writes the file atomically. It is durable after `settle`. */
-  write(name: string, bytes: Uint8Array): Promise<void>;
-  settle(): Promise<void>;
-  /** Removes the file. Does nothing if it does not exist. */
-  remove(name: string): Promise<void>;
+export interface BackupStorage extends SnapshotFiles {
   /** Lists all files under a folder in any order, including partially written files, which have different names. */
   list(folder: string): AsyncIterable<StoredFile>;
 }

@@ -4,25 +4,21 @@
  * pending for them.
  */
 import { hex, sameBytes } from '../../../core/bytes.ts';
-import type { Clock, Timers } from '../../../core/clock.ts';
-import { gauge, type MetricSample, type Logger } from '../../../core/observe.ts';
+import type { Clock } from '../../../core/clock.ts';
+import { gauge, type MetricSample } from '../../../core/observe.ts';
 import { ignoreQuarantined } from '../../../core/quarantine-error.ts';
 import type { Consumer, ShardChanges, ShardFailures } from '../../../platform/journal/contract.ts';
 import { runEach } from '../../../platform/jobs/run-each.ts';
-import { BotLane } from './bot-lane.ts';
-import type { CallbackBot, PostCallback, Poster, UserChats } from './contract.ts';
+import { BotLane, type LaneDependencies } from './bot-lane.ts';
+import type { CallbackBot, Poster } from './contract.ts';
 
-interface DispatcherDependencies {
-  readonly chats: UserChats;
-  readonly post: PostCallback;
+interface DispatcherDependencies extends LaneDependencies {
   readonly listPosters: () => Promise<readonly Poster[]>;
   readonly listCallbackBots: () => Promise<readonly CallbackBot[]>;
   /** Shards that this worker follows. */
   readonly getShards: () => readonly number[];
   readonly getShard: (conversation: Uint8Array) => number;
   readonly clock: Clock;
-  readonly timers: Timers;
-  readonly log: Logger;
 }
 
 interface BotState {

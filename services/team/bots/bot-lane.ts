@@ -16,7 +16,7 @@ import { ServerFrameSchema } from '../../../proto/gen/parley/client/v1/session_p
 import type { Row } from '../../../proto/gen/parley/v1/types_pb.ts';
 import { type CallbackBot, type PostCallback, type UserChats, BOT_JOB } from './contract.ts';
 
-interface LaneDependencies {
+export interface LaneDependencies {
   readonly chats: UserChats;
   readonly post: PostCallback;
   readonly timers: Timers;

@@ -2,17 +2,6 @@
 import type { FactorKind } from '../adapters/pg-factors.ts';
 import type { DeviceInput, SignInResult } from '../contract.ts';
 
-/** The information that a sign-in page needs before the user is authenticated. */
-export interface SignInMethods {
-  readonly passwords: boolean;
-  /** The SSO provider. `name` is its button label, or '' if the operator did not set one. */
-  readonly provider?: { readonly name: string };
-  /** True if the server can send email, such as password reset links. */
-  readonly emails: boolean;
-  /** New accounts need an email address in one of these domains. If empty, no address is required. */
-  readonly signupDomains: readonly string[];
-}
-
 /** The provider's page to open in the browser. Use `ticket` to continue the sign-in afterward. */
 export interface ProviderPage {
   readonly ticket: string;

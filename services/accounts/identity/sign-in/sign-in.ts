@@ -3,6 +3,7 @@
  * creates the session.
  */
 import { randomBytes } from 'node:crypto';
+import type { SignInMethods } from '../../../../api/routines/ports.ts';
 import { ParleyError } from '../../../../core/errors.ts';
 import { decodeUuid } from '../../../../core/ids.ts';
 import type { AccountAudit } from '../account-audit.ts';
@@ -17,7 +18,6 @@ import type {
   AccountSignInMethods,
   PasskeyChallenge,
   ProviderPage,
-  SignInMethods,
 } from './contract.ts';
 import { buildFactorAddedEmail } from './email-templates.ts';
 import {
