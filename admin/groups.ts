@@ -2,7 +2,7 @@
 import { BUILT_IN } from '../core/application.ts';
 import type { Clock } from '../core/clock.ts';
 import { hex } from '../core/bytes.ts';
-import { ParleyError, toParleyError } from '../core/errors.ts';
+import { ParleyError, toParleyError, fieldError } from '../core/errors.ts';
 import { encodeId, parseId, splitRawIds } from '../core/ids.ts';
 import { countShards, type ShardCount } from '../core/shard-count.ts';
 import type { Fields, Plain } from '../proto/codec.ts';
@@ -179,9 +179,7 @@ function parseCursor(text: string): ListCursor {
   if (text === '') return shardStartCursor(0);
   const [, shard, through, after = ''] = PLACE.exec(text) ?? [];
   if (shard === undefined)
-    throw new ParleyError('BAD_FIELD', 'after must be the `next` value of a previous response', {
-      field: 'after',
-    });
+    throw fieldError('after', 'after must be the `next` value of a previous response');
   const last = after === 'all' ? undefined : new Uint8Array(Buffer.from(after, 'hex'));
   return { shard: Number(shard), through: Number(through), after: last };
 }

@@ -1,5 +1,5 @@
 /** The admin.v1 handlers for account erasure, message retention and holds. */
-import { ParleyError } from '../core/errors.ts';
+import { ParleyError, fieldError } from '../core/errors.ts';
 import type { Fields } from '../proto/codec.ts';
 import type * as pb from '../proto/gen/parley/admin/v1/privacy_pb.ts';
 import type { Administration } from '../services/accounts/identity/administration.ts';
@@ -73,9 +73,7 @@ export function privacyHandlers({
     keepMessages: async ({ conversationId, keepMs }) => {
       const work = requireWorker();
       if (keepMs !== 0 && (keepMs < HOUR_MS || keepMs > KEEP_MS_MAX))
-        throw new ParleyError('BAD_FIELD', 'the retention period must be at least one hour', {
-          field: 'keepMs',
-        });
+        throw fieldError('keepMs', 'the retention period must be at least one hour');
       return { changed: await work.setRetention(conversationId, keepMs) };
     },
     addHold: async ({ of, ...request }) => {

@@ -49,6 +49,16 @@ export function fieldError(field: string, message: string): ParleyError {
   return new ParleyError('BAD_FIELD', message, { field });
 }
 
+/** Returns an error that tells the caller how long to wait before a retry. */
+export function retryError(reason: Reason, message: string, retryAfterMs = 1000): ParleyError {
+  return new ParleyError(reason, message, {}, { retryAfterMs });
+}
+
+/** Returns an error that keeps the original failure as its cause. */
+export function wrapError(reason: Reason, message: string, cause: unknown): ParleyError {
+  return new ParleyError(reason, message, {}, { cause });
+}
+
 export function getReasonRule(reason: Reason): ReasonRule {
   return REASONS[reason];
 }

@@ -21,6 +21,7 @@ import type { Stores } from '../api/store-client/stores.ts';
 import { NodeDirectory } from '../services/accounts/applications/node-directory.ts';
 import { AuditWriter } from '../services/accounts/audit/audit-writer.ts';
 import type { VerificationKeys } from '../services/accounts/identity/contract.ts';
+import { Media, type MediaService, type MediaReader } from '../services/media/media.ts';
 import { openKeyFile, type KeyEncryptionKey } from '../storage-engine/key-file.ts';
 import { loadRocks } from '../storage-engine/rocks.ts';
 import { recordSplit, warnIfShardsIgnored } from '../platform/data-directory/shard-count.ts';
@@ -55,10 +56,9 @@ import type { HealthPort } from './health-port.ts';
 import { Members } from '../admin/members.ts';
 import { hasMarker, pinNodeNumber, removeMarker } from '../cluster/membership/cluster-discovery.ts';
 import { createSecretWrap, type SecretWrap } from '../platform/data-directory/key-wrap.ts';
-import { DeferredAccounts } from './accounts/deferred-accounts.ts';
+import { DeferredAccounts, createDeferredProxy } from './accounts/deferred-accounts.ts';
 import { StoreGuard } from '../services/recovery/ownership/store-guard.ts';
 import { NodeSettings } from './live/node-settings.ts';
-import { createMediaProxy } from '../services/media/media-proxy.ts';
 import { MainStores, type MainStoresOptions } from '../cluster/links/main-stores.ts';
 import { MetricsPage, collectWithTimeout } from './monitoring/metrics.ts';
 import { buildGatewayOptions, buildStoreOptions } from './threads/node-options.ts';
@@ -114,8 +114,10 @@ export class ParleyNode {
   #grpc: GrpcFrontend | undefined;
   readonly #workers = new Workers();
   #backups: Backups | undefined;
-  readonly #files = createMediaProxy(() =>
-    this.#accounts?.opened ? this.#workers.running.media?.service : undefined,
+  readonly #files = createDeferredProxy<MediaService & MediaReader>(
+    Media,
+    () => (this.#accounts?.opened ? this.#workers.running.media?.service : undefined),
+    'file lookups are temporarily unavailable',
   );
   #keyFile: KeyEncryptionKey | undefined;
   /** Used by a node that runs workers but does not serve clients. */

@@ -1,6 +1,6 @@
 /** Bounds the number and duration of open calls that need no token, such as reflection streams and health watches. */
 import type { Timers } from '../../core/clock.ts';
-import { ParleyError } from '../../core/errors.ts';
+import { retryError } from '../../core/errors.ts';
 
 export interface OpenCall {
   /** Calls back once the transport has released the call. */
@@ -32,11 +32,9 @@ export class AnonymousCalls {
   admit(address: string, call: OpenCall): void {
     const { name, totalMax, perAddressMax, lifetimeMs } = this.#limits;
     if (this.#total >= totalMax || (this.#byAddress.get(address) ?? 0) >= perAddressMax)
-      throw new ParleyError(
+      throw retryError(
         'OVERLOADED',
         `too many ${name} are open (at most ${perAddressMax} per address and ${totalMax} in total): close some, or retry later`,
-        {},
-        { retryAfterMs: 1000 },
       );
     this.#count(address, 1);
     const deadline =

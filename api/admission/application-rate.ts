@@ -1,6 +1,6 @@
 /** An application's per-minute limit. Its tokens are counted separately, so that users cannot lock out the backend. */
 import type { ApplicationId } from '../../core/application.ts';
-import { ParleyError } from '../../core/errors.ts';
+import { retryError, type ParleyError } from '../../core/errors.ts';
 import type { PolicyContext } from '../roles/confinement.ts';
 import type { RateLimits } from './rate-limits.ts';
 
@@ -33,10 +33,9 @@ export function countApplicationRequest(
 }
 
 function rateLimitedError(callers: string, quota: number, resetMs: number): ParleyError {
-  return new ParleyError(
+  return retryError(
     'RATE_LIMITED',
     `the application's limit of ${quota} requests per minute for ${callers} was reached: retry later, or have the operator raise the limit`,
-    {},
-    { retryAfterMs: Math.ceil(resetMs) },
+    Math.ceil(resetMs),
   );
 }

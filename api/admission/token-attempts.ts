@@ -6,7 +6,7 @@
 import { hash } from 'node:crypto';
 import { BoundedSet } from '../../core/bounded-map.ts';
 import type { Clock } from '../../core/clock.ts';
-import { ParleyError } from '../../core/errors.ts';
+import { ParleyError, retryError } from '../../core/errors.ts';
 import type { SharedTable } from '../../core/shared-table.ts';
 import type { NodeLimits } from './node-limits.ts';
 import type { RateLimiter } from './request-rate.ts';
@@ -77,11 +77,10 @@ export class TokenAttempts {
       failures,
     );
     if (isGranted) return;
-    throw new ParleyError(
+    throw retryError(
       'RATE_LIMITED',
       'too many invalid tokens from this address: check the token, and retry later',
-      {},
-      { retryAfterMs: Math.ceil(resetMs) },
+      Math.ceil(resetMs),
     );
   }
 }

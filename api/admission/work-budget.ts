@@ -5,7 +5,7 @@
  */
 import { BoundedMap } from '../../core/bounded-map.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
-import { ParleyError } from '../../core/errors.ts';
+import { retryError, type ParleyError } from '../../core/errors.ts';
 import type { SharedTable } from '../../core/shared-table.ts';
 import { KIB, MIB } from '../../core/units.ts';
 import type { ConnectionLimits } from '../validation/limits.ts';
@@ -179,11 +179,10 @@ export class WorkBudget {
   }
 
   createError(account: string): ParleyError {
-    return new ParleyError(
+    return retryError(
       'RATE_LIMITED',
       this.#rule?.message ?? 'the work budget is used up: send fewer or smaller requests',
-      {},
-      { retryAfterMs: Math.max(1000, this.getDebtMs(account)) },
+      Math.max(1000, this.getDebtMs(account)),
     );
   }
 }

@@ -9,7 +9,7 @@ import { getMethodName } from '../../proto/method-name.ts';
 import { SERVICES } from '../../proto/methods.ts';
 import { QUERY_SCHEMAS } from '../../proto/queries.ts';
 import { http } from '../../proto/gen/parley/v1/options_pb.ts';
-import { ParleyError } from '../../core/errors.ts';
+import { ParleyError, fieldError, wrapError } from '../../core/errors.ts';
 import type { MethodName } from '../methods/method-names.ts';
 import { hasRule, METHOD_RULES, METHODS, type MethodRule } from '../methods/method-table.ts';
 
@@ -62,7 +62,7 @@ export function getQuery(name: QueryMethod): QueryDescriptor {
 export function toDecodeError(error: unknown): ParleyError {
   if (error instanceof ParleyError) return error;
   if (!(error instanceof DecodeError))
-    return new ParleyError('MALFORMED', 'the input cannot be decoded', {}, { cause: error });
+    return wrapError('MALFORMED', 'the input cannot be decoded', error);
   const { path, wanted } = error;
   switch (error.fault) {
     case 'unknown-field':
@@ -74,13 +74,11 @@ export function toDecodeError(error: unknown): ParleyError {
     case 'bad-text':
       return new ParleyError('BAD_TEXT', `${path} is not valid UTF-8`, { field: path });
     case 'bad-field':
-      return new ParleyError('BAD_FIELD', `${path} ${wanted || 'has an invalid format'}`, {
-        field: path,
-      });
+      return fieldError(path, `${path} ${wanted || 'has an invalid format'}`);
     case 'malformed':
       return path === ''
         ? new ParleyError('MALFORMED', 'the input cannot be decoded')
-        : new ParleyError('BAD_FIELD', `${path} ${wanted || 'cannot be decoded'}`, { field: path });
+        : fieldError(path, `${path} ${wanted || 'cannot be decoded'}`);
   }
 }
 

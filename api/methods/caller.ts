@@ -1,6 +1,6 @@
 /** Describes the caller of a request and the outcome of a write. */
 import { NO_ID } from '../../core/command.ts';
-import { ParleyError } from '../../core/errors.ts';
+import { fieldError } from '../../core/errors.ts';
 import { parseId } from '../../core/ids.ts';
 
 /** The user, device and session that a verified token represents. */
@@ -57,11 +57,7 @@ export interface CallerContext {
 /** Returns the user that a service is sending on behalf of. The returned caller does not have a device. */
 export function resolveCaller(as: string, scopes: readonly string[]): Caller {
   if (as === '')
-    throw new ParleyError(
-      'BAD_FIELD',
-      'a service has no user of its own: set `as` to the user to send as',
-      { field: 'as' },
-    );
+    throw fieldError('as', 'a service has no user of its own: set `as` to the user to send as');
   return {
     ...ANONYMOUS,
     userId: as,

@@ -5,7 +5,7 @@
  */
 import { hex } from '../../core/bytes.ts';
 import type { Timers } from '../../core/clock.ts';
-import { ParleyError, toParleyError } from '../../core/errors.ts';
+import { ParleyError, toParleyError, retryError } from '../../core/errors.ts';
 import { IdMap } from '../../core/id-map.ts';
 import type { IdentityPort } from '../routines/ports.ts';
 
@@ -47,14 +47,7 @@ export class KnownUsers {
     const open = users.filter((user) => !this.#known.has(user));
     if (open.length === 0) return done([]);
     if (this.#pending.length >= QUESTIONS_MAX)
-      return done(
-        new ParleyError(
-          'OVERLOADED',
-          'too many user lookups are queued',
-          {},
-          { retryAfterMs: 1000 },
-        ),
-      );
+      return done(retryError('OVERLOADED', 'too many user lookups are queued'));
     this.#pending.push({ users: open, done });
     if (this.#inFlight) return;
     this.#inFlight = true;

@@ -7,7 +7,7 @@ import type { Message } from '@bufbuild/protobuf';
 import { BoundedQueue } from '../../core/bounded-queue.ts';
 import { sameBytes } from '../../core/bytes.ts';
 import { COMMAND_KIND, commandKind } from '../../core/command.ts';
-import { ParleyError, toParleyError } from '../../core/errors.ts';
+import { ParleyError, toParleyError, retryError } from '../../core/errors.ts';
 import { TransientMap } from '../../core/transient-map.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
 import type { Logger } from '../../core/observe.ts';
@@ -334,7 +334,7 @@ export class RoutineRunner {
     done(
       isGranted
         ? undefined
-        : new ParleyError('RATE_LIMITED', `too many ${what} per minute`, {}, { retryAfterMs }),
+        : retryError('RATE_LIMITED', `too many ${what} per minute`, retryAfterMs),
     );
   }
 
@@ -477,10 +477,5 @@ function decodeResponse(codec: Codec<Message>, bytes: Uint8Array, read: DecodeMo
 }
 
 function overloadedError(): ParleyError {
-  return new ParleyError(
-    'OVERLOADED',
-    'too many requests are in progress',
-    {},
-    { retryAfterMs: 1000 },
-  );
+  return retryError('OVERLOADED', 'too many requests are in progress');
 }

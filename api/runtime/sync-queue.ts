@@ -4,7 +4,7 @@
  */
 import { BoundedQueue } from '../../core/bounded-queue.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
-import { ParleyError } from '../../core/errors.ts';
+import { retryError, type ParleyError } from '../../core/errors.ts';
 
 interface SyncQueueOptions {
   readonly clock: Clock;
@@ -58,15 +58,7 @@ export class SyncQueue {
     const isQuiet = !this.#isScheduled && this.#immediateCount++ < IMMEDIATE_MAX;
     if (isQuiet && this.#countFreeTurns(nowMs) > 0) this.#start(start, nowMs);
     else if (this.#waiting.push(start)) this.#schedule();
-    else
-      reject(
-        new ParleyError(
-          'OVERLOADED',
-          'too many clients are reconnecting',
-          {},
-          { retryAfterMs: 1000 },
-        ),
-      );
+    else reject(retryError('OVERLOADED', 'too many clients are reconnecting'));
   }
 
   /** Runs other work for new connections with the next batch, or soon if there is no storm. */

@@ -4,7 +4,7 @@
  * concurrent change is either included in the result or pushed.
  */
 import { compareBytes, EMPTY } from '../../core/bytes.ts';
-import { ParleyError } from '../../core/errors.ts';
+import { retryError } from '../../core/errors.ts';
 import { encodeId, getSlot } from '../../core/ids.ts';
 import type { Shallow } from '../../proto/codec.ts';
 import type { ViewsAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
@@ -58,11 +58,9 @@ export function* getChangesSince(
   if (listUnavailableShards(context).length > 0) {
     const { unavailable } = yield* getAvailableChangesSince(caller, context, since);
     if (unavailable !== undefined && (unavailable.isAll || unavailable.conversations.length > 0))
-      throw new ParleyError(
+      throw retryError(
         'SHARD_UNAVAILABLE',
         'some conversations are temporarily unavailable: retry later, or call Sync.ListConversations with allowPartial',
-        {},
-        { retryAfterMs: 1000 },
       );
   }
   return yield* repeatAfterSplit(context, () => findChanges(caller, context, since));

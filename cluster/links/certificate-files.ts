@@ -7,7 +7,7 @@
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Clock } from '../../core/clock.ts';
-import { toErrorMessage, ParleyError } from '../../core/errors.ts';
+import { toErrorMessage, ParleyError, wrapError } from '../../core/errors.ts';
 import { writeFileAtomic } from '../../platform/system/atomic-write.ts';
 import {
   parseAuthority,
@@ -36,12 +36,7 @@ export async function loadAuthority(folder: string): Promise<Authority> {
     return await parseAuthority({ cert: read('ca.pem'), key: read('ca-key.pem') });
   } catch (cause) {
     const why = toErrorMessage(cause);
-    throw new ParleyError(
-      'BAD_FIELD',
-      `${folder} contains no certificate authority: ${why}`,
-      {},
-      { cause },
-    );
+    throw wrapError('BAD_FIELD', `${folder} contains no certificate authority: ${why}`, cause);
   }
 }
 

@@ -4,7 +4,7 @@ import { badField } from '../../api/validation/field-errors.ts';
 import type { BackendAccess, ReadTarget } from '../../api/runtime/backend-access.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
 import { NO_ID } from '../../core/command.ts';
-import { ParleyError } from '../../core/errors.ts';
+import { ParleyError, retryError } from '../../core/errors.ts';
 import { decodeId } from '../../core/ids.ts';
 import { listMessageUsers } from '../../core/message-users.ts';
 import { QUERY } from '../../core/query.ts';
@@ -76,12 +76,7 @@ export function createRowReader(
     slotsPerOwner: READS_AT_ONCE,
     waitingMax: WAITING_MAX,
     createFullError: () =>
-      new ParleyError(
-        'OVERLOADED',
-        'too many reads are waiting: read fewer conversations at once',
-        {},
-        { retryAfterMs: 1000 },
-      ),
+      retryError('OVERLOADED', 'too many reads are waiting: read fewer conversations at once'),
   });
   const readInTurn: typeof read = (target, range) =>
     turns.run(String(target.application), async () => {

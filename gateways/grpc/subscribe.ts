@@ -5,7 +5,7 @@
  */
 import type { ServerWritableStream } from '@grpc/grpc-js';
 import { hex } from '../../core/bytes.ts';
-import { ParleyError, toParleyError } from '../../core/errors.ts';
+import { ParleyError, toParleyError, fieldError } from '../../core/errors.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type {
   SubscribeRequest,
@@ -228,9 +228,7 @@ function parseConversations(
 ): FollowedConversation[] {
   const { conversations } = request;
   if (conversations.length === 0 || conversations.length > SUBSCRIPTIONS_MAX)
-    throw new ParleyError('BAD_FIELD', `specify 1 to ${SUBSCRIPTIONS_MAX} conversations`, {
-      field: 'conversations',
-    });
+    throw fieldError('conversations', `specify 1 to ${SUBSCRIPTIONS_MAX} conversations`);
   return conversations.map((one) => ({
     ...parseTarget(one),
     epoch: one.cursor?.epoch ?? 0,

@@ -5,7 +5,7 @@
 import { accessSync, constants, existsSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { parseEnv } from 'node:util';
-import { getErrorCode, ParleyError } from '../../core/errors.ts';
+import { getErrorCode, ParleyError, wrapError } from '../../core/errors.ts';
 import { decodeText } from '../system/file-text.ts';
 import { writeFileAtomic } from '../system/atomic-write.ts';
 
@@ -22,11 +22,10 @@ export function readSettingsFile(dataDir: string): Readonly<Record<string, strin
   } catch (cause) {
     const code = getErrorCode(cause) ?? String(cause);
     if (code === 'ENOENT' || code === 'ENOTDIR') return {};
-    throw new ParleyError(
+    throw wrapError(
       'BAD_FIELD',
       `the settings in ${file} cannot be read (${code}): check its owner`,
-      {},
-      { cause },
+      cause,
     );
   }
   // NUL characters mean that the file is UTF-16 without a byte order mark. Fail here, because silently ignoring its
@@ -90,11 +89,10 @@ export function prepareSettingsUpdate(
   try {
     accessSync(dirname(file), constants.W_OK);
   } catch (cause) {
-    throw new ParleyError(
+    throw wrapError(
       'BAD_FIELD',
       `cannot save the settings in ${file} (${getErrorCode(cause)}): make its directory writable`,
-      {},
-      { cause },
+      cause,
     );
   }
   const replaced = new RegExp(

@@ -16,7 +16,7 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { FEATURE_LEVEL, FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
 import type { Clock, Random } from '../../core/clock.ts';
-import { ParleyError } from '../../core/errors.ts';
+import { ParleyError, wrapError } from '../../core/errors.ts';
 import { hex } from '../../core/bytes.ts';
 import { newRawId, SLOT_COUNT } from '../../core/ids.ts';
 import { createExclusive } from '../../storage-engine/exclusive-file.ts';
@@ -144,7 +144,7 @@ export async function startNewEpoch<T>(
 
 function readClusterFile(path: string, wrap: SecretWrap): Cluster {
   const damaged = (cause?: unknown): ParleyError =>
-    new ParleyError('CORRUPT_ENTRY', `${path} is damaged; restore it from a backup`, {}, { cause });
+    wrapError('CORRUPT_ENTRY', `${path} is damaged; restore it from a backup`, cause);
   let file: unknown;
   try {
     file = JSON.parse(readFileSync(path, 'utf8'));
@@ -186,11 +186,10 @@ function unwrapKey(path: string, sealed: string, wrap: SecretWrap): Uint8Array {
   try {
     return wrap.unwrap(Buffer.from(sealed, 'base64'));
   } catch (cause) {
-    throw new ParleyError(
+    throw wrapError(
       'CORRUPT_ENTRY',
       `the key file does not match this data directory (${path} was encrypted with a different key); restore the correct key file, or set PARLEY_KEY_FILE to its path`,
-      {},
-      { cause },
+      cause,
     );
   }
 }

@@ -5,7 +5,7 @@
  *   0 version (1) · 1 nonce (12) · 13 ciphertext · tag (16)
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
-import { ParleyError } from '../../core/errors.ts';
+import { wrapError, type ParleyError } from '../../core/errors.ts';
 
 /** Structurally identical to KeyWrap in services/accounts/identity/ports.ts. */
 export interface SecretWrap {
@@ -50,10 +50,9 @@ export function createSecretWrap(
 }
 
 function unwrapError(cause?: unknown): ParleyError {
-  return new ParleyError(
+  return wrapError(
     'CORRUPT_ENTRY',
     'a wrapped key is damaged or belongs to a different key file',
-    {},
-    { cause },
+    cause,
   );
 }

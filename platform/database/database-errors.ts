@@ -1,6 +1,6 @@
 /** Converts errors from PostgreSQL, connection poolers and the client library, and explains their causes. */
 import { diagnoseNetworkError, diagnoseTimeout, type Diagnosis } from '../../core/diagnosis.ts';
-import { getErrorCode, ParleyError } from '../../core/errors.ts';
+import { getErrorCode, ParleyError, wrapError } from '../../core/errors.ts';
 
 const URL_SETTING = 'PARLEY_POSTGRES_URL';
 const TIMED_OUT = /timeout exceeded when trying to connect|connection timeout|Query read timeout/;
@@ -55,12 +55,7 @@ export function toDatabaseError(cause: unknown): ParleyError {
   const isTransient = isConnectionLoss(cause) || isPassing(code);
   const known = code === '08P01' ? POOLER_ERROR : diagnoseServerError(cause);
   if (known === undefined && !isTransient)
-    return new ParleyError(
-      'INVARIANT',
-      `the accounts database rejected a statement (${code})`,
-      {},
-      { cause },
-    );
+    return wrapError('INVARIANT', `the accounts database rejected a statement (${code})`, cause);
   const reason =
     known === undefined ? diagnoseDatabaseError(cause).cause : `${known.cause}; ${known.fix}`;
   return new ParleyError(

@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import type { ConnectionOptions } from 'node:tls';
 import pg from 'pg';
-import { getErrorCode, ParleyError } from '../../core/errors.ts';
+import { getErrorCode, ParleyError, wrapError } from '../../core/errors.ts';
 import { parseHostUrls } from '../../core/postgres-hosts.ts';
 
 /** A URL, or separate connection parameters for the embedded server. The password is never exposed. */
@@ -151,11 +151,10 @@ function readTlsFiles(parameters: URLSearchParams, setting: string): ConnectionO
       return readFileSync(path, 'utf8');
     } catch (cause) {
       const code = getErrorCode(cause) ?? 'error';
-      throw new ParleyError(
+      throw wrapError(
         'BACKEND_UNAVAILABLE',
         `cannot read ${path}, set by ${name} in ${setting} (${code})`,
-        {},
-        { cause },
+        cause,
       );
     }
   };

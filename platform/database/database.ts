@@ -4,7 +4,7 @@
  * (their outcome is then unknown). If the URL lists several hosts, the pool follows the primary.
  */
 import pg from 'pg';
-import { getErrorCode, ParleyError } from '../../core/errors.ts';
+import { getErrorCode, ParleyError, retryError } from '../../core/errors.ts';
 import { isConnectionLoss, toDatabaseError } from './database-errors.ts';
 import { buildClientConfig, splitTarget, type DatabaseTarget } from './database-target.ts';
 import { FailoverPool } from './failover-pool.ts';
@@ -76,13 +76,7 @@ export class Database {
     this.#turns = new FairPool({
       slots: poolMax,
       waitingMax: WAITING_MAX,
-      createFullError: () =>
-        new ParleyError(
-          'OVERLOADED',
-          'too many pending database requests',
-          {},
-          { retryAfterMs: 1_000 },
-        ),
+      createFullError: () => retryError('OVERLOADED', 'too many pending database requests'),
       timeout: {
         ms: options.connectDeadlineMs ?? CONNECT_DEADLINE_MS,
         timers: REAL_TIMERS,
@@ -190,12 +184,7 @@ export class Database {
 
   #assertReady(): void {
     if ('url' in this.#target && this.#target.isReady?.() === false)
-      throw new ParleyError(
-        'BACKEND_UNAVAILABLE',
-        'the accounts database is unavailable',
-        {},
-        { retryAfterMs: 1_000 },
-      );
+      throw retryError('BACKEND_UNAVAILABLE', 'the accounts database is unavailable');
   }
 
   /** Closes all connections once running queries have finished. Idempotent. */

@@ -5,7 +5,7 @@
  * The layout of an encrypted value: 0 version (1) · 1 nonce (12) · 13 ciphertext of JSON · tag (16)
  */
 import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes } from 'node:crypto';
-import { ParleyError } from '../../core/errors.ts';
+import { wrapError } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';
 
 const VERSION = 1;
@@ -53,11 +53,10 @@ export class FieldCipher {
       const opened = [decipher.update(bytes.subarray(HEAD_BYTES, end)), decipher.final()];
       return JSON.parse(Buffer.concat(opened).toString('utf8'));
     } catch (cause) {
-      throw new ParleyError(
+      throw wrapError(
         'CORRUPT_ENTRY',
         'an encrypted value in the accounts database is corrupt or was encrypted with a different key file',
-        {},
-        { cause },
+        cause,
       );
     }
   }

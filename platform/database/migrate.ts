@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { getErrorCode, ParleyError } from '../../core/errors.ts';
+import { getErrorCode, ParleyError, wrapError } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { Database, DatabaseSession } from './database.ts';
 
@@ -97,11 +97,10 @@ async function acquireLock(session: DatabaseSession, deadlineMs: number): Promis
   } catch (cause) {
     // lock_not_available
     if (getErrorCode(cause) !== '55P03') throw cause;
-    throw new ParleyError(
+    throw wrapError(
       'BACKEND_UNAVAILABLE',
       `timed out after ${deadlineMs / 1000} s waiting for the migration lock of the accounts database: if another server is starting, wait for it and start again; otherwise, terminate the connection that holds the lock (select pg_terminate_backend(pid) from pg_locks where locktype = 'advisory' and granted)`,
-      {},
-      { cause },
+      cause,
     );
   }
   // Waiting for a table lock blocks all other queries on that table.

@@ -21,7 +21,7 @@ import { dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
 import type { Timer } from '../../core/clock.ts';
-import { getErrorCode, ParleyError } from '../../core/errors.ts';
+import { getErrorCode, ParleyError, wrapError } from '../../core/errors.ts';
 import { buildClientConfig } from '../database/database-target.ts';
 import { resolveAccount, chownRecursive, type RunAs } from './postgres-account.ts';
 import { findInstalledBinaries, prepareBinaries } from './postgres-binaries.ts';
@@ -393,11 +393,10 @@ function toFileError(clusterDir: string, cause: unknown): ParleyError {
     code === 'ENOSPC' || code === 'EDQUOT'
       ? 'the disk is full: free some space and start again'
       : 'check the owner and file system type of the data directory (it must support changing owners if the server runs as root), or set PARLEY_POSTGRES_URL';
-  return new ParleyError(
+  return wrapError(
     'BACKEND_UNAVAILABLE',
     `PostgreSQL cannot use ${clusterDir} (${code}): ${advice}`,
-    {},
-    { cause },
+    cause,
   );
 }
 
@@ -422,11 +421,10 @@ function readPassword(dataDir: string): Secret {
       if (typeof password === 'string') return new Secret(password);
     }
   } catch (cause) {
-    throw new ParleyError(
+    throw wrapError(
       'BACKEND_UNAVAILABLE',
       `${path} (the password of the embedded PostgreSQL) cannot be read: restore it from a backup of the data directory`,
-      {},
-      { cause },
+      cause,
     );
   }
   throw new ParleyError(

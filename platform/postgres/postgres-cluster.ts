@@ -22,7 +22,7 @@ import {
 } from 'node:fs';
 import { randomBytes } from 'node:crypto';
 import { basename, dirname, join } from 'node:path';
-import { ParleyError } from '../../core/errors.ts';
+import { ParleyError, wrapError } from '../../core/errors.ts';
 import type { RunAs } from './postgres-account.ts';
 
 /** The major version of the pinned binaries. A cluster with a different version is rejected and never modified. */
@@ -219,11 +219,10 @@ export function spawnError(program: string, cause: Error): ParleyError {
     why = 'the system lacks the C library that it was built for (glibc; Alpine has musl)';
   if (code === 'EACCES')
     why = 'its account is not allowed to execute it (mode bits, noexec or an ACL)';
-  return new ParleyError(
+  return wrapError(
     'BACKEND_UNAVAILABLE',
     `${program} cannot be started: ${why}; set PARLEY_POSTGRES_URL to your own PostgreSQL server`,
-    {},
-    { cause },
+    cause,
   );
 }
 

@@ -1,6 +1,6 @@
 /** Runs a list of services on the main thread, and routes calls to them. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ParleyError } from '../../core/errors.ts';
+import { ParleyError, wrapError } from '../../core/errors.ts';
 import type { MetricSample } from '../../core/observe.ts';
 import type { DatabaseTarget } from '../database/database-target.ts';
 import { Database } from '../database/database.ts';
@@ -167,12 +167,7 @@ function createOwnPool({ name, descriptor: { schema } }: Slot, database: Databas
     } catch (cause) {
       prepared = undefined;
       if (cause instanceof ParleyError) throw cause;
-      throw new ParleyError(
-        'BACKEND_UNAVAILABLE',
-        `the ${name} service is unavailable`,
-        {},
-        { cause },
-      );
+      throw wrapError('BACKEND_UNAVAILABLE', `the ${name} service is unavailable`, cause);
     }
   };
   return { database, prepare };

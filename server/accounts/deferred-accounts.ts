@@ -5,7 +5,7 @@
  * starting for the first time or uses the embedded PostgreSQL.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ParleyError, toParleyError } from '../../core/errors.ts';
+import { ParleyError, toParleyError, retryError } from '../../core/errors.ts';
 import type { MetricSample } from '../../core/observe.ts';
 import type { ApplicationDirectory } from '../../services/accounts/applications/contract.ts';
 import { AppUsers } from '../../services/accounts/identity/app-users/app-users.ts';
@@ -136,21 +136,17 @@ function getTransientMessage(thrown: unknown): string {
   return error.message;
 }
 
-function createDeferredProxy<T extends object>(
+/** Forwards calls to a service that needs the accounts database. They fail with `message` while there is no service. */
+export function createDeferredProxy<T extends object>(
   part: { readonly prototype: T },
   current: () => T | undefined,
+  message = 'the accounts database is unavailable',
 ): T {
   const called =
     (name: string) =>
     async (...args: unknown[]): Promise<unknown> => {
       const opened = current();
-      if (opened === undefined)
-        throw new ParleyError(
-          'BACKEND_UNAVAILABLE',
-          'the accounts database is unavailable',
-          {},
-          { retryAfterMs: 1000 },
-        );
+      if (opened === undefined) throw retryError('BACKEND_UNAVAILABLE', message);
       // serveCalls has already checked that the method exists.
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion
       return Reflect.apply(Reflect.get(opened, name) as () => unknown, opened, args);

@@ -6,7 +6,7 @@
 import { readdirSync } from 'node:fs';
 import { connect } from 'node:net';
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
-import { getErrorCode, ParleyError } from '../../core/errors.ts';
+import { getErrorCode, ParleyError, wrapError } from '../../core/errors.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { toRejection } from '../../gateways/grpc/grpc-calls.ts';
 import type { OpenAdministration } from '../accounts/accounts.ts';
@@ -153,11 +153,10 @@ function noResponseError(error: ServiceError | null): ParleyError {
       'PROTOCOL_UNSUPPORTED',
       'the running server is a different version and does not support this command: restart it',
     );
-  return new ParleyError(
+  return wrapError(
     'BACKEND_UNAVAILABLE',
     "the server's response was interrupted, so the outcome is unknown: check the result, then try again",
-    {},
-    { cause: error },
+    error,
   );
 }
 

@@ -3,7 +3,7 @@
  * needed, because each URL is signed.
  */
 import type { Clock } from '../../core/clock.ts';
-import { ParleyError } from '../../core/errors.ts';
+import { ParleyError, fieldError } from '../../core/errors.ts';
 import type { Admission } from '../../api/admission/admission.ts';
 import {
   getHeader,
@@ -70,9 +70,7 @@ export class FilePages implements HttpService {
     const sha256 = Buffer.from(request.query.get('sha256') ?? '', 'base64url');
     const announced = getHeader(request, 'content-length');
     if (announced !== '' && Number(announced) !== sizeBytes)
-      throw new ParleyError('BAD_FIELD', `this part must have ${sizeBytes} bytes`, {
-        field: 'sizeBytes',
-      });
+      throw fieldError('sizeBytes', `this part must have ${sizeBytes} bytes`);
     this.#replaceOldest(request);
     await this.#options.files.storePart(
       key,

@@ -1,5 +1,5 @@
 /** Validates an imported row. The server and the dry run share this code, so they reject the same rows. */
-import { ParleyError } from '../../core/errors.ts';
+import { fieldError } from '../../core/errors.ts';
 import { directConversationRaw, encodeId, encodeUuid, parseId } from '../../core/ids.ts';
 import type { PublishDependencies } from '../../api/runtime/service-send.ts';
 import { type Caller, resolveCaller } from '../../api/methods/caller.ts';
@@ -16,8 +16,7 @@ export function prepareRow(
   context: PublishDependencies['surroundings'],
 ): { readonly send: PreparedSend; readonly caller: Caller } {
   const caller = resolveCaller(senderUserId, ['act_as', 'import', KEEPS_GROUP_MENTIONS]);
-  if (body?.delete !== undefined)
-    throw new ParleyError('BAD_FIELD', 'an import cannot delete messages', { field: 'body' });
+  if (body?.delete !== undefined) throw fieldError('body', 'an import cannot delete messages');
   const prepared = prepareImportedSend(
     request,
     { clientMessageId, caller },
@@ -60,9 +59,7 @@ export function prepareImportedSend(
 function checkDirect(conversationId: string, sender: Uint8Array, peerId: string): void {
   const raw = directConversationRaw(sender, parseId('usr', peerId, 'directUserIds'));
   if (encodeId('cnv', raw) !== conversationId)
-    throw new ParleyError('BAD_FIELD', 'the sender is not a member of this direct conversation', {
-      field: 'senderUserId',
-    });
+    throw fieldError('senderUserId', 'the sender is not a member of this direct conversation');
 }
 
 type Body = Plain<admin.ImportedRow>['body'];

@@ -10,7 +10,13 @@ import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { compareBytes, hex, sameBytes } from '../../core/bytes.ts';
 import { COMMAND_KIND, COMMAND_OFFSET, SEND_FLAG } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
-import { ParleyError, getReasonRule, toParleyError } from '../../core/errors.ts';
+import {
+  ParleyError,
+  getReasonRule,
+  toParleyError,
+  fieldError,
+  retryError,
+} from '../../core/errors.ts';
 import {
   decodeUuid,
   directConversationRaw,
@@ -123,7 +129,7 @@ export class Imports implements ImportHandlers {
     const { conversationId } = request;
     for (const field of ['rows', 'joined', 'restricted', 'find'] as const)
       if (request[field].length > ROWS_MAX)
-        throw new ParleyError('BAD_FIELD', `${field} has more than ${ROWS_MAX} items`, { field });
+        throw fieldError(field, `${field} has more than ${ROWS_MAX} items`);
     const raw = parseId('cnv', conversationId, 'conversationId');
     return this.#runSerially(raw, () => this.#writeRows(raw, request));
   };
@@ -284,12 +290,7 @@ export class Imports implements ImportHandlers {
     const made = await media.completeMedia(owner, mediaId, new Uint8Array(0));
     if (made.state === 'ready') return answer;
     throw made.state === 'processing'
-      ? new ParleyError(
-          'MEDIA_NOT_READY',
-          'the server is still processing a file',
-          {},
-          { retryAfterMs: 1000 },
-        )
+      ? retryError('MEDIA_NOT_READY', 'the server is still processing a file')
       : mediaRejectedError();
   };
 
@@ -432,9 +433,7 @@ function mediaRejectedError(): ParleyError {
 function deriveDirectId({ members }: Plain<admin.ImportConversationRequest>): Uint8Array {
   const [one, other = one] = members.map(({ userId }) => parseId('usr', userId, 'members'));
   if (one === undefined || other === undefined || members.length > 2)
-    throw new ParleyError('BAD_FIELD', 'a direct conversation must have two members', {
-      field: 'members',
-    });
+    throw fieldError('members', 'a direct conversation must have two members');
   return directConversationRaw(one, other);
 }
 

@@ -4,7 +4,7 @@
  */
 import { hash } from 'node:crypto';
 import type { Clock, Timers } from '../../core/clock.ts';
-import { ParleyError, toErrorMessage, type Reason } from '../../core/errors.ts';
+import { ParleyError, toErrorMessage, type Reason, retryError } from '../../core/errors.ts';
 import { FairPool } from '../../core/fair-pool.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { MediaRow, MediaTables } from './media-tables.ts';
@@ -110,11 +110,9 @@ export class AttachmentScans {
       throw rejectionError(outcome, mediaId, purpose);
     }
     if (scans.some(({ outcome }) => outcome === 'pending'))
-      throw new ParleyError(
+      throw retryError(
         'MEDIA_NOT_READY',
         'a file is waiting for its virus scan: retry in a second',
-        {},
-        { retryAfterMs: 1000 },
       );
   }
 

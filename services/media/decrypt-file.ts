@@ -1,6 +1,6 @@
 /** Decrypts a file that its sender encrypted (clients/sdk/src/media/file-cipher.ts), using the key in its message. */
 import { createDecipheriv } from 'node:crypto';
-import { ParleyError } from '../../core/errors.ts';
+import { ParleyError, wrapError } from '../../core/errors.ts';
 
 const CHUNK_LOG2 = 20;
 export const TAG_BYTES = 16;
@@ -44,11 +44,6 @@ export function decryptChunk(
     cipher.setAuthTag(chunk.subarray(-TAG_BYTES));
     return Buffer.concat([cipher.update(chunk.subarray(0, -TAG_BYTES)), cipher.final()]);
   } catch (cause) {
-    throw new ParleyError(
-      'CORRUPT_ENTRY',
-      'an encrypted file failed its integrity check',
-      {},
-      { cause },
-    );
+    throw wrapError('CORRUPT_ENTRY', 'an encrypted file failed its integrity check', cause);
   }
 }

@@ -1,4 +1,4 @@
-/** Uploaded files and link previews. Gateways call the service through media-proxy.ts. */
+/** Uploaded files and link previews. Gateways call the service through a proxy in server/node.ts. */
 import { hasRole } from '../../platform/config/config.ts';
 import { acceptsUploads } from '../../platform/config/media-settings.ts';
 import type { ServiceDescriptor } from '../../platform/service/descriptor.ts';

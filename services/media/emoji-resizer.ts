@@ -1,6 +1,6 @@
 /** Validates and resizes custom emoji in a child process, one at a time. Users take turns. */
 import { fileURLToPath } from 'node:url';
-import { ParleyError } from '../../core/errors.ts';
+import { ParleyError, retryError } from '../../core/errors.ts';
 import { FairPool } from '../../core/fair-pool.ts';
 import { resolveThreadFile } from '../../core/thread-file.ts';
 import { runProgram } from '../../platform/system/launcher-client.ts';
@@ -16,12 +16,7 @@ export class EmojiResizer {
     slots: 1,
     waitingMax: QUEUED_MAX - 1,
     createFullError: () =>
-      new ParleyError(
-        'RATE_LIMITED',
-        'too many emoji are being processed: retry shortly',
-        {},
-        { retryAfterMs: 1000 },
-      ),
+      retryError('RATE_LIMITED', 'too many emoji are being processed: retry shortly'),
   });
 
   /** Returns a WebP file in Base64. */

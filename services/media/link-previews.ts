@@ -5,7 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { Clock, Random } from '../../core/clock.ts';
-import { ParleyError } from '../../core/errors.ts';
+import { ParleyError, retryError } from '../../core/errors.ts';
 import { newId } from '../../core/ids.ts';
 import type { MediaSettings } from './contract.ts';
 import { toFileRef, toStorageKey } from './file-names.ts';
@@ -107,12 +107,7 @@ export class LinkPreviews {
     this.#windows.set(user, window);
     if (++window.count <= PER_MINUTE_MAX) return;
     const retryAfterMs = Math.ceil(window.endMs - nowMs);
-    throw new ParleyError(
-      'RATE_LIMITED',
-      'too many link previews per minute',
-      {},
-      { retryAfterMs },
-    );
+    throw retryError('RATE_LIMITED', 'too many link previews per minute', retryAfterMs);
   }
 
   async #getPage({ href: url }: URL, user: string): Promise<FetchedPage | undefined> {
@@ -123,12 +118,7 @@ export class LinkPreviews {
     // An application's users are one owner.
     const owner = getWorkContext().owner || user;
     if (!this.#fetches.canTake(owner))
-      throw new ParleyError(
-        'OVERLOADED',
-        'too many pages are being fetched',
-        {},
-        { retryAfterMs: 1000 },
-      );
+      throw retryError('OVERLOADED', 'too many pages are being fetched');
     this.#fetches.take(owner);
     const pending = this.#options.fetchPage(url).finally(() => {
       this.#inFlight.delete(url);

@@ -6,7 +6,7 @@ import { hkdfSync } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import type { PlaintextChunk } from '../../api/routines/ports.ts';
 import type { Clock } from '../../core/clock.ts';
-import { ParleyError } from '../../core/errors.ts';
+import { ParleyError, retryError } from '../../core/errors.ts';
 import { FairPool } from '../../core/fair-pool.ts';
 import { FieldCipher } from '../../platform/database/field-cipher.ts';
 import { decryptChunk, ENCRYPTED_CHUNK_BYTES, TAG_BYTES } from './decrypt-file.ts';
@@ -38,12 +38,7 @@ export class PlaintextLinks {
     slotsPerOwner: 2,
     waitingMax: 256,
     createFullError: () =>
-      new ParleyError(
-        'OVERLOADED',
-        'too many files are being decrypted: download fewer files at once',
-        {},
-        { retryAfterMs: 1000 },
-      ),
+      retryError('OVERLOADED', 'too many files are being decrypted: download fewer files at once'),
   });
 
   constructor(options: PlaintextLinksOptions) {

@@ -1,6 +1,6 @@
 /** Finds the recipient of a service's notification within the token's application. */
 import type { ApplicationId } from '../../core/application.ts';
-import { ParleyError } from '../../core/errors.ts';
+import { ParleyError, fieldError } from '../../core/errors.ts';
 import type { ApplicationDirectory } from '../accounts/applications/contract.ts';
 import {
   checkExternalId,
@@ -23,9 +23,7 @@ export async function resolveRecipient(
   { applications, appUsers }: RecipientLookup,
 ): Promise<string> {
   if (user !== '' && userId !== '')
-    throw new ParleyError('BAD_FIELD', 'user replaces userId: set only one of them', {
-      field: 'user',
-    });
+    throw fieldError('user', 'user replaces userId: set only one of them');
   const id = user === '' ? parseUserId(userId, 'userId') : parseParleyReference(user);
   const [account] = await (id === undefined
     ? appUsers.find(applicationId, [checkExternalId(user, 'user')])

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../core/clock.ts';
-import { ParleyError } from '../../core/errors.ts';
+import { ParleyError, fieldError, retryError } from '../../core/errors.ts';
 import {
   NOTIFICATION_TITLE_MAX,
   NOTIFICATION_BODY_MAX,
@@ -93,11 +93,10 @@ export class PushRequestHandler {
     const added = await tables.addNotice({ id, user, sealed, waitingMax: NOTICES_MAX });
     if (added === 'nobody') throw new ParleyError('USER_UNKNOWN', 'there is no user with this id');
     if (added === 'too many')
-      throw new ParleyError(
+      throw retryError(
         'RATE_LIMITED',
         `a user can receive at most ${NOTICES_MAX} service notifications per hour`,
-        {},
-        { retryAfterMs: 600_000 },
+        600_000,
       );
     const { devices, stored } = added;
     const text = { title, body, data: { ...data } };
@@ -116,8 +115,7 @@ function deriveNoticeId(
   requestId: string,
 ): Uint8Array {
   const request = decodeUuid(requestId);
-  if (request === undefined)
-    throw new ParleyError('BAD_FIELD', 'requestId is not a UUID', { field: 'requestId' });
+  if (request === undefined) throw fieldError('requestId', 'requestId is not a UUID');
   const hash = createHash('sha256').update('parley.notice.v1\0').update(user).update(request);
   const raw = new Uint8Array(hash.update(service).digest().subarray(0, 16));
   raw[6] = ((raw[6] ?? 0) & 15) | 0x80;
@@ -154,5 +152,5 @@ function validateNotice({ title, body, data }: NoticeRequest): void {
 }
 
 function badFieldError(field: string, what: string): ParleyError {
-  return new ParleyError('BAD_FIELD', `${field} ${what}`, { field });
+  return fieldError(field, `${field} ${what}`);
 }

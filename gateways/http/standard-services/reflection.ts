@@ -17,7 +17,7 @@ import {
 } from '../../../proto/gen/grpc/reflection/v1/reflection_pb.ts';
 import { file_parley_v1_errors } from '../../../proto/gen/parley/v1/errors_pb.ts';
 import type { Timers } from '../../../core/clock.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { ParleyError, retryError } from '../../../core/errors.ts';
 
 type Query = ServerReflectionRequest['messageRequest'];
 type Result = NonNullable<
@@ -77,12 +77,7 @@ export class Reflection {
   async #waitForTurn(): Promise<void> {
     // Canceled streams keep their place in the queue, so the limit on open streams does not bound it.
     if (this.#waiting >= WAITING_MAX)
-      throw new ParleyError(
-        'OVERLOADED',
-        'too many reflection requests are waiting: retry later',
-        {},
-        { retryAfterMs: 1000 },
-      );
+      throw retryError('OVERLOADED', 'too many reflection requests are waiting: retry later');
     this.#waiting++;
     const turn = this.#lastTurn;
     this.#lastTurn = turn.then(() => new Promise((done) => void this.#timers.after(TURN_MS, done)));

@@ -8,7 +8,7 @@
  * effects after `close`. A sync token is only written after the frames that it covers.
  */
 import { EMPTY } from '../../../core/bytes.ts';
-import { ParleyError, toParleyError, type Reason } from '../../../core/errors.ts';
+import { ParleyError, toParleyError, type Reason, retryError } from '../../../core/errors.ts';
 import { invariant } from '../../../core/invariant.ts';
 import { parseAddress } from '../../../api/methods/address.ts';
 import { authorizeConnect } from '../../../api/roles/bots.ts';
@@ -541,12 +541,7 @@ export class ClientProtocol {
       return false;
     }
     if (id > 0) {
-      const error = new ParleyError(
-        'RATE_LIMITED',
-        'too many frames per second',
-        {},
-        { retryAfterMs: waitMs },
-      );
+      const error = retryError('RATE_LIMITED', 'too many frames per second', waitMs);
       this.push(errorFrame(id, error));
     } else if (nowMs - this.#flowSentMs >= bounds.FLOW_INTERVAL_MS) {
       this.#flowSentMs = nowMs;

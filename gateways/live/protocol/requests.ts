@@ -3,7 +3,7 @@
  * the sends to each conversation in order, and tracks which rows this connection sent.
  */
 import { EMPTY, hex, sameBytes } from '../../../core/bytes.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { ParleyError, retryError } from '../../../core/errors.ts';
 import { TransientMap } from '../../../core/transient-map.ts';
 import type { MethodName } from '../../../api/methods/method-names.ts';
 import { dispatch, type CallOutcome } from '../../../api/dispatch/dispatcher.ts';
@@ -160,7 +160,7 @@ export class Requests {
     );
     const retryAfterMs = this.#markerRate.take(nowMs, count);
     if (retryAfterMs > 0)
-      throw new ParleyError('RATE_LIMITED', 'too many markers per second', {}, { retryAfterMs });
+      throw retryError('RATE_LIMITED', 'too many markers per second', retryAfterMs);
   }
 
   /** Flushes the merged markers that are due by `untilMs`. */
@@ -380,12 +380,7 @@ export class Requests {
 }
 
 function inFlightExceeded(what: string): ParleyError {
-  return new ParleyError(
-    'IN_FLIGHT_EXCEEDED',
-    `too many pending ${what}`,
-    {},
-    { retryAfterMs: 100 },
-  );
+  return retryError('IN_FLIGHT_EXCEEDED', `too many pending ${what}`, 100);
 }
 
 /**

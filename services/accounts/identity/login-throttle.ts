@@ -6,7 +6,7 @@
  */
 import { BoundedMap, BoundedSet } from '../../../core/bounded-map.ts';
 import type { Clock } from '../../../core/clock.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { retryError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
 import type { Origin } from './contract.ts';
 
@@ -93,11 +93,10 @@ export class LoginThrottle {
   #enforce(counts: Counts, key: string, failuresMax: number): void {
     const found = this.#getFailures(counts, key);
     if (found === undefined || found.count < failuresMax) return;
-    throw new ParleyError(
+    throw retryError(
       'RATE_LIMITED',
       'too many failed sign-in attempts',
-      {},
-      { retryAfterMs: Math.ceil(found.windowEndMs - this.#clock.monotonicMs()) },
+      Math.ceil(found.windowEndMs - this.#clock.monotonicMs()),
     );
   }
 

@@ -3,7 +3,7 @@
  * submit a few per hour.
  */
 import type { Clock } from '../../../core/clock.ts';
-import { ParleyError, fieldError } from '../../../core/errors.ts';
+import { ParleyError, fieldError, retryError } from '../../../core/errors.ts';
 import { decodeUuid, newId } from '../../../core/ids.ts';
 import { isZero } from '../../../core/bytes.ts';
 import type { PgAccounts } from './adapters/pg-accounts.ts';
@@ -71,11 +71,10 @@ export class Reports {
       countMax: REPORTS_PER_HOUR_MAX,
     });
     if (made !== 'limited') return made;
-    throw new ParleyError(
+    throw retryError(
       'RATE_LIMITED',
       `you can send at most ${REPORTS_PER_HOUR_MAX} reports per hour`,
-      {},
-      { retryAfterMs: HOUR_MS / REPORTS_PER_HOUR_MAX },
+      HOUR_MS / REPORTS_PER_HOUR_MAX,
     );
   }
 

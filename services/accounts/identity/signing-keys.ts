@@ -4,7 +4,7 @@
  */
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import type { Clock } from '../../../core/clock.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { ParleyError, wrapError } from '../../../core/errors.ts';
 import type { SigningKey } from './access-tokens.ts';
 import type { PgKeys } from './adapters/pg-secrets.ts';
 import type { VerificationKey } from './contract.ts';
@@ -68,11 +68,10 @@ function unwrapKey(wrap: KeyWrap, key: StoredKey): Uint8Array {
   try {
     return wrap.unwrap(key.wrapped);
   } catch (cause) {
-    throw new ParleyError(
+    throw wrapError(
       'BACKEND_UNAVAILABLE',
       `the key ${key.keyId} in the accounts database was encrypted with a different key file: put the correct file at PARLEY_KEY_FILE`,
-      {},
-      { cause },
+      cause,
     );
   }
 }

@@ -4,7 +4,7 @@
  * A list of more than 256 items is compressed, so that it still fits into a URL.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
-import { ParleyError } from '../../../core/errors.ts';
+import { ParleyError, fieldError } from '../../../core/errors.ts';
 import { SLOT_COUNT } from '../../../core/ids.ts';
 import { BYTE_SHARDS_MAX, SHARDS_MAX } from '../../../core/shard-count.ts';
 import type { EventSource, GroupPosition } from './contract.ts';
@@ -71,9 +71,7 @@ function parseItems(text: string): readonly Item[] {
   } catch {
     // Fall through and treat this like any other invalid position.
   }
-  throw new ParleyError('BAD_FIELD', 'position must come from an earlier response', {
-    field: 'position',
-  });
+  throw fieldError('position', 'position must come from an earlier response');
 }
 
 function isItem(given: unknown): given is Item {

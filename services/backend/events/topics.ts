@@ -4,7 +4,7 @@
  */
 import { BUILT_IN } from '../../../core/application.ts';
 import type { Clock } from '../../../core/clock.ts';
-import { ParleyError, toParleyError } from '../../../core/errors.ts';
+import { ParleyError, toParleyError, fieldError } from '../../../core/errors.ts';
 import { CONSUMER_NAME_PATTERN } from '../../../core/field-limits.ts';
 import type {
   Audience,
@@ -190,7 +190,7 @@ export class Topics {
     { after = '', from = '', member = '' }: ReadOptions,
   ): Promise<ReadonlyMap<number, GroupPosition>> {
     if (from !== '' && from !== 'earliest')
-      throw new ParleyError('BAD_FIELD', 'from must be earliest or omitted', { field: 'from' });
+      throw fieldError('from', 'from must be earliest or omitted');
     const { tables, members } = this.#deps;
     const given = after === '' ? [] : decodePositions(after, source);
     const all = Array.from({ length: source.shards }, (_, shard) => shard);
@@ -275,7 +275,5 @@ function indexByShard(positions: readonly GroupPosition[]): Map<number, GroupPos
 
 function assertName(given: string, field: string): void {
   if (!CONSUMER_NAME_PATTERN.test(given))
-    throw new ParleyError('BAD_FIELD', `${field} must have 1 to 50 characters from a-z 0-9 . _ -`, {
-      field,
-    });
+    throw fieldError(field, `${field} must have 1 to 50 characters from a-z 0-9 . _ -`);
 }

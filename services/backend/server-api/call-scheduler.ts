@@ -7,7 +7,7 @@ import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import type { ApplicationWork } from '../../../api/admission/application-work.ts';
 import type { ServerMethod } from '../../../api/codecs/server-methods.ts';
 import type { ApplicationId } from '../../../core/application.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { ParleyError, retryError } from '../../../core/errors.ts';
 import { FairPool } from '../../../core/fair-pool.ts';
 import { runInWorkContext, type WorkContext } from '../../../platform/system/work-context.ts';
 import { BURST_MS } from '../../../api/admission/work-budget.ts';
@@ -40,11 +40,9 @@ export class CallScheduler {
     waitingMax: Infinity,
     timeout: { ms: LIST_WAIT_MS_MAX, timers: REAL_TIMERS },
     createFullError: () =>
-      new ParleyError(
+      retryError(
         'OVERLOADED',
         `the application has ${LISTS_AT_ONCE} calls of this method in flight: retry with fewer concurrent calls`,
-        {},
-        { retryAfterMs: 1000 },
       ),
   });
   readonly #pauses = new FairPool({

@@ -4,7 +4,7 @@ import { BUILT_IN, type ApplicationId } from '../../../core/application.ts';
 import { SharedCapacity } from '../../../core/shared-capacity.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { invariant } from '../../../core/invariant.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { ParleyError, retryError } from '../../../core/errors.ts';
 import { toDecodeError } from '../../../api/codecs/methods.ts';
 import type { ServerApiCall, ServerApiPort, ServerApiResult } from '../../../api/routines/ports.ts';
 import {
@@ -101,11 +101,10 @@ export class ServerApiDispatcher implements ServerApiPort {
 
   async #runLimited<T>(owner: CallOwner, bytes: number, work: () => Promise<T>): Promise<T> {
     if (!this.#calls.canTake(owner) || !this.#bytes.canTake(owner, bytes))
-      throw new ParleyError(
+      throw retryError(
         'OVERLOADED',
         'too many server-side API calls are in flight: retry with fewer concurrent calls',
-        {},
-        { retryAfterMs: 100 },
+        100,
       );
     this.#calls.take(owner);
     this.#bytes.take(owner, bytes);

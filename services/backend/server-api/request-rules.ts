@@ -1,6 +1,6 @@
 /** The limits and the validation that all handlers share. */
 import { utf8 } from '../../../core/bytes.ts';
-import { ParleyError, toParleyError } from '../../../core/errors.ts';
+import { ParleyError, toParleyError, fieldError } from '../../../core/errors.ts';
 import { BATCH_ITEMS_MAX, KEY_LENGTH_MAX } from '../../../core/field-limits.ts';
 import { decodeId, encodeUuid, hashTo16Bytes } from '../../../core/ids.ts';
 import type { Fields } from '../../../proto/codec.ts';
@@ -20,15 +20,13 @@ export function decodeReference(type: 'usr' | 'cnv', reference: string): Uint8Ar
 export function checkBatch(items: readonly unknown[], field: string): void {
   if (items.length <= BATCH_ITEMS_MAX) return;
   const message = `${field} has ${items.length} items, but the limit is ${BATCH_ITEMS_MAX}: split the batch`;
-  throw new ParleyError('BAD_FIELD', message, { field });
+  throw fieldError(field, message);
 }
 
 /** Validates an ID or key that the application chose. */
 export function checkKey(key: string, field: string): void {
   if (key === '' || key.length > 2 * KEY_LENGTH_MAX || Array.from(key).length > KEY_LENGTH_MAX)
-    throw new ParleyError('BAD_FIELD', `${field} must have 1 to ${KEY_LENGTH_MAX} characters`, {
-      field,
-    });
+    throw fieldError(field, `${field} must have 1 to ${KEY_LENGTH_MAX} characters`);
 }
 
 /** Returns a UUIDv8 for a user's idempotency key, or an empty string if there is no key. */
@@ -47,7 +45,7 @@ export function serializeCustom(custom: object, field = 'custom'): string {
   const bytes = Buffer.byteLength(text);
   if (bytes <= CUSTOM_BYTES_MAX) return text;
   const message = `${field} is ${bytes} bytes of JSON, but the limit is ${CUSTOM_BYTES_MAX}: store larger data in your application`;
-  throw new ParleyError('BAD_FIELD', message, { field });
+  throw fieldError(field, message);
 }
 
 /** Returns the result of a batch item that failed. */

@@ -9,7 +9,7 @@ import { joinIds } from '../../../api/sync/changes.ts';
 import { BUILT_IN, getApplication } from '../../../core/application.ts';
 import { sameBytes } from '../../../core/bytes.ts';
 import { NO_ID } from '../../../core/command.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { retryError } from '../../../core/errors.ts';
 import { encodeId, parseId, splitRawIds } from '../../../core/ids.ts';
 import { getSystemUser } from '../../../core/system-user.ts';
 import type { Fields, Plain } from '../../../proto/codec.ts';
@@ -43,11 +43,10 @@ export function createSearchHandlers(
       checkFields(request, REQUEST_RULES.ServerSearchMessagesRequest);
       const own = [...running].filter(({ application }) => application.id === call.application.id);
       if (own.length >= SEARCHES_PER_APPLICATION_MAX)
-        throw new ParleyError(
+        throw retryError(
           'OVERLOADED',
           `the application has ${own.length} searches in flight: retry when one has finished`,
-          {},
-          { retryAfterMs: 100 },
+          100,
         );
       running.add(call);
       return searchMessages(deps, request, call).finally(() => running.delete(call));

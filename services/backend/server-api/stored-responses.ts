@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import type { ServerMethod } from '../../../api/codecs/server-methods.ts';
 import type { Timers } from '../../../core/clock.ts';
-import { ParleyError, type Code } from '../../../core/errors.ts';
+import { ParleyError, type Code, retryError } from '../../../core/errors.ts';
 import type {
   PgKeyedRequests,
   KeyedRequest,
@@ -72,11 +72,9 @@ export class StoredResponses {
         );
       const pauseMs = PAUSES_MS[attempt];
       if (pauseMs === undefined)
-        throw new ParleyError(
+        throw retryError(
           'IDEMPOTENCY_IN_PROGRESS',
           'an earlier request with this Idempotency-Key has not finished: retry with the same key',
-          {},
-          { retryAfterMs: 1000 },
         );
       await new Promise<void>((resolve) => void this.#timers.after(pauseMs, resolve));
     }

@@ -1,6 +1,6 @@
 /** Lets a backend manage its own application's webhooks. */
 import type { ApplicationId } from '../../../core/application.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { ParleyError, retryError } from '../../../core/errors.ts';
 import { describeWebhook, type WebhookAdminService } from '../webhooks/webhook-admin.ts';
 import type { ServerCallContext, ServerHandlers } from './contract.ts';
 
@@ -49,11 +49,9 @@ export function createWebhookHandlers(getWebhooks: GetWebhooks): WebhookHandlers
       const service = await authorize(webhookId, call);
       const { id } = call.application;
       if (testing.has(id))
-        throw new ParleyError(
+        throw retryError(
           'RATE_LIMITED',
           'another webhook test is in progress: wait for its result',
-          {},
-          { retryAfterMs: 1000 },
         );
       testing.add(id);
       const { isTaken, text, tookMs } = await service

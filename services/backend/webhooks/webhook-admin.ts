@@ -1,7 +1,7 @@
 /** Admin operations on webhooks. Repeating an operation has no effect and reports that it was already done. */
 import type { ApplicationId } from '../../../core/application.ts';
 import type { Clock } from '../../../core/clock.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { ParleyError, fieldError } from '../../../core/errors.ts';
 import { newId, parseId } from '../../../core/ids.ts';
 import type { Fields } from '../../../proto/codec.ts';
 import type { Webhook as ServerWebhook } from '../../../proto/gen/parley/server/v1/server_pb.ts';
@@ -49,16 +49,13 @@ export class WebhookAdminService {
     const { tables, topics: known, fanout, rules, clock } = this.#options;
     const { url, from, application } = request;
     if (application !== undefined && from !== '')
-      throw new ParleyError(
-        'BAD_FIELD',
+      throw fieldError(
+        'from',
         "an application's webhook starts with new events: omit from, and read earlier events with the events API",
-        { field: 'from' },
       );
-    if (url.includes('\0'))
-      throw new ParleyError('BAD_FIELD', 'invalid URL: remove its NUL character', { field: 'url' });
+    if (url.includes('\0')) throw fieldError('url', 'invalid URL: remove its NUL character');
     const fault = url.length > URL_CHARS_MAX ? 'it is too long' : validateUrl(url, rules);
-    if (fault !== undefined)
-      throw new ParleyError('BAD_FIELD', `invalid URL: ${fault}`, { field: 'url' });
+    if (fault !== undefined) throw fieldError('url', `invalid URL: ${fault}`);
     const topics = [...new Set(request.topics)];
     const other = topics.find((topic) => !known.list().includes(topic));
     if (topics.length === 0 || other !== undefined)
@@ -149,14 +146,12 @@ export class WebhookAdminService {
     const { tables, clock } = this.#options;
     await this.requireWebhook(webhookId);
     if ((eventId === '') === sinceMs <= 0)
-      throw new ParleyError('BAD_FIELD', 'specify either an event or a time', { field: 'eventId' });
+      throw fieldError('eventId', 'specify either an event or a time');
     if (sinceMs > TIME_MS_MAX) return 0;
     const which = eventId === '' ? { sinceMs } : { eventId };
     const count = eventId.includes('\0') ? 0 : await tables.replay(webhookId, which, clock.nowMs());
     if (count === 0 && eventId !== '')
-      throw new ParleyError('BAD_FIELD', 'this webhook had no such event in the last three days', {
-        field: 'eventId',
-      });
+      throw fieldError('eventId', 'this webhook had no such event in the last three days');
     return count;
   }
 
@@ -168,7 +163,7 @@ export class WebhookAdminService {
       return found;
     const advice = application === undefined ? 'run "webhook list"' : 'call ListWebhooks';
     const message = `there is no webhook with this id: ${advice} to see webhooks`;
-    throw new ParleyError('BAD_FIELD', message, { field: 'webhookId' });
+    throw fieldError('webhookId', message);
   }
 }
 

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { badField } from '../../../api/validation/field-errors.ts';
 import type { Clock } from '../../../core/clock.ts';
-import { ParleyError, toParleyError } from '../../../core/errors.ts';
+import { ParleyError, toParleyError, fieldError } from '../../../core/errors.ts';
 import { normalizeFileName } from '../../../core/file-name.ts';
 import type { Fields } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/admin/v1/import_jobs_pb.ts';
@@ -181,9 +181,7 @@ function checkChoices(choices: JobChoices, review: JobReview | undefined): void 
   if (ownKey !== '' && !people.some(({ key }) => key === ownKey))
     throw badField('ownKey', 'is not a person in the export');
   if (!SLACK_TOKEN.test(slackToken))
-    throw new ParleyError('BAD_FIELD', 'this is not a Slack token: copy it again', {
-      field: 'slackToken',
-    });
+    throw fieldError('slackToken', 'this is not a Slack token: copy it again');
 }
 
 function toResponse({ jobId, state, file, details, progress }: Job): Fields<pb.ImportJob> {

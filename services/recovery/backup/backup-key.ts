@@ -13,7 +13,7 @@ import {
   hkdfSync,
   timingSafeEqual,
 } from 'node:crypto';
-import { ParleyError } from '../../../core/errors.ts';
+import { wrapError } from '../../../core/errors.ts';
 
 const CIPHER = 'aes-256-gcm';
 const SIGNATURE_BYTES = 32;
@@ -55,11 +55,10 @@ export class BackupKey {
       const sealed = part.subarray(SIGNATURE_BYTES + TAG_BYTES);
       return Buffer.concat([decipher.update(sealed), decipher.final()]);
     } catch (cause) {
-      throw new ParleyError(
+      throw wrapError(
         'CORRUPT_ENTRY',
         'the account data in the backup was not encrypted with this key file',
-        {},
-        { cause },
+        cause,
       );
     }
   }

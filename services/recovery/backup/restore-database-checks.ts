@@ -1,6 +1,6 @@
 /** Checks the database and the file store that a restore is about to change. The checks write nothing. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ParleyError, toErrorMessage } from '../../../core/errors.ts';
+import { ParleyError, toErrorMessage, wrapError } from '../../../core/errors.ts';
 import type { Database, Row } from '../../../platform/database/database.ts';
 import { readText } from '../../../platform/database/rows.ts';
 import { inTransaction, NO_TIMEOUT } from '../../../platform/database/migrate.ts';
@@ -213,11 +213,10 @@ export async function assertTemporaryTables(database: Database): Promise<void> {
 
 function throwUnreadableStore(cause: unknown): never {
   if (cause instanceof ParleyError && cause.reason !== 'BACKEND_UNAVAILABLE') throw cause;
-  throw new ParleyError(
+  throw wrapError(
     'BACKEND_UNAVAILABLE',
     `cannot read the file store: ${toErrorMessage(cause)}. Check that the bucket or directory exists, and that you may list, read and write it`,
-    {},
-    { cause },
+    cause,
   );
 }
 

@@ -4,7 +4,12 @@
  */
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ParleyError, toErrorMessage, toParleyError } from '../../../core/errors.ts';
+import {
+  toErrorMessage,
+  toParleyError,
+  wrapError,
+  type ParleyError,
+} from '../../../core/errors.ts';
 import { ignoreDamage } from './backup-store.ts';
 import type { Backup } from './contract.ts';
 import { formatTime, planRestore, type RestorePlan } from './restore-plan.ts';
@@ -56,21 +61,19 @@ export async function salvageStores(options: FallbackOptions): Promise<SalvagedS
     plan = planRestore(usable, undefined);
     // Another epoch can belong to a practice copy, or contain the erasures and deletions that a restore undid.
     if (plan.base.epoch !== options.plan.base.epoch)
-      throw new ParleyError(
+      throw wrapError(
         'CORRUPT_ENTRY',
         `${toErrorMessage(firstDamage)}, and the next older backup, from ${formatTime(plan.base.timeMs)}, precedes a restore or recovery: restore from another destination, or select an older backup with --at`,
-        {},
-        { cause: firstDamage },
+        firstDamage,
       );
   }
 }
 
 export function noIntactBackupError(cause: unknown): ParleyError {
-  return new ParleyError(
+  return wrapError(
     'CORRUPT_ENTRY',
     `${toErrorMessage(cause)}, and neither parity nor an older backup can replace it: restore from another destination, or copy that part from a copy of this one`,
-    {},
-    { cause },
+    cause,
   );
 }
 

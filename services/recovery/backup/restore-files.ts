@@ -1,5 +1,5 @@
 /** Writes the files that the restored database records, and that the file store lacks, from the backups. */
-import { ParleyError, toErrorMessage } from '../../../core/errors.ts';
+import { ParleyError, toErrorMessage, wrapError } from '../../../core/errors.ts';
 import type { DatabaseSession } from '../../../platform/database/database.ts';
 import type { FieldCipher } from '../../../platform/database/field-cipher.ts';
 import { toUuid } from '../../../platform/database/rows.ts';
@@ -119,10 +119,9 @@ async function* readContent(
 /** The enclosing transaction would report any other error as a database error. */
 export function throwStoreError(cause: unknown): never {
   if (cause instanceof ParleyError) throw cause;
-  throw new ParleyError(
+  throw wrapError(
     'BACKEND_UNAVAILABLE',
     `the uploaded files could not be restored (${toErrorMessage(cause)}): check the file store, and repeat the command`,
-    {},
-    { cause },
+    cause,
   );
 }

@@ -8,7 +8,7 @@
  */
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { getErrorCode, ParleyError } from '../../../core/errors.ts';
+import { getErrorCode, ParleyError, wrapError } from '../../../core/errors.ts';
 import { REQUIRED_FOLDERS } from './files.ts';
 import { writeFileAtomic } from '../../../platform/system/atomic-write.ts';
 
@@ -64,10 +64,5 @@ function partExists(dataDir: string, part: string): boolean {
 }
 
 function corruptFileError(path: string, cause?: unknown): ParleyError {
-  return new ParleyError(
-    'CORRUPT_ENTRY',
-    `${path} is damaged; restore it from a backup`,
-    {},
-    { cause },
-  );
+  return wrapError('CORRUPT_ENTRY', `${path} is damaged; restore it from a backup`, cause);
 }

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { accessSync, constants, existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { getErrorCode, ParleyError, toErrorMessage } from '../../../core/errors.ts';
+import { getErrorCode, ParleyError, toErrorMessage, wrapError } from '../../../core/errors.ts';
 import { parseBackupLocation } from '../backup/backup-location.ts';
 import { SNAPSHOT_FOLDER, type BackupStorage } from '../backup/contract.ts';
 import type { Database } from '../../../platform/database/database.ts';
@@ -50,11 +50,10 @@ export async function planFileMove(
   if (next.mediaS3Url.isEmpty()) checkDirectory(next.mediaDir);
   const name = describeStore(next, 'files');
   const target = await readFileStoreOwner(to).catch((cause: unknown) => {
-    throw new ParleyError(
+    throw wrapError(
       'BAD_FIELD',
       `cannot read ${name}: ${toErrorMessage(cause)}. Check that it exists, and that you may list, read and write it`,
-      {},
-      { cause },
+      cause,
     );
   });
   const snapshotOwner = await createSnapshotOptions(snapshotSlice(next), secret).kept.read();
@@ -123,11 +122,10 @@ function checkDirectory(directory: string): void {
   try {
     accessSync(existsSync(directory) ? directory : dirname(directory), constants.W_OK);
   } catch (cause) {
-    throw new ParleyError(
+    throw wrapError(
       'BAD_FIELD',
       `cannot write to ${directory} (${getErrorCode(cause)}): mount or create it, and make the server's user its owner`,
-      {},
-      { cause },
+      cause,
     );
   }
 }

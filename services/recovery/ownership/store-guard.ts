@@ -3,7 +3,7 @@
  * owner. An unavailable store does not prevent startup. It is checked before its first use instead.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ParleyError, toErrorMessage } from '../../../core/errors.ts';
+import { toErrorMessage, retryError } from '../../../core/errors.ts';
 import type { Logger } from '../../../core/observe.ts';
 import type { DatabaseTarget } from '../../../platform/database/database-target.ts';
 import { readDatabaseOwner, updateDatabaseOwner } from '../inventory/ownership.ts';
@@ -127,12 +127,7 @@ export class StoreGuard {
 
   async #checkFiles(): Promise<void> {
     if (this.#target === undefined)
-      throw new ParleyError(
-        'BACKEND_UNAVAILABLE',
-        'the accounts database is unavailable',
-        {},
-        { retryAfterMs: 1000 },
-      );
+      throw retryError('BACKEND_UNAVAILABLE', 'the accounts database is unavailable');
     this.#fileCheck ??= this.#exitIfWrong(
       withDatabase(this.#target, (database) =>
         claimFileStore(this.#options, this.#files, database),

@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { SnapshotOptions } from '../../../broker/runtime/snapshots/contract.ts';
 import { text, utf8 } from '../../../core/bytes.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { ParleyError, wrapError } from '../../../core/errors.ts';
 import { CLUSTER_FILE } from '../../../platform/data-directory/cluster.ts';
 
 interface StoredClusterOptions extends Pick<SnapshotOptions, 'files' | 'seal'> {
@@ -29,11 +29,10 @@ export class StoredCluster {
     try {
       return sealed && text(seal.unwrap(sealed));
     } catch (cause) {
-      throw new ParleyError(
+      throw wrapError(
         'CORRUPT_ENTRY',
         `${files.label}/${NAME} was encrypted with a different key file, or is damaged: restore the key file of its cluster, or set PARLEY_KEY_FILE to its path. A new cluster needs its own media storage`,
-        {},
-        { cause },
+        cause,
       );
     }
   }

@@ -8,7 +8,7 @@ import type {
 } from '../../../api/routines/channel-operations.ts';
 import { toChannelNameKey } from '../../../core/channel-rules.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { ParleyError, retryError } from '../../../core/errors.ts';
 import type { ShardCount } from '../../../core/shard-count.ts';
 import type { AuditLog } from '../../accounts/audit/contract.ts';
 import type { Database, Statement } from '../../../platform/database/database.ts';
@@ -80,11 +80,10 @@ export class ChannelAuthority implements ChannelOperations {
       if (isHeld) return reservation;
       await new Promise<void>((resume) => timers.after(RETRY_MS, resume));
     }
-    throw new ParleyError(
+    throw retryError(
       'OVERLOADED',
       'another request has reserved this channel name: try again in a minute, or choose another name',
-      {},
-      { retryAfterMs: 5_000 },
+      5_000,
     );
   }
 

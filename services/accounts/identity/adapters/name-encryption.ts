@@ -4,7 +4,7 @@
  * background (encrypt-rows.ts), and both forms are readable in the meantime.
  */
 import { randomBytes } from 'node:crypto';
-import { ParleyError } from '../../../../core/errors.ts';
+import { wrapError } from '../../../../core/errors.ts';
 import type { KeyWrap } from '../ports.ts';
 import { FieldCipher } from '../../../../platform/database/field-cipher.ts';
 import type { Database, Statement } from '../../../../platform/database/database.ts';
@@ -62,11 +62,10 @@ export class NameEncryption {
     try {
       this.sealer.setSecret(wrap.unwrap(wrapped ?? new Uint8Array(0)));
     } catch (cause) {
-      throw new ParleyError(
+      throw wrapError(
         'BACKEND_UNAVAILABLE',
         'names in the accounts database were encrypted with a different key file: put the correct file at PARLEY_KEY_FILE',
-        {},
-        { cause },
+        cause,
       );
     }
     await this.refresh();

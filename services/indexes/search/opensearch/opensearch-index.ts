@@ -3,7 +3,7 @@
  * which has its own index and its own journal positions. A node that still writes to an earlier generation therefore
  * cannot leave a gap in the current one.
  */
-import { ParleyError } from '../../../../core/errors.ts';
+import { wrapError, type ParleyError } from '../../../../core/errors.ts';
 import { gauge, type MetricSample } from '../../../../core/observe.ts';
 import { countShards } from '../../../../core/shard-count.ts';
 import type { IndexQuery } from '../../../../api/routines/search-parts.ts';
@@ -203,10 +203,9 @@ function isCurrent({ state }: Generation): boolean {
 
 /** Users see this error, so it omits the diagnosis. */
 function unavailableError(cause?: unknown): ParleyError {
-  return new ParleyError(
+  return wrapError(
     'BACKEND_UNAVAILABLE',
     'search is temporarily unavailable: try again later',
-    {},
-    { cause },
+    cause,
   );
 }

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import type { Dirent } from 'node:fs';
 import { mkdir, open, readFile, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { getErrorCode, ParleyError } from '../../../../core/errors.ts';
+import { getErrorCode, wrapError, type ParleyError } from '../../../../core/errors.ts';
 import { type BackupLocation, OWNER_FILE, type StoredFile } from '../contract.ts';
 import { readStoredFile } from '../read-stored-file.ts';
 
@@ -132,11 +132,10 @@ export class DirectoryStorage implements BackupLocation {
       code === 'ENOSPC' || code === 'EDQUOT'
         ? 'no space left: free up space, or choose another destination'
         : `${code}: check that it is mounted and ${check}`;
-    return new ParleyError(
+    return wrapError(
       'BACKEND_UNAVAILABLE',
       `the ${this.#contentLabel} in ${this.label} cannot be ${what} (${advice})`,
-      {},
-      { cause },
+      cause,
     );
   }
 }

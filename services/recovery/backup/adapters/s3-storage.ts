@@ -9,7 +9,7 @@ import {
   type S3Client,
   S3ServiceException,
 } from '@aws-sdk/client-s3';
-import { getErrorCode, ParleyError } from '../../../../core/errors.ts';
+import { getErrorCode, wrapError, type ParleyError } from '../../../../core/errors.ts';
 import type { BackupLocation, StoredFile } from '../contract.ts';
 import { CREDENTIAL_FIXES, type S3Access } from '../../../../platform/outbound/s3-access.ts';
 import { createS3Client } from '../../../../platform/outbound/s3-client.ts';
@@ -129,11 +129,10 @@ export class S3Storage implements BackupLocation {
       proxy?.fix ??
       ADVICE[name] ??
       'check that the object store is running and that its URL is correct';
-    return new ParleyError(
+    return wrapError(
       'BACKEND_UNAVAILABLE',
       `the ${this.#contentLabel} in ${this.label} cannot be ${what} (${code}): ${advice}`,
-      {},
-      { cause },
+      cause,
     );
   }
 }
