@@ -204,13 +204,7 @@ function backupHandlers({ backups }: AdminServiceOptions): BackupHandlers {
   };
 }
 
-function userHandlers({
-  registry,
-  administration,
-}: AdminServiceOptions): Pick<
-  AdminHandlers,
-  'listUsers' | 'getUser' | 'resetPassword' | 'disableUser' | 'enableUser' | 'setUserRole'
-> {
+function userHandlers({ registry, administration }: AdminServiceOptions) {
   return {
     listUsers: async (request) => {
       const { items, hasMore } = await (await administration()).listUsers(request);
@@ -230,7 +224,7 @@ function userHandlers({
     },
     enableUser: async ({ user }) => (await administration()).enable(user),
     setUserRole: async ({ user, role }) => (await administration()).setRole(user, role),
-  };
+  } satisfies Partial<AdminHandlers>;
 }
 
 function sessionHandlers({
@@ -283,13 +277,7 @@ function reportHandlers({
   };
 }
 
-function botHandlers({
-  administration,
-  webhookPrivate,
-}: AdminServiceOptions): Pick<
-  AdminHandlers,
-  'addBot' | 'listBots' | 'removeBot' | 'createBotToken' | 'setBotUrl'
-> {
+function botHandlers({ administration, webhookPrivate }: AdminServiceOptions) {
   return {
     addBot: async ({ userName: username, displayName }) =>
       (await administration()).addBot({ username, displayName }),
@@ -312,7 +300,7 @@ function botHandlers({
         throw new ParleyError('BAD_FIELD', `invalid URL: ${fault}`, { field: 'url' });
       return (await administration()).setBotUrl(bot, url);
     },
-  };
+  } satisfies Partial<AdminHandlers>;
 }
 
 function toReport(report: ReportRecord, acts: readonly ReportAction[] = []): Fields<pb.Report> {
@@ -325,12 +313,7 @@ function toReport(report: ReportRecord, acts: readonly ReportAction[] = []): Fie
   };
 }
 
-function credentialHandlers({
-  administration,
-}: AdminServiceOptions): Pick<
-  AdminHandlers,
-  'createInvite' | 'listInvites' | 'revokeInvite' | 'createToken' | 'listTokens' | 'revokeToken'
-> {
+function credentialHandlers({ administration }: AdminServiceOptions) {
   return {
     createInvite: async ({ uses }) => (await administration()).createInvite(uses),
     listInvites: async (request) => {
@@ -347,5 +330,5 @@ function credentialHandlers({
       return { tokens: items, hasMore };
     },
     revokeToken: async ({ tokenId }) => (await administration()).revokeToken(tokenId),
-  };
+  } satisfies Partial<AdminHandlers>;
 }

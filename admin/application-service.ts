@@ -14,25 +14,13 @@ import { formatApplication } from '../services/backend/server-api/application-ha
 import type { Administration } from '../services/accounts/identity/administration.ts';
 import { parseQuota } from '../services/accounts/identity/account-admin.ts';
 
-type ApplicationHandlers = Pick<
-  AdminHandlers,
-  | 'createApplication'
-  | 'listApplications'
-  | 'getApplication'
-  | 'updateApplication'
-  | 'admitStaff'
-  | 'dismissStaff'
-  | 'tightenApplication'
-  | 'deleteApplication'
->;
-
 const PAGE_MAX = 500;
 
 export function applicationHandlers(
   registry: () => ApplicationRegistry,
   administration: () => Promise<Administration>,
   sumFileBytes: ((application: ApplicationId) => Promise<number>) | undefined,
-): ApplicationHandlers {
+) {
   const respond = async (result: ChangeResult): Promise<Fields<pb.ApplicationResponse>> => {
     const { application, changed, cleanup } = result;
     const names = await (await administration()).getNames(application.staff);
@@ -81,7 +69,7 @@ export function applicationHandlers(
       respond(await registry().dismiss(name, await findStaff(name, user))),
     tightenApplication: async () => respond(await registry().tighten()),
     deleteApplication: async ({ name }) => ({ changed: await registry().delete(name) }),
-  };
+  } satisfies Partial<AdminHandlers>;
 }
 
 /** `registry` is undefined if no server is running. */

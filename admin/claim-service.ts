@@ -6,10 +6,7 @@ import type { SetupCalls } from '../services/team/setup/contract.ts';
 export function claimHandlers(
   administration: () => Promise<Administration>,
   workspace: Pick<SetupCalls, 'getWorkspaceProfile'> | undefined,
-): Pick<
-  AdminHandlers,
-  'createClaims' | 'listClaims' | 'mailClaims' | 'revokeClaim' | 'setClaimEmail'
-> {
+) {
   return {
     createClaims: async ({ userIds }) => ({
       codes: await (await administration()).claims.createCodes(userIds),
@@ -32,5 +29,5 @@ export function claimHandlers(
       await (await administration()).claims.setEmail(userId, email);
       return {};
     },
-  };
+  } satisfies Partial<AdminHandlers>;
 }

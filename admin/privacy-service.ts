@@ -13,27 +13,11 @@ interface PrivacyServiceDependencies {
   readonly workers?: { readonly running: { readonly privacy?: PrivacyOperations } };
 }
 
-type PrivacyHandlers = Pick<
-  AdminHandlers,
-  | 'eraseUser'
-  | 'previewSpammerRemoval'
-  | 'removeSpammer'
-  | 'getErasure'
-  | 'listErasures'
-  | 'keepMessages'
-  | 'addHold'
-  | 'listHolds'
-  | 'removeHold'
->;
-
 const PAGE_MAX = 500;
 const HOUR_MS = 3_600_000;
 const KEEP_MS_MAX = 100 * 365 * 24 * HOUR_MS;
 
-export function privacyHandlers({
-  administration,
-  workers,
-}: PrivacyServiceDependencies): PrivacyHandlers {
+export function privacyHandlers({ administration, workers }: PrivacyServiceDependencies) {
   const acts = async (): Promise<Administration['privacy']> => (await administration()).privacy;
   const settled = async (): Promise<boolean> =>
     (await workers?.running.privacy?.syncHolds()) === true;
@@ -90,7 +74,7 @@ export function privacyHandlers({
       await settled();
       return { hold: toHold(hold, false) };
     },
-  };
+  } satisfies Partial<AdminHandlers>;
 }
 
 function toErasure(row: ErasureRow, holds: readonly HoldRow[]): Fields<pb.Erasure> {

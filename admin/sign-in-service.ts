@@ -2,18 +2,7 @@
 import type { Administration } from '../services/accounts/identity/administration.ts';
 import type { AdminHandlers } from '../platform/service/admin-calls.ts';
 
-export function signInHandlers(
-  administration: () => Promise<Administration>,
-): Pick<
-  AdminHandlers,
-  | 'getSignIn'
-  | 'removeFactors'
-  | 'unlinkUser'
-  | 'mailInvites'
-  | 'listSignups'
-  | 'approveSignup'
-  | 'rejectSignups'
-> {
+export function signInHandlers(administration: () => Promise<Administration>) {
   return {
     getSignIn: async ({ user }) => {
       const accounts = await administration();
@@ -38,5 +27,5 @@ export function signInHandlers(
     mailInvites: async ({ emails, language }) => ({
       invites: await (await administration()).signIn.mailInvites(emails, language),
     }),
-  };
+  } satisfies Partial<AdminHandlers>;
 }

@@ -44,10 +44,10 @@ interface BotNotification {
 const EVENT_LIFE_MS = 7 * 24 * 3_600_000;
 const COMMAND = /^\/([a-z0-9_-]{1,32})(\s|$)/;
 
-export const BOT_HANDLERS: Handlers<'Bots.Press' | 'Bots.Run'> = {
+export const BOT_HANDLERS = {
   'Bots.Press': pressButton,
   'Bots.Run': runBotCommand,
-};
+} satisfies Partial<Handlers>;
 
 function* pressButton(
   request: Plain<PressRequest>,

@@ -20,11 +20,11 @@ import { badField } from '../validation/field-errors.ts';
 import { callIdentity, type Routine } from '../routines/routine.ts';
 import type { Handlers, Reply } from '../routines/handler.ts';
 
-export const HOOK_HANDLERS: Handlers<'Bots.CreateHook' | 'Bots.ListHooks' | 'Bots.RevokeHook'> = {
+export const HOOK_HANDLERS = {
   'Bots.CreateHook': createHook,
   'Bots.ListHooks': listHooks,
   'Bots.RevokeHook': revokeHook,
-};
+} satisfies Partial<Handlers>;
 
 function* createHook(
   request: Plain<CreateHookRequest>,

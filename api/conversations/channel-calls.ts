@@ -23,11 +23,11 @@ const PAGE_DEFAULT = 50;
 const PAGE_MAX = 100;
 const POSITION = /^[01][^\t]{0,2000}\tcnv_\w{26}$/;
 
-export const CHANNEL_HANDLERS: Handlers<'Channels.List' | 'Channels.Preview' | 'Channels.Join'> = {
+export const CHANNEL_HANDLERS = {
   'Channels.List': (request, caller, context) => toReply(listChannels(request, caller, context)),
   'Channels.Preview': previewChannel,
   'Channels.Join': joinChannel,
-};
+} satisfies Partial<Handlers>;
 
 /** Returns the channel's raw ID. Throws if the caller or the channel's shard cannot use channels. */
 function* resolveChannel(conversationId: string, caller: Caller): Routine<Uint8Array> {

@@ -66,15 +66,7 @@ import { requireChannelCreator } from '../spam/channel-restrictions.ts';
 import { countDirect, countGroup, countMembers, type SpamContext } from '../spam/outreach.ts';
 import { readConversation } from '../routines/read-conversation.ts';
 
-export const CONVERSATION_HANDLERS: Handlers<
-  | 'Conversations.Create'
-  | 'Conversations.Update'
-  | 'Conversations.Close'
-  | 'Conversations.AddMembers'
-  | 'Conversations.UpdateMember'
-  | 'Conversations.RemoveMember'
-  | 'Conversations.SetMyState'
-> = {
+export const CONVERSATION_HANDLERS = {
   'Conversations.Create': createGroup,
   'Conversations.Update': updateConversation,
   'Conversations.Close': closeConversation,
@@ -82,7 +74,7 @@ export const CONVERSATION_HANDLERS: Handlers<
   'Conversations.UpdateMember': updateMember,
   'Conversations.RemoveMember': removeMember,
   'Conversations.SetMyState': setMyState,
-};
+} satisfies Partial<Handlers>;
 
 export function* createGroup(
   request: Plain<requests.CreateConversationRequest>,

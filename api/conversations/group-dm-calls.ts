@@ -24,9 +24,9 @@ import { getConversation, requireUsersExist } from './conversation-calls.ts';
 import { countGroup, type SpamContext } from '../spam/outreach.ts';
 import { parseUsers, unknownUserError } from '../methods/address.ts';
 
-export const GROUP_DM_HANDLERS: Handlers<'Conversations.OpenGroupDm'> = {
+export const GROUP_DM_HANDLERS = {
   'Conversations.OpenGroupDm': openGroupDm,
-};
+} satisfies Partial<Handlers>;
 
 type OpenReply = Reply<'Conversations.OpenGroupDm'>;
 

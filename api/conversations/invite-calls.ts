@@ -38,13 +38,11 @@ import { findOwnView, hasServerAdminRights, overrideRole } from '../roles/server
 /** A secret that does not match any invitation, so the log accepts it only from an existing member who is retrying the request. */
 const NO_SECRET = new Uint8Array(8);
 
-export const INVITE_HANDLERS: Handlers<
-  'Conversations.CreateInvite' | 'Conversations.RevokeInvite' | 'Conversations.AcceptInvite'
-> = {
+export const INVITE_HANDLERS = {
   'Conversations.CreateInvite': createInvite,
   'Conversations.RevokeInvite': revokeInvite,
   'Conversations.AcceptInvite': acceptInvite,
-};
+} satisfies Partial<Handlers>;
 
 function* createInvite(
   request: Plain<requests.CreateInviteRequest>,

@@ -21,15 +21,13 @@ import { forwardRead } from '../conversations/forward-read.ts';
 import { parseSendAddress } from '../policy/direct-access.ts';
 import { authorizeSend } from './send-policy.ts';
 
-export const MESSAGE_HANDLERS: Handlers<
-  'Messages.Send' | 'Messages.Report' | 'Messages.List' | 'Messages.Search'
-> = {
+export const MESSAGE_HANDLERS = {
   'Messages.Send': handleSend,
   'Messages.Report': handleReport,
   'Messages.List': (request, caller, context) =>
     toReply(forwardRead('Messages.List', withoutUnsetZeros(request), caller, context)),
   'Messages.Search': searchMessages,
-};
+} satisfies Partial<Handlers>;
 
 /** The fields that specify where a page of messages starts. */
 const PLACES: readonly string[] = ['before', 'after', 'around', 'atTimeMs', 'sequence'];

@@ -293,7 +293,7 @@ const TABLE = {
   'Sessions.Connect': { handler: 'transport', callers: 'backends', feature: 'none', scopes: ['edge'], bytesMax: 1_048_576 },
 } as const;
 
-/** Rejects unknown rows and columns. `isolatedDeclarations` does not allow `satisfies` on the literal. */
+/** Rejects unknown rows and columns. */
 type Exact<T> = {
   readonly [M in keyof T]: M extends AnyMethodName
     ? { readonly [C in keyof T[M]]: C extends 'handler' | ColumnOf<T[M]> ? unknown : never }

@@ -13,10 +13,10 @@ import { oneOf } from '../validation/field-errors.ts';
 import { perform, type Routine } from '../routines/routine.ts';
 import type { Handlers, Reply } from '../routines/handler.ts';
 
-export const PRESENCE_HANDLERS: Handlers<'Presence.Get' | 'Presence.Set'> = {
+export const PRESENCE_HANDLERS = {
   'Presence.Get': getPresence,
   'Presence.Set': setPresence,
-};
+} satisfies Partial<Handlers>;
 
 function* getPresence(
   request: Plain<GetPresenceRequest>,

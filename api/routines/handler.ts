@@ -13,7 +13,7 @@ export interface Reply<M extends MethodName> {
 }
 
 /** A handler for a method that the table routes elsewhere would never run, so it does not compile. */
-export type Handlers<Methods extends RoutineMethod> = {
+export type Handlers<Methods extends RoutineMethod = RoutineMethod> = {
   readonly [M in Methods]: (
     request: RequestOf<M>,
     caller: Caller,

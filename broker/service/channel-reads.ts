@@ -21,11 +21,11 @@ const PREVIEW_SCAN_MAX = 2000;
 /** Matches no member. A negative slot would mean the server itself, which may see device IDs. */
 const VISITOR_SLOT: number = 2 ** 31 - 1;
 
-export const CHANNEL_READS: Reads<'Link.Channels' | 'Link.Channel' | 'Channels.Preview'> = {
+export const CHANNEL_READS = {
   'Link.Channels': searchChannels,
   'Link.Channel': readChannel,
   'Channels.Preview': previewChannel,
-};
+} satisfies Partial<Reads>;
 
 async function searchChannels(
   { reads }: ReadContext,

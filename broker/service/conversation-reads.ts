@@ -48,15 +48,13 @@ const LAST_AT_ONCE = 64;
 /** Custom data can be this many times larger as protobuf than as JSON. */
 const CUSTOM_EXPANSION_MAX = 6;
 
-export const CONVERSATION_READS: Reads<
-  'Conversations.Get' | 'Conversations.ListMembers' | 'Link.Views' | 'Link.Members' | 'Link.Fits'
-> = {
+export const CONVERSATION_READS = {
   'Conversations.Get': getConversation,
   'Conversations.ListMembers': listMembers,
   'Link.Views': readViews,
   'Link.Members': readMembers,
   'Link.Fits': checkCapacity,
-};
+} satisfies Partial<Reads>;
 
 async function getConversation(
   context: ReadContext,

@@ -30,11 +30,11 @@ import {
 } from './read-context.ts';
 import { quarantinedError } from '../../core/quarantine-error.ts';
 
-export const INVITE_READS: Reads<'Conversations.ListInvites' | 'Link.Level' | 'Link.Invite'> = {
+export const INVITE_READS = {
   'Conversations.ListInvites': listInvites,
   'Link.Level': checkFeatureLevel,
   'Link.Invite': readInvite,
-};
+} satisfies Partial<Reads>;
 
 /** Owners and admins see all invitations. Other members see only the ones that they created. */
 async function listInvites(

@@ -50,12 +50,11 @@ export interface Page {
   readonly isCut: boolean;
 }
 
-export const MESSAGE_READS: Reads<'Messages.List' | 'Messages.ListRows' | 'Messages.ListReceipts'> =
-  {
-    'Messages.List': listMessages,
-    'Messages.ListRows': listRows,
-    'Messages.ListReceipts': listReceipts,
-  };
+export const MESSAGE_READS = {
+  'Messages.List': listMessages,
+  'Messages.ListRows': listRows,
+  'Messages.ListReceipts': listReceipts,
+} satisfies Partial<Reads>;
 
 export function clampPageSize(request: number): number {
   return request <= 0 ? PAGE_DEFAULT : Math.min(request, PAGE_MAX);

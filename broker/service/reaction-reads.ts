@@ -16,9 +16,9 @@ import { decodePageToken, encodePageToken } from '../../core/page-token.ts';
 /** The page cursor is the slot number of the next member. */
 const PLACE_BYTES = 4;
 
-export const REACTION_READS: Reads<'Messages.ListReactions'> = {
+export const REACTION_READS = {
   'Messages.ListReactions': listReactions,
-};
+} satisfies Partial<Reads>;
 
 async function listReactions(
   context: ReadContext,

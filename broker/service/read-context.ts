@@ -21,7 +21,7 @@ export interface ReadResult<T> {
   readonly index: number;
 }
 
-export type Reads<Methods extends QueryMethod> = {
+export type Reads<Methods extends QueryMethod = QueryMethod> = {
   readonly [M in Methods]: (
     context: ReadContext,
     request: Plain<Queries[M]['request']>,

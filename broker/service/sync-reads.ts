@@ -39,14 +39,12 @@ import { ArchiveError, ignoreArchiveError } from '../runtime/archive/archive-err
 const CHANGED_PAGE = 256;
 const ROW_OVERHEAD_BYTES = 64;
 
-export const SYNC_READS: Reads<
-  'Sync.SyncConversation' | 'Link.Directory' | 'Link.Changed' | 'Link.CatchUp'
-> = {
+export const SYNC_READS = {
   'Sync.SyncConversation': syncConversation,
   'Link.Directory': readDirectory,
   'Link.Changed': readChanged,
   'Link.CatchUp': catchUp,
-};
+} satisfies Partial<Reads>;
 
 export async function syncConversation(
   context: ReadContext,

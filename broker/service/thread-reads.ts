@@ -37,10 +37,10 @@ const REPLIES_AT_ONCE = 50;
 
 type Follower = Pick<ReadableConversation, 'raw' | 'slot' | 'first' | 'hidden'>;
 
-export const THREAD_READS: Reads<'Threads.Get' | 'Link.Threads'> = {
+export const THREAD_READS = {
   'Threads.Get': getThread,
   'Link.Threads': readFollowedThreads,
-};
+} satisfies Partial<Reads>;
 
 async function getThread(
   context: ReadContext,

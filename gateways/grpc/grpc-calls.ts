@@ -168,11 +168,7 @@ class CallError extends Error implements ServiceError {
   }
 }
 
-function toErrorInfo(error: ParleyError): {
-  reason: string;
-  retryAfterMs: number;
-  metadata: Record<string, string>;
-} {
+function toErrorInfo(error: ParleyError) {
   const metadata = toMetadata(error);
   return { reason: error.reason, retryAfterMs: error.retryAfterMs ?? 0, metadata };
 }

@@ -105,10 +105,7 @@ function formatHint({ setting }: Pick<AddressRules, 'setting'>, allowed: string)
 type ConnectCallback = (error: Error | null, stream: Duplex) => void;
 
 /** Returns HTTP agents that enforce the address rules. */
-export function createGuardedAgents(rules: AddressRules): {
-  readonly http: HttpAgent;
-  readonly https: HttpsAgent;
-} {
+export function createGuardedAgents(rules: AddressRules) {
   const options: AgentOptions = {
     keepAlive: true,
     maxSockets: rules.socketsPerHostMax ?? 64,

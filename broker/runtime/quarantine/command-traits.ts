@@ -49,11 +49,7 @@ export function hasSubject(command: Uint8Array): boolean {
 }
 
 /** `id` names the conversation or account. `userId` is empty for the server's own commands. */
-export function describeCommand(bytes: Uint8Array): {
-  id: string;
-  command: string;
-  userId: string;
-} {
+export function describeCommand(bytes: Uint8Array) {
   const kind = commandKind(bytes);
   const name = Object.entries(COMMAND_KIND).find(([, number]) => number === kind)?.[0];
   const command = isDeletion(bytes) ? 'deleteMessage' : (name ?? `kind ${kind}`);

@@ -38,14 +38,7 @@ export function readyFrame(
   };
 }
 
-export function getClientLimits(context: GatewayContext): {
-  readonly frameBytesMax: number;
-  readonly contentBytesMax: number;
-  readonly bodyCodePointsMax: number;
-  readonly unansweredMax: number;
-  readonly sendsInFlightMax: number;
-  readonly framesPerSecond: number;
-} {
+export function getClientLimits(context: GatewayContext) {
   const { limits } = context;
   return {
     frameBytesMax: FRAME_BYTES_MAX,

@@ -187,11 +187,7 @@ export class BackendGrace {
 }
 
 /** In the account log, a service token is a session of the system user. */
-function toSession(tokenId: string): {
-  user: Uint8Array;
-  session: Uint8Array;
-  sessionId: SessionId;
-} {
+function toSession(tokenId: string) {
   const session = decodeUuid(tokenId);
   invariant(session !== undefined, 'backend-grace.token-id');
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion

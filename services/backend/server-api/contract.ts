@@ -59,20 +59,6 @@ export interface BodyCodecPool {
   use<T>(work: (codec: BodyCodec) => Promise<T>): Promise<T>;
 }
 
-export type UserHandlers = Pick<
-  ServerHandlers,
-  | 'upsertUser'
-  | 'batchUpsertUsers'
-  | 'getUser'
-  | 'batchGetUsers'
-  | 'listUsers'
-  | 'deleteUser'
-  | 'batchDeleteUsers'
-  | 'issueTokens'
-  | 'batchIssueTokens'
-  | 'revokeTokens'
->;
-
 export interface ResolvedUser {
   readonly userId: UserId;
   readonly isDisabled: boolean;

@@ -51,12 +51,7 @@ interface ConversationDependencies {
 
 type Details = Plain<DetailsAnswer> | undefined;
 
-export function createConversationHandlers(
-  deps: ConversationDependencies,
-): Pick<
-  ServerHandlers,
-  'upsertConversation' | 'batchUpsertConversations' | 'getConversation' | 'createDirectConversation'
-> {
+export function createConversationHandlers(deps: ConversationDependencies) {
   const { access, store, users } = deps;
   return {
     async upsertConversation(request, call) {
@@ -99,7 +94,7 @@ export function createConversationHandlers(
       );
       return readConversation(store, raw);
     },
-  };
+  } satisfies Partial<ServerHandlers>;
 }
 
 export function createLifecycleHandlers({
@@ -108,10 +103,7 @@ export function createLifecycleHandlers({
   members,
   releaseFiles,
   channelNames,
-}: ConversationDependencies): Pick<
-  ServerHandlers,
-  'closeConversation' | 'reopenConversation' | 'deleteConversation'
-> {
+}: ConversationDependencies) {
   const kind = COMMAND_KIND.setLifecycle;
   return {
     async closeConversation(request, call) {
@@ -144,7 +136,7 @@ export function createLifecycleHandlers({
       await releaseFiles(raw).catch(() => undefined);
       return {};
     },
-  };
+  } satisfies Partial<ServerHandlers>;
 }
 
 export function createMemberHandlers(

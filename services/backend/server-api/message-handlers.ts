@@ -27,18 +27,7 @@ interface MessageDependencies {
   readonly users: UserDirectory;
 }
 
-export function createMessageHandlers(
-  deps: MessageDependencies,
-): Pick<
-  ServerHandlers,
-  | 'sendMessage'
-  | 'batchSendMessages'
-  | 'listMessages'
-  | 'getMessage'
-  | 'getThread'
-  | 'uploadFile'
-  | 'getFile'
-> {
+export function createMessageHandlers(deps: MessageDependencies) {
   const { store, access, files, users } = deps;
   const parties = { resolve: users.resolveForSend.bind(users) };
   return {
@@ -93,7 +82,7 @@ export function createMessageHandlers(
     },
     uploadFile: (request, call) => files.upload(request, call),
     getFile: (request, call) => files.get(request, call),
-  };
+  } satisfies Partial<ServerHandlers>;
 }
 
 async function prepareMessage(

@@ -26,16 +26,11 @@ interface ModerationDependencies {
   readonly clock: Clock;
 }
 
-type ModerationHandlers = Pick<
-  ServerHandlers,
-  'deleteMessage' | 'banMember' | 'unbanMember' | 'muteMember' | 'unmuteMember' | 'listRestrictions'
->;
-
 /** As milliseconds, smaller values are before 1974, so they are almost certainly seconds or a duration. */
 const PLAUSIBLE_TIME_MS_MIN = 1e11;
 const TIME_MS_MAX = Date.UTC(10_000, 0) - 1;
 
-export function createModerationHandlers(deps: ModerationDependencies): ModerationHandlers {
+export function createModerationHandlers(deps: ModerationDependencies) {
   return {
     async deleteMessage({ conversation, sequence }, call) {
       const raw = await deps.access.resolve(conversation, call);
@@ -65,7 +60,7 @@ export function createModerationHandlers(deps: ModerationDependencies): Moderati
         restrictions: current.map((entry) => ({ ...entry, user: references[entry.userId] })),
       };
     },
-  };
+  } satisfies Partial<ServerHandlers>;
 }
 
 async function restrictUser(

@@ -23,7 +23,7 @@ import type { AccountRow } from '../../accounts/identity/ports.ts';
 import { dropExpiredStatus } from '../../accounts/identity/profile-details.ts';
 import { getCustomField } from '../../accounts/identity/profiles.ts';
 import { checkName, checkStatusText, checkUrl } from '../../accounts/identity/text-rules.ts';
-import type { ServerCallContext, UserHandlers } from './contract.ts';
+import type { ServerCallContext, ServerHandlers } from './contract.ts';
 import { readCustomChange } from './custom-patch.ts';
 import { checkBatch, PARLEY_PREFIX, toFailedItem, versionConflictError } from './request-rules.ts';
 import type { UserDirectory } from './user-directory.ts';
@@ -37,11 +37,7 @@ const CONCURRENCY = 2;
 const ITEMS_PER_PAUSE = 4;
 const PAUSE_COST = 64 * 1024;
 
-export function createUserHandlers(
-  appUsers: AppUsers,
-  directory: UserDirectory,
-  clock: Clock,
-): UserHandlers {
+export function createUserHandlers(appUsers: AppUsers, directory: UserDirectory, clock: Clock) {
   const toApiUser = (account: AccountRow): Fields<pb.User> => renderUser(account, clock.nowMs());
   const batches = new UserBatches(appUsers, directory);
   const deleteUsers = (
@@ -84,7 +80,7 @@ export function createUserHandlers(
       const revoke = (userId: UserId): Promise<void> => appUsers.revokeSessions(userId, device);
       return unwrap(await batches.endAccess([user], call, revoke));
     },
-  };
+  } satisfies Partial<ServerHandlers>;
 }
 
 class UserBatches {

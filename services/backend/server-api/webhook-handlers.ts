@@ -7,18 +7,7 @@ import type { ServerCallContext, ServerHandlers } from './contract.ts';
 /** Returns undefined until the node's workers have started. */
 export type GetWebhooks = () => { open(): Promise<WebhookAdminService> } | undefined;
 
-type WebhookHandlers = Pick<
-  ServerHandlers,
-  | 'createWebhook'
-  | 'listWebhooks'
-  | 'deleteWebhook'
-  | 'testWebhook'
-  | 'rotateWebhook'
-  | 'resumeWebhook'
-  | 'replayWebhook'
->;
-
-export function createWebhookHandlers(getWebhooks: GetWebhooks): WebhookHandlers {
+export function createWebhookHandlers(getWebhooks: GetWebhooks) {
   /** A test can wait ten seconds, and must not use up the calls that other applications need. */
   const testing = new Set<ApplicationId>();
   const open = async (): Promise<WebhookAdminService> => {
@@ -67,5 +56,5 @@ export function createWebhookHandlers(getWebhooks: GetWebhooks): WebhookHandlers
     replayWebhook: async ({ webhookId, eventId, sinceTimeMs }, call) => ({
       deliveries: await (await authorize(webhookId, call)).replay(webhookId, eventId, sinceTimeMs),
     }),
-  };
+  } satisfies Partial<ServerHandlers>;
 }

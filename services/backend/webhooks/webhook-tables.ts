@@ -419,10 +419,6 @@ export class WebhookTables implements WebhookLedger {
   }
 }
 
-function toResultColumns({ triedMs, tookMs, text }: AttemptResult): {
-  readonly tried_at: Date;
-  readonly took_ms: number;
-  readonly answer: string;
-} {
+function toResultColumns({ triedMs, tookMs, text }: AttemptResult) {
   return { tried_at: new Date(triedMs), took_ms: tookMs, answer: truncate(text, TEXT_MAX) };
 }

@@ -1,5 +1,6 @@
 /** The index format in OpenSearch: the mapping, the documents and the query that finds them. */
 import type { SearchPosition } from '../../../../api/routines/search-parts.ts';
+import { splitIntoChunks } from '../../../../core/chunks.ts';
 import { encodeUuid, splitRawIds } from '../../../../core/ids.ts';
 import type { IndexedPart, PartMatch, SearchScope } from '../contract.ts';
 import type { TokenQuery } from '../tokens.ts';
@@ -56,7 +57,9 @@ export function buildSearch(query: TokenQuery<number>, scope: SearchScope): obje
     sort: [{ lastTimeMs: 'desc' }, { conversation: 'desc' }, { first: 'desc' }],
     query: allOf([
       anyOf(
-        splitBatches(conversations, TERMS_MAX).map((conversation) => ({ terms: { conversation } })),
+        splitIntoChunks(conversations, TERMS_MAX).map((conversation) => ({
+          terms: { conversation },
+        })),
       ),
       compare('lastTimeMs', 'gte', fromTimeMs),
       ...(untilTimeMs === 0 ? [] : [compare('firstTimeMs', 'lte', untilTimeMs)]),
@@ -69,12 +72,6 @@ export function buildSearch(query: TokenQuery<number>, scope: SearchScope): obje
 /** Matches the parts that begin before a row. */
 export function matchBefore(conversation: string, row: number): object {
   return allOf([{ term: { conversation } }, compare('first', 'lt', row)]);
-}
-
-export function splitBatches<T>(items: readonly T[], size: number): readonly (readonly T[])[] {
-  return Array.from({ length: Math.ceil(items.length / size) }, (_, i) =>
-    items.slice(i * size, (i + 1) * size),
-  );
 }
 
 function matchOlder({ timeMs, conversation, sequence }: SearchPosition): object {

@@ -3,6 +3,7 @@
  * that they replace, and records its progress last. Each write carries the step's revision as an external version, so
  * a delayed request cannot overwrite a later one.
  */
+import { splitIntoChunks } from '../../../../core/chunks.ts';
 import { decodeUuid, encodeUuid, ID_BYTES } from '../../../../core/ids.ts';
 import {
   BLOCK_ROWS,
@@ -20,7 +21,6 @@ import {
   buildSearch,
   MAPPINGS,
   matchBefore,
-  splitBatches,
   toPartDocument,
   type PartDocument,
 } from './documents.ts';
@@ -174,7 +174,7 @@ export class OpenSearchStore implements IndexStore {
       true,
     );
     const addedIds = new Set(added.map(({ key: { _id: id } }) => id));
-    for (const blocks of splitBatches(stale, BATCH_DOCUMENTS / BLOCK_ROWS)) {
+    for (const blocks of splitIntoChunks(stale, BATCH_DOCUMENTS / BLOCK_ROWS)) {
       const replaced = await this.#getDocuments(
         blocks.flatMap(listPartKeys).filter(({ _id: id }) => !addedIds.has(id)),
       );
