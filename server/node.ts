@@ -21,7 +21,7 @@ import type { Stores } from '../api/store-client/stores.ts';
 import { NodeDirectory } from '../services/accounts/applications/node-directory.ts';
 import { AuditWriter } from '../services/accounts/audit/audit-writer.ts';
 import type { VerificationKeys } from '../services/accounts/identity/contract.ts';
-import { Media, type MediaService, type MediaReader } from '../services/media/media.ts';
+import { Media } from '../services/media/media.ts';
 import { openKeyFile, type KeyEncryptionKey } from '../storage-engine/key-file.ts';
 import { loadRocks } from '../storage-engine/rocks.ts';
 import { recordSplit, warnIfShardsIgnored } from '../platform/data-directory/shard-count.ts';
@@ -114,7 +114,7 @@ export class ParleyNode {
   #grpc: GrpcFrontend | undefined;
   readonly #workers = new Workers();
   #backups: Backups | undefined;
-  readonly #files = createDeferredProxy<MediaService & MediaReader>(
+  readonly #files = createDeferredProxy(
     Media,
     () => (this.#accounts?.opened ? this.#workers.running.media?.service : undefined),
     'file lookups are temporarily unavailable',

@@ -4,7 +4,7 @@ import { SEQUENCE_MAX } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import { AttachmentScans } from './attachment-scans.ts';
 import { LinkPreviews } from './link-previews.ts';
-import { Media, type MediaService } from './media.ts';
+import { Media } from './media.ts';
 import { MediaTables } from './media-tables.ts';
 import { ReferenceTracker, type MessageReader } from './reference-tracker.ts';
 import { NameEncryption } from './name-encryption.ts';
@@ -27,7 +27,9 @@ import type { ServiceOptions } from '../../platform/service/descriptor.ts';
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 
 interface MediaRuntimeOptions extends ServiceOptions {
-  readonly applications: { get(id: number): { readonly storageBytesMax: number } | undefined };
+  readonly applications: {
+    get(id: number): { readonly storageBytesMax?: number | undefined } | undefined;
+  };
   readonly getFileStore: () => FileStore;
   readonly nodes: { haveAllReached(level: number): Promise<boolean> };
 }
@@ -37,7 +39,7 @@ const COLLECT_MS = 60_000;
 const NODES_WAIT_MS = 1_000;
 
 export class MediaRuntime {
-  readonly service: MediaService;
+  readonly service: Media;
   readonly #uses: ReferenceTracker;
   readonly #processing: MediaProcessing;
   readonly #scans: AttachmentScans | undefined;

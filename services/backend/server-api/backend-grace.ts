@@ -43,7 +43,6 @@ const UNCONFIRMED_MS = 30_000;
 /** Polls overlap by this much, to allow for a slow write and for another node's clock being behind. */
 const LATE_MS = 60_000;
 
-/** Remembers users, so that sends can resolve them while the accounts database is unavailable. */
 export class BackendGrace {
   readonly #options: BackendGraceOptions;
   /** By the token's hash. A revoked token stays, because only a definite rejection ends its open streams. */

@@ -16,12 +16,15 @@ import type { ResolvedUser } from './contract.ts';
 import { PARLEY_PREFIX } from './request-rules.ts';
 import { mapChunks, mapInSlices } from '../../../platform/system/time-slices.ts';
 
+/** Remembers users, so that sends can resolve them while the accounts database is unavailable. */
+type UserFallback = Pick<BackendGrace, 'remember' | 'forgetUser' | 'resolve'>;
+
 /** Translates user references, which are an application's own IDs or `parley:usr_…`. Results are in request order. */
 export class UserDirectory {
   readonly #appUsers: AppUsers;
-  readonly fallback: BackendGrace;
+  readonly fallback: UserFallback;
 
-  constructor(appUsers: AppUsers, fallback: BackendGrace) {
+  constructor(appUsers: AppUsers, fallback: UserFallback) {
     this.fallback = fallback;
     this.#appUsers = appUsers;
   }
