@@ -26,8 +26,14 @@ export interface UserConversations {
   /**
    * Removes the user from the conversation. A group is assigned a new owner if needed, and a direct conversation is
    * closed. Content that nobody can read anymore is deleted. The user's remaining messages are deleted if requested.
+   * Calls `onProgress` after each page of messages.
    */
-  leave(userId: UserId, conversation: string, deletesMessages: boolean): Promise<LeaveResult>;
+  leave(
+    userId: UserId,
+    conversation: string,
+    deletesMessages: boolean,
+    onProgress: () => void,
+  ): Promise<LeaveResult>;
   /** Deletes the record of which conversations the user was in. */
   deleteDirectory(userId: UserId): Promise<void>;
 }

@@ -69,7 +69,7 @@ describe('erasing an account', () => {
     },
   };
 
-  function newEraser(): Eraser {
+  function newEraser(minutesPerChat = 0): Eraser {
     const eraser = new Eraser({
       whenDue: (fire) => time.every(1_000, fire),
       redactWebhooks: async () => undefined,
@@ -80,12 +80,16 @@ describe('erasing an account', () => {
       holds: { listHolds: async () => held },
       chats: {
         list: async (userId) => chatsOf[userId] ?? [],
-        leave: (_, conversation) => {
+        leave: async (_, conversation, _deletes, onProgress) => {
+          for (let minute = 0; minute < minutesPerChat; minute++) {
+            await new Promise<void>((resolve) => time.after(MINUTE, resolve));
+            onProgress();
+          }
           // A killed process never responds.
           if (conversation === diesAt) return new Promise(() => undefined);
-          if (conversation === quarantined) return Promise.reject(quarantinedError('conversation'));
+          if (conversation === quarantined) throw quarantinedError('conversation');
           done.push(conversation);
-          return Promise.resolve({ messages: 10, isLeft: true });
+          return { messages: 10, isLeft: true };
         },
         deleteDirectory: async () => {
           done.push('list');
@@ -236,4 +240,10 @@ describe('erasing an account', () => {
       assert.deepEqual([done.at(-1), row.stage], ['account', 'rest']);
     });
   }
+
+  it('does not abandon a large conversation while it makes progress', async () => {
+    newEraser(8);
+    await time.advance(25 * MINUTE);
+    assert.deepEqual(done, [...CHATS, 'account']);
+  });
 });

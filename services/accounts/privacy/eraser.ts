@@ -145,7 +145,12 @@ export class Eraser extends QueueJob<ErasureClaim> {
           (await this.#options.deleteIfCreated(userId, conversation))
         )
           step.add('channels and groups', 1);
-        const { messages, isLeft } = await chats.leave(userId, conversation, deletes);
+        const { messages, isLeft } = await chats.leave(
+          userId,
+          conversation,
+          deletes,
+          step.checkpoint,
+        );
         step.add('messages', messages);
         step.add('conversations left', isLeft ? 1 : 0);
       } catch (error) {
@@ -167,14 +172,14 @@ export class Eraser extends QueueJob<ErasureClaim> {
 /** An erasure claimed by this worker, and its progress. */
 class ClaimedErasure {
   readonly #claim: ErasureClaim;
-  readonly #checkpoint: Checkpoint;
+  readonly checkpoint: Checkpoint;
   readonly #clock: Clock;
   row: ErasureRow;
 
   constructor(claim: ErasureClaim, checkpoint: Checkpoint, clock: Clock) {
     this.row = claim.row;
     this.#claim = claim;
-    this.#checkpoint = checkpoint;
+    this.checkpoint = checkpoint;
     this.#clock = clock;
   }
 
@@ -193,6 +198,6 @@ class ClaimedErasure {
     const row = { ...this.row, ...change };
     await this.#claim.save(row, delayMs);
     this.row = row;
-    if (delayMs === undefined) this.#checkpoint();
+    if (delayMs === undefined) this.checkpoint();
   }
 }

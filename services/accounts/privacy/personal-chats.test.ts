@@ -34,7 +34,7 @@ async function eraseOwner(properties: Partial<ConversationProperties>, kind?: st
     identity: { getUsers: async () => others },
     erasures: { releaseFiles: async () => (hasFiles = false) },
   } as never);
-  await chats.leave(userId, encodeUuid(id), false);
+  await chats.leave(userId, encodeUuid(id), false, () => undefined);
   return { view: shard.machine.view(id) ?? assert.fail(), hasFiles };
 }
 

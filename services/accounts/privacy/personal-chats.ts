@@ -52,7 +52,12 @@ export class LoggedChats implements UserConversations {
     return [...new Set(places.map(encodeUuid))].sort();
   }
 
-  async leave(userId: UserId, conversation: string, deletes: boolean): Promise<LeaveResult> {
+  async leave(
+    userId: UserId,
+    conversation: string,
+    deletes: boolean,
+    onProgress: () => void,
+  ): Promise<LeaveResult> {
     const { broker } = this.#deps;
     const key = decodeUuid(conversation) ?? new Uint8Array(ID_BYTES);
     const user = parseId('usr', userId, 'userId');
@@ -60,7 +65,7 @@ export class LoggedChats implements UserConversations {
     const state = await broker.journal.readState(key, NEWEST);
     if (state?.conversation === undefined) return { messages: 0, isLeft: false };
     const { kind, closed, channel, creatorUserId, lockedProperties } = state.conversation;
-    let messages = deletes ? await this.#deleteMessages(key, userId, state.held) : 0;
+    let messages = deletes ? await this.#deleteMessages(key, userId, state.held, onProgress) : 0;
     const members = await broker.listMembers(key);
     // An application's group does not need an owner, and the application decides who gets the role.
     if (kind === 'group' && !closed && creatorUserId !== SYSTEM_USER_ID)
@@ -79,7 +84,7 @@ export class LoggedChats implements UserConversations {
     // Non-members can still read an open channel.
     const isPublic = channel && !closed;
     if (!isPublic && !(await this.#hasLiveReader(others))) {
-      messages += await this.#deleteAll(key, kind === 'direct' ? members : []);
+      messages += await this.#deleteAll(key, kind === 'direct' ? members : [], onProgress);
       if (!state.held) await this.#deps.erasures.releaseFiles(key);
     }
     return { messages, isLeft: !forgotten.replayed };
@@ -137,7 +142,12 @@ export class LoggedChats implements UserConversations {
     return found;
   }
 
-  async #deleteMessages(key: Uint8Array, userId: string, isHeld: boolean): Promise<number> {
+  async #deleteMessages(
+    key: Uint8Array,
+    userId: string,
+    isHeld: boolean,
+    onProgress: () => void,
+  ): Promise<number> {
     const conversationId = encodeId('cnv', key);
     let count = 0;
     for (let after = 0; ; ) {
@@ -152,6 +162,7 @@ export class LoggedChats implements UserConversations {
           own.slice(at, at + COMMANDS_AT_ONCE).map((message) => this.#delete(key, message, isHeld)),
         );
       count += own.length;
+      onProgress();
       const last = messages.at(-1);
       if (last === undefined) return count;
       after = last.sequence;
@@ -170,7 +181,11 @@ export class LoggedChats implements UserConversations {
    * Deletes all messages when no one is left to read them. They are marked as read first, because unread messages would
    * be retained.
    */
-  async #deleteAll(key: Uint8Array, members: readonly Plain<Member>[]): Promise<number> {
+  async #deleteAll(
+    key: Uint8Array,
+    members: readonly Plain<Member>[],
+    onProgress: () => void,
+  ): Promise<number> {
     const { broker } = this.#deps;
     const first = { conversationId: encodeId('cnv', key), after: 0, limit: 1 };
     if ((await broker.pages.messages(key, first)).messages.length === 0) return 0;
@@ -183,6 +198,7 @@ export class LoggedChats implements UserConversations {
     for (let from = Math.max(1, state?.first ?? 1); from <= head; from += ROWS_AT_ONCE) {
       const through = Math.min(head, from + ROWS_AT_ONCE - 1);
       await this.#trim(key, { deletes: false, from, through });
+      onProgress();
     }
     const update = {
       ...commandBase(key, NO_ID),

@@ -12,4 +12,16 @@ describe('the conversation source', () => {
     const source = new ConversationSource(options as unknown as Options);
     await assert.rejects(source.read([new Uint8Array(16)]).next(), { reason: 'SHARD_UNAVAILABLE' });
   });
+
+  it('yields empty batches, so that a long scan without matches shows progress', async () => {
+    const source = new ConversationSource({
+      shards: 1,
+      broker: { readDetails: async () => ({ application: BUILT_IN }) },
+      journal: {
+        stored: async () => ({ conversations: new Uint8Array(), through: 0 }),
+        readChanges: async () => ({ conversations: new Uint8Array(16) }),
+      },
+    } as unknown as Options);
+    assert.deepEqual(await source.listAll(1).next(), { done: false, value: [] });
+  });
 });

@@ -66,7 +66,8 @@ export class ConversationSource {
       for await (const ids of this.#scanShard(shard))
         for await (const batch of this.#load(splitRawIds(ids))) {
           const own = batch.filter(({ details }) => details?.application === application);
-          if (own.length > 0) yield own.map(({ id }) => id);
+          // An empty batch shows the caller that the scan is making progress.
+          yield own.map(({ id }) => id);
         }
   }
 
