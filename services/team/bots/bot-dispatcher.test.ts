@@ -166,4 +166,15 @@ describe('bots with a URL', () => {
     await chat.time.advance(5_000);
     assert.equal(listStalls(0).get('bot event delivery'), undefined);
   });
+
+  it('receive duplicates at increasing intervals while their marker cannot be stored', async () => {
+    const chat = new FakeChat();
+    chat.markRead = () => Promise.reject(new ParleyError('SHARD_UNAVAILABLE', 'no leader'));
+    chat.addMessage(chat.person);
+    await chat.courier.onRoundEnd();
+    await chat.settled();
+    await chat.time.advance(600_000);
+    chat.courier.stop();
+    assert.equal(chat.posted.length, 7);
+  });
 });

@@ -34,6 +34,8 @@ export class BotLane {
   readonly #deps: LaneDependencies;
   readonly #waiting = new Map<string, Uint8Array>();
   readonly #postponed = new Set<string>();
+  /** Consecutive errors by conversation. A retry can post the same rows again, so retries back off. */
+  readonly #errorCounts = new Map<string, number>();
   readonly #job: Job;
   /** Also true during a backoff, so that new rows do not shorten it. */
   #isBusy = false;
@@ -70,6 +72,7 @@ export class BotLane {
     this.#waiting.delete(key);
     try {
       const isAccepted = await this.#deliver(conversation);
+      this.#errorCounts.delete(key);
       if (this.#job.isFailing) this.#job.succeed(encodeId('cnv', conversation));
       if (!isAccepted) {
         this.#waiting.set(key, conversation);
@@ -80,16 +83,21 @@ export class BotLane {
       const isQuarantined = isDelayedByQuarantine(error);
       if (!isQuarantined)
         this.#job.fail(encodeId('cnv', conversation), toParleyError(error).message);
-      this.#postpone(conversation, isQuarantined ? QUARANTINED_MS : UNREADABLE_MS);
+      this.#postpone(conversation, isQuarantined);
     }
     return 0;
   }
 
   /** A recovery or release may add no row, so nothing else would wake the conversation. */
-  #postpone(conversation: Uint8Array, delayMs: number): void {
+  #postpone(conversation: Uint8Array, isQuarantined: boolean): void {
     const key = hex(conversation);
     if (this.#postponed.has(key)) return;
     this.#postponed.add(key);
+    const errors = this.#errorCounts.get(key) ?? 0;
+    if (!isQuarantined) this.#errorCounts.set(key, errors + 1);
+    const delayMs = isQuarantined
+      ? QUARANTINED_MS
+      : computeBackoffMs(errors, UNREADABLE_MS, AGAIN_MS_MAX);
     this.#deps.timers.after(delayMs, () => {
       this.#postponed.delete(key);
       this.wake(conversation);
