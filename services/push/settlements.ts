@@ -58,6 +58,9 @@ export class Settlements {
         this.#pending.unshift(...some);
         throw cause;
       }
+      // Under constant load, this loop never ends.
+      this.#job.succeed();
+      this.#job.recordProgress();
       await this.#onAccepted(some.filter(({ state }) => state === 'taken'));
     }
   }
