@@ -259,6 +259,8 @@ export class ParleyNode {
     if (store !== undefined) void links?.finishBootstrap(store.waitForLeaders());
     recordUsedParts(data.path);
     await Promise.all([this.#settings.start(this.#probe), this.#storeWatch?.start()]);
+    // The fetched settings can enable or disable uploads.
+    if (keys !== undefined) await this.#workers.load(config);
     this.#addresses =
       keys !== undefined && isServing
         ? await this.#startFrontends(cluster, await keys, guard)

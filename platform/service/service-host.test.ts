@@ -95,4 +95,17 @@ describe('ServiceHost', () => {
     assert.equal(host.listServices().length, 2);
     await host.stop();
   });
+
+  it('starts only the services that the last loaded settings configure', async () => {
+    let isChanged = false;
+    const { host } = await connect({
+      removed: { ...describeService(), isConfigured: () => !isChanged },
+      added: { ...describeService(), isConfigured: () => isChanged },
+    });
+    isChanged = true;
+    await host.load({} as Config);
+    host.start();
+    assert.ok(host.running.added && !host.running.removed);
+    await host.stop();
+  });
 });

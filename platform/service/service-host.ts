@@ -62,8 +62,9 @@ export class ServiceHost<L extends List> {
     this.adminCalls = this.#createCalls('adminCalls');
   }
 
-  /** Imports the configured services. Call this before starting them. */
+  /** Imports the configured services. Call this before starting them, and again if the settings change in between. */
   async load(config: HostContext['config']): Promise<void> {
+    for (const slot of this.#slots) delete slot.Class;
     const slots = this.#slots.filter(({ descriptor }) => descriptor.isConfigured?.(config) ?? true);
     await Promise.all(slots.map(async (slot) => (slot.Class = await slot.descriptor.load())));
   }
