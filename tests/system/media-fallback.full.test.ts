@@ -59,7 +59,7 @@ describe('the process that prepares an image', () => {
     assert.deepEqual(
       results.map(({ outcome, cause }) => `${outcome}: ${cause}`),
       [
-        'interrupted: the process crashed or was killed',
+        'interrupted: the process was killed, probably because the server ran out of memory: give the server more memory',
         'unscanned: the virus scanner failed with exit code 2',
         'postponed: file not found',
       ],
