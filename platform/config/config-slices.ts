@@ -5,7 +5,6 @@ import type { Config, SecretName } from './config-table.ts';
 import { acceptsUploads } from './media-settings.ts';
 
 export type HttpSlice = ReturnType<typeof httpSlice>;
-export type IdentitySlice = ReturnType<typeof identitySlice>;
 export type ConnectionSlice = ReturnType<typeof connectionSlice>;
 
 export function httpSlice(config: Config) {

@@ -144,7 +144,10 @@ export class ServiceHost<L extends List> {
       for (const call of slot.descriptor[kind])
         calls[call] = async (...args: unknown[]): Promise<unknown> => {
           const service = this.#require(slot, kind === 'adminCalls');
-          return Reflect.apply(Reflect.get(service, call) as () => unknown, service, args);
+          return (Reflect.get(service, call) as (...all: unknown[]) => unknown).apply(
+            service,
+            args,
+          );
         };
     return calls as Calls<L, Kind>;
   }

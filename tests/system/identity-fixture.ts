@@ -7,7 +7,7 @@ import pg from 'pg';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { Tasks } from '../../core/tasks.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
-import { identitySlice, type IdentitySlice } from '../../platform/config/config-slices.ts';
+import { identitySlice } from '../../platform/config/config-slices.ts';
 import { defaultConfig } from '../../server/testing/default-config.ts';
 import {
   EmbeddedPostgres,
@@ -28,6 +28,8 @@ import type {
 import { Identity } from '../../services/accounts/identity/identity.ts';
 import type { Mailer } from '../../services/accounts/identity/sign-in/email.ts';
 import type { ProviderUser } from '../../services/accounts/identity/sign-in/provider.ts';
+
+export type IdentitySlice = ReturnType<typeof identitySlice>;
 
 export interface Node {
   readonly identity: Identity;

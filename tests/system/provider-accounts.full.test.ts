@@ -4,7 +4,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { ParleyError } from '../../core/errors.ts';
-import type { IdentitySlice } from '../../platform/config/config-slices.ts';
 import type { SignInResult } from '../../services/accounts/identity/contract.ts';
 import {
   ProviderAccounts,
@@ -13,7 +12,7 @@ import {
 } from '../../services/accounts/identity/sign-in/provider-accounts.ts';
 import type { ProviderUser } from '../../services/accounts/identity/sign-in/provider.ts';
 import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
-import { toCaller, type Node } from './identity-fixture.ts';
+import { toCaller, type Node, type IdentitySlice } from './identity-fixture.ts';
 import { assertRejected } from './rejection.ts';
 
 const ADA: ProviderUser = {

@@ -1,6 +1,6 @@
 /** The push notification destination that a device's app registers. */
 import { tryParseJson } from '../../../core/bytes.ts';
-import { ParleyError, fieldError } from '../../../core/errors.ts';
+import { type ParleyError, fieldError } from '../../../core/errors.ts';
 import { PUSH_PROVIDERS, PUSH_PREVIEWS, PUSH_TOKEN_MAX } from '../../../core/field-limits.ts';
 import type { DevicePush, PushProvider } from './contract.ts';
 

@@ -1,5 +1,5 @@
 /** The allowed redirect targets: this server's own pages, and those of clients that the operator has approved. */
-import { ParleyError, fieldError } from '../../../../core/errors.ts';
+import { type ParleyError, fieldError } from '../../../../core/errors.ts';
 
 export interface RedirectRules {
   /** The URL at which users reach this server. If empty, the server is assumed to be reachable only on this machine. */
