@@ -2,7 +2,18 @@
 import type { Administration } from '../services/accounts/identity/administration.ts';
 import type { AdminHandlers } from '../platform/service/admin-calls.ts';
 
-export function signInHandlers(administration: () => Promise<Administration>) {
+export function signInHandlers(
+  administration: () => Promise<Administration>,
+): Pick<
+  AdminHandlers,
+  | 'getSignIn'
+  | 'removeFactors'
+  | 'unlinkUser'
+  | 'mailInvites'
+  | 'listSignups'
+  | 'approveSignup'
+  | 'rejectSignups'
+> {
   return {
     getSignIn: async ({ user }) => {
       const accounts = await administration();
@@ -27,5 +38,5 @@ export function signInHandlers(administration: () => Promise<Administration>) {
     mailInvites: async ({ emails, language }) => ({
       invites: await (await administration()).signIn.mailInvites(emails, language),
     }),
-  } satisfies Partial<AdminHandlers>;
+  };
 }
