@@ -55,7 +55,11 @@ export function toDatabaseError(cause: unknown): ParleyError {
   const isTransient = isConnectionLoss(cause) || isPassing(code);
   const known = code === '08P01' ? POOLER_ERROR : diagnoseServerError(cause);
   if (known === undefined && !isTransient)
-    return wrapError('INVARIANT', `the accounts database rejected a statement (${code})`, cause);
+    return wrapError(
+      'INVARIANT',
+      `the accounts database rejected a statement (${code}); see PostgreSQL's log`,
+      cause,
+    );
   const reason =
     known === undefined ? diagnoseDatabaseError(cause).cause : `${known.cause}; ${known.fix}`;
   return new ParleyError(
