@@ -3,6 +3,7 @@ import { afterEach, describe, it } from 'mocha';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { Job, type JobOptions, listJobMetrics, listStalls, STEP_MS_MAX } from './job.ts';
+import { QueueJob } from './queue-job.ts';
 
 describe('a job', () => {
   const name = 'testing a job';
@@ -41,6 +42,43 @@ describe('a job', () => {
       samples.map(({ value }) => value),
       [4, 0],
     );
+  });
+
+  it('reports the type and origin of an unexpected error, but not its message', async () => {
+    start(async () => void Buffer.alloc(1).toString('secret\n    at /secret.ts:1:1' as 'hex'));
+    await time.settle();
+    assert.match(
+      listStalls(0).get(name) ?? '',
+      /^internal server error \(TypeError, ERR_UNKNOWN_ENCODING, job\.test\.ts:\d+\)$/,
+    );
+  });
+
+  it('reports an item that keeps failing midway, until a retry gets much further', async () => {
+    let failsAfterMinutes = 3;
+    job = new QueueJob({
+      ...{ name, table: undefined, concurrency: 1, clock: time, timers: time, log: NOOP_LOGGER },
+      getQueue: () => ({
+        findDue: async (skipped) => (skipped.length === 0 ? 'a' : undefined),
+        claim: async () => ({ item: 0 }),
+        filterPending: async (keys) => keys,
+      }),
+      async work(_, checkpoint) {
+        for (let minute = 0; minute < failsAfterMinutes && !job.isStopped; minute++) {
+          await new Promise<void>((resolve) => time.after(60_000, resolve));
+          checkpoint();
+        }
+        throw new Error('failed');
+      },
+    });
+    job.start();
+    let reports = '';
+    for (let minute = 0; minute < 25; minute++) {
+      if (minute === 12) failsAfterMinutes = Infinity;
+      await time.advance(60_000);
+      reports += Number(listStalls(0).has(name));
+    }
+    await Promise.all([job.stop(), time.advance(60_000)]);
+    assert.match(reports, /^0+1{10,}0+$/);
   });
 
   it('runs again if it was woken during a turn', async () => {

@@ -4,7 +4,7 @@
  */
 import { computeBackoffMs } from '../../core/backoff.ts';
 import type { Timer, Timers } from '../../core/clock.ts';
-import { toParleyError } from '../../core/errors.ts';
+import { getErrorCode, toParleyError } from '../../core/errors.ts';
 import {
   counter,
   gauge,
@@ -166,7 +166,7 @@ export class Job {
       } catch (thrown) {
         wait = computeBackoffMs(failures++, RETRY_MS, retryMsMax);
         this.#isWoken = false;
-        this.fail(TURN, toParleyError(thrown).message);
+        this.fail(TURN, describeJobError(thrown));
       }
     }
     ticks?.cancel();
@@ -183,6 +183,17 @@ export class Job {
     });
     timer?.cancel();
   }
+}
+
+/** The message of an unexpected error may quote users' content, so only its type, code and source line are reported. */
+export function describeJobError(thrown: unknown): string {
+  const error = toParleyError(thrown);
+  if (error === thrown || !(thrown instanceof Error)) return error.message;
+  const { name, message, stack = '' } = thrown;
+  const start = stack.indexOf(`${message}\n`);
+  const frames = start < 0 ? '' : stack.slice(start + message.length);
+  const origin = /^ +at .*[/\\]([\w.-]+\.[cm]?[jt]s:\d+):\d+\)?$/m.exec(frames)?.[1];
+  return `${error.message} (${[name, getErrorCode(thrown), origin].filter(Boolean).join(', ')})`;
 }
 
 /** Maps the name of each stalled job on this thread to one cause. A job that is slow or idle is not stalled. */

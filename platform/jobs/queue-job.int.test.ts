@@ -199,6 +199,22 @@ describe('a queue job on PostgreSQL', () => {
     assert.equal(await isRenewed(), false);
   });
 
+  it('keeps a lease through failed renewals, whether or not they were committed', async () => {
+    await insert(1);
+    let loss: 'request' | 'response' | undefined;
+    const query: Database['query'] = async (statement, values) => {
+      if (loss === undefined || statement.isRead === true) return database.query(statement, values);
+      if (loss === 'response') await database.query(statement, values);
+      throw new Error('connection lost');
+    };
+    const claimed = await createTableQueue({ query }, QUEUE, (_, held) => held).claim('1/1');
+    const lease = claimed?.item ?? assert.fail();
+    for (loss of ['response', 'response', 'request'] as const)
+      await assert.rejects(lease.renew(), /connection lost/);
+    loss = undefined;
+    await lease.release('due_at = null');
+  });
+
   it('stops a holder whose item was taken over, and rejects its outcome', async () => {
     const holder = await startEndlessWork();
     await run(`update items set due_at = now() + interval '1 day'`);

@@ -7,7 +7,7 @@ import type { Clock, Timer } from '../../core/clock.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import { MINUTE } from '../../core/units.ts';
 import type { WorkTrigger } from '../database/work-probe.ts';
-import { HANG, Job, type JobOptions, RETRY_MS, type Wait } from './job.ts';
+import { describeJobError, HANG, Job, type JobOptions, RETRY_MS, type Wait } from './job.ts';
 import { holdLease, LeaseLostError } from './lease.ts';
 
 /** A key consists of IDs. It appears in logs. */
@@ -54,6 +54,8 @@ export class QueueJob<Item> extends Job {
   /** An item is `blocking` if its problem is likely to pass, so that the items ordered after it should wait. */
   readonly #skipped = new Map<string, 'blocking' | 'broken'>();
   readonly #misses = new Map<string, number>();
+  /** The duration of each failed item's longest attempt. */
+  readonly #failedAfterMs = new Map<string, number>();
   #rounds = 0;
   #roundEndMs = Infinity;
 
@@ -105,6 +107,9 @@ export class QueueJob<Item> extends Job {
     const pending = new Set(failed.length > 0 ? await queue.filterPending(failed) : []);
     for (const key of failed) if (!pending.has(key)) this.succeed(key);
     for (const key of this.#misses.keys()) if (!this.#skipped.has(key)) this.#misses.delete(key);
+    const reported = new Set(this.failedItems);
+    for (const key of this.#failedAfterMs.keys())
+      if (!reported.has(key)) this.#failedAfterMs.delete(key);
     this.#skipped.clear();
     this.#roundEndMs = Infinity;
   }
@@ -118,7 +123,7 @@ export class QueueJob<Item> extends Job {
       return void this.#skipped.set(key, 'blocking');
     }
     this.#misses.delete(key);
-    const attempt = this.#runAttempt(claimed)
+    const attempt = this.#runAttempt(key, claimed)
       .then(
         () => this.succeed(key),
         (thrown: unknown) => this.#skip(key, thrown),
@@ -132,19 +137,23 @@ export class QueueJob<Item> extends Job {
 
   #skip(key: string, thrown: unknown): void {
     if (thrown instanceof LeaseLostError) return;
-    const { reason, message } = toParleyError(thrown);
+    const { reason } = toParleyError(thrown);
     this.#skipped.set(key, reason === 'INVARIANT' ? 'broken' : 'blocking');
-    this.fail(key, message);
+    this.fail(key, describeJobError(thrown));
   }
 
-  async #runAttempt({ item, lease }: Claimed<Item>): Promise<void> {
+  async #runAttempt(key: string, { item, lease }: Claimed<Item>): Promise<void> {
     const { work, timers, clock, stepMsMax = 5 * MINUTE } = this.#options;
+    const startMs = clock.monotonicMs();
+    const failedAfterMs = this.#failedAfterMs.get(key) ?? 0;
     const ended = new AbortController();
     let deadline: Timer | undefined;
     const run = (): Promise<void> =>
       new Promise((resolve, reject) => {
         const checkpoint = (): void => {
           ended.signal.throwIfAborted();
+          // Progress alone proves nothing, because the item may fail at the same step again.
+          if (clock.monotonicMs() - startMs > 2 * failedAfterMs + MINUTE) this.succeed(key);
           deadline?.cancel();
           if (stepMsMax < Infinity)
             deadline = timers.after(stepMsMax, () => reject(new ParleyError('INVARIANT', HANG)));
@@ -161,6 +170,10 @@ export class QueueJob<Item> extends Job {
         timers,
       };
       await holdLease({ ...times, renew: () => lease.renew() }, (cause) => ended.abort(cause), run);
+    } catch (thrown) {
+      if (!(thrown instanceof LeaseLostError))
+        this.#failedAfterMs.set(key, Math.max(failedAfterMs, clock.monotonicMs() - startMs));
+      throw thrown;
     } finally {
       deadline?.cancel();
       ended.abort(new LeaseLostError('the attempt has ended'));

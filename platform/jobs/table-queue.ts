@@ -56,7 +56,7 @@ export function createTableQueue<Item>(
   };
   const next = `(${isDue}) and ${filter?.condition ?? 'true'} and ${keyText} <> all($1)
     and not ${keyText} ^@ any($2::text[]) order by ${orderBy} limit 1`;
-  const claim = `update ${table} i set ${buildRenewal(queue)}${onClaim ? `, ${onClaim}` : ''}
+  const claim = `update ${table} i set ${queue.lease.column} = ${buildLeaseTime(queue)}${onClaim ? `, ${onClaim}` : ''}
     where (${key.join()}) = (select ${key.join()} from ${table} d
       where ${matchValues(key, 0)} and (${isDue}) for no key update skip locked)
     returning ${columns}, ${buildToken(queue)} as lease_token`;
@@ -86,54 +86,70 @@ class RowLease {
   readonly #query: Query;
   readonly #queue: QueueTable;
   readonly #ids: readonly string[];
-  /** Null after the release. Each write waits for the token that the previous write returns. */
-  #token: Promise<string | null>;
+  /** The values that the row may hold, because a renewal that failed may have been committed. Empty after the release. */
+  #tokens: readonly string[];
+  #lastWrite: Promise<unknown> = Promise.resolve();
 
   constructor(query: Query, queue: QueueTable, ids: readonly string[], token: string) {
     this.durationMs = queue.lease.durationMs;
     this.#query = query;
     this.#queue = queue;
     this.#ids = ids;
-    this.#token = Promise.resolve(token);
+    this.#tokens = [token];
   }
 
+  /** Reads the new time before writing it, so that the holder knows its token even if the write's response is lost. */
   renew(): Promise<void> {
-    return this.update(buildRenewal(this.#queue));
+    const { column } = this.#queue.lease;
+    const text = `select to_json(${column}) as time, ${buildToken(this.#queue)} as token
+      from (select ${buildLeaseTime(this.#queue)} as ${column}) renewed`;
+    return this.#serialize(async () => {
+      const [next = {}] = await this.#query(text, []);
+      this.#tokens = [...this.#tokens, readText(next, 'token')];
+      this.#tokens = [await this.#write(`${column} = $1`, [readText(next, 'time')])];
+    });
   }
 
   /** Stores progress and keeps the lease. */
-  async update(assignments: string, values: readonly Value[] = []): Promise<void> {
-    const { table, key, lease } = this.#queue;
-    const token = buildToken(this.#queue);
-    const text = `update ${table} i set ${assignments}
-      where ${matchValues([...key, token], values.length)} and ${lease.isValid ?? 'true'}
-      returning coalesce(${token}, '') as token`;
-    const before = this.#token;
-    const written = before.then(async (held) => {
-      const [row] = await this.#query(text, [...values, ...this.#ids, held]);
-      if (row === undefined) throw new LeaseLostError('another worker has taken over the item');
-      return readText(row, 'token');
+  update(assignments: string, values: readonly Value[] = []): Promise<void> {
+    return this.#serialize(async () => {
+      const token = await this.#write(assignments, values);
+      if (!this.#tokens.includes(token)) this.#tokens = [token];
     });
-    this.#token = written.catch(() => before);
-    await written;
   }
 
   /** Stores the outcome. A renewal that follows cannot overwrite it. */
   release(assignments: string, values: readonly Value[] = []): Promise<void> {
-    const written = this.update(assignments, values);
-    const kept = this.#token;
-    this.#token = written.then(
-      () => null,
-      () => kept,
-    );
+    return this.#serialize(async () => {
+      await this.#write(assignments, values);
+      this.#tokens = [];
+    });
+  }
+
+  #serialize(write: () => Promise<void>): Promise<void> {
+    const written = this.#lastWrite.then(write);
+    this.#lastWrite = written.catch(() => undefined);
     return written;
+  }
+
+  /** Returns the row's token after the write. */
+  async #write(assignments: string, values: readonly Value[]): Promise<string> {
+    const { table, key, lease } = this.#queue;
+    const token = buildToken(this.#queue);
+    const all = [...values, ...this.#ids, this.#tokens];
+    const text = `update ${table} i set ${assignments}
+      where ${matchValues(key, values.length)} and ${token} = any($${all.length}) and ${lease.isValid ?? 'true'}
+      returning coalesce(${token}, '') as token`;
+    const [row] = await this.#query(text, all);
+    if (row === undefined) throw new LeaseLostError('another worker has taken over the item');
+    return readText(row, 'token');
   }
 }
 
 export type { RowLease };
 
-function buildRenewal({ lease }: QueueTable): string {
-  return `${lease.column} = ${buildLeaseEnd(lease.isStartTime ? 0 : lease.durationMs)}`;
+function buildLeaseTime({ lease }: QueueTable): string {
+  return buildLeaseEnd(lease.isStartTime ? 0 : lease.durationMs);
 }
 
 function buildToken({ lease }: QueueTable): string {

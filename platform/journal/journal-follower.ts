@@ -13,7 +13,7 @@ import { toParleyError } from '../../core/errors.ts';
 import { decodeUuid, encodeUuid, splitRawIds } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import { renewWhile, LeaseLostError } from '../jobs/lease.ts';
-import { Job, HANG, STEP_MS_MAX, type JobKind } from '../jobs/job.ts';
+import { describeJobError, Job, HANG, STEP_MS_MAX, type JobKind } from '../jobs/job.ts';
 import {
   RENEW_MS,
   type Consumer,
@@ -249,7 +249,7 @@ export class JournalFollower extends Job {
       const answer = this.#pollShard(shard, position).then(
         (result) => void Object.assign(request, { look: result, isOver: true }),
         (thrown: unknown) => {
-          if (this.#held.has(shard)) this.fail(nameShard(shard), toParleyError(thrown).message);
+          if (this.#held.has(shard)) this.fail(nameShard(shard), describeJobError(thrown));
           request.isOver = true;
         },
       );
@@ -401,11 +401,11 @@ export class JournalFollower extends Job {
         for (const [shard, cause] of await consumer.process(batch)) failed.set(shard, cause);
         for (const { shard } of batch) this.#isolated.delete(shard);
       } catch (thrown) {
-        const { reason, message } = toParleyError(thrown);
+        const { reason } = toParleyError(thrown);
         if (thrown instanceof LeaseLostError || reason !== 'INVARIANT') throw thrown;
         this.#renewMs = -Infinity;
         for (const { shard } of batch) {
-          failed.set(shard, message);
+          failed.set(shard, describeJobError(thrown));
           this.#isolated.set(shard, clock.monotonicMs() + AGAIN_MS);
         }
       }

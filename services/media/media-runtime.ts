@@ -93,7 +93,8 @@ export class MediaRuntime {
     });
     this.service = new Media({ ...shared, ...readers, uses, processing, cards, random });
     const periodic = { timers: REAL_TIMERS, log, everyMs: COLLECT_MS };
-    const collect = (): Promise<void> => uses.collect(this.#stopping.signal);
+    const collect = (job: Job): Promise<void> =>
+      uses.collect(this.#stopping.signal, () => job.recordProgress());
     this.jobs = [
       new Job({ ...periodic, ...COLLECTION_JOB, firstWait: Infinity, run: collect }),
       new Job({

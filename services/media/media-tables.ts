@@ -109,6 +109,8 @@ const PROCESSED = `state = $1, renditions = $2, kind = case when $3 then 'file' 
   mime_type = case when $3 then 'application/octet-stream' else mime_type end,
   worked_at = claimed_at, interruptions = 0`;
 
+/** Checks of references are timed by the database's clock. */
+const fromNow = (delayMs: string): string => `now() + ${delayMs} * interval '1 ms'`;
 const read = (name: string, text: string): Statement => ({ name, text, isRead: true });
 const write = (name: string, text: string): Statement => ({ name, text });
 
@@ -154,7 +156,7 @@ const SQL = {
        update media set named_at = $2::timestamptz where media_id = any($1::uuid[]) and state = 'ready'
        returning media_id)
      insert into media_uses (media_id, conversation_id, named_by, after_sequence, sequence, created_at, check_at)
-     select media_id, $3::uuid, $4::uuid, $5::bigint, $6::bigint, $2, $7::timestamptz from named
+     select media_id, $3::uuid, $4::uuid, $5::bigint, $6::bigint, $2, ${fromNow('$7')} from named
      on conflict (media_id, conversation_id, named_by) do update
      set (after_sequence, sequence, message_id, created_at, check_at) = row(excluded.after_sequence,
        excluded.sequence, null, excluded.created_at, excluded.check_at)`,
@@ -166,18 +168,18 @@ const SQL = {
   placed: write(
     'media_placed',
     `update media_uses set sequence = $4, message_id = $5,
-       check_at = case when check_at < $7 then least(check_at, $6) else $6 end
+       check_at = case when check_at < ${fromNow('$7')} then least(check_at, ${fromNow('$6')}) else ${fromNow('$6')} end
      where media_id = $1 and conversation_id = $2 and named_by = $3`,
   ),
   changed: write(
     'media_changed',
-    `update media_uses set check_at = $3
-     where conversation_id = $1 and (sequence = $2 or sequence is null or $2 = 0) and check_at > $3`,
+    `update media_uses set check_at = ${fromNow('$3')}
+     where conversation_id = $1 and (sequence = $2 or sequence is null or $2 = 0) and check_at > ${fromNow('$3')}`,
   ),
   due: write(
     'media_due',
-    `update media_uses set check_at = $2 where (media_id, conversation_id, named_by) in (
-       select media_id, conversation_id, named_by from media_uses where check_at <= $1
+    `update media_uses set check_at = ${fromNow('$1')} where (media_id, conversation_id, named_by) in (
+       select media_id, conversation_id, named_by from media_uses where check_at <= now()
        order by check_at limit ${CLAIMED_AT_ONCE} for update skip locked)
      returning ${USE_COLUMNS}`,
   ),
@@ -417,7 +419,7 @@ export class MediaTables {
   async addReferences(
     mediaIds: readonly string[],
     use: Omit<ReferenceRow, 'mediaId'>,
-    checkTimeMs: number,
+    delayMs: number,
   ): Promise<void> {
     await this.#database.query(SQL.name, [
       mediaIds.map((id) => toUuid('med', id)),
@@ -426,7 +428,7 @@ export class MediaTables {
       encodeUuid(use.namedBy),
       use.after,
       use.sequence === 0 ? null : use.sequence,
-      new Date(checkTimeMs),
+      delayMs,
     ]);
   }
 
@@ -435,32 +437,28 @@ export class MediaTables {
   }
 
   /**
-   * Records which message holds the reference and when to check it next. A check that is already due before
-   * `keepBeforeMs` is never postponed.
+   * Records which message holds the reference and when to check it next. A check that is already due within
+   * `keepWithinMs` is never postponed.
    */
   async resolveReference(
     use: ReferenceRow,
-    at: { readonly sequence: number; readonly messageId: string; readonly checkTimeMs: number },
-    keepBeforeMs: number,
+    at: { readonly sequence: number; readonly messageId: string },
+    delayMs: number,
+    keepWithinMs: number,
   ): Promise<void> {
     const messageId = at.messageId === '' ? null : toUuid('msg', at.messageId);
-    const values = [at.sequence, messageId, new Date(at.checkTimeMs), new Date(keepBeforeMs)];
+    const values = [at.sequence, messageId, delayMs, keepWithinMs];
     await this.#database.query(SQL.placed, [...toReferenceKey(use), ...values]);
   }
 
-  async scheduleCheck(
-    conversation: Uint8Array,
-    sequence: number,
-    checkTimeMs: number,
-  ): Promise<void> {
-    const values = [encodeUuid(conversation), sequence, new Date(checkTimeMs)];
+  async scheduleCheck(conversation: Uint8Array, sequence: number, delayMs: number): Promise<void> {
+    const values = [encodeUuid(conversation), sequence, delayMs];
     await this.#database.query(SQL.changed, values);
   }
 
-  /** Returns the references that are due to be checked. They are not returned to any other caller before `againTimeMs`. */
-  async claimDue(nowMs: number, againTimeMs: number): Promise<readonly ReferenceRow[]> {
-    const values = [new Date(nowMs), new Date(againTimeMs)];
-    return (await this.#database.query(SQL.due, values)).map(toReferenceRow);
+  /** Returns the references that are due to be checked. They are not returned to any other caller for `leaseMs`. */
+  async claimDue(leaseMs: number): Promise<readonly ReferenceRow[]> {
+    return (await this.#database.query(SQL.due, [leaseMs])).map(toReferenceRow);
   }
 
   async dropReference(use: ReferenceRow): Promise<void> {

@@ -83,7 +83,7 @@ export class ReferenceTracker {
     const after = sequence > 0 ? sequence - 1 : await messages.getHead(conversation);
     const createTimeMs = clock.nowMs();
     const use = { conversation, namedBy: clientMessageId, after, sequence, createTimeMs };
-    await tables.addReferences(mediaIds, use, createTimeMs + MINUTE_MS);
+    await tables.addReferences(mediaIds, use, MINUTE_MS);
   }
 
   /** Returns the messages that reference or used to reference the file, newest first. */
@@ -98,23 +98,24 @@ export class ReferenceTracker {
   }
 
   onMessageChange(conversation: Uint8Array, sequence: number): Promise<void> {
-    const { tables, clock } = this.#options;
-    return tables.scheduleCheck(conversation, sequence, clock.nowMs() + CHANGED_MS);
+    return this.#options.tables.scheduleCheck(conversation, sequence, CHANGED_MS);
   }
 
   /** Checks the references that are due, and removes unreferenced files. */
-  async collect(signal?: AbortSignal): Promise<void> {
+  async collect(signal?: AbortSignal, onProgress?: () => void): Promise<void> {
     const { tables, clock, settings } = this.#options;
     const nowMs = clock.nowMs();
     try {
-      await runEach(await tables.claimDue(nowMs, nowMs + AGAIN_MS), async (use) => {
-        if (signal?.aborted !== true) await this.#checkReference(use);
+      await runEach(await tables.claimDue(AGAIN_MS), async (use) => {
+        if (signal?.aborted !== true) await this.#checkReference(use).finally(onProgress);
       });
     } finally {
-      for (const row of await tables.abandon(nowMs - DAY_MS, false)) await this.remove(row);
+      for (const row of await tables.abandon(nowMs - DAY_MS, false))
+        await this.remove(row).finally(onProgress);
       const beforeMs = nowMs - settings.mediaRetentionMs;
       if (settings.mediaRetentionMs > 0)
-        for (const row of await tables.abandon(beforeMs, true)) await this.remove(row);
+        for (const row of await tables.abandon(beforeMs, true))
+          await this.remove(row).finally(onProgress);
     }
   }
 
@@ -179,7 +180,7 @@ export class ReferenceTracker {
   /** A deletion may have scheduled a check since the message was read. That check must still happen. */
   #resolveReference(use: ReferenceRow, at: ReturnType<typeof locateMessage>): Promise<void> {
     const { tables, clock } = this.#options;
-    return tables.resolveReference(use, at, clock.nowMs() + AGAIN_MS / 2);
+    return tables.resolveReference(use, at, at.checkTimeMs - clock.nowMs(), AGAIN_MS / 2);
   }
 
   /**

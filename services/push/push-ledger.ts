@@ -281,7 +281,7 @@ export class PushLedger extends PushTables {
           );
       const opened = createRounds(entries, clock.nowMs());
       const rows = fresh.filter((one) => !isInRound(one)).map((write) => ({ write }));
-      const round = { opened, closed, rows: [...unaccepted, ...rows] };
+      const round = { opened, closed, rows: [...unaccepted, ...rows], nowMs: clock.nowMs() };
       const own = await this.#members.write(round, usesRounds);
       for (const { write } of unaccepted) own.delete(getDeliveryKey(write));
       for (const { write } of entries) own.add(getDeliveryKey(write));

@@ -9,7 +9,6 @@
  * - A device is only notified of messages that were unread when the broker was last queried.
  */
 import type { Clock, Random, Timer, Timers } from '../../core/clock.ts';
-import { toParleyError } from '../../core/errors.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import { isQuietTime } from '../../core/quiet-time.ts';
 import type { Logger, Metered, MetricSample } from '../../core/observe.ts';
@@ -65,7 +64,7 @@ import { UnreadCounts } from './unread-counts.ts';
 import { findBlockedCandidates } from './blocked-pairs.ts';
 import type { WorkTrigger } from '../../platform/database/work-probe.ts';
 import type { Conversations } from '../../platform/broker-client/broker-queries.ts';
-import { Job } from '../../platform/jobs/job.ts';
+import { describeJobError, Job } from '../../platform/jobs/job.ts';
 
 interface PushWorkerOptions {
   readonly journal: Journal;
@@ -192,7 +191,7 @@ export class PushWorker implements Consumer, Metered {
     const failed = new Map<number, string>();
     const requests = changes.map((change) =>
       this.#notices.fetchChanged(change).catch((thrown: unknown) => {
-        failed.set(change.shard, toParleyError(thrown).message);
+        failed.set(change.shard, describeJobError(thrown));
         return [];
       }),
     );
@@ -394,7 +393,7 @@ export class PushWorker implements Consumer, Metered {
     // Deliveries that fail here become due again when their claim expires.
     this.#inFlight = this.#send(evaluated, tries).catch((cause: unknown) => {
       this.#sendFailedMs = this.#options.clock.monotonicMs();
-      this.#follower.fail(SEND_ITEM, toParleyError(cause).message);
+      this.#follower.fail(SEND_ITEM, describeJobError(cause));
     });
   }
 

@@ -55,6 +55,8 @@ interface RoundSnapshot extends Snapshot {
 }
 
 interface RoundWrite {
+  /** The node's time. Required with `opened` or `rows`. */
+  readonly nowMs: number;
   readonly opened: readonly Round[];
   readonly closed: readonly Round[];
   /** The deliveries that get their own row. */
@@ -120,13 +122,18 @@ const LOAD_SHOWN = `select ${toArray(selectAccepted('user_id = any($1::uuid[])')
   ${toArray(`select * from ${SCHEMA}.unread
     where user_id = any($1::uuid[]) and notified -> 'shown' <> '{}'`)} as states`;
 
-const WRITE = `with opened as (insert into ${SCHEMA}.rounds select * from ${fromJson('rounds', '$1')}),
+/** Converts the end of a claim from the node's clock to the database's. */
+const CLAIM_END = `now() + (due_at - $6::timestamptz)`;
+const WRITE = `with opened as (insert into ${SCHEMA}.rounds
+    select round_id, created_at, ${CLAIM_END}, message_keys, users, devices, conversations, sequences, kinds,
+      message_times, states, notes, delays from ${fromJson('rounds', '$1')}),
   closed as (update ${SCHEMA}.rounds t set (due_at, states, notes, delays) = row(null, r.states, r.notes, r.delays)
     from ${fromJson('rounds', '$2')} r where t.round_id = r.round_id and t.due_at is not null),
   changed as (insert into ${SCHEMA}.changes (batch, number, states)
     select batch, number, states from ${fromJson('changes', '$4')}),
   merged as (${upsertStates(fromJson('unread', '$5'))})
-  insert into ${SCHEMA}.deliveries select * from ${fromJson('deliveries', '$3')} r
+  insert into ${SCHEMA}.deliveries select ${KEYS}, user_id, message_at, state,
+    case state when 'sending' then ${CLAIM_END} else due_at end, tries, log from ${fromJson('deliveries', '$3')} r
   where ${NOT_ERASED} order by ${KEYS} on conflict do nothing returning ${KEYS}`;
 
 const MERGE = `with merged as (delete from ${SCHEMA}.changes where (batch, number) in (
@@ -200,7 +207,7 @@ export class RoundTables {
     const { opened = [], closed = [], rows = [], changes = [], states = [] } = write;
     const parts = [opened.map(toRound), closed.map(toOutcomes), rows.map(toRow), changes, states];
     if (parts.every(({ length }) => length === 0)) return new Set();
-    const values = parts.map((part) => JSON.stringify(part));
+    const values = [...parts.map((part) => JSON.stringify(part)), new Date(write.nowMs ?? 0)];
     const inserted = await this.#database.query({ name: 'push_round', text: WRITE }, values);
     return new Set(inserted.map((row) => getDeliveryKey(readDeliveryKey(row))));
   }

@@ -143,12 +143,26 @@ describe('unreferenced files (R033)', () => {
 
   async function isThere(mediaId: string, laterMs: number): Promise<boolean> {
     nowMs += laterMs;
+    const text = `update media_uses set check_at = check_at - $1 * interval '1 ms'`;
+    await database.query({ name: 'advance', text }, [laterMs]);
     await uses.collect();
     return media.showMedia(mediaId, []).then(
       () => true,
       () => false,
     );
   }
+
+  it("are checked by the database's clock, and each check records progress", async () => {
+    nowMs -= HOUR;
+    await name(await upload(), false);
+    let steps = 0;
+    const collect = (): Promise<number> => uses.collect(undefined, () => steps++).then(() => steps);
+    assert.equal(await collect(), 0);
+    await database.query({ name: 'due', text: 'update media_uses set check_at = now()' }, []);
+    assert.equal(await collect(), 1);
+    nowMs += 2 * HOUR;
+    assert.equal(await collect(), 1);
+  });
 
   it('a repeated send keeps the file attached to the first message', async () => {
     const id = await upload();

@@ -144,6 +144,13 @@ describe('the push ledger', () => {
     assert.match(await trace(b, first), /did not record a response/);
   });
 
+  it("times a first claim by the database's clock", async () => {
+    time = new VirtualTime(Date.now() - 3_600_000);
+    for (const usesRounds of [true, false])
+      await add(createLedger(usesRounds), createWrite({ dueMs: time.nowMs() + 600_000 }));
+    assert.deepEqual(await b.claim(10, 60_000), []);
+  });
+
   it('loses nothing if a write fails, whether or not it was committed', async () => {
     const query = database.query.bind(database);
     for (const isCommitted of [false, true]) {

@@ -99,5 +99,5 @@ export interface ErasureStore {
    * Rewrites the tables so that their files no longer contain erased data, and completes all erasures in the `traces`
    * stage. Records this step on each erasure.
    */
-  purgeTraces(timeMs: number): Promise<readonly UserId[]>;
+  purgeTraces(timeMs: number, onProgress: () => void): Promise<readonly UserId[]>;
 }

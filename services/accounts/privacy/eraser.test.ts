@@ -29,6 +29,7 @@ describe('erasing an account', () => {
   let quarantined = '';
   let noted: string[];
   let isBusy: boolean;
+  let minutesPerTable: readonly number[];
   let chatsOf: Record<string, readonly string[]>;
 
   const store: ErasureStore = {
@@ -61,8 +62,12 @@ describe('erasing an account', () => {
     eraseRemainder: async () => {
       done.push('rest');
     },
-    purgeTraces: async () => {
+    purgeTraces: async (_, onProgress) => {
       done.push('traces');
+      for (const minutes of minutesPerTable) {
+        await new Promise<void>((resolve) => time.after(minutes * MINUTE, resolve));
+        onProgress();
+      }
       if (isBusy) throw new Error('a table is in use');
       row = { ...row, stage: 'done', dueMs: undefined };
       return [ANA];
@@ -123,6 +128,7 @@ describe('erasing an account', () => {
     };
     [held, done, noted, diesAt, isBusy] = [[], [], [], '', false];
     chatsOf = { [ANA]: CHATS };
+    minutesPerTable = [];
   });
 
   it('leaves the other conversations while one is quarantined, and finishes after its release', async () => {
@@ -135,6 +141,19 @@ describe('erasing an account', () => {
     await time.advance(10 * MINUTE);
     assert.ok(done.includes('a') && done.includes('account'));
   });
+
+  for (const [what, minutes, isReported] of [
+    ['many slow tables', [4, 4, 4], false],
+    ['a table that exceeds the limit of a step', [6, 6], true],
+  ] as const)
+    it(`finishes rewriting ${what}`, async () => {
+      [row, minutesPerTable] = [{ ...row, stage: 'traces' }, minutes];
+      const eraser = newEraser();
+      await time.advance(11 * MINUTE);
+      assert.equal(eraser.isFailing, isReported);
+      await time.advance(2 * MINUTE);
+      assert.equal(row.stage, 'done');
+    });
 
   it('resumes deleting a spammer’s groups after a kill', async () => {
     row = { ...row, isSpammer: true };

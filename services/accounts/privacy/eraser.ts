@@ -96,7 +96,14 @@ export class Eraser extends QueueJob<ErasureClaim> {
       const delayMs = Math.ceil((endTimeMs - requestTimeMs) * GATHERED_PART);
       await step.save({ stage: 'traces' }, delayMs);
     } else {
-      for (const ended of await store.purgeTraces(clock.nowMs()))
+      const onProgress = (): void => {
+        try {
+          step.checkpoint();
+        } catch {
+          // The rewrite is safe without the lease. If it stopped here, one slow table would restart it forever.
+        }
+      };
+      for (const ended of await store.purgeTraces(clock.nowMs(), onProgress))
         audit.enqueue({ act: 'account.erased', by: '', from: '', about: ended, outcome: 'done' });
     }
   }

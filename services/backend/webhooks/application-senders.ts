@@ -1,7 +1,6 @@
 /** Runs the senders of the applications' webhooks, each only while it has due events and independently of the others. */
 import { BoundedMap, BoundedSet } from '../../../core/bounded-map.ts';
-import { toParleyError } from '../../../core/errors.ts';
-import type { Job } from '../../../platform/jobs/job.ts';
+import { describeJobError, type Job } from '../../../platform/jobs/job.ts';
 import type { KeyedWebhook } from './contract.ts';
 import type { WebhookSender } from './webhook-sender.ts';
 
@@ -63,7 +62,7 @@ export class ApplicationSenders {
       sent = await this.#sendDue(id);
       this.#job?.succeed(id);
     } catch (thrown) {
-      this.#job?.fail(id, toParleyError(thrown).message);
+      this.#job?.fail(id, describeJobError(thrown));
     }
     this.#rounds.delete(id);
     this.wake(sent > 0 ? [id] : []);

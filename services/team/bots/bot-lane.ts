@@ -8,9 +8,8 @@ import type { Timers } from '../../../core/clock.ts';
 import { encodeId } from '../../../core/ids.ts';
 import { isDelayedByQuarantine } from '../../../core/quarantine-error.ts';
 import { computeBackoffMs } from '../../../core/backoff.ts';
-import { toParleyError } from '../../../core/errors.ts';
 import type { Logger } from '../../../core/observe.ts';
-import { Job } from '../../../platform/jobs/job.ts';
+import { describeJobError, Job } from '../../../platform/jobs/job.ts';
 import { getCodec, type Plain } from '../../../proto/codec.ts';
 import { ServerFrameSchema } from '../../../proto/gen/parley/client/v1/session_pb.ts';
 import type { Row } from '../../../proto/gen/parley/v1/types_pb.ts';
@@ -81,8 +80,7 @@ export class BotLane {
       this.#failures = 0;
     } catch (error) {
       const isQuarantined = isDelayedByQuarantine(error);
-      if (!isQuarantined)
-        this.#job.fail(encodeId('cnv', conversation), toParleyError(error).message);
+      if (!isQuarantined) this.#job.fail(encodeId('cnv', conversation), describeJobError(error));
       this.#postpone(conversation, isQuarantined);
     }
     return 0;

@@ -19,6 +19,21 @@ describe('default channels', () => {
   let service: DefaultChannels;
   afterEach(() => service.stop());
 
+  it('pause while every user of a batch is locked', async () => {
+    const time = new VirtualTime();
+    const locked = new Set<string>(Array.from({ length: 100 }, () => encodeUuid(newRawId(1))));
+    let turns = 0;
+    const query = async ({ name }: Statement): Promise<object[]> =>
+      name === 'channels_new_users' && ++turns < 50 ? toRows(locked) : [];
+    const probe = { whenExists: () => (fire: () => void) => time.every(1_000, fire) };
+    const options = { database: { query }, probe, timers: time, log: NOOP_LOGGER };
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the fakes have only what the jobs use
+    service = new DefaultChannels({ ...options, isEnabled: () => false } as never);
+    service.start();
+    await time.advance(4_000);
+    assert.equal(turns, 2);
+  });
+
   it('add every user to the other channels while one fails, and to that channel later', async () => {
     const time = new VirtualTime();
     const [broken, healthy] = [createChannelId(), createChannelId()];
@@ -31,7 +46,8 @@ describe('default channels', () => {
       if (name === 'channels_new_users') return toRows(waiting);
       if (name === 'channels_list_skipped') return toRows(skipped);
       if (name === 'channels_count_skipped') return skipped.size > 0 ? [{ id: broken }] : [];
-      if (name === 'channels_mark_joined') for (const id of users) waiting.delete(id);
+      if (name === 'channels_mark_joined')
+        return toRows(new Set(users.filter((id) => waiting.delete(id))));
       if (name === 'channels_mark_skipped') for (const id of users) skipped.add(id);
       if (name === 'channels_clear_skipped') for (const id of users) skipped.delete(id);
       return [];

@@ -64,7 +64,7 @@ const LIST_NEW: Statement = {
 const MARK_JOINED: Statement = {
   name: 'channels_mark_joined',
   text: `update users set awaits_channels = false where user_id in
-    (select user_id from users where user_id = any($1::uuid[]) for no key update skip locked)`,
+    (select user_id from users where user_id = any($1::uuid[]) for no key update skip locked) returning 1`,
 };
 
 export class DefaultChannels implements WorkspaceService {
@@ -137,7 +137,11 @@ export class DefaultChannels implements WorkspaceService {
         { conversationId, users: skipped.length },
       );
     });
-    await database.query(MARK_JOINED, [users.map((userId) => toUuid('usr', userId))]);
+    const marked = await database.query(MARK_JOINED, [
+      users.map((userId) => toUuid('usr', userId)),
+    ]);
+    // Every row is locked, so the next turn would list the same users.
+    if (marked.length === 0 && users.length === USERS_AT_ONCE) return RETRY_MS;
     return users.length === USERS_AT_ONCE ? 0 : undefined;
   }
 

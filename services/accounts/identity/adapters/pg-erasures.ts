@@ -280,10 +280,10 @@ export class PgErasures implements ErasureStore {
     );
   }
 
-  async purgeTraces(timeMs: number): Promise<readonly UserId[]> {
+  async purgeTraces(timeMs: number, onProgress: () => void): Promise<readonly UserId[]> {
     return this.#database.session(async (session) => {
       const ended = await session.run("select user_id from erasures where stage = 'traces'");
-      const large = await rewriteTables(session, this.#migrations);
+      const large = await rewriteTables(session, this.#migrations, onProgress);
       const what =
         large.length === 0
           ? 'tables rewritten'
@@ -394,14 +394,17 @@ export async function listServerTables(
 async function rewriteTables(
   session: DatabaseSession,
   migrations: readonly Migration[],
+  onProgress: () => void,
 ): Promise<readonly string[]> {
   const tables = await listServerTables(session, migrations);
   const large = tables.filter((row) => Number(row['bytes']) > REWRITTEN_BYTES_MAX);
   await session.run(`set lock_timeout = ${LOCK_MS}`);
   try {
     for (const row of tables)
-      if (!large.includes(row))
+      if (!large.includes(row)) {
         await session.run(`vacuum (full, analyze) ${readText(row, 'name')}`);
+        onProgress();
+      }
     // This table holds sampled column values, which the analyze step has just refreshed.
     await session.run('vacuum full pg_statistic');
   } finally {
