@@ -128,7 +128,7 @@ export class NodeProbes {
       destination,
       files,
       attachments,
-      consumers,
+      consumers: consumers && this.#addStalls(consumers),
     };
   }
 
@@ -173,15 +173,20 @@ export class NodeProbes {
   }
 
   async #probeConsumers(): Promise<ProbeResult> {
-    const { config, cluster } = this.#sources;
+    const { cluster } = this.#sources;
     const stale = await findStalePositions(this.#requireData().database, requireStarted(cluster()));
+    const skipped = await findSkippedUsers(this.#requireData().database);
+    return { troubles: [...stale, ...skipped] };
+  }
+
+  /** Stalls are not part of the probe, because a table that stalls a job can also fail or block the probe. */
+  #addStalls(probe: ProbeResult): ProbeResult {
     const stalls = [...listStalls()].map(([task, cause]) => ({
-      node: config.nodeId,
+      node: this.#sources.config.nodeId,
       what: `has made no progress with ${task} for over a minute: ${cause}`,
       advice: 'fix that cause or any problems above; the work then catches up automatically',
     }));
-    const skipped = await findSkippedUsers(this.#requireData().database);
-    return { troubles: [...stale, ...stalls, ...skipped] };
+    return { ...probe, troubles: [...(probe.troubles ?? []), ...stalls] };
   }
 
   #requireData(): StoredData {
