@@ -108,7 +108,7 @@ export class BrokerClient {
    * belongs to the shard whose feature level should be checked.
    */
   async requireLevel(key: Uint8Array, level: number = FEATURE_LEVEL.imports): Promise<void> {
-    const conversation = key.slice();
+    const conversation = Uint8Array.from(key);
     conversation[6] = 0x80;
     conversation[8] = 0x80;
     await this.query('Link.Level', key, { conversationId: encodeId('cnv', conversation), level });
