@@ -36,6 +36,7 @@ export class Drill {
   readonly #operator: Operator;
   readonly #context: DrillContext;
   readonly #random: () => number;
+  readonly #nodeCount: number;
   /** Marks the writes that only the newest backup has. No feature observes them. */
   readonly #mark = randomUUID();
   #late: { mediaId: string; file: unknown } | undefined;
@@ -45,6 +46,7 @@ export class Drill {
     this.installation = operator.installation;
     this.#operator = operator;
     this.#context = context;
+    this.#nodeCount = this.installation.nodes.length;
     // Small consecutive seeds would start with similar numbers.
     this.#random = createRandom(hash('sha256', String(seed), 'buffer').readUInt32BE());
   }
@@ -150,7 +152,8 @@ export class Drill {
 
   /** Checks the restarted servers, and accepts the loss if there is one. */
   async finish({ isWhole, shapeChanges }: Report, { fallback }: Expectation): Promise<void> {
-    assert.deepEqual(shapeChanges, []);
+    const hasShrunk = this.installation.nodes.length < this.#nodeCount;
+    assert.match(shapeChanges.join('\n'), hasShrunk ? /^The members change from .*$/ : /^$/);
     if (!isWhole) {
       const node = this.#operator.pickNode();
       await assertLossReported(node);
