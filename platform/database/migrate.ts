@@ -38,12 +38,10 @@ export async function migrate(
   const until = performance.now() + lockDeadlineMs;
   for (;;)
     try {
-      const applied = await database.session((session) =>
-        inTransaction(session, async () => {
-          await acquireLock(session, lockDeadlineMs);
-          return applyNext(session, migrations, schema);
-        }),
-      );
+      const applied = await runTransaction(database, async (session) => {
+        await acquireLock(session, lockDeadlineMs);
+        return applyNext(session, migrations, schema);
+      });
       if (applied === undefined) return done;
       done.push(applied);
     } catch (thrown) {
@@ -84,6 +82,26 @@ export async function inTransaction<T>(
   const result = await work();
   await session.run('commit');
   return result;
+}
+
+/** Runs `work` in a transaction on its own connection, with no deadline on its statements. */
+export function runTransaction<T>(
+  database: Database,
+  work: (session: DatabaseSession) => Promise<T>,
+  options: { readonly silenceMsMax?: number; readonly signal?: AbortSignal | undefined } = {},
+): Promise<T> {
+  return database.session(
+    (session) => inTransaction(session, () => work(session), options.silenceMsMax),
+    options.signal,
+  );
+}
+
+/** Runs `work` in a transaction on its own connection, with a deadline on each statement. */
+export function runShortTransaction<T>(
+  database: Pick<Database, 'shortSession'>,
+  work: (session: DatabaseSession) => Promise<T>,
+): Promise<T> {
+  return database.shortSession((session) => inTransaction(session, () => work(session)));
 }
 
 /**

@@ -6,7 +6,7 @@
 import { countShards, type ShardCount } from '../../core/shard-count.ts';
 import { buildLeaseEnd, LeaseLostError } from '../jobs/lease.ts';
 import type { Database, DatabaseSession, Row } from '../database/database.ts';
-import { inTransaction, migrate, type Migration } from '../database/migrate.ts';
+import { migrate, type Migration, runTransaction } from '../database/migrate.ts';
 import { LEASE_MS, type PositionStore, type ShardPosition } from './contract.ts';
 import { buildExpiryCheck } from '../database/lease-expiry.ts';
 
@@ -319,10 +319,10 @@ export class SharedPositions implements PositionStore {
   }
 
   #transaction<T>(work: (session: DatabaseSession) => Promise<T>): Promise<T> {
-    return this.#options.database.session(
-      (session) => inTransaction(session, () => work(session), LEASE_MS),
-      AbortSignal.timeout(TRANSACTION_MS_MAX),
-    );
+    return runTransaction(this.#options.database, work, {
+      silenceMsMax: LEASE_MS,
+      signal: AbortSignal.timeout(TRANSACTION_MS_MAX),
+    });
   }
 }
 

@@ -9,7 +9,7 @@ import type {
   Value,
 } from '../../../platform/database/database.ts';
 import type { FieldCipher } from '../../../platform/database/field-cipher.ts';
-import { inTransaction } from '../../../platform/database/migrate.ts';
+import { runShortTransaction } from '../../../platform/database/migrate.ts';
 import { readBytes, readNumber, readText, readTime } from '../../../platform/database/rows.ts';
 import type { Queue } from '../../../platform/jobs/queue-job.ts';
 import { createTableQueue, type QueueTable } from '../../../platform/jobs/table-queue.ts';
@@ -168,9 +168,7 @@ export class ApplicationTable extends ApplicationReader {
       await session.run('select pg_advisory_xact_lock($1)', [WRITE_LOCK]);
       return work(new LockedApplications((...call) => session.run(...call), this.cipher));
     };
-    return this.#database.shortSession((session) =>
-      inTransaction(session, () => runLocked(session)),
-    );
+    return runShortTransaction(this.#database, runLocked);
   }
 
   getCleanupQueue(isDeleted: boolean): Queue<ClaimedCleanup> {

@@ -12,7 +12,7 @@ import type {
   Row,
   Statement,
 } from '../../../platform/database/database.ts';
-import { inTransaction } from '../../../platform/database/migrate.ts';
+import { runShortTransaction } from '../../../platform/database/migrate.ts';
 import { readBytes, readText, readTime } from '../../../platform/database/rows.ts';
 import type { FieldCipher } from '../../../platform/database/field-cipher.ts';
 import type {
@@ -215,19 +215,17 @@ export class PgAuditStore implements AuditStore {
 
   /** Serializes writers across all nodes. */
   #withHead<T>(work: (session: DatabaseSession, head: Head) => Promise<T>): Promise<T> {
-    return this.#database.shortSession((session) =>
-      inTransaction(session, async () => {
-        await session.run(`set local lock_timeout = ${LOCK_MS}`);
-        const begins = { begins: NOTHING, ends: NOTHING };
-        await session.run(
-          `insert into audit_head (head_id, begins, ends, hash) values (1, $1, $2, $3)
+    return runShortTransaction(this.#database, async (session) => {
+      await session.run(`set local lock_timeout = ${LOCK_MS}`);
+      const begins = { begins: NOTHING, ends: NOTHING };
+      await session.run(
+        `insert into audit_head (head_id, begins, ends, hash) values (1, $1, $2, $3)
             on conflict (head_id) do nothing`,
-          [begins.begins, begins.ends, this.#hashHead(begins)],
-        );
-        const [row = {}] = await session.run('select begins, ends from audit_head for update');
-        return work(session, { begins: readBytes(row, 'begins'), ends: readBytes(row, 'ends') });
-      }),
-    );
+        [begins.begins, begins.ends, this.#hashHead(begins)],
+      );
+      const [row = {}] = await session.run('select begins, ends from audit_head for update');
+      return work(session, { begins: readBytes(row, 'begins'), ends: readBytes(row, 'ends') });
+    });
   }
 
   async #setHead(session: DatabaseSession, head: Head): Promise<void> {

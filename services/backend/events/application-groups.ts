@@ -5,7 +5,7 @@ import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import * as consumers from '../../../platform/journal/shared-positions.ts';
 import type { Database, DatabaseSession } from '../../../platform/database/database.ts';
-import { inTransaction, migrate } from '../../../platform/database/migrate.ts';
+import { migrate, runShortTransaction } from '../../../platform/database/migrate.ts';
 import { readText } from '../../../platform/database/rows.ts';
 import { SCHEMA, type EventTables } from './event-tables.ts';
 
@@ -53,7 +53,7 @@ export class ApplicationGroups {
     if (!this.#isPrepared)
       await migrate(database, consumers.MIGRATIONS, undefined, consumers.SCHEMA);
     this.#isPrepared = true;
-    return database.shortSession((session) => inTransaction(session, () => work(session)));
+    return runShortTransaction(database, work);
   }
 }
 

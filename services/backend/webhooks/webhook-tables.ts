@@ -7,7 +7,7 @@ import type { ApplicationId } from '../../../core/application.ts';
 import { truncate } from '../../../core/text-cleanup.ts';
 import type { TopicEvent } from '../events/contract.ts';
 import type { Database, Row, Value } from '../../../platform/database/database.ts';
-import { inTransaction, migrate } from '../../../platform/database/migrate.ts';
+import { migrate, runShortTransaction } from '../../../platform/database/migrate.ts';
 import {
   readBytes,
   readId,
@@ -142,12 +142,10 @@ export class WebhookTables implements WebhookLedger {
       ...(application === null ? [topics, null] : [[], topics]),
       ...[application, countMax],
     ];
-    return this.#database.shortSession((session) =>
-      inTransaction(session, async () => {
-        await session.run('select pg_advisory_xact_lock($1, $2)', [INSERT_LOCK, application ?? -1]);
-        return (await session.run(text, values)).length > 0;
-      }),
-    );
+    return runShortTransaction(this.#database, async (session) => {
+      await session.run('select pg_advisory_xact_lock($1, $2)', [INSERT_LOCK, application ?? -1]);
+      return (await session.run(text, values)).length > 0;
+    });
   }
 
   async markApplicationRemoved(application: ApplicationId): Promise<void> {

@@ -6,7 +6,7 @@
 import { toParleyError } from '../../../core/errors.ts';
 import { encodeUuid, type UserId } from '../../../core/ids.ts';
 import type { Database, DatabaseSession, Row } from '../../../platform/database/database.ts';
-import { inTransaction } from '../../../platform/database/migrate.ts';
+import { runTransaction } from '../../../platform/database/migrate.ts';
 import { LEASE_MS, type ShardPosition } from '../../../platform/journal/contract.ts';
 import { readUserId, toUuid } from '../../../platform/database/rows.ts';
 import type { UserProfile, ProjectionStatus } from './contract.ts';
@@ -267,10 +267,10 @@ export class ProjectedTables {
   }
 
   #transaction(work: (session: DatabaseSession) => Promise<void>): Promise<void> {
-    return this.#database.session(
-      (session) => inTransaction(session, () => work(session), LEASE_MS),
-      AbortSignal.timeout(WRITE_MS_MAX),
-    );
+    return runTransaction(this.#database, work, {
+      silenceMsMax: LEASE_MS,
+      signal: AbortSignal.timeout(WRITE_MS_MAX),
+    });
   }
 }
 

@@ -1,7 +1,7 @@
 /** Reads and writes the search index, which is stored in the PostgreSQL accounts database. */
 import { encodeUuid, ID_BYTES } from '../../../core/ids.ts';
 import type { Database, Statement, Value } from '../../../platform/database/database.ts';
-import { inTransaction } from '../../../platform/database/migrate.ts';
+import { runTransaction } from '../../../platform/database/migrate.ts';
 import { buildFilterCondition } from './bloom-filter.ts';
 import {
   BLOCK_ROWS,
@@ -133,10 +133,9 @@ export class SearchTables implements IndexStore {
       ),
     ];
     // Outside a transaction, a statement that timed out could still commit after its retry.
-    const [row] = await this.#database.session(
-      (session) => inTransaction(session, () => session.run(PUT, values)),
-      AbortSignal.timeout(WRITE_MS_MAX),
-    );
+    const [row] = await runTransaction(this.#database, (session) => session.run(PUT, values), {
+      signal: AbortSignal.timeout(WRITE_MS_MAX),
+    });
     return row?.['is_intact'] === true;
   }
 
@@ -182,37 +181,37 @@ export class SearchTables implements IndexStore {
    * parts may be outdated.
    */
   putBackfill({ parts, stale, next }: BackfillStep): Promise<void> {
-    return this.#database.session(
-      (session) =>
-        inTransaction(session, async () => {
-          const moved = await session.run(
-            `update ${SCHEMA}.progress p set backfill_block = t.next_block,
+    return runTransaction(
+      this.#database,
+      async (session) => {
+        const moved = await session.run(
+          `update ${SCHEMA}.progress p set backfill_block = t.next_block,
                legacy_through = case when t.next_block * ${BLOCK_ROWS} > legacy_through then 0 else legacy_through end
              from json_to_recordset($1::json)
                as t (conversation_id uuid, block bigint, through bigint, changes_through bigint, next_block bigint)
              where p.conversation_id = t.conversation_id and legacy_through > 0
                and (p.backfill_block, p.through, p.changes_through) = (t.block, t.through, t.changes_through)
              returning p.conversation_id`,
-            [
-              JSON.stringify(
-                next.map((one) => ({
-                  ...toBlockRow(one),
-                  through: one.through,
-                  changes_through: one.changesThrough,
-                  next_block: one.nextBlock,
-                })),
-              ),
-            ],
-          );
-          const ids = new Set(moved.map((row) => String(row['conversation_id'])));
-          const isMoved = ({ conversation }: IndexedBlock): boolean =>
-            ids.has(encodeUuid(conversation));
-          await session.run(
-            `with ${buildReplaceParts('true')} select`,
-            toReplaceValues(stale.filter(isMoved), parts.filter(isMoved)),
-          );
-        }),
-      AbortSignal.timeout(WRITE_MS_MAX),
+          [
+            JSON.stringify(
+              next.map((one) => ({
+                ...toBlockRow(one),
+                through: one.through,
+                changes_through: one.changesThrough,
+                next_block: one.nextBlock,
+              })),
+            ),
+          ],
+        );
+        const ids = new Set(moved.map((row) => String(row['conversation_id'])));
+        const isMoved = ({ conversation }: IndexedBlock): boolean =>
+          ids.has(encodeUuid(conversation));
+        await session.run(
+          `with ${buildReplaceParts('true')} select`,
+          toReplaceValues(stale.filter(isMoved), parts.filter(isMoved)),
+        );
+      },
+      { signal: AbortSignal.timeout(WRITE_MS_MAX) },
     );
   }
 

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { EMPTY } from '../../../core/bytes.ts';
 import type { SegmentTable } from '../../../storage-engine/contract.ts';
 import type { Database } from '../../../platform/database/database.ts';
-import { inTransaction, NO_TIMEOUT } from '../../../platform/database/migrate.ts';
+import { NO_TIMEOUT, runTransaction } from '../../../platform/database/migrate.ts';
 import {
   dumpAccounts,
   loadRows,
@@ -33,19 +33,17 @@ export async function copyDatabase({
   const lines = new TransformStream<string, string>({}, {}, { highWaterMark: BUFFERED_LINES_MAX });
   const writer = lines.writable.getWriter();
   try {
-    await to.session((session) =>
-      inTransaction(
-        session,
-        () =>
-          Promise.all([
-            replaceTables(session, DURABLE_TABLES, readDump(DURABLE_TABLES, lines.readable)),
-            dumpAccounts(from, DURABLE_TABLES, (line) => writer.write(line)).then(
-              () => writer.close(),
-              (error: unknown) => writer.abort(error),
-            ),
-          ]),
-        NO_TIMEOUT,
-      ),
+    await runTransaction(
+      to,
+      (session) =>
+        Promise.all([
+          replaceTables(session, DURABLE_TABLES, readDump(DURABLE_TABLES, lines.readable)),
+          dumpAccounts(from, DURABLE_TABLES, (line) => writer.write(line)).then(
+            () => writer.close(),
+            (error: unknown) => writer.abort(error),
+          ),
+        ]),
+      { silenceMsMax: NO_TIMEOUT },
     );
   } finally {
     // Ends the dump if the load failed before it read a line.

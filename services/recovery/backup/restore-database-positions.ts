@@ -1,7 +1,7 @@
 /** Fits the log positions in PostgreSQL to logs that have begun a new epoch, possibly with fewer shards. */
 import type { Logger } from '../../../core/observe.ts';
 import type { DatabaseSession } from '../../../platform/database/database.ts';
-import { inTransaction } from '../../../platform/database/migrate.ts';
+import { runTransaction } from '../../../platform/database/migrate.ts';
 import { listExistingTables } from '../inventory/tables.ts';
 import type { BackupNode, BegunEpoch } from './backup-node.ts';
 import { assertOwnDatabase } from './restore-database-checks.ts';
@@ -45,19 +45,17 @@ export async function resetAfterRecovery(node: BackupNode, log: Logger): Promise
   );
   await withDatabase(node, async (database) => {
     await assertOwnDatabase(database, begun.clusterId);
-    await database.session((session) =>
-      inTransaction(session, async () => {
-        for (const { name } of await listExistingTables(session)) {
-          const replay = replays.get(name);
-          if (replay !== undefined) await session.run(replay);
-          if (name === GROUPS) await fitConsumerGroups(session, begun);
-          if (DERIVED_POSITIONS.includes(name))
-            await session.run(
-              `delete from ${name} where shard >= $1 and not exists (select from ${name} where shard >= $1 and epoch = $2)`,
-              [begun.shards, begun.epoch],
-            );
-        }
-      }),
-    );
+    await runTransaction(database, async (session) => {
+      for (const { name } of await listExistingTables(session)) {
+        const replay = replays.get(name);
+        if (replay !== undefined) await session.run(replay);
+        if (name === GROUPS) await fitConsumerGroups(session, begun);
+        if (DERIVED_POSITIONS.includes(name))
+          await session.run(
+            `delete from ${name} where shard >= $1 and not exists (select from ${name} where shard >= $1 and epoch = $2)`,
+            [begun.shards, begun.epoch],
+          );
+      }
+    });
   });
 }

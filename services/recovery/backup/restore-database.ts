@@ -6,7 +6,7 @@ import { ParleyError } from '../../../core/errors.ts';
 import type { Logger } from '../../../core/observe.ts';
 import type { DatabaseSession } from '../../../platform/database/database.ts';
 import { FieldCipher } from '../../../platform/database/field-cipher.ts';
-import { inTransaction, MIGRATION_LOCK, NO_TIMEOUT } from '../../../platform/database/migrate.ts';
+import { MIGRATION_LOCK, NO_TIMEOUT, runTransaction } from '../../../platform/database/migrate.ts';
 import { readBytes, readText } from '../../../platform/database/rows.ts';
 import {
   type DumpBatch,
@@ -144,9 +144,7 @@ async function restoreFromIntact(
         await writeFileStoreOwner(files.store, owner).catch(throwStoreError);
       return { hadAccounts: state !== 'empty', ...written, notices: await readNotices(session) };
     };
-    const report = await database.session((session) =>
-      inTransaction(session, () => restore(session), NO_TIMEOUT),
-    );
+    const report = await runTransaction(database, restore, { silenceMsMax: NO_TIMEOUT });
     await writeDatabaseOwner(database, owner);
     if (state === 'current' || options.ignoreLater) return report;
     const ids = await backups.listDamagedAfter(newest);

@@ -2,7 +2,7 @@
 import { ParleyError } from '../../../core/errors.ts';
 import { invariant } from '../../../core/invariant.ts';
 import { Database, type Row } from '../../../platform/database/database.ts';
-import { inTransaction, migrate, NO_TIMEOUT } from '../../../platform/database/migrate.ts';
+import { migrate, NO_TIMEOUT, runTransaction } from '../../../platform/database/migrate.ts';
 import {
   type DumpBatch,
   dumpAccounts,
@@ -81,12 +81,10 @@ export async function verifyAccountsAndFiles({
   if (backup.accounts.length === 0) return;
   await withDatabase(node, async (database) => {
     await createDurableTables(database);
-    await database.session((session) =>
-      inTransaction(
-        session,
-        () => replaceTables(session, DURABLE_TABLES, readAccounts(backups, backup)),
-        NO_TIMEOUT,
-      ),
+    await runTransaction(
+      database,
+      (session) => replaceTables(session, DURABLE_TABLES, readAccounts(backups, backup)),
+      { silenceMsMax: NO_TIMEOUT },
     );
     // Versions before 0.4.0 never copied a bucket.
     const isOldBucket = backup.missingFiles === undefined && !node.config.mediaS3Url.isEmpty();

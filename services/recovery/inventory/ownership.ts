@@ -4,7 +4,7 @@
  */
 import { ParleyError } from '../../../core/errors.ts';
 import type { Database, DatabaseSession } from '../../../platform/database/database.ts';
-import { inTransaction } from '../../../platform/database/migrate.ts';
+import { runShortTransaction } from '../../../platform/database/migrate.ts';
 import { OWNER_MARKER, type FileStore } from '../../media/ports.ts';
 
 export interface Owner {
@@ -36,20 +36,18 @@ export function updateDatabaseOwner(
   database: Database,
   update: (current: Owner | undefined) => Owner,
 ): Promise<Owner> {
-  return database.shortSession((session) =>
-    inTransaction(session, async () => {
-      await session.run('select pg_advisory_xact_lock($1)', [OWNER_LOCK]);
-      // No migration creates this table, because the owner is checked before the migrations run.
-      await session.run(`create table if not exists parley_owner (
+  return runShortTransaction(database, async (session) => {
+    await session.run('select pg_advisory_xact_lock($1)', [OWNER_LOCK]);
+    // No migration creates this table, because the owner is checked before the migrations run.
+    await session.run(`create table if not exists parley_owner (
         is_only boolean primary key default true check (is_only), owner text not null)`);
-      const owner = update(await selectOwner(session));
-      await session.run(
-        'insert into parley_owner (owner) values ($1) on conflict (is_only) do update set owner = $1',
-        [JSON.stringify(owner)],
-      );
-      return owner;
-    }),
-  );
+    const owner = update(await selectOwner(session));
+    await session.run(
+      'insert into parley_owner (owner) values ($1) on conflict (is_only) do update set owner = $1',
+      [JSON.stringify(owner)],
+    );
+    return owner;
+  });
 }
 
 /** Returns undefined if the file store has no owner. Writes nothing. */

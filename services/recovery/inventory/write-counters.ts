@@ -3,7 +3,7 @@
  * however much other nodes write to it (docs/decisions/0115-nodes-remember-their-writes.md).
  */
 import type { Database, DatabaseSession, Row } from '../../../platform/database/database.ts';
-import { inTransaction } from '../../../platform/database/migrate.ts';
+import { runShortTransaction } from '../../../platform/database/migrate.ts';
 import { acceptLosses, recordLoss } from './losses.ts';
 import { TABLES } from '../../service-list.ts';
 
@@ -93,7 +93,7 @@ export function recordRollback(
     if ((await session.run(`select where to_regclass('${POSITIONS}') is not null`)).length > 0)
       await session.run(REWIND_INDEXES);
   };
-  return database.shortSession((session) => inTransaction(session, () => record(session)));
+  return runShortTransaction(database, record);
 }
 
 export function toCounters(rows: readonly Row[]): WriteCounters {

@@ -7,7 +7,7 @@
 import { ParleyError } from '../../../core/errors.ts';
 import { listTables, type ComponentSchema } from '../../../platform/database/account-tables.ts';
 import type { Database, DatabaseSession } from '../../../platform/database/database.ts';
-import { inTransaction, migrate, NO_TIMEOUT } from '../../../platform/database/migrate.ts';
+import { migrate, NO_TIMEOUT, runTransaction } from '../../../platform/database/migrate.ts';
 import { readAnyRow } from '../inventory/store-contents.ts';
 import { CREATE_UNDONE_ERASURES, ERASURE, SCHEMAS, UNDONE_ERASURES } from '../inventory/tables.ts';
 import type { StartStage } from './contract.ts';
@@ -182,7 +182,7 @@ function transact<T>(
   database: Database,
   work: (session: DatabaseSession) => Promise<T>,
 ): Promise<T> {
-  return database.session((session) =>
-    inTransaction(session, () => session.run(SETTINGS).then(() => work(session)), NO_TIMEOUT),
-  );
+  return runTransaction(database, (session) => session.run(SETTINGS).then(() => work(session)), {
+    silenceMsMax: NO_TIMEOUT,
+  });
 }

@@ -12,7 +12,7 @@ import type {
   Statement,
 } from '../../../platform/database/database.ts';
 import type { FieldCipher } from '../../../platform/database/field-cipher.ts';
-import { inTransaction } from '../../../platform/database/migrate.ts';
+import { runShortTransaction } from '../../../platform/database/migrate.ts';
 import {
   readBytes,
   readNumber,
@@ -137,8 +137,8 @@ export class EmojiService implements WorkspaceService {
     if (new EmojiNames().resolve(name) !== undefined) throw nameTaken();
     const image = await this.#resizer.resize(member.uuid, request.image);
     const insert = (): Promise<Row | undefined> =>
-      this.#database.shortSession((session) =>
-        inTransaction(session, () => this.#insert(session, { name, image }, member)),
+      runShortTransaction(this.#database, (session) =>
+        this.#insert(session, { name, image }, member),
       );
     const row = await (this.#disk?.write(image.length, insert) ?? insert());
     if (row === undefined)

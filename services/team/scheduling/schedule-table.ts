@@ -9,7 +9,7 @@ import { TextMessageSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
 import { IS_BACKUP_PENDING } from '../../../platform/database/backup-signal.ts';
 import type { Database, Row, Value } from '../../../platform/database/database.ts';
 import type { FieldCipher } from '../../../platform/database/field-cipher.ts';
-import { inTransaction } from '../../../platform/database/migrate.ts';
+import { runShortTransaction } from '../../../platform/database/migrate.ts';
 import {
   readBytes,
   readId,
@@ -172,15 +172,13 @@ export class ScheduleTable {
       ...this.#encodeMessage(key, message),
       request.peerId === '' ? null : toUuid('usr', request.peerId),
     ];
-    const hasAccount = await this.#database.shortSession((session) =>
-      inTransaction(session, async () => {
-        // The lock makes the limit exact, and prevents a write after an erasure.
-        if ((await session.run(LOCK, [user])).length === 0) return false;
-        await session.run(INSERT, values);
-        await session.run(PRUNE, [user]);
-        return true;
-      }),
-    );
+    const hasAccount = await runShortTransaction(this.#database, async (session) => {
+      // The lock makes the limit exact, and prevents a write after an erasure.
+      if ((await session.run(LOCK, [user])).length === 0) return false;
+      await session.run(INSERT, values);
+      await session.run(PRUNE, [user]);
+      return true;
+    });
     if (!hasAccount) throw new ParleyError('SESSION_REVOKED', 'this account was deleted');
     const item = await this.find(key);
     if (item !== undefined) return item;

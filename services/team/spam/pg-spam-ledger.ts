@@ -14,7 +14,7 @@ import {
 import { hex } from '../../../core/bytes.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { Database, Statement } from '../../../platform/database/database.ts';
-import { inTransaction } from '../../../platform/database/migrate.ts';
+import { runShortTransaction } from '../../../platform/database/migrate.ts';
 import { readBytes, readEnum, readTime, toUuid } from '../../../platform/database/rows.ts';
 
 interface PgSpamLedgerOptions {
@@ -97,16 +97,14 @@ export class PgSpamLedger implements SpamLedger {
   }
 
   #insert(charge: Charge): Promise<Item[] | ParleyError> {
-    return this.#options.database.shortSession((session) =>
-      inTransaction(session, async () => {
-        await session.run(LOCK_USER, [charge.user]);
-        const items = await findNewItems(charge, (...args) => session.run(...args));
-        if (items instanceof ParleyError) return items;
-        const columns = [items.map(({ hash }) => hash), items.map(({ kind }) => kind)];
-        await session.run(INSERT, [charge.user, ...columns]);
-        return items;
-      }),
-    );
+    return runShortTransaction(this.#options.database, async (session) => {
+      await session.run(LOCK_USER, [charge.user]);
+      const items = await findNewItems(charge, (...args) => session.run(...args));
+      if (items instanceof ParleyError) return items;
+      const columns = [items.map(({ hash }) => hash), items.map(({ kind }) => kind)];
+      await session.run(INSERT, [charge.user, ...columns]);
+      return items;
+    });
   }
 
   /** A contact has the same hash in both directions, so reaching someone who reached you is free. */

@@ -10,7 +10,7 @@ import type {
   Statement,
 } from '../../../platform/database/database.ts';
 import type { FieldCipher } from '../../../platform/database/field-cipher.ts';
-import { inTransaction } from '../../../platform/database/migrate.ts';
+import { runShortTransaction } from '../../../platform/database/migrate.ts';
 import { readBytes, readNumber, readText, toUuid } from '../../../platform/database/rows.ts';
 
 type PutRequest = Plain<pb.PutUserDataRequest>;
@@ -55,8 +55,8 @@ export class UserDataTable {
 
   /** Returns the record's new revision. */
   async put(userId: string, request: PutRequest, limits: KindLimits): Promise<number> {
-    const result = await this.#database.shortSession((session) =>
-      inTransaction(session, () => this.#write(session, userId, request, limits)),
+    const result = await runShortTransaction(this.#database, (session) =>
+      this.#write(session, userId, request, limits),
     );
     if (result instanceof ParleyError) throw result;
     return result;

@@ -9,7 +9,7 @@ import type {
   Statement,
 } from '../../../platform/database/database.ts';
 import type { FieldCipher } from '../../../platform/database/field-cipher.ts';
-import { inTransaction } from '../../../platform/database/migrate.ts';
+import { runShortTransaction } from '../../../platform/database/migrate.ts';
 import {
   readBytes,
   readId,
@@ -191,12 +191,10 @@ export class UserGroupTable implements UserGroupStore {
   }
 
   #transact<T>(work: (session: DatabaseSession) => Promise<T>): Promise<T> {
-    return this.#deps.database.shortSession((session) =>
-      inTransaction(session, async () => {
-        await session.run(LOCK);
-        return work(session);
-      }),
-    );
+    return runShortTransaction(this.#deps.database, async (session) => {
+      await session.run(LOCK);
+      return work(session);
+    });
   }
 
   async #save(

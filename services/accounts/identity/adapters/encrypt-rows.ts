@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { toParleyError } from '../../../../core/errors.ts';
 import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
 import type { Database, DatabaseSession, Row } from '../../../../platform/database/database.ts';
-import { inTransaction } from '../../../../platform/database/migrate.ts';
+import { runTransaction } from '../../../../platform/database/migrate.ts';
 import {
   toDeviceColumns,
   readDeviceNames,
@@ -65,9 +65,7 @@ export async function encryptRows(
       return found;
     };
     for (let found = BATCH; found === BATCH; )
-      found = await withRetry(signal, () =>
-        database.session((session) => inTransaction(session, () => sealed(session)), signal),
-      );
+      found = await withRetry(signal, () => runTransaction(database, sealed, { signal }));
   };
   try {
     for (const batch of job.batches) await inBatches(batch);

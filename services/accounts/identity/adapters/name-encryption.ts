@@ -8,7 +8,7 @@ import { wrapError } from '../../../../core/errors.ts';
 import type { KeyWrap } from '../ports.ts';
 import { FieldCipher } from '../../../../platform/database/field-cipher.ts';
 import type { Database, Statement } from '../../../../platform/database/database.ts';
-import { inTransaction } from '../../../../platform/database/migrate.ts';
+import { runTransaction } from '../../../../platform/database/migrate.ts';
 import { readBytes } from '../../../../platform/database/rows.ts';
 
 const MODE = 'sealed names';
@@ -83,16 +83,14 @@ export class NameEncryption {
    */
   async enable(): Promise<void> {
     if (await this.refresh()) return;
-    await this.#database.session((session) =>
-      inTransaction(session, async () => {
-        await session.run('lock table users in share row exclusive mode');
-        await session.run(
-          `insert into backfills (name, position, finished_at)
+    await runTransaction(this.#database, async (session) => {
+      await session.run('lock table users in share row exclusive mode');
+      await session.run(
+        `insert into backfills (name, position, finished_at)
             values ($1, '00000000-0000-0000-0000-000000000000', now()) on conflict (name) do nothing`,
-          [MODE],
-        );
-      }),
-    );
+        [MODE],
+      );
+    });
     await this.refresh();
   }
 }

@@ -2,7 +2,7 @@
 import { getApplicationOfId, type ApplicationId } from '../../../../core/application.ts';
 import type { DeviceId, SessionId, UserId } from '../../../../core/ids.ts';
 import type { Database, Row, Statement, Value } from '../../../../platform/database/database.ts';
-import { inTransaction } from '../../../../platform/database/migrate.ts';
+import { runShortTransaction } from '../../../../platform/database/migrate.ts';
 import {
   readDeviceId,
   readSessionId,
@@ -181,46 +181,42 @@ export class PgAppUsers {
     change: (user: AppUser) => AppUser,
   ): Promise<readonly AppUser[]> {
     if (externalIds.length === 0) return [];
-    return this.#database.shortSession((session) =>
-      inTransaction(session, async () => {
-        const before = this.#toUsers(
-          await session.run(LOCK, [this.#hashIds(application, externalIds)]),
-        );
-        const after = before.map(change);
-        const changed = after.filter((user, i) => user !== before[i]);
-        if (changed.length > 0)
-          await session.run(UPDATE, [
-            ...this.#toProfileArrays(application, changed),
-            changed.map((user) =>
-              encryptDetails(this.#encryption.sealer, toUuid('usr', user.userId), user),
-            ),
-          ]);
-        return after;
-      }),
-    );
+    return runShortTransaction(this.#database, async (session) => {
+      const before = this.#toUsers(
+        await session.run(LOCK, [this.#hashIds(application, externalIds)]),
+      );
+      const after = before.map(change);
+      const changed = after.filter((user, i) => user !== before[i]);
+      if (changed.length > 0)
+        await session.run(UPDATE, [
+          ...this.#toProfileArrays(application, changed),
+          changed.map((user) =>
+            encryptDetails(this.#encryption.sealer, toUuid('usr', user.userId), user),
+          ),
+        ]);
+      return after;
+    });
   }
 
   /** Extends or creates the device's session. Returns undefined if the user is disabled or deleted. */
   openSession({ device, fresh, validUntilMs }: SessionRequest): Promise<SessionRow | undefined> {
     const deviceId = toUuid('dev', fresh.deviceId);
     const times = [fresh.createTimeMs, fresh.refreshExpireTimeMs, fresh.expireTimeMs, validUntilMs];
-    return this.#database.shortSession((session) =>
-      inTransaction(session, async () => {
-        const locked = await session.run(LOCK_ENABLED, [
-          toUuid('usr', fresh.userId),
-          getApplicationOfId(fresh.userId),
-        ]);
-        if (locked.length === 0) return undefined;
-        const [row = {}] = await session.run(OPEN_SESSION, [
-          ...this.#toDeviceKey(fresh.userId, device),
-          deviceId,
-          ...toDeviceColumns(this.#encryption.sealer, deviceId, { name: '', platform: '' }),
-          toUuid('ses', fresh.sessionId),
-          ...times.map((timeMs) => new Date(timeMs)),
-        ]);
-        return toSession(row);
-      }),
-    );
+    return runShortTransaction(this.#database, async (session) => {
+      const locked = await session.run(LOCK_ENABLED, [
+        toUuid('usr', fresh.userId),
+        getApplicationOfId(fresh.userId),
+      ]);
+      if (locked.length === 0) return undefined;
+      const [row = {}] = await session.run(OPEN_SESSION, [
+        ...this.#toDeviceKey(fresh.userId, device),
+        deviceId,
+        ...toDeviceColumns(this.#encryption.sealer, deviceId, { name: '', platform: '' }),
+        toUuid('ses', fresh.sessionId),
+        ...times.map((timeMs) => new Date(timeMs)),
+      ]);
+      return toSession(row);
+    });
   }
 
   async listDeviceSessions(userId: UserId, device: string): Promise<readonly SessionId[]> {

@@ -2,7 +2,7 @@
 import type { UserId } from '../../../../core/ids.ts';
 import type { Database, Row, Statement, Value } from '../../../../platform/database/database.ts';
 import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
-import { inTransaction } from '../../../../platform/database/migrate.ts';
+import { runShortTransaction } from '../../../../platform/database/migrate.ts';
 import {
   readNumber,
   readOptionalTime,
@@ -183,12 +183,10 @@ export class PgClaims {
   async #reset(userId: UserId, assignments: string, value: Value): Promise<void> {
     const id = toUuid('usr', userId);
     await this.register(userId, '');
-    await this.#database.shortSession((session) =>
-      inTransaction(session, async () => {
-        await session.run(`${RESET}, ${assignments} where user_id = $1`, [id, value]);
-        await session.run('delete from signup_codes where user_id = $1', [id]);
-      }),
-    );
+    await runShortTransaction(this.#database, async (session) => {
+      await session.run(`${RESET}, ${assignments} where user_id = $1`, [id, value]);
+      await session.run('delete from signup_codes where user_id = $1', [id]);
+    });
   }
 
   #toRecord(row: Row): ClaimRecord {

@@ -17,7 +17,7 @@ import type {
   Row,
   Statement,
 } from '../../../../platform/database/database.ts';
-import { inTransaction, type Migration } from '../../../../platform/database/migrate.ts';
+import { type Migration, runTransaction } from '../../../../platform/database/migrate.ts';
 import { readNames, encryptNames, hashUsername } from './name-columns.ts';
 import {
   readNumber,
@@ -253,31 +253,27 @@ export class PgErasures implements ErasureStore {
     { keepsName }: { readonly keepsName: boolean },
   ): Promise<readonly Omit<ErasedPart, 'timeMs'>[]> {
     const user = toUuid('usr', userId);
-    return this.#database.session((session) =>
-      inTransaction(session, async () => {
-        const parts = [
-          { what: PROFILE_PART, count: await this.#anonymizeUser(session, user, keepsName) },
-        ];
-        const [files = {}] = await session.run(DISCARD_FILES, [user]);
-        parts.push({ what: 'files', count: readNumber(files, 'count') });
-        for (const { name, owner } of await session.run(BELONGINGS))
-          parts.push(await deleteUserRows(session, { name, owner }, user));
-        parts.push(...(await eraseElsewhere(session, userId)));
-        return parts.filter(({ count }) => count > 0);
-      }),
-    );
+    return runTransaction(this.#database, async (session) => {
+      const parts = [
+        { what: PROFILE_PART, count: await this.#anonymizeUser(session, user, keepsName) },
+      ];
+      const [files = {}] = await session.run(DISCARD_FILES, [user]);
+      parts.push({ what: 'files', count: readNumber(files, 'count') });
+      for (const { name, owner } of await session.run(BELONGINGS))
+        parts.push(await deleteUserRows(session, { name, owner }, user));
+      parts.push(...(await eraseElsewhere(session, userId)));
+      return parts.filter(({ count }) => count > 0);
+    });
   }
 
   async eraseRemainder(userId: UserId): Promise<void> {
     const user = toUuid('usr', userId);
-    await this.#database.session((session) =>
-      inTransaction(session, async () => {
-        // A worker that read the account just before `eraseAccount` may have written about it afterward.
-        await eraseElsewhere(session, userId);
-        await session.run('delete from sessions where user_id = $1', [user]);
-        await session.run('update users set username_key = null where user_id = $1', [user]);
-      }),
-    );
+    await runTransaction(this.#database, async (session) => {
+      // A worker that read the account just before `eraseAccount` may have written about it afterward.
+      await eraseElsewhere(session, userId);
+      await session.run('delete from sessions where user_id = $1', [user]);
+      await session.run('update users set username_key = null where user_id = $1', [user]);
+    });
   }
 
   async purgeTraces(timeMs: number, onProgress: () => void): Promise<readonly UserId[]> {

@@ -6,7 +6,7 @@ import { invariant } from '../../../../core/invariant.ts';
 import type { HeldIds, LogState, HoldRow, HoldStore } from '../hold-store.ts';
 import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
 import type { Database, Row, Statement } from '../../../../platform/database/database.ts';
-import { inTransaction } from '../../../../platform/database/migrate.ts';
+import { runShortTransaction } from '../../../../platform/database/migrate.ts';
 import { readBytes, readText, readTime, toUuid } from '../../../../platform/database/rows.ts';
 import { HAS_UNACCEPTED_ROLLBACK } from '../../../../platform/database/unaccepted-rollback.ts';
 
@@ -82,23 +82,21 @@ export class PgHolds implements HoldStore {
     log: LogState,
     notify: (shard: number, held: Uint8Array) => Promise<boolean>,
   ): Promise<void> {
-    await this.#database.shortSession((session) =>
-      inTransaction(session, async () => {
-        await session.run('select pg_advisory_xact_lock($1)', [NOTIFY_LOCK]);
-        const isRolledBack =
-          (await session.run(`select where ${HAS_UNACCEPTED_ROLLBACK}`)).length > 0;
-        const shardRows = await session.run(SHARD_DIGESTS);
-        const { held, behind } = toHeldIds(await session.run(IDS), shardRows, log);
-        const due = behind.filter((shard) => !isRolledBack || isNewLog(shard, shardRows, log));
-        const took = await Promise.all(due.map((shard) => notify(shard, held)));
-        for (const shard of due.filter((_, i) => took[i]))
-          await session.run(
-            `insert into hold_shards (shard, digest) values ($1, $2)
+    await runShortTransaction(this.#database, async (session) => {
+      await session.run('select pg_advisory_xact_lock($1)', [NOTIFY_LOCK]);
+      const isRolledBack =
+        (await session.run(`select where ${HAS_UNACCEPTED_ROLLBACK}`)).length > 0;
+      const shardRows = await session.run(SHARD_DIGESTS);
+      const { held, behind } = toHeldIds(await session.run(IDS), shardRows, log);
+      const due = behind.filter((shard) => !isRolledBack || isNewLog(shard, shardRows, log));
+      const took = await Promise.all(due.map((shard) => notify(shard, held)));
+      for (const shard of due.filter((_, i) => took[i]))
+        await session.run(
+          `insert into hold_shards (shard, digest) values ($1, $2)
               on conflict (shard) do update set digest = excluded.digest`,
-            [shard, encodeDigest(held, log.epoch)],
-          );
-      }),
-    );
+          [shard, encodeDigest(held, log.epoch)],
+        );
+    });
   }
 
   async holdFiles(users: readonly string[], conversations: readonly string[]): Promise<void> {

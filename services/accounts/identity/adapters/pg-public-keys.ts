@@ -6,7 +6,7 @@ import type {
   DatabaseSession,
   Statement,
 } from '../../../../platform/database/database.ts';
-import { inTransaction } from '../../../../platform/database/migrate.ts';
+import { runShortTransaction } from '../../../../platform/database/migrate.ts';
 import {
   readBytes,
   readNumber,
@@ -108,9 +108,7 @@ export class PgPublicKeys {
 
   /** Returns the number of remaining packages. If the account has a different key, returns `other-key` and does not change anything. */
   putKeys(put: KeysWrite): Promise<number | 'other-key'> {
-    return this.#database.shortSession((session) =>
-      inTransaction(session, () => putInSession(session, put)),
-    );
+    return runShortTransaction(this.#database, (session) => putInSession(session, put));
   }
 
   async findKeys(request: KeysQuery): Promise<readonly AccountKeys[]> {

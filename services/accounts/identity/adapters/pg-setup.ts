@@ -1,7 +1,7 @@
 /** Stores setup links and what they create: the first admin, and the workspace's name and logo. */
 import { createHash } from 'node:crypto';
 import type { Database, Statement } from '../../../../platform/database/database.ts';
-import { inTransaction } from '../../../../platform/database/migrate.ts';
+import { runShortTransaction } from '../../../../platform/database/migrate.ts';
 import { readBytes, readText, toUuid } from '../../../../platform/database/rows.ts';
 import type { AccountRow, InsertOutcome } from '../ports.ts';
 import type { NameEncryption } from './name-encryption.ts';
@@ -75,26 +75,24 @@ export class PgSetup {
     code: string,
     { admin, profile, settings, isTeam }: InitialState,
   ): Promise<InsertOutcome> {
-    return this.#database.shortSession((session) =>
-      inTransaction(session, async () => {
-        const queries: Queries = { query: (statement, values) => session.run(statement, values) };
-        // A row lock is not enough, because concurrent requests can use the codes of different nodes.
-        await session.run('lock table setup_codes in exclusive mode');
-        if (!(await this.isValidCode(code, queries))) return 'no_code';
-        const accounts = new PgAccounts(queries, this.#encryption);
-        const outcome = await accounts.insertAccount(admin, undefined);
-        if (outcome !== 'made') return outcome;
-        // The admin may sign in on a node that has not loaded the new settings yet.
-        if (isTeam) await accounts.applyTeamDefaults(admin.userId);
-        await session.run("update users set role = 'admin' where user_id = $1", [
-          toUuid('usr', admin.userId),
-        ]);
-        await session.run('delete from setup_codes');
-        await new PgSettings(queries).write(settings, admin.createTimeMs);
-        await this.writeProfile(profile, queries);
-        return outcome;
-      }),
-    );
+    return runShortTransaction(this.#database, async (session) => {
+      const queries: Queries = { query: (statement, values) => session.run(statement, values) };
+      // A row lock is not enough, because concurrent requests can use the codes of different nodes.
+      await session.run('lock table setup_codes in exclusive mode');
+      if (!(await this.isValidCode(code, queries))) return 'no_code';
+      const accounts = new PgAccounts(queries, this.#encryption);
+      const outcome = await accounts.insertAccount(admin, undefined);
+      if (outcome !== 'made') return outcome;
+      // The admin may sign in on a node that has not loaded the new settings yet.
+      if (isTeam) await accounts.applyTeamDefaults(admin.userId);
+      await session.run("update users set role = 'admin' where user_id = $1", [
+        toUuid('usr', admin.userId),
+      ]);
+      await session.run('delete from setup_codes');
+      await new PgSettings(queries).write(settings, admin.createTimeMs);
+      await this.writeProfile(profile, queries);
+      return outcome;
+    });
   }
 
   async readProfile(): Promise<StoredProfile> {

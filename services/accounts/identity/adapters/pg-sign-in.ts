@@ -3,7 +3,7 @@ import type { UserId } from '../../../../core/ids.ts';
 import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
 import { normalizeEmail } from '../sign-in/email.ts';
 import type { Database, Statement } from '../../../../platform/database/database.ts';
-import { inTransaction } from '../../../../platform/database/migrate.ts';
+import { runShortTransaction } from '../../../../platform/database/migrate.ts';
 import { readBytes, readUserId, toUuid } from '../../../../platform/database/rows.ts';
 import { HAS_IMPORTED_ID } from './pg-claims.ts';
 
@@ -123,15 +123,13 @@ export class PgSignIn {
   /** Returns false if either the subject or the account is already linked. */
   async linkProviderAccount(subject: string, userId: UserId): Promise<boolean> {
     const id = toUuid('usr', userId);
-    const linked = await this.#database.shortSession((session) =>
-      inTransaction(session, async () => {
-        // Use a lock rather than a unique index, because older versions could store several links for one account.
-        await session.run('select 1 from users where user_id = $1 for no key update', [id]);
-        const rows = await session.run(LINK_PROVIDER, [hashSubject(this.#sealer, subject), id]);
-        if (rows.length === 1) await session.run(END_INVITATION, [id]);
-        return rows;
-      }),
-    );
+    const linked = await runShortTransaction(this.#database, async (session) => {
+      // Use a lock rather than a unique index, because older versions could store several links for one account.
+      await session.run('select 1 from users where user_id = $1 for no key update', [id]);
+      const rows = await session.run(LINK_PROVIDER, [hashSubject(this.#sealer, subject), id]);
+      if (rows.length === 1) await session.run(END_INVITATION, [id]);
+      return rows;
+    });
     return linked.length === 1;
   }
 

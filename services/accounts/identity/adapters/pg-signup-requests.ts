@@ -1,6 +1,6 @@
 /** Stores the sign-ups that wait for an admin's approval, encrypted at rest. An applicant has no account until then. */
 import type { Database, Row, Statement } from '../../../../platform/database/database.ts';
-import { inTransaction } from '../../../../platform/database/migrate.ts';
+import { runShortTransaction } from '../../../../platform/database/migrate.ts';
 import { readBytes, readNumber, readText, readTime } from '../../../../platform/database/rows.ts';
 import type { AccountRow } from '../ports.ts';
 import type { NameEncryption } from './name-encryption.ts';
@@ -86,18 +86,16 @@ export class PgSignupRequests {
     const hashes = [this.#hashApplicant(applicant), address];
     const encrypted = sealer.seal(`signup request ${requestId}`, applicant);
     const times = [new Date(createTimeMs), new Date(terms.expireTimeMs)];
-    return this.#database.shortSession((session) =>
-      inTransaction(session, async () => {
-        // Concurrent requests must not all see the same free place.
-        await session.run(LOCK);
-        const [counts = {}] = await session.run(COUNT, hashes);
-        if (readNumber(counts, 'same_applicant') > 0) return 'duplicate';
-        if (readNumber(counts, 'same_address') >= terms.perAddressMax) return 'address_full';
-        if (readNumber(counts, 'waiting') >= terms.waitingMax) return 'queue_full';
-        await session.run(INSERT, [requestId, encrypted, isRejected, ...times, ...hashes]);
-        return 'queued';
-      }),
-    );
+    return runShortTransaction(this.#database, async (session) => {
+      // Concurrent requests must not all see the same free place.
+      await session.run(LOCK);
+      const [counts = {}] = await session.run(COUNT, hashes);
+      if (readNumber(counts, 'same_applicant') > 0) return 'duplicate';
+      if (readNumber(counts, 'same_address') >= terms.perAddressMax) return 'address_full';
+      if (readNumber(counts, 'waiting') >= terms.waitingMax) return 'queue_full';
+      await session.run(INSERT, [requestId, encrypted, isRejected, ...times, ...hashes]);
+      return 'queued';
+    });
   }
 
   async find(key: ApplicantKey): Promise<SignupRequest | undefined> {
@@ -123,30 +121,28 @@ export class PgSignupRequests {
   ): Promise<
     { readonly request: SignupRequest; readonly account: AccountRow } | 'unknown' | 'taken'
   > {
-    return this.#database.shortSession((session) =>
-      inTransaction(session, async () => {
-        await session.run(LOCK);
-        const [row] = await session.run(FIND_WAITING, [requestId]);
-        if (row === undefined) return 'unknown';
-        const request = this.#toRequest(row);
-        const { subject, email } = request;
-        const queries: Pick<Database, 'query' | 'shortSession'> = {
-          query: (statement, values) => session.run(statement, values),
-          shortSession: (work) => work(session),
-        };
-        const accounts = new PgAccounts(queries, this.#encryption);
-        const signIn = new PgSignIn(queries, this.#encryption.sealer);
-        if (subject !== undefined && (await signIn.findProviderAccount(subject)) !== undefined)
-          return 'taken';
-        for (const account of listCandidates(request)) {
-          if ((await accounts.insertAccount(account, undefined, subject)) !== 'made') continue;
-          if (email !== '') await signIn.setEmail(account.userId, email);
-          await session.run('delete from signup_requests where request_id = $1', [requestId]);
-          return { request, account };
-        }
+    return runShortTransaction(this.#database, async (session) => {
+      await session.run(LOCK);
+      const [row] = await session.run(FIND_WAITING, [requestId]);
+      if (row === undefined) return 'unknown';
+      const request = this.#toRequest(row);
+      const { subject, email } = request;
+      const queries: Pick<Database, 'query' | 'shortSession'> = {
+        query: (statement, values) => session.run(statement, values),
+        shortSession: (work) => work(session),
+      };
+      const accounts = new PgAccounts(queries, this.#encryption);
+      const signIn = new PgSignIn(queries, this.#encryption.sealer);
+      if (subject !== undefined && (await signIn.findProviderAccount(subject)) !== undefined)
         return 'taken';
-      }),
-    );
+      for (const account of listCandidates(request)) {
+        if ((await accounts.insertAccount(account, undefined, subject)) !== 'made') continue;
+        if (email !== '') await signIn.setEmail(account.userId, email);
+        await session.run('delete from signup_requests where request_id = $1', [requestId]);
+        return { request, account };
+      }
+      return 'taken';
+    });
   }
 
   /** Returns the number of requests that were still waiting. */

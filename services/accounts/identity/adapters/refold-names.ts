@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { toParleyError } from '../../../../core/errors.ts';
 import type { Database, DatabaseSession, Value } from '../../../../platform/database/database.ts';
-import { inTransaction } from '../../../../platform/database/migrate.ts';
+import { runTransaction } from '../../../../platform/database/migrate.ts';
 import { buildSearchText, getSearchWords } from './pg-user-words.ts';
 
 /** Rename this whenever the folding changes, so that all names are folded again. */
@@ -39,10 +39,7 @@ export async function refoldNames(database: Database, signal: AbortSignal): Prom
   let isMore = true;
   while (isMore && !signal.aborted)
     try {
-      isMore = await database.session(
-        (session) => inTransaction(session, () => refoldBatch(session)),
-        signal,
-      );
+      isMore = await runTransaction(database, refoldBatch, { signal });
     } catch (thrown) {
       if (signal.aborted) return;
       const { reason, retryAfterMs } = toParleyError(thrown);
