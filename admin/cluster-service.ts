@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { UserHint } from '../core/user-hint.ts';
 import type { DescMethod } from '@bufbuild/protobuf';
 import { ParleyError, toParleyError } from '../core/errors.ts';
-import type { Metered } from '../core/observe.ts';
+import type { Metered, MetricSample } from '../core/observe.ts';
 import type { SlowOperation } from '../core/slow-log.ts';
 import { splitIds, joinIds } from '../api/sync/changes.ts';
 import { computeLoad, type GatewayAddress } from '../gateways/rest/gateway-list.ts';
@@ -53,7 +53,6 @@ import {
   findProblems,
   findUpgradeProblems,
 } from './problems.ts';
-import type { MetricSample } from '../core/observe.ts';
 import { type AdminSplits, SplitService } from './split-service.ts';
 import type { AdminGateway } from './contract.ts';
 

@@ -2,7 +2,7 @@
 import { BUILT_IN } from '../core/application.ts';
 import type { Clock } from '../core/clock.ts';
 import { hex } from '../core/bytes.ts';
-import { ParleyError, toParleyError, fieldError } from '../core/errors.ts';
+import { ParleyError, fieldError, ignoreReason } from '../core/errors.ts';
 import { encodeId, parseId, splitRawIds } from '../core/ids.ts';
 import { countShards, type ShardCount } from '../core/shard-count.ts';
 import type { Fields, Plain } from '../proto/codec.ts';
@@ -149,10 +149,7 @@ export class GroupService implements GroupHandlers {
   ): Promise<{ readonly group: Fields<pb.Group>; readonly isDeleted: boolean }> {
     const { broker, applications } = this.#options;
     // A leader that runs an older version does not know the query.
-    const details = await broker.readDetails(raw).catch((thrown: unknown) => {
-      if (toParleyError(thrown).reason === 'PROTOCOL_UNSUPPORTED') return undefined;
-      throw thrown;
-    });
+    const details = await broker.readDetails(raw).catch(ignoreReason('PROTOCOL_UNSUPPORTED'));
     const { application: id = BUILT_IN, key = '', deleted = false } = details ?? {};
     const application = id === BUILT_IN ? '' : (applications.get(id)?.name ?? '');
     return { group: { ...toGroup(conversation), application, key }, isDeleted: deleted };

@@ -1,6 +1,6 @@
 /** Implements the `parley doctor` command. */
 import { Command } from 'commander';
-import { toParleyError } from '../core/errors.ts';
+import { ignoreReason } from '../core/errors.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { HealthReport } from '../proto/gen/parley/admin/v1/troubles_pb.ts';
 import { evaluateChecks } from '../admin/health/checks.ts';
@@ -81,10 +81,7 @@ async function checkOlderServer(admin: AdminCalls): Promise<Report> {
 }
 
 function ifSupported<T>(call: Promise<T>): Promise<T | undefined> {
-  return call.catch((thrown: unknown) => {
-    if (toParleyError(thrown).reason === 'PROTOCOL_UNSUPPORTED') return undefined;
-    throw thrown;
-  });
+  return call.catch(ignoreReason('PROTOCOL_UNSUPPORTED'));
 }
 
 function printChecks({ checks, services, nodes }: Report, isHealthy: boolean): void {

@@ -2,8 +2,7 @@
 import { Command } from 'commander';
 import type { Plain } from '../proto/codec.ts';
 import type { PushDelivery } from '../proto/gen/parley/admin/v1/admin_pb.ts';
-import { callServer, printResult, withJson } from './command-support.ts';
-import type { JsonOption } from './command-support.ts';
+import { callServer, printResult, withJson, type JsonOption } from './command-support.ts';
 import { formatUtcTime, printOutput, printMessage } from './output.ts';
 
 export function pushCommand(): Command {

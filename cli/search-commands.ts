@@ -2,8 +2,7 @@
 import { Command } from 'commander';
 import type { Plain } from '../proto/codec.ts';
 import type { SearchIndex } from '../proto/gen/parley/admin/v1/admin_pb.ts';
-import { callServer, printResult, withJson } from './command-support.ts';
-import type { JsonOption } from './command-support.ts';
+import { callServer, printResult, withJson, type JsonOption } from './command-support.ts';
 import { escapeControls, printOutput, printMessage } from './output.ts';
 
 const MIB = 1024 * 1024;

@@ -2,8 +2,7 @@
 import { Command } from 'commander';
 import { formatLargerUnit } from '../platform/config/config-text.ts';
 import type { AdminCalls } from '../platform/service/admin-calls.ts';
-import { callServer, printResult, withJson } from './command-support.ts';
-import type { JsonOption } from './command-support.ts';
+import { callServer, printResult, withJson, type JsonOption } from './command-support.ts';
 import { formatUtcTime, printMessage, printTable } from './output.ts';
 
 type Setting = Awaited<ReturnType<AdminCalls['listSettings']>>['settings'][number];

@@ -1,8 +1,7 @@
 /** Implements the `parley status` command. */
 import { Command } from 'commander';
 import { callCluster } from './awaited-nodes.ts';
-import { printResult, withJson } from './command-support.ts';
-import type { JsonOption } from './command-support.ts';
+import { printResult, withJson, type JsonOption } from './command-support.ts';
 import { describeNotRunning } from './findings.ts';
 import { formatNodeTable } from './node-commands.ts';
 import { formatUtcTime, printMessage, printOutput, formatSize, formatStorage } from './output.ts';

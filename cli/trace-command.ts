@@ -6,8 +6,7 @@ import type {
   TracedRecipient,
   TraceMessageResponse,
 } from '../proto/gen/parley/admin/v1/trace_pb.ts';
-import { callServer, printResult, withJson } from './command-support.ts';
-import type { JsonOption } from './command-support.ts';
+import { callServer, printResult, withJson, type JsonOption } from './command-support.ts';
 import { printOutput, printMessage, escapeControls } from './output.ts';
 
 interface TraceOptions extends JsonOption {

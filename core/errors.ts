@@ -76,6 +76,13 @@ export function toParleyError(thrown: unknown): ParleyError {
   return new ParleyError('INVARIANT', 'internal server error', {}, { cause: thrown });
 }
 
+/** Returns a rejection handler that ignores errors with one of the reasons, and rethrows all others. */
+export function ignoreReason(...reasons: readonly Reason[]): (thrown: unknown) => undefined {
+  return (thrown) => {
+    if (!(thrown instanceof ParleyError && reasons.includes(thrown.reason))) throw thrown;
+  };
+}
+
 /** Returns the message of any thrown value. */
 export function toErrorMessage(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown);

@@ -2,7 +2,7 @@
  * Runs a limited number of named background tasks. Any promise that is not awaited immediately should run here, so that
  * failures are reported and `stop` waits for it.
  */
-import { ParleyError } from './errors.ts';
+import { ParleyError, retryError } from './errors.ts';
 import type { Logger } from './observe.ts';
 
 export class Tasks {
@@ -34,12 +34,7 @@ export class Tasks {
     if (this.#stopping)
       throw new ParleyError('DRAINING', `${name} was not started: the server is stopping`);
     if (this.#running.size >= this.#max)
-      throw new ParleyError(
-        'OVERLOADED',
-        `${name} was not started: too many tasks are in progress`,
-        {},
-        { retryAfterMs: 1000 },
-      );
+      throw retryError('OVERLOADED', `${name} was not started: too many tasks are in progress`);
     const task = work().then(
       () => undefined,
       (error: unknown) => this.#onError(name, error),

@@ -7,6 +7,7 @@ import { isUtf8 } from 'node:buffer';
 import { encodeId } from '../../core/ids.ts';
 import type { ReceiptsPayload } from '../../core/link-payload.ts';
 import { widenHold } from '../../core/record.ts';
+import type { Commit } from '../methods/caller.ts';
 
 /** The fields of a row frame that both encodings need. */
 export interface RowFrameFields {
@@ -24,13 +25,9 @@ export interface RowFrameFields {
   readonly body: Uint8Array | undefined;
 }
 
-export interface CommitFields {
+export interface CommitFields extends Commit {
   readonly conversationId: string;
-  readonly sequence: number;
   readonly messageId: string;
-  readonly timeMs: number;
-  readonly queued: number;
-  readonly replayed: boolean;
 }
 
 interface CommitFrameFields extends CommitFields {

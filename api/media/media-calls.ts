@@ -4,8 +4,7 @@
  * lose access to the file.
  */
 import { EMPTY } from '../../core/bytes.ts';
-import type { Reason } from '../../core/errors.ts';
-import { ParleyError } from '../../core/errors.ts';
+import { type Reason, ParleyError } from '../../core/errors.ts';
 import { NO_ID } from '../../core/command.ts';
 import { SEQUENCE_MAX } from '../../core/ids.ts';
 import { getFileKeys, getMediaIds } from '../../core/message-media.ts';

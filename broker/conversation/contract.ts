@@ -6,7 +6,7 @@
 import type { ApplicationId } from '../../core/application.ts';
 import type { Reason } from '../../core/errors.ts';
 import type { ShardSettings } from './shard-settings.ts';
-import type { ConversationProperties } from '../../core/command.ts';
+import type { ConversationProperties, GroupSettings } from '../../core/command.ts';
 import type { ThreadState } from './thread-state.ts';
 
 /** A stored piece of a conversation's live state: a header, member page or sender record. */
@@ -255,12 +255,7 @@ export interface ConversationView {
   readonly creator: Uint8Array;
   readonly memberCount: number;
   readonly membersMax: number;
-  readonly settings: {
-    readonly historyAll: boolean;
-    readonly sendAdminsOnly: boolean;
-    readonly addMembersToo: boolean;
-    readonly slowModeMs: number;
-  };
+  readonly settings: GroupSettings;
   readonly closed: boolean;
   /**
    * The conversation's message retention period, or 0 for the global default. If `byOperator` is set, owners cannot

@@ -2,7 +2,7 @@
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { getSettingsKey } from '../../broker/placement/shard-settings.ts';
 import { NO_ID } from '../../core/command.ts';
-import { ParleyError } from '../../core/errors.ts';
+import { ParleyError, ignoreReason } from '../../core/errors.ts';
 import { encodeId, getSlot, splitRawIds } from '../../core/ids.ts';
 import { QUERY, type QueryMethod } from '../../core/query.ts';
 import { countShards, type ShardCount } from '../../core/shard-count.ts';
@@ -251,11 +251,7 @@ export class BrokerClient {
       ...this.#createJournal({}),
       readState: (conversation, reached) =>
         this.query('Link.Standing', conversation, { conversation, ...reached }).catch(
-          (thrown: unknown) => {
-            if (thrown instanceof ParleyError && thrown.reason === 'CONVERSATION_UNKNOWN')
-              return undefined;
-            throw thrown;
-          },
+          ignoreReason('CONVERSATION_UNKNOWN'),
         ),
     };
   }

@@ -3,8 +3,7 @@ import { buffer } from 'node:stream/consumers';
 import sharp, { type Sharp } from 'sharp';
 import { toErrorMessage } from '../../core/errors.ts';
 import { isAnimatedImage } from '../../core/animated-image.ts';
-import { ORIGINAL } from './media-tables.ts';
-import type { StoredRendition } from './media-tables.ts';
+import { ORIGINAL, type StoredRendition } from './media-tables.ts';
 
 export interface EncodedImage {
   readonly about: Omit<StoredRendition, 'sizeBytes'>;

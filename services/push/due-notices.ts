@@ -1,4 +1,5 @@
 /** Fetches the current state of the messages whose delayed pushes are due. */
+import { groupBy } from '../../core/chunks.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import { resolveNotifyLevel } from '../../core/notification-rules.ts';
 import { toRawId } from './candidates.ts';
@@ -20,13 +21,7 @@ export async function fetchDueNotices(
   due: readonly DueDelivery[],
   nowMs: number,
 ): Promise<DueNotices> {
-  const byShard = new Map<number, DueDelivery[]>();
-  for (const delivery of due) {
-    const shard = conversations.getShard(toRawId(delivery.conversation));
-    const deliveries = byShard.get(shard) ?? [];
-    deliveries.push(delivery);
-    byShard.set(shard, deliveries);
-  }
+  const byShard = groupBy(due, ({ conversation }) => conversations.getShard(toRawId(conversation)));
   const results = await Promise.all(
     [...byShard].map(([shard, deliveries]) =>
       fetchFromShard(fetcher, shard, deliveries, nowMs).catch(() => []),

@@ -3,7 +3,7 @@
  * batch in the `changes` table, and later merges that batch into `unread`. Until then, every worker keeps a copy.
  */
 import { randomUUID } from 'node:crypto';
-import { groupBy } from './group-by.ts';
+import { groupBy } from '../../core/chunks.ts';
 import {
   getMemberKey,
   getNotified,

@@ -3,6 +3,7 @@
  * are written before anything is sent and closed with the responses. A delivery gets its own row (push-tables.ts) only
  * if it waits, fails or has no response when its round closes.
  */
+import { groupBy } from '../../core/chunks.ts';
 import type { Clock, Timer, Timers } from '../../core/clock.ts';
 import { encodeUuid, newRawId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
@@ -11,7 +12,6 @@ import type { FieldCipher } from '../../platform/database/field-cipher.ts';
 import { Job } from '../../platform/jobs/job.ts';
 import { PUSH_JOB } from './contract.ts';
 import type { Deletion } from './deletions.ts';
-import { groupBy } from './group-by.ts';
 import {
   addShown,
   getMemberKey,

@@ -3,6 +3,7 @@
  * instead of querying every shard. All of a new user's conversations are counted once up front. After that, the counts
  * are updated from the journal.
  */
+import { groupBy } from '../../core/chunks.ts';
 import { decodeUuid, encodeUuid } from '../../core/ids.ts';
 import { isDirectMessage } from '../../core/notification-rules.ts';
 import type { FetchedNotice, NoticeFetcher } from './notice-fetcher.ts';
@@ -100,11 +101,8 @@ export class UnreadCounts {
 
   async #fetchCounts(user: string): Promise<readonly UnreadCount[]> {
     const raw = decodeUuid(user) ?? new Uint8Array(16);
-    const byShard = new Map<number, Uint8Array[]>();
-    for (const conversation of await this.#conversations.listConversations(raw)) {
-      const shard = this.#conversations.getShard(conversation);
-      byShard.set(shard, [...(byShard.get(shard) ?? []), conversation]);
-    }
+    const open = await this.#conversations.listConversations(raw);
+    const byShard = groupBy(open, (id) => this.#conversations.getShard(id));
     const requests = [...byShard].map(([shard, conversations]) => {
       const questions = conversations.map((conversation) => ({
         conversation,

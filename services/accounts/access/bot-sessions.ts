@@ -5,7 +5,7 @@
  */
 import { BoundedMap } from '../../../core/bounded-map.ts';
 import type { Clock } from '../../../core/clock.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { ParleyError, retryError } from '../../../core/errors.ts';
 import type { SessionId } from '../../../core/ids.ts';
 import type { BotSession } from '../identity/contract.ts';
 
@@ -51,10 +51,8 @@ export class BotSessions {
   /** Concurrent requests share one lookup. Rejections are not cached. Can throw OVERLOADED. */
   #load(token: string): Promise<BotSession> {
     const { lookUp, clock, lifeMs } = this.#options;
-    if (this.#inFlight >= IN_FLIGHT_MAX) {
-      const text = 'too many token lookups are in progress';
-      throw new ParleyError('OVERLOADED', text, {}, { retryAfterMs: 1000 });
-    }
+    if (this.#inFlight >= IN_FLIGHT_MAX)
+      throw retryError('OVERLOADED', 'too many token lookups are in progress');
     this.#inFlight++;
     const session = lookUp(token).finally(() => this.#inFlight--);
     const known = { session, untilMs: clock.monotonicMs() + lifeMs };

@@ -7,7 +7,7 @@ import {
   isOrWasAppUser,
   type AccountOrigin,
 } from '../../../core/conversation-owner.ts';
-import { toParleyError } from '../../../core/errors.ts';
+import { ignoreReason } from '../../../core/errors.ts';
 import { decodeId, parseId, type UserId } from '../../../core/ids.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { DetailsAnswer } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
@@ -163,9 +163,9 @@ export class IdResolver {
 
   async #loadConversation(conversationId: string): Promise<ConversationIds | undefined> {
     const raw = parseId('cnv', conversationId, 'conversationId');
-    const details = await this.#options.readDetails(raw).catch((thrown: unknown) => {
-      if (toParleyError(thrown).reason !== 'CONVERSATION_UNKNOWN') throw thrown;
-    });
+    const details = await this.#options
+      .readDetails(raw)
+      .catch(ignoreReason('CONVERSATION_UNKNOWN'));
     if (details?.conversation === undefined) return undefined;
     const { application, key, founderUserIds, conversation } = details;
     const kind = conversation.kind === 'direct' ? 'direct' : 'group';

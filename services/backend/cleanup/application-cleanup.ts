@@ -1,6 +1,6 @@
 /** Connects the cleanup of applications to the services that store their data. */
 import { COMMAND_KIND } from '../../../core/command.ts';
-import { toParleyError } from '../../../core/errors.ts';
+import { ignoreReason } from '../../../core/errors.ts';
 import { ROLE } from '../../../core/facts.ts';
 import { encodeId, parseId, type UserId } from '../../../core/ids.ts';
 import { ApplicationCleaner, type ApplicationData } from '../../accounts/applications/cleaner.ts';
@@ -66,6 +66,4 @@ function connectData(options: CleanupOptions): ApplicationData {
   };
 }
 
-function ignoreUnknown(thrown: unknown): void {
-  if (toParleyError(thrown).reason !== 'CONVERSATION_UNKNOWN') throw thrown;
-}
+const ignoreUnknown = ignoreReason('CONVERSATION_UNKNOWN');

@@ -4,7 +4,7 @@
  */
 import type { SystemButtonPress } from '../../../api/routines/routine.ts';
 import { text, utf8 } from '../../../core/bytes.ts';
-import { ParleyError, toParleyError } from '../../../core/errors.ts';
+import { ParleyError, ignoreReason } from '../../../core/errors.ts';
 import type { IdResolver } from '../../accounts/applications/id-resolver.ts';
 import { toUuid } from '../../../platform/database/rows.ts';
 import type { ReportRow } from '../../accounts/identity/adapters/pg-reports.ts';
@@ -62,10 +62,10 @@ export class ActionEvents {
       if (reporter?.externalId) await this.#record('report_created', action);
       return;
     }
-    const found = await ids.resolveConversations([conversationId]).catch((thrown: unknown) => {
-      // A leader that does not know the query has no application's conversations.
-      if (toParleyError(thrown).reason !== 'PROTOCOL_UNSUPPORTED') throw thrown;
-    });
+    // A leader that does not know the query has no application's conversations.
+    const found = await ids
+      .resolveConversations([conversationId])
+      .catch(ignoreReason('PROTOCOL_UNSUPPORTED'));
     const conversation = found?.get(conversationId);
     if (conversation?.isApplicationOwned === true)
       await this.#record('report_created', { ...action, conversation });

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { EMPTY, sameBytes } from '../../../core/bytes.ts';
 import { NO_ID } from '../../../core/command.ts';
-import { ParleyError, toParleyError } from '../../../core/errors.ts';
+import { ParleyError, ignoreReason } from '../../../core/errors.ts';
 import { BACKEND_FILE_BYTES_MAX } from '../../../core/field-limits.ts';
 import { encodeId, SEQUENCE_MAX } from '../../../core/ids.ts';
 import { getFileKeys, getMediaIds } from '../../../core/message-media.ts';
@@ -67,10 +67,8 @@ export class BackendFiles {
         'IDEMPOTENCY_CONFLICT',
         'this idempotency key was already used for a different file: use a new key',
       );
-    await media.putMediaPart(owner, file.mediaId, 1, data).catch((thrown: unknown) => {
-      // Another attempt with the same key has completed the upload.
-      if (toParleyError(thrown).reason !== 'MEDIA_UNKNOWN') throw thrown;
-    });
+    // Another attempt with the same key has completed the upload.
+    await media.putMediaPart(owner, file.mediaId, 1, data).catch(ignoreReason('MEDIA_UNKNOWN'));
     return media.completeMedia(owner, file.mediaId, sha256);
   }
 
@@ -138,9 +136,9 @@ export class BackendFiles {
     const { media, store } = this.#options;
     if (!(await media.isMediaOf(uploader, mediaId))) return false;
     for (const { conversation } of await media.placesOfMedia(mediaId)) {
-      const details = await store.readDetails(conversation).catch((thrown: unknown) => {
-        if (toParleyError(thrown).reason !== 'CONVERSATION_UNKNOWN') throw thrown;
-      });
+      const details = await store
+        .readDetails(conversation)
+        .catch(ignoreReason('CONVERSATION_UNKNOWN'));
       if (details !== undefined && details.application !== call.application.id)
         return !(await this.#isAttached(mediaId, call));
     }

@@ -1,7 +1,7 @@
 /** Resolves a conversation within the caller's application. Any other conversation appears not to exist. */
 import { BoundedMap } from '../../../core/bounded-map.ts';
 import { isApplicationOwned, REMINDER_KEY_PREFIX } from '../../../core/conversation-owner.ts';
-import { toParleyError } from '../../../core/errors.ts';
+import { ignoreReason } from '../../../core/errors.ts';
 import { decodeId, encodeId, type UserId } from '../../../core/ids.ts';
 import { deriveKeyedGroup } from '../../../core/system-user.ts';
 import { badField } from '../../../api/validation/field-errors.ts';
@@ -103,10 +103,7 @@ export class ConversationAccess {
     raw: Uint8Array,
     application: Pick<Application, 'id' | 'isConfined'>,
   ): Promise<Details | undefined> {
-    const details = await this.#store.readDetails(raw).catch((thrown: unknown) => {
-      if (toParleyError(thrown).reason === 'CONVERSATION_UNKNOWN') return undefined;
-      throw thrown;
-    });
+    const details = await this.#store.readDetails(raw).catch(ignoreReason('CONVERSATION_UNKNOWN'));
     if (details === undefined || details.deleted || details.application !== application.id)
       return undefined;
     return !application.isConfined || (await this.isOwned(details)) ? details : undefined;

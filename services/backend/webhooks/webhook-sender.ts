@@ -3,6 +3,7 @@
  * and does not block the others. While the receiver is rejecting all events, they are sent one at a time with
  * increasing backoff. After a day of failures the webhook is paused, and pending events stay queued.
  */
+import { groupBy } from '../../../core/chunks.ts';
 import type { Clock, Random } from '../../../core/clock.ts';
 import type { Logger } from '../../../core/observe.ts';
 import { computeBackoffMs } from '../../../core/backoff.ts';
@@ -88,12 +89,7 @@ export class WebhookSender {
     untilMs: number,
   ): Promise<readonly Attempt[]> {
     const { post, onResult, clock } = this.#options;
-    const lanes = new Map<string, DueDelivery[]>();
-    for (const delivery of due) {
-      const lane = lanes.get(delivery.key);
-      if (lane === undefined) lanes.set(delivery.key, [delivery]);
-      else lane.push(delivery);
-    }
+    const lanes = groupBy(due, ({ key }) => key);
     const waiting = [...lanes.values()];
     const tried: Attempt[] = [];
     const isHopeless = (): boolean => tried.length >= FAILURES_ENOUGH && !isAnyAccepted(tried);

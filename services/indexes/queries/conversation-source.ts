@@ -2,7 +2,7 @@
 import { BUILT_IN, type ApplicationId } from '../../../core/application.ts';
 import { EMPTY } from '../../../core/bytes.ts';
 import { isApplicationOwned, REMINDER_KEY_PREFIX } from '../../../core/conversation-owner.ts';
-import { ParleyError, toParleyError } from '../../../core/errors.ts';
+import { ParleyError, ignoreReason } from '../../../core/errors.ts';
 import { splitRawIds, type UserId } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
 import { countShards, type ShardCount } from '../../../core/shard-count.ts';
@@ -99,10 +99,9 @@ export class ConversationSource {
 
   async *#load(ids: readonly Uint8Array[]): AsyncGenerator<readonly Loaded[]> {
     const load = async (id: Uint8Array): Promise<Loaded> => {
-      const details = await this.#options.broker.readDetails(id).catch((thrown: unknown) => {
-        if (toParleyError(thrown).reason === 'CONVERSATION_UNKNOWN') return undefined;
-        throw thrown;
-      });
+      const details = await this.#options.broker
+        .readDetails(id)
+        .catch(ignoreReason('CONVERSATION_UNKNOWN'));
       return { id, details: details?.deleted === true ? undefined : details };
     };
     for (let at = 0; at < ids.length; at += READS_AT_ONCE)

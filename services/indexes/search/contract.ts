@@ -1,17 +1,13 @@
 /** The record types and interfaces used by the search index. */
-import type { IndexQuery, SearchPosition } from '../../../api/routines/search-parts.ts';
+import type { IndexQuery, SearchPosition, SearchPart } from '../../../api/routines/search-parts.ts';
 import type { ShardPosition } from '../../../platform/journal/contract.ts';
 import type { JobKind } from '../../../platform/jobs/job.ts';
 import type { TokenQuery } from './tokens.ts';
 
 /** A run of consecutive messages from one conversation. */
-export interface IndexedPart {
-  readonly conversation: Uint8Array;
+export interface IndexedPart extends SearchPart {
   readonly block: number;
-  readonly first: number;
-  readonly last: number;
   readonly firstTimeMs: number;
-  readonly lastTimeMs: number;
   /** The messages' token hashes: a Bloom filter for PostgreSQL, and 32-bit integers for OpenSearch. */
   readonly filter: Uint8Array;
 }

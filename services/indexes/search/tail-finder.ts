@@ -10,6 +10,7 @@ import {
   type TailReader,
 } from '../../../api/routines/search-parts.ts';
 import { joinIds } from '../../../api/sync/changes.ts';
+import { groupBy } from '../../../core/chunks.ts';
 import type { Timers } from '../../../core/clock.ts';
 import { toParleyError } from '../../../core/errors.ts';
 import { encodeUuid, getSlot, splitRawIds } from '../../../core/ids.ts';
@@ -86,11 +87,7 @@ export class TailFinder {
     );
     const positions = new Map(scanned.map(({ shard, position }) => [shard, position]));
     const shardCount = broker.getShardCount();
-    const byShard = new Map<number, [Uint8Array, ...Uint8Array[]]>();
-    for (const id of conversations) {
-      const shard = getSlot(id) % shardCount;
-      if (byShard.get(shard)?.push(id) === undefined) byShard.set(shard, [id]);
-    }
+    const byShard = groupBy(conversations, (id) => getSlot(id) % shardCount);
     const answers = await this.#gather(
       [...byShard].map(async ([shard, ids]) => {
         const question = {

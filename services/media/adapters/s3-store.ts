@@ -22,7 +22,7 @@ import {
 } from '@aws-sdk/client-s3';
 import { getSignedUrl } from '@aws-sdk/s3-request-presigner';
 import { sameBytes } from '../../../core/bytes.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { ParleyError, ignoreReason } from '../../../core/errors.ts';
 import { formatDisposition } from '../disposition.ts';
 import {
   LINK_TTL_MS,
@@ -345,10 +345,7 @@ function toStoreError(cause: unknown): ParleyError {
   );
 }
 
-function ignoreMissing(error: unknown): undefined {
-  if (error instanceof ParleyError && error.reason === 'MEDIA_UNKNOWN') return undefined;
-  throw error;
-}
+const ignoreMissing = ignoreReason('MEDIA_UNKNOWN');
 
 /** Stores respond to a wrong or unsupported checksum with 400 or 501. */
 function ignoreRejection(error: unknown): undefined {

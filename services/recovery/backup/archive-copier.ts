@@ -3,7 +3,7 @@
  * A pack with a superseded segment is rewritten, so erased messages leave the destination with the older backups.
  */
 import { hex } from '../../../core/bytes.ts';
-import { toParleyError } from '../../../core/errors.ts';
+import { toParleyError, ignoreReason } from '../../../core/errors.ts';
 import { MIB } from '../../../core/units.ts';
 import {
   getRecordId,
@@ -181,6 +181,4 @@ async function readChain(get: SegmentTable['get'], key: Uint8Array): Promise<Cha
   return (await readSegment({ get: collect }, key)) && chain;
 }
 
-function ignoreCorruption(thrown: unknown): undefined {
-  if (toParleyError(thrown).reason !== 'CORRUPT_ENTRY') throw thrown;
-}
+const ignoreCorruption = ignoreReason('CORRUPT_ENTRY');

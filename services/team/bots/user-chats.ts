@@ -1,5 +1,5 @@
 /** Reads and marks conversations with one user's permissions. */
-import { toParleyError } from '../../../core/errors.ts';
+import { ignoreReason } from '../../../core/errors.ts';
 import { encodeId } from '../../../core/ids.ts';
 import { encodeMarkerCommand } from '../../../api/conversations/mark-command.ts';
 import type { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
@@ -31,7 +31,4 @@ export function createUserChats(broker: BrokerClient): UserChats {
 }
 
 /** If the user is not a member of the conversation, treat it as if it did not exist. */
-function ignoreNonMember(thrown: unknown): undefined {
-  const { reason } = toParleyError(thrown);
-  if (reason !== 'NOT_A_MEMBER' && reason !== 'CONVERSATION_UNKNOWN') throw thrown;
-}
+const ignoreNonMember = ignoreReason('NOT_A_MEMBER', 'CONVERSATION_UNKNOWN');

@@ -1,4 +1,5 @@
 /** Builds a user's Activity list on demand from the broker. Nothing is stored. */
+import { groupBy } from '../../../core/chunks.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { encodeId, parseId, splitRawIds } from '../../../core/ids.ts';
 import type { Fields, Plain } from '../../../proto/codec.ts';
@@ -58,13 +59,7 @@ async function listRecentConversations(
   broker: BrokerClient,
   user: Uint8Array,
 ): Promise<readonly { readonly raw: Uint8Array; readonly timeMs: number }[]> {
-  const byShard = new Map<number, [Uint8Array, ...Uint8Array[]]>();
-  for (const raw of await broker.listOpenConversations(user)) {
-    const shard = broker.getShard(raw);
-    const ids = byShard.get(shard);
-    if (ids === undefined) byShard.set(shard, [raw]);
-    else ids.push(raw);
-  }
+  const byShard = groupBy(await broker.listOpenConversations(user), (raw) => broker.getShard(raw));
   const answers = await Promise.all(
     [...byShard].map(([shard, ids]) =>
       broker.query(

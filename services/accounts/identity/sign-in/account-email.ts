@@ -9,7 +9,7 @@ import { checkEmail } from './email.ts';
 import { getEmailTemplates } from './email-templates.ts';
 import type { Steps } from './steps.ts';
 
-interface AccountEmailOptions {
+export interface AccountEmailOptions {
   readonly accounts: Accounts;
   readonly store: PgSignIn;
   readonly steps: Steps;

@@ -5,25 +5,16 @@
 import { ParleyError } from '../../../../core/errors.ts';
 import type { UserId } from '../../../../core/ids.ts';
 import type { AccountAudit } from '../account-audit.ts';
-import type { Accounts } from '../accounts.ts';
 import type { PgAccounts } from '../adapters/pg-accounts.ts';
-import type { PgSignIn } from '../adapters/pg-sign-in.ts';
 import { rejectCommonPassword } from '../common-passwords.ts';
 import type { DeviceInput, Origin, SignInResult } from '../contract.ts';
 import type { AccountRow } from '../ports.ts';
-import type { EmailCodes } from './email-codes.ts';
+import type { AccountEmailOptions } from './account-email.ts';
 import { type ResetLink, getEmailTemplates } from './email-templates.ts';
-import type { Steps } from './steps.ts';
 
-interface PasswordResetOptions {
-  readonly accounts: Accounts;
+interface PasswordResetOptions extends AccountEmailOptions {
   readonly acts: Pick<AccountAudit, 'recordPasswordReset'>;
-  readonly store: PgSignIn;
   readonly accountStore: PgAccounts;
-  readonly steps: Steps;
-  readonly codes: EmailCodes;
-  readonly background: (name: string, work: () => Promise<void>) => void;
-  readonly host: string;
   readonly publicUrl: string;
 }
 
