@@ -200,8 +200,12 @@ export class ParleyNode {
 
   async #start(): Promise<Addresses> {
     const { config, log } = this.#options;
+    const isServing = hasRole(config, 'gateway');
+    const runsServices = isServing || hasRole(config, 'worker');
     // Do this first, so that on a machine without a RocksDB binary, startup fails before it has created anything.
     if (hasRole(config, 'broker')) loadRocks();
+    // Loading modules blocks the thread, so it must not overlap a call with a deadline, such as opening the database.
+    if (runsServices) await this.#workers.load(config);
     releaseReserveIfFull(config.dataDir, log);
     const data = lockDataDirectory(config.dataDir, { unseenOwner: 'left' });
     this.#data = data;
@@ -247,13 +251,11 @@ export class ParleyNode {
       isStopping: () => this.#isStopping,
     });
     await this.#admin.start();
-    const isServing = hasRole(config, 'gateway');
-    const keys =
-      isServing || hasRole(config, 'worker') ? this.#openAccounts(wrap, guard) : undefined;
+    const keys = runsServices ? this.#openAccounts(wrap, guard) : undefined;
     if (keys !== undefined) this.#watchLosses(cluster, guard);
     // Wait for both promises to settle before throwing, so that `stop` can find everything that was started.
     await settleBoth(
-      keys && settleBoth(keys, this.#workers.load(config)),
+      keys,
       store?.start().then(() => removeMarker(data.path, 'joining')),
     );
     if (store !== undefined) void links?.finishBootstrap(store.waitForLeaders());
