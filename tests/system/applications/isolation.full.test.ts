@@ -26,6 +26,7 @@ const VOLATILE = new Set([
   'serverTimeMs',
   'lastSeenTimeMs',
   'durationMs',
+  'plaintextUrl',
   'url',
   'urlExpireTimeMs',
 ]);
