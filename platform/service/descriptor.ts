@@ -1,4 +1,4 @@
-/** What a service declares, receives and provides (docs/decisions/0119-service-descriptors.md). */
+/** The declarations, dependencies and interface of a service (docs/decisions/0119-service-descriptors.md). */
 import type { Stores } from '../../api/store-client/stores.ts';
 import type { ApplicationId } from '../../core/application.ts';
 import type { Clock, Timers } from '../../core/clock.ts';

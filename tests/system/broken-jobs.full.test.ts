@@ -30,7 +30,7 @@ const WAIT = { timeoutMs: 120_000 };
 
 describe('parley doctor', () => {
   const postgres = new ExternalPostgres();
-  /** Stands in for the webhook, the bot, Kafka and OpenSearch. The server has no messages to send there. */
+  /** A mock endpoint for the webhook, the bot, Kafka and OpenSearch. The server has no messages to send there. */
   const receiver = createServer((_, response) => response.end());
   const started = new Set<string>();
   let fixture: ApplicationsFixture;
