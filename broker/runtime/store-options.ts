@@ -50,6 +50,8 @@ export interface StoreLimits {
   readonly historyMs: number;
   /** Messages are deleted if they have not been delivered to any recipient within this time. 0 disables the limit. */
   readonly undeliveredMs: number;
+  /** Links are quiet in a cluster with at least this many brokers. If omitted, they never are. */
+  readonly scopedRoutesNodesMin?: number;
   readonly tickMs: number;
   readonly electionTicks: number;
   readonly heartbeatTicks: number;

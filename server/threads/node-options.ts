@@ -89,7 +89,7 @@ export function buildStoreOptions({
     limits: {
       shards: cluster.initialShards ?? cluster.shards,
       replicas: config.clusterReplicas,
-      ...pick(config, ['flushIntervalMs', 'groupHeadsMembersMin']),
+      ...pick(config, ['flushIntervalMs', 'groupHeadsMembersMin', 'scopedRoutesNodesMin']),
       flushBytesMax: memory.flushBytesMax,
       unflushedBytesMax: memory.unflushedBytesMax,
       residentBytesMax: memory.residentBytesMax,

@@ -210,7 +210,10 @@ export class VirtualNode {
     const caller = { scope, node: this, role: 'peer', getMembers } as const;
     const store = new Store({
       ...(weakness.log === undefined ? {} : { wrapLog: weakness.log }),
-      limits: settings.limits,
+      limits: {
+        ...settings.limits,
+        scopedRoutesNodesMin: settings.connection.scopedRoutesNodesMin,
+      },
       settings: settings.settings,
       storage: this.#storage(scope),
       clock: scope,
