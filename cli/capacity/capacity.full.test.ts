@@ -284,12 +284,27 @@ describe('a capacity plan', () => {
 
   it('counts the rows that push writes, and reports them as a limit', () => {
     const habits = { ...QUESTION.habits, onlineShare: 0 };
-    // 1,000 messages per second reach two devices each, and write two rows per device and one per recipient.
+    // 1,000 messages per second reach two devices each, and write two rows per device and 1.2 per recipient.
     const query = { ...QUESTION, habits, users: 720_000, nodes: 3, databaseRowsMax: 5000 };
     const [without, plan] = [planCapacity(query), planCapacity({ ...query, pushDevices: 2 })];
-    assertNear(plan.used.rows, 1 / 0.7, 0.01);
-    assertNear(plan.databaseCores - without.databaseCores, 2000 * 30e-6 + 1000 * 55e-6, 0.01);
+    assertNear(plan.used.rows, 5200 / 5000 / 0.7, 0.01);
+    assertNear(plan.databaseCores - without.databaseCores, 2000 * 30e-6 + 1200 * 55e-6, 0.01);
     assert.deepEqual([without.fits, plan.fits, plan.limit], [true, false, 'rows']);
+  });
+
+  it('counts the rows of last-seen times and of the search index', () => {
+    const countRows = (changes: Partial<PlanRequest>): number =>
+      planCapacity({ ...QUESTION, users: 7200, nodes: 3, ...changes }).used.rows * 70_000;
+    // 72 online users send ten messages per second, which are indexed at once.
+    assertNear(countRows({ reconnectsPerHour: 500 }) - countRows({}), 20, 0.02);
+    const habits = { ...QUESTION.habits, hasSearch: true };
+    assertNear(countRows({ habits }) - countRows({}), 20, 0.02);
+  });
+
+  it('reserves memory for the Links to every other node', () => {
+    const getBytes = (nodes: number): number =>
+      planCapacity({ ...QUESTION, users: 1, nodes }).memoryBytes;
+    assertNear(getBytes(13) - getBytes(3), 10 * 6 * 140e3, 0.001);
   });
 
   it('reports that 1,000 nodes were not simulated and cannot be built', () => {

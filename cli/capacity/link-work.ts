@@ -15,7 +15,7 @@ export interface RecordRates {
 /** Both ends of a Link ping. Recent data replaces a ping, so this is an upper bound. */
 export const LINK_PINGS: number = 2000 / PING_MS;
 /** A store accepts Links from another node's gateway, main thread and store, and dials that store. */
-const LINKS_PER_NODE = 4;
+export const LINKS_PER_NODE = 4;
 
 /** Events that arrive within `gatherMs` of the first one form a batch. */
 export function countBatches(events: number, gatherMs: number): number {

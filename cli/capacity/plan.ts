@@ -7,6 +7,7 @@ import { CONFIG_TABLE } from '../../platform/config/config-table.ts';
 import { countGatewayThreads } from '../../platform/config/gateway-thread-count.ts';
 import { computeCores, maxIterationMs, countWaits, type Costs } from './costs.ts';
 import { roundSignificant } from './fit.ts';
+import { computeLinkBytes, computeLinkCores } from './link-overhead.ts';
 import {
   LOG_BYTES,
   SIZES,
@@ -134,6 +135,10 @@ const SIZES_TRIED = [1, 3, 4, 5, 6, 8, 12, 16, 24, 32, 48, 64, 96];
 const SHARDS_EACH = 4;
 /** Gateway to leader, leader to follower and back, leader to gateway. */
 const ROUND_TRIPS = 2;
+/** A reconnect stores the last-seen times of the user and the device. */
+const RECONNECT_ROWS = 2;
+/** Per write to the search index. */
+const SEARCH_ROWS = 2;
 const GROWTH = 100;
 const SEARCHED_MAX = 1e12;
 
@@ -284,12 +289,12 @@ function computeLoad(question: PlanRequest, traffic: Traffic, users: number): Lo
   const routeBytes = connections * Math.min(1, traffic.routesPerUser * ledShare) * SIZES.routeBytes;
   const memoryBytes =
     SIZES.nodeBytes +
+    computeLinkBytes(traffic) +
     (traffic.gatewayThreads - 1) * SIZES.gatewayThreadBytes +
     (connectionsEach * SIZES.connectionBytes + routeBytes) / UTILIZATION_MAX;
   const heldShare = Math.max(...traffic.stores.map(({ held }) => held));
   const diskBytes = LOG_BYTES + (users * storedBytesPerUser(habits) * heldShare) / UTILIZATION_MAX;
-  const push = computePushCost(question.costs, question, traffic.shape.nodes);
-  const rowWrites = countRefreshes(demand) + demand.pushesPerSecond * push.rows;
+  const rowWrites = countRowWrites(question, traffic.shape, demand);
   const used = {
     gateway: cores.most.gateway / UTILIZATION_MAX,
     store: (cores.most.store + cores.most.nodes) / UTILIZATION_MAX,
@@ -308,6 +313,21 @@ function computeLoad(question: PlanRequest, traffic: Traffic, users: number): Lo
     disk: diskBytes / (machine.diskBytes ?? Infinity),
   };
   return { demand, used, diskBytes, memoryBytes };
+}
+
+function countRowWrites(question: PlanRequest, shape: Topology, demand: Required<Demand>): number {
+  const { messages = 0 } = question.habits.hasSearch
+    ? computeDeferredSearchWork(shape, demand)
+    : {};
+  // A busy shard's journal position is saved about once a second.
+  const positions = Math.min(shape.shards, demand.messagesPerSecond);
+  return (
+    countRefreshes(demand) +
+    demand.reconnectsPerSecond * RECONNECT_ROWS +
+    demand.pushesPerSecond * computePushCost(question.costs, question, shape.nodes).rows +
+    messages * shape.nodes * SEARCH_ROWS +
+    positions
+  );
 }
 
 function toRates(
@@ -343,17 +363,22 @@ function computeCoreUsage(
   const search = habits.hasSearch ? computeSearchWork(traffic.shape, demand) : {};
   const deferredSearch = habits.hasSearch ? computeDeferredSearchWork(traffic.shape, demand) : {};
   const sessions = computeSessionCores(costs, traffic, demand);
-  const nodes = computeWork(traffic, demand, gatherMs).map((work, i) =>
-    mapParts((part) => {
-      const share = part === 'store' ? (traffic.stores[i]?.led ?? 0) : 1 / traffic.shape.nodes;
+  const nodes = computeWork(traffic, demand, gatherMs).map((work, i) => {
+    const led = traffic.stores[i]?.led ?? 0;
+    const links = computeLinkCores(costs, traffic, demand, { work, led });
+    return mapParts((part) => {
+      const share = part === 'store' ? led : 1 / traffic.shape.nodes;
       return (
         computeCores(work[part], costs.unitUs[part]) +
         // The main thread tokenizes every message, however long it has waited.
         computeCores(part === 'main' ? search : deferredSearch, costs.searchUs[part]) +
-        share * (sessions[part] + push[part])
+        share * sessions[part] +
+        // Push workers divide whole shards among themselves, as leaders do.
+        (part === 'main' ? led : share) * push[part] +
+        (links[part] ?? 0)
       );
-    }),
-  );
+    });
+  });
   // In a single-node deployment, the database runs on the same machine.
   const own = PARTS.filter((part) => part !== 'database' || nodes.length === 1);
   const wholes = nodes.map((node) => sumBy(own, (part) => node[part]));

@@ -22,8 +22,8 @@ export function computePushCost(
   const average = (read: (cost: PushCost) => number): number =>
     notifiedShare * read(sent) + (1 - notifiedShare) * read(skipped);
   // A trial ends before the worker merges its batch of unread counts, which writes a row per recipient. Without
-  // batches, the message and its read marker each write that row.
-  const unreadRows = (nodes <= BATCHING_WORKERS_MAX ? 1 : 2) / Math.max(1, pushDevices);
+  // batches, the message and its read marker each write that row. The fractions are what longer runs added to that.
+  const unreadRows = (nodes <= BATCHING_WORKERS_MAX ? 1.2 : 2.1) / Math.max(1, pushDevices);
   const us = mapParts((part) => average((cost) => cost.us[part]));
   us.database += unreadRows * ROW_US;
   return { us, rows: average(({ rows }) => rows) + unreadRows };

@@ -7,6 +7,7 @@
  */
 import { AUDIT_SHARE, CHECK_INTERVAL_MS } from '../../api/validation/limits.ts';
 import { HEARTBEAT_MS as PRESENCE_MS } from '../../api/runtime/presence/local-users.ts';
+import { PROGRESS_LINKS_MAX } from '../../broker/runtime/links/gateways.ts';
 import { PROGRESS_MS } from '../../broker/runtime/store-bounds.ts';
 import { LAN_TICKS } from '../../broker/runtime/store-options.ts';
 import { DEFER_MS_MAX, ENTRIES_MAX } from '../../services/indexes/search/backlog.ts';
@@ -73,6 +74,8 @@ const PROGRESS_PER_SECOND = 1000 / PROGRESS_MS;
 const PRESENCE_MARKS = 0.3;
 /** The assumed time between two messages of an active conversation. */
 const REPLY_SECONDS = 300;
+/** The assumed share of connects that have no sync token. */
+const FIRST_CONNECT_SHARE = 0.02;
 
 export function mapParts<T>(of: (part: Part) => T): Record<Part, T> {
   return Object.fromEntries(PARTS.map((part) => [part, of(part)])) as Record<Part, T>;
@@ -87,6 +90,17 @@ export function sumBy<T>(items: Iterable<T>, of: (item: T) => number): number {
 /** Returns the number of reconnects and audited sync checks per second. */
 export function countResumes({ connections, reconnectsPerSecond = 0 }: Demand): number {
   return reconnectsPerSecond + (connections * AUDIT_SHARE * 1000) / CHECK_INTERVAL_MS;
+}
+
+/** Returns the presence polls per second of one node's gateway threads. */
+export function countPolls(traffic: Traffic, { connections }: Demand): number {
+  const { nodes } = traffic.shape;
+  const reports = ((connections / nodes) * 1000) / PRESENCE_MS;
+  // The simulation has so few users that a gateway polls only some of the stores for presence.
+  return (
+    traffic.gatewayThreads *
+    Math.min(nodes * traffic.pollsPerStore, traffic.idleGatewayRecords / 2 + reports)
+  );
 }
 
 /** The work of one node's gateway threads. Users are spread evenly, so all nodes have the same. */
@@ -106,11 +120,11 @@ function computeGatewayWork(traffic: Traffic, demand: Demand, gatherMs: number):
   const pings = (connections * 1000) / CONFIG_TABLE.pingIntervalMs.default;
   const syncTokens = (connections * 1000) / CHECK_INTERVAL_MS;
   const reports = (connections * 1000) / PRESENCE_MS;
-  // The simulation has so few users that a gateway polls only some of the stores for presence.
-  const polls =
-    threads * Math.min(nodes * traffic.pollsPerStore, traffic.idleGatewayRecords / 2 + reports);
-  const queries = polls + (countResumes(demand) * traffic.reconnectRecords) / nodes / 2;
-  const progress = threads * Math.min(nodes * PROGRESS_PER_SECOND, demand.messagesPerSecond);
+  const queries =
+    countPolls(traffic, demand) + (countResumes(demand) * traffic.reconnectRecords) / nodes / 2;
+  const progress =
+    threads *
+    Math.min(Math.min(nodes, PROGRESS_LINKS_MAX) * PROGRESS_PER_SECOND, demand.messagesPerSecond);
   const rows = rate * traffic.rowRecords;
   // A push lookup reaches the gateways that received the message.
   const lookups = Math.min(rows, (demand.pushesPerSecond ?? 0) / nodes);
@@ -145,12 +159,17 @@ export function computeWork(traffic: Traffic, demand: Demand, gatherMs: number):
   const nodes = stores.length;
   const gateway = computeGatewayWork(traffic, demand, gatherMs);
   const shared = { seconds: 1, messages: rate / nodes };
+  // A connect without a sync token adds and removes a route on every store, and its list waits for every leader.
+  const firstConnects = nodes === 1 ? 0 : (demand.reconnectsPerSecond ?? 0) * FIRST_CONNECT_SHARE;
+  const gatewayUnits = { ...gateway.units, slabs: (gateway.units.slabs ?? 0) + 2 * firstConnects };
+  // Each second's announcements to one store share a slab.
+  const announcements = Math.min(traffic.idlePeerRecords, nodes - 1);
   return stores.map(({ led, held, peers }) => {
     const raft = [...peers.values()].map(
       (share) => 2 * rate * share * (1 + traffic.marks) + HEARTBEATS_PER_SECOND,
     );
     // A store receives as many idle records as it sends.
-    const idleFrames = countControlFrames(nodes, peers.size) + 2 * traffic.idlePeerRecords;
+    const idleFrames = countControlFrames(nodes, peers.size) + 2 * announcements;
     const peerSlabs = sumBy(raft, (count) => 2 * countBatches(count / 2, gatherMs)) + idleFrames;
     const copies = (rate * sumBy(peers.values(), Number)) / 2;
     const markCopies = copies * traffic.marks;
@@ -168,11 +187,11 @@ export function computeWork(traffic: Traffic, demand: Demand, gatherMs: number):
       marks: remoteRate * traffic.markerRecords + 2 * markCopies,
     };
     return {
-      gateway: gateway.units,
+      gateway: gatewayUnits,
       store: {
         seconds: 1,
         turns,
-        slabs: nodes * slabsPerNode + peerSlabs,
+        slabs: nodes * slabsPerNode + peerSlabs + 6 * firstConnects,
         messages: rate * led,
         deliveries: rate * led * traffic.rowRecords,
         marks: led * (rate * traffic.marks + nodes * gateway.presenceMarks),

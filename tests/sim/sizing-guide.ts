@@ -17,6 +17,7 @@ export const CHART_FILE: URL = new URL('../../docs/images/sizing.svg', import.me
 
 interface Load extends Pick<PlanRequest, 'habits' | 'pushDevices'> {
   readonly label: string;
+  readonly notifiedShare?: number;
 }
 
 export const LOADS: Readonly<Record<'chat' | 'withoutPush' | 'backend', Load>> = {
@@ -32,6 +33,7 @@ export const LOADS: Readonly<Record<'chat' | 'withoutPush' | 'backend', Load>> =
 /** With three nodes each, 85 machines use every node number. */
 const MACHINES = [1, 3, 8, 16, 32, 64, 85];
 const NODES_PER_MACHINE = [1, 2, 3];
+const HIGH_NOTIFIED_SHARE = 0.6;
 const TARGET_PER_SECOND = 500_000;
 const LIMITS: Readonly<Record<Limit, string>> = {
   gateway: 'the gateway thread',
@@ -65,7 +67,12 @@ export function renderGuide(
   const peaks = series.flatMap(({ label, peaks: runs }) =>
     runs.map((run) => [label, String(run.shape.nodes), formatRounded(run.messagesPerSecond)]),
   );
+  const mostlyNotified = { ...LOADS.chat, notifiedShare: HIGH_NOTIFIED_SHARE };
+  const rates = sizes.map((machines) =>
+    formatRounded(planAtLimit(mostlyNotified, machines, costs).messagesPerSecond),
+  );
   const sections = new Map([
+    ['notified', formatTable(['Machines', ...sizes.map(String)], [['Messages/s', ...rates]])],
     ['verdict', series.map(({ label, plans }) => formatVerdict(label, plans)).join('\n')],
     ...series.map(({ name, plans }) => [name, formatPlans(plans)] as const),
     [
@@ -86,9 +93,9 @@ export function renderGuide(
 }
 
 /** Uses the number of nodes per machine that carries the most. */
-function planAtLimit({ habits, pushDevices }: Load, machines: number, costs: Costs): Plan {
+function planAtLimit(load: Load, machines: number, costs: Costs): Plan {
   const machine = { ...DEFAULT_CLUSTER.machine, connectionsMax: Infinity };
-  const common = { ...DEFAULT_CLUSTER, habits, pushDevices, machine, costs, shards: undefined };
+  const common = { ...DEFAULT_CLUSTER, ...load, machine, costs, shards: undefined };
   const requests = (machines === 1 ? [1] : NODES_PER_MACHINE).map((nodesPerMachine) => {
     const request = { ...common, nodesPerMachine, nodes: machines * nodesPerMachine, users: 1 };
     return { ...request, users: planCapacity(request).usersMax };

@@ -39,7 +39,7 @@ interface RecoveredStore {
 }
 
 /** With scoped routes, Links take turns to receive progress. Resumes then repeat more, and journal consumers wake later. */
-const PROGRESS_LINKS_MAX = 16;
+export const PROGRESS_LINKS_MAX = 16;
 
 export class Gateways {
   readonly routes: Routes = new Routes();
