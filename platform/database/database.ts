@@ -34,6 +34,11 @@ export interface Statement {
   readonly isRead?: boolean;
   /** Makes `query` plan each call. A plan that was cached while a table was small keeps scanning it as it grows. */
   readonly isReplanned?: boolean;
+  /**
+   * Lets `query` run this read on a hot standby. It still sees every commit that preceded the call, but may wait for
+   * replication. If the result invalidates a cache, also select `xmin`, so that the result is never ahead of the primary.
+   */
+  readonly allowsStandby?: boolean;
 }
 
 export type Value = string | number | boolean | Date | Uint8Array | null | readonly Value[];
