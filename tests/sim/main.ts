@@ -149,7 +149,7 @@ async function runScale(list: string): Promise<number> {
     return 2;
   }
   for (const nodes of sizes) {
-    const result = await simulateScale({ nodes, seed: first });
+    const result = await simulateScale({ nodes, seed: first, changesCluster: nodes >= 3 });
     print(values.json === true ? JSON.stringify(result) : formatScaleResult(result));
   }
   return Number(process.exitCode ?? 0);

@@ -13,6 +13,8 @@ export class ScaleDevice {
   /** The addresses of the user's direct conversations and groups. */
   readonly directs: string[] = [];
   readonly groups: string[] = [];
+  /** The latest status of each watched user, or '' before the first. */
+  readonly watched: Map<string, string> = new Map();
   /** The number of markers to send for each received message. */
   marks = 0;
   rows = 0;
@@ -77,6 +79,11 @@ export class ScaleDevice {
     this.request({ call: { method: 'Sync.ListConversations', request: { pageSize: 200 } } });
   }
 
+  watch(users: readonly string[]): void {
+    for (const user of users) this.watched.set(user, '');
+    this.request({ focus: { users } });
+  }
+
   send(to: string, clientMessageId: string, body: string): void {
     this.request({ send: { to, clientMessageId, body: { message: { text: { body } } } } });
   }
@@ -99,6 +106,8 @@ export class ScaleDevice {
     if ('ping' in frame) this.#write({ pong: {} });
     const { syncToken } = asObject(frame['token'] ?? frame['result']);
     this.syncToken = asString(syncToken) || this.syncToken;
+    for (const { userId, status } of asList(asObject(frame['presence'])['users']))
+      this.watched.set(asString(userId), asString(status));
     for (const item of asList(asObject(frame['rows'])['items']))
       for (const row of asList(item['rows'])) this.#handleRow(item, row);
   }

@@ -29,6 +29,8 @@ interface ScaleOptions {
   readonly messagesPerNode: number;
   readonly sendSeconds?: number;
   readonly deferredRecordsNodesMin?: number;
+  /** Whether to end with a map change and a drain. */
+  readonly changesCluster?: boolean;
   readonly seed: number;
 }
 
@@ -54,6 +56,11 @@ export interface ScaleResult {
   readonly resume: Cost;
   /** A user disconnects and is shown as offline. */
   readonly presence: Cost;
+  /** The number of times that a watcher saw one of those users go offline. */
+  readonly offlineNotices: number;
+  readonly mapChange?: Cost;
+  /** One node hands over its shards under load. */
+  readonly drain?: { readonly connections: number; readonly resyncs: number };
 }
 
 /** The message mix is that of `parley capacity`. */
@@ -74,7 +81,7 @@ const WATCHED = 8;
 const MOVERS_MAX = 32;
 const SETTLE_MS_MAX = 20_000;
 
-/** Rejects if a request fails or a message misses a recipient. */
+/** Rejects if a request fails or if a message or an offline notice misses a recipient. */
 export function simulateScale(
   options: Pick<ScaleOptions, 'nodes'> & Partial<ScaleOptions>,
 ): Promise<ScaleResult> {
@@ -84,6 +91,7 @@ export function simulateScale(
 
 export function formatScaleResult(result: ScaleResult): string {
   const { nodes, shards, usersPerNode } = result.options;
+  const { mapChange, drain } = result;
   return [
     `${nodes} nodes, ${shards} shards, ${usersPerNode} users per node`,
     `per node: ${result.linksPerNode} Links, ${result.routesPerNode.toFixed(1)} routes (at most ${result.routesPerNodeMax})`,
@@ -92,6 +100,9 @@ export function formatScaleResult(result: ScaleResult): string {
     `connect and list: ${formatCost(result.connect)}`,
     `resume: ${formatCost(result.resume)}`,
     `go offline: ${formatCost(result.presence)}`,
+    `offline notices within two seconds: ${result.offlineNotices}`,
+    ...(mapChange ? [`map change: ${formatCost(mapChange)}`] : []),
+    ...(drain ? [`drain: ${drain.resyncs} resyncs on ${drain.connections} connections`] : []),
   ].join('\n    ');
 }
 
@@ -145,6 +156,7 @@ class ScaleWorld {
       2,
       movers.map((device) => () => device.disconnect()),
     );
+    const offlineNotices = this.#checkOfflineNotices(movers);
     const resume = await measureEach(
       1,
       movers.slice(0, half).map((device) => () => device.connect('resume')),
@@ -155,9 +167,8 @@ class ScaleWorld {
     );
     const { sends, deliveries } = this.#planMessages();
     const message = await measureEach(4 * (this.#options.sendSeconds ?? 1), sends);
-    const received = sum(this.#devices.map(({ rows }) => rows));
-    if (received !== deliveries) throw new Error(`${received} of ${deliveries} rows arrived`);
-    return {
+    const received = this.#checkRows(deliveries);
+    const result = {
       options: this.#options,
       ...this.#inspectNodes(),
       deliveriesPerMessage: received / sends.length,
@@ -167,7 +178,52 @@ class ScaleWorld {
       connect,
       resume,
       presence,
+      offlineNotices,
     };
+    if (this.#options.changesCluster !== true) return result;
+    return { ...result, mapChange: await this.#changeMap(idle), drain: await this.#drainNode() };
+  }
+
+  #checkRows(deliveries: number): number {
+    const received = sum(this.#devices.map(({ rows }) => rows));
+    if (received !== deliveries) throw new Error(`${received} of ${deliveries} rows arrived`);
+    return received;
+  }
+
+  #checkOfflineNotices(offline: readonly ScaleDevice[]): number {
+    const statuses = this.#devices.flatMap(({ watched }) =>
+      offline.flatMap(({ account }) => watched.get(account.userId) ?? []),
+    );
+    const notices = statuses.filter((status) => status === 'offline').length;
+    if (notices !== statuses.length)
+      throw new Error(`${notices} of ${statuses.length} offline notices arrived`);
+    return notices;
+  }
+
+  /** The new version moves no shard, so the cost is that of distributing the map. */
+  async #changeMap(idle: Cost): Promise<Cost> {
+    const { cluster } = this.#world;
+    const map = cluster.map as ClusterMap;
+    const cost = await this.#measure(2, [() => this.#proposeMap(map)]);
+    if (!cluster.nodes.every(({ store }) => store?.clusterMap?.version === map.version + 1))
+      throw new Error('the new map did not reach every store');
+    return averageCost(cost, 1, idle, 2);
+  }
+
+  async #drainNode(): Promise<NonNullable<ScaleResult['drain']>> {
+    const { cluster, gateways, time } = this.#world;
+    const countResyncs = (): number => sum(gateways.map(({ counters }) => counters.resyncs));
+    const before = countResyncs();
+    const node = cluster.getLeader(this.#options.shards - 1);
+    const { sends, deliveries } = this.#planMessages();
+    time.createScope('drain').after(450, () => node?.store?.drain(true));
+    await this.#measure(2, sends);
+    if (cluster.shards.some((shard) => cluster.getLeader(shard) === node))
+      throw new Error('the drained node still leads a shard');
+    const resyncs = countResyncs() - before;
+    // A resync replaces rows with gaps.
+    if (resyncs === 0) this.#checkRows(deliveries);
+    return { connections: this.#devices.length, resyncs };
   }
 
   async #start(): Promise<void> {
@@ -188,7 +244,7 @@ class ScaleWorld {
     for (const device of devices) device.list();
     for (const device of devices.slice(nodes * 2)) {
       const users = device.directs.slice(0, WATCHED).map((to) => to.replace('direct:', ''));
-      device.request({ focus: { users } });
+      device.watch(users);
     }
     await this.#measure(3, []);
   }
@@ -201,12 +257,17 @@ class ScaleWorld {
     const shards = cluster.shards.map(() => 'settled' as const);
     const health = { shards, isUp: () => true, canReceive: () => true };
     for (let next = rebalance(map, health); next !== map; next = rebalance(map, health)) map = next;
+    this.#proposeMap(map);
+    await this.#waitFor(() => cluster.map?.version === map.version + 1 && cluster.isSettled);
+  }
+
+  #proposeMap(map: ClusterMap): void {
+    const { cluster } = this.#world;
     const version = map.version + 1;
     cluster.getLeader(0)?.store?.units[0]?.shard.propose(encodeMapCommand({ ...map, version }), {
       onCommit: () => undefined,
-      refused: () => this.#world.reportViolation('the final map was rejected'),
+      refused: () => this.#world.reportViolation('the map was rejected'),
     });
-    await this.#waitFor(() => cluster.map?.version === version && cluster.isSettled);
   }
 
   #createDirects(): void {

@@ -107,7 +107,7 @@ export class Simulation {
     const { nodes } = this.cluster;
     for (let i = 0; i < swarm.gateways; i++) {
       const home = nodes[i % swarm.nodes] as VirtualNode;
-      this.gateways.push(new VirtualGateway(options, this.cluster, `gateway-${i}`, home));
+      this.gateways.push(new VirtualGateway(options, this.cluster, i, home));
     }
     for (let i = 0; i < swarm.users; i++) this.users.push(this.accounts.signUp(`user${i}`));
     for (const account of this.users) {

@@ -23,6 +23,7 @@ export class VirtualGateway {
   readonly home: VirtualNode;
   /** The resyncs and closed connections on this gateway, across restarts. */
   readonly counters: Counters = createCounters();
+  readonly #number: number;
   readonly #name: string;
   readonly #sockets = new Set<VirtualSocket>();
   #scope: Scope;
@@ -37,14 +38,15 @@ export class VirtualGateway {
   constructor(
     options: VirtualNodeOptions,
     cluster: VirtualCluster,
-    name: string,
+    number: number,
     home: VirtualNode,
   ) {
     this.#options = options;
     this.#cluster = cluster;
     this.home = home;
-    this.#name = name;
-    this.#scope = options.time.createScope(name);
+    this.#number = number;
+    this.#name = `gateway-${number}`;
+    this.#scope = options.time.createScope(this.#name);
     this.#scope.kill();
   }
 
@@ -101,6 +103,7 @@ export class VirtualGateway {
     this.#gateway = new Gateway({
       connectStores: getMembers().map((node) => () => connectNode(node)),
       ...(settings.usesMap && { storeNodes: getMembers(), cluster: { connectNode, onMap } }),
+      place: { node: this.home.replica, gateway: this.#number },
       identity,
       verifier: identity,
       clock: scope,
