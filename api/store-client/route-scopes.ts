@@ -130,6 +130,14 @@ export class RouteScopes {
     return this.#scopes.has(handle);
   }
 
+  /** False if a gap in the shard's feed cannot affect the user. The home shard reports any join that the gap hides. */
+  mayUseShard(handle: number, shard: number): boolean {
+    const scope = this.#scopes.get(handle);
+    if (scope?.holders === undefined || !scope.isComplete) return true;
+    const { shardCount } = this.#options.stores;
+    return scope.slots.some((slot) => slot % shardCount === shard);
+  }
+
   /** Extends a route to a conversation. Returns true if its leader did not hold the route, and so has pushed nothing. */
   include(handle: number, conversation: Uint8Array): boolean {
     const scope = this.#scopes.get(handle);

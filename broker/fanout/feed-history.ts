@@ -38,14 +38,15 @@ export interface DirectoryChange {
   readonly joinSequence: number;
 }
 
-/** The number of events that a store keeps, divided evenly among its shards. An event takes 49 bytes. */
-export const STORE_EVENTS_MAX = 262_144;
+/** The number of events that a store keeps. An event takes 49 bytes. */
+const STORE_EVENTS_MAX = 262_144;
 const FIRST_CAPACITY = 64;
 const ID_BYTES = 16;
 const IDS_BYTES = 2 * ID_BYTES;
 
 export class FeedHistory {
-  readonly #eventsMax: number;
+  readonly #onFirstEvent: () => void;
+  #eventsMax = 0;
   #kinds = new Uint8Array(0);
   /** Each event's log index and sequence number. */
   #numbers = new Float64Array(0);
@@ -56,10 +57,15 @@ export class FeedHistory {
   #next = 0;
   #floor: number;
 
-  /** `floor` is the last log index that was applied before recording starts. */
-  constructor(options: { readonly floor: number; readonly eventsMax: number }) {
-    this.#floor = options.floor;
-    this.#eventsMax = options.eventsMax;
+  /** `onFirstEvent` must call `limit`. */
+  constructor(floor: number, onFirstEvent: () => void) {
+    this.#floor = floor;
+    this.#onFirstEvent = onFirstEvent;
+  }
+
+  limit(eventsMax: number): void {
+    this.#eventsMax = eventsMax;
+    if (this.#kinds.length > eventsMax) this.#resize(eventsMax);
   }
 
   /** The history is complete for all entries after this log index. */
@@ -124,8 +130,10 @@ export class FeedHistory {
   }
 
   #add(kind: number, index: number, subject: Uint8Array, sequence: number): number {
+    if (this.#count === 0) this.#onFirstEvent();
+    if (this.#count === this.#kinds.length && this.#count < this.#eventsMax)
+      this.#resize(Math.min(this.#eventsMax, Math.max(FIRST_CAPACITY, 4 * this.#count)));
     if (this.#next === this.#eventsMax) this.#next = 0;
-    else if (this.#next === this.#kinds.length) this.#grow();
     const slot = this.#next++;
     if (this.#count < this.#eventsMax) this.#count++;
     else this.#floor = this.#numbers[2 * slot] ?? 0;
@@ -136,14 +144,53 @@ export class FeedHistory {
     return slot;
   }
 
-  #grow(): void {
-    const capacity = Math.min(this.#eventsMax, Math.max(FIRST_CAPACITY, 4 * this.#count));
-    const [kinds, numbers, ids] = [this.#kinds, this.#numbers, this.#ids];
-    this.#kinds = new Uint8Array(capacity);
-    this.#numbers = new Float64Array(2 * capacity);
-    this.#ids = new Uint8Array(IDS_BYTES * capacity);
-    this.#kinds.set(kinds);
-    this.#numbers.set(numbers);
-    this.#ids.set(ids);
+  /** Keeps the newest events that fit, and moves the oldest of them to the first slot. */
+  #resize(capacity: number): void {
+    const count = Math.min(this.#count, capacity);
+    const dropped = this.#count - count;
+    if (dropped > 0) this.#floor = this.#numbers[2 * this.#getSlot(dropped - 1)] ?? 0;
+    const first = count === 0 ? 0 : this.#getSlot(dropped);
+    const beforeWrap = Math.min(count, this.#count - first);
+    const copy = <T extends Uint8Array | Float64Array>(from: T, to: T, width: number): T => {
+      to.set(from.subarray(first * width, (first + beforeWrap) * width));
+      to.set(from.subarray(0, (count - beforeWrap) * width), beforeWrap * width);
+      return to;
+    };
+    this.#kinds = copy(this.#kinds, new Uint8Array(capacity), 1);
+    this.#numbers = copy(this.#numbers, new Float64Array(2 * capacity), 2);
+    this.#ids = copy(this.#ids, new Uint8Array(IDS_BYTES * capacity), IDS_BYTES);
+    this.#count = count;
+    this.#next = count;
+  }
+}
+
+/** Divides a store's events evenly among the shards that record any, which excludes the shards that it does not hold. */
+export class FeedHistories {
+  readonly #eventsMax: number;
+  readonly #recording = new Map<number, FeedHistory>();
+
+  constructor(eventsMax = STORE_EVENTS_MAX) {
+    this.#eventsMax = eventsMax;
+  }
+
+  /** Replaces the shard's history. `floor` is the last log index that was applied before recording starts. */
+  create(shard: number, floor: number): FeedHistory {
+    this.release(shard);
+    const history = new FeedHistory(floor, () => {
+      this.#recording.set(shard, history);
+      this.#divide();
+    });
+    return history;
+  }
+
+  /** Gives a retired shard's share to the others. */
+  release(shard: number): void {
+    this.#recording.get(shard)?.limit(0);
+    if (this.#recording.delete(shard)) this.#divide();
+  }
+
+  #divide(): void {
+    const share = Math.ceil(this.#eventsMax / this.#recording.size);
+    for (const history of this.#recording.values()) history.limit(share);
   }
 }

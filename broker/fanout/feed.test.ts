@@ -8,7 +8,7 @@ import {
   positionAt,
   shardAt,
 } from '../../core/record.ts';
-import { FeedHistory } from './feed-history.ts';
+import { FeedHistories } from './feed-history.ts';
 import { Feed } from './feed.ts';
 import { Planner } from './planner.ts';
 import { Replay, type FeedSource } from './replay.ts';
@@ -19,7 +19,7 @@ const ID = new Uint8Array(16).fill(1);
 /** A feed whose shards share a history of four events. Each event revokes a session of a connected user. */
 class FeedFixture {
   readonly link = { isWritable: true, hasQueueRoom: true };
-  readonly history = new FeedHistory({ floor: 0, eventsMax: 4 });
+  readonly history = new FeedHistories(4).create(0, 0);
   readonly feed: Feed;
   /** The Link becomes full after this many replayed events. */
   eventsUntilFull = Infinity;
@@ -148,8 +148,28 @@ describe('a feed', () => {
 });
 
 describe('a feed history', () => {
+  it('keeps its share of the latest events while other shards arrive and leave', () => {
+    const histories = new FeedHistories(120);
+    const history = histories.create(0, 0);
+    let [index, floor] = [0, 0];
+    for (let turn = 0; turn < 200; turn++) {
+      const others = (turn * 3) % 5;
+      const idle = Array.from({ length: 8 }, (_, shard) => histories.create(shard + 1, 0));
+      for (const other of idle.slice(0, others))
+        other.recordRevocation(1, { user: ID, session: ID });
+      for (let events = (turn * 37) % 131; events > 0; events--)
+        history.recordRevocation(++index, { user: ID, session: new Uint8Array(16).fill(index) });
+      floor = Math.max(floor, index - 120 / (others + 1));
+      assert.equal(history.floor, floor);
+      assert.deepEqual(
+        Array.from(history.readAfter(0), (event) => [event.index, event.subject[0]]),
+        Array.from({ length: index - floor }, (_, i) => [floor + i + 1, (floor + i + 1) % 256]),
+      );
+    }
+  });
+
   it('keeps the latest events in order while it grows and wraps around', () => {
-    const history = new FeedHistory({ floor: 0, eventsMax: 100 });
+    const history = new FeedHistories(100).create(0, 0);
     for (let index = 1; index <= 250; index++) {
       history.recordRevocation(index, { user: ID, session: new Uint8Array(16).fill(index) });
       const floor = Math.max(0, index - 100);

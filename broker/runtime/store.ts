@@ -10,6 +10,7 @@ import type { Wal } from '../../storage-engine/contract.ts';
 import type { AccountMachine } from '../account/contract.ts';
 import type { RestoredReplica } from '../consensus/contract.ts';
 import type { ConversationMachine } from '../conversation/contract.ts';
+import { FeedHistories } from '../fanout/feed-history.ts';
 import { Planner } from '../fanout/planner.ts';
 import type { ClusterMap, MapChange } from '../placement/cluster-map.ts';
 import { ShardMap } from '../placement/shard-map.ts';
@@ -385,6 +386,7 @@ export class Store implements Metered {
       budget,
       wrapLog: this.options.wrapLog,
       arena: new CommandArena(),
+      histories: new FeedHistories(),
       stamps: this.#stamps,
       schedule: this.loop.arm,
       stopped: (shard) => {

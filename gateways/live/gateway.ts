@@ -561,17 +561,20 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
     this.presence.onStoreConnect(store);
   }
 
-  /** Repeats what an interruption of the shard's feed may have lost. After a gap, connections also check for missed data. */
+  /** Repeats what an interruption of the shard's feed may have lost. After a gap, its users also check for missed data. */
   #recover(shard: number, feed: 'resumed' | 'resync'): void {
     if (feed === 'resync')
       this.#scopes.onResync(shard, (handle) =>
         this.#routes.getByHandle(handle).every(({ protocol }) => protocol.hasSyncPosition),
       );
     const nowMs = this.nowMs();
-    for (const connection of this.#connections) {
-      if (feed === 'resync') connection.protocol.resync(nowMs);
-      else connection.protocol.onFeedResumed();
-      connection.perform();
+    for (const { handle, connections } of this.#routes.all()) {
+      const hasGap = feed === 'resync' && this.#scopes.mayUseShard(handle, shard);
+      for (const connection of connections) {
+        if (hasGap) connection.protocol.resync(nowMs);
+        else connection.protocol.onFeedResumed();
+        connection.perform();
+      }
     }
     this.#arrivals.onResync(shard, this.#connections);
   }

@@ -104,6 +104,22 @@ describe('scoped routes (R191)', () => {
     assert.equal(fixture.reader.rows, 1);
   });
 
+  it("resync a connection only after a gap in one of its user's shards", async () => {
+    const fixture = await new Fixture().start();
+    const { world, shard } = fixture;
+    await fixture.send(1);
+    fixture.writer.disconnect();
+    await fixture.advance(500);
+    const countResyncs = () => world.gateways.reduce((sum, one) => sum + one.counters.resyncs, 0);
+    for (let gap = 0; gap < SHARDS; gap++) {
+      const before = countResyncs();
+      for (const link of world.cluster.getLeader(gap)?.store?.gateways.links ?? [])
+        link.out.begin({ kind: RECORD.resync, shard: gap }, 0);
+      await fixture.advance(1500);
+      assert.equal(countResyncs() - before, Number(gap === HOME || gap === shard), `shard ${gap}`);
+    }
+  });
+
   it('become global after a gap if a connection has no sync position', async () => {
     const fixture = await new Fixture().start();
     const { world, reader } = fixture;

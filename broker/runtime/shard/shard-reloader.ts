@@ -54,11 +54,12 @@ export class ShardReloader {
 
   /** Removes retired shards' data from the shared caches. The shards must not have a flush in progress. */
   evict(shards: readonly number[]): void {
-    const { hotTail, cache, residency, map } = this.#options.deps;
+    const { hotTail, cache, residency, map, histories } = this.#options.deps;
     const isOwn = (id: Uint8Array): boolean => shards.includes(map.getShard(id));
     for (const shard of shards) {
       const unit = this.#getUnit(shard);
       residency.retire(unit.machine, unit.accounts);
+      histories.release(shard);
     }
     hotTail.dropShards(shards, isOwn);
     cache.invalidateAll(isOwn);

@@ -7,7 +7,7 @@ import type { Logger } from '../../../core/observe.ts';
 import type { Tasks } from '../../../core/tasks.ts';
 import type { AccountMachine } from '../../account/contract.ts';
 import type { ConversationMachine } from '../../conversation/contract.ts';
-import { FeedHistory, STORE_EVENTS_MAX } from '../../fanout/feed-history.ts';
+import type { FeedHistories, FeedHistory } from '../../fanout/feed-history.ts';
 import type { Planner } from '../../fanout/planner.ts';
 import type { FeedSource } from '../../fanout/replay.ts';
 import { Owner } from '../../placement/owner.ts';
@@ -61,6 +61,7 @@ export interface StoreDependencies {
   readonly planner: Planner;
   readonly counts: GroupCounts;
   readonly arena: CommandArena;
+  readonly histories: FeedHistories;
   readonly budget: StoreBudget;
   readonly wrapLog: ((log: ShardLog) => ShardLog) | undefined;
   readonly stamps: StampClock;
@@ -126,8 +127,7 @@ export class ShardUnit implements FlushableShard {
     this.split = options.split;
     this.accounts = accounts;
     this.heads = new Heads(floor);
-    const eventsMax = Math.ceil(STORE_EVENTS_MAX / store.map.shards);
-    this.#history = new FeedHistory({ floor, eventsMax });
+    this.#history = store.histories.create(number, floor);
     this.due = new ExpiryIndex(number);
     this.channels = new ChannelIndex(number, this.due);
     this.quarantine = new QuarantineTable(this.due, options.quarantines);
