@@ -35,7 +35,7 @@ const RATE_SECONDS = 120;
 const HEAVY_SECONDS = 60;
 const TEAM_RATE = 50;
 const PUSH_RATE = 500;
-/** Unread counts are merged every two minutes, so this includes one merge. */
+/** Version 0.4.0 merges unread counts every two minutes, so a comparison with it includes one merge. */
 const PUSH_SECONDS = 120;
 const PUSH_WARM = 10;
 const SCENARIO_DEFAULTS: Readonly<Record<string, Partial<BenchOptions>>> = {
@@ -43,6 +43,7 @@ const SCENARIO_DEFAULTS: Readonly<Record<string, Partial<BenchOptions>>> = {
   'heavy-account': { seconds: HEAVY_SECONDS },
   'heavy-application': { seconds: HEAVY_SECONDS },
   push: { rate: PUSH_RATE, seconds: PUSH_SECONDS, warm: PUSH_WARM },
+  'push-rows': { rate: TEAM_RATE },
   team: { rate: TEAM_RATE },
   'conversation-query': { conversations: 100_000, seconds: 30 },
   'channel-search': { messages: 1_000_000, channels: 500 },
@@ -152,6 +153,7 @@ function prepareServer(
   // The mock push service runs on this machine.
   const own = {
     push: { PARLEY_PUSH_PRIVATE: 'on' },
+    'push-rows': { PARLEY_PUSH_PRIVATE: 'on', PARLEY_RATE_LIMITS: 'off' },
     team: { PARLEY_PUSH_PRIVATE: 'on' },
     'heavy-account': DEFAULT_RATE_SETTINGS,
     'heavy-application': { PARLEY_PASSWORD_MEMORY_KIB: '19456' },
@@ -260,7 +262,7 @@ const program: Command = new Command('bench')
     createNumberOption(
       'rate',
       1000,
-      `sends per second (rate, versus, failover, rejoin, resize; push: ${PUSH_RATE}; team: ${TEAM_RATE})`,
+      `sends per second (rate, versus, failover, rejoin, resize; push: ${PUSH_RATE}; push-rows, team: ${TEAM_RATE})`,
     ),
   )
   .addOption(createNumberOption('kills', 20, 'number of times to kill a leader (failover)'))

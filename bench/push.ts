@@ -10,7 +10,7 @@ import { createTextGenerator } from './search-text.ts';
 import { startPushService } from './push-service.ts';
 import { toDirectTarget } from './send-load.ts';
 import type { ServerUnderLoad } from './server-process.ts';
-import { countWrittenRows } from './written-rows.ts';
+import { countWrittenRows, subtractRows } from './written-rows.ts';
 
 const TEXT = createTextGenerator(100);
 /** An offline device, and the commit time of the message whose notification is still pending. */
@@ -95,10 +95,7 @@ export async function runPush(server: ServerUnderLoad, options: BenchOptions): P
 function describeRows(first: Sample, last: Sample): Report {
   const notified = last.notified - first.notified;
   if (last.rows === undefined || notified === 0) return { postgresRowsPerNotification: null };
-  const written = [...last.rows]
-    .map(([table, count]) => [table, count - (first.rows?.get(table) ?? 0)] as const)
-    .filter(([, count]) => count > 0)
-    .sort(([, a], [, b]) => b - a);
+  const written = subtractRows(last.rows, first.rows);
   const total = written.reduce((sum, [, count]) => sum + count, 0);
   return {
     postgresRowsPerNotification: Number((total / notified).toFixed(3)),

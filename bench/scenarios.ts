@@ -30,6 +30,7 @@ import type { BenchOptions, Report, Scenario } from './options.ts';
 import { runPresence } from './presence.ts';
 import { runPublish } from './publish.ts';
 import { runPush } from './push.ts';
+import { runPushRows } from './push-rows.ts';
 import { runQuiet } from './quiet.ts';
 import { runReconnect } from './reconnect.ts';
 import { runRejoin } from './rejoin.ts';
@@ -375,6 +376,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   rejoin: runRejoin,
   resize: runResize,
   push: runPush,
+  'push-rows': runPushRows,
   presence: runPresence,
   events: runEvents,
   media: runMedia,

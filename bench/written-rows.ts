@@ -17,6 +17,17 @@ export async function countWrittenRows(
   return new Map(rows.map(({ name, count }) => [name, count]));
 }
 
+/** Returns the rows written between two counts, busiest table first. */
+export function subtractRows(
+  after: ReadonlyMap<string, number>,
+  before: ReadonlyMap<string, number> | undefined,
+): (readonly [table: string, count: number])[] {
+  return [...after]
+    .map(([table, count]) => [table, count - (before?.get(table) ?? 0)] as const)
+    .filter(([, count]) => count > 0)
+    .sort(([, a], [, b]) => b - a);
+}
+
 export async function queryEmbedded<T extends pg.QueryResultRow>(
   dataDir: string,
   sql: string,
