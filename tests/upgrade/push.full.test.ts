@@ -1,7 +1,7 @@
 // @requires git-history
 // @no-rerun
 // @covers services/push
-/** Push notifications continue when their shards pass between version 0.3.0 and this version. */
+/** Push notifications continue when their shards pass between a released version and this version. */
 import assert from 'node:assert/strict';
 import { after, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
@@ -10,12 +10,16 @@ import {
   formatPostgresUrl,
 } from '../../platform/postgres/embedded-postgres.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
+import { LATEST_RELEASE } from '../../tools/releases.ts';
 import { query } from '../migration/external-postgres.ts';
+import { PUSH_TRAFFIC_ENV, PushTraffic } from '../system/push-traffic.ts';
 import { RestUser } from '../system/rest-user.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
+import { RollingCluster } from './rolling-cluster.ts';
+import { HOLD, startVersion, waitForNewestLevel } from './upgrade-steps.ts';
 import { CURRENT_VERSION, extractRelease } from './versions.ts';
 
-describe('push notifications during an upgrade', () => {
+describe('push notifications during an upgrade from 0.3.0', () => {
   const service = new FakeWebPush();
   const server = new ServerUnderTest({ env: { PARLEY_PUSH_PRIVATE: 'on', PARLEY_SHARDS: '2' } });
   after(async () => {
@@ -72,5 +76,37 @@ describe('push notifications during an upgrade', () => {
       if (upgrade === 'hold') assert.equal(await count('rounds'), 0);
     }
     await waitFor(() => readAndSend().then(async () => (await count('rounds')) > 1), 'rounds');
+  });
+});
+
+describe(`push notifications during a rolling upgrade from ${LATEST_RELEASE.name}`, () => {
+  const cluster = new RollingCluster();
+  const traffic = new PushTraffic(cluster);
+  after(async () => {
+    await traffic.close();
+    await cluster.remove();
+  });
+
+  it('all arrive, keep exact badges, and are retracted by the new version', async function () {
+    // The test performs six consecutive restarts under load.
+    this.timeout(1_200_000);
+    await cluster.start(await extractRelease(LATEST_RELEASE.commit), PUSH_TRAFFIC_ENV);
+    await traffic.start(200);
+    await traffic.waitForProgress();
+    for (const upgrade of [HOLD, {}])
+      for (const node of cluster.nodes) {
+        await cluster.restart(node, () => startVersion(node, CURRENT_VERSION, upgrade));
+        await traffic.waitForProgress();
+        if (upgrade === HOLD) await traffic.checkBadgesInPause();
+      }
+    for (const { url } of cluster.nodes) await waitForNewestLevel(url);
+    await traffic.waitForProgress();
+    await traffic.stop();
+    await traffic.checkBadges();
+    await traffic.readAll();
+    await traffic.checkBadges();
+    const { length } = traffic.listRepeated();
+    process.stdout.write(`NOTE ${length} of ${traffic.incoming.length} notifications repeated\n`);
+    assert.deepEqual(traffic.service.refused, []);
   });
 });
