@@ -23,6 +23,8 @@ interface ReconnectingLinkOptions {
   /** Called on every connect and reconnect. `isFirst` is false if earlier writes may have been lost. */
   readonly onConnect: (isFirst: boolean) => void;
   readonly onDisconnect: () => void;
+  /** Called when a write gives `flush` something to send. */
+  readonly onBuffered?: () => void;
 }
 
 const RECONNECT_MIN_MS = 50;
@@ -157,7 +159,10 @@ export class ReconnectingLink {
   #createWriter(): SlabWriter {
     return new SlabWriter(
       (slab) => this.#link?.send(slab),
-      (flush) => this.#options.timers.soon(flush),
+      (flush) => {
+        this.#options.onBuffered?.();
+        this.#options.timers.soon(flush);
+      },
     );
   }
 }

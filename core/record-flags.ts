@@ -9,6 +9,8 @@ export const ROUTES_FLAG = {
    * stop. Older stores ignore the record. Never combined with other flags.
    */
   deferral: 8,
+  /** The record has no routes. The gateway accepts `mapVersion`. Older stores ignore the record. */
+  mapVersions: 16,
 } as const;
 
 /** The bits in `extra` of a `routes` record. Older gateways set none. */
@@ -122,7 +124,10 @@ export const LEADERS_FLAG = {
   leads: 3,
   /** Like `leads`, but also indicates that the receiver should not hold a replica of the shard. */
   leadsWithoutYou: 4,
-  /** `extra` is a checksum of the sender's node list, and `position` is its cluster map version, or 0 for none. */
+  /**
+   * `extra` is a checksum of the sender's node list, and `position` is its cluster map version, or 0 for none. `count`
+   * is 1 if the sender does not need the receiver's announcements every second.
+   */
   places: 5,
 } as const;
 

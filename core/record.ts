@@ -67,6 +67,8 @@ export const RECORD = {
   resume: 8,
   /** From a gateway to a store. Responds to the `deviceQuery` with number `request`. Payload: live-connection.ts. */
   deviceReport: 9,
+  /** From a gateway to a store that sent `mapVersion`. The store responds with `clusterMap`. */
+  mapRequest: 10,
   /**
    * From a store to a gateway. `id` is the conversation ID, `position` is the sequence number, and `count` is the
    * number of queued recipients (capped at 65,535). Flag 1 marks a replayed response. Payload: u53 timestamp, u53 log
@@ -145,6 +147,8 @@ export const RECORD = {
    * missed pushes or a `resync`. `flags` is a RESUMED_FLAG value.
    */
   resumed: 28,
+  /** From a store to a gateway that has sent ROUTES_FLAG.mapVersions. `position` is the version of the store's map. */
+  mapVersion: 37,
   /** From a store to a gateway, after a split. `extra` is the shard count. It precedes every record that depends on that count. */
   shardCount: 38,
   /**

@@ -65,6 +65,11 @@ export class ShardLeaders {
         else reports.delete(shard);
   }
 
+  /** Whether any shard has been without a leader for longer than a handover takes. */
+  get isLeaderOverdue(): boolean {
+    return this.#leaderlessChecks.some((checks) => checks > 1);
+  }
+
   /** Records that the shard has stopped on a store. Ignored while another store leads the shard. */
   markStopped(shard: number): void {
     if (this.#isSingle || this.get(shard) === NO_STORE)

@@ -20,6 +20,19 @@ export class StoreLink extends ReconnectingLink {
     this.write({ kind: RECORD.routes, flags: ROUTES_FLAG.deferral, count: Number(isOn) }, EMPTY);
   }
 
+  acceptMapVersions(): void {
+    this.write({ kind: RECORD.routes, flags: ROUTES_FLAG.mapVersions }, EMPTY);
+  }
+
+  requestMap(): void {
+    this.write({ kind: RECORD.mapRequest }, EMPTY);
+  }
+
+  /** Sends a record without effect. A quiet Link detects a failure only after it has sent something. */
+  probe(): void {
+    this.write({ kind: RECORD.unsubscribe }, EMPTY);
+  }
+
   sendTyping(conversation: Uint8Array, user: Uint8Array, isTyping: boolean): void {
     if (!this.isWritable) return;
     const payload = new Uint8Array(17);

@@ -1,8 +1,9 @@
 /** A gateway's Links to all stores. In a cluster, Links open and close as brokers join and leave the cluster map. */
-import type { Timers } from '../../core/clock.ts';
+import type { Clock, Timers } from '../../core/clock.ts';
 import type { Link } from '../../core/link.ts';
 import type { Logger } from '../../core/observe.ts';
 import { countAt, payloadAt, positionAt, type Slab } from '../../core/record.ts';
+import { MapFetcher } from './map-fetcher.ts';
 import { StoreLink } from './store-link.ts';
 
 export interface ClusterMapHandlers {
@@ -21,6 +22,7 @@ export interface StoreLinksOptions {
   readonly cluster?: ClusterMapHandlers | undefined;
   /** Links defer records if the cluster has at least this many brokers. If absent, they never do. */
   readonly deferredRecordsNodesMin?: number;
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly log: Logger;
 }
@@ -41,6 +43,9 @@ export class StoreLinks {
   readonly #events: StoreLinkEvents;
   readonly #nodes: number[];
   readonly #removed = new Set<number>();
+  /** The stores whose Links may have records to flush. */
+  readonly #buffered = new Set<number>();
+  readonly maps: MapFetcher;
   #version = 0;
   #isDeferring = false;
 
@@ -48,6 +53,11 @@ export class StoreLinks {
     const { connect, nodes, cluster } = options;
     this.#options = options;
     this.#events = events;
+    this.maps = new MapFetcher({
+      ...options,
+      getVersion: () => this.#version,
+      request: (store) => this.all[store]?.requestMap(),
+    });
     this.#nodes = connect.map((_, store) => nodes?.[store] ?? store);
     this.isSingle = connect.length === 1 && cluster === undefined;
     this.all = connect.map((connectOne, store) => this.#create(store, connectOne, true));
@@ -56,6 +66,14 @@ export class StoreLinks {
 
   get brokerCount(): number {
     return this.#nodes.length - this.#removed.size;
+  }
+
+  flush(): void {
+    if (this.isSingle) return this.all[0]?.flush();
+    for (const store of this.#buffered) {
+      this.#buffered.delete(store);
+      this.all[store]?.flush();
+    }
   }
 
   /** Handles a `clusterMap` record. */
@@ -105,10 +123,15 @@ export class StoreLinks {
       onSlab: (slab) => events.onSlab(store, slab),
       onDial: () => {
         events.onDial(store);
+        if (this.#options.cluster !== undefined) this.all[store]?.acceptMapVersions();
         if (this.#isDeferring) this.all[store]?.setDeferral(true);
       },
       onConnect: (isFirst) => events.onConnect(store, isFirst && isInitial),
-      onDisconnect: () => events.onDisconnect(store),
+      onDisconnect: () => {
+        this.maps.onDisconnect(store);
+        events.onDisconnect(store);
+      },
+      onBuffered: () => void this.#buffered.add(store),
     });
   }
 }

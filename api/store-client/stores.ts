@@ -12,7 +12,7 @@
 import { sameBytes } from '../../core/bytes.ts';
 import { isGroupChange, appendChangeKey } from '../../core/change-key.ts';
 import { COMMAND_OFFSET, COMMAND_KIND, commandKey } from '../../core/command.ts';
-import type { Clock, Timer } from '../../core/clock.ts';
+import type { Timer } from '../../core/clock.ts';
 import { TRANSIENT_REASONS, ParleyError } from '../../core/errors.ts';
 import { IDLE_PERIOD_MS, IdleTimer } from '../../core/idle-timer.ts';
 import { newRawId, getSlot } from '../../core/ids.ts';
@@ -63,7 +63,6 @@ interface StoresOptions extends StoreLinksOptions {
   readonly shardCount: number;
   readonly electionTimeoutMs?: number;
   readonly onSplit?: ((shardCount: number) => void) | undefined;
-  readonly clock: Clock;
   /** Called for each record that is not a response to a request. The record's bytes are only valid until the callback returns. */
   readonly onPush: (kind: RecordKind, at: number, slab: Slab) => void;
   /** Called after all records in a slab have been handled. */
@@ -91,6 +90,9 @@ const PENDING_MAX = 65_536;
  */
 const SLAB_KEEPING_BYTES = 16_384;
 const RETRY_DELAY_MS = 50;
+/** A Link is probed while it has a request that is this close to its deadline, which means a second old. */
+const PROBE_WITHIN_MS = COMMAND_DEADLINE_MS - 1000;
+const PROBE_ALL_MS = 3000;
 const NO_STORE = -1;
 
 export class Stores implements Metered {
@@ -111,6 +113,7 @@ export class Stores implements Metered {
   #retryTimer: Timer | undefined;
   #sweepTimer: IdleTimer | undefined;
   #isStopped = false;
+  #nextProbeAllMs = 0;
   #retries = 0;
   #unknownOutcomes = 0;
   /** The store that sent the slab currently being read. */
@@ -271,7 +274,7 @@ export class Stores implements Metered {
 
   /** Sends the records written during this event loop iteration. */
   flush(): void {
-    for (const link of this.#links) link.flush();
+    this.#storeLinks.flush();
   }
 
   metrics(): readonly MetricSample[] {
@@ -382,6 +385,8 @@ export class Stores implements Metered {
     const kind = kindAt(slab, at) as RecordKind;
     if (kind === RECORD.leads) return this.#onLeadership(at, slab);
     if (kind === RECORD.shardCount) return this.#grow(extraAt(slab, at));
+    if (kind === RECORD.mapVersion)
+      return this.#storeLinks.maps.onVersion(this.#currentStore, positionAt(slab, at));
     if (kind === RECORD.clusterMap)
       return this.#isStopped ? undefined : this.#storeLinks.onMap(at, slab);
     if (this.#leaders.isStale(this.#currentStore, kind, at, slab)) return;
@@ -469,13 +474,22 @@ export class Stores implements Metered {
     const nowMs = this.#options.clock.monotonicMs();
     if (!this.#storeLinks.isSingle || this.isEngineAway) this.#sweepTimer?.wake();
     this.#leaders.check();
+    const slow = new Set<number>();
     for (const pending of this.#pending.values()) {
+      if (pending.owed > 0 && pending.deadlineMs <= nowMs + PROBE_WITHIN_MS)
+        slow.add(pending.store);
       if (pending.deadlineMs <= nowMs + IDLE_PERIOD_MS) this.#sweepTimer?.wake();
       // A command that was sent may still commit, so it waits for its deadline.
       const canFail = pending.attempts === 0 || pending.onCommit === undefined;
       if (canFail && this.isUnavailable(pending.shard)) this.#fail(pending, unavailableError(this));
       else if (pending.deadlineMs <= nowMs) this.#fail(pending, this.#createTimeoutError(pending));
     }
+    if (this.#options.cluster === undefined) return;
+    for (const store of slow) this.#links[store]?.probe();
+    // The new leader may be behind a quiet Link that has failed unnoticed.
+    if (nowMs < this.#nextProbeAllMs || !this.#leaders.isLeaderOverdue) return;
+    this.#nextProbeAllMs = nowMs + PROBE_ALL_MS;
+    for (const link of this.#links) link.probe();
   }
 
   #createTimeoutError(pending: PendingRequest): ParleyError {

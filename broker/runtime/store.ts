@@ -141,6 +141,7 @@ export class Store implements Metered {
       clock,
       timers,
       map: this.map,
+      quietBrokersMin: limits.scopedRoutesNodesMin,
       budget: this.budget,
       log,
       schedule: this.loop.schedule,

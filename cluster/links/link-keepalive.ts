@@ -1,11 +1,18 @@
 /**
  * Sends the pings of one end of a TLS Link, and detects a silent peer. Each end pings once per second. The accepting end
  * instead sends heartbeats five times per second while the dialing node's router needs them. Recent data replaces both.
+ *
+ * On a quiet Link, the dialing end pings every 15 s, and the accepting end only answers: with a ping, if it has no data
+ * to send. The dialing end counts silence from its first unanswered frame, so a Link in use fails as fast as any other.
  */
 import type { Clock, Timer, Timers } from '../../core/clock.ts';
 import { HEARTBEAT_MS } from './link-router.ts';
+import { LinkTicker, TICK_MS } from './link-ticker.ts';
 
-export const PING_MS = 1000;
+export const PING_MS: number = TICK_MS;
+export const QUIET_PING_MS = 15_000;
+/** The accepting end of a quiet Link closes after this much silence. */
+const QUIET_MS_MAX = 2.5 * QUIET_PING_MS;
 /** This timeout is needed because a machine that loses power does not close its connections. */
 export const SILENT_MS_MAX = 2500;
 /**
@@ -15,12 +22,16 @@ export const SILENT_MS_MAX = 2500;
 const BUSY_MS_MAX = 15_000;
 /** Data replaces a ping only in the last part of the period, because the peer must tolerate a gap of a period plus that part. */
 const RECENT_SHARE = 0.25;
-/** The value of a ping. Older versions always send 0, and ignore the value. */
-const PING_VALUE = { heartbeats: 0, pingsOnly: 1 } as const;
+/** The value of the dialing end's pings. Version 0.3.0 always sends 0, and ignores the value. */
+const PING_VALUE = { heartbeats: 0, pingsOnly: 1, quiet: 2 } as const;
+/** The value of the accepting end's pings. Versions before 0.5.0 send 0, and would read `quiet` as `heartbeats`. */
+const ANSWER_VALUE = { supportsQuiet: 1, challenge: 2 } as const;
 
 /** The time at which a node last sent data on any Link that this thread has accepted. */
 export interface NodeActivity {
   heardMs: number;
+  /** Set this to the current time to make the node's quiet Links prove that they are alive. */
+  suspectedMs?: number;
 }
 
 export interface KeepaliveTime {
@@ -31,6 +42,8 @@ export interface KeepaliveTime {
 interface LinkKeepaliveOptions extends KeepaliveTime {
   /** Absent on the accepting end. Polled once per second. */
   readonly needsHeartbeats: (() => boolean) | undefined;
+  /** Whether the dialing end may be quiet while it needs no heartbeats. Polled once per second. */
+  readonly isQuiet?: (() => boolean) | undefined;
   /** True until the TCP connection is established. */
   readonly isConnecting: () => boolean;
   /** False while nothing reads from the socket. */
@@ -41,10 +54,17 @@ interface LinkKeepaliveOptions extends KeepaliveTime {
 
 export class LinkKeepalive {
   readonly #options: LinkKeepaliveOptions;
+  readonly #ticker: LinkTicker;
   readonly #checkTimer: Timer;
   #heartbeatTimer: Timer | undefined;
   #isAccepted = false;
   #value: number = PING_VALUE.heartbeats;
+  #isQuiet = false;
+  #peerSupportsQuiet = false;
+  /** Since when this end has been waiting for data. Undefined while a quiet Link expects none. */
+  #awaitedMs: number | undefined;
+  /** The arrival of the first data since this end last sent any. */
+  #unansweredMs: number | undefined;
   #sentMs = -Infinity;
   #receivedMs: number;
   #checkedMs: number;
@@ -54,23 +74,30 @@ export class LinkKeepalive {
 
   constructor(options: LinkKeepaliveOptions) {
     this.#options = options;
-    this.#receivedMs = this.#checkedMs = options.clock.monotonicMs();
-    this.#checkTimer = options.timers.every(PING_MS, () => this.#check());
+    this.#awaitedMs = this.#receivedMs = this.#checkedMs = options.clock.monotonicMs();
+    this.#ticker = LinkTicker.get(options.timers);
+    this.#checkTimer = this.#ticker.add((turn) => this.#check(turn));
   }
 
   /** Call on the dialing end after the greeting, which must be the first frame. Pings only if the need has changed. */
   announceNeed(): void {
-    const isNeeded = this.#options.needsHeartbeats?.() ?? true;
-    const value = isNeeded ? PING_VALUE.heartbeats : PING_VALUE.pingsOnly;
+    const { needsHeartbeats, isQuiet } = this.#options;
+    if (needsHeartbeats === undefined) return;
+    const canBeQuiet = this.#peerSupportsQuiet && isQuiet?.() === true;
+    const idleValue = canBeQuiet ? PING_VALUE.quiet : PING_VALUE.pingsOnly;
+    const value = needsHeartbeats() ? PING_VALUE.heartbeats : idleValue;
     if (value === this.#value) return;
     this.#value = value;
+    this.#isQuiet = value === PING_VALUE.quiet;
     this.#options.ping(value);
   }
 
   /** Call on the accepting end after the greeting. Heartbeats run until the peer declines them. */
   startHeartbeats(): void {
     this.#isAccepted = true;
+    this.#value = ANSWER_VALUE.supportsQuiet;
     this.onPing(PING_VALUE.heartbeats);
+    this.#options.ping(this.#value);
   }
 
   /** With `toleratesStalls`, the Link outlasts a stall of the thread that dialed it while its node sends on other Links. */
@@ -81,16 +108,26 @@ export class LinkKeepalive {
 
   onSent(): void {
     this.#sentMs = this.#options.clock.monotonicMs();
+    this.#unansweredMs = undefined;
+    if (!this.#isAccepted) this.#awaitedMs ??= this.#sentMs;
   }
 
   onReceived(bytes: number): void {
     this.#receivedMs = this.#node.heardMs = this.#options.clock.monotonicMs();
+    this.#unansweredMs ??= this.#receivedMs;
+    this.#awaitedMs = this.#isQuiet ? undefined : this.#receivedMs;
     this.#hasReceived ||= bytes > 0;
   }
 
   onPing(value: number): void {
-    if (!this.#isAccepted) return;
-    if (value === PING_VALUE.pingsOnly) {
+    if (!this.#isAccepted) {
+      this.#peerSupportsQuiet = value >= ANSWER_VALUE.supportsQuiet;
+      if (value === ANSWER_VALUE.challenge) this.#options.ping(this.#value);
+      return;
+    }
+    this.#isQuiet = value === PING_VALUE.quiet;
+    this.#awaitedMs = this.#isQuiet ? undefined : this.#receivedMs;
+    if (value !== PING_VALUE.heartbeats) {
       this.#heartbeatTimer?.cancel();
       this.#heartbeatTimer = undefined;
     } else
@@ -105,15 +142,36 @@ export class LinkKeepalive {
     this.#heartbeatTimer?.cancel();
   }
 
-  #check(): void {
+  #check(turn: number): void {
     const { clock, isReading, onTimeout } = this.#options;
     const nowMs = clock.monotonicMs();
     // A stall of this thread does not count as silence, because the peer's data may be waiting to be read.
     const dueMs = Math.min(nowMs, this.#checkedMs + PING_MS);
     this.#checkedMs = nowMs;
-    if (isReading() && dueMs - this.#receivedMs > this.#getTimeoutMs(dueMs)) return onTimeout();
+    if (isReading() && this.#hasTimedOut(dueMs)) {
+      if (!this.#isAccepted && this.#hasReceived) this.#ticker.timedOutMs = nowMs;
+      return onTimeout();
+    }
     this.announceNeed();
-    this.#pingIfIdle(PING_MS);
+    if (!this.#isQuiet) this.#pingIfIdle(PING_MS);
+    else if (this.#isAccepted) this.#answer(nowMs);
+    // After one timeout, all Links are checked, because this node may be the one that is cut off.
+    else if (this.#ticker.timedOutMs > this.#sentMs) this.#options.ping(this.#value);
+    else if (turn % (QUIET_PING_MS / PING_MS) === 0) this.#pingIfIdle(QUIET_PING_MS);
+  }
+
+  #answer(nowMs: number): void {
+    const { suspectedMs = -Infinity } = this.#node;
+    if (suspectedMs > this.#receivedMs && this.#awaitedMs === undefined) {
+      this.#awaitedMs = nowMs;
+      this.#options.ping(ANSWER_VALUE.challenge);
+    } else if (nowMs - (this.#unansweredMs ?? nowMs) >= PING_MS * RECENT_SHARE)
+      this.#options.ping(this.#value);
+  }
+
+  #hasTimedOut(atMs: number): boolean {
+    if (this.#awaitedMs !== undefined) return atMs - this.#awaitedMs > this.#getTimeoutMs(atMs);
+    return this.#isAccepted && atMs - this.#receivedMs > QUIET_MS_MAX;
   }
 
   #getTimeoutMs(atMs: number): number {

@@ -60,7 +60,7 @@ describe('the link router', () => {
     assert.deepEqual([probes, answered], [[], [DIRECT]]);
   });
 
-  it('probes a distant peer only after two seconds of silence', () => {
+  it('probes a distant peer only after one of its Links has failed', () => {
     const time = new VirtualTime();
     let probes = 0;
     const router = new LinkRouter({
@@ -78,7 +78,9 @@ describe('the link router', () => {
     time.advanceSync(60_000);
     assert.equal(probes, 0);
     pings.cancel();
-    time.advanceSync(2200);
+    time.advanceSync(60_000);
+    assert.equal(probes, 0);
+    router.suspect(PEER);
     assert.equal(probes, 1);
   });
 

@@ -31,7 +31,7 @@ interface LinkRouterOptions {
   readonly getOthers: () => readonly number[];
   /** Checks whether the peer itself answers on the route. Calls `done` exactly once, and never synchronously. */
   readonly probe: (route: Route, timeoutMs: number, done: (isAnswered: boolean) => void) => void;
-  /** A distant peer sends only one ping per second. */
+  /** A distant peer may be silent for long, so the router relies on `suspect`. */
   readonly isDistant?: (node: number) => boolean;
   /** Called after `relays` has changed. */
   readonly onChange?: () => void;
@@ -49,7 +49,9 @@ interface Peer {
   readonly answeredLinks: Set<Pick<Link, 'close'>>;
   dialedMs: number;
   heardMs: number;
-  /** True if a Link has closed before the peer answered, and the peer has not answered since. */
+  /** When the peer was last known to be distant. */
+  distantMs: number;
+  /** True if a Link has failed or has closed before the peer answered, and the peer has not answered since. */
   isFailing: boolean;
   isSearching: boolean;
   nextSearchMs: number;
@@ -64,8 +66,8 @@ interface Peer {
 
 /** After this much silence, the router searches for another route. */
 const SILENT_MS = 500;
-/** Shorter than the timeout of a Link, because a redialed Link would get FIRST_ANSWER_MS on top. */
-const DISTANT_SILENT_MS = 2000;
+/** The time that a formerly distant peer gets to start its heartbeats. */
+const APPROACH_MS = 2000;
 /** New Links get longer to answer. A busy peer is slow to finish handshakes, and probes would add more of them. */
 const FIRST_ANSWER_MS = 3000;
 const PROBE_TIMEOUT_MS = 2000;
@@ -129,6 +131,14 @@ export class LinkRouter {
     return link;
   }
 
+  /** Reports that a Link to the node has failed in any thread. */
+  suspect(node: number): void {
+    const peer = this.#peers.get(node);
+    if (peer === undefined || !this.#isDistant(peer)) return;
+    peer.isFailing = true;
+    this.#searchIfSilent(peer);
+  }
+
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
@@ -153,11 +163,15 @@ export class LinkRouter {
     peer.failedSearches = 0;
   }
 
-  #isSilent({ node, links, answeredLinks, isFailing, heardMs }: Peer): boolean {
-    if (links.size === 0) return isFailing;
+  #isDistant({ node, distantMs }: Peer): boolean {
+    return this.#options.isDistant?.(node) === true || this.#nowMs - distantMs < APPROACH_MS;
+  }
+
+  #isSilent(peer: Peer): boolean {
+    const { links, answeredLinks, isFailing, heardMs } = peer;
+    if (links.size === 0 || (answeredLinks.size > 0 && this.#isDistant(peer))) return isFailing;
     const isNew = answeredLinks.size === 0 && !isFailing;
-    const silentMs = this.#options.isDistant?.(node) === true ? DISTANT_SILENT_MS : SILENT_MS;
-    return this.#nowMs - heardMs > (isNew ? FIRST_ANSWER_MS : silentMs);
+    return this.#nowMs - heardMs > (isNew ? FIRST_ANSWER_MS : SILENT_MS);
   }
 
   #checkPeers(): void {
@@ -166,6 +180,7 @@ export class LinkRouter {
     this.#checkedMs = this.#nowMs;
     if (isLate) return;
     for (const peer of this.#peers.values()) {
+      if (this.#options.isDistant?.(peer.node) === true) peer.distantMs = this.#checkedMs;
       if (peer.links.size === 0 && this.#nowMs - peer.dialedMs > UNUSED_MS) this.#forget(peer);
       else if (this.#isSilent(peer)) this.#searchIfSilent(peer);
       else if (peer.via !== DIRECT) this.#probeDirect(peer);
@@ -214,7 +229,7 @@ export class LinkRouter {
   #confirmAndSwitch(peer: Peer, found: { readonly via: number; readonly beganMs: number }): void {
     const current = { to: peer.node, via: peer.via };
     const timeoutMs =
-      peer.answeredLinks.size > 0
+      peer.answeredLinks.size > 0 && !this.#isDistant(peer)
         ? CONFIRM_ESTABLISHED_MS
         : CONFIRM_MS + Math.min(CONFIRM_MS, this.#nowMs - found.beganMs);
     this.#options.probe(current, timeoutMs, (isAnswered) => {
@@ -266,6 +281,7 @@ function createPeer(node: number): Peer {
     answeredLinks: new Set(),
     dialedMs: 0,
     heardMs: 0,
+    distantMs: -Infinity,
     isFailing: false,
     isSearching: false,
     nextSearchMs: -Infinity,

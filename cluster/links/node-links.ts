@@ -29,7 +29,7 @@ import type { RelayLink } from './credit-window.ts';
 import { KnownRuns, encodeRun, parseRun, type Run } from './known-runs.ts';
 import { LinkDialer } from './link-dialer.ts';
 import type { LinkKeepalive, NodeActivity } from './link-keepalive.ts';
-import { LinkRouter, type Route } from './link-router.ts';
+import { DIRECT, LinkRouter, type Route } from './link-router.ts';
 import { parseHost, parsePort } from '../../platform/config/node-address.ts';
 import { NodeCaller } from './node-caller.ts';
 import { NoticeSender, serveNotices, type Notice } from './node-notices.ts';
@@ -143,8 +143,7 @@ export class NodeLinks {
   readonly #activity = new Map<number, NodeActivity>();
   /** The features in each node's last accepted greeting. */
   readonly #features = new Map<number, readonly string[]>();
-  /** The nodes whose routes are watched without heartbeats. */
-  distantPeers: ReadonlySet<number> = new Set();
+  #distantPeers: ReadonlySet<number> = new Set();
   #credentials: ChannelCredentials;
   #clusterId = '';
   #listener: TlsServer | undefined;
@@ -180,12 +179,12 @@ export class NodeLinks {
 
   constructor(options: NodeLinksOptions) {
     this.#options = options;
-    this.#others = [...options.addresses.keys()].filter((node) => node !== options.node);
+    this.#others = listOthers(options.addresses, options.node);
     this.#runs = new KnownRuns(options.dataDir, new Set(options.addresses.keys()));
     this.#router = new LinkRouter({
       getOthers: () => this.#others,
       probe: (route, timeoutMs, done) => probeSocket(this.#dialer.connect(route), timeoutMs, done),
-      isDistant: (node) => this.distantPeers.has(node),
+      isDistant: (node) => this.#distantPeers.has(node),
       onChange: () => this.#publishDialSettings(),
       clock: REAL_CLOCK,
       timers: REAL_TIMERS,
@@ -347,10 +346,27 @@ export class NodeLinks {
   setMembers(members: ReadonlyMap<number, string>): void {
     const addresses = new Map([...this.#options.addresses, ...members]);
     this.#options = { ...this.#options, addresses };
-    this.#others = [...members.keys()].filter((node) => node !== this.#options.node);
+    this.#others = listOthers(members, this.#options.node);
     this.#runs.setListed(new Set(members.keys()));
     for (const node of this.refusals.keys()) if (!members.has(node)) this.refusals.delete(node);
     this.#publishDialSettings();
+  }
+
+  /** Sets the nodes to which Links are quiet. */
+  setDistantPeers(nodes: ReadonlySet<number>): void {
+    this.#distantPeers = nodes;
+    this.#publishDialSettings();
+  }
+
+  /** Checks the route to the node and its inbound Links, which may be too quiet to notice the same failure. */
+  #onLinkFailure(node: number): void {
+    this.#router.suspect(node);
+    this.#challenge(node);
+  }
+
+  #challenge(node: number): void {
+    const activity = this.#activity.get(node);
+    if (activity !== undefined) activity.suspectedMs = REAL_CLOCK.monotonicMs();
   }
 
   /** Nodes that have a Link to this node, and are therefore in the same cluster and epoch. */
@@ -409,6 +425,7 @@ export class NodeLinks {
   /** Keeps a StoreDialer up to date. On a broker, call this after the first checkpoint, which completes the greeting. */
   shareDialSettings(port: MessagePort): void {
     this.#dialPorts.push(port);
+    port.on('message', (node: number) => this.#onLinkFailure(node)).unref();
     this.#publishDialSettings([port]);
   }
 
@@ -416,7 +433,12 @@ export class NodeLinks {
     const { node, addresses } = this.#options;
     const { relays } = this.#router;
     const identity = { node, certificates: this.#certificates, greeting: this.#greeting };
-    const settings: DialSettings = { ...identity, addresses, relays };
+    const settings: DialSettings = {
+      ...identity,
+      addresses,
+      relays,
+      distantPeers: this.#distantPeers,
+    };
     for (const port of ports) port.postMessage(settings);
   }
 
@@ -432,14 +454,19 @@ export class NodeLinks {
 
   dial(to: number, lane: NodeLane): RelayLink {
     this.#dialer.assertKnown(to);
-    const needsHeartbeats = (): boolean => !this.distantPeers.has(to);
+    const needsHeartbeats = (): boolean => !this.#distantPeers.has(to);
     return this.#router.dial(to, (via, { onData, onClose }) => {
       const socket = this.#dialer.connect({ to, via });
       socket.once('error', ({ message }) => {
         const distrust = explainTlsError(message);
         if (distrust !== undefined) this.#logUntrusted(`node ${to}`, distrust);
+        this.#onLinkFailure(to);
       });
-      const link = dialTlsLink(socket, { ...this.#greeting, lane }, { needsHeartbeats });
+      const link = dialTlsLink(
+        socket,
+        { ...this.#greeting, lane },
+        { needsHeartbeats, isQuiet: () => via === DIRECT },
+      );
       socket.on('data', onData).once('close', onClose);
       this.#trackLink(link, socket);
       return link;
@@ -475,6 +502,8 @@ export class NodeLinks {
       this.#options.accept(link, lane, from);
       return;
     }
+    // After a power failure, the Links of the node's previous run keep its new run out.
+    this.#challenge(from);
     link.listen({ onSlab: () => undefined, onWritable: () => undefined, closed: () => undefined });
     if (this.#clusterId !== '') this.#logRejection(from, rejection ?? '');
     link.close(rejectionError(rejection ?? ''));
@@ -503,6 +532,12 @@ export class NodeLinks {
     else this.refusals.set(from, why);
     this.#options.log.warn('a node was rejected', { from, why });
   }
+}
+
+/** The list starts after the node, so that the nodes do not all probe a dead peer through the same relays. */
+function listOthers(members: ReadonlyMap<number, string>, node: number): number[] {
+  const ids = [...members.keys()];
+  return [...ids.filter((id) => id > node), ...ids.filter((id) => id < node)];
 }
 
 function rejectionError(why: string): ParleyError {

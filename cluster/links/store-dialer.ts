@@ -1,6 +1,7 @@
 /**
  * Dials the stores of other nodes from a gateway thread or the main thread, so that their slabs do not pass through the
  * local store's thread. The nodes thread chooses the routes by watching its own Links, and publishes them on a port.
+ * This end posts the number of each node whose Link fails, because the nodes thread's own Link may be quiet.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
@@ -20,17 +21,20 @@ export interface DialSettings {
   readonly greeting: Greeting;
   /** The relay of each node that is not reached directly. */
   readonly relays: ReadonlyMap<number, number>;
+  readonly distantPeers: ReadonlySet<number>;
 }
 
 export class StoreDialer {
   readonly #dialer: LinkDialer;
   readonly #open = new Map<Link, Route>();
+  readonly #port: MessagePort;
   #settings: DialSettings;
 
   /** The other end of `port` must already have been passed to `NodeLinks.shareDialSettings`. */
   constructor(port: MessagePort) {
     const first: { message: DialSettings } | undefined = receiveMessageOnPort(port);
     invariant(first !== undefined, 'store-dialer.settings-shared');
+    this.#port = port;
     this.#settings = first.message;
     this.#dialer = new LinkDialer(this.#settings.certificates, (node) =>
       this.#settings.addresses.get(node),
@@ -44,7 +48,9 @@ export class StoreDialer {
     this.#dialer.assertKnown(to);
     const route = { to, via: this.#getVia(to) };
     const socket = this.#dialer.connect(route);
-    const link = dialTlsLink(socket, { ...this.#settings.greeting, lane: 'gateway' });
+    const isQuiet = (): boolean => route.via === DIRECT && this.#settings.distantPeers.has(to);
+    const link = dialTlsLink(socket, { ...this.#settings.greeting, lane: 'gateway' }, { isQuiet });
+    socket.once('error', () => this.#port.postMessage(to));
     this.#open.set(link, route);
     socket.once('close', () => this.#open.delete(link));
     return link;

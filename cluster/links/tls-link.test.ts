@@ -6,6 +6,7 @@ import { describe, it } from 'mocha';
 import type { Link } from '../../core/link.ts';
 import { RECORD, SlabWriter, forEachRecord, holdPayload, type Slab } from '../../core/record.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
+import { LinkKeepalive, type NodeActivity } from './link-keepalive.ts';
 import { acceptTlsLink, dialTlsLink } from './tls-link.ts';
 
 const STEP_MS = 40;
@@ -18,11 +19,13 @@ function send(link: Link, byte = 0): void {
 }
 
 /** Both ends of a Link over a stream pair, on a virtual clock. */
-async function connect(needsHeartbeats?: () => boolean) {
-  const clock = new VirtualTime();
+async function connect(
+  needsHeartbeats?: () => boolean,
+  { isQuiet = (): boolean => false, clock = new VirtualTime() } = {},
+) {
   const time = { clock, timers: clock };
   const state = { controlFrames: 0, isClosed: false, received: [] as Slab[] };
-  const node = { heardMs: -Infinity };
+  const node: NodeActivity = { heardMs: -Infinity };
   const toSocket = (stream: Duplex): TLSSocket => {
     // Each chunk is one frame, and the first word of a control frame has its highest bit set.
     stream.on('data', (frame: Buffer) => (state.controlFrames += frame.readUInt32LE(0) >>> 31));
@@ -37,7 +40,7 @@ async function connect(needsHeartbeats?: () => boolean) {
   const dialed = dialTlsLink(
     toSocket(near),
     {},
-    { time, ...(needsHeartbeats && { needsHeartbeats }) },
+    { time, isQuiet, ...(needsHeartbeats && { needsHeartbeats }) },
   );
   dialed.listen(events);
   const accepted = await new Promise<Link>((done) =>
@@ -63,8 +66,73 @@ async function connect(needsHeartbeats?: () => boolean) {
     return state.controlFrames / seconds;
   };
   const hearNode = (): void => void (node.heardMs = clock.monotonicMs());
-  return { dialed, accepted, state, run, hearNode, silenceDialer: () => near.cork() };
+  const suspectNode = (): void => void (node.suspectedMs = clock.monotonicMs());
+  return { suspectNode, dialed, accepted, state, run, hearNode, silenceDialer: () => near.cork() };
 }
+
+describe('a quiet TLS Link', () => {
+  async function connectQuiet(clock = new VirtualTime(), isQuiet = (): boolean => true) {
+    const link = await connect(undefined, { isQuiet, clock });
+    await link.run(6);
+    return link;
+  }
+
+  it('carries one ping and its answer every 15 seconds, for as long as it is quiet', async () => {
+    let isQuiet = true;
+    const { run, state } = await connectQuiet(undefined, () => isQuiet);
+    for (isQuiet of [true, false, true]) {
+      await run(6);
+      assert.deepEqual([await run(45), state.isClosed], [isQuiet ? 2 : 2 / 15, false]);
+    }
+  });
+
+  it('stays open while only one end sends data', async () => {
+    const { run, state, dialed, accepted } = await connectQuiet();
+    for (const end of [dialed, accepted]) await run(40, () => send(end));
+    assert.ok(!state.isClosed);
+  });
+
+  it('closes three seconds after unanswered data, and the other Links of the thread are then checked', async () => {
+    const clock = new VirtualTime();
+    const [used, idle] = [await connectQuiet(clock), await connectQuiet(clock)];
+    await used.run(5);
+    for (const link of [used, idle]) link.silenceDialer();
+    send(used.dialed);
+    await used.run(3);
+    assert.deepEqual([used.state.isClosed, idle.state.isClosed], [true, false]);
+    await used.run(4);
+    assert.ok(idle.state.isClosed);
+  });
+
+  it('closes after a challenge only if the dialing end is gone', async () => {
+    const { run, state, silenceDialer, suspectNode } = await connectQuiet();
+    suspectNode();
+    await run(11);
+    assert.ok(!state.isClosed);
+    silenceDialer();
+    suspectNode();
+    await run(4);
+    assert.ok(state.isClosed);
+  });
+
+  it('is never requested from an older node', () => {
+    const clock = new VirtualTime();
+    const values = new Set<number>();
+    const keepalive = new LinkKeepalive({
+      clock,
+      timers: clock,
+      needsHeartbeats: () => false,
+      isQuiet: () => true,
+      isConnecting: () => false,
+      isReading: () => true,
+      ping: (value) => values.add(value),
+      onTimeout: () => assert.fail(),
+    });
+    clock.every(1000, () => [keepalive.onReceived(1), keepalive.onPing(0)]);
+    clock.advanceSync(30_000);
+    assert.deepEqual([...values], [1]);
+  });
+});
 
 describe('a TLS Link', () => {
   it('carries two control frames per second when it is idle and belongs to a gateway', async () => {

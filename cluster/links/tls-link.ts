@@ -32,6 +32,8 @@ type FrameListener = (slab: Slab, bytes: number) => void;
 interface TransportOptions {
   /** Whether the router watches this Link closely. A dialed Link declines heartbeats by default. */
   readonly needsHeartbeats?: () => boolean;
+  /** Whether the Link may be quiet (link-keepalive.ts). */
+  readonly isQuiet?: () => boolean;
   readonly time?: KeepaliveTime;
 }
 
@@ -119,7 +121,7 @@ class TlsTransport implements FrameTransport {
   constructor(
     socket: TLSSocket,
     broken: (cause: unknown) => void,
-    { needsHeartbeats, time = REAL_TIME }: TransportOptions = {},
+    { needsHeartbeats, isQuiet, time = REAL_TIME }: TransportOptions = {},
   ) {
     this.#socket = socket;
     this.#onError = broken;
@@ -134,12 +136,14 @@ class TlsTransport implements FrameTransport {
     this.keepalive = new LinkKeepalive({
       ...time,
       needsHeartbeats,
+      isQuiet,
       isConnecting: () => socket.connecting,
       isReading: () => this.#onFrame !== undefined,
       ping: (value) => this.write(encodeControl(PING, value)),
       onTimeout: () => {
-        socket.destroy();
-        broken(new ParleyError('PING_TIMEOUT', 'the other node is not responding'));
+        const error = new ParleyError('PING_TIMEOUT', 'the other node is not responding');
+        socket.destroy(error);
+        broken(error);
       },
     });
   }

@@ -130,7 +130,7 @@ describe('a tunnel through another node', () => {
 
   it('carries the Links of a gateway thread to a distant node until the direct route is back', async () => {
     const { caller, proxy } = await createFixture();
-    caller.distantPeers = new Set([TARGET]);
+    caller.setDistantPeers(new Set([TARGET]));
     const { port1, port2 } = new MessageChannel();
     caller.shareDialSettings(port2);
     const dialer = new StoreDialer(port1);

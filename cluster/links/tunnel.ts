@@ -13,7 +13,7 @@ import { parseHost, parsePort } from '../../platform/config/node-address.ts';
 export const TUNNEL_PROTOCOL = 'parley-tunnel/1';
 
 const TUNNELS_MAX = 1024;
-/** Both ends of a Link send pings, so a tunnel that is idle for this long is broken. */
+/** A relayed Link is never quiet, so a tunnel that is idle for this long is broken. */
 const IDLE_MS_MAX = 5000;
 
 interface TunnelOptions {

@@ -159,7 +159,9 @@ export class ClusterLinks {
 
   #updateDistantPeers(): Promise<void> {
     const { config, membership } = this.#options;
-    return this.#calls.setDistantPeers(findDistantPeers(membership.map, config.nodeId));
+    return this.#calls.setDistantPeers(
+      findDistantPeers(membership.map, config.nodeId, config.scopedRoutesNodesMin),
+    );
   }
 
   async #startFence(cluster: Cluster): Promise<void> {

@@ -1,15 +1,16 @@
-import { getBrokers, type ClusterMap } from '../../broker/placement/cluster-map.ts';
+import type { ClusterMap } from '../../broker/placement/cluster-map.ts';
+import { findRaftPeers, isQuiet } from '../../broker/runtime/peers/near-peers.ts';
 
 /** In a smaller cluster, heartbeats between all nodes cost little. */
 export const DISTANT_BROKERS_MIN = 17;
 
-/** Returns the nodes whose routes are watched without heartbeats: in a large cluster, those that share no shard with `node`. */
+/** Returns the nodes to which Links are quiet: in a large cluster, those that share no shard with `node`. */
 export function findDistantPeers(
   map: Pick<ClusterMap, 'members' | 'placement'> | undefined,
   node: number,
+  brokersMin: number = DISTANT_BROKERS_MIN,
 ): ReadonlySet<number> {
-  if (map === undefined || getBrokers(map.members).length < DISTANT_BROKERS_MIN) return new Set();
-  const shared = map.placement.filter((replicas) => replicas.some((id) => id === node));
-  const near = new Set([node, ...shared.flat()]);
+  if (map === undefined || !isQuiet(map, brokersMin)) return new Set();
+  const near = new Set([node, ...findRaftPeers(map, node)]);
   return new Set(map.members.map(({ id }) => id).filter((id) => !near.has(id)));
 }

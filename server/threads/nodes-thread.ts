@@ -134,7 +134,7 @@ class NodesThread implements NodesCalls {
   }
 
   async setDistantPeers(nodes: ReadonlySet<number>): Promise<void> {
-    if (this.#links !== undefined) this.#links.distantPeers = nodes;
+    this.#links?.setDistantPeers(nodes);
   }
 
   async shareDialSettings(port: MessagePort): Promise<void> {

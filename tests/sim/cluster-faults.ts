@@ -107,7 +107,7 @@ export class ClusterFaults {
     );
     const ways = cluster.network.silence(node);
     here.after(Math.min(ms, KEEPALIVE_MS), () => {
-      for (const link of [...links, ...ways]) link?.cut();
+      for (const link of [...links, ...ways]) link?.timeOut();
     });
     startLater(ms, node);
     return true;

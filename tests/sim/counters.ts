@@ -9,6 +9,9 @@ export interface Counters {
   failedDials: number;
   /** Dials through a third node. */
   relayedDials: number;
+  /** Pings and timeouts on Links between nodes without a common shard, in clusters with quiet Links. */
+  distantPings: number;
+  distantTimeouts: number;
   /** The number of times that a live connection had to check whether it had missed anything. */
   resyncs: number;
   /** Connections that a gateway closed. Sockets that a fault breaks are not included. */
@@ -22,6 +25,8 @@ export function createCounters(): Counters {
     dials: 0,
     failedDials: 0,
     relayedDials: 0,
+    distantPings: 0,
+    distantTimeouts: 0,
     resyncs: 0,
     closedConnections: 0,
   };
@@ -41,6 +46,7 @@ export function formatCounters(counts: ReadonlyMap<string, number>): string {
     `${get('gatewayRecords')} gateway records`,
     `${get('peerRecords')} peer records`,
     `${get('dials')} dials (${get('failedDials')} failed, ${get('relayedDials')} relayed)`,
+    `${get('distantPings')} pings and ${get('distantTimeouts')} timeouts between distant nodes`,
     `${get('resyncs')} resyncs`,
     `${get('closedConnections')} closed connections`,
   ].join(', ');

@@ -8,6 +8,7 @@
 import { ParleyError } from '../../core/errors.ts';
 import type { Link, LinkEvents } from '../../core/link.ts';
 import { forEachRecord, Slab } from '../../core/record.ts';
+import { LinkKeepalive } from '../../cluster/links/link-keepalive.ts';
 import type { RouteEvents } from '../../cluster/links/link-router.ts';
 import type { SimRandom } from './sim-random.ts';
 import type { Scope } from './virtual-time.ts';
@@ -24,6 +25,16 @@ export interface LinkSettings {
   readonly copySlab?: ((slab: Slab) => ArrayBuffer) | undefined;
   /** If true, the Link is between machines, so consumed slabs are not returned for reuse. */
   readonly isRemote?: boolean;
+  /** If set, both ends run the production keepalive. Otherwise, the network simulates heartbeats and timeouts. */
+  readonly keepalive?: KeepaliveSettings | undefined;
+}
+
+export interface KeepaliveSettings {
+  readonly isDistant: () => boolean;
+  readonly isDirect: boolean;
+  readonly onPing: () => void;
+  /** Called when the dialling end times out. */
+  readonly onTimeout: () => void;
 }
 
 export class VirtualLink implements Link {
@@ -36,6 +47,7 @@ export class VirtualLink implements Link {
   readonly #unsent: { readonly buffer: ArrayBuffer; readonly size: number }[] = [];
   #other: VirtualLink | undefined;
   #events: LinkEvents | undefined;
+  #keepalive: LinkKeepalive | undefined;
   #isClosed = false;
   #inFlight = 0;
   /** Credits that are on their way back from another machine. Stores check whether there is capacity, but never wait for it. */
@@ -57,7 +69,38 @@ export class VirtualLink implements Link {
     other.#other = this;
     this.#other = other;
     for (const { buffer, size } of this.#unsent.splice(0)) this.#transmit(other, buffer, size);
+    this.#startKeepalive(other)?.announceNeed();
+    other.#startKeepalive(this)?.startHeartbeats();
     return other;
+  }
+
+  #startKeepalive(other: VirtualLink): LinkKeepalive | undefined {
+    const { keepalive } = this.#settings;
+    if (keepalive === undefined) return undefined;
+    const isDialer = this.#route !== undefined;
+    return (this.#keepalive = new LinkKeepalive({
+      clock: this.#scope,
+      timers: this.#scope,
+      needsHeartbeats: isDialer ? () => !keepalive.isDistant() : undefined,
+      isQuiet: () => keepalive.isDirect,
+      // The network has already simulated the handshake, so its longer timeout does not apply.
+      isConnecting: () => true,
+      isReading: () => true,
+      ping: (value) => {
+        if (this.#isClosed) return;
+        keepalive.onPing();
+        this.#deliver(other, () => other.#keepalive?.onPing(value));
+      },
+      onTimeout: () => {
+        if (isDialer) keepalive.onTimeout();
+        this.close(new ParleyError('PING_TIMEOUT', 'the other node is not responding'));
+      },
+    }));
+  }
+
+  /** Breaks a Link whose peer has been unreachable for the keepalive time, unless its own keepalive must detect that. */
+  timeOut(): void {
+    if (this.#settings.keepalive?.isDirect !== true) this.cut();
   }
 
   get isOver(): boolean {
@@ -99,6 +142,11 @@ export class VirtualLink implements Link {
   }
 
   #transmit(other: VirtualLink, buffer: ArrayBuffer, size: number): void {
+    this.#deliver(other, () => other.#arrive(new Slab(buffer), this, size));
+  }
+
+  #deliver(other: VirtualLink, arrive: () => void): void {
+    this.#keepalive?.onSent();
     const { random, latencyMs, delayMaxMs } = this.#settings;
     const atMs = Math.max(
       this.#scope.globalMs + latencyMs + random.delay(0.01, delayMaxMs),
@@ -107,7 +155,12 @@ export class VirtualLink implements Link {
     );
     this.#lastAtMs = atMs;
     // Scheduled on the receiver's loop, so nothing is delivered if the receiver is dead.
-    other.#scope.at(atMs, () => other.#arrive(new Slab(buffer), this, size));
+    other.#scope.at(atMs, () => {
+      if (other.#isClosed) return;
+      other.#keepalive?.onReceived(1);
+      other.#route?.onData();
+      arrive();
+    });
   }
 
   recycle(slab: Slab): void {
@@ -159,8 +212,6 @@ export class VirtualLink implements Link {
   }
 
   #arrive(slab: Slab, from: VirtualLink, size: number): void {
-    if (this.#isClosed) return;
-    this.#route?.onData();
     if (this.#events === undefined) this.#waiting.push(slab);
     else this.#events.onSlab(slab);
     if (from.#isClosed || from.#scope.isDead) return;
@@ -190,6 +241,7 @@ export class VirtualLink implements Link {
   }
 
   #reportClosed(reason: ParleyError | undefined): void {
+    this.#keepalive?.stop();
     this.#route?.onClose();
     this.#events?.closed(reason);
   }

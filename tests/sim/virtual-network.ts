@@ -2,6 +2,8 @@
  * The network between the nodes. Each process dials through the production LinkRouter, so a Link runs either directly
  * or through a third node. This file simulates the sockets below the router (cluster/links/node-links.ts).
  */
+import type { ClusterMap } from '../../broker/placement/cluster-map.ts';
+import { findDistantPeers } from '../../cluster/membership/distant-peers.ts';
 import { ParleyError } from '../../core/errors.ts';
 import {
   DIRECT,
@@ -12,7 +14,7 @@ import {
 } from '../../cluster/links/link-router.ts';
 import type { Counters } from './counters.ts';
 import { getRegion } from './regions.ts';
-import { VirtualLink } from './virtual-link.ts';
+import { VirtualLink, type KeepaliveSettings } from './virtual-link.ts';
 import type { VirtualNode, VirtualNodeOptions } from './virtual-node.ts';
 import type { Scope } from './virtual-time.ts';
 
@@ -57,6 +59,10 @@ export class VirtualNetwork {
   readonly #nodes: readonly VirtualNode[];
   readonly #counters: Counters;
   readonly #callers = new Map<Scope, CallerState>();
+  readonly #distant = new Map<
+    VirtualNode,
+    { readonly map: ClusterMap | undefined; readonly peers: ReadonlySet<number> }
+  >();
   #links: NodeLink[] = [];
   /** Node pairs for which traffic from the first node to the second is blocked. */
   readonly #closed = new Map<string, number>();
@@ -91,9 +97,21 @@ export class VirtualNetwork {
       throw new ParleyError('SHARD_UNAVAILABLE', `node ${replica} is not a member of the cluster`);
     return router.dial(replica, (via, events) => {
       const hops = this.#getHops(caller.node, { to: replica, via });
-      const link = this.#createLink(caller, to, hops, events);
+      const isDistant = (): boolean => this.isDistant(caller.node, replica);
+      const keepalive = this.#canBeQuiet
+        ? {
+            isDistant,
+            isDirect: via === DIRECT,
+            onPing: () => void (this.#counters.distantPings += Number(isDistant())),
+            onTimeout: () => {
+              this.#counters.distantTimeouts += Number(isDistant());
+              router.suspect(replica);
+            },
+          }
+        : undefined;
+      const link = this.#createLink(caller, to, hops, { events, keepalive });
       if (via !== DIRECT) this.#counters.relayedDials++;
-      links.add(link);
+      if (keepalive === undefined) links.add(link);
       // Scanning on every dial would dominate the startup of a large cluster.
       if (this.#links.length < SCANNED_LINKS_MAX || this.#links.length % SCANNED_LINKS_MAX === 0)
         this.#links = this.#links.filter((one) => !one.link.isOver);
@@ -103,6 +121,23 @@ export class VirtualNetwork {
       });
       return link;
     });
+  }
+
+  /** Whether the Links that the node dials to the replica should be quiet. */
+  isDistant(node: VirtualNode, replica: number): boolean {
+    const { map } = node;
+    let known = this.#distant.get(node);
+    if (known === undefined || known.map !== map) {
+      const { scopedRoutesNodesMin } = this.#options.settings.connection;
+      known = { map, peers: findDistantPeers(map, node.replica, scopedRoutesNodesMin) };
+      this.#distant.set(node, known);
+    }
+    return known.peers.has(replica);
+  }
+
+  get #canBeQuiet(): boolean {
+    const { usesMap, connection } = this.#options.settings;
+    return usesMap && this.#nodes.length >= connection.scopedRoutesNodesMin;
   }
 
   /** The number of open Links between nodes. */
@@ -126,7 +161,7 @@ export class VirtualNetwork {
       if (hops.some(([a, b]) => a === from && b === to)) link.stall(ms);
       else if (hops.some(([a, b]) => a === to && b === from)) link.stallInbound(ms);
       else continue;
-      if (ms > KEEPALIVE_MS) this.#here.after(KEEPALIVE_MS, () => link.cut());
+      if (ms > KEEPALIVE_MS) this.#here.after(KEEPALIVE_MS, () => link.timeOut());
     }
   }
 
@@ -160,6 +195,7 @@ export class VirtualNetwork {
       getOthers: () => getMembers().filter((id) => id !== node.replica),
       probe: (route, timeoutMs, done) =>
         this.#shakeHands(scope, this.#getHops(node, route), timeoutMs, done),
+      isDistant: (replica) => this.isDistant(node, replica),
       clock: scope,
       timers: scope,
       log: this.#options.log,
@@ -209,7 +245,7 @@ export class VirtualNetwork {
     { scope, role }: Caller,
     to: VirtualNode,
     hops: readonly Hop[],
-    events?: RouteEvents,
+    { events, keepalive }: { events?: RouteEvents; keepalive?: KeepaliveSettings | undefined } = {},
   ): VirtualLink {
     const counters = this.#counters;
     const { settings } = this.#options;
@@ -220,6 +256,7 @@ export class VirtualNetwork {
       latencyMs: this.#getLatencyMs(hops),
       delayMaxMs: settings.linkDelayMaxMs,
       isRemote: role === 'peer' || settings.copySlab !== undefined,
+      keepalive,
       copySlab: settings.copySlab,
       onRecord: role === 'peer' ? () => counters.peerRecords++ : () => counters.gatewayRecords++,
     };

@@ -66,6 +66,9 @@ interface GatewayLinkOptions {
   readonly onCommand: (bytes: Uint8Array, from: Responder, request: number) => void;
   readonly onTyping: (conversation: Uint8Array, user: Uint8Array, state: number) => void;
   readonly onDeviceReport?: (request: number, report: Uint8Array) => void;
+  /** Called when the gateway announces that it accepts `mapVersion`. */
+  readonly onMapVersions?: () => void;
+  readonly onMapRequest?: () => void;
   readonly onClose: (link: GatewayLink) => void;
   /** Returns the term in which the store leads the shard, or 0 if it is not the leader. */
   readonly getLeaderTerm: (shard: number) => number;
@@ -205,7 +208,10 @@ export class GatewayLink implements Outlet, Responder {
         onTyping(idAt(slab, at), payload.subarray(0, 16), payload[16] ?? 0);
         return;
       }
+      case RECORD.mapRequest:
+        return this.#options.onMapRequest?.();
       case RECORD.routes:
+        if (flagsAt(slab, at) === ROUTES_FLAG.mapVersions) return this.#options.onMapVersions?.();
         if (flagsAt(slab, at) === ROUTES_FLAG.deferral)
           this.out.setDeferral(countAt(slab, at) === 1 ? this.#options.timers : undefined);
         if ((extraAt(slab, at) & ROUTES_FEATURE.relays) !== 0) this.takesRelays = true;

@@ -3,7 +3,7 @@ import type { Clock, Timers } from '../../../core/clock.ts';
 import type { Link } from '../../../core/link.ts';
 import type { Logger } from '../../../core/observe.ts';
 import { RELAY_QUERY } from '../../../core/query.ts';
-import { RECORD } from '../../../core/record.ts';
+import { RECORD, type RecordHeader } from '../../../core/record.ts';
 import type { Planner } from '../../fanout/planner.ts';
 import { Replay } from '../../fanout/replay.ts';
 import { Routes } from '../../fanout/routes.ts';
@@ -13,6 +13,7 @@ import type { Responder } from '../commands/pending-responses.ts';
 import { REJECTIONS } from '../commands/rejections.ts';
 import type { StoreBudget } from '../commands/store-budget.ts';
 import type { QueryHandler } from '../contract.ts';
+import { isQuiet } from '../peers/near-peers.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import { GatewayLink } from './gateway-link.ts';
 import type { GroupCounts } from './group-counts.ts';
@@ -21,6 +22,8 @@ import { sameBytes } from '../../../core/bytes.ts';
 
 interface GatewaysOptions {
   readonly map: ShardMap;
+  /** From this many brokers on, gateways receive the map's version instead of the map. */
+  readonly quietBrokersMin: number | undefined;
   readonly budget: StoreBudget;
   readonly log: Logger;
   readonly clock: Clock;
@@ -41,6 +44,15 @@ interface RecoveredStore {
 /** With scoped routes, Links take turns to receive progress. Resumes then repeat more, and journal consumers wake later. */
 export const PROGRESS_LINKS_MAX = 16;
 
+/** A gateway that has not announced ROUTES_FLAG.mapVersions within this time is older, and needs the whole map. */
+const ANNOUNCE_MS = 1000;
+
+interface EncodedMap {
+  readonly map: ClusterMap;
+  readonly header: RecordHeader;
+  readonly payload: Uint8Array;
+}
+
 export class Gateways {
   readonly routes: Routes = new Routes();
   readonly links: Set<GatewayLink> = new Set();
@@ -48,6 +60,10 @@ export class Gateways {
   readonly #relay: UserRelay;
   #store: RecoveredStore | undefined;
   #isClosed = false;
+  #clusterMap: ClusterMap | undefined;
+  #encoded: EncodedMap | undefined;
+  /** The Links whose gateways fetch the map. */
+  readonly #fetching = new WeakSet<GatewayLink>();
   readonly #initialShards: number;
   #progressRounds = 0;
   /** Undefined after a leadership change, until the list is needed again. */
@@ -74,6 +90,8 @@ export class Gateways {
     // When the gateway retries, it will connect to this store's replacement.
     if (this.#isClosed) return link.close();
     const { budget, log, schedule, submit } = this.#options;
+    this.#clusterMap = clusterMap;
+    const isMapDelayed = this.#isQuiet;
     let replay: Replay | undefined;
     const gateway: GatewayLink = new GatewayLink({
       link,
@@ -94,6 +112,11 @@ export class Gateways {
       onCommand: submit,
       onTyping: (conversation, user, state) => this.#handleTyping(conversation, user, state),
       onDeviceReport: (request, report) => this.#relay.onReport(gateway, request, report),
+      onMapVersions: () => {
+        this.#fetching.add(gateway);
+        if (isMapDelayed) this.#announceMap([gateway]);
+      },
+      onMapRequest: () => this.#writeMap(gateway),
       onClose: (ended) => {
         this.links.delete(ended);
         this.#relay.onGatewayClose(ended);
@@ -114,7 +137,10 @@ export class Gateways {
     this.links.add(gateway);
     this.sendShardCount([gateway]);
     gateway.listen();
-    if (clusterMap !== undefined) this.sendMap(clusterMap, [gateway]);
+    if (!isMapDelayed) return this.#writeMap(gateway);
+    this.#options.timers.after(ANNOUNCE_MS, () => {
+      if (this.links.has(gateway) && !this.#fetching.has(gateway)) this.#writeMap(gateway);
+    });
   }
 
   sendShardCount(links: Iterable<GatewayLink> = this.links): void {
@@ -123,11 +149,37 @@ export class Gateways {
     for (const link of links) link.out.begin({ kind: RECORD.shardCount, extra: shards }, 0);
   }
 
-  sendMap(map: ClusterMap, links: Iterable<GatewayLink> = this.links): void {
+  sendMap(map: ClusterMap): void {
+    this.#clusterMap = map;
+    this.#announceMap(this.links);
+  }
+
+  get #isQuiet(): boolean {
+    return (
+      this.#clusterMap !== undefined && isQuiet(this.#clusterMap, this.#options.quietBrokersMin)
+    );
+  }
+
+  #announceMap(links: Iterable<GatewayLink>): void {
+    const sendsVersion = this.#isQuiet;
+    const header = { kind: RECORD.mapVersion, position: this.#clusterMap?.version ?? 0 };
+    for (const link of links)
+      if (sendsVersion && this.#fetching.has(link)) link.out.begin(header, 0);
+      else this.#writeMap(link);
+  }
+
+  #writeMap(link: GatewayLink): void {
+    const map = this.#clusterMap;
+    if (map === undefined) return;
+    if (this.#encoded?.map !== map) this.#encoded = this.#encodeMap(map);
+    link.out.write(this.#encoded.header, this.#encoded.payload);
+  }
+
+  #encodeMap(map: ClusterMap): EncodedMap {
     const brokers = getBrokers(map.members);
     const header = { kind: RECORD.clusterMap, position: map.version, count: brokers.length };
     const payload = Uint8Array.from([...brokers, ...encodeClusterMap(map)]);
-    for (const link of links) link.out.write(header, payload);
+    return { map, header, payload };
   }
 
   /** Called when the store gains or loses leadership of the shard. */

@@ -191,7 +191,7 @@ export class RaftShardLog implements ShardLog {
   retire(): void {
     const { leader, term } = this.#raft;
     // A term without a leader may be ahead of the real leader's term, and would hide its announcements.
-    if (!this.#isPassive && leader !== 0) this.#knownLeader = { leader, term };
+    if (!this.#isPassive && leader !== 0) this.recordLeader(leader, term);
     this.#isRetired = true;
     this.#isPassive = true;
   }

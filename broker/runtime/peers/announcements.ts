@@ -13,6 +13,7 @@ export interface PlacementRecord {
   readonly shard: number;
   readonly position: number;
   readonly extra: number;
+  readonly count?: number;
 }
 
 /** An announcement counts as current for this many checks. */
@@ -40,19 +41,22 @@ export class Announcements {
   readonly #nodes = new Map<ReplicaId, { readonly checksum: number; readonly check: number }>();
   readonly #shards = new Map<number, { term: number; progress: number; check: number }>();
   #checks = 0;
+  /** The last check at which this store declined some announcements. */
+  #partialCheck = 0;
 
   constructor(replica: ReplicaId) {
     this.#replica = replica;
   }
 
   /** Called once per second. */
-  tick(): void {
+  tick(listensToAll: boolean): void {
     this.#checks++;
+    if (!listensToAll) this.#partialCheck = this.#checks;
   }
 
-  /** Whether this store has been running long enough to have heard from every store that is up. */
+  /** Whether this store has been listening long enough to have heard from every store that is up. */
   get isComplete(): boolean {
-    return this.#checks > FRESH_CHECKS;
+    return this.#checks - this.#partialCheck > FRESH_CHECKS;
   }
 
   record({ peer, flags, shard, position, extra }: PlacementRecord): void {
@@ -63,6 +67,12 @@ export class Announcements {
       this.#shards.set(shard, { term: position, progress: extra, check });
   }
 
+  /** Whether the node has never announced itself, although this store has been running for long enough. */
+  isUnheard(node: ReplicaId): boolean {
+    return this.#checks > FRESH_CHECKS && !this.#nodes.has(node);
+  }
+
+  /** Reliable only while `isComplete` is true. */
   isUp(node: ReplicaId): boolean {
     return node === this.#replica || this.#isFresh(this.#nodes.get(node));
   }

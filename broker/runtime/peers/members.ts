@@ -23,9 +23,11 @@ import {
   unpackVersion,
   type PlacementRecord,
 } from './announcements.ts';
+import { Audience } from './audience.ts';
 import type { LeaderPreferences } from './leader-preferences.ts';
 import { coordinate } from './map-coordinator.ts';
 import type { MapReplica } from './map-replica.ts';
+import { isQuiet, NearPeers } from './near-peers.ts';
 
 export class Members {
   readonly #options: StoreOptions;
@@ -34,20 +36,33 @@ export class Members {
   readonly #heard: Announcements;
   readonly #placementChecksum: number;
   readonly #listChecksum: number;
+  readonly audience: Audience;
+  /** Undefined in a small cluster. */
+  #near: NearPeers | undefined;
 
   constructor(options: StoreOptions, maps: MapReplica, send: (record: PlacementRecord) => void) {
     this.#options = options;
     this.#maps = maps;
     this.#send = send;
+    this.audience = new Audience(options.replica);
     this.#heard = new Announcements(options.replica);
     this.#placementChecksum = crc32(JSON.stringify(maps.listPlacement));
     this.#listChecksum = options.cluster === undefined ? 0 : getListChecksum(options.cluster.list);
   }
 
-  onAnnouncement(record: PlacementRecord): void {
+  /** The peers whose clocks this store compares with its own. */
+  get clockPeers(): readonly ReplicaId[] {
+    return this.#near === undefined ? this.#maps.peers : [...this.#near.peers];
+  }
+
+  /** Returns true if the peer has started to listen again, and should not have to wait for the next `check`. */
+  onAnnouncement(record: PlacementRecord): boolean {
+    const { peer, flags, position: version, count } = record;
     this.#heard.record(record);
-    if (record.flags === LEADERS_FLAG.places)
-      this.#maps.onPeerVersion(record.peer, record.position);
+    if (flags !== LEADERS_FLAG.places) return false;
+    // A restarted store announces its old version to all, and must not receive a map from each.
+    if (this.audience.needs(peer)) this.#maps.onPeerVersion(peer, version);
+    return this.audience.recordReceived(peer, count === 1);
   }
 
   /**
@@ -60,28 +75,49 @@ export class Members {
     return this.#maps.map === undefined || unpackVersion(extra) === this.#version;
   }
 
-  /** Called once per second. */
-  check(units: readonly ShardUnit[], preferences: LeaderPreferences): void {
+  /** Called once per second. Returns the peers that were sent an announcement. */
+  check(units: readonly ShardUnit[], preferences: LeaderPreferences): readonly ReplicaId[] {
     const [options, maps, heard] = [this.#options, this.#maps, this.#heard];
-    heard.tick();
     maps.readStored();
+    const { map, peers } = maps;
+    if (map === undefined || !isQuiet(map, options.limits.scopedRoutesNodesMin))
+      this.#near = undefined;
+    else if (this.#near?.map !== map) this.#near = new NearPeers(map, options.replica);
+    const needed = this.#near?.findNeeded(units);
+    heard.tick(needed === undefined);
     const checksum = this.#checksum;
-    const own = { flags: LEADERS_FLAG.places, shard: 0, position: this.#version, extra: checksum };
-    for (const peer of maps.peers) {
-      this.#send({ ...own, peer });
-      // A peer whose map predates this store does not announce itself here, and the brokers that it knows may be gone.
-      if (heard.isComplete && !heard.isUp(peer)) maps.onPeerVersion(peer, 0);
-    }
+    // A peer whose map predates this store does not announce itself here, and the brokers that it knows may be gone.
+    for (const peer of needed ?? peers)
+      if (
+        peer !== options.replica &&
+        (heard.isComplete ? !heard.isUp(peer) : heard.isUnheard(peer))
+      )
+        maps.onPeerVersion(peer, 0);
     const isDisputed = maps.map === undefined && heard.isDisputed(maps.peers, checksum);
     for (const unit of units) {
       if (!unit.shard.isServing) continue;
       const mayChange = !isDisputed || this.#hasLostVoter(unit);
       if (mayChange && !isSplitPending(unit, units)) this.#reconcile(unit);
-      this.announceLeader(unit);
     }
+    const audience = this.audience.tick(peers, needed);
+    this.announce(units, audience);
     const settings = units[0]?.machine.settings;
     if (settings !== undefined)
       coordinate({ options, maps, heard, preferences, checksum, settings });
+    return audience;
+  }
+
+  /** Announces this store's map version and all shards that it leads. */
+  announce(units: readonly ShardUnit[], peers: readonly ReplicaId[]): void {
+    const own = {
+      flags: LEADERS_FLAG.places,
+      shard: 0,
+      position: this.#version,
+      extra: this.#checksum,
+    };
+    for (const peer of peers)
+      this.#send({ ...own, peer, count: Number(this.audience.recordSent(peer)) });
+    for (const unit of units) if (unit.shard.isServing) this.announceLeader(unit, peers);
   }
 
   /**
@@ -96,8 +132,11 @@ export class Members {
         yield [shard, place.find((node) => node !== replica) ?? replica];
   }
 
-  /** Announces the shard's leader and its progress to all other stores, including those without a replica. */
-  announceLeader({ shard: { shard }, log }: ShardUnit): void {
+  /** Announces the shard's leader and its progress, by default to all other stores, including those without a replica. */
+  announceLeader(
+    { shard: { shard }, log }: ShardUnit,
+    peers: readonly ReplicaId[] = this.#maps.peers,
+  ): void {
     const place = this.#getPlacement(shard);
     const isSettled = [log.status.configuration, log.appliedConfiguration].every(
       (one) => one.outgoing.length === 0 && computeNextStep(one, place) === undefined,
@@ -106,7 +145,7 @@ export class Members {
     const record = { flags: LEADERS_FLAG.leads, shard, position: log.leaderTerm, extra };
     this.#heard.record({ ...record, peer: this.#options.replica });
     const isAgreed = this.#isAgreed;
-    for (const peer of this.#maps.peers) {
+    for (const peer of peers) {
       const isKept = !isAgreed || place.includes(peer) || log.hasMember(peer);
       this.#send({ ...record, peer, flags: isKept ? record.flags : LEADERS_FLAG.leadsWithoutYou });
     }

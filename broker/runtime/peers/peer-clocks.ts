@@ -1,6 +1,6 @@
 /**
- * Compares this node's clock with the other nodes' clocks. Each node broadcasts its time every second, and the
- * majority's time is considered correct.
+ * Compares this node's clock with the other nodes' clocks. Each node sends its time every second, and the
+ * majority's time is considered correct. In a large cluster, only the near peers count.
  */
 import type { Clock } from '../../../core/clock.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
@@ -8,8 +8,8 @@ import type { Logger } from '../../../core/observe.ts';
 
 export interface PeerClocksOptions {
   readonly replica: ReplicaId;
-  /** The number of nodes, including this one. */
-  readonly countNodes: () => number;
+  /** Lists the other nodes whose clocks count. */
+  readonly listPeers: () => readonly ReplicaId[];
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -44,7 +44,8 @@ export class PeerClocks {
 
   addSample(from: ReplicaId, wallMs: number): void {
     const atMs = this.#options.clock.monotonicMs();
-    const { offsets } = this.#samples.get(from) ?? { offsets: [] };
+    const last = this.#samples.get(from);
+    const offsets = last !== undefined && atMs - last.atMs < FRESH_MS ? last.offsets : [];
     this.#samples.set(from, { atMs, offsets: [wallMs - atMs, ...offsets].slice(0, SAMPLES_MAX) });
   }
 
@@ -55,24 +56,29 @@ export class PeerClocks {
 
   /** Whether a majority of nodes, including this one, have reported their time in the last few seconds. */
   get hearsMost(): boolean {
-    const { clock, countNodes } = this.#options;
-    const nowMs = clock.monotonicMs();
-    const recent = [...this.#samples.values()].filter(({ atMs }) => nowMs - atMs < THERE_MS);
-    return (recent.length + 1) * 2 > countNodes();
+    const peers = this.#options.listPeers();
+    return (this.#listSamples(peers, THERE_MS).length + 1) * 2 > peers.length + 1;
   }
 
   /** Checks this clock against the recent samples. */
   check(): void {
-    const { clock, countNodes } = this.#options;
+    const { clock, listPeers } = this.#options;
+    const peers = listPeers();
     const atMs = clock.monotonicMs();
     const own = clock.nowMs() - atMs;
-    const others = [...this.#samples.values()].filter((one) => atMs - one.atMs < FRESH_MS);
+    const others = this.#listSamples(peers, FRESH_MS);
     const aheadMs = others.map(({ offsets }) => own - Math.max(...offsets));
     const alike = aheadMs.filter((ms) => Math.abs(ms) <= CLOCKS_DIFFER_MS).length + 1;
-    this.isRight = alike * 2 > countNodes();
+    this.isRight = alike * 2 > peers.length + 1;
     const medianMs = median([0, ...aheadMs]);
     this.isOff = Math.abs(medianMs) > CLOCKS_DIFFER_MS;
     if (alike <= others.length && !this.isRight) this.#warn(medianMs, atMs);
+  }
+
+  #listSamples(peers: readonly ReplicaId[], ageMsMax: number): ClockSamples[] {
+    const nowMs = this.#options.clock.monotonicMs();
+    const samples = peers.flatMap((peer) => this.#samples.get(peer) ?? []);
+    return samples.filter(({ atMs }) => nowMs - atMs < ageMsMax);
   }
 
   #warn(aheadMs: number, atMs: number): void {

@@ -27,6 +27,8 @@ export interface PeerLinksOptions {
   readonly connect: (replica: ReplicaId, lane: PeerLane) => Link;
   readonly timers: Timers;
   readonly log: Logger;
+  /** Called for each new Link that carries Raft messages. */
+  readonly onDial: (replica: ReplicaId) => void;
   /** Called when a replica's store has stopped or is unreachable. */
   readonly onLost: (replica: ReplicaId) => void;
 }
@@ -93,9 +95,9 @@ export class PeerLinks {
     if (payload !== undefined) toDataView(payload).setFloat64(0, checkpoint, true);
   }
 
-  sendPlacement({ peer, flags, shard, position, extra }: PlacementRecord): void {
+  sendPlacement({ peer, flags, shard, position, extra, count = 0 }: PlacementRecord): void {
     const { replica: handle } = this.#options;
-    const header = { kind: RECORD.leaders, shard, handle, flags, position, extra };
+    const header = { kind: RECORD.leaders, shard, handle, flags, position, extra, count };
     this.#getLink(peer, 'raft').write(header, NOTHING);
   }
 
@@ -105,9 +107,9 @@ export class PeerLinks {
   }
 
   /** Closes the Links to stores that are not among `peers` and that have not been used since the previous call. */
-  closeUnused(peers: readonly ReplicaId[]): void {
+  closeUnused(peers: ReadonlySet<ReplicaId>): void {
     for (const [name, link] of this.#links) {
-      if (this.#used.has(link) || peers.includes(Number.parseInt(name) as ReplicaId)) continue;
+      if (this.#used.has(link) || peers.has(Number.parseInt(name) as ReplicaId)) continue;
       this.#links.delete(name);
       link.stop();
     }
@@ -140,7 +142,7 @@ export class PeerLinks {
       this.#used.add(known);
       return known;
     }
-    const { connect, timers, log, onLost } = this.#options;
+    const { connect, timers, log, onDial, onLost } = this.#options;
     const link = new ReconnectingLink({
       to: `replica ${replica}`,
       connect: () => connect(replica, lane),
@@ -150,7 +152,9 @@ export class PeerLinks {
         this.#requests.receive(slab);
         link.recycle(slab);
       },
-      onConnect: () => undefined,
+      onConnect: () => {
+        if (lane === 'raft') onDial(replica);
+      },
       onDisconnect: () => {
         if (lane !== 'raft') return;
         onLost(replica);

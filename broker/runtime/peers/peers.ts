@@ -6,6 +6,7 @@ import type { ReplicaId } from '../../../core/ids.ts';
 import type { Link } from '../../../core/link.ts';
 import {
   RECORD,
+  countAt,
   forEachRecord,
   extraAt,
   flagsAt,
@@ -119,7 +120,7 @@ export class Peers {
     this.#preferences = new LeaderPreferences(options.clock);
     this.#clocks = new PeerClocks({
       replica,
-      countNodes: () => this.maps.peers.length + 1,
+      listPeers: () => this.#members.clockPeers,
       clock: options.clock,
       log,
     });
@@ -128,6 +129,7 @@ export class Peers {
       connect: connectPeer,
       timers,
       log,
+      onDial: (peer) => this.#members.audience.reset(peer),
       onLost: (peer) => this.#onLost(peer),
     });
     this.maps = new MapReplica(options, {
@@ -218,7 +220,7 @@ export class Peers {
     this.maps.readStored();
     this.#snapshots?.start();
     this.#reconcileTimer = this.#options.timers.every(ALIGN_MS, () => {
-      this.#members.check(this.#units, this.#preferences);
+      this.#sendTime(this.#members.check(this.#units, this.#preferences));
       for (const [shard, source] of this.#members.findLeaderless(this.#units))
         this.#transfers?.arrivals.onLeaderContact(shard, source);
       this.#compareClocks();
@@ -234,7 +236,7 @@ export class Peers {
         this.#declineShards();
       if (this.#preferences.leadsNothing) this.#giveUpLeadership();
       else this.#balancer.rebalance(this.#units, this.maps.placement, this.#preferences);
-      this.#links.closeUnused(this.maps.peers);
+      this.#links.closeUnused(new Set(this.maps.peers));
       this.#arm();
     });
   }
@@ -255,12 +257,14 @@ export class Peers {
     this.#preferences.isDiskLow = isLow;
   }
 
-  #compareClocks(): void {
+  #sendTime(peers: readonly ReplicaId[]): void {
     const { clock, settings, checkpoints } = this.#options;
-    const { peers } = this.maps;
-    if (peers.length === 0) return;
     for (const peer of peers)
       this.#links.sendTime(peer, clock.nowMs(), settings.featureLevel, checkpoints?.getOwn());
+  }
+
+  #compareClocks(): void {
+    if (this.maps.peers.length === 0) return;
     this.#clocks.check();
     this.#preferences.isClockOff = this.#clocks.isOff;
     this.#stamps?.setAgreement(this.#clocks.isRight);
@@ -272,7 +276,9 @@ export class Peers {
   }
 
   #declineShards(): void {
-    for (const peer of this.maps.peers) this.#links.sendPreference(peer, LEADERS_FLAG.drained);
+    for (const peer of this.maps.peers)
+      if (this.#members.audience.isListening(peer))
+        this.#links.sendPreference(peer, LEADERS_FLAG.drained);
   }
 
   /** Transfers leadership of one of this store's shards to another replica. Leadership then stays with that replica. */
@@ -422,6 +428,7 @@ export class Peers {
 
   #onLost(replica: ReplicaId): void {
     if (!this.#isStarted) return;
+    this.#members.audience.reset(replica);
     for (const { log } of this.#units) log.onDisconnect(replica);
     this.#arm();
   }
@@ -467,6 +474,7 @@ export class Peers {
         shard,
         position: positionAt(slab, at),
         extra: extraAt(slab, at),
+        count: countAt(slab, at),
       });
     else if (kind === RECORD.clusterMap) this.maps.adopt(decodeClusterMap(payload));
     else if (kind === RECORD.clock) this.#handleClock(at, slab);
@@ -515,7 +523,10 @@ export class Peers {
   #handlePlacement(record: PlacementRecord): void {
     const { peer, flags, shard, position: term } = record;
     this.#preferences.onAnnouncement(peer, flags, shard);
-    this.#members.onAnnouncement(record);
+    if (this.#members.onAnnouncement(record)) {
+      this.#members.announce(this.#units, [peer]);
+      this.#sendTime([peer]);
+    }
     const unit = this.#units[shard];
     const isLeader = flags === LEADERS_FLAG.leads || flags === LEADERS_FLAG.leadsWithoutYou;
     if (unit === undefined || !isLeader) return;

@@ -1,0 +1,75 @@
+/**
+ * Chooses the peers that receive this store's clock and leaders in each second. The receiver decides: a peer receives
+ * them until it declines them in its own announcement, which older versions never do. Stores therefore need not agree on
+ * the map or on the size of the cluster. A peer that has declined still receives them in rotation.
+ */
+import type { ReplicaId } from '../../../core/ids.ts';
+
+export const ROTATED_PEERS = 2;
+/** The length of a rotation among 17 brokers. A smaller cluster with a lowered threshold is just as quiet. */
+const ROTATION_TICKS_MIN = 8;
+
+interface PeerState {
+  /** Whether the peer declines announcements. Undefined until it announces itself. */
+  declines?: boolean;
+  /** Whether this store declined in its last announcement to the peer. Undefined until the first. */
+  isDeclined?: boolean;
+}
+
+export class Audience {
+  readonly #peers = new Map<ReplicaId, PeerState>();
+  #needed: ReadonlySet<ReplicaId> | undefined;
+  #ticks: number;
+
+  constructor(replica: ReplicaId) {
+    this.#ticks = replica;
+  }
+
+  /** Called once per second, with the peers that this store must hear from, or undefined for all. Returns the audience. */
+  tick(peers: readonly ReplicaId[], needed: ReadonlySet<ReplicaId> | undefined): ReplicaId[] {
+    this.#needed = needed;
+    this.#ticks++;
+    const period = Math.max(ROTATION_TICKS_MIN, Math.ceil(peers.length / ROTATED_PEERS));
+    return peers.filter(
+      (peer, i) =>
+        this.isListening(peer) ||
+        this.#getState(peer).isDeclined !== this.#canDecline(peer) ||
+        (i + this.#ticks) % period === 0,
+    );
+  }
+
+  needs(peer: ReplicaId): boolean {
+    return this.#needed?.has(peer) ?? true;
+  }
+
+  isListening(peer: ReplicaId): boolean {
+    return this.#peers.get(peer)?.declines !== true;
+  }
+
+  /** Records an announcement to the peer. Returns whether it declines the peer's announcements. */
+  recordSent(peer: ReplicaId): boolean {
+    return (this.#getState(peer).isDeclined = this.#canDecline(peer));
+  }
+
+  /** Returns true if the peer has just started to listen again. */
+  recordReceived(peer: ReplicaId, declines: boolean): boolean {
+    const wasListening = this.isListening(peer);
+    this.#getState(peer).declines = declines;
+    return !wasListening && !declines;
+  }
+
+  /** Called when the Link to the peer closes or opens. Records may have been lost, so both stores announce again. */
+  reset(peer: ReplicaId): void {
+    this.#peers.delete(peer);
+  }
+
+  #canDecline(peer: ReplicaId): boolean {
+    return !this.needs(peer) && this.#getState(peer).declines !== undefined;
+  }
+
+  #getState(peer: ReplicaId): PeerState {
+    let state = this.#peers.get(peer);
+    if (state === undefined) this.#peers.set(peer, (state = {}));
+    return state;
+  }
+}
