@@ -82,7 +82,7 @@ describe('a quiet TLS Link', () => {
     const { run, state } = await connectQuiet(undefined, () => isQuiet);
     for (isQuiet of [true, false, true]) {
       await run(6);
-      assert.deepEqual([await run(45), state.isClosed], [isQuiet ? 2 : 2 / 15, false]);
+      assert.deepEqual([await run(45), state.isClosed], [isQuiet ? 2 / 15 : 2, false]);
     }
   });
 

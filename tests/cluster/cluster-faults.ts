@@ -10,7 +10,8 @@ const LEVEL_DEADLINE_MS = 300_000;
 const TAKE_OVER_DEADLINE_MS = 60_000;
 const POLL_INTERVAL_MS = 500;
 /** The shard count of a new cluster. */
-const SHARDS = 16;
+/** The nodes inherit this variable. */
+const SHARDS = Number(process.env['PARLEY_SHARDS'] ?? 16);
 const IN_FLIGHT_ENTRIES = 50;
 const CATCH_UP_METRICS = [
   'parley_store_shards_led',

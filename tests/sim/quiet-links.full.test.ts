@@ -52,7 +52,12 @@ async function startWorld(nodes: number, scopedRoutesNodesMin = 2, shards = SHAR
 async function startChat() {
   const started = await startWorld(8);
   const { world, cluster, advance } = started;
-  const shard = 1;
+  const hasDistantLeader = (one: number): boolean =>
+    cluster.members.some((node) =>
+      cluster.network.isDistant(node, cluster.getLeader(one)?.replica ?? 0),
+    );
+  const shard =
+    cluster.shards.findLast(hasDistantLeader) ?? assert.fail(cluster.placement.join(' '));
   const leader = cluster.getLeader(shard) ?? assert.fail();
   const far =
     world.gateways.find(({ home }) => cluster.network.isDistant(home, leader.replica)) ??
@@ -118,9 +123,9 @@ describe('quiet Links', () => {
 
   it('let a store learn all leaders after a restart or the loss of its Links, and notice its wrong clock', async () => {
     const { world, cluster, advance } = await startWorld(8);
-    const isOutside = ({ replica }: VirtualNode): boolean =>
-      cluster.placement[0]?.includes(replica) === false;
-    const [node = assert.fail(), ahead = assert.fail()] = cluster.members.filter(isOutside);
+    const [node = assert.fail(), ahead = assert.fail()] = cluster.members
+      .filter((one) => one !== cluster.getLeader(0))
+      .toReversed();
     const listLeaders = () => cluster.shards.map((shard) => cluster.getLeader(shard)?.replica);
     for (const fail of [
       () => cluster.network.cutLinks(node),
