@@ -1,10 +1,6 @@
 /** The parts of admin.v1 that come from the cluster map. */
-import {
-  encodeClusterMap,
-  findMember,
-  type ClusterMap,
-  type MapChange,
-} from '../broker/placement/cluster-map.ts';
+import { findMember, type ClusterMap, type MapChange } from '../broker/placement/cluster-map.ts';
+import { encodeClusterMap } from '../broker/runtime/map-codec.ts';
 import { ParleyError } from '../core/errors.ts';
 import type { Fields } from '../proto/codec.ts';
 import type { ClusterNode } from '../proto/gen/parley/admin/v1/admin_pb.ts';

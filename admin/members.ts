@@ -5,6 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   getActiveBrokers,
+  isWideMap,
   type ClusterMap,
   type ListedNode,
 } from '../broker/placement/cluster-map.ts';
@@ -13,6 +14,7 @@ import { formatNodeList } from '../platform/config/node-lists.ts';
 import type { Membership } from '../cluster/membership/membership.ts';
 import type { Random } from '../core/clock.ts';
 import { ParleyError } from '../core/errors.ts';
+import { BYTE_NODE_ID_MAX, NODE_ID_MAX } from '../core/node-ids.ts';
 import type { Plain } from '../proto/codec.ts';
 import type * as pb from '../proto/gen/parley/admin/v1/admin_pb.ts';
 import { formatKey } from '../storage-engine/key-file.ts';
@@ -49,7 +51,6 @@ export interface MembersOptions {
 
 type Node = Plain<pb.ClusterNode>;
 
-const NODE_MAX = 255;
 /** Clients that are still connected after this many polls move when the node stops. */
 const DRAIN_POLLS_MAX = 30;
 const DRAIN_POLL_MS = 500;
@@ -215,24 +216,25 @@ export class Members implements MemberHandlers {
 
   /**
    * A removed machine that is added again gets its number back, so that its settings stay valid. Other machines get a
-   * new number if possible, because a machine that was off during its removal still uses the old one.
+   * new number if possible, because a machine that was off during its removal still uses the old one. A cluster
+   * takes its first number above 255 only when the lower ones are in use.
    */
   #chooseNodeNumber(address: string, role: ListedNode['role']): number {
     const { members, map } = this.#options.membership;
     const removed = map?.removed ?? [];
     const highest = Math.max(...[...members, ...removed].map(({ id }) => id));
-    const free = Array.from({ length: NODE_MAX }, (_, i) => i + 1).filter((number) =>
-      members.every(({ id }) => id !== number),
-    );
+    const used = new Set(members.map(({ id }) => id));
+    const free = Array.from({ length: NODE_ID_MAX }, (_, i) => i + 1).filter((id) => !used.has(id));
+    const newMax = map !== undefined && isWideMap(map) ? NODE_ID_MAX : BYTE_NODE_ID_MAX;
     const former = removed.findLast((one) => one.address === address && one.role === role);
     const node =
       free.find((number) => number === former?.id) ??
-      free.find((number) => number > highest) ??
+      free.find((number) => number > highest && number <= newMax) ??
       free[0];
-    if (node === undefined) throw badFieldError(`a cluster can have at most ${NODE_MAX} nodes`);
+    if (node === undefined) throw badFieldError(`a cluster can have at most ${NODE_ID_MAX} nodes`);
     if (!CLUSTER_NODE.test(`${node}=${address}`))
       throw badFieldError(
-        `${address} is not a host:port address that the other nodes can connect to, such as 10.0.0.${node}:8082`,
+        `${address} is not a host:port address that the other nodes can connect to, such as 10.0.0.${Math.min(node, 254)}:8082`,
       );
     return node;
   }

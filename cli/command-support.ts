@@ -136,7 +136,7 @@ export async function listAll<Field extends string, Page extends ListPage<Field>
 
 /** Parses a node or shard number. */
 export function parseSmallNumber(text: string): number {
-  if (/^\d{1,4}$/.test(text)) return Number(text);
+  if (/^\d{1,5}$/.test(text)) return Number(text);
   throw new InvalidArgumentError('Expected a number, as shown by the list commands.');
 }
 

@@ -1,5 +1,6 @@
 /** `parley restore`. */
 import { Command, InvalidArgumentError, Option } from 'commander';
+import { NODE_ID_MAX } from '../core/node-ids.ts';
 import { ParleyError } from '../core/errors.ts';
 import { parseNodeAddresses, type Config } from '../platform/config/config.ts';
 import { formatNodeList } from '../platform/config/node-lists.ts';
@@ -11,8 +12,6 @@ import { printResult, withJson, type JsonOption } from './command-support.ts';
 import { confirm } from './confirm.ts';
 import { pluralize, printMessage } from './output.ts';
 import { EXIT_PARTIAL, formatRestoreReport } from './restore-report.ts';
-
-const NODE_ID_MAX = 255;
 
 interface RestoreOptions extends JsonOption {
   readonly dryRun?: boolean;

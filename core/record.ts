@@ -153,7 +153,7 @@ export const RECORD = {
   shardCount: 38,
   /**
    * From a store to a gateway or another store. The payload is a committed cluster map (broker/placement). For a
-   * gateway, `position` is its version, and the map is preceded by `count` bytes with the node numbers of its brokers.
+   * gateway, `position` is its version, and the map is preceded by the IDs of its `count` brokers (node-ids.ts).
    */
   clusterMap: 39,
   /** Between stores. Payload: a Raft message for `shard` (broker/consensus/message-codec.ts). */

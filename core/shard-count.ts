@@ -1,6 +1,8 @@
 /** The shard count doubles with each split: shard s of n hands half of its slots to shard s + n, which continues its log indexes. */
 
 export const SHARDS_MAX = 1024;
+/** The limit below feature level 10. */
+export const NARROW_SHARDS_MAX = 1024;
 /** The limit below feature level 9, whose peers number shards in one byte. */
 export const BYTE_SHARDS_MAX = 256;
 

@@ -39,7 +39,7 @@ import {
 import { ClusterLinks } from '../cluster/membership/cluster-links.ts';
 import type { Membership } from '../cluster/membership/membership.ts';
 import { createMembership } from './create-membership.ts';
-import { decodeClusterMap } from '../broker/placement/cluster-map.ts';
+import { decodeClusterMap } from '../broker/runtime/map-codec.ts';
 import { hasRole, type ConfigOrigins } from '../platform/config/config.ts';
 import { divideMemory } from '../platform/config/memory-budget.ts';
 import type { Config } from '../platform/config/config-table.ts';
@@ -221,8 +221,8 @@ export class ParleyNode {
     const links = this.#startLinks(keyFile);
     await (links?.discover() ?? restoreClusterFile(config, keyFile.secret));
     const place = { dataDir: data.path, isNew: data.isNew, shards: config.shards };
-    const made = { beginsOnEngine: !config.logUrl.isEmpty(), clock: REAL_CLOCK };
-    const stored = openCluster({ ...place, ...made, wrap, random: REAL_RANDOM });
+    const made = { beginsOnEngine: !config.logUrl.isEmpty(), brokers: config.clusterNodes.length };
+    const stored = openCluster({ ...place, ...made, wrap, clock: REAL_CLOCK, random: REAL_RANDOM });
     const cluster = withLevel(stored, config.upgrade, log);
     this.#cluster = stored;
     const guard = await this.#checkStorage(cluster, keyFile);

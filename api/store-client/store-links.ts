@@ -1,8 +1,9 @@
 /** A gateway's Links to all stores. In a cluster, Links open and close as brokers join and leave the cluster map. */
 import type { Clock, Timers } from '../../core/clock.ts';
 import type { Link } from '../../core/link.ts';
+import { splitNodeIds } from '../../core/node-ids.ts';
 import type { Logger } from '../../core/observe.ts';
-import { countAt, payloadAt, positionAt, type Slab } from '../../core/record.ts';
+import { countAt, flagsAt, payloadAt, positionAt, type Slab } from '../../core/record.ts';
 import { MapFetcher } from './map-fetcher.ts';
 import { StoreLink } from './store-link.ts';
 
@@ -81,17 +82,18 @@ export class StoreLinks {
     const { cluster } = this.#options;
     if (cluster === undefined || positionAt(slab, at) <= this.#version) return;
     this.#version = positionAt(slab, at);
-    const payload = payloadAt(slab, at);
-    const brokers = [...payload.subarray(0, countAt(slab, at))];
-    cluster.onMap(payload.slice(brokers.length));
+    const header = { flags: flagsAt(slab, at), count: countAt(slab, at) };
+    const { ids, rest } = splitNodeIds(payloadAt(slab, at), header);
+    const [brokers, known] = [new Set(ids), new Set(this.#nodes)];
+    cluster.onMap(rest.slice());
     for (const [store, node] of this.#nodes.entries()) {
-      if (brokers.includes(node) || this.#removed.has(node)) continue;
+      if (brokers.has(node) || this.#removed.has(node)) continue;
       this.#removed.add(node);
       this.all[store]?.stop();
       this.#events.onDisconnect(store);
     }
     for (const node of brokers) {
-      if (!this.#nodes.includes(node)) this.#nodes.push(node);
+      if (!known.has(node)) this.#nodes.push(node);
       else if (!this.#removed.delete(node)) continue;
       const store = this.#nodes.indexOf(node);
       const link = this.#create(store, () => cluster.connectNode(node), false);

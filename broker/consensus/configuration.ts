@@ -10,7 +10,7 @@ import type { Configuration, Entry, SnapshotDescriptor } from './message.ts';
 
 const FORMAT = 1;
 const ID_BYTES = 8;
-/** The maximum length of each member list. Most shards have 3 to 5 voters, but the first shard starts on every node. */
+/** The maximum length of each member list. Most shards have 3 to 5 voters, but an older cluster's first shard started on every node. */
 const MEMBERS_MAX = 255;
 
 export function isJoint(configuration: Configuration): boolean {

@@ -46,6 +46,8 @@ export const FEATURE_LEVEL = {
   polls: 9,
   /** Other outboxes cannot evict the outbox of scheduled messages. */
   scheduleOutbox: 9,
+  /** Node IDs above 255, more than 1,024 shards, and the compressed cluster map that either requires. */
+  wideClusters: 10,
   /** Invitations that admit no guests. Older replicas cannot enforce this, so the proposer checks the level. */
   accountsOnlyInvites: 10,
   /** An erasure can delete the groups that its user created, a step that older workers would skip. */

@@ -4,6 +4,8 @@
  */
 import { ParleyError } from '../../core/errors.ts';
 import type { ReplicaId } from '../../core/ids.ts';
+import { BYTE_NODE_ID_MAX, NODE_ID_MAX } from '../../core/node-ids.ts';
+import { NARROW_SHARDS_MAX } from '../../core/shard-count.ts';
 import type { Placement } from './replica-placement.ts';
 import { inherit } from './shard-map.ts';
 import type { ConfiguredSettings } from './shard-settings.ts';
@@ -69,7 +71,8 @@ export type MapChange =
   | { readonly kind: 'split'; readonly shards: number }
   | { readonly kind: 'replicas'; readonly replicas: number };
 
-const NODE_ID_MAX = 255;
+/** The map forgets earlier removals, so that replacing machines does not make it grow forever. */
+const REMOVED_MAX = 4096;
 /** Limits a member's address and labels together, because the whole map must fit in one log entry. */
 const MEMBER_TEXT_BYTES_MAX = 400;
 
@@ -146,16 +149,12 @@ function removeMember(map: ClusterMap, id: number): ClusterMap {
       `node ${id} is the last node that stores conversations: add another node first`,
     );
   const { address, role } = known;
-  return { ...retireMember(map, known), removed: [...(map.removed ?? []), { id, address, role }] };
-}
-
-/** A list that gives a removed node another role has been edited, so the role must match too. */
-export function isRemoved(map: ClusterMap | undefined, { id, role }: ListedNode): boolean {
-  return map?.removed?.some((node) => node.id === id && node.role === role) === true;
+  const removed = [...(map.removed ?? []), { id, address, role }].slice(-REMOVED_MAX);
+  return { ...retireMember(map, known), removed };
 }
 
 /** Drops a gateway at once, and marks a broker as leaving. */
-export function retireMember(map: ClusterMap, member: ClusterMember): ClusterMap {
+function retireMember(map: ClusterMap, member: ClusterMember): ClusterMap {
   return member.role === 'gateway'
     ? { ...map, members: withoutNode(map.members, member.id) }
     : putMember(map, { ...member, state: 'leaving' });
@@ -163,7 +162,12 @@ export function retireMember(map: ClusterMap, member: ClusterMember): ClusterMap
 
 /** Adds or replaces a member, and starts rebalancing if that changes the active brokers or their labels. */
 export function putMember(map: ClusterMap, member: ClusterMember): ClusterMap {
-  const next = { ...map, members: withNode(map.members, member) };
+  return withMembers(map, withNode(map.members, member));
+}
+
+/** Like `putMember`, for all members at once. They must be sorted by ID. */
+export function withMembers(map: ClusterMap, members: readonly ClusterMember[]): ClusterMap {
+  const next = { ...map, members };
   const areSame = describeBrokers(next) === describeBrokers(map);
   return areSame ? next : { ...next, isRebalancing: true };
 }
@@ -221,18 +225,34 @@ export function isNewerMap(map: ClusterMap, known: ClusterMap | undefined): bool
   return map.epoch === known.epoch ? map.version > known.version : map.epoch > known.epoch;
 }
 
+/** Whether the map has a node ID or a shard count that needs feature level 10 on every node. */
+export function isWideMap({ members, list, removed = [], placement }: ClusterMap): boolean {
+  return (
+    placement.length > NARROW_SHARDS_MAX ||
+    [members, list.nodes, removed].some((nodes) => nodes.some(({ id }) => id > BYTE_NODE_ID_MAX))
+  );
+}
+
+/** The error for a wide map or node ID in a cluster that does not support it yet. */
+export function notWideError(cause: string): ParleyError {
+  return new ParleyError(
+    'FEATURE_DISABLED',
+    `${cause}, and node IDs above ${BYTE_NODE_ID_MAX} or more than ${NARROW_SHARDS_MAX} shards need version 0.5.0 on every node: start all nodes with that version or a later one and PARLEY_UPGRADE=finish, then try again`,
+  );
+}
+
 const FORMAT = 1;
 
-/** Encodes the map as JSON. The log, the Links and each node's cached copy all use this format. */
-export function encodeClusterMap(map: ClusterMap): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify({ format: FORMAT, map }));
+/** Returns the JSON that each node keeps in its data directory. */
+export function formatClusterMap(map: ClusterMap): string {
+  return JSON.stringify({ format: FORMAT, map });
 }
 
 /** Throws MALFORMED if the bytes are not a cluster map. */
-export function decodeClusterMap(bytes: Uint8Array): ClusterMap {
+export function parseClusterMap(json: Uint8Array): ClusterMap {
   let parsed: { readonly format?: unknown; readonly map?: Partial<ClusterMap> } | null;
   try {
-    parsed = JSON.parse(new TextDecoder().decode(bytes)) as typeof parsed;
+    parsed = JSON.parse(new TextDecoder().decode(json)) as typeof parsed;
   } catch (error) {
     throw new ParleyError('MALFORMED', 'the cluster map is not valid JSON', {}, { cause: error });
   }

@@ -3,11 +3,9 @@
  * that, only its differences from `map.list` matter, so a list that nobody has edited never changes the map.
  */
 import {
-  findMember,
   getBrokers,
-  isRemoved,
   putMember,
-  retireMember,
+  withMembers,
   type ClusterMap,
   type ClusterMember,
   type ListedNode,
@@ -17,17 +15,18 @@ import { placeShards } from './replica-placement.ts';
 
 interface SeedOptions extends Pick<ClusterMap, 'epoch' | 'list' | 'settings'> {
   readonly shards: number;
+  readonly hasSmallFirstShard?: boolean | undefined;
 }
 
 /** Returns the first map of an epoch. It has the placement that the list implies, so no data moves. */
-export function seedClusterMap({ epoch, list, settings, shards }: SeedOptions): ClusterMap {
+export function seedClusterMap({ epoch, list, settings, ...layout }: SeedOptions): ClusterMap {
   const { nodes, replicas } = list;
   return {
     epoch,
     version: 1,
     members: nodes.map(toMember).sort((a, b) => a.id - b.id),
     replicas,
-    placement: placeShards({ shards, nodes: getBrokers(nodes), replicas }),
+    placement: placeShards({ ...layout, nodes: getBrokers(nodes), replicas }),
     isRebalancing: false,
     list,
     settings,
@@ -43,11 +42,13 @@ export function resolveMembers(
   list: NodeList,
 ): readonly ClusterMember[] {
   const members = new Map(map?.members.map((member) => [member.id, member]));
+  const listed = new Map(map?.list.nodes.map((node) => [node.id, node]));
+  const isRemoved = createNodeMatcher(map?.removed);
   for (const node of list.nodes) {
-    const before = map?.list.nodes.find(({ id }) => id === node.id);
+    const before = listed.get(node.id);
     const member = members.get(node.id);
     if (member === undefined) {
-      if (before?.role !== node.role && !isRemoved(map, node)) members.set(node.id, toMember(node));
+      if (before?.role !== node.role && !isRemoved(node)) members.set(node.id, toMember(node));
     } else if (before !== undefined && before.address !== node.address)
       members.set(node.id, { ...member, address: node.address });
   }
@@ -56,18 +57,24 @@ export function resolveMembers(
 
 /** Applies the differences between `map.list` and `list` to the map. */
 export function applyListEdits(map: ClusterMap, list: NodeList): ClusterMap {
-  const has = ({ nodes }: NodeList, { id, role }: ListedNode): boolean =>
-    nodes.some((node) => node.id === id && node.role === role);
-  let next: ClusterMap = { ...map, list };
+  const wasListed = createNodeMatcher(map.list.nodes);
+  const isListed = createNodeMatcher(list.nodes);
+  const isRemoved = createNodeMatcher(map.removed);
+  const members = new Map<number, ClusterMember>();
   for (const member of map.members)
-    if (has(map.list, member) && !has(list, member)) next = retireMember(next, member);
+    if (!wasListed(member) || isListed(member)) members.set(member.id, member);
+    else if (member.role === 'broker') members.set(member.id, { ...member, state: 'leaving' });
   for (const node of list.nodes) {
-    if (isRemoved(map, node)) continue;
-    const known = findMember(next, node.id);
+    if (isRemoved(node) || wasListed(node)) continue;
+    const known = members.get(node.id);
     // A broker becomes a gateway only after it has handed over its replicas.
-    if (has(map.list, node) || (known?.role === 'broker' && node.role === 'gateway')) continue;
-    next = putMember(next, { ...(known ?? toMember(node)), role: node.role, state: 'active' });
+    if (known?.role === 'broker' && node.role === 'gateway') continue;
+    members.set(node.id, { ...(known ?? toMember(node)), role: node.role, state: 'active' });
   }
+  const next = withMembers(
+    { ...map, list },
+    [...members.values()].sort((a, b) => a.id - b.id),
+  );
   return list.replicas === map.list.replicas
     ? next
     : { ...next, replicas: list.replicas, isRebalancing: true };
@@ -78,6 +85,18 @@ export function dropBroker(map: ClusterMap, member: ClusterMember): ClusterMap {
   return map.list.nodes.some(({ id, role }) => id === member.id && role === 'gateway')
     ? putMember(map, { ...member, role: 'gateway', state: 'active' })
     : { ...map, members: map.members.filter(({ id }) => id !== member.id) };
+}
+
+/** Returns a test for being among these nodes. A list that gives a node another role has been edited, so the role must match too. */
+export function createNodeMatcher(
+  nodes: readonly ListedNode[] = [],
+): (node: ListedNode) => boolean {
+  const keys = new Set(nodes.map(toKey));
+  return (node) => keys.has(toKey(node));
+}
+
+function toKey({ id, role }: ListedNode): number {
+  return role === 'broker' ? id : -id;
 }
 
 function toMember({ id, address, role }: ListedNode): ClusterMember {

@@ -1,43 +1,53 @@
 /**
  * Computes the placement of a cluster that has no cluster map yet, and of its first map. Every node computes the same
  * placement from the node list, so the result must not change between versions. Replicas and leadership are spread
- * roughly evenly across nodes. The first shard starts on every node, because without a map the other shards copy their
- * settings from the local replica of that shard (settings-reconciler.ts).
+ * roughly evenly across nodes.
  */
 import type { ReplicaId } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
+import { BYTE_NODE_ID_MAX } from '../../core/node-ids.ts';
 
 /** The nodes that host a shard's replicas. The first node is the preferred leader. */
 export type Placement = readonly ReplicaId[];
+
+/** The first shard holds the map, so it has more replicas than the others, but not so many that commits get slow. */
+export const FIRST_SHARD_REPLICAS = 5;
 
 interface PlacementOptions {
   readonly shards: number;
   readonly nodes: readonly ReplicaId[];
   /** The number of replicas per shard, if there are enough nodes. */
   readonly replicas: number;
+  /**
+   * Unless set, the first shard starts on every node, as it did before 0.5.0. The founders of a cluster must agree on its
+   * first voters, so the cluster file records this choice. Those versions never had more than 255 nodes.
+   */
+  readonly hasSmallFirstShard?: boolean | undefined;
 }
 
 /** Returns the placement of each shard, indexed by shard number. */
-export function placeShards({ shards, nodes, replicas }: PlacementOptions): readonly Placement[] {
+export function placeShards({
+  shards,
+  nodes,
+  replicas,
+  hasSmallFirstShard = nodes.length > BYTE_NODE_ID_MAX,
+}: PlacementOptions): readonly Placement[] {
   const sorted = nodes.toSorted((a, b) => a - b);
-  const first = sorted.slice(0, replicas);
-  invariant(first.length > 0, 'placement.has-nodes', { replicas });
+  const size = Math.min(replicas, sorted.length);
+  invariant(size > 0, 'placement.has-nodes', { replicas });
+  // Until the last line, a node is identified by its index in `sorted`.
   const places = Array.from({ length: shards }, (_, shard) =>
-    first.map((_node, i) => first[(shard + i) % first.length] as ReplicaId),
+    Array.from({ length: size }, (_node, i) => (shard + i) % size),
   );
-  const held = new NodeLoads(places);
-  for (let count = replicas + 1; count <= sorted.length; count++) {
-    const others = sorted.slice(0, count - 1);
-    const newest = sorted[count - 1] as ReplicaId;
-    while (held.countLeaders(newest) < Math.floor(shards / count))
-      if (!held.moveReplica(others, newest, true)) break;
-    const replicasEach = Math.floor(((shards - 1) * replicas) / count);
-    while (held.countReplicas(newest) < replicasEach)
-      if (!held.moveReplica(others, newest, false)) break;
+  const held = new NodeLoads(places, sorted.length);
+  for (let newest = size; newest < sorted.length; newest++) {
+    while (held.countLeaders(newest) < Math.floor(shards / (newest + 1)))
+      if (!held.moveReplica(newest, true)) break;
+    const replicasEach = Math.floor(((shards - 1) * replicas) / (newest + 1));
+    while (held.countReplicas(newest) < replicasEach) if (!held.moveReplica(newest, false)) break;
+    if (!hasSmallFirstShard || newest < FIRST_SHARD_REPLICAS) places[0]?.push(newest);
   }
-  const [everywhere] = places;
-  for (const node of sorted) if (everywhere?.includes(node) === false) everywhere.push(node);
-  return places;
+  return places.map((place) => place.map((index) => sorted[index] as ReplicaId));
 }
 
 /**
@@ -52,8 +62,8 @@ export function findSurvivors(
 }
 
 /** Returns each node's shards in ascending order, without the first shard. */
-export function listShardsByNode(places: readonly Placement[]): Map<ReplicaId, number[]> {
-  const shards = new Map<ReplicaId, number[]>();
+export function listShardsByNode(places: readonly (readonly number[])[]): Map<number, number[]> {
+  const shards = new Map<number, number[]>();
   for (let shard = 1; shard < places.length; shard++)
     for (const node of places[shard] ?? []) {
       const own = shards.get(node);
@@ -65,14 +75,16 @@ export function listShardsByNode(places: readonly Placement[]): Map<ReplicaId, n
 
 /** Tracks how many shards each node hosts and leads while replicas are being moved to a new node. The first shard is never moved. */
 class NodeLoads {
-  readonly #placements: ReplicaId[][];
-  readonly #shards: Map<ReplicaId, number[]>;
-  /** Indexed by node. */
-  readonly #leads: number[] = [];
+  readonly #placements: number[][];
+  /** These are indexed by node. */
+  readonly #shards: number[][];
+  readonly #leads: Int32Array;
 
-  constructor(places: ReplicaId[][]) {
+  constructor(places: number[][], nodes: number) {
     this.#placements = places;
-    this.#shards = listShardsByNode(places);
+    const shards = listShardsByNode(places);
+    this.#shards = Array.from({ length: nodes }, (_, node) => shards.get(node) ?? []);
+    this.#leads = new Int32Array(nodes);
     for (const [leader = 0] of places) this.#leads[leader] = this.countLeaders(leader) + 1;
   }
 
@@ -80,34 +92,37 @@ class NodeLoads {
     return this.#leads[node] ?? 0;
   }
 
-  countReplicas(node: ReplicaId): number {
-    return this.#shards.get(node)?.length ?? 0;
+  countReplicas(node: number): number {
+    return this.#shards[node]?.length ?? 0;
   }
 
-  /** Moves a leader or follower replica from the most loaded node that has one. `others` is in ascending order. */
-  moveReplica(others: readonly ReplicaId[], to: ReplicaId, isLeader: boolean): boolean {
-    let best: { readonly from: ReplicaId; readonly shard: number } | undefined;
+  /** Moves a leader or follower replica from the most loaded earlier node that has one. */
+  moveReplica(to: number, isLeader: boolean): boolean {
+    let best: { readonly from: number; readonly shard: number } | undefined;
     let weightMax = -1;
-    for (const from of others) {
-      const forLeading = isLeader ? this.countLeaders(from) * this.#placements.length : 0;
-      const weight = forLeading + this.countReplicas(from);
+    const leaderWeight = isLeader ? this.#placements.length : 0;
+    for (let from = 0; from < to; from++) {
+      const weight = this.countLeaders(from) * leaderWeight + this.countReplicas(from);
       if (weight <= weightMax) continue;
-      const shard = this.#shards.get(from)?.find((one) => {
-        const place = this.#placements[one] ?? [];
-        return (place[0] === from) === isLeader && !place.includes(to);
-      });
+      const shard = this.#findShard(from, to, isLeader);
       if (shard !== undefined) [best, weightMax] = [{ from, shard }, weight];
     }
     if (best === undefined) return false;
     const { from, shard } = best;
     const place = this.#placements[shard] ?? [];
     place[place.indexOf(from)] = to;
-    const [left, own] = [this.#shards.get(from) ?? [], this.#shards.get(to) ?? []];
+    const [left, own] = [this.#shards[from] ?? [], this.#shards[to] ?? []];
     left.splice(left.indexOf(shard), 1);
     own.splice(own.findLastIndex((one) => one < shard) + 1, 0, shard);
-    this.#shards.set(to, own);
     this.#leads[from] = this.countLeaders(from) - Number(isLeader);
     this.#leads[to] = this.countLeaders(to) + Number(isLeader);
     return true;
+  }
+
+  #findShard(from: number, to: number, isLeader: boolean): number | undefined {
+    return this.#shards[from]?.find((shard) => {
+      const place = this.#placements[shard] ?? [];
+      return (place[0] === from) === isLeader && !place.includes(to);
+    });
   }
 }

@@ -9,29 +9,24 @@ export type DomainKind = 'region' | 'zone' | 'host';
 type Nodes = readonly number[];
 
 export const DOMAIN_KINDS: readonly DomainKind[] = ['region', 'zone', 'host'];
-/** Node IDs have eight bits. */
-export const PAIRS_MAX: number = 1 << 16;
 /** Each weight exceeds the largest possible sum of the smaller ones. */
 const SHARED_REGION_COST = 10_000_000_000;
 const SHARED_ZONE_COST = 100_000;
 const SHARED_HOST_COST = 2;
 const NO_LEADER_REGION_COST = 1;
 
-export function getPairIndex(a: number, b: number): number {
-  return (a << 8) | b;
-}
-
 /** Returns the node IDs in each region, zone or host, by its name. Nodes without that label are omitted. */
 export function groupByDomain(
   nodes: readonly LabeledNode[],
   kind: DomainKind,
 ): ReadonlyMap<string, Nodes> {
-  const domains = new Map<string, Nodes>();
+  const domains = new Map<string, number[]>();
   for (const node of nodes) {
     if (!node[kind]) continue;
     const levels = DOMAIN_KINDS.slice(0, DOMAIN_KINDS.indexOf(kind) + 1);
     const name = levels.flatMap((level) => node[level] || []).join('/');
-    domains.set(name, [...(domains.get(name) ?? []), node.id]);
+    if (!domains.has(name)) domains.set(name, []);
+    domains.get(name)?.push(node.id);
   }
   return domains;
 }
@@ -58,48 +53,57 @@ export function countShardsAtRisk({ members, placement }: ClusterMap): number {
   ).length;
 }
 
+/** A node's labels as numbers, where 0 means that the label is not set. */
+interface Location extends Readonly<Record<DomainKind, number>> {
+  readonly isLeader: boolean;
+}
+
+const NO_LOCATION: Location = { region: 0, zone: 0, host: 0, isLeader: false };
+
 export class Topology {
   readonly hasLabels: boolean;
-  readonly #members: readonly ClusterMember[];
   readonly #active: readonly LabeledNode[];
-  readonly #leaders: ReadonlySet<number>;
-  #pairs: { readonly costs: Float64Array; readonly min: number } | undefined;
+  readonly #locations = new Map<number, Location>();
 
   constructor({ members }: ClusterMap) {
-    this.#members = members;
-    this.#leaders = new Set(members.flatMap((one) => (one.isInLeaderRegion ? one.id : [])));
     this.#active = members.filter(({ role, state }) => role === 'broker' && state === 'active');
     this.hasLabels = this.#active.some(hasLabel);
+    const numbers = new Map([['', 0]]);
+    const toNumber = (label = ''): number => {
+      if (!numbers.has(label)) numbers.set(label, numbers.size);
+      return numbers.get(label) ?? 0;
+    };
+    for (const { id, region, zone, host, isInLeaderRegion: isLeader = false } of members)
+      this.#locations.set(id, {
+        region: toNumber(region),
+        zone: toNumber(zone),
+        host: toNumber(host),
+        isLeader,
+      });
   }
 
   isInLeaderRegion(node: number): boolean {
-    return this.#leaders.has(node);
+    return this.#locate(node).isLeader;
   }
 
   /** Returns what a replica on `node` adds to the cost of a placement without `replaced`. Lower is better. */
   getCost(place: Nodes, node: number, replaced: number = node): number {
-    if (!this.hasLabels) return 0;
-    const { costs } = this.#getPairs();
-    let cost = 0;
-    let isOnlyLeader = this.#leaders.has(node);
-    for (const other of place) {
-      if (other === replaced) continue;
-      cost += costs[getPairIndex(node, other)] ?? 0;
-      isOnlyLeader &&= !this.#leaders.has(other);
-    }
-    return isOnlyLeader ? cost - NO_LEADER_REGION_COST : cost;
+    return this.#sumCosts(place, node, replaced, SHARED_HOST_COST);
   }
 
   getGain(place: Nodes, from: number, to: number): number {
     return this.getCost(place, from) - this.getCost(place, to, from);
   }
 
-  /** Returns an upper bound of `getGain` for any target. */
-  getGainMax(place: Nodes, from: number): number {
-    const needsLeader =
-      this.#leaders.size > 0 && place.every((node) => node === from || !this.#leaders.has(node));
-    const costMin = this.#getPairs().min * (place.length - 1);
-    return this.getCost(place, from) - costMin + (needsLeader ? NO_LEADER_REGION_COST : 0);
+  /** Returns an upper bound of `getGain` for all targets that have the same `getZoneKey` as `to`. */
+  getZoneGain(place: Nodes, from: number, to: number): number {
+    return this.getCost(place, from) - this.#sumCosts(place, to, from, 0);
+  }
+
+  /** Nodes with the same key differ only in their hosts. */
+  getZoneKey(node: number): string {
+    const { region, zone, isLeader } = this.#locate(node);
+    return `${region} ${zone} ${isLeader}`;
   }
 
   /**
@@ -125,19 +129,26 @@ export class Topology {
     });
   }
 
-  #getPairs(): { readonly costs: Float64Array; readonly min: number } {
-    if (this.#pairs !== undefined) return this.#pairs;
-    const costs = new Float64Array(PAIRS_MAX);
-    const brokers = this.#members.filter(({ role }) => role === 'broker');
-    let min = 2 * SHARED_REGION_COST;
-    for (const a of brokers)
-      for (const b of brokers) {
-        if (a === b) break;
-        const cost = getPairCost(a, b);
-        costs[getPairIndex(a.id, b.id)] = costs[getPairIndex(b.id, a.id)] = cost;
-        min = Math.min(min, cost);
-      }
-    return (this.#pairs = { costs, min });
+  /** A broker without a region or zone could be next to any other broker. A broker without a host has its own. */
+  #sumCosts(place: Nodes, node: number, replaced: number, hostCost: number): number {
+    if (!this.hasLabels) return 0;
+    const own = this.#locate(node);
+    let cost = 0;
+    let isOnlyLeader = own.isLeader;
+    for (const id of place) {
+      if (id === replaced) continue;
+      const other = this.#locate(id);
+      isOnlyLeader &&= !other.isLeader;
+      if (!mayMatch(own.region, other.region)) continue;
+      cost += SHARED_REGION_COST;
+      if (mayMatch(own.zone, other.zone))
+        cost += SHARED_ZONE_COST + (own.host !== 0 && own.host === other.host ? hostCost : 0);
+    }
+    return isOnlyLeader ? cost - NO_LEADER_REGION_COST : cost;
+  }
+
+  #locate(node: number): Location {
+    return this.#locations.get(node) ?? NO_LOCATION;
   }
 
   #isPartial(kind: DomainKind): boolean {
@@ -149,15 +160,6 @@ export function hasLabel(node: LabeledNode): boolean {
   return DOMAIN_KINDS.some((kind) => Boolean(node[kind]));
 }
 
-/** A broker without a region or zone could be next to any other broker. A broker without a host has its own. */
-function getPairCost(a: LabeledNode, b: LabeledNode): number {
-  if (!mayMatch(a.region, b.region)) return 0;
-  if (!mayMatch(a.zone, b.zone)) return SHARED_REGION_COST;
-  return (
-    SHARED_REGION_COST + SHARED_ZONE_COST + (a.host && a.host === b.host ? SHARED_HOST_COST : 0)
-  );
-}
-
-function mayMatch(a: string, b: string): boolean {
-  return a === b || a === '' || b === '';
+function mayMatch(a: number, b: number): boolean {
+  return a === b || a === 0 || b === 0;
 }

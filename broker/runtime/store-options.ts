@@ -27,6 +27,8 @@ export interface StoreLimits {
   readonly shards: number;
   /** The number of replicas per shard, if there are enough nodes. */
   readonly replicas: number;
+  /** Whether the node list places the first shard on five nodes instead of all. It is fixed when the cluster is created. */
+  readonly hasSmallFirstShard?: boolean | undefined;
   readonly flushIntervalMs: number;
   readonly flushBytesMax: number;
   /** Sends are rejected above this much unflushed data. Defaults to twice `flushBytesMax`. */

@@ -1,6 +1,5 @@
 /** Adjusts the simulator's counts to a message mix, and divides them among the nodes by the real shard placement. */
-import { FIRST_SHARD_REPLICAS } from '../../broker/placement/rebalance.ts';
-import { placeShards } from '../../broker/placement/replica-placement.ts';
+import { FIRST_SHARD_REPLICAS, placeShards } from '../../broker/placement/replica-placement.ts';
 import type { ReplicaId } from '../../core/ids.ts';
 import { readSimulatedCounts, type SimulatedCounts } from './simulated-counts.ts';
 import { DEFAULT_USAGE, type MessageMix } from './usage-profile.ts';
@@ -80,7 +79,6 @@ function divideShards(shape: Topology): readonly StoreShares[] {
   const nodes = Array.from({ length: shape.nodes }, (_, i) => (i + 1) as ReplicaId);
   const stores = nodes.map((): StoreShares => ({ led: 0, held: 0, peers: new Map() }));
   const share = 1 / shape.shards;
-  // A new cluster has its first shard on every node until the cluster map removes the surplus replicas.
   const [first = [], ...others] = placeShards({ ...shape, nodes });
   for (const replicas of [first.slice(0, FIRST_SHARD_REPLICAS), ...others])
     for (const [rank, node] of replicas.entries()) {

@@ -133,6 +133,7 @@ export class ClusterLinks {
   async setCluster(cluster: Cluster): Promise<void> {
     const { config, membership } = this.#options;
     membership.setEpoch(cluster.epoch, cluster.isRecovered);
+    membership.assertNodeIdsFit(cluster.level);
     if (hasRole(config, 'broker'))
       assertSameBootstrap(config.dataDir, cluster, !config.logUrl.isEmpty());
     await this.#calls.setIntroduction(readIntroduction(config.dataDir));

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import {
   applyChange,
-  encodeClusterMap,
   type ClusterMap,
   type MapChange,
 } from '../../broker/placement/cluster-map.ts';
+import { encodeClusterMap } from '../../broker/runtime/map-codec.ts';
 import { applyListEdits, seedClusterMap } from '../../broker/placement/node-list.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import type { Config } from '../../platform/config/config-table.ts';

@@ -3,19 +3,23 @@
  * configured node lists until a map exists. It also keeps the node's own entry in the map up to date.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import {
-  decodeClusterMap,
   findMember,
   getBrokers,
   isNewerMap,
+  isWideMap,
+  notWideError,
   type ClusterMap,
   type ClusterMember,
   type ListedNode,
   type MapChange,
   type NodeList,
 } from '../../broker/placement/cluster-map.ts';
+import { decodeClusterMap } from '../../broker/runtime/map-codec.ts';
 import { resolveMembers } from '../../broker/placement/node-list.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
+import { BYTE_NODE_ID_MAX } from '../../core/node-ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import { hasRole, parseNodeAddresses, type Config } from '../../platform/config/config.ts';
 import { getConfiguredList } from '../../platform/config/node-lists.ts';
@@ -35,6 +39,7 @@ export interface MembershipOptions {
   readonly store: () => { changeClusterMap(change: MapChange): Promise<ClusterMap> } | undefined;
   /** Returns a broker's encoded map, after it has applied the change if there is one. */
   readonly callBroker: (node: number, change?: MapChange) => Promise<Uint8Array>;
+  readonly getFeatureLevel: (node: number) => Promise<number>;
   readonly onChange: () => void;
   readonly onRemoved: () => void;
 }
@@ -151,6 +156,13 @@ export class Membership {
     this.#options.onChange();
   }
 
+  /** Throws if this node's settings use a node ID that its feature level does not allow. */
+  assertNodeIdsFit(level: number): void {
+    const wide = this.nodes.find((id) => id > BYTE_NODE_ID_MAX);
+    if (wide !== undefined && level < FEATURE_LEVEL.wideClusters)
+      throw notWideError(`this node cannot use node ID ${wide} while its upgrade is on hold`);
+  }
+
   /** Resolves once this node may start its store. A node that is in neither its list nor the map first adds itself. */
   async join(isNew: boolean): Promise<void> {
     const { id } = this.#own;
@@ -215,8 +227,24 @@ export class Membership {
   /** Applies the change through this node's store, or else through the first broker that can. */
   async change(change: MapChange): Promise<void> {
     const store = this.#options.store();
-    if (store !== undefined) return this.accept(await store.changeClusterMap(change));
-    return this.#changeRemotely(change);
+    if (store === undefined) return this.#changeRemotely(change);
+    if (change.kind === 'add' && change.id > BYTE_NODE_ID_MAX) await this.#assertAllReadWideMaps();
+    this.accept(await store.changeClusterMap(change));
+  }
+
+  /** A member that cannot read the map would lose its Links. */
+  async #assertAllReadWideMaps(): Promise<void> {
+    if (this.#map === undefined) throw notWideError('this cluster has no cluster map yet');
+    if (isWideMap(this.#map)) return;
+    const checks = this.#map.members.map(({ id }) =>
+      this.#options.getFeatureLevel(id).then(
+        (level) =>
+          level >= FEATURE_LEVEL.wideClusters ? [] : [`node ${id} has not finished its upgrade`],
+        () => [`node ${id} is unreachable`],
+      ),
+    );
+    const [cause] = (await Promise.all(checks)).flat();
+    if (cause !== undefined) throw notWideError(cause);
   }
 
   async #changeRemotely(change: MapChange): Promise<void> {
@@ -233,11 +261,13 @@ export class Membership {
 
   /**
    * Whether a recovery took the members from a list that lacks this node. The node then adds itself, because it would
-   * otherwise serve clients without ever receiving a replica.
+   * otherwise serve clients without ever receiving a replica. The first node with an ID above 255 does the same, because
+   * an edited list never makes the map wide.
    */
   get #isLeftOut(): boolean {
     const { id } = this.#own;
-    if (!this.#isRecovered || this.#map === undefined || findMember(this.#map, id)) return false;
+    if (this.#map === undefined || findMember(this.#map, id)) return false;
+    if (!this.#isRecovered && (id <= BYTE_NODE_ID_MAX || isWideMap(this.#map))) return false;
     return resolveMembers(this.#map, this.list).some((member) => member.id === id);
   }
 
@@ -252,7 +282,8 @@ export class Membership {
   #receivesMaps(linked: readonly number[]): boolean {
     const { role, state } = this.#own;
     const others = this.#otherBrokers;
-    const count = others.filter((node) => linked.includes(node)).length;
+    const reachable = new Set(linked);
+    const count = others.filter((node) => reachable.has(node)).length;
     return role === 'broker' && state === 'active' && 2 * count > others.length;
   }
 

@@ -112,7 +112,7 @@ export async function recoverNode(
     const isJustRestored = survivors.length > 0 && old.isRecovered && !hasRun(dataDir);
     const map = isBegun || isJustRestored || cached?.epoch === old.epoch ? cached : undefined;
     const shards = Math.max(old.shards, map?.placement.length ?? 0);
-    const beginners = assignShards(config, { shards, survivors, assign, map });
+    const beginners = assignShards(config, { ...old, shards, survivors, assign, map });
     const assignment = {
       storage: createStorage(config, keyFile, log),
       beginners,
@@ -196,6 +196,7 @@ export async function fenceOldNodes(config: Config, log: Logger): Promise<boolea
 }
 
 interface AssignOptions {
+  readonly hasSmallFirstShard?: boolean;
   readonly shards: number;
   readonly survivors: readonly number[];
   readonly assign: ReadonlyMap<number, number>;
@@ -205,7 +206,7 @@ interface AssignOptions {
 /** Returns the node that takes over each shard. Every survivor computes the same result from the same map or node list. */
 function assignShards(
   config: Config,
-  { shards, survivors, assign, map }: AssignOptions,
+  { shards, survivors, assign, map, hasSmallFirstShard }: AssignOptions,
 ): readonly ReplicaId[] {
   const { nodeId, clusterReplicas: replicas } = config;
   if ([...assign].some(([shard, node]) => shard >= shards || !survivors.includes(node)))
@@ -221,7 +222,7 @@ function assignShards(
       'BAD_FIELD',
       `--survivors must include this node (${nodeId}) and only the cluster's brokers (${nodes.join(', ')})${map ? '' : ', so PARLEY_CLUSTER_NODES must still list the lost nodes'}`,
     );
-  const places = map?.placement ?? placeShards({ shards, nodes, replicas });
+  const places = map?.placement ?? placeShards({ shards, nodes, replicas, hasSmallFirstShard });
   const beginners = findSurvivors(inherit(places, shards), survivors as readonly ReplicaId[]).map(
     (node, shard) => (assign.get(shard) as ReplicaId | undefined) ?? node,
   );

@@ -78,7 +78,12 @@ export function buildRestoredMap(
   return {
     ...old,
     ...{ epoch, members, version: 1 },
-    placement: placeShards({ shards, nodes: getBrokers(members), replicas: old.replicas }),
+    placement: placeShards({
+      shards,
+      nodes: getBrokers(members),
+      replicas: old.replicas,
+      hasSmallFirstShard: true,
+    }),
     // That placement ignores regions, zones and hosts.
     isRebalancing: members.some(hasLabel),
     // An outdated list must count neither as an edit that removes members, nor as one that brings back former ones.

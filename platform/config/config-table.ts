@@ -44,7 +44,7 @@ export type LiveName = NamesOf<{ reloadable: true }>;
 export type SecretName = NamesOf<{ type: 'secret' }>;
 
 /** Matches a node number followed by the address that other nodes use to reach that node. */
-export const CLUSTER_NODE: RegExp = /^(\d{1,3})=([A-Za-z0-9.:_-]+:\d{1,5})$/;
+export const CLUSTER_NODE: RegExp = /^(\d{1,5})=([A-Za-z0-9.:_-]+:\d{1,5})$/;
 export const NODE_LABEL: RegExp = /^[A-Za-z0-9._-]{0,64}$/;
 /** Long enough for any DNS name, such as that of a Kubernetes node. */
 export const HOST_LABEL: RegExp = /^[A-Za-z0-9._-]{0,253}$/;
@@ -165,7 +165,7 @@ export const CONFIG_TABLE = {
   nodeId: integer(
     1,
     'number',
-    { min: 1, max: 255 },
+    { min: 1, max: 65_535 },
     'ID of this node in `PARLEY_CLUSTER_NODES` or `PARLEY_CLUSTER_GATEWAYS`. The ID is tied to the data directory.',
   ),
   nodeAddress: text(
@@ -201,14 +201,14 @@ export const CONFIG_TABLE = {
   scopedRoutesNodesMin: integer(
     17,
     'nodes',
-    { min: 2, max: 256 },
+    { min: 2, max: 65_536 },
     'Minimum number of brokers at which a connected user is registered only with the brokers that lead their conversations. This saves memory and traffic, but the first message of a new conversation arrives a few round trips later.',
   ),
   deferredRecordsNodesMin: integer(
     17,
     'nodes',
-    { min: 1, max: 256 },
-    'Minimum number of brokers at which read markers, delivery markers and receipts wait to share a write with other traffic between a gateway and a broker. This reduces writes, but receipts and push notifications arrive up to 400 ms later. Messages never wait. Use 1 to always defer, even on a single server, and 256 to never defer.',
+    { min: 1, max: 65_536 },
+    'Minimum number of brokers at which read markers, delivery markers and receipts wait to share a write with other traffic between a gateway and a broker. This reduces writes, but receipts and push notifications arrive up to 400 ms later. Messages never wait. Use 1 to always defer, even on a single server, and 65536 to never defer.',
   ),
   nodeTlsCertFile: path(
     '',

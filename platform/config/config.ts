@@ -5,6 +5,7 @@
  */
 import { resolve } from 'node:path';
 import { Command } from 'commander';
+import { NODE_ID_MAX } from '../../core/node-ids.ts';
 import { getErrorCode, ParleyError } from '../../core/errors.ts';
 import { parseHostUrls } from '../../core/postgres-hosts.ts';
 import type { ConfigEntry } from './config-entry.ts';
@@ -372,6 +373,10 @@ function checkCluster(config: Config, problems: string[]): void {
   const entries = [...clusterNodes, ...clusterGateways];
   if (parseNodeAddresses(entries).size < entries.length)
     problems.push('PARLEY_CLUSTER_NODES and PARLEY_CLUSTER_GATEWAYS list a node twice');
+  if ([...parseNodeAddresses(entries).keys()].some((id) => id > NODE_ID_MAX))
+    problems.push(
+      `PARLEY_CLUSTER_NODES and PARLEY_CLUSTER_GATEWAYS must use node IDs up to ${NODE_ID_MAX}`,
+    );
   if (config.nodeAddress === '') checkOwnListEntry(config, problems);
   if (config.postgresUrl.isEmpty() && config.roles.some((role) => role !== 'broker'))
     problems.push('cluster nodes need a shared accounts database: set PARLEY_POSTGRES_URL');

@@ -3,7 +3,7 @@
  * start and stored next to the data, with the key wrapped by the key-encryption key. The first entries of the logs
  * contain the same values.
  *
- * The format is JSON: {version: 2, level, clusterId, epoch, shards, initialShards?, hashKey, recovered?, engine?, encryption?}. IDs are
+ * The format is JSON: {version: 2, level, clusterId, epoch, shards, initialShards?, hashKey, recovered?, engine?, encryption?, smallFirstShard?}. IDs are
  * hex-encoded, and `hashKey` is wrapped and base64-encoded. `recovered` is true once `parley recover` has started a new
  * epoch. `engine` is true if the epoch started on a log engine. `encryption` is "optional" if that is the cluster's
  * default for PARLEY_ENCRYPTION.
@@ -15,6 +15,7 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { FEATURE_LEVEL, FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
+import { FIRST_SHARD_REPLICAS } from '../../broker/placement/replica-placement.ts';
 import type { Clock, Random } from '../../core/clock.ts';
 import { ParleyError, wrapError } from '../../core/errors.ts';
 import { hex } from '../../core/bytes.ts';
@@ -37,6 +38,8 @@ export interface Cluster {
   shards: number;
   /** The shard count at creation. Absent until the first split. */
   initialShards?: number;
+  /** Set if the cluster was created with more than five brokers, of which only five stored the first shard. */
+  readonly hasSmallFirstShard?: true;
   /** True if this is not the cluster's first epoch. Nodes with data from an older epoch no longer belong to the cluster. */
   readonly isRecovered: boolean;
   /**
@@ -63,6 +66,8 @@ interface ClusterOptions {
   readonly shards: number;
   /** Applies only to a cluster that is being created. */
   readonly beginsOnEngine?: boolean;
+  /** The number of brokers that create the cluster. */
+  readonly brokers?: number;
   readonly wrap: SecretWrap;
   readonly clock: Clock;
   readonly random: Random;
@@ -94,6 +99,7 @@ export function openCluster(options: ClusterOptions): Cluster {
     epoch: Math.floor(now / 1000),
     hashKey: options.random.bytes(HASH_KEY_BYTES),
     shards: options.shards,
+    ...((options.brokers ?? 1) > FIRST_SHARD_REPLICAS && { hasSmallFirstShard: true as const }),
     isRecovered: false,
     beginsOnEngine: options.beginsOnEngine === true,
     encryptionDefault: 'optional' as const,
@@ -175,6 +181,7 @@ function readClusterFile(path: string, wrap: SecretWrap): Cluster {
     hashKey: unwrapKey(path, sealed, wrap),
     shards,
     ...(typeof initialShards === 'number' && { initialShards }),
+    ...(fields['smallFirstShard'] === true && { hasSmallFirstShard: true as const }),
     isRecovered: fields['recovered'] === true,
     beginsOnEngine: fields['engine'] === true,
     encryptionDefault: fields['encryption'] === 'optional' ? 'optional' : 'off',
@@ -208,5 +215,9 @@ function serializeCluster(cluster: Cluster, wrap: SecretWrap): string {
       : { version: VERSION, level, clusterId, epoch, shards, hashKey: sealed };
   const marks = { recovered: isRecovered || undefined, engine: beginsOnEngine || undefined };
   const encryption = cluster.encryptionDefault === 'off' ? undefined : cluster.encryptionDefault;
-  return `${JSON.stringify({ ...known, ...marks, encryption, initialShards: cluster.initialShards })}\n`;
+  const layout = {
+    initialShards: cluster.initialShards,
+    smallFirstShard: cluster.hasSmallFirstShard,
+  };
+  return `${JSON.stringify({ ...known, ...marks, encryption, ...layout })}\n`;
 }

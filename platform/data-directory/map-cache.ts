@@ -2,8 +2,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
-  decodeClusterMap,
-  encodeClusterMap,
+  formatClusterMap,
+  parseClusterMap,
   type ClusterMap,
 } from '../../broker/placement/cluster-map.ts';
 import { writeFileAtomic } from '../system/atomic-write.ts';
@@ -14,14 +14,14 @@ const REMOVED_FILE = 'removed';
 /** An unreadable file is treated as missing, because the node receives the map again from the other nodes. */
 export function readCachedMap(dataDir: string): ClusterMap | undefined {
   try {
-    return decodeClusterMap(readFileSync(join(dataDir, MAP_FILE)));
+    return parseClusterMap(readFileSync(join(dataDir, MAP_FILE)));
   } catch {
     return undefined;
   }
 }
 
 export function writeCachedMap(dataDir: string, map: ClusterMap): void {
-  writeFileAtomic(join(dataDir, MAP_FILE), Buffer.from(encodeClusterMap(map)).toString());
+  writeFileAtomic(join(dataDir, MAP_FILE), formatClusterMap(map));
 }
 
 export function markRemoved(dataDir: string): void {

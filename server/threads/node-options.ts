@@ -89,6 +89,7 @@ export function buildStoreOptions({
     limits: {
       shards: cluster.initialShards ?? cluster.shards,
       replicas: config.clusterReplicas,
+      hasSmallFirstShard: cluster.hasSmallFirstShard,
       ...pick(config, ['flushIntervalMs', 'groupHeadsMembersMin', 'scopedRoutesNodesMin']),
       flushBytesMax: memory.flushBytesMax,
       unflushedBytesMax: memory.unflushedBytesMax,

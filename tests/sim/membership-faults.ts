@@ -2,7 +2,8 @@
  * The operator adds and removes nodes, either with `parley node add` and `parley node remove` or by editing the node
  * list and restarting every node. Other faults continue in the meantime.
  */
-import { isRemoved, type MapChange } from '../../broker/placement/cluster-map.ts';
+import type { MapChange } from '../../broker/placement/cluster-map.ts';
+import { createNodeMatcher } from '../../broker/placement/node-list.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { ReplicaId } from '../../core/ids.ts';
 import type { SimRandom } from './sim-random.ts';
@@ -84,12 +85,13 @@ export class MembershipFaults {
     const { cluster, here } = this.#options;
     if (!this.isQuiet) return false;
     const { members, nodes, map } = cluster;
+    const isRemoved = createNodeMatcher(map?.removed);
     // Only a difference from the list that the map reflects counts as an edit, and no edit undoes `node remove`.
     const candidates = nodes.filter((node) => {
       const isListed = map?.list.nodes.some(({ id }) => id === node.replica);
       return cluster.isMember(node)
         ? members.length > MEMBERS_MIN && isListed !== false
-        : !node.isAlive && isListed !== true && !isRemoved(map, node.listing);
+        : !node.isAlive && isListed !== true && !isRemoved(node.listing);
     });
     if (candidates.length === 0) return false;
     const node = random.pick(candidates);

@@ -1,9 +1,6 @@
 /** A gateway process. It outlives its sockets and Links, and may share a process with its node's store. */
-import {
-  decodeClusterMap,
-  isNewerMap,
-  type ClusterMap,
-} from '../../broker/placement/cluster-map.ts';
+import { isNewerMap, type ClusterMap } from '../../broker/placement/cluster-map.ts';
+import { decodeClusterMap } from '../../broker/runtime/map-codec.ts';
 import { FEATURES } from '../../api/methods/features.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { Gateway } from '../../gateways/live/gateway.ts';

@@ -1,13 +1,15 @@
 /** Manages a store's Links to its gateways and notifies the gateways about its shards. */
 import type { Clock, Timers } from '../../../core/clock.ts';
 import type { Link } from '../../../core/link.ts';
+import { prependNodeIds } from '../../../core/node-ids.ts';
 import type { Logger } from '../../../core/observe.ts';
 import { RELAY_QUERY } from '../../../core/query.ts';
 import { RECORD, type RecordHeader } from '../../../core/record.ts';
 import type { Planner } from '../../fanout/planner.ts';
 import { Replay } from '../../fanout/replay.ts';
 import { Routes } from '../../fanout/routes.ts';
-import { encodeClusterMap, getBrokers, type ClusterMap } from '../../placement/cluster-map.ts';
+import { getBrokers, type ClusterMap } from '../../placement/cluster-map.ts';
+import { encodeClusterMap } from '../map-codec.ts';
 import type { ShardMap } from '../../placement/shard-map.ts';
 import type { Responder } from '../commands/pending-responses.ts';
 import { REJECTIONS } from '../commands/rejections.ts';
@@ -176,9 +178,8 @@ export class Gateways {
   }
 
   #encodeMap(map: ClusterMap): EncodedMap {
-    const brokers = getBrokers(map.members);
-    const header = { kind: RECORD.clusterMap, position: map.version, count: brokers.length };
-    const payload = Uint8Array.from([...brokers, ...encodeClusterMap(map)]);
+    const { payload, ...list } = prependNodeIds(getBrokers(map.members), encodeClusterMap(map));
+    const header = { kind: RECORD.clusterMap, position: map.version, ...list };
     return { map, header, payload };
   }
 

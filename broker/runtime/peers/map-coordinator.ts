@@ -5,8 +5,9 @@
 import {
   applyChange,
   type ClusterMap,
-  findMember,
+  getActiveBrokers,
   getBrokers,
+  isWideMap,
 } from '../../placement/cluster-map.ts';
 import { applyListEdits, seedClusterMap } from '../../placement/node-list.ts';
 import { rebalance } from '../../placement/rebalance.ts';
@@ -44,7 +45,7 @@ export function coordinate(inputs: CoordinatorInputs): void {
   if (map === undefined) {
     if (!heard.isAccepted(nodes, checksum)) return;
     const { epoch } = options.settings;
-    const seed = seedClusterMap({ epoch, list: cluster.list, settings, shards });
+    const seed = seedClusterMap({ ...options.limits, epoch, list: cluster.list, settings, shards });
     return maps.commit(seed, (isDone) => isDone && log.info('created the cluster map'));
   }
   // A split that began before this map was created, on a standalone server or in an earlier epoch.
@@ -66,13 +67,15 @@ function findListEdits(
 ): ClusterMap | undefined {
   if (cluster === undefined || getListChecksum(map.list) === checksum) return undefined;
   const edited = applyListEdits(map, cluster.list);
-  const staying = getBrokers(cluster.list.nodes).filter(
-    (node) => findMember(edited, node)?.state === 'active',
-  );
+  // A store cannot see the versions of gateway-only nodes, so the first node with a wide ID adds itself (membership.ts).
+  if (isWideMap(edited) && !isWideMap(map)) return undefined;
+  const active = new Set(getActiveBrokers(edited));
+  const staying = getBrokers(cluster.list.nodes).filter((node) => active.has(node));
+  const listed = new Set(cluster.list.nodes.map(({ id }) => id));
   // Lists differ without any edit once nodes have joined by command. If the map recorded a list that only some members
   // use, the other members' lists would count as edits that remove newer nodes or bring back removed ones.
   const isAccepted = haveSameMembers(edited, map)
-    ? map.members.every(({ id }) => cluster.list.nodes.some((node) => node.id === id)) &&
+    ? map.members.every(({ id }) => listed.has(id)) &&
       heard.countAgreeing(staying, checksum) === staying.length
     : heard.isAccepted(staying, checksum);
   return isAccepted && staying.includes(replica) ? edited : undefined;

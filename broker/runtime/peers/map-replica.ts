@@ -11,18 +11,20 @@ import type { ReplicaId } from '../../../core/ids.ts';
 import { FEATURE_LEVEL } from '../../conversation/features.ts';
 import {
   applyChange,
-  decodeClusterMap,
-  encodeClusterMap,
   getBrokers,
   isNewerMap,
+  isWideMap,
+  notWideError,
   type ClusterMap,
   type MapChange,
 } from '../../placement/cluster-map.ts';
+import { assertMapHasRoom, decodeClusterMap, encodeClusterMap } from '../map-codec.ts';
 import { resolveMembers } from '../../placement/node-list.ts';
 import { placeShards, type Placement } from '../../placement/replica-placement.ts';
 import { inherit } from '../../placement/shard-map.ts';
 import { getSettingsKey } from '../../placement/shard-settings.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
+import { COMMAND_BYTES_MAX } from '../shard/shard.ts';
 import type { StoreOptions } from '../store-options.ts';
 
 type Callback = (isDone: boolean) => void;
@@ -49,6 +51,7 @@ export class MapReplica {
   #brokers: readonly ReplicaId[];
   #stored: { readonly bytes: Uint8Array; readonly map?: ClusterMap } = { bytes: EMPTY };
   #isProposing = false;
+  #oversizedVersion = 0;
   /** The list's placement after splits. It is cached because loops over all shards read it for each shard. */
   #inherited: readonly Placement[] | undefined;
 
@@ -119,13 +122,16 @@ export class MapReplica {
 
   /** Resolves with the first map that includes the change. */
   async change(change: MapChange): Promise<ClusterMap> {
-    const { clock, timers } = this.#options;
+    const { clock, timers, settings, replica } = this.#options;
     const untilMs = clock.monotonicMs() + CHANGE_MS;
     do {
       const map = this.#map;
       if (map === undefined) throw noMapError();
       // Commit even a change that has no effect here, because the local copy may be out of date.
       const next = { ...applyChange(map, change), version: map.version + 1 };
+      if (isWideMap(next) && settings.featureLevel < FEATURE_LEVEL.wideClusters)
+        throw notWideError(`node ${replica} has not finished its upgrade`);
+      assertMapHasRoom(next, map);
       if (await new Promise<boolean>((done) => this.#submit(next, done))) {
         this.adopt(next);
         return next;
@@ -155,9 +161,11 @@ export class MapReplica {
     const follows = next.version === (this.readStored()?.version ?? 0) + 1 && this.#isValid(next);
     if (first === undefined || !this.canCommit || this.#isProposing || !follows)
       return answered(false);
+    const command = this.#encodeIfAllowed(next, first);
+    if (command === undefined) return answered(false);
     this.#isProposing = true;
     const { peers } = this;
-    first.shard.propose(encodeMapCommand(next), {
+    first.shard.propose(command, {
       onCommit: () => {
         this.#isProposing = false;
         this.adopt(next);
@@ -171,6 +179,21 @@ export class MapReplica {
         answered(false);
       },
     });
+  }
+
+  /** Returns undefined if the first shard's replicas could not read or store the map. */
+  #encodeIfAllowed(next: ClusterMap, { machine }: ShardUnit): Uint8Array | undefined {
+    if (isWideMap(next) && machine.settings.featureLevel < FEATURE_LEVEL.wideClusters)
+      return undefined;
+    const command = encodeMapCommand(next);
+    if (command.length <= COMMAND_BYTES_MAX) return command;
+    if (this.#oversizedVersion !== next.version)
+      this.#options.log.error(
+        'the cluster map is too large to store: use fewer nodes, or shorter addresses and labels',
+        { bytes: command.length },
+      );
+    this.#oversizedVersion = next.version;
+    return undefined;
   }
 
   #submit(next: ClusterMap, answered: Callback): void {

@@ -12,6 +12,7 @@ export function createUnconnectedMembership(
     log: NOOP_LOGGER,
     store: () => undefined,
     callBroker: () => Promise.reject(new TypeError('unreachable')),
+    getFeatureLevel: () => Promise.reject(new TypeError('unreachable')),
     onChange: () => undefined,
     onRemoved: () => undefined,
     ...more,

@@ -70,7 +70,7 @@ export const FORWARDED_MAX = 16_384;
  * The maximum number of peer gateways to connect to. Clients can send session IDs that point to arbitrary locations,
  * and each location ties up a Link until that Link fails.
  */
-const GATEWAYS_MAX = 1024;
+const GATEWAYS_MAX = 8192;
 /** Extra time allowed for a response on top of the request's wait time. */
 const ANSWER_MS = 5_000;
 
