@@ -4,6 +4,7 @@ import { diagnoseTimeout, type Diagnosis } from '../core/diagnosis.ts';
 import { toParleyError } from '../core/errors.ts';
 import { NOOP_LOGGER } from '../core/observe.ts';
 import { checkDatabase } from '../platform/database/database-check.ts';
+import { checkStandbys } from '../platform/database/standby-reads.ts';
 import { parseKafkaUrl } from '../platform/outbound/kafka-url.ts';
 import { checkSearchEngine } from '../services/indexes/search/opensearch/rest-client.ts';
 import { hasRole } from '../platform/config/config.ts';
@@ -100,6 +101,13 @@ function buildChecks(config: Config, isReplicated: boolean): readonly ServiceChe
   if (!isGateway && !hasRole(config, 'worker')) return checks;
   if (!postgresUrl.isEmpty())
     add('PostgreSQL (PARLEY_POSTGRES_URL)', () => checkDatabase({ url: postgresUrl.reveal() }));
+  if (!config.postgresStandbyUrl.isEmpty())
+    add('PostgreSQL standbys (PARLEY_POSTGRES_STANDBY_URL)', () =>
+      checkStandbys({
+        primaryUrl: postgresUrl.reveal(),
+        standbyUrl: config.postgresStandbyUrl.reveal(),
+      }),
+    );
   if (!kafkaUrl.isEmpty())
     add('Kafka (PARLEY_KAFKA_URL)', async () => {
       const { checkKafka } = await import('../services/backend/kafka/tcp-producer.ts');

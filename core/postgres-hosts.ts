@@ -41,6 +41,8 @@ const HOST = /^(\[[\da-f:.]+\]|[\w.%-]+)(:\d{1,5})?$/i;
 const HOST_LIST = /^[^/]*\/\/(?:[^/?#]*@)?[^/?#@,]*,[^/?#@]*(?:[/?#]|$)/;
 /** libpq also accepts lists in these parameters, which the client library would misread. */
 const LIST_PARAMETER = /[?&](?:host|port)=[\w.:-]*,/;
+const INVALID_HOSTS =
+  'has an invalid host list: use postgresql://user:password@host:5432,other:5432/database; in a password, encode spaces and / ? # @ % as %20 %2F %3F %23 %40 %25';
 const PRIMARY_ATTRIBUTES = new Set(['any', 'read-write', 'primary']);
 
 /**
@@ -75,10 +77,7 @@ export function parseHostUrls(
   if (!HOST_LIST.test(url) && !hasListParameter) return { urls: [url] };
   const split = splitPostgresUrl(url);
   if (split === undefined || split.options.has('host') || hasListParameter)
-    return {
-      problem:
-        'PARLEY_POSTGRES_URL has an invalid host list: use postgresql://user:password@host:5432,other:5432/database; in a password, encode spaces and / ? # @ % as %20 %2F %3F %23 %40 %25',
-    };
+    return { problem: `PARLEY_POSTGRES_URL ${INVALID_HOSTS}` };
   const { addresses, options } = split;
   if (!PRIMARY_ATTRIBUTES.has(options.get('target_session_attrs') ?? 'any'))
     return {
@@ -86,6 +85,18 @@ export function parseHostUrls(
         'PARLEY_POSTGRES_URL must select the primary: set target_session_attrs to read-write or primary, or remove it',
     };
   return { urls: addresses.map((address) => `${address}?${options.toString()}`) };
+}
+
+/** Like `parseHostUrls`, for the standbys of the accounts database. */
+export function parseStandbyUrls(url: string): ReturnType<typeof parseHostUrls> {
+  const split = splitPostgresUrl(url);
+  if (
+    split === undefined ||
+    LIST_PARAMETER.test(url) ||
+    (HOST_LIST.test(url) && split.options.has('host'))
+  )
+    return { problem: `PARLEY_POSTGRES_STANDBY_URL ${INVALID_HOSTS}` };
+  return { urls: split.addresses.map((address) => `${address}?${split.options.toString()}`) };
 }
 
 /** Rejects with the code `READ_ONLY` on a standby, and on a server where `default_transaction_read_only` is on. */

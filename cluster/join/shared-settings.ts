@@ -50,7 +50,7 @@ export function buildNodeSettings(
   const shared = [...getNonDefaultSettings(config)].filter(
     ([name, text]) =>
       !OWN.has(name) &&
-      (servesUsers || name !== 'postgresUrl') &&
+      (servesUsers || (name !== 'postgresUrl' && name !== 'postgresStandbyUrl')) &&
       ((name !== 'host' && name !== 'grpcHost') || ALL_ADDRESSES.includes(text)),
   );
   const all: readonly (readonly [Name, string])[] = [

@@ -290,6 +290,18 @@ export const CONFIG_TABLE = {
     { min: 1, max: 8 },
     'Maximum PostgreSQL connections per node for accounts. Files, search, push and events use separate pools, so allow 40 per node in `max_connections`.',
   ),
+  postgresStandbyUrl: secret({
+    unit: 'postgresql:// URL',
+    pattern: /^$|^postgres(ql)?:\/\/.+$/s,
+    expected: 'a postgresql:// URL',
+    doc: 'URL of [hot standbys](../operate/large-clusters.md#postgresql-standbys) of the database at `PARLEY_POSTGRES_URL`, in the same format: postgresql://parley:secret@db2,db3/parley. They share push lookups, presence settings and account polls. The user needs the role `pg_read_all_stats`. If empty, the primary serves all reads.',
+  }),
+  lastSeenStepMs: integer(
+    0,
+    'ms',
+    { min: 0, max: 60 * MINUTE },
+    'Minimum time between two writes of a user’s [last-seen time](../operate/large-clusters.md#fewer-account-writes), which can then be this much too early. For a device, it is 24 times as long. With 0, every disconnect is stored.',
+  ),
   projections: choice(
     ['off', 'on'],
     'Whether to copy conversations, members and messages to tables in the `parley_tables` schema of the accounts database. Messages are encrypted in the data directory but not in these tables, so anyone with database access can read them.',

@@ -275,6 +275,16 @@ describe('configuration', () => {
     assert.ok(first.includes('| [`PARLEY_BACKUP_TO`](#parley_backup_to) | empty |'));
   });
 
+  it('rejects an invalid list of standbys without quoting it', () => {
+    for (const rest of ['a,/db', 'a:99999/db', 'a/db?host=b,c', 'a,b/db?host=c']) {
+      const env = { PARLEY_POSTGRES_STANDBY_URL: `postgres://parley:hunter2@${rest}` };
+      assert.match(
+        getProblems({ env }).join(),
+        /^PARLEY_POSTGRES_STANDBY_URL has an invalid(?!.*hunter2)/,
+      );
+    }
+  });
+
   it('accepts several PostgreSQL hosts, and rejects an invalid host list', () => {
     const url = 'postgresql://parley:hunter2@db1:5432,[::1]:5433/parley';
     assert.equal(load({ env: { PARLEY_POSTGRES_URL: url } }).config.postgresUrl.reveal(), url);

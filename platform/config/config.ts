@@ -7,7 +7,7 @@ import { resolve } from 'node:path';
 import { Command } from 'commander';
 import { NODE_ID_MAX } from '../../core/node-ids.ts';
 import { getErrorCode, ParleyError } from '../../core/errors.ts';
-import { parseHostUrls } from '../../core/postgres-hosts.ts';
+import { parseHostUrls, parseStandbyUrls } from '../../core/postgres-hosts.ts';
 import type { ConfigEntry } from './config-entry.ts';
 import { CLUSTER_NODE, CONFIG_TABLE, type Config, type Role } from './config-table.ts';
 import { parseInteger, toPlainText } from './config-text.ts';
@@ -334,6 +334,9 @@ function checkConstraints(config: Config, problems: string[]): void {
   checkTurn(config, problems);
   const postgresHosts = parseHostUrls(config.postgresUrl.reveal());
   if ('problem' in postgresHosts) problems.push(postgresHosts.problem);
+  const standbys = parseStandbyUrls(config.postgresStandbyUrl.reveal());
+  if (!config.postgresStandbyUrl.isEmpty() && 'problem' in standbys)
+    problems.push(standbys.problem);
   problems.push(...validateSignInConfig(config));
   checkPush(config, problems);
   problems.push(...validateEdgeConfig(config));

@@ -7,7 +7,7 @@ const HORIZON: Statement = {
   isRead: true,
 };
 
-/** Returns a 64-bit transaction ID below which every transaction has ended. */
+/** Returns a 64-bit transaction ID below which every transaction has ended. Reads the primary, because a standby can be ahead of another. */
 export async function readChangeHorizon(database: Pick<Database, 'query'>): Promise<number> {
   const [row] = await database.query(HORIZON, []);
   return Number(row?.['horizon']);

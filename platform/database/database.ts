@@ -25,6 +25,14 @@ export interface DatabaseOptions {
   readonly connectDeadlineMs?: number;
   /** The name in `pg_stat_activity`. Defaults to `parley`, by which a restore recognizes a running server. */
   readonly applicationName?: string;
+  /** The setting to name if a file in the URL cannot be read. */
+  readonly setting?: string;
+  readonly standbys?: StandbyReader | undefined;
+}
+
+export interface StandbyReader {
+  /** Returns undefined if the primary must run the statement. */
+  read(statement: Statement, values: readonly Value[]): Promise<readonly Row[] | undefined>;
 }
 
 /** A statement that is prepared once per connection under the given name. `isRead` means that it is safe to run twice. */
@@ -73,9 +81,11 @@ export class Database {
   readonly #turns: FairPool;
   readonly #target: DatabaseTarget;
   readonly #queryDeadlineMs: number;
+  readonly #standbys: StandbyReader | undefined;
 
   constructor(options: DatabaseOptions) {
     const { target, poolMax } = options;
+    this.#standbys = options.standbys;
     this.#target = target;
     this.#queryDeadlineMs = options.queryDeadlineMs ?? QUERY_DEADLINE_MS;
     this.#turns = new FairPool({
@@ -88,7 +98,7 @@ export class Database {
         createError: () => toDatabaseError(new Error('timeout exceeded when trying to connect')),
       },
     });
-    this.#pool = createPool(target, {
+    this.#pool = createPool(options, {
       max: poolMax,
       idleTimeoutMillis: options.idleMs ?? IDLE_MS,
       connectionTimeoutMillis: options.connectDeadlineMs ?? CONNECT_DEADLINE_MS,
@@ -107,6 +117,10 @@ export class Database {
     // Some work, such as recording last-seen times, can still arrive while the server is shutting down.
     if (this.#pool.ending) throw new ParleyError('DRAINING', 'the server is stopping');
     this.#assertReady();
+    if (statement.allowsStandby === true && this.#standbys !== undefined) {
+      const rows = await this.#standbys.read(statement, values);
+      if (rows !== undefined) return rows;
+    }
     return this.#turns.run(getWorkContext().owner, () => this.#query(statement, values));
   }
 
@@ -221,8 +235,8 @@ function countBytes(value: unknown): number {
   return value instanceof Uint8Array ? value.length : 1;
 }
 
-function createPool(target: DatabaseTarget, options: pg.PoolConfig): Pool {
-  const hosts = splitTarget(target).map((host) => buildClientConfig(host));
+function createPool({ target, setting }: DatabaseOptions, options: pg.PoolConfig): Pool {
+  const hosts = splitTarget(target).map((host) => buildClientConfig(host, setting));
   if (hosts.length > 1) return new FailoverPool(hosts, options);
   const pool = new pg.Pool({ ...hosts[0], ...options });
   // A broken idle connection is removed from the pool, and the next query opens a new one.

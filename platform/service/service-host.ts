@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ParleyError, wrapError } from '../../core/errors.ts';
 import type { MetricSample } from '../../core/observe.ts';
 import type { DatabaseTarget } from '../database/database-target.ts';
-import { Database } from '../database/database.ts';
+import { Database, type StandbyReader } from '../database/database.ts';
 import { migrate } from '../database/migrate.ts';
 import { noGatewayError } from './admin-calls.ts';
 import type { NodeContext, OwnPool, Service, ServiceDescriptor } from './descriptor.ts';
@@ -27,6 +27,7 @@ type Calls<L extends List, Kind extends CallKind> = {
 interface HostContext extends Pick<NodeContext, 'config' | 'log'> {
   /** Undefined if the embedded database is not running. */
   readonly target: DatabaseTarget | undefined;
+  readonly standbys?: StandbyReader | undefined;
   readonly hasFeature: (feature: string) => boolean;
 }
 
@@ -112,8 +113,8 @@ export class ServiceHost<L extends List> {
   #start(slot: Slot): void {
     if (slot.Class === undefined || slot.service !== undefined || !this.#isEnabled(slot)) return;
     const { pool } = slot.descriptor;
-    const target = this.#context?.target;
-    slot.database = pool && target && new Database({ ...pool, target });
+    const { target, standbys } = this.#context ?? {};
+    slot.database = pool && target && new Database({ ...pool, target, standbys });
     if (pool !== undefined && slot.database === undefined) return;
     const own = slot.database && createOwnPool(slot, slot.database);
     slot.service = new slot.Class({ ...this.#context, ...own } as never);

@@ -60,6 +60,7 @@ import {
   loadOidcProvider,
 } from '../../services/accounts/access/sign-in-adapters.ts';
 import { getPoolSizes } from '../../platform/system/pool-sizes.ts';
+import type { StandbyReads } from '../../platform/database/standby-reads.ts';
 import { Job } from '../../platform/jobs/job.ts';
 import { runEach } from '../../platform/jobs/run-each.ts';
 import type { AdminAccounts } from '../../admin/contract.ts';
@@ -105,7 +106,10 @@ const MAILS_STOP_MS = 500;
 /** How often to poll while any node is running an older version, is holding back the upgrade, or is unreachable. */
 const NODE_POLL_MS = 5_000;
 
-export async function startAccounts(options: AccountsOptions): Promise<Accounts> {
+export async function startAccounts(
+  options: AccountsOptions,
+  standbys?: StandbyReads,
+): Promise<Accounts> {
   const { config, log } = options;
   const postgres = config.postgresUrl.isEmpty() ? createEmbedded(config, log) : undefined;
   let stores: PgStores | undefined;
@@ -133,7 +137,13 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
     const risk = describeTlsRisk(target);
     if (risk !== undefined) log.warn(risk);
     await options.checkStores?.(target);
-    stores = new PgStores({ target, poolMax: config.postgresPoolMax, keyWrap: options.keyWrap });
+    stores = new PgStores({
+      target,
+      standbys,
+      poolMax: config.postgresPoolMax,
+      keyWrap: options.keyWrap,
+      lastSeenStepMs: config.lastSeenStepMs,
+    });
     const opened = stores;
     await opened.start();
     await options.applications.open(opened.applications);

@@ -7,6 +7,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ParleyError, toParleyError, retryError } from '../../core/errors.ts';
 import type { MetricSample } from '../../core/observe.ts';
+import { StandbyReads } from '../../platform/database/standby-reads.ts';
 import type { ApplicationDirectory } from '../../services/accounts/applications/contract.ts';
 import { AppUsers } from '../../services/accounts/identity/app-users/app-users.ts';
 import type { VerificationKeys } from '../../services/accounts/identity/contract.ts';
@@ -35,6 +36,8 @@ export class DeferredAccounts {
   #opening: Promise<unknown> = Promise.resolve();
   #isStopped = false;
   #stopCaching: (() => void) | undefined;
+  /** Shared by all of the node's pools. */
+  readonly standbys: StandbyReads | undefined;
   /** Set while the accounts database is open. */
   opened: Accounts | undefined;
   /** Delegates to the accounts service once the database is open. Until then, all calls fail with BACKEND_UNAVAILABLE. */
@@ -49,6 +52,9 @@ export class DeferredAccounts {
     this.#isEmbedded = config.postgresUrl.isEmpty();
     const url = config.postgresUrl.reveal();
     this.#knownKeys = { dataDir: config.dataDir, wrap: keyWrap, url };
+    const standbyUrl = config.postgresStandbyUrl.reveal();
+    if (!this.#isEmbedded && standbyUrl !== '')
+      this.standbys = new StandbyReads({ primaryUrl: url, standbyUrl }, options.log);
   }
 
   /** Resolves to the keys used to verify access tokens, once the accounts database is either open or known to be unavailable. */
@@ -92,20 +98,22 @@ export class DeferredAccounts {
   }
 
   async metrics(): Promise<readonly MetricSample[]> {
-    return this.opened === undefined ? [] : this.#activeUsers.metrics(this.opened.administration);
+    if (this.opened === undefined) return [];
+    const active = await this.#activeUsers.metrics(this.opened.administration);
+    return [...active, ...(this.standbys?.metrics() ?? [])];
   }
 
   /** Stops everything. PostgreSQL is stopped last, within the deadline. Idempotent. */
   async stop(postgresDeadlineMs?: number): Promise<void> {
     this.#isStopped = true;
     this.#stopCaching?.();
-    await this.opened?.stop(postgresDeadlineMs);
+    await Promise.all([this.standbys?.stop(), this.opened?.stop(postgresDeadlineMs)]);
     // If an attempt is still in flight, it will close anything that it opens.
     await Promise.race([this.#opening, sleep(postgresDeadlineMs ?? 0, undefined, { ref: false })]);
   }
 
   async #open(): Promise<void> {
-    const opened = await startAccounts(this.#options);
+    const opened = await startAccounts(this.#options, this.standbys);
     if (this.#isStopped) return opened.stop();
     if (!this.#isEmbedded)
       writeCachedKeys(this.#knownKeys, await opened.identity.getVerificationKeys());

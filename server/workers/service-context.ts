@@ -35,6 +35,7 @@ export function createServiceContext(options: WorkersOptions, host: ServiceHost<
     listServices: host.listServices,
     // If the node started during an outage, queries fail until the database's owner has been checked.
     target: findRunningDatabase(config, () => accounts.opened !== undefined),
+    standbys: accounts.standbys,
     hasFeature: (feature: string) => getEnabledFeatures(config, cluster).includes(feature),
     shards: () => cluster.shards,
     server: formatIdentity(cluster),

@@ -70,6 +70,26 @@ export class PostgresUnderTest {
     return [primary, standby];
   }
 
+  /** Creates an asynchronous standby. Pass its `buildUrl` to a node as PARLEY_POSTGRES_STANDBY_URL. */
+  async createStandby(): Promise<PostgresUnderTest> {
+    const standby = new PostgresUnderTest(await findFreePort());
+    await standby.#startCopy(this);
+    await standby.waitForStreaming();
+    return standby;
+  }
+
+  async waitForStreaming(): Promise<void> {
+    const text = "select from pg_stat_wal_receiver where status = 'streaming'";
+    await waitFor(async () => (await this.query(text)).length > 0, 'WAL streaming');
+  }
+
+  /** Restarts this standby as a primary on the same timeline, like a server that was started from a disk snapshot. */
+  async detach(): Promise<void> {
+    await this.kill();
+    rmSync(join(this.#data, 'standby.signal'));
+    await this.start();
+  }
+
   async start(): Promise<void> {
     const settings = {
       ...{ port: this.port, listen_addresses: '127.0.0.1', unix_socket_directories: '' },
@@ -126,6 +146,13 @@ export class PostgresUnderTest {
 
   /** Discards all data and makes this server a standby of `primary`, which keeps running throughout. */
   async follow(primary: PostgresUnderTest): Promise<void> {
+    await this.#startCopy(primary);
+    const isInSync = async (): Promise<boolean> =>
+      (await primary.query("select from pg_stat_replication where sync_state = 'sync'")).length > 0;
+    await waitFor(isInSync, 'a synchronous standby', { timeoutMs: WAIT_MS_MAX });
+  }
+
+  async #startCopy(primary: PostgresUnderTest): Promise<void> {
     rmSync(this.#data, { recursive: true, force: true });
     const client = await primary.connect();
     await client.query("select pg_backup_start('standby', true)");
@@ -139,9 +166,6 @@ export class PostgresUnderTest {
     if (this.#runAs !== undefined) chownRecursive(this.#data, this.#runAs);
     this.#primaryPort = primary.port;
     await this.start();
-    const isInSync = async (): Promise<boolean> =>
-      (await primary.query("select from pg_stat_replication where sync_state = 'sync'")).length > 0;
-    await waitFor(isInSync, 'a synchronous standby', { timeoutMs: WAIT_MS_MAX });
   }
 
   async connect(): Promise<pg.Client> {

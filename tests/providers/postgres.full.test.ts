@@ -2,33 +2,26 @@
 // @covers platform/database
 /** Tests common PostgreSQL setup mistakes against a real server and a real PgBouncer. */
 import assert from 'node:assert/strict';
-import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { findFreePort } from '../../core/testing/free-port.ts';
-import { waitFor } from '../../core/testing/wait-for.ts';
 import { checkDatabase } from '../../platform/database/database-check.ts';
 import { Database } from '../../platform/database/database.ts';
 import { migrate } from '../../platform/database/migrate.ts';
 import { PostgresUnderTest } from '../log-engines/postgres-under-test.ts';
+import { startPgBouncer, type PgBouncer } from './pgbouncer.ts';
 
 const MIGRATIONS = [{ number: 1, name: 'one', sql: 'create table one ()' }];
 const SELECT = { name: 'select', text: 'select 1' };
 
 describe('the accounts database behind common setups', () => {
-  const directory = mkdtempSync(join(tmpdir(), 'parley-pgbouncer-'));
   const databases: Database[] = [];
   let postgres: PostgresUnderTest;
-  let pooler: ChildProcess | undefined;
-  let poolerPort = 0;
+  let pooler: PgBouncer | undefined;
 
   const direct = (name: string, login = 'app:secret'): string =>
     `postgres://${login}@127.0.0.1:${postgres.port}/${name}?sslmode=disable`;
   const pooled = (name: string, login = 'app:secret'): string =>
-    `postgres://${login}@127.0.0.1:${poolerPort}/${name}?sslmode=disable`;
+    `postgres://${login}@127.0.0.1:${pooler?.port}/${name}?sslmode=disable`;
   const check = async (url: string): Promise<string> =>
     Object.values((await checkDatabase({ url })) ?? ['ok']).join('; ');
   function open(url: string): Database {
@@ -37,48 +30,21 @@ describe('the accounts database behind common setups', () => {
     return database;
   }
 
-  async function startPgBouncer(): Promise<void> {
-    poolerPort = await findFreePort();
-    const server = `host=127.0.0.1 port=${postgres.port} dbname=owned`;
-    const config = `[databases]
-      by_session = ${server} pool_mode=session
-      by_transaction = ${server} pool_mode=transaction
-      [pgbouncer]
-      listen_addr = 127.0.0.1
-      listen_port = ${poolerPort}
-      unix_socket_dir =
-      auth_type = scram-sha-256
-      auth_file = ${directory}/users
-    `.replaceAll(/^ +/gm, '');
-    chmodSync(directory, 0o755);
-    writeFileSync(join(directory, 'users'), '"app" "secret"\n');
-    const file = join(directory, 'pgbouncer.ini');
-    // Version 1.21 added the setting, and 1.24 turned it on by default.
-    const version = execFileSync('pgbouncer', ['--version'], { encoding: 'utf8' });
-    const hasSetting = Number(/PgBouncer 1\.(\d+)/.exec(version)?.[1]) >= 21;
-    writeFileSync(file, config + (hasSetting ? 'max_prepared_statements = 0\n' : ''));
-    const user = process.getuid?.() === 0 ? ['-u', 'nobody'] : [];
-    pooler = spawn('pgbouncer', [...user, file], { stdio: ['ignore', 'ignore', 'pipe'] });
-    let log = '';
-    pooler.stderr?.on('data', (bytes: Buffer) => (log += bytes.toString()));
-    await waitFor(
-      () => log.includes('process up'),
-      () => `PgBouncer to start: ${log}`,
-    );
-  }
-
   before(async () => {
     postgres = await PostgresUnderTest.createPrimary();
     await postgres.query("create role app login password 'secret'");
     await postgres.query('create database owned owner app');
     await postgres.query('grant all on database postgres to app');
-    await startPgBouncer();
+    const server = `host=127.0.0.1 port=${postgres.port} dbname=owned`;
+    pooler = await startPgBouncer([
+      `by_session = ${server} pool_mode=session`,
+      `by_transaction = ${server} pool_mode=transaction`,
+    ]);
   });
   after(async () => {
     await Promise.all(databases.map((database) => database.stop()));
-    if (pooler?.kill('SIGKILL') === true) await once(pooler, 'exit');
+    await pooler?.stop();
     await postgres.remove();
-    rmSync(directory, { recursive: true, force: true });
   });
 
   it('GRANT ALL ON DATABASE without schema privileges reports the missing grant', async () => {

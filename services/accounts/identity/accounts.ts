@@ -3,7 +3,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError, fieldError } from '../../../core/errors.ts';
 import type { PgAccounts } from './adapters/pg-accounts.ts';
-import { CallBatcher } from './call-batcher.ts';
+import { CallBatcher } from '../../../platform/database/call-batcher.ts';
 import type { UserId } from '../../../core/ids.ts';
 import type { AccountAudit } from './account-audit.ts';
 import { getAppRole, isAppUser, rejectAppUser } from './app-users/app-user-rules.ts';

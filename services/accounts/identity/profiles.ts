@@ -101,7 +101,7 @@ export class Profiles {
   async getPresences(userIds: readonly UserId[]): Promise<readonly UserPresence[]> {
     if (userIds.length > PRESENCES_MAX)
       throw fieldError('ids', `at most ${PRESENCES_MAX} ids are allowed per request`);
-    const rows = await this.#store.findAccounts(userIds);
+    const rows = await this.#store.findAccounts(userIds, { allowsStandby: true });
     return rows.map(({ userId, status, lastSeenTimeMs, lastSeenPrivacy, version }) => {
       const isShown = lastSeenPrivacy !== 'none';
       return {

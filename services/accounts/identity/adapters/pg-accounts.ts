@@ -108,6 +108,7 @@ const BY_ID: Statement = {
   text: `select ${ACCOUNT_COLUMNS} from users where user_id = any($1::uuid[])`,
   isRead: true,
 };
+const BY_ID_ON_STANDBY: Statement = { ...BY_ID, allowsStandby: true };
 export const SEARCH: Statement = {
   name: 'users_search',
   text: `select ${ACCOUNT_COLUMNS} from users join (${SEARCH_HITS}) as hits using (user_id)
@@ -184,23 +185,24 @@ const HIDING_READS: Statement = {
 /** Returns the newest changes and omits an application's new users, so that a large import does not hide later changes. */
 const CHANGED_PROFILES: Statement = {
   name: 'users_changed',
-  text: `select user_id, updated_at from users
+  text: `select user_id, updated_at, xmin from users
     where updated_at > $1 and (version > 1 or external_key is null) and ${buildHorizonFilter('$3')}
     order by updated_at desc limit $2`,
   isRead: true,
+  allowsStandby: true,
 };
 const SEEN_USERS: Statement = {
   name: 'users_seen',
   text: `update users u set last_seen_at = s.at
     from (select id, max(at) as at from unnest($1::uuid[], $2::timestamptz[]) as t (id, at) group by id) s
     where u.user_id = s.id and u.status <> 'invisible'
-      and (u.last_seen_at is null or u.last_seen_at < s.at)`,
+      and (u.last_seen_at is null or u.last_seen_at < s.at - $3 * interval '1 ms')`,
 };
 const SEEN_DEVICES: Statement = {
   name: 'devices_seen',
   text: `update devices d set last_seen_at = s.at
     from (select id, max(at) as at from unnest($1::uuid[], $2::timestamptz[]) as t (id, at) group by id) s
-    where d.device_id = s.id and (d.last_seen_at is null or d.last_seen_at < s.at)`,
+    where d.device_id = s.id and (d.last_seen_at is null or d.last_seen_at < s.at - $3 * interval '1 ms')`,
 };
 /** An account that its user has reached through single sign-on can no longer be claimed. */
 const TAKE_CODE: Statement = {
@@ -223,14 +225,22 @@ const INSERT_CODE: Statement = {
  * beyond the hashed prefix length is only compared afterwards.
  */
 const FOUND_PER_SHOWN = 8;
+/** If a user's last-seen time is stored hourly, a device's is stored daily. */
+const DEVICE_STEPS = 24;
 
 export class PgAccounts {
   readonly #database: Pick<Database, 'query'>;
   readonly #encryption: NameEncryption;
+  readonly #lastSeenStepMs: number;
 
-  constructor(database: Pick<Database, 'query'>, sealing: NameEncryption) {
+  constructor(
+    database: Pick<Database, 'query'>,
+    sealing: NameEncryption,
+    lastSeenStepMs: number = 0,
+  ) {
     this.#database = database;
     this.#encryption = sealing;
+    this.#lastSeenStepMs = lastSeenStepMs;
   }
 
   /**
@@ -288,10 +298,15 @@ export class PgAccounts {
     return row === undefined ? undefined : this.#toAccount(row);
   }
 
-  async findAccounts(userIds: readonly UserId[]): Promise<readonly AccountRow[]> {
+  async findAccounts(
+    userIds: readonly UserId[],
+    { allowsStandby = false }: Pick<Statement, 'allowsStandby'> = {},
+  ): Promise<readonly AccountRow[]> {
     if (userIds.length === 0) return [];
     const ids = userIds.map((id) => toUuid('usr', id));
-    return this.#toAccounts(await this.#database.query(BY_ID, [ids]));
+    return this.#toAccounts(
+      await this.#database.query(allowsStandby ? BY_ID_ON_STANDBY : BY_ID, [ids]),
+    );
   }
 
   /**
@@ -403,8 +418,8 @@ export class PgAccounts {
     const times = seen.map(({ timeMs }) => new Date(timeMs));
     const users = seen.map(({ userId }) => toUuid('usr', userId));
     const devices = seen.map(({ deviceId }) => toUuid('dev', deviceId));
-    await this.#database.query(SEEN_USERS, [users, times]);
-    await this.#database.query(SEEN_DEVICES, [devices, times]);
+    await this.#database.query(SEEN_USERS, [users, times, this.#lastSeenStepMs]);
+    await this.#database.query(SEEN_DEVICES, [devices, times, DEVICE_STEPS * this.#lastSeenStepMs]);
   }
 
   async insertSignupCode(codeHash: Uint8Array, uses: number, timeMs: number): Promise<void> {

@@ -51,11 +51,13 @@ const BETWEEN: Statement = {
   text: `select ${COLUMNS} from contacts where pair_key = any($1::bytea[]) and not is_over`,
   isRead: true,
 };
+const BLOCKS: Statement = { ...BETWEEN, allowsStandby: true };
 const CHANGED: Statement = {
   name: 'contacts_changed',
-  text: `select ${COLUMNS} from contacts where changed_at > $1 and ${buildHorizonFilter('$3')}
+  text: `select ${COLUMNS}, xmin from contacts where changed_at > $1 and ${buildHorizonFilter('$3')}
     order by changed_at desc limit $2`,
   isRead: true,
+  allowsStandby: true,
 };
 const PRUNE: Statement = {
   name: 'contacts_prune',
@@ -132,7 +134,7 @@ export class PgContacts {
   async areBlocked(pairs: readonly (readonly [UserId, UserId])[]): Promise<readonly boolean[]> {
     const keys = pairs.flatMap(([a, b]) => [this.#hashPair(a, b), this.#hashPair(b, a)]);
     const blocks = new Set(
-      this.#toContacts(await this.#database.query(BETWEEN, [keys]))
+      this.#toContacts(await this.#database.query(BLOCKS, [keys]))
         .filter(({ state }) => state === 'blocked')
         .map(({ ownerId, userId }) => `${ownerId} ${userId}`),
     );

@@ -21,7 +21,7 @@ import {
   toPositionValues,
 } from '../../../../platform/database/rows.ts';
 import type { TimePosition } from '../../../../core/time-pages.ts';
-import { CallBatcher } from '../call-batcher.ts';
+import { CallBatcher } from '../../../../platform/database/call-batcher.ts';
 
 const ROTATIONS_MAX = 25;
 const ROTATION_WAIT_MS = 50;
@@ -115,6 +115,7 @@ const REVOKED_SINCE: Statement = {
   name: 'sessions_revoked_since',
   text: `select ${REVOKED} from sessions where revoked_at >= $1 and ${buildHorizonFilter('$2')}`,
   isRead: true,
+  allowsStandby: true,
 };
 const PRUNE: Statement = {
   name: 'sessions_prune',

@@ -36,6 +36,7 @@ import { MIGRATIONS } from '../../../../platform/database/shared-schema.ts';
 type PgStoresOptions = (DatabaseOptions | { readonly database: Database }) & {
   /** Unwraps the key that encrypts names at rest. */
   readonly keyWrap: KeyWrap;
+  readonly lastSeenStepMs?: number;
 };
 
 export class PgStores {
@@ -75,7 +76,7 @@ export class PgStores {
     this.cipher = sealer;
     this.#encryption = sealing;
     this.#keyWrap = options.keyWrap;
-    this.accounts = new PgAccounts(database, sealing);
+    this.accounts = new PgAccounts(database, sealing, options.lastSeenStepMs);
     this.administration = new PgAdministration(database, sealer);
     this.appUsers = new PgAppUsers(database, sealing);
     this.applications = new ApplicationTable(database, sealer);
