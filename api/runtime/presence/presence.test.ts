@@ -216,6 +216,20 @@ describe('presence (R050, R053, R054, R055)', () => {
     );
   });
 
+  it('does not replace a watcher’s exact last-seen time with an older stored time', async () => {
+    const { cluster, near, far, bob } = createFixture();
+    far.watch(bob, [ANN]);
+    near.onUserConnect(ANN);
+    await cluster.time.advance(2_000);
+    near.left(ANN, 0, true);
+    await cluster.time.advance(2_000);
+    const late = new Watcher();
+    far.watch(late, [ANN]);
+    await cluster.time.advance(2_000);
+    assert.equal(late.last, 'offline');
+    assert.ok((bob.received.at(-1)?.lastSeenTimeMs ?? 0) > SEEN_MS);
+  });
+
   it('never shows a user who hides last seen as online', async () => {
     const { cluster, near, far, bob } = createFixture();
     cluster.set(ANN, 'hidden', 2);

@@ -177,9 +177,12 @@ export class WatchedUsers {
       ...(friendsOnly && { friendsOnly }),
       ...(updateTimeMs > 0 && { updateTimeMs }),
     };
+    // The stored time can be older than the one that the leader reported (PARLEY_LAST_SEEN_STEP_MS).
+    const isOlder =
+      shown.lastSeenTimeMs > 0 && shown.lastSeenTimeMs < (before?.lastSeenTimeMs ?? 0);
     const isSame =
       before?.status === shown.status &&
-      before.lastSeenTimeMs === shown.lastSeenTimeMs &&
+      (isOlder || before.lastSeenTimeMs === shown.lastSeenTimeMs) &&
       before.friendsOnly === shown.friendsOnly;
     for (const watcher of isSame ? newcomers : watched.watchers) this.#enqueue(watcher, shown);
     watched.shown = shown;
