@@ -21,7 +21,7 @@ import type { LiveUsers } from '../../services/push/contract.ts';
 import type { TraceHandlers } from '../admin-service.ts';
 import type { BrokerClient } from '../../platform/broker-client/broker-client.ts';
 import { ANONYMOUS_CALLER } from '../../services/accounts/identity/nobody.ts';
-import { findMessage } from './find-message.ts';
+import { findMessage } from '../../platform/journal/find-message.ts';
 import {
   buildTraceLines,
   describeMissingTimes,

@@ -50,6 +50,8 @@ export const FEATURE_LEVEL = {
   wideClusters: 10,
   /** Invitations that admit no guests. Older replicas cannot enforce this, so the proposer checks the level. */
   accountsOnlyInvites: 10,
+  /** Push deletes an unread count when it reaches zero. An older worker would use its cached count instead. */
+  pushUnreadOnly: 10,
   /** An erasure can delete the groups that its user created, a step that older workers would skip. */
   spammerRemoval: 10,
 } as const;

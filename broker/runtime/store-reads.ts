@@ -427,6 +427,10 @@ export class StoreReads {
     return this.#deps.planner.countQueued(view, sender);
   }
 
+  hasRoute(user: Uint8Array): boolean {
+    return this.#deps.planner.isConnected(user);
+  }
+
   /** Whether the user is connected to more than one gateway. */
   isShared(user: Uint8Array): boolean {
     return this.#deps.planner.isShared(user);

@@ -79,7 +79,9 @@ async function buildNotice(
   const userIds = user.length > 0 ? [user] : listMemberIds(view);
   const members = userIds
     .filter((one) => hasRows || view.getUserChangeIndex(one) > sinceIndex)
-    .flatMap((one) => toNoticeMember(view, one, sinceIndex) ?? []);
+    .flatMap((one) => toNoticeMember(view, one, sinceIndex, reads.hasRoute(one)) ?? []);
+  // Deleting a conversation removes its members without a member row, and its ID may have been reused since.
+  const mayBeDeleted = hasRows && (userIds.length === 0 || view.firstKept > Math.max(1, after));
   const notice = {
     conversation: raw,
     kind: view.kind,
@@ -91,7 +93,7 @@ async function buildNotice(
     members,
     deleted,
     threads,
-    whole: user.length === 0 && mayHaveLeft(rows, head - after),
+    whole: user.length === 0 && (mayBeDeleted || mayHaveLeft(rows, head - after)),
   };
   const bytes = messages.reduce(
     (sum, row) => sum + getRowBytes(row),
@@ -155,6 +157,7 @@ function toNoticeMember(
   view: ConversationView,
   user: Uint8Array,
   sinceIndex: number,
+  hasRoute: boolean,
 ): Sparse<NoticeMember> | undefined {
   const me = view.me(user);
   if (me === undefined) return undefined;
@@ -168,7 +171,8 @@ function toNoticeMember(
     muteUntilMs,
   } = renderMe(me);
   const marks = { readThrough, deliveredThrough, unreadCount, mentionCount };
+  const settings = { notify, notifyOverride, muteUntilMs };
   const { historyFrom } = me;
   const mayHaveReadThread = view.overlayCount > 0 && view.getUserChangeIndex(user) > sinceIndex;
-  return { user, ...marks, notify, notifyOverride, muteUntilMs, historyFrom, mayHaveReadThread };
+  return { user, ...marks, ...settings, historyFrom, mayHaveReadThread, hasRoute };
 }

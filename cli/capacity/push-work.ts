@@ -1,10 +1,11 @@
 /** The CPU time and PostgreSQL writes that push notifications cause. */
-import { BATCHING_WORKERS_MAX } from '../../services/push/member-states.ts';
 import type { Costs, PushCost } from './costs.ts';
 import { mapParts } from './work.ts';
 
 /** PostgreSQL's CPU time per row in a trial of version 0.3.0, which wrote its push rows in every round. */
 const ROW_US = 55;
+/** Version 0.4.0 batched unread counts with up to this many workers. */
+const BATCHING_WORKERS_MAX = 8;
 
 export interface PushUsage {
   /** Devices with push notifications, per user. */

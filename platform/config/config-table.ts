@@ -939,6 +939,10 @@ export const CONFIG_TABLE = {
     ['off', 'on'],
     'Whether push endpoints may use loopback addresses, private network addresses and unencrypted HTTP. Users supply these endpoints. Use `on` for a self-hosted UnifiedPush server on the same network.',
   ),
+  pushTrace: choice(
+    ['on', 'off'],
+    'Whether to keep the outcome of every push notification in PostgreSQL for 7 days. With `off`, `parley push trace` shows only failures and the newest notifications of unread conversations.',
+  ),
   apnsTopic: text(
     '',
     /^[A-Za-z0-9.-]{0,200}$/,

@@ -94,6 +94,8 @@ export interface Consumer {
    * saved position does not pass it, and `process` receives the shard in every round.
    */
   getDeferredSince?(shard: number): number | undefined;
+  /** Called with all shards that this worker holds, before the first round and whenever they may have changed. */
+  onAcquire?(shards: readonly number[]): void;
   /**
    * Called at the end of a round. `isComplete` means that everything committed before `beganMs` has been processed.
    * Returns how long to wait before polling again.

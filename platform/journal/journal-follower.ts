@@ -232,6 +232,7 @@ export class JournalFollower extends Job {
       this.#held.set(shard, isFurther ? known : stored);
     }
     for (const shard of before.keys()) if (!this.#held.has(shard)) this.succeed(nameShard(shard));
+    this.#options.consumer.onAcquire?.(this.shards);
     if (held.length === 0) this.clearFailures(() => true);
     this.#renewMs = nowMs;
   }

@@ -1,74 +1,120 @@
-/** Finds the (message, device) pairs that are candidates for a push, and determines which ones supersede others. */
+/** Finds the (message, device) pairs that are candidates for a push, and decides each one. */
+import type { Clock } from '../../core/clock.ts';
 import { decodeId, decodeUuid, encodeUuid } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { NoticeMember } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
-import type { PushTarget } from './contract.ts';
-import type { Decision } from './decision.ts';
+import type { LiveUsers, PushTarget, UserLookup } from './contract.ts';
+import { decide, type Decision } from './decision.ts';
+import { getNotified, type MemberUpdate } from './member-update.ts';
 import type { FetchedNotice } from './notice-fetcher.ts';
-import type { Delivery, DeliveryWrite, Recipient, ReadPosition } from './push-tables.ts';
+import type { Delivery, Recipient } from './push-tables.ts';
+import { getRelevance } from './relevance.ts';
+import type { Wait } from './waits.ts';
+
+/** A delivery to a device that is still registered. */
+export interface Addressed {
+  readonly delivery: Delivery;
+  readonly person: Recipient;
+  readonly target: PushTarget;
+}
 
 /** A message that may be pushed to a device. */
-export interface Candidate {
-  readonly delivery: Delivery;
+export interface Candidate extends Addressed {
   readonly found: FetchedNotice;
   readonly message: Plain<Message>;
   readonly member: Plain<NoticeMember>;
-  readonly person: Recipient;
-  readonly target: PushTarget;
+  /** Undefined if the delivery has a row, and therefore cannot wait in memory. */
+  readonly wait: Wait | undefined;
 }
 
 export interface DecidedCandidate extends Candidate {
   readonly decision: Decision;
   readonly isMention: boolean;
+  readonly isOnline: boolean;
 }
 
-export function findCandidates(
-  found: FetchedNotice,
-  users: ReadonlyMap<string, Recipient>,
-): readonly Candidate[] {
-  const { conversation, notice } = found;
-  return notice.messages.flatMap((message) =>
-    notice.members.flatMap((member) => {
-      const user = encodeUuid(member.user);
-      const person = users.get(user);
-      if (person === undefined || getSenderUuid(message) === user) return [];
-      const { sequence, timeMs } = message;
-      return person.targets.map((target) => {
-        const { device } = target;
-        const delivery = { device, conversation, sequence, kind: 'message', user, timeMs } as const;
-        return { delivery, found, message, member, person, target };
-      });
+/** Omits the messages that were decided before a replay. */
+export function findCandidates(update: MemberUpdate): readonly Candidate[] {
+  const { user, conversation, member, person, shown } = update;
+  if (member === undefined || person === undefined) return [];
+  return update.messages.flatMap(({ found, message, wait, claimed }) =>
+    person.targets.flatMap((target) => {
+      const [{ device }, { sequence, timeMs }] = [target, message];
+      const isDecided =
+        sequence <= getNotified(update).through ||
+        shown[device]?.includes(sequence) ||
+        wait?.devices?.includes(device) === false;
+      if (claimed ? claimed.device !== device : isDecided) return [];
+      const delivery: Delivery = claimed ?? {
+        device,
+        conversation,
+        sequence,
+        kind: 'message',
+        user,
+        timeMs,
+      };
+      return { delivery, found, message, member, person, target, wait };
     }),
   );
 }
 
-/** Only the newest message for each device and conversation is pushed, because it supersedes the others. */
-export function selectNewest(decided: readonly DecidedCandidate[]): readonly DecidedCandidate[] {
-  const newest = new Map<string, DecidedCandidate>();
-  for (const one of decided) {
-    const key = `${one.delivery.device} ${one.delivery.conversation}`;
-    const before = newest.get(key);
-    if (before === undefined || before.delivery.sequence < one.delivery.sequence)
-      newest.set(key, one);
-  }
-  return [...newest.values()];
+export async function decideCandidates(
+  {
+    live,
+    people,
+    clock,
+  }: { readonly live: LiveUsers; readonly people: UserLookup; readonly clock: Clock },
+  candidates: readonly Candidate[],
+): Promise<readonly DecidedCandidate[]> {
+  if (candidates.length === 0) return [];
+  const [present, blocked] = await Promise.all([
+    live.getDevices(candidates.map(({ delivery }) => delivery)),
+    findBlockedCandidates(people, candidates),
+  ]);
+  const nowMs = clock.nowMs();
+  return candidates.map((one) => {
+    const { delivery, found, message, member } = one;
+    const { settings } = one.person;
+    const { user, device, sequence, timeMs } = delivery;
+    const isOnline = present.has(user);
+    const { isMention, ...relevance } = getRelevance(
+      found.notice,
+      message,
+      { member, settings, isOnline },
+      nowMs,
+    );
+    const reader = {
+      ...relevance,
+      deliveredThrough: member.deliveredThrough,
+      snoozeUntilMs: settings.snoozeUntilMs,
+      live: present.get(user) ?? [],
+      isBlocked: blocked.has(one),
+    };
+    const decision = decide({ sequence, timeMs, isMention }, reader, device, nowMs);
+    return { ...one, decision, isMention, isOnline };
+  });
 }
 
-/** Applies the same coalescing to a batch of ledger writes. */
-export function coalesceWrites(writes: readonly DeliveryWrite[]): readonly DeliveryWrite[] {
-  const pushed = new Map<string, number>();
-  for (const { device, conversation, sequence, state } of writes)
-    if (state === 'sending') {
-      const key = `${device} ${conversation}`;
-      pushed.set(key, Math.max(pushed.get(key) ?? 0, sequence));
-    }
-  return writes.map((one) => {
-    const last = pushed.get(`${one.device} ${one.conversation}`) ?? 0;
-    if (one.dueMs === undefined || one.sequence >= last) return one;
-    const logLine = { atMs: one.said.atMs, what: 'superseded by a later message' };
-    return { ...one, state: 'joined', dueMs: undefined, said: logLine };
-  });
+/** Only checks groups. For direct conversations, the log already rejects messages from a blocked sender. */
+async function findBlockedCandidates(
+  people: UserLookup,
+  candidates: readonly Candidate[],
+): Promise<ReadonlySet<Candidate>> {
+  const inGroups = candidates.filter(({ found }) => found.notice.kind === 'group');
+  const pairs = new Map(inGroups.map(toPair).map((pair) => [pair.join(), pair]));
+  const isBlocked = await people.areBlocked([...pairs.values()]);
+  const blocked = new Set([...pairs.keys()].filter((_, i) => isBlocked[i]));
+  return new Set(inGroups.filter((one) => blocked.has(toPair(one).join())));
+}
+
+function toPair({ message, delivery }: Candidate): readonly [string, string] {
+  return [getSenderUuid(message), delivery.user];
+}
+
+/** Deliveries with the same key replace each other on the device. */
+export function getDisplayKey({ device, conversation }: Delivery): string {
+  return `${device} ${conversation}`;
 }
 
 /** Browsers expect every push to display a notification, and Safari cancels the subscription if one does not. */
@@ -84,20 +130,4 @@ export function getSenderUuid({ senderUserId }: Plain<Message>): string {
 
 export function toRawId(uuid: string): Uint8Array {
   return decodeUuid(uuid) ?? new Uint8Array(16);
-}
-
-/** Returns the read positions of the members who have push-enabled devices. */
-export function getReadPositions(
-  found: readonly FetchedNotice[],
-  users: ReadonlyMap<string, Recipient>,
-): readonly ReadPosition[] {
-  return found.flatMap(({ conversation, notice }) =>
-    notice.members
-      .map(({ user, readThrough }) => ({
-        user: encodeUuid(user),
-        conversation,
-        through: readThrough,
-      }))
-      .filter(({ user, through }) => through > 0 && users.has(user)),
-  );
 }

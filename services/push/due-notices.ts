@@ -1,26 +1,25 @@
 /** Fetches the current state of the messages whose delayed pushes are due. */
 import { groupBy } from '../../core/chunks.ts';
-import { encodeUuid } from '../../core/ids.ts';
 import { resolveNotifyLevel } from '../../core/notification-rules.ts';
 import { toRawId } from './candidates.ts';
-import type { FetchedNotice, NoticeFetcher } from './notice-fetcher.ts';
+import { findMember, type FetchedNotice, type NoticeFetcher } from './notice-fetcher.ts';
 import type { Delivery, Recipient } from './push-tables.ts';
 import { isThreadOnly } from './relevance.ts';
 import type { Conversations } from '../../platform/broker-client/broker-queries.ts';
 
-interface DueDelivery extends Delivery {
-  readonly person: Recipient;
+interface DueDelivery extends Pick<Delivery, 'user' | 'conversation' | 'sequence'> {
+  readonly person: Recipient | undefined;
 }
 
 /** A delivery is absent if its query failed, and maps to undefined if its conversation no longer exists. */
-type DueNotices = Map<DueDelivery, FetchedNotice | undefined>;
+type DueNotices<T> = Map<T, FetchedNotice | undefined>;
 
-export async function fetchDueNotices(
+export async function fetchDueNotices<T extends DueDelivery>(
   fetcher: NoticeFetcher,
   conversations: Conversations,
-  due: readonly DueDelivery[],
+  due: readonly T[],
   nowMs: number,
-): Promise<DueNotices> {
+): Promise<DueNotices<T>> {
   const byShard = groupBy(due, ({ conversation }) => conversations.getShard(toRawId(conversation)));
   const results = await Promise.all(
     [...byShard].map(([shard, deliveries]) =>
@@ -30,12 +29,12 @@ export async function fetchDueNotices(
   return new Map(results.flatMap((found) => [...found]));
 }
 
-async function fetchFromShard(
+async function fetchFromShard<T extends DueDelivery>(
   fetcher: NoticeFetcher,
   shard: number,
-  due: readonly DueDelivery[],
+  due: readonly T[],
   nowMs: number,
-): Promise<DueNotices> {
+): Promise<DueNotices<T>> {
   const first = new Map<string, number>();
   for (const { conversation, sequence } of due)
     first.set(conversation, Math.min(first.get(conversation) ?? Infinity, sequence));
@@ -48,7 +47,7 @@ async function fetchFromShard(
     })),
   );
   const newest = new Map(answers.map((answer) => [answer.conversation, answer]));
-  const found: DueNotices = new Map(due.map((one) => [one, newest.get(one.conversation)]));
+  const found: DueNotices<T> = new Map(due.map((one) => [one, newest.get(one.conversation)]));
   const displaced = due.filter((one) => isDisplaced(one, found.get(one), nowMs));
   const questions = new Map(
     displaced.map(({ conversation, sequence }) => [
@@ -80,10 +79,10 @@ function isDisplaced(
   found: FetchedNotice | undefined,
   nowMs: number,
 ): boolean {
-  if (found === undefined) return false;
-  const { kind, groupDm, members, messages, deleted } = found.notice;
+  if (found === undefined || person === undefined) return false;
+  const { kind, groupDm, messages, deleted } = found.notice;
   if (deleted.includes(sequence) || messages.some((one) => one.sequence === sequence)) return false;
-  const member = members.find((one) => encodeUuid(one.user) === user);
+  const member = findMember(found, user);
   if (member === undefined) return false;
   return (
     resolveNotifyLevel({ ...member, kind, groupDm }, person.settings.level, nowMs) === 'mentions' ||

@@ -4,7 +4,11 @@ import { encodeUuid } from '../../core/ids.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Timers } from '../../core/clock.ts';
 import type { Plain } from '../../proto/codec.ts';
-import type { Notice, NoticesAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import type {
+  Notice,
+  NoticeMember,
+  NoticesAnswer,
+} from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { ShardChanges } from '../../platform/journal/contract.ts';
 import type { Conversations, NoticeQuery } from '../../platform/broker-client/broker-queries.ts';
 
@@ -24,9 +28,23 @@ const REMEMBERED_MAX = 100_000;
 /** Time out and retry later, so that a shard without a leader does not block the others. */
 const ANSWER_MS_MAX = 2_000;
 /** Higher than any real sequence number, so that the query does not return any rows. */
-const NO_ROWS = Number.MAX_SAFE_INTEGER;
+export const NO_ROWS: number = Number.MAX_SAFE_INTEGER;
+
+const memberIndexes = new WeakMap<object, ReadonlyMap<string, Plain<NoticeMember>>>();
+
+export function findMember(
+  { notice }: FetchedNotice,
+  user: string,
+): Plain<NoticeMember> | undefined {
+  const index =
+    memberIndexes.get(notice) ?? new Map(notice.members.map((one) => [encodeUuid(one.user), one]));
+  memberIndexes.set(notice, index);
+  return index.get(user);
+}
 
 export class NoticeFetcher {
+  /** The epoch of the latest response, or 0 before the first. */
+  epoch = 0;
   readonly #conversations: Conversations;
   readonly #timers: Timers;
   /** The last row scanned in each conversation. After startup, the journal provides the starting point. */
@@ -52,6 +70,16 @@ export class NoticeFetcher {
     return found.map((one) => (skipped.has(one.conversation) ? { ...one, skipsRows: true } : one));
   }
 
+  /** Returns a notice that has no other message. */
+  async fetchMessage(
+    conversation: Uint8Array,
+    sequence: number,
+    user?: Uint8Array,
+  ): Promise<FetchedNotice | undefined> {
+    const question = { conversation, after: sequence - 1, through: sequence, sinceIndex: 0 };
+    return (await this.query(this.#conversations.getShard(conversation), [question], user))[0];
+  }
+
   /** Marks these notices as processed, so that their contents are not reported again. */
   markProcessed(found: readonly FetchedNotice[]): void {
     for (const { conversation, notice, skipsRows } of found)
@@ -73,6 +101,7 @@ export class NoticeFetcher {
       const { notices, answered, index, epoch } = await this.#withTimeout(
         this.#conversations.queryNotices(shard, some, user),
       );
+      this.epoch = epoch;
       for (const notice of notices)
         found.push({ conversation: encodeUuid(notice.conversation), notice, epoch, index });
       at += Math.max(1, answered);

@@ -2,6 +2,9 @@
 import type { Migration } from '../../platform/database/migrate.ts';
 
 export const SCHEMA = 'parley_push';
+export const KEYS = 'device_id, conversation_id, sequence, kind';
+/** A worker's memory must not bring back the rows of an account that was erased in the meantime. */
+export const NOT_ERASED = `(select u.kind from users u where u.user_id = r.user_id) is distinct from 'deleted'`;
 export const MIGRATIONS: readonly Migration[] = [
   {
     number: 1,

@@ -1,7 +1,8 @@
 /**
- * Reads recipients, and keeps the `deliveries` table, which is the queue of the push ledger (push-ledger.ts). For a
- * message and device, a row records the decisions made, the delivery attempts and when the next attempt is due.
+ * Reads recipients, and keeps the trace and the `deliveries` table, which is the queue of notifications that failed or
+ * wait for a long time. For a message and device, a row records the decisions, the attempts and when the next one is due.
  */
+import { splitIntoChunks } from '../../core/chunks.ts';
 import type { Database, DatabaseSession, Row, Value } from '../../platform/database/database.ts';
 import { migrate } from '../../platform/database/migrate.ts';
 import {
@@ -18,8 +19,17 @@ import { parseQuietDays, parseQuietHours } from '../accounts/identity/quiet-hour
 import type { FieldCipher } from '../../platform/database/field-cipher.ts';
 import { readAccountSettings, type AccountSettings } from './account-settings.ts';
 import type { PushKind, PushTarget } from './contract.ts';
-import { RETRACT_DELETED, type Deletion } from './deletions.ts';
-import { MIGRATIONS, SCHEMA } from './push-schema.ts';
+import { KEYS, MIGRATIONS, NOT_ERASED, SCHEMA } from './push-schema.ts';
+import {
+  getMessageKey,
+  RECOVER_ROUNDS,
+  SAVE_ROUND,
+  toRoundEntry,
+  TRACE_ROUNDS,
+} from './round-tables.ts';
+
+/** The operations that the worker needs. */
+export type Ledger = Omit<PushTables, 'prepare' | 'stop' | 'trace' | 'outcome' | 'addNotice'>;
 
 /** `joined` means that the delivery was superseded by a later message in the same conversation. */
 export type DeliveryState = 'waiting' | 'sending' | 'taken' | 'dropped' | 'joined';
@@ -39,30 +49,24 @@ export interface Delivery {
   readonly user: string;
   /** When the message was committed or the notification was requested. */
   readonly timeMs: number;
+  /** The number of earlier attempts. Only a delivery that was claimed from its row has it. */
+  readonly tries?: number;
 }
 
-export interface DeliveryWrite extends Delivery {
+export interface Settlement extends Delivery {
   readonly state: DeliveryState;
   /** When the next step is due, or undefined if the delivery is finished. */
   readonly dueMs: number | undefined;
   readonly said: LedgerLine;
-}
-
-export interface Settlement extends DeliveryWrite {
   /** True if a provider was called. */
   readonly tried: boolean;
-}
-
-export interface ReadDelivery extends Delivery {
-  /** True if the device also received a notification for another conversation that is still unread. */
-  readonly hasOthers: boolean;
+  /** When the delivery joined the worker's in-flight list. */
+  readonly queuedMs?: number | undefined;
 }
 
 export interface ClaimedDelivery extends Delivery {
   readonly tries: number;
   readonly sealed: Uint8Array | undefined;
-  /** True if the device has since been sent a later message of the conversation. */
-  readonly isSuperseded?: boolean;
 }
 
 /** A user with push-enabled devices. */
@@ -72,27 +76,6 @@ export interface Recipient {
   readonly quietHours: QuietHours | undefined;
   readonly quietDays?: readonly QuietDay[];
   readonly settings: AccountSettings;
-  /** True if the unread counts of all conversations are known. */
-  readonly isCounted: boolean;
-}
-
-export interface UnreadCount {
-  readonly user: string;
-  readonly conversation: string;
-  readonly unread: number;
-  readonly mentions: number;
-  /** The conversation's level. `all` is refined to `always` for an override, or `direct` in a direct conversation. */
-  readonly notify: string;
-  readonly muteUntilMs: number;
-  readonly epoch: number;
-  /** The shard index at which the count was read. The count with the highest index takes precedence. */
-  readonly position: number;
-}
-
-export interface ReadPosition {
-  readonly user: string;
-  readonly conversation: string;
-  readonly through: number;
 }
 
 export interface TracedDelivery extends Delivery {
@@ -110,16 +93,20 @@ export interface MessageRef {
 }
 
 export const QUEUED = 'queued for push';
+export const SUPERSEDED = 'superseded by a later message';
+export const UNANSWERED = 'the worker did not record a response';
 const LOCK_MS = 120_000;
 const LOG_LINES_MAX = 20;
 const KEPT = "interval '7 days'";
 const PRUNED_AT_ONCE = 5_000;
-export const KEYS = 'device_id, conversation_id, sequence, kind';
+const ADDED_AT_ONCE = 5_000;
+/** The SQL form of `getSlot`. */
+const SLOT = `('x' || right(conversation_id::text, 3))::bit(12)::integer`;
 const SAME = KEYS.split(', ')
   .map((column) => `d.${column} = r.${column}`)
   .join(' and ');
 const RECORD = `r (device_id uuid, conversation_id uuid, sequence bigint, kind varchar, user_id uuid,
-  message_at timestamptz, state varchar, due_at timestamptz, log jsonb)`;
+  message_at timestamptz, state varchar, due_at timestamptz, log jsonb, tried boolean, written_at timestamptz)`;
 /** Matches a device if its user is not suspended and the session that registered it is still active. */
 const REACHED = `d.push_provider <> '' and u.suspended_at is null and exists (
   select 1 from sessions s where s.user_id = d.user_id and s.device_id = d.device_id
@@ -155,13 +142,16 @@ export class PushTables {
 
   async people(users: readonly string[]): Promise<ReadonlyMap<string, Recipient>> {
     if (users.length === 0) return new Map();
-    const rows = await this.#read(
-      'people',
-      `select d.user_id, d.device_id, d.push_provider, d.push_token, d.push_sealed, d.push_preview,
-         u.quiet_hours, notify_level, keywords, snooze_until_ms, c.user_id is not null as is_counted
-       from devices d join users u using (user_id) left join ${SCHEMA}.counted c using (user_id)
-         left join notification_settings using (user_id)
+    const rows = await this.#database.query(
+      {
+        name: 'push_people',
+        isRead: true,
+        allowsStandby: true,
+        text: `select d.user_id, d.device_id, d.push_provider, d.push_token, d.push_sealed, d.push_preview,
+         u.quiet_hours, notify_level, keywords, snooze_until_ms
+       from devices d join users u using (user_id) left join notification_settings using (user_id)
        where d.user_id = any($1::uuid[]) and ${REACHED}`,
+      },
       [users],
     );
     const found = new Map<string, Recipient & { readonly targets: PushTarget[] }>();
@@ -173,7 +163,6 @@ export class PushTables {
         quietHours: parseQuietHours(readText(row, 'quiet_hours')),
         quietDays: parseQuietDays(readText(row, 'quiet_hours')),
         settings: readAccountSettings(this.#sealer, row),
-        isCounted: row['is_counted'] === true,
       };
       person.targets.push(readTarget(this.#sealer, row));
       found.set(user, person);
@@ -181,23 +170,40 @@ export class PushTables {
     return found;
   }
 
-  /** Records that all conversations of these users have been counted. */
-  async counted(users: readonly string[]): Promise<void> {
-    await this.#write(
-      'counted',
-      `insert into ${SCHEMA}.counted select unnest($1::uuid[]) on conflict do nothing`,
-      [users],
-    );
+  /** Inserts the rows that do not exist yet, and returns their keys. */
+  async add(writes: readonly Settlement[]): Promise<ReadonlySet<string>> {
+    const own = new Set<string>();
+    for (const some of splitIntoChunks(writes, ADDED_AT_ONCE)) {
+      // A claim is timed by the database's clock.
+      const rows = await this.#write(
+        'add',
+        `insert into ${SCHEMA}.deliveries select ${KEYS}, user_id, message_at, state,
+           case state when 'sending' then now() + (due_at - written_at) else due_at end, tried::integer, log
+         from json_to_recordset($1::json) as ${RECORD} where ${NOT_ERASED}
+         order by ${KEYS} on conflict do nothing returning ${KEYS}`,
+        [JSON.stringify(some.map(toRecord))],
+      );
+      for (const row of rows) own.add(getDeliveryKey(readDeliveryKey(row)));
+    }
+    return own;
   }
 
-  /** Clears the unread counts of users who are no longer members of the conversation. */
-  async left(conversation: string, members: readonly string[]): Promise<void> {
-    await this.#write(
-      'left',
-      `update ${SCHEMA}.unread set unread = 0, mentions = 0
-       where conversation_id = $1 and unread + mentions > 0 and user_id <> all($2::uuid[])`,
-      [conversation, members],
+  /** Records finished deliveries in one row, which replaces an in-flight list with the same ID. */
+  async addTrace(id: string, outcomes: readonly Settlement[]): Promise<void> {
+    const startMs = Math.min(...outcomes.map(({ queuedMs, said }) => queuedMs ?? said.atMs));
+    const entries = outcomes.map((one, i) =>
+      toRoundEntry(one, i, {
+        state: one.state,
+        note: one.said.what,
+        delayMs: one.said.atMs - startMs,
+      }),
     );
+    await this.#write('save_round', SAVE_ROUND, [
+      id,
+      new Date(startMs),
+      null,
+      JSON.stringify(entries),
+    ]);
   }
 
   /**
@@ -206,11 +212,9 @@ export class PushTables {
    */
   async settle(writes: readonly Settlement[]): Promise<void> {
     if (writes.length === 0) return;
-    const tried = writes.map((one) => ({ ...toRecord(one), tried: one.tried }));
     await this.#updateQueue(
       'settle',
-      `with given as (select * from json_to_recordset($1::json)
-         as ${RECORD.replace('log jsonb', 'log jsonb, tried boolean')}),
+      `with given as (select * from json_to_recordset($1::json) as ${RECORD}),
        joined as (
          update ${SCHEMA}.deliveries d set state = 'joined', due_at = null, log = d.log || r.log
          from given r where r.state = 'taken' and r.kind = 'message' and d.kind = 'message'
@@ -221,18 +225,25 @@ export class PushTables {
          log = case when jsonb_array_length(d.log) < ${LOG_LINES_MAX} then d.log || r.log
            else jsonb_set(d.log, '{-1}', r.log -> 0) end
        from given r where ${SAME}`,
-      [JSON.stringify(tried)],
+      [JSON.stringify(writes.map(toRecord))],
     );
   }
 
   /**
    * Claims due deliveries for `claimMs`, after which another worker can take over if this one has died. Also claims any
-   * other waiting deliveries for the same device and conversation, because we want to push the newest one.
+   * other waiting deliveries for the same device and conversation, because we want to push the newest one. Messages and
+   * retractions are claimed only in `slots`, so that each member's state has one writer.
    */
-  async claim(limit: number, claimMs: number): Promise<readonly ClaimedDelivery[]> {
+  async claim(
+    limit: number,
+    claimMs: number,
+    slots: readonly number[],
+  ): Promise<readonly ClaimedDelivery[]> {
+    await this.#updateQueue('recover', RECOVER_ROUNDS, [UNANSWERED]);
     const rows = await this.#updateQueue(
       'claim',
       `with r as materialized (select ${KEYS} from ${SCHEMA}.deliveries where due_at <= now()
+           and (kind not in ('message', 'read') or ${SLOT} = any($3::integer[]))
          order by due_at limit $1 for update skip locked),
        claimed as (
          update ${SCHEMA}.deliveries d set state = 'sending', due_at = now() + $2 * interval '1 ms'
@@ -240,35 +251,13 @@ export class PushTables {
            and (d.state = 'waiting' or ${SAME}) returning d.*)
        select c.*, n.sealed from claimed c
        left join ${SCHEMA}.notices n on n.notice_id = c.conversation_id`,
-      [limit, claimMs],
+      [limit, claimMs, slots],
     );
     return rows.map((row) => ({
       ...readDelivery(row),
       tries: readNumber(row, 'tries'),
       sealed: row['sealed'] instanceof Uint8Array ? row['sealed'] : undefined,
     }));
-  }
-
-  /** Marks the accepted messages that the user has since read. Returns the newest for each device and conversation. */
-  protected async markRowsRead(read: readonly ReadPosition[]): Promise<readonly Delivery[]> {
-    if (read.length === 0) return [];
-    const rows = await this.#updateQueue(
-      'read_elsewhere',
-      `with gone as (update ${SCHEMA}.deliveries d set state = 'read'
-         from json_to_recordset($1::json) as r ("user" uuid, conversation uuid, through bigint)
-         where d.user_id = r."user" and d.conversation_id = r.conversation
-           and d.kind = 'message' and d.state = 'taken' and d.sequence <= r.through returning d.*)
-       select distinct on (device_id, conversation_id) * from gone
-       order by device_id, conversation_id, sequence desc`,
-      [JSON.stringify(read)],
-    );
-    return rows.map(readDelivery);
-  }
-
-  protected async markRowsDeleted(deleted: readonly Deletion[]): Promise<readonly Delivery[]> {
-    if (deleted.length === 0) return [];
-    const rows = await this.#updateQueue('retract', RETRACT_DELETED, [JSON.stringify(deleted)]);
-    return rows.map(readDelivery);
   }
 
   /** Clears a push token that is no longer valid. */
@@ -280,7 +269,30 @@ export class PushTables {
     );
   }
 
+  /** Returns the recorded outcome for each device. */
   async trace(message: MessageRef): Promise<readonly TracedDelivery[]> {
+    const { sequence, conversation, timeMs = null } = message;
+    const rows = await this.#read('trace_rounds', TRACE_ROUNDS, [
+      getMessageKey(message),
+      sequence,
+      conversation,
+      timeMs,
+    ]);
+    const entries = rows.map(readRoundEntry);
+    const retracted = new Set(
+      entries.flatMap(({ kind, device }) => (kind === 'read' ? device : [])),
+    );
+    // A row continues the history of an entry, so the row takes precedence.
+    const all = [
+      ...entries.filter(({ kind }) => kind !== 'read'),
+      ...(await this.#traceRows(message)),
+    ];
+    return [...new Map(all.map((one) => [getDeliveryKey(one), one])).values()].map((one) =>
+      one.state === 'taken' && retracted.has(one.device) ? { ...one, state: 'read' } : one,
+    );
+  }
+
+  async #traceRows(message: MessageRef): Promise<readonly TracedDelivery[]> {
     const { sequence, conversation, timeMs } = message;
     const rows = await this.#read(
       'trace',
@@ -375,15 +387,6 @@ export class PushTables {
     );
   }
 
-  /** Marks these users (or all users) for a full recount, because we missed changes that affect their counts. */
-  async uncount(users?: readonly string[]): Promise<void> {
-    await this.#write(
-      'uncount',
-      `delete from ${SCHEMA}.counted where $1::uuid[] is null or user_id = any($1::uuid[])`,
-      [users ?? null],
-    );
-  }
-
   /** Call this about once an hour. */
   async prune(): Promise<void> {
     for (const [table, key, time] of [
@@ -428,7 +431,8 @@ export function getDeliveryKey(
   return `${device} ${conversation} ${sequence} ${kind}`;
 }
 
-export function toRecord(write: DeliveryWrite): object {
+function toRecord(write: Settlement): object {
+  const { queuedMs, said, tried } = write;
   return {
     device_id: write.device,
     conversation_id: write.conversation,
@@ -438,11 +442,16 @@ export function toRecord(write: DeliveryWrite): object {
     message_at: new Date(write.timeMs),
     state: write.state,
     due_at: write.dueMs === undefined ? null : new Date(write.dueMs),
-    log: [write.said],
+    log:
+      queuedMs === undefined || said.what === QUEUED
+        ? [said]
+        : [{ atMs: queuedMs, what: QUEUED }, said],
+    tried,
+    written_at: new Date(said.atMs),
   };
 }
 
-export function readDeliveryKey(
+function readDeliveryKey(
   row: Row,
 ): Pick<Delivery, 'device' | 'conversation' | 'sequence' | 'kind'> {
   return {
@@ -453,7 +462,19 @@ export function readDeliveryKey(
   };
 }
 
-export function readDelivery(row: Row): Delivery {
+function readRoundEntry(row: Row): TracedDelivery {
+  const [state, atMs] = [readText(row, 'state'), readTime(row, 'created_at')];
+  const last = { atMs: atMs + readNumber(row, 'delay_ms'), what: readText(row, 'note') };
+  return {
+    ...readDelivery(row),
+    provider: readText(row, 'provider'),
+    state,
+    dueMs: state === 'sending' ? readOptionalTime(row, 'due_at') : undefined,
+    log: state === 'taken' ? [{ atMs, what: QUEUED }, last] : [last],
+  };
+}
+
+function readDelivery(row: Row): Delivery {
   return {
     ...readDeliveryKey(row),
     user: readText(row, 'user_id'),

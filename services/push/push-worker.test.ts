@@ -10,6 +10,7 @@ import type { PushResult, PushMessage, PushTarget } from './contract.ts';
 import { PushWorker } from './push-worker.ts';
 import { Sender } from './sender.ts';
 import { MemoryLedger } from './testing/memory-ledger.ts';
+import { MemoryUnreadStore } from './testing/memory-unread-store.ts';
 import type { Conversations } from '../../platform/broker-client/broker-queries.ts';
 import { listStalls } from '../../platform/jobs/job.ts';
 
@@ -36,6 +37,7 @@ interface Reader {
 class Fixture {
   readonly time = new VirtualTime();
   readonly ledger = new MemoryLedger(this.time);
+  readonly unread = new MemoryUnreadStore(this.time);
   readonly readers: readonly Reader[];
   readonly got = new Map<string, PushMessage[]>();
   isAway = false;
@@ -63,6 +65,7 @@ class Fixture {
     const conversations = changed.map(({ conversation }) => conversation);
     const firstRows = changed.map(({ writtenMs }) => firstRow ?? writtenMs.length);
     for (const worker of this.#workers) {
+      worker.onAcquire([0]);
       if (changed.length > 0)
         await worker.process([{ shard: 0, epoch: 1, since: 0, conversations, firstRows }]);
       worker.expectDue();
@@ -102,6 +105,9 @@ class Fixture {
       },
       conversations: this.#conversations(),
       tables: ledger,
+      unread: this.unread,
+      hasTrace: true,
+      usesRounds: () => true,
       people: {
         getNames: () => Promise.resolve(new Map()),
         areBlocked: () => Promise.resolve([]),
@@ -270,8 +276,8 @@ describe('the push notification worker', () => {
     const fixture = new Fixture(1, { workers: 1, hasCanary: true });
     const claim = fixture.ledger.claim.bind(fixture.ledger);
     const damaged = { kind: 'notice', sequence: 0, sealed: Uint8Array.of(0) } as const;
-    fixture.ledger.claim = async (limit, claimMs) =>
-      (await claim(limit, claimMs)).flatMap((one) => [{ ...one, ...damaged }, one]);
+    fixture.ledger.claim = async (...args) =>
+      (await claim(...args)).flatMap((one) => [{ ...one, ...damaged }, one]);
     await fixture.pass(1_000);
     assert.equal(fixture.got.size, 1);
   });

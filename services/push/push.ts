@@ -33,8 +33,13 @@ import {
 } from './contract.ts';
 import { PushRequestHandler } from './push-request-handler.ts';
 import { openPushKeys } from './push-keys.ts';
-import { PushLedger } from './push-ledger.ts';
-import type { MessageRef } from './push-tables.ts';
+import { countShards } from '../../core/shard-count.ts';
+import { findMessage } from '../../platform/journal/find-message.ts';
+import { NoticeFetcher, type FetchedNotice } from './notice-fetcher.ts';
+import { PgUnreadStore } from './pg-unread-store.ts';
+import { PushTables, type MessageRef } from './push-tables.ts';
+import { completeTrace } from './push-trace.ts';
+import type { UnreadStore } from './unread-store.ts';
 import { PushWorker } from './push-worker.ts';
 import { REAL_NETWORK } from '../../platform/outbound/public-address.ts';
 import { defaultContact, WebPush, type VapidKeys } from './providers/web-push.ts';
@@ -76,26 +81,22 @@ export class Push implements PushCalls {
   readonly #options: PushOptions;
   readonly #database: Database;
   readonly #sealing: NameEncryption;
-  readonly #tables: PushLedger;
+  readonly #tables: PushTables;
+  readonly #unread: UnreadStore;
   readonly #service: PushRequestHandler;
   readonly #startupJobs: readonly Job[];
   #opened: Promise<VapidKeys> | undefined;
   #worker: PushWorker | undefined;
   #sender: Sender | undefined;
-  #isUpgradeFinished = false;
+  #level = 0;
 
   constructor(options: PushOptions) {
     const { database, keyWrap } = options;
     this.#options = options;
     this.#database = database;
     this.#sealing = new NameEncryption(this.#database);
-    this.#tables = new PushLedger({
-      ...REAL,
-      database: this.#database,
-      sealer: this.#sealing.sealer,
-      usesRounds: () => this.#isUpgradeFinished,
-      log: options.log,
-    });
+    this.#tables = new PushTables(database, this.#sealing.sealer);
+    this.#unread = new PgUnreadStore(database, () => this.#level >= FEATURE_LEVEL.pushUnreadOnly);
     this.#service = new PushRequestHandler({ tables: this.#tables, keyWrap, clock: REAL_CLOCK });
     const shared = { ...PUSH_JOB, timers: REAL_TIMERS, log: options.log };
     this.#startupJobs = [
@@ -183,7 +184,13 @@ export class Push implements PushCalls {
 
   readonly tracePush: AdminHandlers['tracePush'] = async ({ message }) => {
     await this.#open();
-    const found = await this.#tables.trace(parseMessageRef(message));
+    const ref = parseMessageRef(message);
+    // The recorded deliveries are still useful while the shard is unavailable.
+    const notice = await this.#fetchMessage(message).catch(() => undefined);
+    const stores = { tables: this.#tables, unread: this.#unread };
+    const found = (await completeTrace(stores, await this.#tables.trace(ref), notice)).toSorted(
+      (a, b) => a.user.localeCompare(b.user) || a.device.localeCompare(b.device),
+    );
     const names = await this.#fetchNames([...new Set(found.map(({ user }) => user))]);
     return {
       deliveries: found.map((one) => ({
@@ -199,6 +206,17 @@ export class Push implements PushCalls {
     };
   };
 
+  async #fetchMessage(message: string): Promise<FetchedNotice | undefined> {
+    const { broker, shards } = this.#options;
+    const journal = broker.createEventSource(shards);
+    const { conversation, sequence } = await findMessage(message, {
+      journal,
+      shards: countShards(shards),
+    });
+    if (sequence === 0) return undefined;
+    return new NoticeFetcher(journal, REAL_TIMERS).fetchMessage(conversation, sequence);
+  }
+
   /** Creates any missing tables and keys. A failure is not cached, so the next call retries. */
   #open(): Promise<VapidKeys> {
     this.#opened ??= this.#tables
@@ -212,11 +230,13 @@ export class Push implements PushCalls {
     return this.#opened;
   }
 
-  /** Workers are upgraded before brokers, so at this feature level no older worker is left, and none can return. */
+  /** Workers are upgraded before brokers, so at each feature level no older worker is left, and none can return. */
   async #checkUpgrade(): Promise<number> {
     try {
-      await this.#options.broker.requireLevel(NO_ID, FEATURE_LEVEL.pushRounds);
-      this.#isUpgradeFinished = true;
+      for (const level of [FEATURE_LEVEL.pushRounds, FEATURE_LEVEL.pushUnreadOnly]) {
+        await this.#options.broker.requireLevel(NO_ID, level);
+        this.#level = Math.max(this.#level, level);
+      }
       return Infinity;
     } catch {
       return AGAIN_MS;
@@ -248,6 +268,9 @@ export class Push implements PushCalls {
       conversations: changes,
       positions,
       tables: this.#tables,
+      unread: this.#unread,
+      hasTrace: config.pushTrace === 'on',
+      usesRounds: () => this.#level >= FEATURE_LEVEL.pushRounds,
       whenDue: this.#options.probe.whenTime(NEXT_DUE, Number.isFinite),
       people: this.#createUserLookup(),
       ids: this.#options.ids,

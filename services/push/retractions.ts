@@ -1,123 +1,98 @@
-/** Removes notifications from devices when their messages are read elsewhere, are deleted, or expire. */
+/** Finds the notifications to remove from devices, because their messages were read elsewhere, were deleted or have expired. */
+import { groupBy } from '../../core/chunks.ts';
 import type { Clock } from '../../core/clock.ts';
-import { encodeUuid } from '../../core/ids.ts';
-import type { Logger } from '../../core/observe.ts';
-import { supportsSilentPush, getReadPositions } from './candidates.ts';
-import type { LiveUsers, PushMessage, PushTarget } from './contract.ts';
-import { RecentDeletions, type Deletion } from './deletions.ts';
-import type { FetchedNotice } from './notice-fetcher.ts';
-import type { Member } from './member-state.ts';
-import type { Ledger } from './push-ledger.ts';
-import {
-  getDeliveryKey,
-  type Delivery,
-  type DeliveryWrite,
-  type Recipient,
-  type ReadPosition,
-} from './push-tables.ts';
-import { RecentReads } from './recent-reads.ts';
-import { buildReadPush } from './push-content.ts';
-import type { ThreadReads } from './thread-reads.ts';
+import { supportsSilentPush, toRawId, type Addressed } from './candidates.ts';
+import type { LiveUsers } from './contract.ts';
+import { removeShown, type MemberUpdate } from './member-update.ts';
+import type { NoticeFetcher } from './notice-fetcher.ts';
+import { getThreadPosition } from './relevance.ts';
+import type { UnreadStore } from './unread-store.ts';
 
 interface RetractionDependencies {
-  readonly tables: Ledger;
-  readonly threadReads: ThreadReads;
+  readonly unread: UnreadStore;
+  readonly notices: NoticeFetcher;
   readonly live: LiveUsers;
   readonly clock: Clock;
-  readonly log: Logger;
-  /** The ledger state of a push that is about to be sent. */
-  readonly sending: (nowMs: number) => Pick<DeliveryWrite, 'state' | 'dueMs' | 'said'>;
-  readonly deliver: (delivery: Delivery, target: PushTarget, message: PushMessage) => void;
 }
 
-export class Retractions {
-  readonly #dependencies: RetractionDependencies;
-  readonly #reads = new RecentReads();
-  readonly #deletions = new RecentDeletions();
-
-  constructor(dependencies: RetractionDependencies) {
-    this.#dependencies = dependencies;
-  }
-
-  async handleChanges(
-    found: readonly FetchedNotice[],
-    users: ReadonlyMap<string, Recipient>,
-  ): Promise<void> {
-    const reads = getReadPositions(found, users);
-    // Record the read markers before querying the ledger, so that a push response that arrives afterwards will see
-    // them.
-    this.#reads.add(reads);
-    const affected = found
-      .filter(({ notice }) => notice.deleted.length > 0)
-      .flatMap(({ conversation, notice }) =>
-        notice.members.map(({ user }) => ({ user: encodeUuid(user), conversation })),
-      )
-      .filter(({ user }) => users.has(user));
-    const deletions = this.#deletions.add(found);
-    const inThreads = await this.#dependencies.threadReads.find(found, users);
-    await this.#retract([...reads, ...inThreads], deletions, affected, users);
-  }
-
-  /** Handles messages that were read or deleted before the push service accepted them. Never rejects. */
-  async taken(deliveries: readonly Delivery[]): Promise<void> {
-    const { tables, threadReads, log } = this.#dependencies;
-    const reads = [
-      ...this.#reads.findCovering(deliveries),
-      ...threadReads.findCovering(deliveries),
-    ];
-    const deleted = deliveries.filter((one) => one.kind === 'message' && this.#deletions.has(one));
-    if (reads.length + deleted.length === 0) return;
-    try {
-      const users = await tables.people([...reads, ...deleted].map(({ user }) => user));
-      await this.#retract(reads, deleted, deleted, users);
-    } catch (cause) {
-      log.debug('notifications could not be retracted', { cause: String(cause) });
+/** Also removes the notifications from each update's `shown`. */
+export async function findRetractions(
+  { unread, notices, live, clock }: RetractionDependencies,
+  updates: readonly MemberUpdate[],
+): Promise<readonly Addressed[]> {
+  const showing = updates.filter(({ shown }) => Object.keys(shown).length > 0);
+  const markers = await Promise.all(showing.map((update) => findReadMarker(notices, update)));
+  const [read, deleted]: [Addressed[], Addressed[]] = [[], []];
+  for (const [i, update] of showing.entries()) {
+    const { user, conversation, person, shown } = update;
+    if (person === undefined) continue;
+    const isRead = (sequence: number): boolean => sequence <= (markers[i] ?? 0);
+    update.shown = removeShown(shown, (_, one) => isRead(one) || update.deleted.includes(one));
+    for (const target of person.targets.filter(supportsSilentPush)) {
+      const { device } = target;
+      // A device displays only the newest notification of a conversation.
+      const newest = shown[device]?.at(-1) ?? 0;
+      const isDeleted = update.deleted.includes(newest);
+      const sequence = isDeleted ? newest : shown[device]?.findLast(isRead);
+      if (sequence === undefined) continue;
+      const delivery = {
+        device,
+        conversation,
+        sequence,
+        kind: 'read',
+        user,
+        timeMs: clock.nowMs(),
+      } as const;
+      (isDeleted ? deleted : read).push({ delivery, person, target });
     }
   }
+  if (read.length === 0) return deleted;
+  // Skip connected clients, which are notified of the read over their connection.
+  const connected = await live.getDevices(read.map(({ delivery }) => delivery));
+  const offline = read.filter(
+    ({ delivery }) =>
+      connected.get(delivery.user)?.some(({ device }) => device === delivery.device) !== true,
+  );
+  // If a push does not result in a visible notification, Chrome counts it against a small budget, and shows its own
+  // notification once the budget runs out (push_messaging_notification_manager.cc in Chromium). That is only worth it
+  // for removing deleted text.
+  const browsers = offline.filter(({ target }) => target.provider === 'webpush');
+  const stored = await unread.loadUsers(
+    [...new Set(browsers.map(({ person }) => person.user))],
+    notices.epoch,
+  );
+  const updated = groupBy(showing, ({ user }) => user);
+  const hasOthers = ({ delivery: { user, device, conversation } }: Addressed): boolean => {
+    const shown = new Map(
+      stored.get(user)?.states.map((one) => [one.conversation, one.notified?.shown]),
+    );
+    for (const one of updated.get(user) ?? []) shown.set(one.conversation, one.shown);
+    return [...shown].some(
+      ([id, devices]) => id !== conversation && devices?.[device] !== undefined,
+    );
+  };
+  return [
+    ...offline.filter((one) => one.target.provider !== 'webpush' || hasOthers(one)),
+    ...deleted,
+  ];
+}
 
-  clear(): void {
-    this.#reads.clear();
-    this.#dependencies.threadReads.clear();
-    this.#deletions.clear();
-  }
-
-  async #retract(
-    reads: readonly ReadPosition[],
-    deletions: readonly Deletion[],
-    affected: readonly Member[],
-    people: ReadonlyMap<string, Recipient>,
-  ): Promise<void> {
-    const { tables, live, clock, sending, deliver } = this.#dependencies;
-    const read = await tables.findAlreadyRead(reads);
-    const deleted = await tables.retractDeleted(deletions, affected);
-    const users = [...new Set([...read, ...deleted].map(({ user }) => user))];
-    if (users.length === 0) return;
-    const nowMs = clock.nowMs();
-    const [badges, connected] = await Promise.all([tables.badges(users), live.getDevices(read)]);
-    // Skip connected clients, which are notified of the read over their connection.
-    const offline = read.filter(
-      (one) => connected.get(one.user)?.some(({ device }) => device === one.device) !== true,
-    );
-    const findTarget = (one: Delivery): PushTarget | undefined =>
-      people.get(one.user)?.targets.find(({ device }) => device === one.device);
-    // If a push does not result in a visible notification, Chrome counts it against a small budget, and shows its own
-    // notification once the budget runs out (push_messaging_notification_manager.cc in Chromium). That is only worth it
-    // for removing deleted text.
-    const allowed = offline.filter(
-      (one) => one.hasOthers || findTarget(one)?.provider !== 'webpush',
-    );
-    const pushes = [...allowed, ...deleted].flatMap((one) => {
-      const target = findTarget(one);
-      const delivery: Delivery = { ...one, kind: 'read', timeMs: nowMs };
-      return target === undefined || !supportsSilentPush(target) ? [] : [{ delivery, target }];
-    });
-    const own = await tables.add(
-      pushes.map(({ delivery }) => ({ ...delivery, ...sending(nowMs) })),
-    );
-    for (const { delivery, target } of pushes)
-      if (own.has(getDeliveryKey(delivery))) {
-        const { conversation, sequence, user } = delivery;
-        deliver(delivery, target, buildReadPush(conversation, sequence, badges.get(user)));
-      }
-  }
+/** Returns the conversation's read marker, or the newest displayed message if that is a reply and was read in its thread. */
+async function findReadMarker(
+  notices: NoticeFetcher,
+  { conversation, member, shown }: MemberUpdate,
+): Promise<number> {
+  if (member === undefined) return 0;
+  const sequence = Math.max(...Object.values(shown).flat());
+  if (!member.mayHaveReadThread || sequence <= member.readThrough) return member.readThrough;
+  // An unavailable shard must not delay other notifications.
+  const found = await notices
+    .fetchMessage(toRawId(conversation), sequence, member.user)
+    .catch(() => undefined);
+  const message = found?.notice.messages[0];
+  const isRead =
+    found &&
+    message &&
+    getThreadPosition(found.notice, message, member.user).readThrough >= sequence;
+  return isRead ? sequence : member.readThrough;
 }

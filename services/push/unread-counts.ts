@@ -1,140 +1,176 @@
 /**
- * Maintains unread counts for users with push-enabled devices, so that a badge count can be summed in the database
- * instead of querying every shard. All of a new user's conversations are counted once up front. After that, the counts
- * are updated from the journal.
+ * Sums badges from the stored unread counts, instead of querying every shard. All of a user's conversations are counted
+ * before the first badge. After that, the workers update the counts from the journal.
  */
 import { groupBy } from '../../core/chunks.ts';
-import { decodeUuid, encodeUuid } from '../../core/ids.ts';
-import { isDirectMessage } from '../../core/notification-rules.ts';
-import type { FetchedNotice, NoticeFetcher } from './notice-fetcher.ts';
-import type { Ledger } from './push-ledger.ts';
-import type { Recipient, UnreadCount } from './push-tables.ts';
+import type { Clock, Timers } from '../../core/clock.ts';
+import { encodeUuid } from '../../core/ids.ts';
+import { isDirectMessage, resolveNotifyLevel } from '../../core/notification-rules.ts';
 import type { Conversations } from '../../platform/broker-client/broker-queries.ts';
+import { toRawId, type Candidate } from './candidates.ts';
+import { NO_ROWS, type FetchedNotice, type NoticeFetcher } from './notice-fetcher.ts';
+import type { Recipient } from './push-tables.ts';
+import type { UnreadState, UnreadStore } from './unread-store.ts';
+
+interface UnreadCountsOptions {
+  readonly unread: UnreadStore;
+  readonly conversations: Conversations;
+  readonly notices: NoticeFetcher;
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
 
 const COUNTED_AT_ONCE = 64;
-const WAITING_MAX = 10_000;
-/**
- * The maximum number of new users whose counts we wait for, so that their first notification includes a badge. If there
- * are more, the badge is sent later.
- */
-const WAITED_FOR_MAX = 4;
-const UNCOUNTED_MAX = 100_000;
-const NO_ROWS = Number.MAX_SAFE_INTEGER;
+const PENDING_MAX = 10_000;
+/** Notifications wait this long for one batch of recounts, and are then sent without a badge. */
+const RECOUNT_WAIT_MS = 2_000;
+const PASSES_MAX = 4;
+/** PostgreSQL cannot parse the JSON form of a five-digit year. */
+const MUTE_UNTIL_MS_MAX = Date.UTC(9999, 0);
 
 export class UnreadCounts {
-  readonly #tables: Ledger;
-  readonly #conversations: Conversations;
-  readonly #notices: NoticeFetcher;
-  /** New users waiting to be counted. */
+  readonly #options: UnreadCountsOptions;
   readonly #pending = new Set<string>();
   #counting: Promise<void> | undefined;
-  /** Users without a push device whose counts are already marked stale in the database. */
-  readonly #staleUsers = new Set<string>();
-  #isAllStale = false;
 
-  constructor(tables: Ledger, conversations: Conversations, notices: NoticeFetcher) {
-    this.#tables = tables;
-    this.#conversations = conversations;
-    this.#notices = notices;
+  constructor(options: UnreadCountsOptions) {
+    this.#options = options;
   }
 
-  /** Returns the changed counts, which the caller stores together with the round's deliveries. */
-  async handleChanges(
-    found: readonly FetchedNotice[],
-    users: ReadonlyMap<string, Recipient>,
-  ): Promise<readonly UnreadCount[]> {
-    const counts = extractCounts(found);
-    await this.#markStale(counts.map(({ user }) => user).filter((user) => !users.has(user)));
-    this.#isAllStale = false;
-    for (const { conversation, notice } of found)
-      if (notice.whole)
-        await this.#tables.left(
-          conversation,
-          notice.members.map(({ user }) => encodeUuid(user)),
-        );
-    for (const { user, isCounted } of users.values()) {
-      this.#staleUsers.delete(user);
-      if (!isCounted && this.#pending.size < WAITING_MAX) this.#pending.add(user);
-    }
-    if (this.#pending.size > 0)
-      this.#counting ??= this.#countPending().finally(() => {
-        this.#counting = undefined;
+  /** Call this after saving the counts, so that the later of two workers sees both writes. Omits unknown badges. */
+  async sumBadges(people: ReadonlyMap<string, Recipient>): Promise<ReadonlyMap<string, number>> {
+    const { unread, notices, clock, timers } = this.#options;
+    let found = await unread.loadUsers([...people.keys()], notices.epoch);
+    const uncounted = [...people.keys()].filter((user) => found.get(user)?.isCounted !== true);
+    const counting = this.#recount(uncounted);
+    if (uncounted.length > 0 && this.#pending.size <= COUNTED_AT_ONCE) {
+      await new Promise<void>((done) => {
+        const late = timers.after(RECOUNT_WAIT_MS, done);
+        void counting.then(done).finally(() => late.cancel());
       });
-    if (this.#pending.size <= WAITED_FOR_MAX) await this.#counting;
-    return counts.filter(({ user }) => users.has(user));
+      found = await unread.loadUsers([...people.keys()], notices.epoch);
+    }
+    const badges = new Map<string, number>();
+    for (const [user, person] of people) {
+      const { isCounted = false, states = [] } = found.get(user) ?? {};
+      if (isCounted)
+        badges.set(
+          user,
+          states.reduce((sum, state) => sum + countForBadge(state, person, clock.nowMs()), 0),
+        );
+    }
+    return badges;
   }
 
-  /** Marks all counts as stale. Called when there are no push-enabled devices, in which case nothing is being counted. */
-  async markAllStale(): Promise<void> {
-    if (this.#isAllStale) return;
-    await this.#tables.uncount();
-    this.#isAllStale = true;
+  /** Never rejects. A user who could not be counted is retried with the next notification. */
+  async #recount(users: readonly string[]): Promise<void> {
+    for (const user of users) if (this.#pending.size < PENDING_MAX) this.#pending.add(user);
+    if (this.#pending.size > 0) await (this.#counting ??= this.#countPending());
   }
 
-  /** Marks these users' counts as stale, so that they are recounted if the users register a device again. */
-  async #markStale(users: readonly string[]): Promise<void> {
-    const fresh = [...new Set(users)].filter((user) => !this.#staleUsers.has(user));
-    if (fresh.length === 0) return;
-    await this.#tables.uncount(fresh);
-    if (this.#staleUsers.size > UNCOUNTED_MAX) this.#staleUsers.clear();
-    for (const user of fresh) this.#staleUsers.add(user);
-  }
-
-  /** Never rejects. Users who could not be counted are retried on the next message. */
   async #countPending(): Promise<void> {
     while (this.#pending.size > 0) {
       const users = [...this.#pending].slice(0, COUNTED_AT_ONCE);
-      const counts = new Map<string, readonly UnreadCount[]>();
-      await Promise.all(
-        users.map(async (user) => {
-          const all = await this.#fetchCounts(user).catch(() => undefined);
-          if (all !== undefined) counts.set(user, all);
-        }),
-      );
-      await this.#tables
-        .storeCounts([...counts.values()].flat())
-        .then(() => this.#tables.counted([...counts.keys()]))
-        .catch(() => undefined);
+      await this.#countUsers(users).catch(() => undefined);
       for (const user of users) this.#pending.delete(user);
     }
+    this.#counting = undefined;
   }
 
-  async #fetchCounts(user: string): Promise<readonly UnreadCount[]> {
-    const raw = decodeUuid(user) ?? new Uint8Array(16);
-    const open = await this.#conversations.listConversations(raw);
-    const byShard = groupBy(open, (id) => this.#conversations.getShard(id));
-    const requests = [...byShard].map(([shard, conversations]) => {
-      const questions = conversations.map((conversation) => ({
+  async #countUsers(users: readonly string[]): Promise<void> {
+    const { unread, conversations, notices } = this.#options;
+    await unread.beginRecount?.(users);
+    const stored = await unread.loadUsers(users, notices.epoch);
+    const counted = new Set(users);
+    const found = await Promise.all(
+      users.map((user) =>
+        conversations
+          .listConversations(toRawId(user))
+          .then((open) => this.#findChanges(user, stored.get(user)?.states ?? [], open))
+          .catch(() => void counted.delete(user)),
+      ),
+    );
+    const changes = found.flatMap((states) => states ?? []);
+    await unread.save(changes);
+    for (const user of await this.verify(changes)) counted.delete(user);
+    await unread.finishRecount([...counted], notices.epoch);
+  }
+
+  /**
+   * Corrects counts that were saved without the shard's lease. The shard's worker may have processed a newer read marker
+   * just before that write, and a deleted state leaves no position that would reject it. Returns the users whose shards
+   * did not respond.
+   */
+  async verify(saved: readonly UnreadState[]): Promise<readonly string[]> {
+    const failed = new Set<string>();
+    // If a count changes in every pass, the shard's worker is about to replace it anyway.
+    for (let pass = 0, states = saved; pass < PASSES_MAX && states.length > 0; pass++) {
+      const requests = [...groupBy(states, ({ user }) => user)].map(([user, own]) =>
+        this.#findChanges(user, own, []).catch(() => void failed.add(user)),
+      );
+      states = (await Promise.all(requests)).flatMap((changes) => changes ?? []);
+      await this.#options.unread.save(states);
+    }
+    return [...failed];
+  }
+
+  /** Queries the counts of the stored and the `open` conversations, and returns those that differ from the stored ones. */
+  async #findChanges(
+    user: string,
+    stored: readonly UnreadState[],
+    open: readonly Uint8Array[],
+  ): Promise<readonly UnreadState[]> {
+    const { conversations, notices } = this.#options;
+    const known = new Map(stored.map((state) => [state.conversation, state]));
+    const ids = [...new Set([...known.keys(), ...open.map((id) => encodeUuid(id))])].map(toRawId);
+    const requests = [...groupBy(ids, (id) => conversations.getShard(id))].map(([shard, own]) => {
+      const questions = own.map((conversation) => ({
         conversation,
         after: NO_ROWS,
         sinceIndex: -1,
       }));
-      return this.#notices.query(shard, questions, raw);
+      return notices.query(shard, questions, toRawId(user));
     });
-    return extractCounts((await Promise.all(requests)).flat());
+    const answers = (await Promise.all(requests)).flat();
+    // The broker omits a conversation that a restore has removed.
+    const current = new Map(
+      stored.map(({ conversation, position }) => [
+        conversation,
+        toUnreadState(user, { conversation, epoch: notices.epoch, index: position }),
+      ]),
+    );
+    for (const one of answers)
+      current.set(one.conversation, toUnreadState(user, one, one.notice.members[0]));
+    return [...current.values()].filter(
+      (state) => !hasSameCount(known.get(state.conversation), state),
+    );
   }
 }
 
-function toStoredLevel(
-  { notify, notifyOverride }: FetchedNotice['notice']['members'][number],
-  notice: FetchedNotice['notice'],
-): string {
-  if (notify === 'mentions' || notify === 'none') return notify;
-  if (notifyOverride) return 'always';
-  return isDirectMessage(notice) ? 'direct' : 'all';
+/** Without `member`, the counts are zero. */
+export function toUnreadState(
+  user: string,
+  { conversation, notice, epoch, index }: Omit<FetchedNotice, 'notice'> & Partial<FetchedNotice>,
+  member?: Candidate['member'],
+): UnreadState {
+  const { unreadCount: unread = 0, mentionCount: mentions = 0 } = member ?? {};
+  const muteUntilMs = Math.min(member?.muteUntilMs ?? 0, MUTE_UNTIL_MS_MAX);
+  let notify = notice && isDirectMessage(notice) ? 'direct' : 'all';
+  if (member?.notify === 'mentions' || member?.notify === 'none') notify = member.notify;
+  else if (member?.notifyOverride === true) notify = 'always';
+  return { user, conversation, unread, mentions, notify, muteUntilMs, epoch, position: index };
 }
 
-function extractCounts(found: readonly FetchedNotice[]): readonly UnreadCount[] {
-  return found.flatMap(({ conversation, notice, epoch, index }) =>
-    notice.members.map((member) => ({
-      user: encodeUuid(member.user),
-      conversation,
-      unread: member.unreadCount,
-      mentions: member.mentionCount,
-      notify: toStoredLevel(member, notice),
-      muteUntilMs: member.muteUntilMs,
-      epoch,
-      position: index,
-    })),
-  );
+export function hasSameCount(stored: UnreadState | undefined, state: UnreadState): boolean {
+  if (state.unread + state.mentions === 0) return !stored || stored.unread + stored.mentions === 0;
+  const fields = ['epoch', 'unread', 'mentions', 'notify', 'muteUntilMs'] as const;
+  return fields.every((field) => stored?.[field] === state[field]);
+}
+
+function countForBadge(state: UnreadState, { settings }: Recipient, nowMs: number): number {
+  const { notify, muteUntilMs } = state;
+  const kind = notify === 'direct' ? 'direct' : 'group';
+  const preference = { kind, notify, notifyOverride: notify === 'always', muteUntilMs };
+  const level = resolveNotifyLevel(preference, settings.level, nowMs);
+  return level === 'all' ? state.unread : level === 'mentions' ? state.mentions : 0;
 }

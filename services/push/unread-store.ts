@@ -12,11 +12,13 @@ export interface Member {
 export interface Notified {
   /** Every message up to this sequence number has a decision, so a replay skips it. */
   readonly through: number;
-  /** The highest read marker that has retracted a notification. */
+  /** The member's read marker when this was stored. */
   readonly read: number;
   /** For each device, the newest messages that were sent and not retracted, oldest first. No list is empty. */
   readonly shown: Readonly<Record<string, readonly number[]>>;
 }
+
+export const NOT_NOTIFIED: Notified = { through: 0, read: 0, shown: {} };
 
 export interface UnreadState extends Member {
   readonly unread: number;

@@ -1,24 +1,23 @@
-/** An in-memory ledger for tests that use their own clock. It keeps a row for every delivery. */
+/** An in-memory ledger for tests that use their own clock. */
 import { DEFAULT_SETTINGS } from '../account-settings.ts';
 import type { Clock } from '../../../core/clock.ts';
 import type { PushTarget } from '../contract.ts';
-import type { Ledger } from '../push-ledger.ts';
+import { getSlot } from '../../../core/ids.ts';
+import { toRawId } from '../candidates.ts';
 import {
   getDeliveryKey,
   type ClaimedDelivery,
   type Delivery,
-  type DeliveryWrite,
+  type Ledger,
   type Recipient,
-  type ReadDelivery,
+  type Settlement,
 } from '../push-tables.ts';
 
-type LedgerRow = Omit<DeliveryWrite, 'state'> & {
-  readonly state: DeliveryWrite['state'] | 'read';
-  readonly tries: number;
-};
+type LedgerRow = Omit<Settlement, 'tried'> & { readonly tries: number };
 
 export class MemoryLedger implements Ledger {
   readonly lines: Map<string, LedgerRow> = new Map();
+  readonly traced: Settlement[] = [];
   readonly #users = new Map<string, Recipient>();
   readonly #clock: Clock;
 
@@ -26,13 +25,12 @@ export class MemoryLedger implements Ledger {
     this.#clock = clock;
   }
 
-  register(user: string, target: PushTarget): void {
+  register(user: string, ...targets: PushTarget[]): void {
     this.#users.set(user, {
       user,
-      targets: [target],
+      targets,
       quietHours: undefined,
       settings: DEFAULT_SETTINGS,
-      isCounted: true,
     });
   }
 
@@ -45,13 +43,14 @@ export class MemoryLedger implements Ledger {
     return Promise.resolve(new Map(found.map((user) => [user.user, user])));
   }
 
-  add(writes: readonly DeliveryWrite[]): Promise<ReadonlySet<string>> {
+  add(writes: readonly Settlement[]): Promise<ReadonlySet<string>> {
     const fresh = writes.filter((one) => !this.lines.has(getDeliveryKey(one)));
-    for (const one of fresh) this.lines.set(getDeliveryKey(one), { ...one, tries: 0 });
+    for (const one of fresh)
+      this.lines.set(getDeliveryKey(one), { ...one, tries: Number(one.tried) });
     return Promise.resolve(new Set(fresh.map(getDeliveryKey)));
   }
 
-  settle(writes: readonly (DeliveryWrite & { readonly tried: boolean })[]): Promise<void> {
+  settle(writes: readonly Settlement[]): Promise<void> {
     for (const { tried, ...one } of writes) {
       if (one.state === 'taken' && one.kind === 'message')
         for (const [key, line] of this.#besides(one))
@@ -63,10 +62,18 @@ export class MemoryLedger implements Ledger {
     return Promise.resolve();
   }
 
-  claim(limit: number, claimMs: number): Promise<readonly ClaimedDelivery[]> {
+  claim(
+    limit: number,
+    claimMs: number,
+    slots: readonly number[],
+  ): Promise<readonly ClaimedDelivery[]> {
     const nowMs = this.#clock.nowMs();
     const due = [...this.lines.values()]
       .filter(({ dueMs = Infinity }) => dueMs <= nowMs)
+      .filter(
+        ({ kind, conversation }) =>
+          kind === 'test' || slots.includes(getSlot(toRawId(conversation))),
+      )
       .toSorted((a, b) => (a.dueMs ?? 0) - (b.dueMs ?? 0))
       .slice(0, limit);
     const claimed = new Map<string, LedgerRow>(due.map((line) => [getDeliveryKey(line), line]));
@@ -85,22 +92,27 @@ export class MemoryLedger implements Ledger {
     const { user } = person;
     const test = { device, conversation: device, sequence: number, kind: 'test', user } as const;
     const outcome = { atMs: timeMs, what: '' };
-    const write = { ...test, timeMs, state: 'waiting', dueMs: timeMs, said: outcome } as const;
+    const write = {
+      ...test,
+      timeMs,
+      state: 'waiting',
+      dueMs: timeMs,
+      said: outcome,
+      tried: false,
+    } as const;
     return this.add([write]).then((own) => (own.size === 0 ? undefined : write));
   }
 
-  // Limitation: this ledger does not count badges or retract notifications from devices.
-  readonly badges = (): Promise<ReadonlyMap<string, number>> => Promise.resolve(new Map());
-  readonly findAlreadyRead = (): Promise<readonly ReadDelivery[]> => Promise.resolve([]);
-  readonly findNewestShown = (): Promise<readonly never[]> => Promise.resolve([]);
-  readonly retractDeleted = (): Promise<readonly Delivery[]> => Promise.resolve([]);
-  readonly flush = (): Promise<void> => Promise.resolve();
-  readonly storeCounts = (): Promise<void> => Promise.resolve();
-  readonly counted = (): Promise<void> => Promise.resolve();
-  readonly uncount = (): Promise<void> => Promise.resolve();
-  readonly left = (): Promise<void> => Promise.resolve();
+  async addTrace(_id: string, outcomes: readonly Settlement[]): Promise<void> {
+    for (const outcome of outcomes) this.traced.push(outcome);
+  }
+
+  async clearMessages(): Promise<void> {
+    for (const [key, { kind }] of this.lines)
+      if (kind === 'message' || kind === 'read') this.lines.delete(key);
+  }
+
   readonly forget = (): Promise<void> => Promise.resolve();
-  readonly clearMessages = (): Promise<void> => Promise.resolve();
   readonly prune = (): Promise<void> => Promise.resolve();
 
   /** Returns the other entries for the same device and conversation. */

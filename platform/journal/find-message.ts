@@ -3,7 +3,7 @@ import { sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { messageIdRaw, parseId, readMessageId, getSlot } from '../../core/ids.ts';
 import { splitIds } from '../../api/sync/changes.ts';
-import type { Journal } from '../../platform/journal/contract.ts';
+import type { Journal } from './contract.ts';
 
 interface MessageLocation {
   readonly conversation: Uint8Array;

@@ -1,0 +1,295 @@
+/**
+ * Decides a round's notifications, stores what stays unread, and sends. The order of the writes makes a crash harmless:
+ * a delivery is in the outbox before the member's state says that it is decided, and the state is stored before the
+ * member's waits release the journal position.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { groupBy } from '../../core/chunks.ts';
+import type { Clock } from '../../core/clock.ts';
+import { isQuietTime } from '../../core/quiet-time.ts';
+import { LEASE_MS, RENEW_MS } from '../../platform/journal/contract.ts';
+import { loadApplicationIds, toSubject, type PushIds } from './application-ids.ts';
+import {
+  decideCandidates,
+  findCandidates,
+  getDisplayKey,
+  getSenderUuid,
+  type Addressed,
+  type DecidedCandidate,
+} from './candidates.ts';
+import type { LiveUsers, PushMessage, UserLookup } from './contract.ts';
+import { getGroupTitle, listTitleUsers } from './group-dm-title.ts';
+import { getNotified, removeShown, type MemberUpdate } from './member-update.ts';
+import type { NoticeFetcher } from './notice-fetcher.ts';
+import type { Outbox } from './outbox.ts';
+import { buildPushMessage, buildReadPush } from './push-content.ts';
+import { getDeliveryKey, SUPERSEDED, type Delivery, type Ledger } from './push-tables.ts';
+import { countNotifyingMessages } from './relevance.ts';
+import { findRetractions } from './retractions.ts';
+import type { Round } from './round.ts';
+import { hasSameCount, toUnreadState, type UnreadCounts } from './unread-counts.ts';
+import {
+  getMemberKey,
+  isEmptyState,
+  NOT_NOTIFIED,
+  type Member,
+  type UnreadState,
+  type UnreadStore,
+} from './unread-store.ts';
+import type { Waits } from './waits.ts';
+
+interface NotifierDependencies {
+  readonly tables: Ledger;
+  readonly unread: UnreadStore;
+  readonly counts: UnreadCounts;
+  readonly notices: NoticeFetcher;
+  readonly waits: Waits;
+  readonly outbox: Outbox;
+  readonly people: UserLookup;
+  readonly ids: PushIds;
+  readonly live: LiveUsers;
+  readonly clock: Clock;
+}
+
+interface Plan {
+  /** At most one for each device and conversation, by `getDisplayKey`. */
+  readonly sends: Map<string, Addressed | DecidedCandidate>;
+  readonly deferred: { delivery: Delivery; why: string; untilMs: number }[];
+  readonly skipped: [Delivery, 'dropped' | 'joined', string][];
+  /** The display keys of the requests that are in flight. */
+  readonly busy: ReadonlySet<string>;
+  /** The number of waits that still fit in memory. */
+  room: number;
+}
+
+/** A longer wait gets a row, because a takeover replays the journal from the oldest wait in memory. */
+const MEMORY_WAIT_MS_MAX = 60_000;
+const RETRACTION_WAIT_MS = 500;
+/** A device displays only the newest message. The others matter if that one fails or is deleted. */
+const SHOWN_MAX = 3;
+const UNANSWERED_SHOWN_MAX = 64;
+
+export class Notifier {
+  readonly #deps: NotifierDependencies;
+  /** The states of the last round that took long enough for a lease to expire. */
+  #savedLate: readonly UnreadState[] = [];
+
+  constructor(deps: NotifierDependencies) {
+    this.#deps = deps;
+  }
+
+  /** `retries` are claimed retractions. */
+  async run(round: Round, retries: readonly Addressed[] = []): Promise<void> {
+    const { unread, outbox, waits, clock } = this.#deps;
+    const updates = [...round.updates.values()];
+    await this.#load(updates);
+    const busy = new Set(
+      outbox
+        .listUnanswered()
+        .filter(({ kind }) => kind === 'message')
+        .map(getDisplayKey),
+    );
+    const plan: Plan = { sends: new Map(), deferred: [], skipped: [], busy, room: waits.room };
+    const decided = await decideCandidates(this.#deps, updates.flatMap(findCandidates));
+    const retractions = await findRetractions(this.#deps, updates);
+    const byMember = groupBy(decided, ({ delivery }) => getMemberKey(delivery));
+    const states = updates.flatMap((update) => {
+      const own = byMember.get(getMemberKey(update)) ?? [];
+      planMessages(plan, update, own);
+      return planState(plan, update, own) ?? [];
+    });
+    await this.#planRetractions(plan, retractions, retries);
+    await outbox.defer(plan.deferred);
+    const reserved = await outbox.reserve([...plan.sends.values()].map(({ delivery }) => delivery));
+    try {
+      if (states.length > 0) await unread.save(states);
+      if (clock.monotonicMs() - round.startedMs > LEASE_MS - RENEW_MS && states.length > 0)
+        this.#savedLate = states;
+      const sends = [...plan.sends.values()].filter(({ delivery }) => reserved.has(delivery));
+      for (const [{ delivery, target }, message] of await this.#buildMessages(sends))
+        outbox.send(delivery, target, message);
+    } catch (thrown) {
+      for (const one of reserved)
+        outbox.finish(one, 'waiting', 'the notification could not be prepared');
+      throw thrown;
+    }
+    for (const outcome of plan.skipped) outbox.finish(...outcome);
+    for (const update of updates) waits.set(update, update.waits);
+  }
+
+  /** Call this when leases may have been lost. Corrects the counts that this worker saved after a takeover. */
+  async verifyLateStates(): Promise<void> {
+    const { unread, counts } = this.#deps;
+    const states = this.#savedLate;
+    if (states.length > 0) await unread.markStale(await counts.verify(states));
+    if (this.#savedLate === states) this.#savedLate = [];
+  }
+
+  /** Removes failed notifications from the members' states, so that they are not retracted and supersede nothing. */
+  async forgetUndelivered(isHeld: (member: Member) => boolean): Promise<void> {
+    const { outbox, unread } = this.#deps;
+    const failed = [...outbox.undelivered];
+    if (failed.length === 0) return;
+    const keys = new Set(failed.map(getDeliveryKey));
+    const states = [...(await this.#loadStates(failed.filter(isHeld))).values()].map((state) => {
+      const { conversation, notified = NOT_NOTIFIED } = state;
+      const shown = removeShown(notified.shown, (device, sequence) =>
+        keys.has(getDeliveryKey({ device, conversation, sequence, kind: 'message' })),
+      );
+      return { ...state, notified: { ...notified, shown } };
+    });
+    await unread.save(states);
+    outbox.undelivered.splice(0, failed.length);
+  }
+
+  /** Loads the stored states, and then the devices of only those members who have a state or may need one. */
+  async #load(updates: readonly MemberUpdate[]): Promise<void> {
+    const { tables, unread } = this.#deps;
+    const states = await this.#loadStates(updates);
+    for (const update of updates) update.stored = states.get(getMemberKey(update));
+    const wanted = updates.filter(({ member, person, stored, messages }) => {
+      if (member === undefined || person !== undefined) return false;
+      return (
+        messages.length + member.unreadCount + member.mentionCount > 0 ||
+        (stored !== undefined && !isEmptyState(stored))
+      );
+    });
+    const users = [...new Set(wanted.map(({ user }) => user))];
+    const people = await tables.people(users);
+    for (const update of wanted) update.person = people.get(update.user);
+    // Users without a device have no counts, and are recounted if they register one.
+    if (people.size < users.length)
+      await unread.markStale(users.filter((user) => !people.has(user)));
+    for (const update of updates) {
+      const targets = (update.member && update.person?.targets) ?? [];
+      update.shown = removeShown(getNotified(update).shown, (device) =>
+        targets.every((one) => one.device !== device),
+      );
+    }
+  }
+
+  async #loadStates(members: readonly Member[]): Promise<ReadonlyMap<string, UnreadState>> {
+    if (members.length === 0) return new Map();
+    const unique = new Map(members.map((member) => [getMemberKey(member), member]));
+    const states = await this.#deps.unread.load([...unique.values()]);
+    return new Map(states.map((state) => [getMemberKey(state), state]));
+  }
+
+  async #planRetractions(
+    plan: Plan,
+    fresh: readonly Addressed[],
+    retries: readonly Addressed[],
+  ): Promise<void> {
+    const states = await this.#loadStates(retries.map(({ delivery }) => delivery));
+    const untilMs = this.#deps.clock.nowMs() + RETRACTION_WAIT_MS;
+    for (const one of [...fresh, ...retries].sort(byNewest)) {
+      const { delivery } = one;
+      const key = getDisplayKey(delivery);
+      const newest =
+        states.get(getMemberKey(delivery))?.notified?.shown[delivery.device]?.at(-1) ?? 0;
+      if (plan.sends.has(key) || newest > delivery.sequence)
+        plan.skipped.push([delivery, 'joined', SUPERSEDED]);
+      // A retraction must not overtake its notification.
+      else if (plan.busy.has(key))
+        plan.deferred.push({ delivery, untilMs, why: 'the notification is in flight' });
+      else plan.sends.set(key, one);
+    }
+  }
+
+  async #buildMessages(
+    sends: readonly (Addressed | DecidedCandidate)[],
+  ): Promise<readonly (readonly [Addressed, PushMessage])[]> {
+    if (sends.length === 0) return [];
+    const { people, counts, ids, clock } = this.#deps;
+    const messages = sends.filter((one) => 'decision' in one);
+    const named = messages.flatMap(({ message, found }) => [
+      getSenderUuid(message),
+      ...listTitleUsers(found.notice),
+    ]);
+    const [names, addIds] = await Promise.all([
+      people.getNames([...new Set(named)]),
+      loadApplicationIds(ids, messages.map(toSubject)),
+    ]);
+    // Sum last, so that another worker's newer badge is unlikely to be sent before this one.
+    const badges = await counts.sumBadges(
+      new Map(sends.map(({ person }) => [person.user, person])),
+    );
+    const nowMs = clock.nowMs();
+    return sends.map((one) => {
+      const { conversation, sequence, user } = one.delivery;
+      const badge = badges.get(user);
+      if (!('decision' in one)) return [one, buildReadPush(conversation, sequence, badge)];
+      const { found, message, member, person, target, isMention } = one;
+      const context = {
+        ...{ conversation, message, isMention, badge, nowMs },
+        isGroup: found.notice.kind === 'group',
+        name: getGroupTitle(found.notice, user, names),
+        sender: names.get(getSenderUuid(message)) ?? '',
+        isQuiet: isQuietTime(person, nowMs),
+        count: countNotifyingMessages(found.notice, { member, settings: person.settings }, nowMs),
+      };
+      return [one, addIds(buildPushMessage(context, target), toSubject(one), target)];
+    });
+  }
+}
+
+function planMessages(
+  plan: Plan,
+  update: MemberUpdate,
+  decided: readonly DecidedCandidate[],
+): void {
+  for (const one of decided.toSorted(byNewest)) {
+    const { delivery, decision, wait } = one;
+    const { device, sequence, timeMs } = delivery;
+    const [key, shown] = [getDisplayKey(delivery), update.shown[device] ?? []];
+    if (decision.is === 'drop') {
+      // The read marker already explains a message that was read in time.
+      if (decision.why !== 'read' || wait === undefined)
+        plan.skipped.push([delivery, 'dropped', decision.why]);
+    } else if (sequence < (shown.at(-1) ?? 0)) plan.skipped.push([delivery, 'joined', SUPERSEDED]);
+    else if (decision.is === 'push') {
+      const kept = [...new Set([...shown, sequence])].slice(
+        plan.busy.has(key) ? -UNANSWERED_SHOWN_MAX : -SHOWN_MAX,
+      );
+      update.shown = { ...update.shown, [device]: kept };
+      plan.sends.set(key, one);
+    } else if (wait && decision.untilMs - timeMs <= MEMORY_WAIT_MS_MAX && plan.room-- > 0)
+      update.waits = [...update.waits, { ...wait, dueMs: decision.untilMs, devices: [device] }];
+    else plan.deferred.push({ delivery, ...decision });
+  }
+}
+
+/** Returns the state to store, if it has changed. */
+function planState(
+  plan: Plan,
+  update: MemberUpdate,
+  decided: readonly DecidedCandidate[],
+): UnreadState | undefined {
+  const { user, found, member, person, stored, shown, waits, countWait } = update;
+  const before = getNotified(update);
+  const newest = decided.reduce((max, { wait }) => Math.max(max, wait?.sequence ?? 0), 0);
+  const decidedThrough = waits.reduce((min, { sequence }) => Math.min(min, sequence - 1), newest);
+  const notified = {
+    through: Math.max(before.through, decidedThrough),
+    read: member?.readThrough ?? 0,
+    shown,
+  };
+  const state = { ...toUnreadState(user, found, person && member), notified };
+  if (stored !== undefined && !isEmptyState(stored))
+    return hasSameCount(stored, state) && isDeepStrictEqual(shown, before.shown)
+      ? undefined
+      : state;
+  if (isEmptyState(state)) return undefined;
+  // A connected member gets time to read, even if a mention or a missing route caused an early decision.
+  const isConnected = member?.hasRoute === true || decided.some(({ isOnline }) => isOnline);
+  if (!countWait || !isConnected || Object.keys(shown).length > 0 || plan.room <= 0) return state;
+  if (waits.every(({ dueMs }) => dueMs > countWait.dueMs)) {
+    update.waits = [...waits, countWait];
+    plan.room--;
+  }
+  return undefined;
+}
+
+function byNewest(a: Addressed, b: Addressed): number {
+  return b.delivery.sequence - a.delivery.sequence;
+}

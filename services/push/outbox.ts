@@ -1,0 +1,252 @@
+/**
+ * Sends notifications and records their outcomes. Before it is sent, a notification is either in this worker's in-flight
+ * list or in its own `deliveries` row. If the worker dies before it records the response, another worker sends the
+ * notification again, which replaces the original on the device.
+ */
+import { computeBackoffMs } from '../../core/backoff.ts';
+import { splitIntoChunks } from '../../core/chunks.ts';
+import type { Clock, Random, Timer, Timers } from '../../core/clock.ts';
+import { encodeUuid, newRawId } from '../../core/ids.ts';
+import type { Logger } from '../../core/observe.ts';
+import { Job } from '../../platform/jobs/job.ts';
+import { PUSH_JOB, type PushMessage, type PushResult, type PushTarget } from './contract.ts';
+import { PushDelays } from './push-delays.ts';
+import {
+  getDeliveryKey,
+  QUEUED,
+  UNANSWERED,
+  type Delivery,
+  type DeliveryState,
+  type Ledger,
+  type Settlement,
+} from './push-tables.ts';
+import type { Sender } from './sender.ts';
+import { CLAIM_MS, type UnreadStore } from './unread-store.ts';
+
+export interface OutboxOptions {
+  readonly tables: Ledger;
+  readonly unread: UnreadStore;
+  readonly sender: Sender;
+  /** Whether to record the outcomes of the notifications that need no row. */
+  readonly hasTrace: boolean;
+  /** False while a worker of version 0.3.0 or older may take over. Those need a row for every delivery. */
+  readonly usesRounds: () => boolean;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly random: Random;
+  readonly log: Logger;
+}
+
+const RETRY_MS = 5_000;
+const RETRY_MS_MAX = 600_000;
+const GIVEN_UP_MS = 24 * 3600 * 1000;
+/** How long outcomes wait for the responses that are still outstanding. */
+const GATHER_MS = 200;
+/** A notification then moves to its own row, so that a slow push service does not enlarge the list. Well below the claim. */
+const LISTED_MS_MAX = 4_000;
+const LISTED_MAX = 2_000;
+/** With more unrecorded outcomes than this, new notifications wait for the database. */
+const OUTCOMES_MAX = 10_000;
+const WRITTEN_AT_ONCE = 1_000;
+/** A compressed row of this size fits in a page, so PostgreSQL does not split it into TOAST rows. */
+const TRACED_PER_ROW = 100;
+
+export class Outbox {
+  readonly delays: PushDelays = new PushDelays();
+  /** The messages that did not reach their devices. The caller removes them. */
+  readonly undelivered: Delivery[] = [];
+  readonly #options: OutboxOptions;
+  readonly #job: Job;
+  /** The in-flight list, with the time at which each delivery was added. */
+  readonly #listed = new Map<Delivery, number>();
+  /** The deliveries that got a row here. A claimed delivery also has one. */
+  readonly #inRows = new WeakSet<Delivery>();
+  readonly #outcomes = new Map<Delivery, Settlement>();
+  readonly #requests = new Map<Delivery, Promise<void>>();
+  /** Defined while the store may hold a list. */
+  #listId: string | undefined;
+  #writes: Promise<unknown> = Promise.resolve();
+  #gatherTimer: Timer | undefined;
+
+  constructor(options: OutboxOptions) {
+    const { timers, log } = options;
+    this.#options = options;
+    const run = async (): Promise<number> => {
+      await this.#serialize(() => this.#flush());
+      return this.#listed.size > 0 ? LISTED_MS_MAX : Infinity;
+    };
+    this.#job = new Job({ ...PUSH_JOB, timers, log, run });
+  }
+
+  /** Aborts the requests in flight, and queues them for another worker. Never rejects. */
+  async stop(): Promise<void> {
+    await Promise.all([this.#job.stop(), this.#options.sender.stop()]);
+    await Promise.all(this.#requests.values());
+    this.#gatherTimer?.cancel();
+    await this.#serialize(() => this.#flush()).catch(() => undefined);
+  }
+
+  /** Returns the deliveries that a push service has yet to answer. */
+  listUnanswered(): readonly Delivery[] {
+    return [...this.#requests.keys()];
+  }
+
+  /** Rejects while outcomes cannot be recorded, because their claims expire and the notifications would repeat. */
+  async catchUp(): Promise<void> {
+    if (this.#job.isFailing || this.#outcomes.size > OUTCOMES_MAX)
+      await this.#serialize(() => this.#flush());
+  }
+
+  /** Queues the unanswered notifications of dead workers. */
+  async recover(): Promise<void> {
+    const { tables, unread, clock } = this.#options;
+    await this.catchUp();
+    await unread.recoverInFlight?.(async (deliveries) => {
+      await tables.add(
+        deliveries.map((one) => this.#toOutcome(one, 'waiting', UNANSWERED, clock.nowMs())),
+      );
+    });
+  }
+
+  /** Stores deliveries that are decided again at a later time. */
+  async defer(
+    waits: readonly { delivery: Delivery; why: string; untilMs: number }[],
+  ): Promise<void> {
+    const writes = waits.map((one) =>
+      this.#toOutcome(one.delivery, 'waiting', one.why, one.untilMs),
+    );
+    await this.#options.tables.add(writes.filter(({ tries }) => tries === undefined));
+    await this.#options.tables.settle(writes.filter(({ tries }) => tries !== undefined));
+  }
+
+  /** Records deliveries before they are sent. Returns those that no other worker has, each for `send` or `finish`. */
+  async reserve(deliveries: readonly Delivery[]): Promise<ReadonlySet<Delivery>> {
+    const { unread, usesRounds, clock } = this.#options;
+    const fresh = deliveries.filter((one) => !this.#hasRow(one));
+    if (fresh.length === 0) return new Set(deliveries);
+    return this.#serialize(async () => {
+      const listed = fresh.splice(0, usesRounds() ? LISTED_MAX - this.#listed.size : 0);
+      const own = await this.#addRows(fresh);
+      if (listed.length > 0) {
+        this.#listId ??= this.#createId();
+        await unread.saveInFlight(this.#listId, [...this.#listed.keys(), ...listed]);
+        for (const one of listed) this.#listed.set(one, clock.nowMs());
+      }
+      return new Set(
+        deliveries.filter((one) => !this.#inRows.has(one) || own.has(getDeliveryKey(one))),
+      );
+    });
+  }
+
+  send(delivery: Delivery, target: PushTarget, message: PushMessage): void {
+    this.#requests.set(delivery, this.#deliver(delivery, target, message));
+    this.#scheduleFlush();
+  }
+
+  /** Records the outcome of a delivery that is not sent now. */
+  finish(delivery: Delivery, state: DeliveryState, what: string): void {
+    const dueMs = state === 'waiting' ? this.#options.clock.nowMs() + RETRY_MS : undefined;
+    this.#outcomes.set(delivery, this.#toOutcome(delivery, state, what, dueMs));
+    this.#scheduleFlush();
+  }
+
+  /** Never rejects. */
+  async #deliver(delivery: Delivery, target: PushTarget, message: PushMessage): Promise<void> {
+    const { sender, clock, tables, log } = this.#options;
+    const answer = await sender.send(target, message);
+    if (answer.is === 'gone')
+      await tables.forget(target).catch((cause: unknown) => {
+        log.debug('cannot remove an invalid push registration', { cause: String(cause) });
+      });
+    if (delivery.kind === 'message') {
+      if (answer.is !== 'taken') this.undelivered.push(delivery);
+      else if (!delivery.tries) this.delays.add(clock.nowMs() - delivery.timeMs);
+    }
+    const dueMs = this.#computeRetryTime(answer, delivery);
+    const state = answer.is === 'taken' ? 'taken' : dueMs === undefined ? 'dropped' : 'waiting';
+    const outcome = this.#toOutcome(delivery, state, `${target.provider}: ${answer.text}`, dueMs);
+    this.#outcomes.set(delivery, {
+      ...outcome,
+      tried: answer.is !== 'later' || answer.isAway === true,
+    });
+    this.#requests.delete(delivery);
+    if (this.#requests.size === 0) this.#startFlush();
+    else this.#scheduleFlush();
+  }
+
+  #computeRetryTime(answer: PushResult, { timeMs, tries = 0 }: Delivery): number | undefined {
+    const { clock, random } = this.#options;
+    if (answer.is !== 'later' || clock.nowMs() - timeMs > GIVEN_UP_MS) return undefined;
+    const backoffMs = computeBackoffMs(tries, RETRY_MS, RETRY_MS_MAX) * (0.5 + random.unit() / 2);
+    return clock.nowMs() + Math.max(answer.retryAfterMs ?? 0, answer.isAway ? backoffMs : 0);
+  }
+
+  #scheduleFlush(): void {
+    this.#gatherTimer ??= this.#options.timers.after(GATHER_MS, () => this.#startFlush());
+  }
+
+  #startFlush(): void {
+    this.#gatherTimer?.cancel();
+    this.#gatherTimer = undefined;
+    this.#job.wake();
+    this.#job.start();
+  }
+
+  /** A delivery leaves the list only after its row, if it needs one, is stored. */
+  async #flush(): Promise<void> {
+    const { tables, unread, hasTrace, usesRounds, clock } = this.#options;
+    const outcomes = new Map(this.#outcomes);
+    const [settled, added, traced]: [Settlement[], Settlement[], Settlement[]] = [[], [], []];
+    for (const [delivery, outcome] of outcomes) {
+      const hasFailed = outcome.state === 'waiting' || (outcome.tried && outcome.state !== 'taken');
+      if (this.#hasRow(delivery)) settled.push(outcome);
+      else if (hasFailed || !usesRounds()) added.push(outcome);
+      else if (hasTrace) traced.push(outcome);
+    }
+    for (const some of splitIntoChunks(settled, WRITTEN_AT_ONCE)) await tables.settle(some);
+    await tables.add(added);
+    const open = [...this.#listed].filter(([one]) => !outcomes.has(one));
+    await this.#addRows(
+      open.flatMap(([one, atMs]) => (clock.nowMs() - atMs >= LISTED_MS_MAX ? one : [])),
+    );
+    const remaining = open.flatMap(([one]) => (this.#hasRow(one) ? [] : one));
+    // If the list is in PostgreSQL, the trace takes over its row.
+    const ids = remaining.length === 0 ? [this.#listId] : [];
+    for (const some of splitIntoChunks(traced, TRACED_PER_ROW))
+      await tables.addTrace(ids.pop() ?? this.#createId(), some);
+    if (this.#listId !== undefined && remaining.length < Math.max(1, this.#listed.size))
+      await unread.saveInFlight(this.#listId, remaining);
+    if (remaining.length === 0) this.#listId = undefined;
+    for (const one of this.#listed.keys())
+      if (outcomes.has(one) || this.#hasRow(one)) this.#listed.delete(one);
+    for (const one of outcomes.keys()) this.#outcomes.delete(one);
+  }
+
+  async #addRows(deliveries: readonly Delivery[]): Promise<ReadonlySet<string>> {
+    const { tables, clock } = this.#options;
+    const own = await tables.add(
+      deliveries.map((one) => this.#toOutcome(one, 'sending', QUEUED, clock.nowMs() + CLAIM_MS)),
+    );
+    for (const one of deliveries) this.#inRows.add(one);
+    return own;
+  }
+
+  #hasRow(delivery: Delivery): boolean {
+    return delivery.tries !== undefined || this.#inRows.has(delivery);
+  }
+
+  #toOutcome(delivery: Delivery, state: DeliveryState, what: string, dueMs?: number): Settlement {
+    const said = { atMs: this.#options.clock.nowMs(), what };
+    return { ...delivery, state, dueMs, said, tried: false, queuedMs: this.#listed.get(delivery) };
+  }
+
+  #createId(): string {
+    return encodeUuid(newRawId(this.#options.clock.nowMs()));
+  }
+
+  #serialize<T>(write: () => Promise<T>): Promise<T> {
+    const result = this.#writes.then(write);
+    this.#writes = result.catch(() => undefined);
+    return result;
+  }
+}
