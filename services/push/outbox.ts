@@ -112,6 +112,7 @@ export class Outbox {
   async defer(
     waits: readonly { delivery: Delivery; why: string; untilMs: number }[],
   ): Promise<void> {
+    if (waits.length === 0) return;
     const writes = waits.map((one) =>
       this.#toOutcome(one.delivery, 'waiting', one.why, one.untilMs),
     );
