@@ -170,6 +170,10 @@ export class LoadClient {
     return this.#socket?.wireBytes() ?? 0;
   }
 
+  markDelivered(conversation: string, sequence: number): void {
+    this.sendRaw(encodeReceipt(this.#epoch, [[conversation, sequence]]));
+  }
+
   markRead(conversation: string, sequence: number): void {
     this.sendRaw(encodeReceipt(this.#epoch, [[conversation, sequence]], 'read'));
   }

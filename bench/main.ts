@@ -16,6 +16,8 @@ import { runImportGrowth, runImportJob } from './import-job.ts';
 import { countDiskFlushes } from './machine.ts';
 import { K6_SCRIPTS, runK6 } from './k6-scripts.ts';
 import { computeMedians, computeRatios } from './medians.ts';
+import { checkConnections } from './node-share-connections.ts';
+import { runNodeShare, type NodeShareOptions } from './node-share.ts';
 import { ONLINE_SETTINGS } from './online.ts';
 import type { BenchOptions, Report, Scenario } from './options.ts';
 import { getNatsVersion } from './nats-server.ts';
@@ -47,6 +49,7 @@ const SCENARIO_DEFAULTS: Readonly<Record<string, Partial<BenchOptions>>> = {
   team: { rate: TEAM_RATE },
   'conversation-query': { conversations: 100_000, seconds: 30 },
   'channel-search': { messages: 1_000_000, channels: 500 },
+  'node-share': { connections: 35_000, rate: 500, warm: 10, turns: 3 },
   'import-job': { messages: 200_000 },
   'import-growth': { messages: 200_000 },
   'idle-applications': { warm: 45, seconds: 60 },
@@ -56,7 +59,7 @@ function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-type RunOptions = BenchOptions & {
+type RunOptions = NodeShareOptions & {
   readonly runs: number;
   readonly natsStreams: number;
   readonly natsWarm?: number;
@@ -121,6 +124,10 @@ async function runOnce(name: string, options: RunOptions): Promise<Report> {
   if (name === 'migrate') return runMigration(options);
   if (name === 'import-job') return runImportJob(options);
   if (name === 'import-growth') return runImportGrowth(options);
+  if (name === 'node-share') {
+    const problem = checkConnections(options.connections);
+    return problem === undefined ? runNodeShare(options) : program.error(problem);
+  }
   if (name === 'regions') return runRegions(options);
   if (name === 'capacity') return runCapacity(options, options.costs);
   // `carriers` is the former name of `transports`.
@@ -181,6 +188,11 @@ function parseWholeNumber(given: string): number {
   return Number(given);
 }
 
+function parseLinkCounts(given: string): number[] {
+  const counts = new Set(given.split(',').map(parseWholeNumber));
+  return [...counts].filter((count) => count > 1).sort((a, b) => a - b);
+}
+
 function checkNats(): void {
   try {
     getNatsVersion();
@@ -214,6 +226,7 @@ const program: Command = new Command('bench')
       'import-growth',
       'regions',
       'full-disk',
+      'node-share',
       'capacity',
       'k6',
     ].join(', '),
@@ -298,7 +311,19 @@ const program: Command = new Command('bench')
     ),
   )
   .addOption(createNumberOption('accounts', 100_000, 'accounts to create (console, upsert-users)'))
-  .addOption(createNumberOption('connections', 10_000, 'idle connections (idle, online)'))
+  .addOption(
+    createNumberOption(
+      'connections',
+      10_000,
+      'idle connections (idle, online; node-share: 35,000, or 0 for none)',
+    ),
+  )
+  .option(
+    '--links <list>',
+    'numbers of Links, or 0 for none (node-share)',
+    parseLinkCounts,
+    [16, 1024, 2048],
+  )
   .addOption(
     createNumberOption(
       'devices',
@@ -371,7 +396,7 @@ const program: Command = new Command('bench')
       program.error('--turns and --nats-streams must be at least 1');
     if (name === 'versus') checkNats();
     if (
-      ['backup-scale', 'migrate', 'import-job', 'import-growth'].includes(name) &&
+      ['backup-scale', 'migrate', 'import-job', 'import-growth', 'node-share'].includes(name) &&
       ['url', 'logUrl', 'nodes', 'tls'].some(isGiven)
     )
       program.error(`${name} starts its own server: remove --url, --log-url, --nodes and --tls`);
@@ -379,7 +404,8 @@ const program: Command = new Command('bench')
       program.error('regions starts its own six nodes: remove --url, --log-url, --nodes and --tls');
     if (name === 'decode-budget' && ['url', 'against'].some(isGiven))
       program.error('decode-budget runs without a server: remove --url and --against');
-    if (name === 'team' && options.rate === 0) program.error('--rate must be at least 1');
+    if (['team', 'node-share'].includes(name) && options.rate === 0)
+      program.error('--rate must be at least 1');
     if (name === 'k6') process.exitCode = await runK6(script, options, isGiven);
     else if (['failover', 'rejoin', 'resize', 'regions', 'capacity'].includes(name))
       await run(name, { ...options, nodes: 3 });

@@ -193,13 +193,17 @@ class TrialGateways {
   #encodeNextSend(): Uint8Array {
     const at = this.#sent++ % CONVERSATIONS;
     const [caller = NO_ID, peer = NO_ID] = this.#users.slice(at, at + 2);
-    const clientMessageId = randomBytes(16);
-    return encodeSend({
-      ...{ key: directConversationRaw(caller, peer), caller, peer, device: caller },
-      ...{ flags: SEND_FLAG.countable | SEND_FLAG.direct, bodyKind: BODY_KIND.message },
-      ...{ timeMs: 0, clientSeq: 0, after: 0, target: 0, expireAfterS: 0, threadRoot: 0 },
-      ...{ outbox: NO_ID, clientMessageId, mentions: new Uint8Array(0), body: BODY },
-      payloadHash: hashPayload(new Uint8Array(32), clientMessageId, BODY),
-    });
+    return encodeDirectSend(caller, peer);
   }
+}
+
+export function encodeDirectSend(caller: Uint8Array, peer: Uint8Array): Uint8Array {
+  const clientMessageId = randomBytes(16);
+  return encodeSend({
+    ...{ key: directConversationRaw(caller, peer), caller, peer, device: caller },
+    ...{ flags: SEND_FLAG.countable | SEND_FLAG.direct, bodyKind: BODY_KIND.message },
+    ...{ timeMs: 0, clientSeq: 0, after: 0, target: 0, expireAfterS: 0, threadRoot: 0 },
+    ...{ outbox: NO_ID, clientMessageId, mentions: new Uint8Array(0), body: BODY },
+    payloadHash: hashPayload(new Uint8Array(32), clientMessageId, BODY),
+  });
 }
