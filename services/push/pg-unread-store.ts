@@ -115,7 +115,15 @@ export class PgUnreadStore implements UnreadStore {
   }
 
   async save(states: readonly UnreadState[]): Promise<void> {
-    const empty = this.#mayDelete() ? states.filter(isEmptyState) : [];
+    if (!this.#mayDelete()) {
+      // Older workers do not know this level.
+      const compatible = states.map((one) =>
+        one.notify === 'direct-mentions' ? { ...one, notify: 'mentions' } : one,
+      );
+      if (states.length > 0) await this.#query('save', SAVE, [toJson(compatible)]);
+      return;
+    }
+    const empty = states.filter(isEmptyState);
     const removed = new Set(empty.map(getMemberKey));
     if (empty.length > 0)
       for (const row of await this.#query('remove', REMOVE, [toJson(empty)]))

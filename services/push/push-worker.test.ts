@@ -11,6 +11,8 @@ import { PushWorker } from './push-worker.ts';
 import { Sender } from './sender.ts';
 import { MemoryLedger } from './testing/memory-ledger.ts';
 import { MemoryUnreadStore } from './testing/memory-unread-store.ts';
+import { testUnreadStore } from './testing/unread-store-contract.ts';
+import { WAITS_MAX } from './waits.ts';
 import type { Conversations } from '../../platform/broker-client/broker-queries.ts';
 import { listStalls } from '../../platform/jobs/job.ts';
 
@@ -29,6 +31,11 @@ interface Reader {
   readThrough: number;
   notify?: string;
   historyFrom?: number;
+  /** When the user was last active on a connected laptop. */
+  laptopUsedMs?: number;
+  hasLeft?: boolean;
+  /** The number of other connected members, who have no push device. */
+  bystanders?: number;
   /** The content of messages that are not plain text, by sequence. */
   special?: Record<number, object>;
 }
@@ -41,19 +48,45 @@ class Fixture {
   readonly readers: readonly Reader[];
   readonly got = new Map<string, PushMessage[]>();
   isAway = false;
+  /** The push service accepts these devices' notifications, but never responds. */
+  readonly unanswered = new Set<string>();
+  /** The shard of all conversations, the shards that the workers hold, and the journal position. */
+  shard = 0;
+  held = [0];
+  position = 0;
+  epoch = 1;
   requestCount = 0;
   /** The number of notifications that the service has accepted since it recovered. */
   taken = 0;
   isStorm = false;
   #inFlight = 0;
   readonly #ann = newRawId(this.time.nowMs());
-  readonly #workers: readonly PushWorker[];
+  #workers: readonly PushWorker[];
   #randomState = 0;
 
   constructor(size: number, options: { readonly workers: number; readonly hasCanary: boolean }) {
     this.readers = Array.from({ length: size }, () => this.#move());
     const canary = options.hasCanary ? (this.readers[0]?.device ?? '') : '';
     this.#workers = Array.from({ length: options.workers }, () => this.#hire(canary));
+  }
+
+  get deferredSince(): number | undefined {
+    return this.#workers[0]?.getDeferredSince(this.shard);
+  }
+
+  replaceWorker(): void {
+    this.#workers = [this.#hire('')];
+  }
+
+  async wait(seconds: number): Promise<void> {
+    for (let i = 0; i < seconds; i++) await this.pass(1_000);
+  }
+
+  /** Describes each of the reader's notifications as its kind, sequence number and badge. */
+  list({ device }: Reader): readonly string[] {
+    return (this.got.get(device) ?? []).map(
+      ({ kind, data, badge }) => `${kind} ${data['sequence']} ${badge}`,
+    );
   }
 
   write(reader: Reader): void {
@@ -64,10 +97,12 @@ class Fixture {
   async pass(ms: number, changed: readonly Reader[] = [], firstRow?: number): Promise<void> {
     const conversations = changed.map(({ conversation }) => conversation);
     const firstRows = changed.map(({ writtenMs }) => firstRow ?? writtenMs.length);
+    const { shard, epoch, held } = this;
+    const since = this.position++;
     for (const worker of this.#workers) {
-      worker.onAcquire([0]);
-      if (changed.length > 0)
-        await worker.process([{ shard: 0, epoch: 1, since: 0, conversations, firstRows }]);
+      worker.onAcquire(held);
+      if (changed.length > 0 || worker.getDeferredSince(shard) !== undefined)
+        await worker.process([{ shard, epoch, since, conversations, firstRows }]);
       worker.expectDue();
       await worker.onRoundEnd(true, this.time.nowMs());
     }
@@ -112,7 +147,16 @@ class Fixture {
         getNames: () => Promise.resolve(new Map()),
         areBlocked: () => Promise.resolve([]),
       },
-      live: { getDevices: () => Promise.resolve(new Map()) },
+      live: {
+        getDevices: async () =>
+          new Map(
+            this.readers.flatMap(({ user, laptopUsedMs: usedMs }) =>
+              usedMs === undefined
+                ? []
+                : [[encodeUuid(user), [{ device: 'laptop', heardMs: usedMs, usedMs }]]],
+            ),
+          ),
+      },
       sender: new Sender({ providers: { fcm: provider }, clock: time, random }),
       keyWrap: { wrap: (bytes) => bytes, unwrap: (bytes) => bytes },
       canary,
@@ -133,13 +177,14 @@ class Fixture {
     if (this.isAway) return { is: 'later', isAway: true, text: '503' };
     this.taken++;
     this.got.set(device, [...(this.got.get(device) ?? []), message]);
+    if (this.unanswered.has(device)) await new Promise(() => undefined);
     return { is: 'taken', text: '201' };
   }
 
   #conversations(): Conversations {
     const found = new Map(this.readers.map((one) => [encodeUuid(one.conversation), one]));
     return {
-      getShard: () => 0,
+      getShard: () => this.shard,
       listConversations: () => Promise.resolve([]),
       queryNotices: (_shard, questions) => {
         const answer = questions.flatMap(({ conversation, after, through }) => {
@@ -147,7 +192,11 @@ class Fixture {
           return reader === undefined ? [] : [this.#buildNotice(reader, after, through)];
         });
         return Promise.resolve({
-          ...notices.fromJson({ answered: questions.length, index: 1, epoch: 1 }),
+          ...notices.fromJson({
+            answered: questions.length,
+            index: this.position,
+            epoch: this.epoch,
+          }),
           notices: answer,
         });
       },
@@ -167,12 +216,23 @@ class Fixture {
       ({ sequence }) => reader.special?.[sequence] === MENTION,
     ).length;
     const counts = { unreadCount: unread.length, mentionCount };
+    const hasRoute = reader.laptopUsedMs !== undefined;
+    const users = Array.from({ length: reader.bystanders ?? 0 }, () => newRawId(this.time.nowMs()));
+    if (!reader.hasLeft) users.push(user);
     const notice = {
       conversation: base64(conversation),
       kind: 'direct',
       head,
       messages: messages.slice(after, head).slice(-16),
-      members: [{ user: base64(user), readThrough, notify, historyFrom, ...counts }],
+      members: users.map((id) => ({
+        user: base64(id),
+        readThrough,
+        notify,
+        historyFrom,
+        hasRoute,
+        ...counts,
+      })),
+      whole: reader.hasLeft === true,
     };
     const [read] = notices.fromJson({ notices: [notice] }).notices;
     assert.ok(read !== undefined);
@@ -246,7 +306,7 @@ describe('the push notification worker', () => {
     for (const [i, reader] of fixture.readers.entries()) {
       const entities = [{ type: 'mention', length: 3, userId: encodeId('usr', reader.user) }];
       const special = { 2: { text: { body: '@Bo', entities }, threadRoot: 1 } };
-      Object.assign(reader, { special, readThrough: 3, historyFrom: 2 + i });
+      Object.assign(reader, { special, readThrough: 1, historyFrom: 2 + i });
       fixture.write(reader);
       fixture.write(reader);
     }
@@ -292,5 +352,169 @@ describe('the push notification worker', () => {
     fixture.ledger.settle = settle;
     await fixture.pass(5_000);
     assert.equal(listStalls(0).get('sending push notifications'), undefined);
+  });
+});
+
+/** Returns a fixture whose reader has received one message. */
+async function sendOne(fields: Partial<Reader> = {}): Promise<[Fixture, Reader]> {
+  const fixture = new Fixture(1, { workers: 1, hasCanary: false });
+  const reader = Object.assign(fixture.readers[0] ?? assert.fail(), fields);
+  fixture.write(reader);
+  await fixture.pass(1_000, [reader]);
+  return [fixture, reader];
+}
+
+describe('a push for a connected member', () => {
+  const idle = { laptopUsedMs: -Infinity };
+
+  it('causes no write and no device lookup if the message is read in time', async () => {
+    const [fixture, reader] = await sendOne(idle);
+    fixture.ledger.people = async (users) => (users.length === 0 ? new Map() : assert.fail());
+    await fixture.pass(1_000, [reader], 0);
+    assert.equal(fixture.deferredSince, 0);
+    reader.readThrough = 1;
+    await fixture.pass(1_000, [reader], 0);
+    assert.equal(fixture.deferredSince, undefined);
+    await fixture.wait(10);
+    const { unread, ledger, got } = fixture;
+    assert.deepEqual(
+      [unread.writeCount, ledger.lines.size, ledger.traced.length, got.size],
+      [0, 0, 0, 0],
+    );
+  });
+
+  it('waits five seconds, unless the message is a mention', async () => {
+    const [fixture, reader] = await sendOne(idle);
+    await fixture.wait(3);
+    assert.deepEqual(fixture.list(reader), []);
+    await fixture.wait(2);
+    assert.deepEqual([fixture.list(reader), fixture.deferredSince], [['message 1 1'], undefined]);
+    const [other, mentioned] = await sendOne({ ...idle, special: { 1: MENTION } });
+    assert.deepEqual(other.list(mentioned), ['message 1 1']);
+  });
+
+  it('is dropped if the journal has yet to report the read marker', async () => {
+    const [fixture, reader] = await sendOne(idle);
+    reader.readThrough = 1;
+    await fixture.wait(10);
+    assert.deepEqual([fixture.list(reader), fixture.deferredSince], [[], undefined]);
+  });
+
+  it('moves to the queue if the laptop stays in use', async () => {
+    const [fixture, reader] = await sendOne(idle);
+    for (const rows of [0, 1]) {
+      for (let i = 0; i < 30; i++) {
+        reader.laptopUsedMs = fixture.time.nowMs();
+        await fixture.pass(1_000);
+      }
+      assert.deepEqual(
+        [fixture.ledger.lines.size, fixture.deferredSince],
+        [rows, rows ? undefined : 0],
+      );
+    }
+    await fixture.wait(35);
+    assert.deepEqual(fixture.list(reader), ['message 1 1']);
+  });
+
+  it('is decided at once if too many messages wait', async () => {
+    const fixture = new Fixture(1, { workers: 1, hasCanary: false });
+    const reader = Object.assign(fixture.readers[0] ?? assert.fail(), {
+      ...idle,
+      bystanders: WAITS_MAX / 16,
+    });
+    await fixture.unread.finishRecount([encodeUuid(reader.user)], 1);
+    for (let i = 0; i < 16; i++) fixture.write(reader);
+    await fixture.pass(1_000, [reader], 1);
+    assert.deepEqual(fixture.list(reader), ['message 16 16']);
+  });
+
+  for (const when of ['at once', 'later'])
+    it(`is sent once after a split, if the worker acquires the new shard ${when}`, async () => {
+      const [fixture, reader] = await sendOne(idle);
+      fixture.shard = 1;
+      if (when === 'later') await fixture.wait(10);
+      assert.deepEqual(fixture.list(reader), []);
+      fixture.held = [0, 1];
+      await fixture.pass(1_000, [reader]);
+      await fixture.wait(10);
+      assert.deepEqual(fixture.list(reader), ['message 1 1']);
+    });
+});
+
+describe('the unread state', () => {
+  describe('in memory', () => {
+    const store = new MemoryUnreadStore(new VirtualTime());
+    testUnreadStore(() => store);
+  });
+
+  it('is deleted when the member reads or leaves', async () => {
+    for (const change of [{ readThrough: 1 }, { hasLeft: true }]) {
+      const [fixture, reader] = await sendOne();
+      assert.equal(fixture.unread.states.size, 1);
+      await fixture.pass(1_000, [Object.assign(reader, change)]);
+      assert.equal(fixture.unread.states.size, 0);
+    }
+  });
+
+  it('lets a new worker repeat only what was unanswered, including a retraction', async () => {
+    const fixture = new Fixture(3, { workers: 1, hasCanary: false });
+    const [answered = assert.fail(), open = assert.fail(), reading = assert.fail()] =
+      fixture.readers;
+    fixture.write(reading);
+    await fixture.pass(1_000, [reading]);
+    reading.readThrough = 1;
+    for (const reader of [answered, open]) fixture.write(reader);
+    fixture.unanswered.add(open.device).add(reading.device);
+    await fixture.pass(1_000, fixture.readers);
+    // The dead worker's timer must not store anything.
+    const add = fixture.ledger.add.bind(fixture.ledger);
+    let release = (): void => undefined;
+    fixture.ledger.add = () => new Promise((done) => (release = () => done(new Set())));
+    await fixture.time.advance(5_000);
+    fixture.ledger.add = add;
+    fixture.unanswered.clear();
+    fixture.replaceWorker();
+    await fixture.pass(1_000, fixture.readers);
+    await fixture.wait(30);
+    release();
+    assert.deepEqual(
+      fixture.readers.map((reader) => fixture.list(reader)),
+      [['message 1 1'], ['message 1 1', 'message 1 1'], ['message 1 1', 'read 1 0', 'read 1 0']],
+    );
+  });
+
+  it('loses no notification if its write commits and then fails', async () => {
+    const [fixture, reader] = await sendOne();
+    const save = fixture.unread.save.bind(fixture.unread);
+    fixture.unread.save = (states) => save(states).then(rejectUnexpected);
+    fixture.write(reader);
+    await assert.rejects(fixture.pass(1_000, [reader]));
+    fixture.unread.save = save;
+    await fixture.pass(1_000, [reader]);
+    await fixture.wait(10);
+    assert.deepEqual(fixture.list(reader), ['message 1 1', 'message 2 2']);
+  });
+
+  it('is corrected if a paused worker saves it after the message was read', async () => {
+    const [fixture, reader] = await sendOne({ notify: 'none' });
+    const save = fixture.unread.save.bind(fixture.unread);
+    fixture.unread.save = async (states) => {
+      fixture.unread.save = save;
+      await fixture.time.advance(10_000);
+      [reader.readThrough, fixture.held] = [2, []];
+      await save(states);
+    };
+    fixture.write(reader);
+    await fixture.pass(1_000, [reader]);
+    await fixture.wait(1);
+    assert.equal(fixture.unread.states.size, 0);
+  });
+
+  it('does not suppress a sequence number that a new epoch reuses', async () => {
+    const [fixture, reader] = await sendOne();
+    fixture.epoch = 2;
+    fixture.replaceWorker();
+    await fixture.pass(1_000, [reader]);
+    assert.deepEqual(fixture.list(reader), ['message 1 1', 'message 1 1']);
   });
 });

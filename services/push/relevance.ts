@@ -51,22 +51,26 @@ export function getRelevance(
     isAddressed: thread.isFollowing,
     isThreadOnly: isInThread,
   });
+  // A thread reply ignores the conversation's read marker, but must not reveal history that the member cannot read.
+  const floor = isInThread ? member.historyFrom - 1 : member.readThrough;
   return {
     isMention: mention === 'here' ? isOnline : mention !== undefined,
     level: needsNoMention ? 'all' : level === 'none' ? 'none' : 'mentions',
-    readThrough: getReadMarker(notice, message, member),
+    readThrough: Math.max(floor, thread.readThrough),
   };
 }
 
-/** Returns the read marker that applies to the message. */
+/** Returns the marker that dismisses the message's push. For a reply, reading the conversation past it also counts. */
 export function getReadMarker(
   notice: Plain<Notice>,
   message: Plain<Message>,
   member: Plain<NoticeMember>,
 ): number {
-  // A thread reply ignores the conversation's read marker, but must not reveal history that the member cannot read.
-  const floor = isThreadOnly(message) ? member.historyFrom - 1 : member.readThrough;
-  return Math.max(floor, getThreadPosition(notice, message, member.user).readThrough);
+  return Math.max(
+    member.readThrough,
+    member.historyFrom - 1,
+    getThreadPosition(notice, message, member.user).readThrough,
+  );
 }
 
 /** Counts the conversation's unread messages that notify the member. The counters omit thread replies, so the minimum is 1. */

@@ -48,7 +48,7 @@ export class Round {
     const messages = notice.messages.map((message) => {
       const { sequence, timeMs } = message;
       const dueMs = Math.min(timeMs, nowMs) + ACK_WAIT_MS;
-      const wait: Wait = { sequence, timeMs, since, dueMs, isThreadOnly: isThreadOnly(message) };
+      const wait: Wait = { sequence, timeMs, since, dueMs };
       return { found, message, wait, sender: getSenderUuid(message) };
     });
     const { waits, unread } = this.#deps;
@@ -67,9 +67,7 @@ export class Round {
         !fresh.some(({ message }) => isMentioned(message, member));
       if (mayWait && fresh.length > 0) waits.set(key, [...known, ...fresh.map(({ wait }) => wait)]);
       const all = waits.get(key);
-      const unreadWaits = all.filter(
-        (one) => one.isThreadOnly || one.sequence > member.readThrough,
-      );
+      const unreadWaits = all.filter((one) => one.sequence > member.readThrough);
       const hasNews = unreadWaits.length < all.length || notice.deleted.length > 0;
       // The end of the first wait brings the member's state up to date.
       if (mayWait && !hasNews && all.some(({ devices }) => devices === undefined)) continue;

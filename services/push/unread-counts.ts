@@ -155,10 +155,19 @@ export function toUnreadState(
 ): UnreadState {
   const { unreadCount: unread = 0, mentionCount: mentions = 0 } = member ?? {};
   const muteUntilMs = Math.min(member?.muteUntilMs ?? 0, MUTE_UNTIL_MS_MAX);
-  let notify = notice && isDirectMessage(notice) ? 'direct' : 'all';
-  if (member?.notify === 'mentions' || member?.notify === 'none') notify = member.notify;
-  else if (member?.notifyOverride === true) notify = 'always';
+  const notify = notice && member ? toStoredLevel(member, isDirectMessage(notice)) : 'all';
   return { user, conversation, unread, mentions, notify, muteUntilMs, epoch, position: index };
+}
+
+function toStoredLevel(
+  { notify, notifyOverride, muteUntilMs }: Candidate['member'],
+  isDirect: boolean,
+): string {
+  // When a timed level ends, the account's level applies, and that depends on the kind of conversation.
+  if (isDirect && muteUntilMs > 0) return notify === 'mentions' ? 'direct-mentions' : 'direct';
+  if (notify === 'mentions' || notify === 'none') return notify;
+  if (notifyOverride) return 'always';
+  return isDirect ? 'direct' : 'all';
 }
 
 export function hasSameCount(stored: UnreadState | undefined, state: UnreadState): boolean {
@@ -168,8 +177,9 @@ export function hasSameCount(stored: UnreadState | undefined, state: UnreadState
 }
 
 function countForBadge(state: UnreadState, { settings }: Recipient, nowMs: number): number {
-  const { notify, muteUntilMs } = state;
-  const kind = notify === 'direct' ? 'direct' : 'group';
+  const { muteUntilMs } = state;
+  const kind = state.notify.startsWith('direct') ? 'direct' : 'group';
+  const notify = state.notify.replace('direct-', '');
   const preference = { kind, notify, notifyOverride: notify === 'always', muteUntilMs };
   const level = resolveNotifyLevel(preference, settings.level, nowMs);
   return level === 'all' ? state.unread : level === 'mentions' ? state.mentions : 0;

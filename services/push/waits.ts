@@ -10,8 +10,6 @@ export interface Wait {
   readonly dueMs: number;
   /** The devices that still need a decision. Undefined means all devices, and empty means that only the count waits. */
   readonly devices?: readonly string[];
-  /** True if the conversation's read marker does not apply to the message. */
-  readonly isThreadOnly?: boolean;
 }
 
 export interface WaitingMember extends Member {
