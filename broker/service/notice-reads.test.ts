@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { NO_ID } from '../../core/command.ts';
+import { encodeCommand } from '../../core/command-codec.ts';
+import { COMMAND_KIND, NO_ID } from '../../core/command.ts';
+import { SYSTEM_USER } from '../../core/system-user.ts';
 import { sameBytes } from '../../core/bytes.ts';
 import { getSlot } from '../../core/ids.ts';
 import { BODY_KIND } from '../../core/row.ts';
@@ -43,6 +45,29 @@ describe('notice reads for inactive users', () => {
     assert.equal(answered, 1);
     return notices[0];
   }
+
+  it('report which members have a route, and that a deleted conversation has lost its members', async () => {
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
+    gateway.addRoutes([[1, BO]], true);
+    gateway.command(
+      buildMessage(1, { body: contents.encode({ message: { text: { body: 'hi' } } }) }),
+    );
+    await node.time.settle();
+    const before = await notice(node, 0);
+    const routed = before?.members.filter(({ hasRoute }) => hasRoute);
+    assert.deepEqual(
+      [routed?.map(({ user }) => sameBytes(user, BO)), before?.whole],
+      [[true], false],
+    );
+    const kind = COMMAND_KIND.setLifecycle;
+    gateway.command(
+      encodeCommand({ kind, timeMs: 0, key: DIRECT, caller: SYSTEM_USER, state: 'deleted' }),
+    );
+    await node.time.settle();
+    const after = await notice(node, 1);
+    assert.deepEqual([after?.members, after?.whole], [[], true]);
+  });
 
   it('return messages deleted in the meantime, even behind many newer rows', async () => {
     const node = await TestNode.create();
