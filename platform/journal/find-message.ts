@@ -1,8 +1,7 @@
 /** Resolves an operator's reference to a message. A message id contains only the last part of its conversation's id. */
 import { sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { messageIdRaw, parseId, readMessageId, getSlot } from '../../core/ids.ts';
-import { splitIds } from '../../api/sync/changes.ts';
+import { messageIdRaw, parseId, readMessageId, getSlot, splitRawIds } from '../../core/ids.ts';
 import type { Journal } from './contract.ts';
 
 interface MessageLocation {
@@ -39,7 +38,7 @@ async function* listConversations(
   for (let after = new Uint8Array(0); ; ) {
     const { conversations, through } = await journal.stored(shard, after);
     changedAfter ??= through;
-    const page = splitIds(conversations);
+    const page = splitRawIds(conversations);
     const last = page.at(-1);
     if (last === undefined) break;
     yield page;
@@ -47,7 +46,7 @@ async function* listConversations(
   }
   for (let hasMore = true; hasMore; ) {
     const changes = await journal.readChanges(shard, changedAfter);
-    yield splitIds(changes.conversations);
+    yield splitRawIds(changes.conversations);
     hasMore = changes.hasMore && changes.through > changedAfter;
     changedAfter = changes.through;
   }

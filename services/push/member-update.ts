@@ -1,12 +1,16 @@
 /** One round's work for one member of a conversation. Nothing here is stored or sent until the round commits. */
-import type { Candidate } from './candidates.ts';
+import type { Plain } from '../../proto/codec.ts';
+import type { NoticeMember } from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { FetchedNotice } from './notice-fetcher.ts';
 import type { Delivery, Recipient } from './push-tables.ts';
 import { NOT_NOTIFIED, type Member, type Notified, type UnreadState } from './unread-store.ts';
 import type { Wait } from './waits.ts';
 
 /** A message that needs a decision. It comes from the journal, from a wait or from a claimed row. */
-export interface PendingMessage extends Pick<Candidate, 'found' | 'message'> {
+interface PendingMessage {
+  readonly found: FetchedNotice;
+  readonly message: Plain<Message>;
   readonly wait?: Wait;
   readonly claimed?: Delivery;
 }
@@ -14,7 +18,7 @@ export interface PendingMessage extends Pick<Candidate, 'found' | 'message'> {
 export interface MemberUpdate extends Member {
   /** The newest notice, and the member's entry in it unless they have left. */
   found: FetchedNotice;
-  member: Candidate['member'] | undefined;
+  member: Plain<NoticeMember> | undefined;
   /** Set if the count may still wait for a read marker. */
   countWait: Wait | undefined;
   readonly messages: PendingMessage[];

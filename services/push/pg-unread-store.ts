@@ -3,8 +3,8 @@ import type { Database, Row, Value } from '../../platform/database/database.ts';
 import { groupBy } from '../../core/chunks.ts';
 import { readText } from '../../platform/database/rows.ts';
 import { NOT_ERASED, SCHEMA } from './push-schema.ts';
-import { QUEUED, type Delivery } from './push-tables.ts';
-import { SAVE_ROUND, toRoundEntry } from './round-tables.ts';
+import { QUEUED, toRoundEntry, type Delivery } from './push-tables.ts';
+import { SAVE_ROUND } from './round-tables.ts';
 import {
   CLAIM_MS,
   getMemberKey,

@@ -20,13 +20,7 @@ import type { FieldCipher } from '../../platform/database/field-cipher.ts';
 import { readAccountSettings, type AccountSettings } from './account-settings.ts';
 import type { PushKind, PushTarget } from './contract.ts';
 import { KEYS, MIGRATIONS, NOT_ERASED, SCHEMA } from './push-schema.ts';
-import {
-  getMessageKey,
-  RECOVER_ROUNDS,
-  SAVE_ROUND,
-  toRoundEntry,
-  TRACE_ROUNDS,
-} from './round-tables.ts';
+import { RECOVER_ROUNDS, SAVE_ROUND, TRACE_ROUNDS } from './round-tables.ts';
 
 /** The operations that the worker needs. */
 export type Ledger = Omit<PushTables, 'prepare' | 'stop' | 'trace' | 'outcome' | 'addNotice'>;
@@ -459,6 +453,32 @@ function readDeliveryKey(
     conversation: readText(row, 'conversation_id'),
     sequence: readNumber(row, 'sequence'),
     kind: readText(row, 'kind') as PushKind,
+  };
+}
+
+/** A 32-bit hash of the part of the conversation's ID that a message ID contains, and the sequence number. */
+function getMessageKey({ conversation, sequence }: MessageRef): number {
+  return Number.parseInt(conversation.slice(-8), 16) ^ sequence;
+}
+
+export function toRoundEntry(
+  delivery: Delivery,
+  n: number,
+  outcome: { state: string; note: string; delayMs: number },
+): object {
+  const { user, device, conversation, sequence, kind, timeMs } = delivery;
+  const { state, note, delayMs } = outcome;
+  return {
+    ...{
+      n,
+      key: getMessageKey(delivery),
+      user_id: user,
+      device_id: device,
+      conversation_id: conversation,
+    },
+    ...{ sequence, kind, message_ms: Math.round(timeMs), state, note },
+    // The wall clock may have jumped, and the column has 32 bits.
+    delay_ms: Math.max(0, delayMs | 0),
   };
 }
 

@@ -72,6 +72,7 @@ export class PushWorker implements Consumer, Metered {
   readonly #outbox: Outbox;
   readonly #notifier: Notifier;
   #shards: ReadonlySet<number> = new Set();
+  #slots: { readonly key: string; readonly held: readonly number[] } = { key: '', held: [] };
   #isAllStale = false;
   #hasTargets = false;
   #dueTimer: Timer | undefined;
@@ -256,11 +257,17 @@ export class PushWorker implements Consumer, Metered {
   }
 
   #listSlots(): readonly number[] {
-    const id = Buffer.alloc(16);
-    return [...Array(SLOT_COUNT).keys()].filter((slot) => {
-      id.writeUInt16BE(slot, 14);
-      return this.#isHeld(id);
-    });
+    const id = Buffer.alloc(16, 255);
+    // A split moves the last slot to a new shard.
+    const key = [this.#options.conversations.getShard(id), ...this.#shards].join();
+    if (this.#slots.key !== key) {
+      const held = [...Array(SLOT_COUNT).keys()].filter((slot) => {
+        id.writeUInt16BE(slot, 14);
+        return this.#isHeld(id);
+      });
+      this.#slots = { key, held };
+    }
+    return this.#slots.held;
   }
 
   #buildOtherMessage(

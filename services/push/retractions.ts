@@ -21,19 +21,23 @@ export async function findRetractions(
   updates: readonly MemberUpdate[],
 ): Promise<readonly Addressed[]> {
   const showing = updates.filter(({ shown }) => Object.keys(shown).length > 0);
-  const markers = await Promise.all(showing.map((update) => findReadMarker(notices, update)));
+  const replies = await Promise.all(showing.map((update) => findReadReplies(notices, update)));
   const [read, deleted]: [Addressed[], Addressed[]] = [[], []];
   for (const [i, update] of showing.entries()) {
-    const { user, conversation, person, shown } = update;
-    if (person === undefined) continue;
-    const isRead = (sequence: number): boolean => sequence <= (markers[i] ?? 0);
+    const { user, conversation, member, person, shown } = update;
+    if (member === undefined || person === undefined) continue;
+    const isRead = (sequence: number): boolean =>
+      sequence <= member.readThrough || replies[i]?.includes(sequence) === true;
     update.shown = removeShown(shown, (_, one) => isRead(one) || update.deleted.includes(one));
     for (const target of person.targets.filter(supportsSilentPush)) {
       const { device } = target;
       // A device displays only the newest notification of a conversation.
       const newest = shown[device]?.at(-1) ?? 0;
       const isDeleted = update.deleted.includes(newest);
-      const sequence = isDeleted ? newest : shown[device]?.findLast(isRead);
+      const sequence =
+        isDeleted || isRead(newest)
+          ? newest
+          : shown[device]?.findLast((one) => one <= member.readThrough);
       if (sequence === undefined) continue;
       const delivery = {
         device,
@@ -77,22 +81,31 @@ export async function findRetractions(
   ];
 }
 
-/** Returns the conversation's read marker, or the newest displayed message if that is a reply and was read in its thread. */
-async function findReadMarker(
+/** Returns the notified replies that were read in their threads, provided that a device displays one of them. */
+async function findReadReplies(
   notices: NoticeFetcher,
   { conversation, member, shown }: MemberUpdate,
-): Promise<number> {
-  if (member === undefined) return 0;
-  const sequence = Math.max(...Object.values(shown).flat());
-  if (!member.mayHaveReadThread || sequence <= member.readThrough) return member.readThrough;
-  // An unavailable shard must not delay other notifications.
-  const found = await notices
-    .fetchMessage(toRawId(conversation), sequence, member.user)
-    .catch(() => undefined);
-  const message = found?.notice.messages[0];
-  const isRead =
-    found &&
-    message &&
-    getThreadPosition(found.notice, message, member.user).readThrough >= sequence;
-  return isRead ? sequence : member.readThrough;
+): Promise<readonly number[]> {
+  if (member?.mayHaveReadThread !== true) return [];
+  const selectRead = async (sequences: readonly number[]): Promise<readonly number[]> => {
+    const unread = [...new Set(sequences)].filter((sequence) => sequence > member.readThrough);
+    const checks = unread.map(async (sequence) => {
+      // An unavailable shard must not delay other notifications.
+      const found = await notices
+        .fetchMessage(toRawId(conversation), sequence, member.user)
+        .catch(() => undefined);
+      const message = found?.notice.messages[0];
+      return found &&
+        message &&
+        getThreadPosition(found.notice, message, member.user).readThrough >= sequence
+        ? [sequence]
+        : [];
+    });
+    return (await Promise.all(checks)).flat();
+  };
+  const lists = Object.values(shown);
+  const newest = await selectRead(lists.flatMap((list) => list.slice(-1)));
+  return newest.length === 0
+    ? []
+    : [...newest, ...(await selectRead(lists.flatMap((list) => list.slice(0, -1))))];
 }

@@ -3,7 +3,6 @@
  * unanswered notifications. A row without it is a trace, and does not change. Version 0.4.0 reads both kinds.
  */
 import { KEYS, NOT_ERASED, SCHEMA } from './push-schema.ts';
-import type { Delivery, MessageRef } from './push-tables.ts';
 
 const ARRAYS =
   'users, devices, conversations, sequences, kinds, message_times, states, notes, delays';
@@ -40,29 +39,3 @@ export const TRACE_ROUNDS: string = `select e.*, r.created_at, r.due_at, ${MESSA
     and sequence = $2 and conversation_id::text like '%' || $3
     and (e.kind = 'read' or message_ms = coalesce($4, message_ms))
   order by e.state = 'taken', e.state <> 'sending', r.created_at`;
-
-/** A 32-bit hash of the part of the conversation's ID that a message ID contains, and the sequence number. */
-export function getMessageKey({ conversation, sequence }: MessageRef): number {
-  return Number.parseInt(conversation.slice(-8), 16) ^ sequence;
-}
-
-export function toRoundEntry(
-  delivery: Delivery,
-  n: number,
-  outcome: { state: string; note: string; delayMs: number },
-): object {
-  const { user, device, conversation, sequence, kind, timeMs } = delivery;
-  const { state, note, delayMs } = outcome;
-  return {
-    ...{
-      n,
-      key: getMessageKey(delivery),
-      user_id: user,
-      device_id: device,
-      conversation_id: conversation,
-    },
-    ...{ sequence, kind, message_ms: Math.round(timeMs), state, note },
-    // The wall clock may have jumped, and the column has 32 bits.
-    delay_ms: Math.max(0, delayMs | 0),
-  };
-}

@@ -1,5 +1,6 @@
 /** The messages that wait in memory for a member to read them. The saved position stays before them, so a crash loses none. */
-import { toRawId } from './candidates.ts';
+import { NO_ID } from '../../core/command.ts';
+import { decodeUuid } from '../../core/ids.ts';
 import { getMemberKey, type Member } from './unread-store.ts';
 
 export interface Wait {
@@ -50,7 +51,7 @@ export class Waits {
         user,
         conversation,
         waits,
-        raw: known?.raw ?? toRawId(conversation),
+        raw: known?.raw ?? decodeUuid(conversation) ?? NO_ID,
       });
   }
 

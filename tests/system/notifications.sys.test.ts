@@ -69,7 +69,10 @@ async function connect({ name }: RestUser) {
 }
 
 /** Returns the texts pushed so far. Two later pushes to another user show that the worker has caught up. */
-async function takePushes(from: RestUser): Promise<string[]> {
+async function takePushes(from: RestUser, delayedCount = 0): Promise<string[]> {
+  await waitFor(() => service.taken.length >= delayedCount, 'the pushes for a connected user', {
+    timeoutMs: 30_000,
+  });
   const other = await createUser();
   await other.registerPush(service.subscribe());
   const bodies = (): string[] =>
@@ -119,7 +122,7 @@ describe('notification settings and Activity', () => {
     await post(ana, always, text('always'));
     await post(ana, `direct:${ben.userId}`, text('direct'));
     const expected = ['DEPLOY', 'always', 'channel', 'direct', 'here'];
-    assert.deepEqual(await takePushes(ana), expected);
+    assert.deepEqual(await takePushes(ana, expected.length), expected);
     await waitFor(() => notifications.count.get() === expected.length, 'the count');
     assert.deepEqual(alerts.splice(0).sort(), expected);
 
@@ -145,7 +148,7 @@ describe('notification settings and Activity', () => {
     const hour = (hours: number): string =>
       new Date(Date.now() + hours * 3_600_000).toISOString().slice(11, 16);
     const send = async (body: string): Promise<unknown> => {
-      await ana.sendText(`direct:${ben.userId}`, body);
+      await post(ana, `direct:${ben.userId}`, text(body, 'mention_all'));
       const find = () => service.taken.find(({ payload }) => payload['body'] === body);
       await waitFor(() => find() !== undefined && alerts.length > 0, body);
       return [alerts.pop(), find()?.payload['quiet']];
@@ -204,7 +207,7 @@ describe('notification settings and Activity', () => {
     const { alerts, waitForItems } = await connect(ben);
     const readThrough = await post(ana, id, text('followed', undefined, mine));
     await post(ana, id, text('not followed', 'mention_all', other));
-    assert.deepEqual(await takePushes(ana), ['followed']);
+    assert.deepEqual(await takePushes(ana, 1), ['followed']);
     await waitForItems('reply*');
     await ben.request('PATCH', `/v1/conversations/${id}/threads/${mine}`, { readThrough });
     await waitForItems('reply');
