@@ -98,6 +98,11 @@ function buildChecks(config: Config, isReplicated: boolean): readonly ServiceChe
     add('Cassandra (PARLEY_HISTORY_URL)', () =>
       checkHistoryTable(config.historyUrl.reveal(), isReplicated),
     );
+  if (config.linksNatsUrl.length > 0)
+    add('NATS (PARLEY_LINKS_NATS_URL)', async () => {
+      const { checkNats } = await import('../cluster/links/nats/nats-check.ts');
+      return checkNats(config);
+    });
   if (!isGateway && !hasRole(config, 'worker')) return checks;
   if (!postgresUrl.isEmpty())
     add('PostgreSQL (PARLEY_POSTGRES_URL)', () => checkDatabase({ url: postgresUrl.reveal() }));

@@ -331,6 +331,7 @@ const program: Command = new Command('bench')
       'devices that reconnect at once; 0 = 2,000 (reconnect); offline users, 0 = `rate` (push)',
     ),
   )
+  .option('--nats', 'alternate direct Links with Links over a NATS server (node-share)', false)
   .option('--tls', 'use TLS; requires openssl', false)
   .addOption(createNumberOption('readers', 16, 'concurrent readers (history)'))
   .addOption(

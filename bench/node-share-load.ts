@@ -14,10 +14,13 @@ export const SETTLE_MS = 1500;
 type Load = Pick<BenchOptions, 'rate' | 'seconds'>;
 type Totals<Name extends string> = Readonly<Record<Name, number>>;
 
-export async function withNode<T>(use: (node: TrialNodes) => Promise<T>): Promise<T> {
+export async function withNode<T>(
+  use: (node: TrialNodes) => Promise<T>,
+  settings: Readonly<Record<string, string>> = {},
+): Promise<T> {
   const context = { directory: tmpdir(), signal: new AbortController().signal };
   const node = new TrialNodes(context, {
-    ...{ nodes: 1, isCluster: true, hasSearch: false },
+    ...{ nodes: 1, isCluster: true, hasSearch: false, settings },
     // Flush rarely, because a flush adds its cost to one of the turns.
     flushIntervalMs: CONFIG_TABLE.flushIntervalMs.max,
   });

@@ -5,12 +5,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MessageChannel } from 'node:worker_threads';
 import type { TrialNodes } from '../cli/capacity/trial-nodes.ts';
+import { createNatsAccess } from '../cluster/links/nats/nats-access.ts';
 import { createNodeCertificates } from '../cluster/links/node-certificates.ts';
 import { StoreDialer, type DialSettings } from '../cluster/links/store-dialer.ts';
+import { NatsCluster } from '../cluster/links/testing/nats-cluster.ts';
 import { LOOPBACK } from '../cluster/local/node-ports.ts';
 import type { Link } from '../core/link.ts';
+import { waitFor } from '../core/testing/wait-for.ts';
 import { REAL_CLOCK } from '../platform/system/real-time.ts';
-import { round } from './fleet.ts';
+import { fetchMetric, round } from './fleet.ts';
+import { readCpuSeconds } from './machine.ts';
 import { computeMedians } from './medians.ts';
 import { measureConnections } from './node-share-connections.ts';
 import { ShareGateways } from './node-share-gateways.ts';
@@ -26,7 +30,18 @@ import type { BenchOptions, Report } from './options.ts';
 export interface NodeShareOptions extends BenchOptions {
   /** In ascending order. */
   readonly links: readonly number[];
+  readonly nats: boolean;
 }
+
+interface Dialer {
+  readonly usesNats: boolean;
+  readonly dial: () => Link;
+  readonly stop: () => void;
+}
+
+/** `gatewayUs` is this process, which runs a gateway's Link code. */
+type Total = 'storeUs' | 'gatewayUs' | 'natsUs' | 'slabs' | 'commits' | 'syncs';
+type Costs = Awaited<ReturnType<typeof measureAboveIdle<Total>>>;
 
 const STORE_NODE = 1;
 const OWN_NODE = 2;
@@ -35,79 +50,144 @@ const WARM_RATE = 2000;
 
 export async function runNodeShare(options: NodeShareOptions): Promise<Report> {
   const { links, connections } = options;
-  return {
-    ...(links.length > 0 && (await withNode((node) => measureLinks(node, options)))),
-    ...(connections > 0 && {
-      gateway: await withNode((node) => measureConnections(node, options)),
-    }),
-  };
-}
-
-async function measureLinks(node: TrialNodes, options: NodeShareOptions): Promise<Report> {
-  const gateways = new ShareGateways();
-  const send = (): void => gateways.send();
-  const read = async () => {
-    const { cpu, syncs } = await node.readUsage();
-    const { user, system } = process.threadCpuUsage();
-    const { slabs, commits } = gateways.counts;
-    return { storeUs: cpu.store * 1e6, gatewayUs: user + system, slabs, commits, syncs };
-  };
-  const resident: number[] = [];
-  const measure = async (links: number, dial: () => Link) => {
-    await gateways.grow(links, dial);
-    await sleep(2 * SETTLE_MS);
-    const costs = await measureAboveIdle(options, read, send);
-    resident.push(await fetchResidentBytes(node));
-    return costs;
-  };
-  const runTurn = async (dial: () => Link): Promise<Report> => {
-    gateways.close();
-    const one = await measure(1, dial);
-    const turn: Record<number, Report> = { 1: one };
-    for (const links of options.links) {
-      const many = await measure(links, dial);
-      const extra = (name: keyof typeof one.perMessage): number =>
-        many.perMessage[name] - one.perMessage[name];
-      turn[links] = {
-        ...many,
-        storeSlabUs: round(extra('storeUs') / extra('slabs')),
-        gatewaySlabUs: round(extra('gatewayUs') / extra('slabs')),
-      };
-    }
-    process.stderr.write(`${JSON.stringify(turn)}\n`);
-    return turn;
-  };
+  const nats = options.nats ? await NatsCluster.create(1) : undefined;
   try {
-    const dial = await createDialer(node);
-    await gateways.grow(WARM_LINKS, dial);
-    await sleep(SETTLE_MS);
-    await sendBursts({ rate: WARM_RATE, seconds: options.warm }, send);
-    const turns: Report[] = [];
-    while (turns.length < options.turns) turns.push({ direct: await runTurn(dial) });
-    // Only the first turn shows the memory, because later turns reuse it.
-    const addedBytes = (resident[options.links.length] ?? 0) - (resident[0] ?? 0);
     return {
-      ...(computeMedians(turns) as Report),
-      bytesPerLink: Math.round(addedBytes / (Math.max(...options.links) - 1)),
-      failures: gateways.counts.failures,
+      ...(links.length > 0 &&
+        (await withNode((node) => measureLinks(node, nats, options), nats?.settings))),
+      ...(connections > 0 && {
+        gateway: await withNode((node) => measureConnections(node, options)),
+      }),
     };
   } finally {
-    gateways.close();
+    await nats?.stop();
   }
 }
 
-async function createDialer(node: TrialNodes): Promise<() => Link> {
+async function measureLinks(
+  node: TrialNodes,
+  nats: NatsCluster | undefined,
+  options: NodeShareOptions,
+): Promise<Report> {
+  await nats?.start(node.getPeerAccess().secret);
+  const direct = await createDialer(node);
+  const overNats = nats && (await createDialer(node, nats));
+  const trial = new LinksTrial(node, nats, options);
+  try {
+    await trial.warmUp(direct);
+    if (overNats !== undefined) await trial.warmUp(overNats);
+    const turns: Report[] = [];
+    while (turns.length < options.turns) {
+      const one = await trial.measureOneLink(direct);
+      turns.push({
+        oneLink: one,
+        direct: await trial.measureSizes(direct, one),
+        ...(overNats && { nats: await trial.measureSizes(overNats, one) }),
+      });
+      process.stderr.write(`${JSON.stringify(turns.at(-1))}\n`);
+    }
+    const { bytesPerLink, gateways } = trial;
+    return {
+      ...(computeMedians(turns) as Report),
+      bytesPerLink,
+      failures: gateways.counts.failures,
+    };
+  } finally {
+    trial.gateways.close();
+    direct.stop();
+    overNats?.stop();
+  }
+}
+
+class LinksTrial {
+  readonly gateways = new ShareGateways();
+  /** From the first turn, because later turns reuse its memory. */
+  bytesPerLink: number | undefined;
+  readonly #node: TrialNodes;
+  readonly #nats: NatsCluster | undefined;
+  readonly #options: NodeShareOptions;
+  readonly #send = (): void => this.gateways.send();
+
+  constructor(node: TrialNodes, nats: NatsCluster | undefined, options: NodeShareOptions) {
+    this.#node = node;
+    this.#nats = nats;
+    this.#options = options;
+  }
+
+  async warmUp(dialer: Dialer): Promise<void> {
+    await this.#grow(WARM_LINKS, dialer);
+    await sendBursts({ rate: WARM_RATE, seconds: this.#options.warm }, this.#send);
+    this.gateways.close();
+  }
+
+  async measureOneLink(dialer: Dialer): Promise<Costs> {
+    const costs = await this.#measure(1, dialer);
+    this.gateways.close();
+    return costs;
+  }
+
+  async measureSizes(dialer: Dialer, one: Costs): Promise<Report> {
+    const sizes: Record<number, Report> = {};
+    const bytesBefore = await fetchResidentBytes(this.#node);
+    for (const links of this.#options.links) {
+      const many = await this.#measure(links, dialer);
+      const extra = (name: Total): number => many.perMessage[name] - one.perMessage[name];
+      const perSlab = (name: Total): number => round(extra(name) / extra('slabs'));
+      const linkUs = {
+        storeSlab: perSlab('storeUs'),
+        gatewaySlab: perSlab('gatewayUs'),
+        natsSlab: perSlab('natsUs'),
+      };
+      sizes[links] = { ...many, linkUs };
+    }
+    const addedBytes = (await fetchResidentBytes(this.#node)) - bytesBefore;
+    this.bytesPerLink ??= Math.round(addedBytes / Math.max(...this.#options.links));
+    this.gateways.close();
+    return sizes;
+  }
+
+  async #grow(links: number, { dial, usesNats }: Dialer): Promise<void> {
+    await this.gateways.grow(links, dial);
+    await sleep(2 * SETTLE_MS);
+    const url = this.#node.addresses[0]?.url ?? '';
+    if (usesNats)
+      await waitFor(
+        async () => (await fetchMetric(url, 'parley_node_nats_links')) === links,
+        'all Links to use NATS',
+      );
+  }
+
+  async #measure(links: number, dialer: Dialer): Promise<Costs> {
+    await this.#grow(links, dialer);
+    return measureAboveIdle(this.#options, () => this.#read(), this.#send);
+  }
+
+  async #read(): Promise<Record<Total, number>> {
+    const { cpu, syncs } = await this.#node.readUsage();
+    const { user, system } = process.threadCpuUsage();
+    const { slabs, commits } = this.gateways.counts;
+    const natsUs = readCpuSeconds(this.#nats?.pids ?? []) * 1e6;
+    return { storeUs: cpu.store * 1e6, gatewayUs: user + system, natsUs, slabs, commits, syncs };
+  }
+}
+
+async function createDialer(node: TrialNodes, nats?: NatsCluster): Promise<Dialer> {
   const { port, secret, cluster } = node.getPeerAccess();
   const settings: DialSettings = {
     node: OWN_NODE,
     addresses: new Map([[STORE_NODE, `${LOOPBACK}:${port}`]]),
     certificates: await createNodeCertificates(secret, REAL_CLOCK),
     greeting: { cluster, node: String(OWN_NODE) },
+    nats: nats && createNatsAccess(nats.urls, OWN_NODE, secret),
     relays: new Map(),
     distantPeers: new Set([STORE_NODE]),
   };
   const { port1, port2 } = new MessageChannel();
   port2.postMessage(settings);
   const dialer = new StoreDialer(port1);
-  return () => dialer.dial(STORE_NODE) as Link;
+  return {
+    usesNats: nats !== undefined,
+    dial: () => dialer.dial(STORE_NODE) as Link,
+    stop: () => port2.close(),
+  };
 }

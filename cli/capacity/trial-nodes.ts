@@ -34,6 +34,8 @@ export interface TrialNodesOptions {
   readonly gatewayThreads?: number;
   readonly hasSearch: boolean;
   readonly flushIntervalMs: number;
+  /** Additional settings, keyed by environment variable. */
+  readonly settings?: Readonly<Record<string, string>>;
 }
 
 /** Cumulative totals since startup. */
@@ -113,6 +115,7 @@ export class TrialNodes {
     const env = {
       ...Object.fromEntries(foreign),
       ...SETTINGS,
+      ...this.#options.settings,
       PARLEY_FLUSH_INTERVAL_MS: String(this.#options.flushIntervalMs),
       PARLEY_GATEWAY_THREADS: String(this.#options.gatewayThreads ?? 1),
       PARLEY_KEY_FILE: keyFile,

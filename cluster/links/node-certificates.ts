@@ -6,6 +6,7 @@
  */
 import 'reflect-metadata';
 import { createECDH, hkdfSync, webcrypto } from 'node:crypto';
+import { isIP } from 'node:net';
 import {
   AuthorityKeyIdentifierExtension,
   BasicConstraintsExtension,
@@ -57,24 +58,27 @@ export async function parseAuthority({ cert, key }: Omit<PemBundle, 'ca'>): Prom
   };
 }
 
-/** Issues a new certificate and key for a node, valid for any address. */
+/** Issues a new certificate and key. By default, it identifies a node at any address. */
 export async function issueCertificate(
   { certificate: authority, key: signingKey }: Authority,
   clock: Clock,
   days: number = DAYS,
+  names: readonly string[] = [ANY_NODE],
 ): Promise<PemBundle> {
   const nowMs = clock.nowMs();
   const { publicKey, privateKey } = await generateKeys();
   const certificate = await X509CertificateGenerator.create({
     serialNumber: nowMs.toString(16).padStart(16, '0'),
-    subject: `CN=${ANY_NODE}`,
+    subject: `CN=${names[0]}`,
     issuer: authority.subject,
     ...computeValidity(nowMs, days),
     signingAlgorithm: ALGORITHM,
     publicKey,
     signingKey,
     extensions: [
-      new SubjectAlternativeNameExtension([{ type: 'dns', value: ANY_NODE }]),
+      new SubjectAlternativeNameExtension(
+        names.map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value })),
+      ),
       await AuthorityKeyIdentifierExtension.create(authority.publicKey),
     ],
   });

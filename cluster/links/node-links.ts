@@ -31,6 +31,9 @@ import { LinkDialer } from './link-dialer.ts';
 import type { LinkKeepalive, NodeActivity } from './link-keepalive.ts';
 import { DIRECT, LinkRouter, type Route } from './link-router.ts';
 import { parseHost, parsePort } from '../../platform/config/node-address.ts';
+import type { NatsAccess } from './nats/nats-access.ts';
+import { NatsBus } from './nats/nats-bus.ts';
+import type { NatsRoute } from './nats/nats-transport.ts';
 import { NodeCaller } from './node-caller.ts';
 import { NoticeSender, serveNotices, type Notice } from './node-notices.ts';
 import { RunCheckpoints } from './run-checkpoints.ts';
@@ -71,6 +74,7 @@ interface NodeLinksOptions {
   readonly onGatewayChange?: (node: number) => Promise<void>;
   readonly onHint?: (hint: UserHint) => Promise<void>;
   readonly certificates: PemBundle;
+  readonly nats?: NatsAccess | undefined;
   /** The directory where information about the other nodes is stored. */
   readonly dataDir: string;
   /** The current run of this node. */
@@ -163,6 +167,7 @@ export class NodeLinks {
   readonly #caller = new NodeCaller(GRPC_OPTIONS);
   readonly #notices = new NoticeSender(GRPC_OPTIONS);
   readonly checkpoints: RunCheckpoints;
+  readonly bus: NatsBus | undefined;
   /** The number of gRPC calls to other nodes, by method or kind of notice. */
   readonly calls: Map<string, number> = new Map();
   /**
@@ -191,6 +196,7 @@ export class NodeLinks {
       log: options.log,
     });
     this.#certificates = options.certificates;
+    this.bus = options.nats && new NatsBus(options.nats, options.certificates, options.log);
     this.#dialer = new LinkDialer(options.certificates, (node) =>
       this.#options.addresses.get(node),
     );
@@ -233,8 +239,11 @@ export class NodeLinks {
         this.#sockets.add(socket);
         socket.on('close', () => this.#sockets.delete(socket));
         if (socket.alpnProtocol === LINK_PROTOCOL)
-          acceptTlsLink(socket, (link, greeting, keepalive) =>
-            this.#accept(link, greeting, socket, keepalive),
+          acceptTlsLink(
+            socket,
+            (link, greeting, keepalive) => this.#accept(link, greeting, socket, keepalive),
+            undefined,
+            (greeting) => this.#getNatsRoute(greeting),
           );
         else if (socket.alpnProtocol === TUNNEL_PROTOCOL) this.#relay.accept(socket);
         else calls.injectConnection(socket);
@@ -254,6 +263,10 @@ export class NodeLinks {
     });
   }
 
+  #getNatsRoute({ nats, node }: Greeting): NatsRoute | undefined {
+    return nats === 'on' ? this.bus && { bus: this.bus, peer: Number(node) } : undefined;
+  }
+
   /** A new machine does not have a certificate yet, so it authenticates with its join code. */
   #acceptJoining(socket: TLSSocket): void {
     if (this.#joiningSockets.size >= NEWCOMERS_MAX) return void socket.destroy();
@@ -269,6 +282,7 @@ export class NodeLinks {
 
   stop(): void {
     this.#router.stop();
+    this.bus?.stop();
     this.#listener?.close();
     for (const socket of [...this.#sockets, ...this.#joiningSockets]) socket.destroy();
     this.#notices.disconnect();
@@ -282,6 +296,7 @@ export class NodeLinks {
    */
   setCertificates(certificates: PemBundle): void {
     this.#certificates = certificates;
+    if (this.bus !== undefined) this.bus.certificates = certificates;
     this.#credentials = this.#createCredentials(certificates);
     this.#notices.disconnect();
     this.#caller.disconnect();
@@ -438,6 +453,7 @@ export class NodeLinks {
       addresses,
       relays,
       distantPeers: this.#distantPeers,
+      nats: this.#options.nats,
     };
     for (const port of ports) port.postMessage(settings);
   }

@@ -4,6 +4,7 @@ import type { Run } from './known-runs.ts';
 import type { Config } from '../../platform/config/config-table.ts';
 import type { MetricSample } from '../../core/observe.ts';
 import type { UserHint } from '../../core/user-hint.ts';
+import type { NatsAccess } from './nats/nats-access.ts';
 import type { Introduction, NodeLane } from './node-links.ts';
 
 export interface NodesThreadOptions {
@@ -20,6 +21,7 @@ export interface NodesThreadOptions {
   readonly secret: Uint8Array;
   /** The certificates that nodes use to authenticate each other. If all are '', certificates are derived from the key file. */
   readonly tls: { readonly certFile: string; readonly keyFile: string; readonly caFile: string };
+  readonly nats: NatsAccess | undefined;
   readonly logLevel: Config['logLevel'];
 }
 

@@ -7,9 +7,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
 import { invariant } from '../../core/invariant.ts';
 import type { Link } from '../../core/link.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import type { PemBundle } from '../../gateways/http/tls-certificate.ts';
 import { LinkDialer } from './link-dialer.ts';
 import { DIRECT, routeChangedError, type Route } from './link-router.ts';
+import type { NatsAccess } from './nats/nats-access.ts';
+import { NatsBus } from './nats/nats-bus.ts';
 import { dialTlsLink, type Greeting } from './tls-link.ts';
 
 /** Everything that a thread needs to dial as this node. Each message on the port replaces the previous one. */
@@ -22,12 +25,14 @@ export interface DialSettings {
   /** The relay of each node that is not reached directly. */
   readonly relays: ReadonlyMap<number, number>;
   readonly distantPeers: ReadonlySet<number>;
+  readonly nats?: NatsAccess | undefined;
 }
 
 export class StoreDialer {
   readonly #dialer: LinkDialer;
   readonly #open = new Map<Link, Route>();
   readonly #port: MessagePort;
+  readonly #bus: NatsBus | undefined;
   #settings: DialSettings;
 
   /** The other end of `port` must already have been passed to `NodeLinks.shareDialSettings`. */
@@ -39,6 +44,10 @@ export class StoreDialer {
     this.#dialer = new LinkDialer(this.#settings.certificates, (node) =>
       this.#settings.addresses.get(node),
     );
+    const { nats, certificates } = this.#settings;
+    // The nodes thread has its own connection, and logs when NATS is unavailable.
+    this.#bus = nats && new NatsBus(nats, certificates, NOOP_LOGGER);
+    port.once('close', () => this.#bus?.stop());
     port.on('message', (settings: DialSettings) => this.#update(settings)).unref();
   }
 
@@ -49,7 +58,9 @@ export class StoreDialer {
     const route = { to, via: this.#getVia(to) };
     const socket = this.#dialer.connect(route);
     const isQuiet = (): boolean => route.via === DIRECT && this.#settings.distantPeers.has(to);
-    const link = dialTlsLink(socket, { ...this.#settings.greeting, lane: 'gateway' }, { isQuiet });
+    const nats = this.#bus && { bus: this.#bus, peer: to };
+    const greeting = { ...this.#settings.greeting, lane: 'gateway', ...(nats && { nats: 'on' }) };
+    const link = dialTlsLink(socket, greeting, { isQuiet, nats });
     socket.once('error', () => this.#port.postMessage(to));
     this.#open.set(link, route);
     socket.once('close', () => this.#open.delete(link));
@@ -64,6 +75,7 @@ export class StoreDialer {
     if (!isDeepStrictEqual(settings.certificates, this.#settings.certificates))
       this.#dialer.renew(settings.certificates, [...this.#open.keys()]);
     this.#settings = settings;
+    if (this.#bus !== undefined) this.#bus.certificates = settings.certificates;
     for (const [link, { to, via }] of this.#open)
       if (via !== this.#getVia(to)) link.close(routeChangedError());
   }

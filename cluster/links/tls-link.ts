@@ -9,8 +9,9 @@ import { ParleyError } from '../../core/errors.ts';
 import { SLAB_BYTES, Slab } from '../../core/record.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import type { RelayLink } from './credit-window.ts';
-import { FramedLink, type FrameTransport, encodeControl, CONTROL_BYTES } from './framed-link.ts';
+import { FramedLink, encodeControl, CONTROL_BYTES } from './framed-link.ts';
 import { LinkKeepalive, SILENT_MS_MAX, type KeepaliveTime } from './link-keepalive.ts';
+import { NatsTransport, type DirectTransport, type NatsRoute } from './nats/nats-transport.ts';
 
 const FRAME_BYTES_MAX = 32 * 1024 * 1024;
 const LENGTH_BYTES = 4;
@@ -35,6 +36,7 @@ interface TransportOptions {
   /** Whether the Link may be quiet (link-keepalive.ts). */
   readonly isQuiet?: () => boolean;
   readonly time?: KeepaliveTime;
+  readonly nats?: NatsRoute | undefined;
 }
 
 /** `socket` must still be connecting, and must offer LINK_PROTOCOL as its only protocol. */
@@ -48,7 +50,7 @@ export function dialTlsLink(
     ...options,
   });
   transport.write(Buffer.concat([encodeControl(GREETING), Buffer.from(JSON.stringify(greeting))]));
-  const link = new FramedLink(transport);
+  const link = transport.createLink(options.nats);
   transport.keepalive.announceNeed();
   return link;
 }
@@ -58,6 +60,7 @@ export function acceptTlsLink(
   socket: TLSSocket,
   accept: (link: RelayLink, greeting: Greeting, keepalive: LinkKeepalive) => void,
   time: KeepaliveTime = REAL_TIME,
+  getNatsRoute?: (greeting: Greeting) => NatsRoute | undefined,
 ): void {
   let link: FramedLink | undefined;
   const transport = new TlsTransport(socket, (cause) => link?.onTransportError(cause), { time });
@@ -65,7 +68,7 @@ export function acceptTlsLink(
     const greeting = parseGreeting(slab, bytes);
     if (greeting === undefined) return void socket.destroy();
     transport.pause();
-    link = new FramedLink(transport);
+    link = transport.createLink(getNatsRoute?.(greeting));
     // The other node's router uses these heartbeats to detect a broken route long before the Link times out.
     transport.keepalive.startHeartbeats();
     accept(link, greeting, transport.keepalive);
@@ -103,12 +106,13 @@ function parseGreeting({ words, bytes: all }: Slab, bytes: number): Greeting | u
   return Object.fromEntries(Object.entries(parsed).map(([name, value]) => [name, String(value)]));
 }
 
-class TlsTransport implements FrameTransport {
+class TlsTransport implements DirectTransport {
   readonly #socket: TLSSocket;
   readonly #onError: (cause: unknown) => void;
   readonly #pool: Slab[] = [];
   readonly keepalive: LinkKeepalive;
   readonly #length = Buffer.alloc(LENGTH_BYTES);
+  #nats: NatsTransport | undefined;
   #lengthRead = 0;
   #slab: Slab | undefined;
   #frameBytes = 0;
@@ -128,10 +132,12 @@ class TlsTransport implements FrameTransport {
     socket.setNoDelay(true);
     socket.pause();
     socket.on('data', (chunk: Buffer) => this.#receive(chunk));
-    socket.on('error', broken);
+    const report = (cause: unknown): void =>
+      this.#nats === undefined ? broken(cause) : this.#nats.afterDrain(() => broken(cause));
+    socket.on('error', report);
     socket.on('close', () => {
       this.keepalive.stop();
-      broken(undefined);
+      report(undefined);
     });
     this.keepalive = new LinkKeepalive({
       ...time,
@@ -139,13 +145,22 @@ class TlsTransport implements FrameTransport {
       isQuiet,
       isConnecting: () => socket.connecting,
       isReading: () => this.#onFrame !== undefined,
-      ping: (value) => this.write(encodeControl(PING, value)),
+      ping: (value) => {
+        this.#nats?.announcePosition();
+        this.write(encodeControl(PING, value));
+      },
       onTimeout: () => {
         const error = new ParleyError('PING_TIMEOUT', 'the other node is not responding');
         socket.destroy(error);
         broken(error);
       },
     });
+  }
+
+  createLink(nats: NatsRoute | undefined): FramedLink {
+    this.#nats = nats && new NatsTransport(this, nats, (reason) => link.close(reason));
+    const link: FramedLink = new FramedLink(this.#nats ?? this);
+    return link;
   }
 
   write(frame: Buffer, written?: () => void): void {
@@ -225,7 +240,7 @@ class TlsTransport implements FrameTransport {
       this.#onError(new ParleyError('MALFORMED', `another node sent a frame of ${bytes} bytes`));
       return taken;
     }
-    const slab = this.#allocateSlab(bytes);
+    const slab = this.allocateSlab(bytes);
     slab.words[0] = isControl ? 0 : bytes;
     this.#slab = slab;
     this.#frameBytes = bytes;
@@ -245,7 +260,7 @@ class TlsTransport implements FrameTransport {
     return taken;
   }
 
-  #allocateSlab(bytes: number): Slab {
+  allocateSlab(bytes: number): Slab {
     if (bytes > SLAB_BYTES) return new Slab(new ArrayBuffer((bytes + 7) & ~7));
     return this.#pool.pop() ?? new Slab(new ArrayBuffer(SLAB_BYTES));
   }

@@ -25,6 +25,7 @@ import {
 import type { Membership } from './membership.ts';
 import { withPreviousNodes } from '../links/previous-nodes.ts';
 import { beginRun } from '../links/known-runs.ts';
+import { createNatsAccess } from '../links/nats/nats-access.ts';
 import type { NodeLane } from '../links/node-links.ts';
 import { REAL_RANDOM, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { StoreDialer } from '../links/store-dialer.ts';
@@ -87,6 +88,10 @@ export class ClusterLinks {
       },
       dataDir: config.dataDir,
       run: beginRun(config.dataDir, REAL_RANDOM),
+      nats:
+        config.linksNatsUrl.length > 0
+          ? createNatsAccess(config.linksNatsUrl, config.nodeId, secret)
+          : undefined,
       logLevel: config.logLevel,
     };
     const handlers: InboundHandlers = { onLink, onRequest, onGatewayChange, onHint, redeem };

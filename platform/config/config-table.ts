@@ -219,6 +219,12 @@ export const CONFIG_TABLE = {
     '',
     'PEM file with the CAs that sign node certificates. No other CAs are trusted.',
   ),
+  linksNatsUrl: list({
+    unit: 'tls:// URLs',
+    pattern: /^tls:\/\/[\w.-]+:[1-9]\d{0,4}$/,
+    expected: 'a URL such as tls://nats1.example:4222, without a user or password',
+    doc: 'NATS servers that carry the traffic between gateways and brokers in a [very large cluster](../operate/large-clusters.md#links-over-nats), such as `tls://nats1.example:4222`. `parley ca nats` writes their configuration. If empty, or while NATS is unavailable, nodes send directly.',
+  }),
   gatewayUrl: siteUrl(
     'URL of this specific node in a cluster with several gateways, such as https://gw4.example.org. Every node lists it in `GET /v1/gateways` so that clients can fail over. If empty, `PARLEY_PUBLIC_URL` is used. If both are empty, other nodes do not list this node.',
   ),

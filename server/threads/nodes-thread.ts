@@ -213,6 +213,7 @@ class NodesThread implements NodesCalls {
         'Nodes that this node can only reach through another node',
         this.#links?.relayed.length ?? 0,
       ),
+      ...(this.#links?.bus?.metrics() ?? []),
       ...(this.#certificate?.metrics() ?? []),
       // On a broker, the store reports this thread's time.
       ...sampleThreadTime('nodes').map((time) => (this.#store ? { ...time, value: 0 } : time)),

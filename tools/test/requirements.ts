@@ -90,6 +90,7 @@ export const REQUIREMENTS: Readonly<Record<string, Requirement>> = {
     'unshare --mount --net --pid --fork ip link set lo up',
     'run as root, after apt-get install iproute2',
   ),
+  nats: createProgramRequirement('nats-server --version', 'apt-get install nats-server'),
   nginx: createProgramRequirement('nginx -v', 'apt-get install nginx-light'),
   nspawn: createProgramRequirement('systemd-nspawn --version', 'apt-get install systemd-container'),
   openssl: createProgramRequirement('openssl version', 'apt-get install openssl'),
