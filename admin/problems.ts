@@ -54,6 +54,13 @@ const BOUNDS: readonly (Problem & { readonly metric: string; readonly above: num
       'check its response with parley push trace <message>; expired platform credentials are the usual cause. Notifications are queued for up to a day',
   },
   {
+    metric: 'parley_push_store_conflict',
+    above: 0,
+    what: 'sends notifications without badges, because another node keeps unread counts in a different store',
+    advice:
+      'set the same PARLEY_PUSH_REDIS_URL on every gateway and worker node; this report ends a minute later',
+  },
+  {
     metric: 'parley_webhooks_paused',
     above: 0,
     what: 'has paused a webhook whose deliveries failed for a day',

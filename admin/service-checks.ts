@@ -127,6 +127,14 @@ function buildChecks(config: Config, isReplicated: boolean): readonly ServiceChe
       const { checkBucket } = await import('../services/media/bucket-check.ts');
       return checkBucket(mediaS3Url.reveal(), config.publicUrl);
     });
+  for (const url of config.pushRedisUrl.isEmpty() ? [] : config.pushRedisUrl.reveal().split(','))
+    add(
+      `Redis at ${URL.parse(url)?.host ?? 'an invalid URL'} (PARLEY_PUSH_REDIS_URL)`,
+      async () => {
+        const { checkPushRedis } = await import('../services/push/redis-check.ts');
+        return checkPushRedis(url, REAL_CLOCK);
+      },
+    );
   if (!isGateway) return checks;
   if (config.oidcIssuer !== '')
     add('the identity provider (PARLEY_OIDC_ISSUER)', async () =>

@@ -323,6 +323,8 @@ export interface ConversationView {
   listRestrictions(): readonly Restriction[];
   /** Returns the former members who were removed. */
   listRemoved(): readonly Uint8Array[];
+  /** Returns the former members whose membership ended in a row after `sequence`. */
+  listLeftAfter(sequence: number): Uint8Array[];
   /** Computes receipts for the rows in [from, through] in a single pass over the members. */
   computeReceipts(span: ReceiptSpan): ReceiptCounter;
 }

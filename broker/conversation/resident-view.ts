@@ -345,6 +345,16 @@ export class ResidentView implements ConversationView {
     return removed;
   }
 
+  listLeftAfter(sequence: number): Uint8Array[] {
+    const { header, member } = this.#live;
+    const left: Uint8Array[] = [];
+    for (let slot = 0; slot < header.slotCount; slot++) {
+      this.#live.seekMember(slot);
+      if (!member.isPresent && member.leftSequence > sequence) left.push(member.user.slice());
+    }
+    return left;
+  }
+
   computeReceipts(span: ReceiptSpan): ReceiptCounter {
     return new ReceiptTally(this.#live, span);
   }

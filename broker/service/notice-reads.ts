@@ -94,11 +94,14 @@ async function buildNotice(
     deleted,
     threads,
     whole: user.length === 0 && (mayBeDeleted || mayHaveLeft(rows, head - after)),
+    left: user.length === 0 && hasRows ? view.listLeftAfter(after) : [],
   };
   const bytes = messages.reduce(
     (sum, row) => sum + getRowBytes(row),
-    threads.reduce((sum, one) => sum + one.followers.length + one.readers.length, members.length) *
-      MEMBER_BYTES,
+    threads.reduce(
+      (sum, one) => sum + one.followers.length + one.readers.length,
+      members.length + notice.left.length,
+    ) * MEMBER_BYTES,
   );
   return { notice, bytes };
 }

@@ -14,6 +14,7 @@ export async function getCleartextWarnings(config: Config): Promise<readonly str
     await getCleartextWarning(config.kafkaUrl.reveal(), 'PARLEY_KAFKA_URL'),
     await getCleartextWarning(config.logUrl.reveal(), 'PARLEY_LOG_URL'),
     getGrpcWarning(config),
+    ...config.pushRedisUrl.reveal().split(',').map(getPushRedisWarning),
     getHttpWarning(config.searchUrl.reveal(), 'PARLEY_SEARCH_URL'),
     getHttpWarning(config.searchPreviousUrl.reveal(), 'PARLEY_SEARCH_PREVIOUS_URL'),
     getHttpWarning(config.assistantUrl, 'PARLEY_ASSISTANT_URL'),
@@ -42,6 +43,13 @@ function getHttpWarning(url: string, setting: string): string | undefined {
   if (parsed?.protocol !== 'http:' || LOOPBACK.test(parsed.hostname.replaceAll(/[[\]]/g, '')))
     return undefined;
   return `${setting} connects in cleartext to ${parsed.host}: use https:// to connect with TLS`;
+}
+
+function getPushRedisWarning(url: string): string | undefined {
+  const parsed = URL.parse(url);
+  if (parsed?.protocol !== 'redis:' || LOOPBACK.test(parsed.hostname.replaceAll(/[[\]]/g, '')))
+    return undefined;
+  return `PARLEY_PUSH_REDIS_URL connects in cleartext to ${parsed.host}: use rediss:// to connect with TLS`;
 }
 
 function getUpstreamWarning(url: string): string | undefined {

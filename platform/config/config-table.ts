@@ -981,6 +981,12 @@ export const CONFIG_TABLE = {
     'URL',
     'FCM endpoint for Android notifications.',
   ),
+  pushRedisUrl: secret({
+    unit: 'redis:// URLs',
+    pattern: /^$|^rediss?:\/\/[^\s,]+(,rediss?:\/\/[^\s,]+)*$/,
+    expected: 'one or more redis:// or rediss:// URLs, separated by commas',
+    doc: 'URL of a Redis or Redis Cluster that stores the unread counts for badges in a large cluster, in the format of `PARLEY_REDIS_URL`. Set it on every gateway and worker node. Notifications wait while Redis is unavailable. If empty, PostgreSQL stores the counts.',
+  }),
   pushCanary: text(
     '',
     /^$|^dev_[0-9a-z]{26}$/,

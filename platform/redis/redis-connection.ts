@@ -10,6 +10,9 @@ import { REAL_TIMERS } from '../system/real-time.ts';
 export interface RedisConnection {
   /** Runs a script whose keys all share one hash tag. Rejects if the deadline passes. */
   eval(script: string, options: { keys: string[]; arguments: string[] }): Promise<unknown>;
+  evalSha(sha: string, options: { keys: string[]; arguments: string[] }): Promise<unknown>;
+  /** Returns the same connection with another deadline, or with none for 0. */
+  withCommandOptions(options: { timeout: number }): RedisConnection;
   destroy(): void;
 }
 

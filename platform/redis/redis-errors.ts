@@ -8,24 +8,39 @@ import {
 
 const REPLY_CHARS_MAX = 200;
 
-const FIXES: readonly (readonly [RegExp, string])[] = [
+/** The setting that names a Redis, and the permissions that its user needs. */
+export interface RedisUse {
+  readonly setting: string;
+  readonly permissions: string;
+}
+
+const RATE_LIMITS: RedisUse = {
+  setting: 'PARLEY_REDIS_URL',
+  permissions: '+@scripting +@read +@write on ~parley:rate:*',
+};
+
+const listFixes = ({ setting, permissions }: RedisUse): readonly (readonly [RegExp, string])[] => [
   [
     /^(NOAUTH|WRONGPASS|ERR (AUTH|invalid password))/,
-    'check the user and password in PARLEY_REDIS_URL; if a Sentinel has its own password, add ?sentinelPassword=<password>',
+    `check the user and password in ${setting}; if a Sentinel has its own password, add ?sentinelPassword=<password>`,
   ],
-  [/^NOPERM|^ERR The user/, 'allow this Redis user +@scripting +@read +@write on ~parley:rate:*'],
+  [/^NOPERM|^ERR (The user|ACL failure)/, `allow this Redis user ${permissions}`],
+  [
+    /^CLUSTERDOWN|^All the root nodes/,
+    'run `redis-cli --cluster check`, and make every primary reachable from this node',
+  ],
   [/^OOM/, 'raise maxmemory, or set an eviction policy'],
-  [/^READONLY/, 'point PARLEY_REDIS_URL at the primary or at a Sentinel'],
-  [/^ERR (DB index|SELECT)/, 'correct the database number in PARLEY_REDIS_URL'],
-  [/^the Sentinel monitors/, 'add ?sentinelMaster=<name> to PARLEY_REDIS_URL'],
+  [/^READONLY/, `point ${setting} at the primary or at a Sentinel`],
+  [/^ERR (DB index|SELECT)/, `correct the database number in ${setting}`],
+  [/^the Sentinel monitors/, `add ?sentinelMaster=<name> to ${setting}`],
   [
     /^Unknown RESP type/,
-    'check the host and port in PARLEY_REDIS_URL: the response is not in the Redis protocol',
+    `check the host and port in ${setting}: the response is not in the Redis protocol`,
   ],
   [/^Socket closed/, 'read the Redis log, and use rediss:// if this port expects TLS'],
 ];
 
-export function diagnoseRedisError(thrown: unknown): Diagnosis {
+export function diagnoseRedisError(thrown: unknown, use: RedisUse = RATE_LIMITS): Diagnosis {
   const chain = causeChain(thrown);
   // The library's timeout errors do not have a code, and one of them does not have a message either.
   if (chain.some((error) => /TimeoutError|timed out/.test(error.constructor.name + error.message)))
@@ -35,7 +50,7 @@ export function diagnoseRedisError(thrown: unknown): Diagnosis {
   return (
     diagnoseNetworkError(thrown) ?? {
       cause: reply.slice(0, REPLY_CHARS_MAX),
-      fix: FIXES.find(([pattern]) => pattern.test(reply))?.[1] ?? 'read the Redis log',
+      fix: listFixes(use).find(([pattern]) => pattern.test(reply))?.[1] ?? 'read the Redis log',
     }
   );
 }

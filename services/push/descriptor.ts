@@ -11,6 +11,7 @@ export const PUSH = {
     'parley_push.unread': derived('erasedByCode'),
     'parley_push.changes': derived('erasedByCode'),
     'parley_push.counted': derived('erasedByCode'),
+    'parley_push.store': derived('noUserIds'),
     'parley_push.rounds': temporary('erasedByCode'),
     'parley_push.deliveries': temporary('erasedByCode'),
     'parley_push.notices': temporary('erasedByCode'),

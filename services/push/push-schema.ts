@@ -95,4 +95,17 @@ export const MIGRATIONS: readonly Migration[] = [
     name: 'notice-recipients',
     sql: `alter table ${SCHEMA}.notices add column user_id uuid;`,
   },
+  {
+    number: 4,
+    name: 'unread-store',
+    sql: `
+      create table ${SCHEMA}.store (
+        is_only_row boolean primary key default true check (is_only_row),
+        namespace text not null default right(gen_random_uuid()::text, 12),
+        name text not null,
+        generation integer not null default 0,
+        changed_at timestamptz not null default now(),
+        is_settled boolean not null default true
+      );`,
+  },
 ];

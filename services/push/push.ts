@@ -39,7 +39,7 @@ import { NoticeFetcher, type FetchedNotice } from './notice-fetcher.ts';
 import { PgUnreadStore } from './pg-unread-store.ts';
 import { PushTables, type MessageRef } from './push-tables.ts';
 import { completeTrace } from './push-trace.ts';
-import type { UnreadStore } from './unread-store.ts';
+import { RedisSwitch } from './redis-switch.ts';
 import { PushWorker } from './push-worker.ts';
 import { REAL_NETWORK } from '../../platform/outbound/public-address.ts';
 import { defaultContact, WebPush, type VapidKeys } from './providers/web-push.ts';
@@ -82,7 +82,7 @@ export class Push implements PushCalls {
   readonly #database: Database;
   readonly #sealing: NameEncryption;
   readonly #tables: PushTables;
-  readonly #unread: UnreadStore;
+  readonly #unread: RedisSwitch;
   readonly #service: PushRequestHandler;
   readonly #startupJobs: readonly Job[];
   #opened: Promise<VapidKeys> | undefined;
@@ -96,7 +96,15 @@ export class Push implements PushCalls {
     this.#database = database;
     this.#sealing = new NameEncryption(this.#database);
     this.#tables = new PushTables(database, this.#sealing.sealer);
-    this.#unread = new PgUnreadStore(database, () => this.#level >= FEATURE_LEVEL.pushUnreadOnly);
+    const isUpgraded = (): boolean => this.#level >= FEATURE_LEVEL.pushUnreadOnly;
+    const { pushRedisUrl } = options.config;
+    this.#unread = new RedisSwitch({
+      database,
+      postgres: new PgUnreadStore(database, isUpgraded),
+      urls: pushRedisUrl.isEmpty() ? [] : pushRedisUrl.reveal().split(','),
+      isUpgraded,
+      clock: REAL_CLOCK,
+    });
     this.#service = new PushRequestHandler({ tables: this.#tables, keyWrap, clock: REAL_CLOCK });
     const shared = { ...PUSH_JOB, timers: REAL_TIMERS, log: options.log };
     this.#startupJobs = [
@@ -113,11 +121,19 @@ export class Push implements PushCalls {
   async stop(): Promise<void> {
     for (const job of this.#startupJobs) void job.stop();
     await Promise.race([this.#worker?.stop(), sleep(STOP_MS, undefined, { ref: false })]);
+    this.#unread.stop();
     await this.#tables.stop();
   }
 
   metrics(): readonly MetricSample[] {
-    return this.#worker?.metrics() ?? [];
+    return [...(this.#worker?.metrics() ?? []), ...this.#unread.metrics()];
+  }
+
+  /** Account erasure deletes the rows in PostgreSQL itself. */
+  async eraseUser(userId: UserId): Promise<void> {
+    if (this.#options.config.pushRedisUrl.isEmpty()) return;
+    await this.#open();
+    await this.#unread.eraseUser(toUuid('usr', userId));
   }
 
   async webPushKey(): Promise<string> {

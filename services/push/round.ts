@@ -75,8 +75,8 @@ export class Round {
       Object.assign(update, { waits: unreadWaits, countWait });
       if (!mayWait) update.messages.push(...fresh);
     }
-    if (!notice.whole) return;
-    for (const user of await unread.listUsers(conversation))
+    const stored = notice.whole ? await unread.listUsers?.(conversation) : undefined;
+    for (const user of new Set([...notice.left.map((raw) => encodeUuid(raw)), ...(stored ?? [])]))
       if (findMember(found, user) === undefined) this.#addMember({ user, conversation }, found);
   }
 

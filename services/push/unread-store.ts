@@ -51,8 +51,8 @@ export interface UnreadStore {
   load(members: readonly Member[]): Promise<readonly UnreadState[]>;
   /** Returns an entry for every user. A recount from before a restore, which started `epoch`, is not valid. */
   loadUsers(users: readonly string[], epoch: number): Promise<ReadonlyMap<string, UserStates>>;
-  /** Returns at least the users who have a state in the conversation. Called only after its membership has changed. */
-  listUsers(conversation: string): Promise<readonly string[]>;
+  /** Returns at least the users who have a state in the conversation. Redis relies on the notice's `left` instead. */
+  listUsers?(conversation: string): Promise<readonly string[]>;
   /**
    * Merges each state into the stored one, atomically per state:
    *

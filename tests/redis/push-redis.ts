@@ -1,4 +1,6 @@
 /** A real Redis Cluster of three primaries, with a password, for the unread counts of push notifications. */
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { RedisUnderTest } from './redis-under-test.ts';
@@ -11,7 +13,9 @@ const PATIENT = { timeoutMs: 60_000 };
 export class PushRedisCluster {
   /** The original primaries, then the replicas. Each can be paused, killed and started again. A restart loses its data. */
   readonly servers: RedisUnderTest[] = [];
-  readonly #arguments: readonly string[];
+  readonly urls: string[] = [];
+  readonly #arguments: string[];
+  #certificate: string | undefined;
   #firstBusPort = 0;
 
   /** `more` holds additional arguments of redis-server. */
@@ -19,13 +23,28 @@ export class PushRedisCluster {
     this.#arguments = more;
   }
 
-  get urls(): readonly string[] {
-    return this.servers.map(({ address }) => `redis://:${PASSWORD}@${address}`);
-  }
-
   /** The settings of a node that uses this cluster. */
   get env(): Readonly<Record<string, string>> {
-    return { PARLEY_PUSH_REDIS_URL: this.urls.join(',') };
+    return {
+      PARLEY_PUSH_REDIS_URL: this.urls.join(','),
+      ...(this.#certificate !== undefined && { NODE_EXTRA_CA_CERTS: this.#certificate }),
+    };
+  }
+
+  /** Like `start`, but with TLS. Needs OpenSSL, and writes a certificate to the directory. */
+  async startTls(directory: string): Promise<void> {
+    const [certificate, key] = [join(directory, 'redis.crt'), join(directory, 'redis.key')];
+    const request =
+      'req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=redis -addext subjectAltName=IP:127.0.0.1';
+    execFileSync('openssl', [...request.split(' '), '-keyout', key, '-out', certificate], {
+      stdio: 'ignore',
+    });
+    this.#certificate = certificate;
+    this.#arguments.push(
+      ...['--tls-cert-file', certificate, '--tls-key-file', key, '--tls-ca-cert-file', certificate],
+      ...['--tls-auth-clients', 'no', '--tls-cluster', 'yes', '--tls-replication', 'yes'],
+    );
+    await this.start();
   }
 
   async start(): Promise<void> {
@@ -69,7 +88,11 @@ export class PushRedisCluster {
     );
     const [first] = this.servers;
     this.servers.push(server);
-    await server.start();
+    const tlsPort = this.#certificate === undefined ? undefined : await server.startTls();
+    if (tlsPort === undefined) await server.start();
+    this.urls.push(
+      `${tlsPort ? 'rediss' : 'redis'}://:${PASSWORD}@127.0.0.1:${tlsPort ?? server.port}`,
+    );
     this.run(server, 'CLUSTER', 'SET-CONFIG-EPOCH', String(this.servers.length));
     if (first === undefined) this.#firstBusPort = busPort;
     else this.run(server, 'CLUSTER', 'MEET', '127.0.0.1', `${first.port}`, `${this.#firstBusPort}`);

@@ -91,6 +91,7 @@ export function testUnreadStore(getStore: () => UnreadStore): void {
     const found = await store.loadUsers([one.user, base.user], 2);
     assert.deepEqual(new Set(found.get(one.user)?.states), new Set([one, sameUser]));
     assert.deepEqual(found.get(base.user), { isCounted: false, states: [] });
+    if (store.listUsers === undefined) return;
     assert.deepEqual(
       new Set(await store.listUsers(one.conversation)),
       new Set([one.user, peer.user]),

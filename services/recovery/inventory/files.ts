@@ -70,6 +70,7 @@ export const EXTERNAL_STORES: Readonly<
   PARLEY_HISTORY_URL: { kind: 'durable', contents: 'history archive' },
   PARLEY_SEARCH_URL: { kind: 'derived', contents: 'search index' },
   PARLEY_KAFKA_URL: { kind: 'derived', contents: 'event stream' },
+  PARLEY_PUSH_REDIS_URL: { kind: 'derived', contents: 'unread counts' },
   PARLEY_REDIS_URL: { kind: 'temporary', contents: 'rate limit and presence data' },
 };
 
