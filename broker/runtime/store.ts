@@ -262,8 +262,9 @@ export class Store implements Metered {
     return this.#peers.counts;
   }
 
-  report(): StoreReport {
-    return this.#peers.report();
+  /** With `held`, the report omits the shards of other nodes, unless this store holds none. */
+  report(scope?: 'held'): StoreReport {
+    return this.#peers.report(scope);
   }
 
   /** While a store is drained, it gives up leadership of every shard that another store can lead. */

@@ -14,6 +14,8 @@ const CALL_TIMEOUT_MS = 5000;
 const CHECK_MS = 25_000;
 /** A step may wait for the upload of a part to a bucket. */
 const BACKUP_STEP_MS = 55_000;
+/** Polls rotate through all nodes, which must not leave a connection to each node of a large cluster. */
+const IDLE_MS_MAX = 120_000;
 const CHECK_METHODS: ReadonlySet<string> = new Set([
   'CheckServices',
   'CheckHealth',
@@ -53,6 +55,7 @@ export class NodeCaller {
       'grpc.use_local_subchannel_pool': 1,
       // An idle connection needs no pings, because a call that finds it broken is repeated.
       'grpc.keepalive_permit_without_calls': 0,
+      'grpc.client_idle_timeout_ms': IDLE_MS_MAX,
     };
   }
 

@@ -61,11 +61,12 @@ export class GatewayDirectory {
     const { listOtherNodes, listLinkedNodes } = this.#options;
     const linked = new Set(await listLinkedNodes().catch(() => this.#linked));
     const nodes = listOtherNodes();
-    const removed = [...this.#results.keys()].filter((node) => !nodes.includes(node));
+    const members = new Set(nodes);
+    const removed = [...this.#results.keys()].filter((node) => !members.has(node));
     for (const node of removed) this.#results.delete(node);
     if (removed.length > 0) void this.#publish();
     const changed = nodes.filter((node) => linked.has(node) !== this.#linked.has(node));
-    const waiting = this.#rotation.filter((node) => nodes.includes(node));
+    const waiting = this.#rotation.filter((node) => members.has(node));
     const order = [...new Set([...changed, ...waiting, ...nodes])];
     const due = order.splice(0, POLLED_NODES_MAX);
     this.#linked = linked;

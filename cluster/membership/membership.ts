@@ -18,6 +18,7 @@ import {
 } from '../../broker/placement/cluster-map.ts';
 import { decodeClusterMap } from '../../broker/runtime/map-codec.ts';
 import { resolveMembers } from '../../broker/placement/node-list.ts';
+import { isQuiet } from '../../broker/runtime/peers/near-peers.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import { BYTE_NODE_ID_MAX } from '../../core/node-ids.ts';
 import type { Logger } from '../../core/observe.ts';
@@ -287,13 +288,13 @@ export class Membership {
     return role === 'broker' && state === 'active' && 2 * count > others.length;
   }
 
-  /** Polls the brokers in rotation. Each node starts at a different broker. */
+  /** Polls the brokers in rotation. Each node starts at a different broker. A large map is fetched from one at a time. */
   #pollMap(): Promise<void> {
     const brokers = this.#otherBrokers;
-    const first = (this.#options.config.nodeId + this.#polls++) * POLLED_BROKERS_MAX;
-    return this.#fetchMap(
-      brokers.filter((_, i) => (first + i) % brokers.length < POLLED_BROKERS_MAX),
-    );
+    const { nodeId, scopedRoutesNodesMin } = this.#options.config;
+    const count = this.#map && isQuiet(this.#map, scopedRoutesNodesMin) ? 1 : POLLED_BROKERS_MAX;
+    const first = (nodeId + this.#polls++) * count;
+    return this.#fetchMap(brokers.filter((_, i) => (first + i) % brokers.length < count));
   }
 
   async #fetchMap(brokers = this.#otherBrokers): Promise<void> {

@@ -79,8 +79,8 @@ export class RecoveryWatch {
       else if (2 * countLargestOtherCluster(answers, getLocalIntroduction()) > others.length + 1)
         this.#shutDown(FOREIGN, node);
     };
-    const known = await getLinkedNodes();
-    await Promise.all(others.filter((node) => !known.includes(node)).map(query));
+    const known = new Set(await getLinkedNodes());
+    await Promise.all(others.filter((node) => !known.has(node)).map(query));
   }
 
   #shutDown(why: string, reportedBy: number): void {

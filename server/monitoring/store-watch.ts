@@ -13,7 +13,7 @@ interface StoreWatchOptions {
   readonly timers: Timers;
   readonly store: {
     isDiskLow(): Promise<boolean>;
-    report(): Promise<{ readonly shards: readonly WatchedShard[] }>;
+    report(scope: 'held'): Promise<{ readonly shards: readonly WatchedShard[] }>;
   };
   /** Returns undefined if no gateway runs on this node. */
   readonly gateway: () =>
@@ -76,7 +76,7 @@ export class StoreWatch {
     const { store, isClustered } = this.#options;
     try {
       this.#isDiskLow = await store.isDiskLow();
-      if (isClustered) this.#recordLeaders((await store.report()).shards);
+      if (isClustered) this.#recordLeaders((await store.report('held')).shards);
       const { warnings } = this;
       const gateway = this.#options.gateway();
       if (gateway === undefined || warnings.join() === this.#sentWarnings) return;

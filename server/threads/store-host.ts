@@ -258,8 +258,8 @@ export class StoreHost {
     return Promise.resolve();
   }
 
-  async report(): Promise<StoreReport> {
-    return this.#requireStore().report();
+  async report(scope?: 'held'): Promise<StoreReport> {
+    return this.#requireStore().report(scope);
   }
 
   /** Returns true while the store rejects sends because its disk is nearly full. */

@@ -37,8 +37,9 @@ async function startWorld(nodes: number, scopedRoutesNodesMin = 2, shards = SHAR
     return cost.byKind;
   };
   const settle = async (): Promise<void> => {
-    for (let i = 0; i < 120 && !cluster.isSettled; i++) await advance(1000);
-    assert.ok(cluster.isSettled);
+    const isDone = (): boolean => cluster.isSettled && cluster.placement[0]?.length === 5;
+    for (let i = 0; i < 120 && !isDone(); i++) await advance(1000);
+    assert.ok(isDone());
     await advance(4000);
   };
   world.start();
@@ -109,6 +110,10 @@ describe('quiet Links', () => {
     void store.changeClusterMap({ kind: 'replicas', replicas: 3 });
     const { clusterMap, mapRequest } = await advance(200);
     assert.deepEqual([mapRequest, clusterMap], [5, 5 + 5]);
+    // An older gateway announces nothing, and receives the whole map.
+    const getMembers = (): readonly number[] => cluster.wanted;
+    cluster.network.dial({ scope: sixth.scope, node: sixth, role: 'gateway', getMembers }, 6);
+    assert.equal((await advance(1500))['clusterMap'], 1);
 
     await world.advanceUntilDone(
       async () => void (await store.changeClusterMap({ kind: 'remove', id: 6 })),
@@ -124,7 +129,7 @@ describe('quiet Links', () => {
   it('let a store learn all leaders after a restart or the loss of its Links, and notice its wrong clock', async () => {
     const { world, cluster, advance } = await startWorld(8);
     const [node = assert.fail(), ahead = assert.fail()] = cluster.members
-      .filter((one) => one !== cluster.getLeader(0))
+      .filter((one) => cluster.placement[0]?.includes(one.replica) === false)
       .toReversed();
     const listLeaders = () => cluster.shards.map((shard) => cluster.getLeader(shard)?.replica);
     for (const fail of [

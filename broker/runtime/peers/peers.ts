@@ -309,13 +309,14 @@ export class Peers {
     }
   }
 
-  report(): StoreReport {
+  report(scope?: 'held'): StoreReport {
     const arrivals = this.#transfers?.arrivals;
     const { lacking = 0, silentMs = 0 } = arrivals ?? {};
     const shards = buildShardReports(
       this.#units,
       (shard) => arrivals?.isAbsent(shard) === true,
       (unit) => this.#snapshots?.hasSnapshot(unit) === true,
+      scope,
     );
     return { shards, lacking, silentMs, snapshotsFailing: this.#snapshots?.counts.failing ?? 0 };
   }

@@ -54,8 +54,10 @@ export function buildShardReports(
   units: readonly ShardUnit[],
   isAbsent: (shard: number) => boolean,
   hasSnapshot: (unit: ShardUnit) => boolean,
+  scope?: 'held',
 ): readonly ShardReport[] {
-  return units.map((unit) => {
+  const held = scope === 'held' ? units.filter((_, shard) => !isAbsent(shard)) : [];
+  return (held.length > 0 ? held : units).map((unit) => {
     const { shard, log } = unit;
     const { followers, last, configuration } = log.status;
     const { voters, outgoing } = configuration;
