@@ -10,6 +10,7 @@ import { ParleyError } from '../../core/errors.ts';
 import type { Link } from '../../core/link.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { RECORD, SlabWriter, forEachRecord, requestAt } from '../../core/record.ts';
+import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { REAL_CLOCK } from '../../platform/system/real-time.ts';
@@ -33,16 +34,16 @@ async function createFixture() {
   const proxyAddress = await proxy.start();
   const certificates = await createCertificates(1);
   const accepted: [at: number, from: number][] = [];
-  const start = async (node: number): Promise<NodeLinks> => {
+  const startNode = async (node: number, start = 1): Promise<NodeLinks> => {
     const addresses = new Map([1, 2, 3].map((one) => [one, `127.0.0.1:${ports[one]}`]));
-    if (node === CALLER) addresses.set(TARGET, proxyAddress);
+    if (node === CALLER && start === 1) addresses.set(TARGET, proxyAddress);
     const dataDir = mkdtempSync(join(tmpdir(), 'parley-tunnel-'));
     const links = new NodeLinks({
       node,
       addresses,
       dataDir,
       certificates,
-      run: { data: 'a', start: 1, name: 'a', earlier: [] },
+      run: { data: 'a', start, name: `run${start}`, earlier: [] },
       log: NOOP_LOGGER,
       getIntroduction: () => ({ clusterFile: '', isFounding: false }),
       handleCall: () => Promise.reject(new ParleyError('BAD_FIELD', 'not used')),
@@ -57,7 +58,7 @@ async function createFixture() {
       },
     });
     links.setCluster('ours');
-    await links.start();
+    if (start === 1) await links.start();
     cleanups.push(() => {
       links.stop();
       rmSync(dataDir, { recursive: true });
@@ -65,7 +66,11 @@ async function createFixture() {
     return links;
   };
   cleanups.push(() => proxy.stop());
-  const [caller, target, relay] = [await start(CALLER), await start(TARGET), await start(RELAY)];
+  const [caller, target, relay] = [
+    await startNode(CALLER),
+    await startNode(TARGET),
+    await startNode(RELAY),
+  ];
   /** Returns whether a handshake with node `to` succeeds through the relay's port. */
   const probe = (to: number, ownCertificates = certificates): Promise<boolean> => {
     const trust = { ca: certificates.ca, checkServerIdentity: () => undefined };
@@ -76,7 +81,7 @@ async function createFixture() {
     });
     return new Promise((done) => probeSocket(socket, 30_000, done));
   };
-  return { caller, target, relay, proxy, accepted, probe, certificates, ports };
+  return { caller, target, relay, proxy, accepted, probe, certificates, ports, startNode };
 }
 
 /** Sends numbered records, and records the numbers that come back. */
@@ -147,6 +152,24 @@ describe('a tunnel through another node', () => {
     proxy.restore();
     assert.match(await waitFor(() => relayed.closeReason), /the route between the nodes changed/);
     assert.deepEqual(caller.relayed, []);
+  });
+
+  it('is not needed by a rebooted node whose previous run left a quiet Link open', async () => {
+    const { caller, proxy, startNode } = await createFixture();
+    caller.setDistantPeers(new Set([TARGET]));
+    const old = exchange(caller.dial(TARGET, 'raft'));
+    await waitFor(() => old.echoed.length > 0);
+    await deliberatePause(1200, 'the Link becomes quiet at its next check');
+    proxy.cut('silent');
+    const rebooted = await startNode(CALLER, 2);
+    let attempts = 0;
+    const isAccepted = async (): Promise<boolean> => {
+      assert.ok(++attempts < 40, 'the old Link was not challenged');
+      const state = exchange(rebooted.dial(TARGET, 'raft'));
+      await waitFor(() => state.closeReason ?? state.echoed.length > 0);
+      return state.echoed.length > 0;
+    };
+    await waitFor(isAccepted, 'the new run to be accepted', { intervalMs: 250 });
   });
 
   it('leaves authorization to the target, and passes on its reason', async () => {

@@ -1,4 +1,4 @@
-/** Three nodes with every role behind a load balancer. Each node can restart with another version. */
+/** Nodes with every role behind a load balancer. Each node can restart with another version. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -31,13 +31,17 @@ export class RollingCluster {
     return [...this.#serving][Math.floor(this.#random() * this.#serving.size)]?.url ?? '';
   }
 
-  async start(version: Version, settings: Readonly<Record<string, string>> = {}): Promise<void> {
+  async start(
+    version: Version,
+    settings: Readonly<Record<string, string>> = {},
+    ids: readonly number[] = [1, 2, 3],
+  ): Promise<void> {
     const { nodes } = this;
     this.root = mkdtempSync(join(tmpdir(), 'parley-upgrade-'));
     this.#postgres = new EmbeddedPostgres({ dataDir: this.root });
     this.postgresUrl = formatPostgresUrl(await this.#postgres.start());
     const addresses: string[] = [];
-    for (const node of [1, 2, 3]) addresses.push(`${node}=127.0.0.1:${await findFreePort()}`);
+    for (const node of ids) addresses.push(`${node}=127.0.0.1:${await findFreePort()}`);
     const env = {
       ...buildSettings(),
       PARLEY_SHARDS: String(SHARDS),
@@ -47,7 +51,7 @@ export class RollingCluster {
       ...settings,
     };
     openKeyFile(env.PARLEY_KEY_FILE, { isDataDirectoryNew: true, random: REAL_RANDOM });
-    for (const node of [1, 2, 3]) {
+    for (const node of ids) {
       const own = { PARLEY_NODE_ID: String(node), PARLEY_HTTP_PORT: String(await findFreePort()) };
       nodes.push(new ServerUnderTest({ env: { ...env, ...own } }));
     }
