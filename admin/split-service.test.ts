@@ -9,7 +9,7 @@ import { SplitService } from './split-service.ts';
 function split(shards: number, level: number): Promise<unknown> {
   const shardsLed = Array.from({ length: 128 }, (_, shard) => shard);
   const getCalls = (node: number): unknown => ({
-    getFeatureLevel: async () => ({ level: node === 1 ? FEATURE_LEVEL.manyShards : level }),
+    getFeatureLevel: async () => ({ level: node === 1 ? FEATURE_LEVEL.wideClusters : level }),
     stepSplit: async () => ({ shards: 128, shardsLed, shardsSplitting: [], replicasUnprepared: 0 }),
   });
   const service = new SplitService({
@@ -27,7 +27,9 @@ describe('a split beyond 256 shards', () => {
     assert.deepEqual(await split(256, FEATURE_LEVEL.hardening), begun);
     await assert.rejects(split(512, FEATURE_LEVEL.hardening), /node 2 .* its upgrade/);
     assert.deepEqual(await split(1024, FEATURE_LEVEL.manyShards), begun);
-    await assert.rejects(split(2048, FEATURE_LEVEL.manyShards), /up to 1024/);
+    await assert.rejects(split(2048, FEATURE_LEVEL.manyShards), /node 2 .* its upgrade/);
+    assert.deepEqual(await split(4096, FEATURE_LEVEL.wideClusters), begun);
+    await assert.rejects(split(8192, FEATURE_LEVEL.wideClusters), /up to 4096/);
   });
 
   it('widens the shard numbers of delivery requests, which older nodes read as bytes', () => {

@@ -1,6 +1,7 @@
 /** The shard count doubles with each split: shard s of n hands half of its slots to shard s + n, which continues its log indexes. */
 
-export const SHARDS_MAX = 1024;
+/** One shard per slot. */
+export const SHARDS_MAX = 4096;
 /** The limit below feature level 10. */
 export const NARROW_SHARDS_MAX = 1024;
 /** The limit below feature level 9, whose peers number shards in one byte. */

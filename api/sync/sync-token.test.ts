@@ -7,6 +7,8 @@ import {
   decodeSyncToken,
   encodeSyncToken,
   advancePosition,
+  packPosition,
+  unpackPosition,
   resizePosition,
   fromBase64Url,
   SYNC_TOKEN_CHARS_MAX,
@@ -33,15 +35,24 @@ describe('sync token', () => {
     assert.ok(text.length <= SYNC_TOKEN_CHARS_MAX, String(text.length));
     assert.deepEqual(decodeSyncToken(text, USER), token);
   });
+  it('takes a connection two numbers per shard in use, whatever the shard count', () => {
+    const indexes = new Array<number>(4096)
+      .fill(0)
+      .with(0, 5)
+      .with(4095, 2 ** 50);
+    const position = { accountSequence: 1, shardCount: 4096, indexes };
+    assert.deepEqual(packPosition(position).pairs, [0, 5, 4095, 2 ** 50]);
+    assert.deepEqual(unpackPosition(packPosition(position)), position);
+  });
   it('omits the shards that do not fit, and keeps high shard numbers that do', () => {
     const roundTrip = (indexes: number[]): readonly number[] | undefined => {
-      const position = { accountSequence: 1, shardCount: 1024, indexes };
+      const position = { accountSequence: 1, shardCount: 4096, indexes };
       const text = encodeSyncToken({ epoch: 1, timeMs: 1, position }, USER);
       return decodeSyncToken(text, USER)?.position.indexes;
     };
-    const all = Array.from({ length: 1024 }, (_, shard) => shard + 1);
+    const all = Array.from({ length: 4096 }, (_, shard) => shard + 1);
     assert.deepEqual(roundTrip(all), all.slice(0, 300));
-    const some = all.map((index) => (index % 4 === 0 ? index : 0));
+    const some = all.map((index) => (index % 16 === 0 ? index : 0));
     assert.deepEqual(roundTrip(some), some);
   });
   it('is treated as unknown, without throwing, if truncated, modified or from another version', () => {

@@ -96,6 +96,35 @@ export function advancePosition(base: SyncPosition, feed: readonly number[]): Sy
   return { ...base, indexes };
 }
 
+/** A position without its zeros. A connection keeps this form, because a user has conversations in few of many shards. */
+export interface PackedPosition {
+  readonly shardCount: number | undefined;
+  readonly accountSequence: number;
+  /** Each shard is followed by its index. */
+  readonly pairs: readonly number[];
+}
+
+export function packPosition({
+  shardCount,
+  accountSequence,
+  indexes,
+}: SyncPosition): PackedPosition {
+  const pairs: number[] = [];
+  indexes.forEach((index, shard) => index > 0 && pairs.push(shard, index));
+  // A copy has no spare capacity.
+  return { shardCount, accountSequence, pairs: pairs.slice() };
+}
+
+export function unpackPosition({
+  shardCount,
+  accountSequence,
+  pairs,
+}: PackedPosition): SyncPosition {
+  const indexes = new Array<number>((pairs.at(-2) ?? -1) + 1).fill(0);
+  for (let at = 0; at < pairs.length; at += 2) indexes[pairs[at] ?? 0] = pairs[at + 1] ?? 0;
+  return { ...(shardCount !== undefined && { shardCount }), accountSequence, indexes };
+}
+
 /** Writes the last part of a token. Shards that do not fit are omitted, so a resume repeats their conversations. */
 export function writeIndexes(out: ByteWriter, { indexes, shardCount }: SyncPosition): void {
   const count = indexes.reduce((sum, index) => (index > 0 ? sum + 1 : sum), 0);

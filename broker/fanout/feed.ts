@@ -8,7 +8,6 @@ import { invariant } from '../../core/invariant.ts';
 import { RESUMED_FLAG } from '../../core/record-flags.ts';
 import { RECORD, type SlabWriter } from '../../core/record.ts';
 
-import { SHARDS_MAX } from '../../core/shard-count.ts';
 import type { FeedCursor, FeedSource, Replay, ReplayBudget } from './replay.ts';
 
 interface FeedOptions {
@@ -40,6 +39,14 @@ interface Pause extends FeedCursor {
   readonly request: number;
 }
 
+interface ShardFeed {
+  /** The last index reported to the gateway. */
+  reported: number;
+  /** The index of the last entry whose pushes were admitted. */
+  admitted: number;
+  isMissed: boolean;
+}
+
 /** Limits the replay work (see ReplayBudget) in one event loop iteration. */
 const CATCH_UP_WORK_MAX = 50_000;
 /** Limits the replay work that a query result waits for. A larger backlog becomes a gap. */
@@ -47,11 +54,9 @@ const SETTLE_WORK_MAX = 500_000;
 
 export class Feed {
   readonly #options: FeedOptions;
-  /** The last index reported to the gateway for each shard. */
-  readonly #reported: Float64Array;
-  /** The index of the last entry whose pushes were admitted, for each shard. */
-  readonly #admitted: Float64Array;
-  readonly #missed: Uint8Array;
+  /** Only the shards that this store has led, because it has a feed for each of up to thousands of Links. */
+  readonly #shards = new Map<number, ShardFeed>();
+  #areOthersMissed = false;
   /** Keyed by shard, longest wait first. */
   readonly #pauses = new Map<number, Pause>();
   /** True once the gateway has sent `resume`. Older gateways and internal services never do. */
@@ -59,36 +64,35 @@ export class Feed {
 
   constructor(options: FeedOptions) {
     this.#options = options;
-    this.#reported = new Float64Array(SHARDS_MAX);
-    this.#admitted = new Float64Array(SHARDS_MAX);
-    this.#missed = new Uint8Array(SHARDS_MAX);
   }
 
   /** Implements `Outlet.admit`. The pushes of one entry are admitted together or not at all. */
   admit(shard: number, index: number): boolean {
     if (index === 0) return this.#admitUnlogged(shard);
-    if (this.#admitted[shard] === index) return true;
+    const feed = this.#get(shard);
+    if (feed.admitted === index) return true;
     if (this.#pauses.size > 0 && this.#pauses.has(shard)) return false;
     if (!this.#options.link.isWritable) {
-      if (!this.#isResumable) this.#missed[shard] = 1;
+      if (!this.#isResumable) feed.isMissed = true;
       else this.#pauses.set(shard, { index: index - 1, hasNextRow: false, request: 0 });
       return false;
     }
     // A row advances the gateway's position, so it must not overtake the announcement of a gap.
-    if (this.#missed[shard] === 1) this.#sendResync(shard);
-    this.#admitted[shard] = index;
+    if (feed.isMissed) this.#sendResync(shard);
+    feed.admitted = index;
     return true;
   }
 
   /** Entries applied by a follower were not pushed. This leaves a gap, unless the gateway responds with `resume`. */
   onLeadershipChange(shard: number): void {
     this.#pauses.delete(shard);
-    this.#missed[shard] = 1;
+    this.#get(shard).isMissed = true;
   }
 
   /** Called after the gateway resends all its routes. Each shard then has a gap, unless the gateway sends `resume`. */
   markAllMissed(): void {
-    this.#missed.fill(1);
+    this.#areOthersMissed = true;
+    for (const feed of this.#shards.values()) feed.isMissed = true;
   }
 
   /** Restarts a shard's feed from the gateway's position, where index 0 means unknown. Call `catchUp` next. */
@@ -98,8 +102,8 @@ export class Feed {
     // The gateway has been notified of the change, and sends a new request to the next leader.
     if (!isLeading(shard)) return;
     out.begin({ kind: RECORD.resumed, flags: RESUMED_FLAG.begin, request, shard }, 0);
-    this.#missed[shard] = 0;
-    this.#reported[shard] = 0;
+    this.#get(shard).isMissed = false;
+    this.#get(shard).reported = 0;
     const pause = { index, hasNextRow, request };
     if (isLatest) return this.#endPause(shard, pause, 'done');
     const source = getSource(shard);
@@ -147,14 +151,14 @@ export class Feed {
 
   /** Reports that all of the shard's data up to and including `index` has been sent, unless the feed is behind. */
   reportProgress(shard: number, index: number): void {
-    const reported = this.#reported[shard] ?? 0;
+    const { reported, isMissed } = this.#get(shard);
     invariant(index >= reported, 'feed.progress-never-falls', () => ({
       shard,
       index,
       told: reported,
     }));
-    if (index === reported || this.#missed[shard] === 1 || this.#pauses.has(shard)) return;
-    this.#reported[shard] = index;
+    if (index === reported || isMissed || this.#pauses.has(shard)) return;
+    this.#get(shard).reported = index;
     this.#options.out.begin({ kind: RECORD.progress, shard, position: index }, 0);
   }
 
@@ -162,7 +166,7 @@ export class Feed {
   #admitUnlogged(shard: number): boolean {
     const { link } = this.#options;
     if (link.isWritable || (this.#isResumable && link.hasQueueRoom)) return true;
-    this.#missed[shard] = 1;
+    this.#get(shard).isMissed = true;
     return false;
   }
 
@@ -181,15 +185,25 @@ export class Feed {
       out.begin({ kind: RECORD.resumed, flags: RESUMED_FLAG.end, request, shard }, 0);
   }
 
+  #get(shard: number): ShardFeed {
+    let feed = this.#shards.get(shard);
+    if (feed === undefined)
+      this.#shards.set(
+        shard,
+        (feed = { reported: 0, admitted: 0, isMissed: this.#areOthersMissed }),
+      );
+    return feed;
+  }
+
   #sendResyncs(): void {
     for (const shard of this.#options.listLedShards())
-      if (this.#missed[shard] === 1 && this.#options.isLeading(shard)) this.#sendResync(shard);
+      if (this.#get(shard).isMissed && this.#options.isLeading(shard)) this.#sendResync(shard);
   }
 
   #sendResync(shard: number): void {
-    this.#missed[shard] = 0;
+    this.#get(shard).isMissed = false;
     // The gateway forgets its position, so report the position again even if the shard is idle.
-    if (this.#isResumable) this.#reported[shard] = 0;
+    if (this.#isResumable) this.#get(shard).reported = 0;
     this.#options.out.begin({ kind: RECORD.resync, shard }, 0);
   }
 }

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { crc32 } from 'node:zlib';
 import { describe, it } from 'mocha';
 import { COMMAND_KIND } from '../../core/command.ts';
 import { decodeCommand } from '../../core/command-codec.ts';
@@ -95,6 +96,20 @@ describe('shard placements', () => {
       [1, 2],
       [2, 1],
     ]);
+  });
+
+  it('are those that 0.4.0 computes from the same list', () => {
+    const all = [1, 2, 3, 6, 17, 255].flatMap((length) => {
+      const nodes = Array.from({ length }, (_, i) => (i + 1) as ReplicaId);
+      return [1, 16, 256].flatMap((shards) =>
+        [3, 7].map((replicas) => placeShards({ shards, replicas, nodes })),
+      );
+    });
+    assert.equal(crc32(JSON.stringify(all)), 2_093_353_069);
+  });
+
+  it('put the first shard on five nodes if there are more than Raft allows', () => {
+    assert.deepEqual(computePlacements(16, 256)[0], [1, 2, 3, 4, 5]);
   });
 
   it('spread replicas and leaders evenly', () => {

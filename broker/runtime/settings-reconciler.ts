@@ -23,11 +23,13 @@ import {
 } from '../placement/shard-settings.ts';
 import type { SimpleResponder } from './commands/pending-responses.ts';
 import { SHARD_PART, encodeConfigured } from './flush/shard-meta.ts';
+import type { LocalShards } from './shard/local-shards.ts';
 import type { ShardUnit } from './shard/shard-unit.ts';
 
 interface SettingsReconcilerOptions {
   readonly replica: ReplicaId;
   readonly units: readonly ShardUnit[];
+  readonly local: LocalShards;
   /** The configured settings. An operator may change them while the store is running. */
   readonly settings: ShardSettings;
   readonly state: StateStore;
@@ -151,7 +153,7 @@ export class SettingsReconciler {
   }
 
   #reconcile(): void {
-    const { units, settings: wanted, replica, submit } = this.#options;
+    const { units, local, settings: wanted, replica, submit } = this.#options;
     const [first] = units;
     if (first === undefined) return;
     if (!isConfigured(wanted, this.#lastSeen)) {
@@ -163,7 +165,7 @@ export class SettingsReconciler {
     const isSame = settings !== undefined && isConfigured(wanted, settings);
     // A follower may be missing recent commits, so it relies on the leader's response instead.
     if (isSame && first.shard.isServing) this.#isChanged = false;
-    for (const { shard } of units) if (shard.isServing) this.onLeadership(shard.shard);
+    for (const { shard } of local.units) if (shard.isServing) this.onLeadership(shard.shard);
     const { leader } = first.log;
     if (this.#isChanged && leader !== 0 && leader !== replica)
       submit(leader, 0, encodeSettingsCommand(0, wanted), (isDone) => {

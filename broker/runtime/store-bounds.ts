@@ -2,9 +2,9 @@
 
 /**
  * The maximum number of concurrent background tasks per store. These include loads, reads on behalf of commands,
- * flushes and journal scans.
+ * flushes and journal scans. At startup, each of up to 4,096 shards has a scan.
  */
-export const TASKS_MAX = 4096;
+export const TASKS_MAX = 8192;
 /** How often to send gateways a progress update, which tells them the index up to which everything has been sent. */
 export const PROGRESS_MS = 200;
 export const COUNTS_EVERY_PROGRESS = 5;

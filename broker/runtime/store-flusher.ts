@@ -18,18 +18,19 @@ interface Dependencies extends StoreDependencies, ShardArrays {
 export function createFlusher(options: StoreOptions, deps: Dependencies): Flusher {
   const { storage, clock, timers, limits } = options;
   const { state } = storage;
-  const { residency, hotTail, cache, tasks, units, machines, erased, hasView } = deps;
+  const { residency, hotTail, cache, tasks, units, local, machines, erased, hasView } = deps;
   const maintenance = new StoreMaintenance({
     state,
     clock,
     compaction: new Compaction({ state, clock, tasks, erased, hasView }),
     stamps: deps.stamps,
-    getCourierFloors: () => units.map(({ courier }) => courier.floor),
+    getCourierFloor: (shard) => units[shard]?.courier.floor,
   });
   const held = new HeldRowPurger({ state, clock, machines, residency, erased });
   return new Flusher({
     state,
     shards: units,
+    local,
     hotTail,
     cache,
     clock,
@@ -45,7 +46,7 @@ export function createFlusher(options: StoreOptions, deps: Dependencies): Flushe
       await deps.recordSettings();
       await maintenance.step();
       // A partially updated conversation could appear to have no legal hold.
-      if (units.every(({ shard }) => shard.fault === undefined)) await held.step();
+      if (local.units.every(({ shard }) => shard.fault === undefined)) await held.step();
     },
   });
 }

@@ -24,6 +24,11 @@ interface LoopShard {
   readonly log: RaftShardLog;
 }
 
+/** The shards with a replica on this store. The list changes as replicas move. */
+interface LoopShards {
+  readonly units: readonly LoopShard[];
+}
+
 interface StoreLoopOptions extends Pick<StoreOptions, 'rounds'> {
   readonly clock: Clock;
   readonly timers: Timers;
@@ -46,7 +51,7 @@ export class StoreLoop implements WalListener {
   readonly #frame = new FrameWriter();
   readonly #flushes: (() => void)[] = [];
   readonly #syncWaiters: { readonly frame: number; readonly done: () => void }[] = [];
-  #shards: readonly LoopShard[] = [];
+  #local: LoopShards = { units: [] };
   #wal: Wal | undefined;
   #ticker: IdleTimer | undefined;
   #isArmed = false;
@@ -69,14 +74,14 @@ export class StoreLoop implements WalListener {
     this.#pace = new ElectionPace(options.clock, options.tickMs * options.electionTicks);
   }
 
-  start(wal: Wal, shards: readonly LoopShard[]): void {
+  start(wal: Wal, local: LoopShards): void {
     invariant(this.#wal === undefined, 'store-loop.started-once');
     this.#wal = wal;
-    this.#shards = shards;
+    this.#local = local;
     this.#ticker = new IdleTimer(this.#options, this.#options.tickMs, (lateMs) =>
       this.#tick(lateMs),
     );
-    for (const { log } of shards) log.campaign();
+    for (const { log } of local.units) log.campaign();
     this.arm();
   }
 
@@ -145,11 +150,11 @@ export class StoreLoop implements WalListener {
     this.#isInFlight = false;
     this.#frame.recycle(frame);
     while (this.#syncWaiters[0]?.frame === this.frames) this.#syncWaiters.shift()?.done();
-    for (const { log } of this.#shards) log.onDurable();
+    for (const { log } of this.#local.units) log.onDurable();
     this.#propose();
     this.#collect();
     this.#submit();
-    for (const { log } of this.#shards) log.notifyPersisted();
+    for (const { log } of this.#local.units) log.notifyPersisted();
     this.#collect();
     this.#apply();
     this.#submit();
@@ -169,7 +174,8 @@ export class StoreLoop implements WalListener {
 
   #waitsForRound(): boolean {
     const { rounds, timers } = this.#options;
-    if (rounds === undefined || !this.#shards.some(({ shard }) => shard.hasCommands)) return false;
+    if (rounds === undefined || !this.#local.units.some(({ shard }) => shard.hasCommands))
+      return false;
     const waitMs = rounds.acquire();
     if (waitMs > 0 && !this.#isRoundArmed) {
       this.#isRoundArmed = true;
@@ -183,11 +189,11 @@ export class StoreLoop implements WalListener {
 
   #propose(): void {
     if (this.#waitsForRound()) return;
-    for (const { shard } of this.#shards) if (shard.hasCommands) shard.proposeAll();
+    for (const { shard } of this.#local.units) if (shard.hasCommands) shard.proposeAll();
   }
 
   #collect(): void {
-    for (const { shard, log } of this.#shards) {
+    for (const { shard, log } of this.#local.units) {
       if (!log.hasEffects()) continue;
       shard.closeRound();
       log.collect(this.#frame);
@@ -200,7 +206,7 @@ export class StoreLoop implements WalListener {
       this.#settleEmpty();
       return;
     }
-    for (const { log } of this.#shards) log.onSubmitted();
+    for (const { log } of this.#local.units) log.onSubmitted();
     this.#isInFlight = true;
     this.#ticker?.wake();
     this.frames++;
@@ -211,7 +217,7 @@ export class StoreLoop implements WalListener {
 
   /** Completes pending syncs for shards that have no new records. No frame is in flight, so everything is already durable. */
   #settleEmpty(): void {
-    for (const { log } of this.#shards) {
+    for (const { log } of this.#local.units) {
       if (!log.wantsSync) continue;
       log.onSubmitted();
       log.onDurable();
@@ -222,7 +228,7 @@ export class StoreLoop implements WalListener {
 
   #apply(): void {
     let isAny = false;
-    for (const { shard } of this.#shards) if (shard.applyAll()) isAny = true;
+    for (const { shard } of this.#local.units) if (shard.applyAll()) isAny = true;
     if (isAny) this.#options.onApplied();
   }
 
@@ -242,7 +248,7 @@ export class StoreLoop implements WalListener {
     if (this.#options.rounds?.isContended === true) this.#pace.markSlow();
     const { tickWeight } = this.#pace;
     let isAny = false;
-    for (const { log } of this.#shards) {
+    for (const { log } of this.#local.units) {
       log.tick(tickWeight);
       if (log.hasEffects()) isAny = true;
     }

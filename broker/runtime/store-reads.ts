@@ -68,6 +68,8 @@ interface ReadableShard {
 }
 
 export interface StoreReadsDependencies {
+  /** If omitted, every shard counts as local. */
+  readonly local?: { readonly units: StoreReadsDependencies['shards'] };
   readonly state: StateStore;
   readonly map: ShardMap;
   readonly shards: readonly ReadableShard[];
@@ -85,6 +87,7 @@ interface Change {
 
 export class StoreReads {
   readonly #deps: StoreReadsDependencies;
+  #epoch = 0;
   #storedReads = 0;
 
   constructor(deps: StoreReadsDependencies) {
@@ -93,9 +96,10 @@ export class StoreReads {
 
   /** All shards share one epoch, but a shard that this store does not hold has none. That may be the first shard. */
   get epoch(): number {
-    let epoch = 0;
-    for (const { machine } of this.#deps.shards) epoch = Math.max(epoch, machine.settings.epoch);
-    return epoch;
+    const { local, shards } = this.#deps;
+    for (const { machine } of local?.units ?? shards)
+      this.#epoch = Math.max(this.#epoch, machine.settings.epoch);
+    return this.#epoch;
   }
 
   getShard(raw: Uint8Array): number {

@@ -53,6 +53,11 @@ export interface StoredShard {
 /** An empty list of stores to fetch state from, used for shards that are not assigned to this store. */
 const NO_SOURCES: readonly ReplicaId[] = [];
 
+export interface LackingShard extends ReplacedMeta {
+  /** True if the shard has neither an applied index nor a trace in this store's WAL. */
+  readonly isUnused: boolean;
+}
+
 interface RecoveredShards {
   readonly found: readonly StoredShard[];
   readonly recovery: WalRecovery;
@@ -60,7 +65,7 @@ interface RecoveredShards {
    * Shards that do not have local state, either because it has not been received from another store yet or because the
    * shard is not assigned to this store.
    */
-  readonly lacking: ReadonlyMap<number, ReplacedMeta>;
+  readonly lacking: ReadonlyMap<number, LackingShard>;
 }
 
 interface RecoveryOptions
@@ -116,7 +121,12 @@ export async function recoverShards(options: RecoveryOptions): Promise<Recovered
     if (isInLog(meta, recovery.shards.get(shard as ShardId)))
       batch.del(shardKey(shard, SHARD_PART.replaced));
   if (batch.operations > 0) await batch.write({ sync: true });
-  const lacking = new Map([...replaced].filter(([, { index }]) => index === 0));
+  const logged = new Set(recovery.tail.carried.map(({ shard }) => shard));
+  const lacking = new Map<number, LackingShard>();
+  for (const [shard, meta] of replaced) {
+    const isUnused = !logged.has(shard) && found[shard]?.applied.at.index === 0;
+    if (meta.index === 0) lacking.set(shard, { ...meta, isUnused });
+  }
   return { found, recovery: withReplaced(recovery, found), lacking };
 }
 

@@ -39,6 +39,7 @@ import type { StoreReport } from './peers/store-report.ts';
 import { BlockCache } from './rows/block-cache.ts';
 import { BlockReads } from './rows/block-reads.ts';
 import { HotTail } from './rows/hot-tail.ts';
+import { LocalShards } from './shard/local-shards.ts';
 import { ShardReloader, type ShardArrays } from './shard/shard-reloader.ts';
 import { ShardUnit, type StoreDependencies } from './shard/shard-unit.ts';
 import { RetentionScanner } from './trims/retention-scanner.ts';
@@ -69,6 +70,7 @@ export class Store implements Metered {
   readonly #peers: Peers;
   readonly #transitions: TransitionLog;
   #units: readonly ShardUnit[] = [];
+  readonly #local = new LocalShards(() => this.#units);
   #residency: Residency | undefined;
   #flusher: Flusher | undefined;
   #reads: StoreReads | undefined;
@@ -186,8 +188,8 @@ export class Store implements Metered {
     const machines = found.map(() => this.options.createMachine());
     await loadSettings(state, machines, (shard) => !lacking.has(shard));
     const accounts = found.map(() => this.options.createAccounts());
-    const deps = this.#assemble(machines, accounts);
-    const arrays: ShardArrays = { units: [], machines, accounts };
+    const deps = this.#assemble(machines);
+    const arrays: ShardArrays = { units: [], local: this.#local, machines, accounts };
     for (const [number, shard] of found.entries()) {
       const restored = restoreShard(number, shard, recovery, this.options.engines?.url);
       arrays.units.push(this.#createUnit({ deps, ...arrays }, number, shard, restored));
@@ -197,7 +199,7 @@ export class Store implements Metered {
     await this.#settings?.start(this.options.nodes.length === 1);
     this.#wal = await storage.openWal(recovery, this.loop);
     this.#transitions.start(found.length - lacking.size);
-    this.loop.start(this.#wal, this.#units);
+    this.loop.start(this.#wal, this.#local);
     this.#flusher?.start();
     this.#trimmer?.start();
     this.archiver?.start();
@@ -340,17 +342,21 @@ export class Store implements Metered {
     return !this.loop.isInFlight && this.#units.every(({ shard }) => shard.awaited === 0);
   }
 
-  #assemble(
-    machines: readonly ConversationMachine[],
-    accounts: readonly AccountMachine[],
-  ): StoreDependencies {
+  #assemble(machines: readonly ConversationMachine[]): StoreDependencies {
     const { limits, storage, clock, timers, log, render } = this.options;
     const { state } = storage;
     const { hotTail, cache, budget, map } = this;
     const { routes } = this.gateways;
     const tasks = this.#tasks;
+    const local = this.#local;
     const bytesMax = limits.residentBytesMax;
-    const residency = new Residency({ state, timers, tasks, bytesMax, machines, accounts });
+    const residency = new Residency({
+      state,
+      timers,
+      tasks,
+      bytesMax,
+      listShards: () => local.resident,
+    });
     const planner = new Planner({ routes, render, headsMembersMin: limits.groupHeadsMembersMin });
     const getEpoch = (shard: number): number => machines[shard]?.settings.epoch ?? 0;
     const isStopped = (shard: number): boolean => this.#units[shard]?.shard.isStopped === true;
@@ -431,18 +437,23 @@ export class Store implements Metered {
     const { storage, clock, timers, limits, history } = this.options;
 
     const { state } = storage;
-    const units = this.#units;
+    const { units, local } = arrays;
     const waits = new DeliveryBarrier({
       ...this.options,
       shards: units,
       request: (replica, question, answered) =>
         this.#peers.awaitDelivery(replica, question, answered),
     });
-    this.#reads = new StoreReads({ ...deps, state, shards: units, waits });
-    this.gateways.serve({ ...deps, units, queries: this.options.createQueryHandler(this.#reads) });
+    this.#reads = new StoreReads({ ...deps, state, shards: units, local, waits });
+    this.gateways.serve({
+      ...deps,
+      ...arrays,
+      queries: this.options.createQueryHandler(this.#reads),
+    });
     const settings = new SettingsReconciler({
       ...this.options,
       units,
+      local,
       state,
       getMap: () => this.clusterMap,
       getFeatureLevel: (replicas) => this.#peers.getFeatureLevel(replicas),
@@ -474,10 +485,10 @@ export class Store implements Metered {
       onFatal: (error) => this.#onFatal('store.take-state', error),
     });
     const { engines } = this;
-    const arrivals = this.#peers.serve({ ...shared, reloader, waits, settings, engines });
+    const arrivals = this.#peers.serve({ ...shared, local, reloader, waits, settings, engines });
     this.splitter = new Splitter({ ...shared, store: this, reloader, arrivals });
     const old = new RetentionScanner({ limits, state, reads: this.#reads });
-    this.#trimmer = new Trimmer({ ...deps, units, state, clock, old });
+    this.#trimmer = new Trimmer({ ...deps, local, state, clock, old });
     this.#progressTimer = new IdleTimer({ clock, timers }, PROGRESS_MS, () =>
       this.#reportProgress(),
     );

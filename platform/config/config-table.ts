@@ -345,7 +345,7 @@ export const CONFIG_TABLE = {
   shards: integer(
     16,
     'shards',
-    { min: 1, max: 1024 },
+    { min: 1, max: 4096 },
     'Number of shards for a new data directory. It must be a power of two. To add shards later, run `parley shard split` and leave this setting unchanged. A value other than the original or current count is ignored with a warning.',
   ),
   walSegmentBytes: integer(

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { SHARDS_MAX } from '../../core/shard-count.ts';
+import { NARROW_SHARDS_MAX, SHARDS_MAX } from '../../core/shard-count.ts';
 import { SYNC_TOKEN_CHARS_MAX } from '../../api/sync/sync-token.ts';
 import { REQUEST_HEAD_BYTES_MAX } from '../../gateways/http/http1-server.ts';
 import { HttpFixture } from '../../gateways/testing/http-fixture.ts';
@@ -25,14 +25,20 @@ interface Operation {
 const HEADER_BYTES = 4096;
 /** Four bytes of UTF-8, percent-encoded. */
 const CODE_POINT_BYTES = 12;
-const LONGEST_POSITIONS = encodePositions(
-  Array.from({ length: SHARDS_MAX }, (_, shard) => ({
-    shard,
-    epoch: 1_800_000_000,
-    // Unrelated numbers compress worst.
-    position: Math.floor(Math.abs(Math.sin(shard + 1)) * Number.MAX_SAFE_INTEGER),
-  })),
-  { shards: SHARDS_MAX, initialShards: 1 },
+/** The largest log index for each format. A shard that writes 400 entries per second reaches 2^38 after 21 years. */
+const LONGEST_POSITIONS = [
+  { shards: NARROW_SHARDS_MAX, indexMax: Number.MAX_SAFE_INTEGER },
+  { shards: SHARDS_MAX, indexMax: 2 ** 38 },
+].map(({ shards, indexMax }) =>
+  encodePositions(
+    Array.from({ length: shards }, (_, shard) => ({
+      shard,
+      epoch: 1_800_000_000,
+      // Unrelated numbers compress worst.
+      position: Math.floor(Math.abs(Math.sin(shard + 1)) * indexMax),
+    })),
+    { shards, initialShards: 1 },
+  ),
 );
 /** Upper bounds for the strings whose schemas have none, such as tokens that the server issues. */
 const OPAQUE_BYTES: Readonly<Record<string, number>> = {
@@ -42,7 +48,7 @@ const OPAQUE_BYTES: Readonly<Record<string, number>> = {
   ...Object.fromEntries(
     ['code', 'emoji', 'ifMatch', 'region', 'topic', 'username'].map((name) => [name, 400]),
   ),
-  after: LONGEST_POSITIONS.length,
+  after: Math.max(...LONGEST_POSITIONS.map(({ length }) => length)),
 };
 
 function getValueBytesMax(name: string, schema: Schema): number {

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { SYNC_TOKEN_CHARS_MAX } from '../../api/sync/sync-token.ts';
 import { encodeId, encodeUuid, getSlot, groupConversationRaw } from '../../core/ids.ts';
-import { SHARDS_MAX } from '../../core/shard-count.ts';
+import { NARROW_SHARDS_MAX as SHARDS_MAX } from '../../core/shard-count.ts';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { TEST_SEED } from '../../core/testing/test-seed.ts';
 import { createCaseSwarm } from './case-world.ts';

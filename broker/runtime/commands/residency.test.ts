@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import { DirectoryMachine } from '../../account/account-machine.ts';
 import { compareBytes } from '../../../core/bytes.ts';
 import { NOOP_LOGGER } from '../../../core/observe.ts';
 import { Tasks } from '../../../core/tasks.ts';
@@ -67,8 +68,7 @@ async function load(
       onError: (_, error) => void failures.push(error),
     }),
     bytesMax: 1e9,
-    machines: [machine],
-    accounts: [],
+    listShards: () => [{ machine, accounts: new DirectoryMachine() }],
   });
   let isDone = false;
   residency.loadConversation(machine, CONVERSATION, () => {

@@ -55,8 +55,11 @@ interface ResidencyOptions {
   readonly tasks: Tasks;
   /** The maximum number of bytes held in memory across all state machines. */
   readonly bytesMax: number;
-  readonly machines: readonly ConversationMachine[];
-  readonly accounts: readonly AccountMachine[];
+  /** Returns the shards that share this memory. */
+  readonly listShards: () => readonly {
+    readonly machine: ConversationMachine;
+    readonly accounts: AccountMachine;
+  }[];
 }
 
 export class Residency {
@@ -81,7 +84,7 @@ export class Residency {
 
   get residentBytes(): number {
     let bytes = 0;
-    for (const machine of this.#options.machines) bytes += machine.residentBytes;
+    for (const { machine } of this.#options.listShards()) bytes += machine.residentBytes;
     return bytes;
   }
 
@@ -91,12 +94,13 @@ export class Residency {
    * state.
    */
   get aheadMax(): number {
-    const { bytesMax, machines } = this.#options;
+    const { bytesMax, listShards } = this.#options;
     const { residentBytes } = this;
     if (residentBytes > bytesMax) return 0;
-    const count = machines.reduce((sum, machine) => sum + machine.residentCount, 0);
+    const shards = listShards();
+    const count = shards.reduce((sum, { machine }) => sum + machine.residentCount, 0);
     const average = Math.max(CONVERSATION_BYTES_MIN, residentBytes / Math.max(1, count));
-    return Math.floor(bytesMax / machines.length / 2 / average);
+    return Math.floor(bytesMax / shards.length / 2 / average);
   }
 
   /** Calls `done` in a later event loop iteration, once the conversation has been loaded or is known not to exist. */
@@ -125,7 +129,7 @@ export class Residency {
 
   /** Evicts flushed state in LRU order until usage is down to 90% of the limits. */
   shrink(): void {
-    for (const accounts of this.#options.accounts) this.#shrinkAccounts(accounts);
+    for (const { accounts } of this.#options.listShards()) this.#shrinkAccounts(accounts);
     this.#shrinkConversations();
   }
 
@@ -141,12 +145,13 @@ export class Residency {
   }
 
   #shrinkConversations(): void {
-    const { bytesMax, machines } = this.#options;
+    const { bytesMax, listShards } = this.#options;
     let excess = this.residentBytes - bytesMax;
     if (excess <= 0) return;
     excess += bytesMax / 10;
-    const share = Math.ceil(excess / machines.length);
-    for (const machine of machines) {
+    const shards = listShards();
+    const share = Math.ceil(excess / shards.length);
+    for (const { machine } of shards) {
       const target = machine.residentBytes - share;
       const ids: Uint8Array[] = [];
       const average = machine.residentBytes / Math.max(1, machine.residentCount);

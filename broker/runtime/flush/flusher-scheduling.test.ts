@@ -88,6 +88,7 @@ async function setUpFlusher(): Promise<{
   const flusher = new Flusher({
     state,
     shards,
+    local: { units: shards },
     hotTail,
     cache: new BlockCache(1000),
     clock: time,

@@ -72,9 +72,13 @@ function createFixture(): FlusherFixture {
       journal: undefined,
     } as unknown as FlushCut;
   };
+  const shards = [
+    { cut, onFlushed: ({ applied }: FlushCut) => void done.push(`flushed ${applied.at.index}`) },
+  ];
   const flusher = new Flusher({
     state,
-    shards: [{ cut, onFlushed: ({ applied }) => void done.push(`flushed ${applied.at.index}`) }],
+    shards,
+    local: { units: shards },
     hotTail,
     cache,
     clock: time,

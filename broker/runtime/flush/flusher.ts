@@ -30,7 +30,10 @@ export interface FlushableShard {
 
 interface FlusherOptions {
   readonly state: StateStore;
+  /** Indexed by shard number. */
   readonly shards: readonly FlushableShard[];
+  /** The shards with a replica on this store. Only these take turns. */
+  readonly local: { readonly units: readonly FlushableShard[] };
   readonly hotTail: HotTail;
   readonly cache: BlockCache;
   readonly clock: Clock;
@@ -65,7 +68,9 @@ export class Flusher {
   #isRunning = false;
   #isStopped = false;
   #skippedTurns = 0;
-  /** The next shard to flush. */
+  /** The number of local shards that the timer is set for. */
+  #turns = 0;
+  /** The position of the next local shard to flush. */
   #next = 0;
   #flushed = new Map<number, number>();
   /** Shards whose writes are paused until they are released. */
@@ -79,9 +84,9 @@ export class Flusher {
 
   constructor(options: FlusherOptions) {
     this.#options = options;
-    const { clock, timers, hotTail, bytesMax, shards } = options;
+    const { clock, timers, hotTail, bytesMax, local } = options;
     const behind = (): number =>
-      Math.max(0, hotTail.unflushedBytes - bytesMax) / (bytesMax / shards.length);
+      Math.max(0, hotTail.unflushedBytes - bytesMax) / (bytesMax / local.units.length);
     this.#slices = new TimeSlicer(clock, timers, behind);
   }
 
@@ -93,12 +98,15 @@ export class Flusher {
     return this.#isRunning;
   }
 
-  /** Call this again when the number of shards changes. */
   start(): void {
     this.#timer?.cancel();
-    const { timers, intervalMs, shards } = this.#options;
-    const turnMs = Math.max(TURN_MS_MIN, intervalMs / shards.length);
-    this.#timer = timers.every(turnMs, () => this.#begin());
+    const { timers, intervalMs, local } = this.#options;
+    this.#turns = local.units.length;
+    const turnMs = Math.max(TURN_MS_MIN, intervalMs / Math.max(1, this.#turns));
+    this.#timer = timers.every(turnMs, () => {
+      if (local.units.length !== this.#turns) this.start();
+      this.#begin();
+    });
   }
 
   /** Called by the store loop after it applies entries. */
@@ -117,10 +125,10 @@ export class Flusher {
   async stop(untilMs: number): Promise<void> {
     this.#timer?.cancel();
     this.#isStopped = true;
-    const { shards, clock } = this.#options;
+    const { local, clock } = this.#options;
     while (this.#isRunning && clock.monotonicMs() < untilMs) await this.#sleep();
     if (this.#isRunning) return;
-    for (const shard of shards) if (clock.monotonicMs() < untilMs) await this.#flush(shard);
+    for (const shard of local.units) if (clock.monotonicMs() < untilMs) await this.#flush(shard);
   }
 
   /**
@@ -239,11 +247,12 @@ export class Flusher {
   }
 
   async #run(): Promise<void> {
-    const { shards } = this.#options;
-    const shard = this.#held.has(this.#next) ? undefined : shards[this.#next];
-    this.#next = (this.#next + 1) % shards.length;
+    const { shards, local } = this.#options;
+    if (this.#next >= local.units.length) this.#next = 0;
+    const shard = local.units[this.#next++];
+    const isHeld = [...this.#held].some((held) => shards[held] === shard);
     try {
-      if (shard !== undefined) await this.#flush(shard);
+      if (shard !== undefined && !isHeld) await this.#flush(shard);
       if (this.#held.size === 0) await this.#merge();
       await this.#options.maintain(this.#held.size === 0);
     } finally {

@@ -97,6 +97,8 @@ export class HeldRowPurger {
       this.#shard = 0;
     }
     if (this.#shard === undefined) return;
+    // Shards on other stores must not take a step each.
+    while (machines[this.#shard]?.settings.epoch === 0) this.#shard++;
     const isOver = await this.#purge(this.#shard);
     if (isOver) this.#shard = this.#shard + 1 < machines.length ? this.#shard + 1 : undefined;
   }

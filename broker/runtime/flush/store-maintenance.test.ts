@@ -47,13 +47,12 @@ async function createFixture(): Promise<{
   const compaction = new Compaction({ state, clock: time, tasks, erased: new ErasedShards() });
   const stamps = new StampClock(time, () => undefined);
   const floors = Array.from({ length: SHARDS }, () => 1e9);
-  const getCourierFloors = (): number[] => floors;
   const maintenance = new StoreMaintenance({
     state,
     clock: time,
     stamps,
     compaction,
-    getCourierFloors,
+    getCourierFloor: (shard) => floors[shard],
   });
   const left = async (): Promise<number[]> => {
     const counts: number[] = [];

@@ -1,7 +1,7 @@
 /** Infrequent store maintenance between flushes: journal trimming and compaction. */
 import type { Clock } from '../../../core/clock.ts';
 import type { StateStore } from '../../../storage-engine/contract.ts';
-import { JOURNAL_RETENTION_MS, trimJournal } from '../journal/journal-scan.ts';
+import { JOURNAL_RETENTION_MS, findNextJournal, trimJournal } from '../journal/journal-scan.ts';
 import type { StampClock } from '../log/stamp-clock.ts';
 import type { Compaction } from './compaction.ts';
 
@@ -14,8 +14,8 @@ interface StoreMaintenanceDependencies {
   readonly clock: Clock;
   readonly stamps: StampClock;
   readonly compaction: Compaction;
-  /** Returns, for each shard, the index up to which the courier no longer needs the journal. */
-  readonly getCourierFloors: () => readonly number[];
+  /** Returns the index up to which the shard's courier no longer needs the journal, if the shard exists. */
+  readonly getCourierFloor: (shard: number) => number | undefined;
 }
 
 export class StoreMaintenance {
@@ -47,11 +47,9 @@ export class StoreMaintenance {
    * Trimming pauses while the clock is unreliable.
    */
   async #trim(shard: number): Promise<number | undefined> {
-    const { state, stamps, getCourierFloors } = this.#deps;
-    const floors = getCourierFloors();
+    const { state, stamps, getCourierFloor } = this.#deps;
     // A split that was prepared but never began leaves journal copies under the next shard numbers.
-    if (shard >= 2 * floors.length) return undefined;
-    const aboveIndex = floors[shard] ?? Infinity;
+    const aboveIndex = getCourierFloor(shard) ?? Infinity;
     const nowMs = stamps.now();
     if (!stamps.isConfirmed) return shard;
     const keep = {
@@ -60,6 +58,6 @@ export class StoreMaintenance {
       aboveIndex,
     };
     const dropped = await trimJournal(state, shard, keep);
-    return dropped > 0 ? shard : shard + 1;
+    return dropped > 0 ? shard : findNextJournal(state, shard);
   }
 }

@@ -58,6 +58,25 @@ describe('the courier', () => {
     assert.equal(courier.undelivered, 0);
   });
 
+  it('writes one cursor for 4,096 destinations unless one is behind, and reads both forms', () => {
+    const submissions: Submission[] = [];
+    const [[leader], [follower]] = [createCourier(submissions), createCourier([])];
+    leader.activate();
+    for (const courier of [leader, follower]) {
+      courier.resize(4096);
+      courier.finishScan();
+      courier.onChange(createChange(5, 1));
+    }
+    const behind = leader.getCursors(6);
+    assert.deepEqual(behind, new Float64Array(4096).fill(6).with(1, 4));
+    follower.applyCursors([...behind], 7);
+    assert.equal(follower.undelivered, 1);
+    leader.onCommit(submissions[0]?.request ?? 0);
+    assert.deepEqual([...leader.getCursors(7)], [7]);
+    follower.applyCursors([7], 8);
+    assert.deepEqual([follower.undelivered, follower.floor], [0, 7]);
+  });
+
   it('resends only changes beyond the cursor, starting with the journal', () => {
     const submissions: Submission[] = [];
     const [courier] = createCourier(submissions);

@@ -12,7 +12,7 @@ import type { Timer, Timers } from '../../../core/clock.ts';
 import { encodeCommand } from '../../../core/command-codec.ts';
 import { COMMAND_KIND, NO_ID } from '../../../core/command.ts';
 import { invariant } from '../../../core/invariant.ts';
-import { resizeIndexes } from '../../../core/shard-count.ts';
+import { NARROW_SHARDS_MAX, resizeIndexes } from '../../../core/shard-count.ts';
 import { TransientMap } from '../../../core/transient-map.ts';
 import type { SimpleResponder } from '../commands/pending-responses.ts';
 import type { JournalMembership } from './journal.ts';
@@ -63,7 +63,9 @@ export class Courier implements SimpleResponder {
   readonly #options: CourierOptions;
   /** Keyed by destination. Routes are created on demand, because a store has a courier even for shards that it does not hold. */
   readonly #routes = new Map<number, Route>();
-  #cursors: Float64Array;
+  #shards: number;
+  /** May be for fewer shards until `#cursors` is used, which never happens for a shard on other stores. */
+  #stored: Float64Array = new Float64Array(1);
   readonly #inFlight = new TransientMap<
     number,
     { readonly route: Route; readonly delivery: Delivery }
@@ -80,7 +82,7 @@ export class Courier implements SimpleResponder {
 
   constructor(options: CourierOptions) {
     this.#options = options;
-    this.#cursors = new Float64Array(options.shards);
+    this.#shards = options.shards;
   }
 
   /** Called when the shard count grows. Each new destination takes over its parent's cursor and its share of the queue. */
@@ -90,7 +92,7 @@ export class Courier implements SimpleResponder {
     const pending = [...this.#routes.values()]
       .flatMap(({ deliveries }) => deliveries)
       .filter(({ isDone }) => !isDone);
-    this.#cursors = resizeCursors(this.#cursors, shards);
+    this.#shards = shards;
     this.#routes.clear();
     for (const delivery of pending)
       this.#getRoute(this.#options.getShard(delivery.change.user)).deliveries.push(delivery);
@@ -111,8 +113,7 @@ export class Courier implements SimpleResponder {
     readonly epochStart: number;
   }): void {
     this.#epochStart = stored.epochStart;
-    if (stored.couriers !== undefined)
-      this.#cursors = resizeCursors(stored.couriers, this.#cursors.length);
+    if (stored.couriers !== undefined) this.#stored = stored.couriers.slice();
   }
 
   /** The last entry before this shard's current epoch, or 0 in the first epoch. */
@@ -122,7 +123,7 @@ export class Courier implements SimpleResponder {
 
   /** The lowest cursor. The courier no longer needs the journal up to this index. */
   get floor(): number {
-    return this.#cursors.reduce((low, cursor) => Math.min(low, cursor), Infinity);
+    return this.#stored.reduce((low, cursor) => Math.min(low, cursor), Infinity);
   }
 
   /** Adds the changes from one journal record. After startup, the journal is scanned starting at `floor`. */
@@ -200,13 +201,13 @@ export class Courier implements SimpleResponder {
 
   /** Returns the cursors, assuming that this replica has seen every change up to `applied`. */
   getCursors(applied: number): Float64Array {
-    if (!this.#isComplete) return this.#cursors.slice();
+    if (!this.#isComplete) return copyCursors(this.#cursors);
     for (let destination = 0; destination < this.#cursors.length; destination++) {
       const first = this.#routes.get(destination)?.deliveries[0];
       const reached = first === undefined ? applied : Math.min(applied, first.change.index - 1);
       this.#advanceCursor(destination, reached);
     }
-    return this.#cursors.slice();
+    return copyCursors(this.#cursors);
   }
 
   /** Applies the log entry at `index`, which records the progress of the leader's courier. */
@@ -262,6 +263,12 @@ export class Courier implements SimpleResponder {
   }
 
   // ---- internals
+
+  get #cursors(): Float64Array {
+    if (this.#stored.length !== this.#shards)
+      this.#stored = resizeCursors(this.#stored, this.#shards);
+    return this.#stored;
+  }
 
   #getRoute(destination: number): Route {
     let route = this.#routes.get(destination);
@@ -331,7 +338,14 @@ export class Courier implements SimpleResponder {
   }
 }
 
+/** Thousands of equal cursors are written as one, which readers extend to all shards, as they do after a split. */
+function copyCursors(cursors: Float64Array): Float64Array {
+  const isShort = cursors.length > NARROW_SHARDS_MAX && cursors.every((one) => one === cursors[0]);
+  return cursors.slice(0, isShort ? 1 : cursors.length);
+}
+
 function resizeCursors(cursors: ArrayLike<number>, shards: number): Float64Array {
+  if (cursors.length === 1) return new Float64Array(shards).fill(cursors[0] ?? 0);
   return Float64Array.from(resizeIndexes(cursors, { from: cursors.length, to: shards }));
 }
 

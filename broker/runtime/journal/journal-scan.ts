@@ -3,6 +3,7 @@
  * beginning to trim old records. Each scan reads a few records at a time and yields to the store's event loop in
  * between.
  */
+import { SHARDS_MAX } from '../../../core/shard-count.ts';
 import type { StateStore } from '../../../storage-engine/contract.ts';
 import { journalKey, journalRange } from '../../../storage-engine/keys.ts';
 import type { Courier } from './courier.ts';
@@ -82,6 +83,16 @@ export async function trimJournal(
   }
   if (dropped > 0) await batch.write({ sync: true });
   return dropped;
+}
+
+/** Returns the next shard after this one that has journal records on this store. */
+export async function findNextJournal(
+  state: StateStore,
+  shard: number,
+): Promise<number | undefined> {
+  const range = { gte: journalKey(shard + 1, 0), lt: journalRange(SHARDS_MAX).lt };
+  const [entry] = await state.range({ ...range, limit: 1 });
+  return entry && ((entry.key[1] ?? 0) << 8) | (entry.key[2] ?? 0);
 }
 
 /**

@@ -16,6 +16,7 @@ import { REJECTIONS } from '../commands/rejections.ts';
 import type { StoreBudget } from '../commands/store-budget.ts';
 import type { QueryHandler } from '../contract.ts';
 import { isQuiet } from '../peers/near-peers.ts';
+import type { LocalShards } from '../shard/local-shards.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import { GatewayLink } from './gateway-link.ts';
 import type { GroupCounts } from './group-counts.ts';
@@ -38,6 +39,7 @@ interface GatewaysOptions {
 /** The components that are available once a store has recovered. */
 interface RecoveredStore {
   readonly units: readonly ShardUnit[];
+  readonly local: LocalShards;
   readonly planner: Planner;
   readonly counts: GroupCounts;
   readonly queries: QueryHandler;
@@ -200,7 +202,7 @@ export class Gateways {
       size > PROGRESS_LINKS_MAX && [...this.links].some((link) => link.hasScopedRoutes);
     const turns = isThrottled ? Math.ceil(size / PROGRESS_LINKS_MAX) : 1;
     let turn = this.#progressRounds++;
-    const units = this.#store?.units.filter(
+    const units = this.#store?.local.units.filter(
       ({ shard, log }) => shard.isLeading || shard.isHalted || log.isEngineAway,
     );
     for (const link of this.links) {

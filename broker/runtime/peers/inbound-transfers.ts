@@ -16,13 +16,14 @@ import {
   decodeApplied,
   encodeReplaced,
   getModulus,
-  type ReplacedMeta,
   SHARD_PART,
   type StagedMeta,
 } from '../flush/shard-meta.ts';
 import type { Flusher } from '../flush/flusher.ts';
 import type { ShardReloader } from '../shard/shard-reloader.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
+import type { LackingShard } from '../store-recovery.ts';
+import { scanEntries } from './shard-content.ts';
 import { StagedState } from './staged-state.ts';
 import { checkPart } from './state-parts.ts';
 import { StateReceiver } from './state-receiver.ts';
@@ -63,6 +64,8 @@ export class InboundTransfers {
    * assigned to this store until a leader adds this replica as a member.
    */
   readonly #missing = new Map<number, readonly ReplicaId[]>();
+  /** The missing shards that are assigned to this store. */
+  readonly #awaited = new Map<number, readonly ReplicaId[]>();
   readonly #transfers = new Map<number, InboundTransfer>();
   /** Each shard's last completed transfer. Its sender probes again if the final acknowledgement is lost. */
   readonly #completed = new Map<number, StateReceiver>();
@@ -88,9 +91,7 @@ export class InboundTransfers {
   }
   /** The number of shards waiting for their state. */
   get lacking(): number {
-    let lacking = 0;
-    for (const members of this.#missing.values()) if (members.length > 0) lacking++;
-    return lacking;
+    return this.#awaited.size;
   }
   /** True if the shard is not assigned to this store and there is no local state for it. */
   isAbsent(shard: number): boolean {
@@ -107,14 +108,18 @@ export class InboundTransfers {
   }
 
   /** Registers the shards that had no state at startup. */
-  start(lacking: ReadonlyMap<number, ReplacedMeta>): void {
-    const { log, timers } = this.#options;
+  start(lacking: ReadonlyMap<number, LackingShard>): void {
+    const { log, timers, reloader } = this.#options;
     this.#lastReceivedMs = this.#nowMs;
-    for (const [shard, { members }] of lacking) this.#missing.set(shard, members);
+    for (const [shard, { members }] of lacking) this.#setMissing(shard, members);
     if (this.lacking > 0)
       log.warn('shards are waiting for their state from other nodes', { shards: this.lacking });
     // The previous process may have exited before it finished dropping the state.
-    for (const [shard, { members }] of lacking) if (members.length === 0) this.#drop(shard);
+    const absent = [...lacking].filter(([, { members }]) => members.length === 0);
+    for (const [shard, { isUnused }] of absent)
+      if (isUnused) reloader.markAbsent(shard);
+      else this.#drop(shard);
+    void this.#dropLeftovers(absent.flatMap(([shard, { isUnused }]) => (isUnused ? [shard] : [])));
     this.#requestTimer = timers.every(REQUEST_MS, () => {
       this.#checkTransfers();
       this.#requestMissing();
@@ -129,7 +134,7 @@ export class InboundTransfers {
 
   /** Registers a shard that a split adds. It has no state until its parent splits on this store or a leader sends it. */
   addShard(shard: number): void {
-    this.#missing.set(shard, []);
+    this.#setMissing(shard, []);
   }
 
   /** Starts a shard whose state a split has just stored. Call this from a queued job. */
@@ -155,7 +160,7 @@ export class InboundTransfers {
     const members = getMembers(unit.log.status.configuration);
     // State that is already in flight may not include everything that this replica has acknowledged.
     this.#abort(shard);
-    this.#missing.set(shard, members);
+    this.#setMissing(shard, members);
     this.#lastReceivedMs = this.#nowMs;
     unit.retire();
     const batch = state.newBatch();
@@ -220,7 +225,7 @@ export class InboundTransfers {
   onLeaderContact(shard: number, leader: ReplicaId): void {
     const members = this.#missing.get(shard);
     if (members === undefined || members.includes(leader) || this.#busy.has(shard)) return;
-    this.#missing.set(shard, [...members, leader]);
+    this.#setMissing(shard, [...members, leader]);
   }
 
   receive(record: PeerStateRecord): void {
@@ -305,7 +310,7 @@ export class InboundTransfers {
     if (!this.#needsState(shard, staged.applied) || this.#overlaps(shard, staged.applied))
       return false;
     const { flusher, reloader } = this.#options;
-    this.#missing.set(shard, getMembers(decodeApplied(staged.applied).at.configuration));
+    this.#setMissing(shard, getMembers(decodeApplied(staged.applied).at.configuration));
     await this.#unload(shard);
     await this.#getStaged(shard).install(staged);
     await this.#dropChildren(
@@ -322,6 +327,7 @@ export class InboundTransfers {
   #reload(shard: number): Promise<void> {
     return this.#options.reloader.reload(shard, () => {
       this.#missing.delete(shard);
+      this.#awaited.delete(shard);
       this.replaced++;
     });
   }
@@ -384,8 +390,8 @@ export class InboundTransfers {
     const { units, flusher, reloader } = this.#options;
     this.#abort(shard);
     this.#busy.add(shard);
-    units[shard]?.retire();
-    this.#missing.set(shard, []);
+    reloader.markAbsent(shard);
+    this.#setMissing(shard, []);
     void this.enqueue(async () => {
       if (this.#isStored(shard)) return void this.#busy.delete(shard);
       await this.#unload(shard);
@@ -396,6 +402,23 @@ export class InboundTransfers {
       flusher.release(shard);
       this.#busy.delete(shard);
     });
+  }
+
+  /** A drop syncs the disk, and thousands of shards may be unused. These only have data if a crash interrupted a drop. */
+  async #dropLeftovers(unused: readonly number[]): Promise<void> {
+    const { state, units } = this.#options;
+    for (const shard of unused)
+      await this.enqueue(async () => {
+        const { done } = await scanEntries(state, { shard, shards: units.length }).next();
+        const isIdle = !this.#busy.has(shard) && !this.#transfers.has(shard);
+        if (done !== true && isIdle && this.isAbsent(shard)) this.#drop(shard);
+      });
+  }
+
+  #setMissing(shard: number, members: readonly ReplicaId[]): void {
+    this.#missing.set(shard, members);
+    if (members.length > 0) this.#awaited.set(shard, members);
+    else this.#awaited.delete(shard);
   }
 
   #checkTransfers(): void {
@@ -414,7 +437,7 @@ export class InboundTransfers {
   #requestMissing(): void {
     const { replica, isDiskLow } = this.#options;
     if (isDiskLow()) return;
-    for (const [shard, members] of this.#missing) {
+    for (const [shard, members] of this.#awaited) {
       if (!this.isAwaiting(shard)) continue;
       for (const peer of members)
         if (peer !== replica) this.#respond({ shard, peer, transfer: 0 }, STATE_FLAG.wanted);

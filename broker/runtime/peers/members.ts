@@ -75,15 +75,19 @@ export class Members {
     return this.#maps.map === undefined || unpackVersion(extra) === this.#version;
   }
 
-  /** Called once per second. Returns the peers that were sent an announcement. */
-  check(units: readonly ShardUnit[], preferences: LeaderPreferences): readonly ReplicaId[] {
+  /** Called once per second, with all shards and with those that are local or leaderless. Returns the peers that were sent an announcement. */
+  check(
+    units: readonly ShardUnit[],
+    watched: readonly ShardUnit[],
+    preferences: LeaderPreferences,
+  ): readonly ReplicaId[] {
     const [options, maps, heard] = [this.#options, this.#maps, this.#heard];
     maps.readStored();
     const { map, peers } = maps;
     if (map === undefined || !isQuiet(map, options.limits.scopedRoutesNodesMin))
       this.#near = undefined;
     else if (this.#near?.map !== map) this.#near = new NearPeers(map, options.replica);
-    const needed = this.#near?.findNeeded(units);
+    const needed = this.#near?.findNeeded(watched);
     heard.tick(needed === undefined);
     const checksum = this.#checksum;
     // A peer whose map predates this store does not announce itself here, and the brokers that it knows may be gone.
@@ -94,13 +98,13 @@ export class Members {
       )
         maps.onPeerVersion(peer, 0);
     const isDisputed = maps.map === undefined && heard.isDisputed(maps.peers, checksum);
-    for (const unit of units) {
+    for (const unit of watched) {
       if (!unit.shard.isServing) continue;
       const mayChange = !isDisputed || this.#hasLostVoter(unit);
       if (mayChange && !isSplitPending(unit, units)) this.#reconcile(unit);
     }
     const audience = this.audience.tick(peers, needed);
-    this.announce(units, audience);
+    this.announce(watched, audience);
     const settings = units[0]?.machine.settings;
     if (settings !== undefined)
       coordinate({ options, maps, heard, preferences, checksum, settings });
@@ -127,9 +131,11 @@ export class Members {
   *findLeaderless(units: readonly ShardUnit[]): Iterable<readonly [number, ReplicaId]> {
     const { replica, engines } = this.#options;
     if (engines?.url === undefined) return;
-    for (const [shard, place] of this.#maps.map?.placement.entries() ?? [])
-      if (place.includes(replica) && units[shard]?.log.leader === 0)
-        yield [shard, place.find((node) => node !== replica) ?? replica];
+    for (const { log } of units) {
+      const place = this.#maps.map?.placement[log.shard] ?? [];
+      if (place.includes(replica) && log.leader === 0)
+        yield [log.shard, place.find((node) => node !== replica) ?? replica];
+    }
   }
 
   /** Announces the shard's leader and its progress, by default to all other stores, including those without a replica. */

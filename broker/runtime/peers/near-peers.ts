@@ -46,15 +46,15 @@ export class NearPeers {
   /** Returns the peers whose announcements the store needs now, or undefined for all, because it may coordinate the map. */
   findNeeded(units: readonly ShardUnit[]): ReadonlySet<ReplicaId> | undefined {
     const { placement } = this.map;
-    if (units[0]?.shard.isLeading === true) return undefined;
+    if (units.some(({ shard }) => shard.shard === 0 && shard.isLeading)) return undefined;
     if (!this.#isFirstShardEverywhere && placement[0]?.includes(this.#replica)) return undefined;
     const needed = new Set(this.peers);
-    for (const [shard, { log }] of units.entries()) {
+    for (const { log } of units) {
       const isKnown = log.leader !== 0;
       if (log.isPassive && isKnown) continue;
       // A replica that is moving away waits for its leader to dismiss it, and may have missed an election.
       if (isKnown) needed.add(log.leader);
-      else for (const id of placement[shard % placement.length] ?? []) needed.add(id);
+      else for (const id of placement[log.shard % placement.length] ?? []) needed.add(id);
       if (log.leaderTerm > 0) for (const id of getMembers(log.status.configuration)) needed.add(id);
     }
     return needed;

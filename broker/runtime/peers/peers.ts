@@ -31,11 +31,12 @@ import { CommandArena } from '../commands/command-arena.ts';
 import type { StoreBudget } from '../commands/store-budget.ts';
 import type { Flusher } from '../flush/flusher.ts';
 import type { SettingsReconciler } from '../settings-reconciler.ts';
-import type { ReplacedMeta } from '../flush/shard-meta.ts';
+import type { LackingShard } from '../store-recovery.ts';
 import type { DeliveryBarrier } from '../journal/delivery-barrier.ts';
 import type { EngineManager } from '../log/engine-manager.ts';
 import type { StampClock } from '../log/stamp-clock.ts';
 import type { ShardReloader } from '../shard/shard-reloader.ts';
+import type { LocalShards } from '../shard/local-shards.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import { createSnapshots, type Snapshots } from '../snapshots/snapshots.ts';
 import type { StoreOptions } from '../store-options.ts';
@@ -71,6 +72,7 @@ type PeerResponseCallback = (isDone: boolean) => void;
 
 interface ServeDependencies {
   readonly units: readonly ShardUnit[];
+  readonly local: LocalShards;
   readonly flusher: Flusher;
   readonly reloader: ShardReloader;
   readonly tasks: Tasks;
@@ -88,6 +90,7 @@ export class Peers {
   readonly maps: MapReplica;
   readonly #members: Members;
   #units: readonly ShardUnit[] = [];
+  #local: LocalShards | undefined;
   #transfers: StateTransfers | undefined;
   #snapshots: Snapshots | undefined;
   #comparison: StateComparison | undefined;
@@ -146,6 +149,7 @@ export class Peers {
   /** Sets up the components that handle traffic from peers. Called before this store starts participating in the cluster. */
   serve({
     units,
+    local,
     flusher,
     reloader,
     tasks,
@@ -157,6 +161,7 @@ export class Peers {
   }: ServeDependencies): InboundTransfers {
     const { replica, storage, clock, timers, log } = this.#options;
     this.#units = units;
+    this.#local = local;
     this.#waits = waits;
     this.#settings = settings;
     this.#stamps = stamps;
@@ -181,6 +186,7 @@ export class Peers {
     const { arrivals } = this.#transfers;
     this.#snapshots = createSnapshots(this.#options, {
       units,
+      local,
       flusher,
       tasks,
       arrivals,
@@ -190,6 +196,7 @@ export class Peers {
     this.#comparison = new StateComparison({
       replica,
       units,
+      local,
       log,
       send: (record) => this.#links.sendSpans(record),
       handOver: (unit) => void handOverLeadership([unit], this.#preferences),
@@ -214,29 +221,26 @@ export class Peers {
   }
 
   /** `lacking` lists the shards that have no local state. */
-  start(lacking: ReadonlyMap<number, ReplacedMeta>): void {
+  start(lacking: ReadonlyMap<number, LackingShard>): void {
     this.#isStarted = true;
     this.#startedMs = this.#options.clock.monotonicMs();
     this.#transfers?.arrivals.start(lacking);
     this.maps.readStored();
     this.#snapshots?.start();
     this.#reconcileTimer = this.#options.timers.every(ALIGN_MS, () => {
-      this.#sendTime(this.#members.check(this.#units, this.#preferences));
-      for (const [shard, source] of this.#members.findLeaderless(this.#units))
+      const watched = this.#local?.listWatched() ?? [];
+      this.#sendTime(this.#members.check(this.#units, watched, this.#preferences));
+      for (const [shard, source] of this.#members.findLeaderless(watched))
         this.#transfers?.arrivals.onLeaderContact(shard, source);
       this.#compareClocks();
       this.#comparison?.check();
       this.#transfers?.pins.check();
       // Decline leadership while the engine is unavailable. A shard handed to this store would wait forever for a
       // claim. A failed replica declines too, because it looks healthy to its leader.
-      if (
-        this.#units.some(
-          ({ log, shard }) => log.engineState === 'away' || shard.fault !== undefined,
-        )
-      )
+      if (watched.some(({ log, shard }) => log.engineState === 'away' || shard.fault !== undefined))
         this.#declineShards();
       if (this.#preferences.leadsNothing) this.#giveUpLeadership();
-      else this.#balancer.rebalance(this.#units, this.maps.placement, this.#preferences);
+      else this.#balancer.rebalance(watched, this.maps.placement, this.#preferences);
       this.#links.closeUnused(new Set(this.maps.peers));
       this.#arm();
     });
@@ -273,7 +277,7 @@ export class Peers {
 
   #giveUpLeadership(): void {
     this.#declineShards();
-    handOverLeadership(this.#units, this.#preferences);
+    handOverLeadership(this.#local?.units ?? [], this.#preferences);
   }
 
   #declineShards(): void {
@@ -432,6 +436,7 @@ export class Peers {
     if (!this.#isStarted) return;
     this.#members.audience.reset(replica);
     for (const { log } of this.#units) log.onDisconnect(replica);
+    this.#local?.onLeadersLost();
     this.#arm();
   }
 
@@ -526,7 +531,7 @@ export class Peers {
     const { peer, flags, shard, position: term } = record;
     this.#preferences.onAnnouncement(peer, flags, shard);
     if (this.#members.onAnnouncement(record)) {
-      this.#members.announce(this.#units, [peer]);
+      this.#members.announce(this.#local?.units ?? [], [peer]);
       this.#sendTime([peer]);
     }
     const unit = this.#units[shard];

@@ -9,6 +9,7 @@ import type { ReplicaId } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/observe.ts';
 import { SPANS_FLAG } from '../../../core/record-flags.ts';
 import { type AppliedSpan, decodeSpans, encodeSpans } from '../shard/applied-spans.ts';
+import type { LocalShards } from '../shard/local-shards.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 
 /**
@@ -33,6 +34,7 @@ export interface SpansRecord {
 interface StateComparisonOptions {
   readonly replica: ReplicaId;
   readonly units: readonly ShardUnit[];
+  readonly local: LocalShards;
   readonly log: Logger;
   readonly send: (record: SpansRecord) => void;
   /** Transfers leadership to another replica, if this replica is the leader. */
@@ -58,7 +60,7 @@ export class StateComparison {
 
   check(): void {
     for (const unit of this.#diverged) this.#replace(unit);
-    for (const unit of this.#options.units) {
+    for (const unit of this.#options.local.units) {
       const { shard, log } = unit;
       const fresh = shard.spans.since(this.#reported.get(shard.shard) ?? 0, REPORT_SPANS_MAX);
       const last = fresh.at(-1);

@@ -18,12 +18,14 @@ import {
   readStoredShard,
   type StoredShard,
 } from '../store-recovery.ts';
+import type { LocalShards } from './local-shards.ts';
 import type { ShardUnit, StoreDependencies } from './shard-unit.ts';
 import type { Entry } from '../../consensus/message.ts';
 
 /** The per-shard arrays that a store's components share. Read an element again after each `await`. */
 export interface ShardArrays {
   readonly units: ShardUnit[];
+  readonly local: LocalShards;
   readonly machines: ConversationMachine[];
   readonly accounts: AccountMachine[];
 }
@@ -67,7 +69,7 @@ export class ShardReloader {
 
   /** Appends a retired unit for a shard that has no state yet. */
   addShard(shards: number): void {
-    const { options, deps, units, machines, accounts, createUnit } = this.#options;
+    const { options, units, machines, accounts, createUnit } = this.#options;
     const found = createAbsentShard(shards);
     machines.push(options.createMachine());
     accounts.push(options.createAccounts());
@@ -75,9 +77,17 @@ export class ShardReloader {
       ...restoreReplica(found.applied.at, undefined),
       isSuspect: true,
     });
+    units.push(unit);
+    this.markAbsent(unit.shard.shard);
+  }
+
+  /** Retires a shard that has no replica on this store, and excludes it from periodic work until it is reloaded. */
+  markAbsent(shard: number): void {
+    const { deps, local } = this.#options;
+    const unit = this.#getUnit(shard);
     unit.retire();
     deps.residency.retire(unit.machine, unit.accounts);
-    units.push(unit);
+    local.update(shard, false);
   }
 
   /** Drops a failed replica's memory and restarts it from its stored state and its log, as after a crash. */
@@ -147,6 +157,7 @@ export class ShardReloader {
     const unit = createUnit(shard, found, restored);
     unit.effects.rows = old.effects.rows;
     units[shard] = unit;
+    this.#options.local.update(shard, true);
     flusher.setFlushed(shard, restored.applied);
     if (keptLog === undefined) loop.resetLog(shard, restored);
     onStart();

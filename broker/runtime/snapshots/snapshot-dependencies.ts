@@ -7,12 +7,14 @@ import type { Flusher } from '../flush/flusher.ts';
 import type { EngineManager } from '../log/engine-manager.ts';
 import type { InboundTransfers } from '../peers/inbound-transfers.ts';
 import type { MapReplica } from '../peers/map-replica.ts';
+import type { LocalShards } from '../shard/local-shards.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import type { SnapshotOptions } from './contract.ts';
 
 export interface SnapshotDependencies {
   readonly snapshots: SnapshotOptions;
   readonly units: readonly ShardUnit[];
+  readonly local: LocalShards;
   readonly maps: Pick<MapReplica, 'peers'>;
   readonly state: StateStore;
   readonly flusher: Flusher;

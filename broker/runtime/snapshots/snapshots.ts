@@ -24,7 +24,7 @@ export function createSnapshots(
   {
     tasks,
     ...parts
-  }: Pick<SnapshotDependencies, 'units' | 'flusher' | 'arrivals' | 'engines' | 'maps'> & {
+  }: Pick<SnapshotDependencies, 'units' | 'local' | 'flusher' | 'arrivals' | 'engines' | 'maps'> & {
     readonly tasks: Tasks;
   },
 ): Snapshots | undefined {
@@ -82,9 +82,9 @@ export class Snapshots {
 
   #schedule(one: SnapshotManager | SnapshotFetcher): void {
     if (this.#isStopped) return;
-    const { timers, snapshots, units, onFatal } = this.#deps;
+    const { timers, snapshots, local, onFatal } = this.#deps;
     const poll = (): void => {
-      if (!this.#hasEngine && units.every(({ log }) => log.keeper.era === 0))
+      if (!this.#hasEngine && local.units.every(({ log }) => log.keeper.era === 0))
         return this.#schedule(one);
       one.poll().then(() => this.#schedule(one), onFatal);
     };

@@ -130,7 +130,7 @@ export class Splitter {
 
   /** Adopts a committed shard count. Requests for the new shards are rejected and retried until those shards have leaders. */
   grow(shards: number): void {
-    const { store, map, units, reloader, arrivals, flusher, log } = this.#deps;
+    const { store, map, units, reloader, arrivals, log } = this.#deps;
     if (!this.#isRunning || shards <= units.length) return;
     log.info('splitting the shards', { from: units.length, to: shards });
     const parents = [...units];
@@ -141,7 +141,6 @@ export class Splitter {
       reloader.addShard(shards);
     }
     for (const { courier } of parents) courier.resize(shards);
-    flusher.start();
     store.engines.closeUnused();
     store.options.onShardCount?.(shards);
     this.proposeSplits();

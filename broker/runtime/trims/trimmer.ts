@@ -13,6 +13,7 @@ import type { StateStore } from '../../../storage-engine/contract.ts';
 import { keyAfter, readDueKey, type KeyRange } from '../../../storage-engine/keys.ts';
 import { FEATURE_LEVEL } from '../../conversation/features.ts';
 import type { StampClock } from '../log/stamp-clock.ts';
+import type { LocalShards } from '../shard/local-shards.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import { isRetentionEntry, getExpiryRanges, type ExpiringMessage } from './expiry-index.ts';
 import type { RetentionScanner, Trim } from './retention-scanner.ts';
@@ -26,7 +27,7 @@ const OLD_AFTER_START_MS = 60_000;
 const AT_ONCE = 256;
 
 interface TrimmerDependencies {
-  readonly units: readonly ShardUnit[];
+  readonly local: LocalShards;
   readonly state: StateStore;
   readonly old: RetentionScanner;
   readonly clock: Clock;
@@ -76,7 +77,8 @@ export class Trimmer {
   }
 
   async #runRound(): Promise<void> {
-    const { units, old, clock, stamps } = this.#deps;
+    const { local, old, clock, stamps } = this.#deps;
+    const { units } = local;
     for (const unit of units)
       if (this.#canContinue(unit)) await this.#trimExpired(unit, stamps.now());
     if (clock.monotonicMs() >= this.#nextRetentionMs && stamps.isConfirmed) {

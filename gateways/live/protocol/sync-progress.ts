@@ -33,7 +33,10 @@ import {
   advancePosition,
   EMPTY_POSITION,
   encodeSyncToken,
+  packPosition,
   resizePosition,
+  unpackPosition,
+  type PackedPosition,
   type SyncPosition,
 } from '../../../api/sync/sync-token.ts';
 
@@ -68,7 +71,7 @@ export class SyncProgress implements ResumeSink {
   readonly #startedMs: number;
   readonly #isPartialSync: boolean;
   /** Undefined until this device has either resumed or completed a full listing. */
-  #base: SyncPosition | undefined;
+  #base: PackedPosition | undefined;
   /** The wall clock time at which the base was set. */
   #baseMs = 0;
   /** True if the base may lack a join or departure, which the feeds' positions cannot add. */
@@ -127,7 +130,7 @@ export class SyncProgress implements ResumeSink {
 
   /** Brings a device up to date from its sync token. */
   resume(since: SyncPosition, cursors: readonly ResumeCursor[]): void {
-    this.#base = since;
+    this.#base = packPosition(since);
     this.#mayLackJoins = true;
     if (cursors.length > 0)
       this.#held = new Map(cursors.map((cursor) => [cursor.conversationId, 0]));
@@ -300,14 +303,18 @@ export class SyncProgress implements ResumeSink {
     this.writeToken(nowMs);
   }
 
+  #getBase(): SyncPosition {
+    return this.#base === undefined ? EMPTY_POSITION : unpackPosition(this.#base);
+  }
+
   #setBase(position: SyncPosition): void {
-    this.#base = position;
+    this.#base = packPosition(position);
     this.#baseMs = this.#context.wallMs();
   }
 
   #check(isAudit = false): void {
-    const since = this.#base;
-    if (since === undefined || this.#isRunning) return;
+    if (this.#base === undefined || this.#isRunning) return;
+    const since = this.#getBase();
     this.#isRunning = true;
     this.#hasNewHole = false;
     this.#needsCheck = false;
@@ -378,12 +385,12 @@ export class SyncProgress implements ResumeSink {
     const indexes = this.#context
       .feedPositions()
       .map((index, shard) => (affectsShard(this.#unavailable, shard) ? 0 : index));
-    return advancePosition(resizePosition(this.#base ?? EMPTY_POSITION, this.#context), indexes);
+    return advancePosition(resizePosition(this.#getBase(), this.#context), indexes);
   }
 
   /** Without a base position, the token does not cover anything, so a device that uses it will receive everything again. */
   #buildToken(coversFeed: boolean): string {
-    const position = coversFeed ? this.#getFeedPosition() : (this.#base ?? EMPTY_POSITION);
+    const position = coversFeed ? this.#getFeedPosition() : this.#getBase();
     const token = {
       epoch: this.#context.epoch(),
       timeMs: this.#context.wallMs(),
