@@ -36,9 +36,9 @@ export class BackedUpCluster {
   #users: MediaClient[] = [];
   #mediaId = '';
 
-  async prepare(): Promise<void> {
+  async prepare(ids: readonly number[] = [1, 2, 3, 4, 5]): Promise<void> {
     openKeyFile(this.#keyFile, { isDataDirectoryNew: true, random: REAL_RANDOM });
-    for (const id of [1, 2, 3, 4, 5]) this.#addresses.set(id, `127.0.0.1:${await findFreePort()}`);
+    for (const id of ids) this.#addresses.set(id, `127.0.0.1:${await findFreePort()}`);
     await this.loseEverything();
   }
 

@@ -23,7 +23,7 @@ export function hasEmptyNetwork(): boolean {
 }
 
 export function getAddress(machine: number): string {
-  return `10.77.0.${machine}`;
+  return `10.77.${machine >>> 8}.${machine & 255}`;
 }
 
 export class MachineNetwork {
@@ -37,7 +37,7 @@ export class MachineNetwork {
     if (!hasEmptyNetwork()) throw new TypeError('machines need a network namespace of their own');
     run('ip link set lo up');
     run(`ip link add ${BRIDGE} type bridge`);
-    run(`ip address add ${getAddress(OWN_HOST)}/24 dev ${BRIDGE}`);
+    run(`ip address add ${getAddress(OWN_HOST)}/16 dev ${BRIDGE}`);
     run(`ip link set ${BRIDGE} up`);
     for (const machine of machines) {
       const holder = spawn('unshare', ['--net', 'sh', '-c', 'echo; exec cat']);
@@ -46,7 +46,7 @@ export class MachineNetwork {
       run(`ip link add port${machine} type veth peer name eth0 netns ${holder.pid}`);
       run(`ip link set port${machine} master ${BRIDGE} up`);
       this.#on(machine, 'ip link set lo up');
-      this.#on(machine, `ip address add ${getAddress(machine)}/24 dev eth0`);
+      this.#on(machine, `ip address add ${getAddress(machine)}/16 dev eth0`);
       this.#on(machine, 'ip link set eth0 up');
     }
   }

@@ -56,8 +56,7 @@ export class Machines {
   }
 
   /** The accounts database is accessed through a socket in its directory, so it is reachable from every network. */
-  async start(count: number, env: Readonly<Record<string, string>>): Promise<void> {
-    const ids = Array.from({ length: count }, (_, i) => i + 1);
+  async start(ids: readonly number[], env: Readonly<Record<string, string>>): Promise<void> {
     await this.network.start(ids);
     mkdirSync(join(this.#root, 'accounts'));
     const keyFile = join(this.#root, 'key');

@@ -1,7 +1,7 @@
 /**
  * npm run sim -- --seed 42 [--acts N] [--nodes N|5..9] [--engine|--splits] [--regions] [--trace] | --seeds 1..200
  * npm run sim -- --hours 200 [--nodes 5..9] [--seed 1] [--minutes 20] [--workers 2]
- *   Both also take [--scoped] [--deferred] [--no-audit].
+ *   Both also take [--scoped] [--deferred] [--wide] [--no-audit].
  * npm run sim -- --case all|NAME [--seed 1] [--trace]
  * npm run sim -- --scale 8,32,128 [--json]
  */
@@ -43,6 +43,7 @@ const { values } = parseArgs({
     scale: { type: 'string' },
     scoped: { type: 'boolean' },
     deferred: { type: 'boolean' },
+    wide: { type: 'boolean' },
     'no-audit': { type: 'boolean' },
     regions: { type: 'boolean' },
     json: { type: 'boolean' },

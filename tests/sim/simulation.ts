@@ -6,6 +6,7 @@
  *   cut the power once more → read everything again → check
  */
 import { createHash, type Hash } from 'node:crypto';
+import { listNodeIds } from '../../core/testing/wide-node-ids.ts';
 import { decodeId, directConversationRaw, type ReplicaId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import { hex } from '../../core/bytes.ts';
@@ -99,7 +100,7 @@ export class Simulation {
       accounts: this.accounts,
       settings: swarm.node,
       log: this.#logger(),
-      replicas: Array.from({ length: swarm.nodes }, (_, i) => (i + 1) as ReplicaId),
+      replicas: listNodeIds(swarm.nodes, swarm.node.hasWideIds) as readonly ReplicaId[],
       onExit: (node, error) => this.faults.onStoreExit(node, error),
       weakness,
     };

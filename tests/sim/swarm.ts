@@ -133,9 +133,13 @@ const VARIANTS = {
     const connection = { ...swarm.node.connection, deferredRecordsNodesMin: 1 };
     return { ...swarm, node: { ...swarm.node, connection } };
   },
+  wide: (swarm: Swarm): Swarm => {
+    const limits = { ...swarm.node.limits, hasSmallFirstShard: true };
+    return { ...swarm, node: { ...swarm.node, limits, hasWideIds: true } };
+  },
   'no-audit': (swarm: Swarm): Swarm => ({ ...swarm, node: { ...swarm.node, auditShare: 0 } }),
 } satisfies Record<Variant, (swarm: Swarm) => Swarm>;
-export const VARIANT_NAMES = ['scoped', 'deferred', 'no-audit'] as const;
+export const VARIANT_NAMES = ['scoped', 'deferred', 'wide', 'no-audit'] as const;
 export type Variant = (typeof VARIANT_NAMES)[number];
 
 export function withVariants(swarm: Swarm, variants: readonly Variant[] = []): Swarm {

@@ -10,6 +10,7 @@ import type { Store } from '../../broker/runtime/store.ts';
 import { StoreReads } from '../../broker/runtime/store-reads.ts';
 import { TRANSIENT_REASONS, ParleyError } from '../../core/errors.ts';
 import type { ReplicaId } from '../../core/ids.ts';
+import { listNodeIds } from '../../core/testing/wide-node-ids.ts';
 import { createCounters, type Counters } from './counters.ts';
 import { VirtualNetwork } from './virtual-network.ts';
 import { VirtualNode, type VirtualNodeOptions } from './virtual-node.ts';
@@ -34,7 +35,7 @@ export class VirtualCluster {
     this.#shards = Array.from({ length: options.settings.limits.shards }, (_, shard) => shard);
     const { replicas } = options;
     this.wanted = replicas;
-    const machines = Array.from({ length: replicas.length + spares }, (_, i) => i + 1);
+    const machines = listNodeIds(replicas.length + spares, options.settings.hasWideIds);
     this.nodes = machines.map((replica) => new VirtualNode(options, replica as ReplicaId, this));
     this.network = new VirtualNetwork(options, here, this.nodes, this.counters);
   }

@@ -123,7 +123,7 @@ export class VirtualGateway {
   kill(): void {
     if (!this.isAlive) return;
     this.#scope.kill();
-    for (const link of this.#links.splice(0)) link?.cut();
+    for (const link of Object.values(this.#links.splice(0))) link?.cut();
     for (const socket of this.#sockets) socket.onPeerExit();
     this.#sockets.clear();
   }
@@ -134,7 +134,7 @@ export class VirtualGateway {
     this.#scope.kill();
     for (const socket of this.#sockets) socket.cut(true);
     this.#sockets.clear();
-    return this.#links.splice(0);
+    return Object.values(this.#links.splice(0));
   }
 
   accept(socket: VirtualSocket): SocketEvents {

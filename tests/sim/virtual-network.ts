@@ -269,7 +269,7 @@ export class VirtualNetwork {
   }
 
   #getNode(replica: number): VirtualNode {
-    const node = this.#nodes[replica - 1];
+    const node = this.#nodes.find((one) => one.replica === replica);
     if (node === undefined) throw new ParleyError('SHARD_UNAVAILABLE', 'there is no such replica');
     return node;
   }

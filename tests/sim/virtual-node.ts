@@ -54,6 +54,8 @@ export interface NodeSettings {
   readonly auditShare?: number;
   /** If false, each node's list defines the cluster, as it does until an upgrade has finished. */
   readonly usesMap: boolean;
+  /** If true, node IDs are sparse and need 16 bits, so the map is compressed. */
+  readonly hasWideIds?: boolean;
   readonly diskBytes: number;
   readonly linkWindowBytes: number;
   readonly linkDelayMaxMs: number;

@@ -10,6 +10,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
+import { listNodeIds } from '../../core/testing/wide-node-ids.ts';
 import { injectFault, waitForCatchUp } from '../cluster/cluster-faults.ts';
 import { MachineFaults } from '../cluster/machine-faults.ts';
 import { hasEmptyNetwork, canCreateNetworks } from '../cluster/machine-network.ts';
@@ -94,7 +95,7 @@ async function runClusterFaults(
 }
 
 async function runMachineFaults(
-  { nodes, faults: count, seed, logs }: Options,
+  { nodes, faults: count, seed, logs, wide }: Options,
   signal?: AbortSignal,
 ): Promise<NemesisReport> {
   const machines = new Machines();
@@ -110,7 +111,7 @@ async function runMachineFaults(
   // A run that hangs and is killed must also leave its logs.
   const saving = setInterval(saveLogs, SAVE_LOGS_MS);
   try {
-    await machines.start(nodes, nodes === 3 ? NEMESIS_ENV : FIVE_NODES_ENV);
+    await machines.start(listNodeIds(nodes, wide), nodes === 3 ? NEMESIS_ENV : FIVE_NODES_ENV);
     print(`${nodes} nodes have started`);
     await waitForCatchUp(machines, (await machines.waitForPlacement()).flat().length);
     const options = { server: machines, faults: count, random, injectFault: fault, log: print };
@@ -137,6 +138,7 @@ interface Options {
   readonly cuts: number;
   readonly seed: number;
   readonly minutes?: number;
+  readonly wide?: boolean;
   readonly logs?: string;
   readonly gatewayThreads: number;
 }
@@ -173,6 +175,8 @@ async function runClusterNemesis(options: Options): Promise<void> {
     throw new TypeError(
       `--nodes ${nodes} needs root, ip and a C compiler: install them, or use --nodes 3`,
     );
+  if (!hasMachines && options.wide === true)
+    throw new TypeError('--wide needs root, ip and a C compiler: install them');
   if (!hasMachines)
     print('Skipped partitions and power cuts: they need root, ip and a C compiler.');
   const signal =
@@ -188,6 +192,7 @@ const program = new Command('nemesis')
   .option('--faults <n>', 'faults of a cluster', Number, 200)
   .option('--minutes <n>', 'stop injecting cluster faults after this time', Number)
   .option('--logs <directory>', 'save the log of each machine in this directory')
+  .option('--wide', 'give the nodes of a cluster sparse 16-bit IDs')
   .option('--gateway-threads <n>', 'gateway threads of each node', Number, 1)
   .option('--kills <n>', 'kills of real processes', Number, 50)
   .option('--cuts <n>', 'power cuts', Number, 20)
