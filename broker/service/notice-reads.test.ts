@@ -159,6 +159,21 @@ describe('notice reads for inactive users', () => {
     assert.deepEqual((await changes()).filter(Boolean), [1]);
   });
 
+  it('skip the rows before a position in the middle of a journal record', async () => {
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
+    const readJournal = (after: number) =>
+      queryStore(node, NO_ID, JOURNAL, { shard: SHARD, after, withRows: true });
+    sendMany(gateway, 1, 2);
+    await node.time.settle();
+    const { through } = await readJournal(NO_ROWS);
+    sendMany(gateway, 3, 4);
+    await node.time.settle();
+    assert.deepEqual((await readJournal(through)).firstRows.filter(Boolean), [3]);
+    await node.waitForFlush();
+    assert.deepEqual((await readJournal(through)).firstRows.filter(Boolean), [3]);
+  });
+
   it('reject signed-in callers', async () => {
     const node = await TestNode.create();
     await assert.rejects(queryStore(node, ANA, NOTICES, { conversations: [] }), {

@@ -128,6 +128,7 @@ export class JournalBuilder implements JournalPart {
   /** Returns copies of the conversations that changed after the index. */
   listChangedAfter(after: number): ChangedConversation[] {
     const found: ChangedConversation[] = [];
+    const firstRows = this.order.listFirstSequences(after, this.#conversations.size);
     for (let change = 0; change < this.#conversations.size; change++) {
       let last = this.#fields[change * FIELDS + INDEX] ?? 0;
       for (
@@ -137,7 +138,7 @@ export class JournalBuilder implements JournalPart {
       )
         last = Math.max(last, this.#registerIndexes[at] ?? 0);
       if (last <= after) continue;
-      const firstRow = this.#fields[change * FIELDS + FIRST_SEQUENCE] ?? 0;
+      const firstRow = firstRows[change] ?? 0;
       found.push({ conversation: this.#conversations.at(change).slice(), firstRow });
     }
     return found;

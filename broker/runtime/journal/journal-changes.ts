@@ -20,6 +20,7 @@ import { scanSlots, type ShardPartition } from '../peers/shard-content.ts';
 import type { ChangedConversation } from './journal-builder.ts';
 import { decodeJournal, type JournalValue } from './journal.ts';
 import { findValueStart } from './journal-scan.ts';
+import { RowOrder } from './row-order.ts';
 
 const VALUES_AT_ONCE = 16;
 const UNITS_AT_ONCE = 64;
@@ -73,13 +74,18 @@ export async function readChanges(
 }
 
 /** Returns the conversations that changed after the given index. */
-export function filterChanged({ changes }: JournalValue, after: number): ChangedConversation[] {
-  return changes
-    .filter((change) => change.index > after || change.registers.some((own) => own.index > after))
-    .map(({ conversation, firstSequence: firstRow }) => ({
-      conversation: conversation.slice(),
-      firstRow,
-    }));
+export function filterChanged(value: JournalValue, after: number): ChangedConversation[] {
+  const { changes, order, firstIndex } = value;
+  const inRecord = changes.map(({ firstSequence }) => firstSequence);
+  const firstRows =
+    after < firstIndex || order.length === 0
+      ? inRecord
+      : RowOrder.decode(order, firstIndex, inRecord).listFirstSequences(after, changes.length);
+  return changes.flatMap(({ conversation, index, registers }, i) =>
+    index > after || registers.some((own) => own.index > after)
+      ? { conversation: conversation.slice(), firstRow: firstRows[i] ?? 0 }
+      : [],
+  );
 }
 
 /** Removes duplicates. If a conversation appears twice, keeps the lower of the two first sequence numbers. */

@@ -59,6 +59,14 @@ export class RowOrder {
     return low;
   }
 
+  /** Returns the sequence number of each conversation's first row after the index, or 0, by the conversation's position. */
+  listFirstSequences(after: number, conversations: number): Float64Array {
+    const sequences = new Float64Array(conversations);
+    for (let row = this.findFirstAfter(after); row < this.#size; row++)
+      sequences[this.positionAt(row)] ||= this.sequenceAt(row);
+    return sequences;
+  }
+
   encode(firstIndex: number): Uint8Array {
     const bytes = new Uint8Array(4 + this.#size * 2 * VARINT_BYTES_MAX);
     toDataView(bytes).setUint32(0, this.#size, true);
