@@ -17,6 +17,8 @@ export const ROUTES_FLAG = {
 export const ROUTES_FEATURE = {
   /** The gateway accepts `hint` and `deviceQuery`. */
   relays: 1,
+  /** The gateway accepts `presenceChanged` and `joinsConfirmed`. */
+  notices: 8,
 } as const;
 
 export const COMMIT_FLAG = {
@@ -46,6 +48,8 @@ export const LEADS_FEATURE = {
   resume: 1,
   /** The store sends `membership` records, and filters presence changes on request. */
   scopes: 4,
+  /** The store sends `presenceChanged`. */
+  presenceNotices: 32,
 } as const;
 
 export const RESUME_FLAG = {

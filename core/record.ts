@@ -143,6 +143,16 @@ export const RECORD = {
    */
   deviceQuery: 32,
   /**
+   * From a store to a gateway that announced ROUTES_FEATURE.notices. The gateway should repeat its scoped presence
+   * query. At most one such record follows each query.
+   */
+  presenceChanged: 35,
+  /**
+   * From a store to a gateway that announced ROUTES_FEATURE.notices. Directory reads need not wait for the courier of
+   * `shard` until the shard's next `leads` record, as long as the shard count is `extra` (held-commits.ts).
+   */
+  joinsConfirmed: 36,
+  /**
    * From a store to a gateway. Two of these records respond to the `resume` with number `request`, and enclose the
    * missed pushes or a `resync`. `flags` is a RESUMED_FLAG value.
    */
@@ -348,6 +358,7 @@ function isDeferrable({ kind, request = 0 }: RecordHeader): boolean {
     case RECORD.unroutes:
     case RECORD.deviceQuery:
     case RECORD.deviceReport:
+    case RECORD.presenceChanged:
       return true;
     // A command without a response is a read or delivery marker.
     case RECORD.command:

@@ -18,7 +18,7 @@ import { groupByShard } from '../sync/availability.ts';
 import type { Caller } from '../methods/caller.ts';
 import { joinIds, splitIds } from '../sync/changes.ts';
 import type { GatewayContext } from '../methods/contract.ts';
-import { readDirectory } from '../sync/directory.ts';
+import { readOwnDirectory } from '../sync/directory.ts';
 import { LEVEL, requireFeatureLevel } from '../routines/feature-level.ts';
 import { badField } from '../validation/field-errors.ts';
 import { checkFields } from '../validation/field-rule.ts';
@@ -119,7 +119,7 @@ function* queryShards(
   caller: Caller,
   context: GatewayContext,
 ): Routine<readonly Plain<ThreadsAnswer>[]> {
-  const { open } = yield* readDirectory(caller, SEQUENCE_MAX);
+  const { open } = yield* readOwnDirectory(caller, context, SEQUENCE_MAX);
   const byShard = groupByShard(splitIds(open), context);
   if (byShard.size === 0) return [];
   return yield* queryAll(

@@ -37,6 +37,9 @@ export interface GatewayContext {
   isShardUnavailable(shard: number): boolean;
   /** Call this before reading a directory. Returns undefined unless the user's route is scoped or can become scoped. */
   observeDirectory?(user: Uint8Array): DirectoryObserver | undefined;
+  canScopeRoute?(user: Uint8Array): boolean;
+  /** Returns the shards that acknowledge the user's own joins only once they are in the directory. */
+  listConfirmedShards?(user: Uint8Array): readonly number[];
   encodeContent(content: Content): Uint8Array;
   /** Decodes stored content, and skips the fields that a newer version wrote. */
   readonly decodeContent: (bytes: Uint8Array) => Content;

@@ -11,7 +11,7 @@ import { joinIds, splitIds } from '../sync/changes.ts';
 
 export type ScopeContext = Pick<
   GatewayContext,
-  'features' | 'getPolicy' | 'shardCount' | 'isShardUnavailable'
+  'features' | 'getPolicy' | 'shardCount' | 'isShardUnavailable' | 'listConfirmedShards'
 >;
 
 export interface SearchScope {

@@ -39,7 +39,7 @@ import type { Caller } from '../methods/caller.ts';
 import type { Content, GatewayContext } from '../methods/contract.ts';
 import { splitIds } from '../sync/changes.ts';
 import { listUnavailableShards } from '../sync/availability.ts';
-import { readDirectory } from '../sync/directory.ts';
+import { readOwnDirectory } from '../sync/directory.ts';
 import { hashText } from '../sync/listing.ts';
 import { badField, oneOf } from '../validation/field-errors.ts';
 import type { Routine } from '../routines/routine.ts';
@@ -92,7 +92,7 @@ export function* searchMessages(
 ): Routine<SearchResult> {
   const wanted = parseCriteria(request);
   yield [{ ask: 'search-turn', userId: caller.userId, entitiesRead: 0 }];
-  const { open, epoch } = yield* readDirectory(caller, 0, {
+  const { open, epoch } = yield* readOwnDirectory(caller, context, 0, {
     allowPartial: true,
     skipShards: [...listUnavailableShards(context)],
   });

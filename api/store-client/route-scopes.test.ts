@@ -72,7 +72,7 @@ describe('RouteScopes', () => {
     for (const change of [{ downCount: 1 }, { brokerCount: 16 }]) {
       const { scopes, stores } = createCluster(0);
       Object.assign(stores, change);
-      scopes.add(ROUTE, { isFirst: true, isResuming: true });
+      scopes.add(ROUTE, { isFirst: true, readsDirectory: true });
       assert.equal(scopes.scopedCount, 0);
     }
   });

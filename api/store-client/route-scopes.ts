@@ -43,6 +43,8 @@ interface Scope {
 }
 
 const HOME_CHECK_MS = 500;
+/** A new connection waits this long for the directory. Its route then becomes global. */
+const FIRST_READ_MS_MAX = 2000;
 /** The routes that one check may send to all stores together. The remaining users wait for the next check. */
 const WIDENED_ROUTES_MAX = 100_000;
 
@@ -51,10 +53,12 @@ export class RouteScopes {
   /** Keyed by handle. A route without an entry is global. */
   readonly #scopes = new Map<number, Scope>();
   readonly #bySlot = new Map<number, Set<Scope>>();
-  /** The stores that have announced LEADS_FEATURE.scopes. */
-  readonly #supporting = new Set<number>();
+  /** The stores that have announced LEADS_FEATURE.scopes, each with all of its features. */
+  readonly #supporting = new Map<number, number>();
   /** The shards whose latest leader has not announced it. */
   readonly #silentShards = new Set<number>();
+  /** The shard count in each current leader's `joinsConfirmed` record. */
+  readonly #confirmedJoins = new Map<number, number>();
   #timer: Timer | undefined;
 
   constructor(options: RouteScopesOptions) {
@@ -77,6 +81,25 @@ export class RouteScopes {
     return stores.brokerCount >= nodesMin && this.#supporting.has(store);
   }
 
+  sendsPresenceNotices(store: number): boolean {
+    return ((this.#supporting.get(store) ?? 0) & LEADS_FEATURE.presenceNotices) !== 0;
+  }
+
+  onJoinsConfirmed(shard: number, shardCount: number): void {
+    this.#confirmedJoins.set(shard, shardCount);
+  }
+
+  /** Returns the shards whose couriers a read of this user's directory need not wait for. */
+  listConfirmedShards(user: Uint8Array): number[] {
+    const { stores } = this.#options;
+    const shards: number[] = [];
+    // Only a scoped route receives every join that the read misses.
+    if (!this.canScope({ user })) return shards;
+    for (const [shard, shardCount] of this.#confirmedJoins)
+      if (shardCount === stores.shardCount && stores.getShardLeader(shard) >= 0) shards.push(shard);
+    return shards;
+  }
+
   /** Whether a connection may read the directory without waiting for couriers. On one node, that wait costs no request. */
   deliversLateJoins(route: Route): boolean {
     return this.#options.stores.links.length > 1 && this.#reportsJoins(route);
@@ -85,17 +108,36 @@ export class RouteScopes {
   /** Whether only a directory read would reveal the user's joins, or would narrow or widen the route. */
   needsDirectory(route: Route): boolean {
     const isScoped = this.#scopes.get(route.handle)?.holders !== undefined;
-    return !this.#reportsJoins(route) || isScoped !== this.#canScope(route);
+    return !this.#reportsJoins(route) || isScoped !== this.canScope(route);
   }
 
-  /** A connection that resumes is about to read the directory. Any other connection expects pushes immediately. */
-  add(route: Route, connection: { readonly isFirst: boolean; readonly isResuming: boolean }): void {
-    const { isFirst, isResuming } = connection;
+  /** A connection that is not about to read the directory expects pushes immediately. */
+  add(
+    route: Route,
+    connection: { readonly isFirst: boolean; readonly readsDirectory: boolean },
+  ): void {
+    const { isFirst, readsDirectory } = connection;
     if (!isFirst) {
       const scope = this.#scopes.get(route.handle);
-      if (scope?.isComplete === false && !isResuming) this.#widen([scope]);
-    } else if (isResuming && this.#canScope(route)) this.#createScope(route, new Set());
+      if (scope?.isComplete === false && !readsDirectory) this.#widen([scope]);
+    } else if (readsDirectory && this.canScope(route)) this.#createScope(route, new Set());
     else for (const link of this.#options.stores.links) link.addRoutes([route], 0);
+  }
+
+  /** Calls `done` once the leaders of all the user's conversations have been sent the route. */
+  complete(route: Route, read: (observer: DirectoryObserver) => void, done: () => void): void {
+    const scope = this.#scopes.get(route.handle);
+    if (scope?.holders === undefined || scope.isComplete) return done();
+    let observer = this.observeDirectory(route);
+    const finish: DirectoryObserver = (open) => {
+      if (observer === undefined) return;
+      timeout.cancel();
+      observer(open);
+      observer = undefined;
+      done();
+    };
+    const timeout = this.#options.timers.after(FIRST_READ_MS_MAX, () => finish(undefined));
+    read(finish);
   }
 
   remove(handle: number): void {
@@ -111,14 +153,14 @@ export class RouteScopes {
   observeDirectory(route: Route): DirectoryObserver | undefined {
     const scope =
       this.#scopes.get(route.handle) ??
-      (this.#canScope(route) ? this.#createScope(route, undefined) : undefined);
+      (this.canScope(route) ? this.#createScope(route, undefined) : undefined);
     if (scope === undefined) return undefined;
     const { gaps } = scope;
     return (open) => {
       if (this.#scopes.get(route.handle) !== scope) return;
       if (open === undefined) {
         if (!scope.isComplete) this.#widen([scope]);
-      } else if (!this.#canScope(route)) this.#widen([scope]);
+      } else if (!this.canScope(route)) this.#widen([scope]);
       else if (scope.gaps === gaps) this.#narrow(scope, open);
       // The result may lack a join that was lost in a gap during the read.
       else for (const conversation of splitIds(open)) this.include(route.handle, conversation);
@@ -160,12 +202,13 @@ export class RouteScopes {
   onLeader(shard: number, features: number): void {
     const { stores } = this.#options;
     const store = stores.getShardLeader(shard);
+    this.#confirmedJoins.delete(shard);
     if ((features & LEADS_FEATURE.scopes) === 0) {
       this.#silentShards.add(shard);
       this.#widen(this.#listByHome(shard));
     } else {
       if (!this.#supporting.has(store)) stores.links[store]?.addRoutes([], ROUTES_FLAG.scoped);
-      this.#supporting.add(store);
+      this.#supporting.set(store, features);
       if (this.#silentShards.delete(shard)) this.#options.onReportsResumed?.();
     }
     if (this.#scopes.size === 0) return;
@@ -262,7 +305,7 @@ export class RouteScopes {
   }
 
   /** A shard counts as unavailable for a moment after its leader returns, and a resume then skips the directory. */
-  #canScope(route: Route): boolean {
+  canScope(route: Pick<Route, 'user'>): boolean {
     const { stores } = this.#options;
     const home = this.#getHome(route);
     return this.isEnabled(stores.getShardLeader(home)) && !stores.isUnavailable(home);
@@ -272,7 +315,7 @@ export class RouteScopes {
     return this.#supporting.has(this.#options.stores.getShardLeader(this.#getHome(route)));
   }
 
-  #getHome({ user }: Route): number {
+  #getHome({ user }: Pick<Route, 'user'>): number {
     return getSlot(user) % this.#options.stores.shardCount;
   }
 

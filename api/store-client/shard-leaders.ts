@@ -9,6 +9,7 @@ const LEADERS_OWN: ReadonlySet<RecordKind> = new Set([
   RECORD.progress,
   RECORD.resync,
   RECORD.resumed,
+  RECORD.joinsConfirmed,
 ]);
 const NO_STORE = -1;
 export const CHECK_MS = 250;

@@ -49,7 +49,8 @@ export class StoreLink extends ReconnectingLink {
       view.setUint32(i * ROUTE_BYTES, handle, true);
       payload.set(user, i * ROUTE_BYTES + 4);
     }
-    this.write({ kind: RECORD.routes, flags, extra: ROUTES_FEATURE.relays }, payload);
+    const extra = ROUTES_FEATURE.relays | ROUTES_FEATURE.notices;
+    this.write({ kind: RECORD.routes, flags, extra }, payload);
   }
 
   removeRoutes(handles: readonly number[]): void {

@@ -73,6 +73,7 @@ interface StoresOptions extends StoreLinksOptions {
   readonly onConnected?: (store: number, isFirst: boolean) => void;
   /** Called when a store announces that it leads a shard, before the feed resumes. `features` has LEADS_FEATURE bits. */
   readonly onLeader?: (shard: number, features: number) => void;
+  readonly onPresenceChange?: (store: number) => void;
   /** If absent, each leader change and each new Link causes a `resync`. */
   readonly feeds?: FeedResumer;
   /** If absent, send latency is not measured. */
@@ -389,6 +390,8 @@ export class Stores implements Metered {
       return this.#storeLinks.maps.onVersion(this.#currentStore, positionAt(slab, at));
     if (kind === RECORD.clusterMap)
       return this.#isStopped ? undefined : this.#storeLinks.onMap(at, slab);
+    if (kind === RECORD.presenceChanged)
+      return this.#options.onPresenceChange?.(this.#currentStore);
     if (this.#leaders.isStale(this.#currentStore, kind, at, slab)) return;
     const { feeds, onPush } = this.#options;
     if (kind > RECORD.error)

@@ -1,5 +1,6 @@
 /** Reads a user's directory, which is the list of conversations that is derived from the account log. */
 import { ParleyError } from '../../core/errors.ts';
+import { SEQUENCE_MAX } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { DirectoryAnswer, DirectoryQuery } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Caller } from '../methods/caller.ts';
@@ -27,6 +28,40 @@ export function* readDirectory(
   }
 }
 
+/** Returns the concatenated raw IDs of the user's conversations, without waiting for any courier. */
+export function* readOpenConversations(caller: Caller): Routine<Uint8Array> {
+  return (yield* readDirectory(caller, SEQUENCE_MAX, { skipDeliveryWait: true })).open;
+}
+
+/**
+ * Like `readDirectory`, but in a large cluster, it waits only for the shards that have not confirmed their joins. The
+ * result includes the caller's own acknowledged joins. After a fault, it may lack a recent change by another user.
+ */
+export function* readOwnDirectory(
+  caller: Caller,
+  context: Pick<GatewayContext, 'shardCount' | 'listConfirmedShards'>,
+  since: number,
+  options: DirectoryOptions = {},
+): Routine<Directory> {
+  const { shardCount } = context;
+  const { skipShards = [], allowPartial = false } = options;
+  const confirmed = new Set(context.listConfirmedShards?.(caller.user));
+  for (const shard of skipShards) confirmed.delete(shard);
+  if (confirmed.size > 0) {
+    const directory = yield* readDirectory(
+      caller,
+      since,
+      confirmed.size === shardCount
+        ? { skipDeliveryWait: true }
+        : { allowPartial: true, skipShards: [...skipShards, ...confirmed] },
+    );
+    const unconfirmedShards = directory.unconfirmedShards.filter((shard) => !confirmed.has(shard));
+    const isUsable = allowPartial || unconfirmedShards.length === 0;
+    if (isUsable && context.shardCount === shardCount) return { ...directory, unconfirmedShards };
+  }
+  return yield* readDirectory(caller, since, options);
+}
+
 /**
  * Reads the directory and extends the user's route to its conversations. `isLive` means that the result is for a
  * connection. If the home shard reports late joins to that connection, the read does not wait for every shard's courier.
@@ -42,11 +77,9 @@ export function* readRoutedDirectory(
     isLive && (observer !== undefined || context.checks.deliversLateJoins(caller.user));
   let directory: Directory | undefined;
   try {
-    directory = yield* readDirectory(
-      caller,
-      since,
-      skipsWait ? { skipDeliveryWait: true } : options,
-    );
+    directory = skipsWait
+      ? yield* readDirectory(caller, since, { skipDeliveryWait: true })
+      : yield* readOwnDirectory(caller, context, since, options);
     return skipsWait ? { ...directory, unconfirmedShards: options.skipShards ?? [] } : directory;
   } finally {
     observer?.(directory?.open);

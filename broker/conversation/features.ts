@@ -48,6 +48,8 @@ export const FEATURE_LEVEL = {
   scheduleOutbox: 9,
   /** Node IDs above 255, more than 1,024 shards, and the compressed cluster map that either requires. */
   wideClusters: 10,
+  /** In a large cluster, a join is acknowledged after its delivery to the user's directory. */
+  heldCommits: 10,
   /** Invitations that admit no guests. Older replicas cannot enforce this, so the proposer checks the level. */
   accountsOnlyInvites: 10,
   /** Push deletes an unread count when it reaches zero. An older worker would use its cached count instead. */

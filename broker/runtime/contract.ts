@@ -54,6 +54,8 @@ export interface Query {
   readonly device: Uint8Array;
   /** The protobuf-encoded request. The handler may retain it. */
   readonly request: Uint8Array;
+  /** Makes the gateway poll for presence changes. Each Link has one such function, unless its gateway is older. */
+  readonly notifyPresence?: (() => void) | undefined;
 }
 
 /** Must be called exactly once, in any later event loop iteration. */
@@ -65,4 +67,6 @@ export interface QueryReply {
 
 export interface QueryHandler {
   query(query: Query, reply: QueryReply): void;
+  /** Called at least once a second, so that in-memory state expires even if there are no queries. */
+  expire?(): void;
 }

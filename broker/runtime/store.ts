@@ -511,6 +511,7 @@ export class Store implements Metered {
     this.gateways.onLeadershipChange(shard);
     if (!isLeading) {
       unit.courier.stop();
+      unit.heldCommits.stop();
       return;
     }
     this.#peers.onLeading(unit);

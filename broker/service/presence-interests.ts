@@ -2,7 +2,7 @@
 import type { Clock } from '../../core/clock.ts';
 
 /** An interest lasts for at least this long. Gateways renew theirs every two minutes. */
-const PERIOD_MS = 300_000;
+export const INTEREST_MS = 300_000;
 /** The limit for all gateways in one period. Beyond it, gateways receive every change. */
 const INTERESTS_MAX = 2_000_000;
 
@@ -27,16 +27,20 @@ export class PresenceInterests {
     if (nowMs >= this.#endMs) {
       this.#previous = this.#current;
       this.#current = createPeriod();
-      this.#endMs = nowMs + PERIOD_MS;
+      this.#endMs = nowMs + INTEREST_MS;
     }
     const period = this.#current;
-    if (includes(period, server, user)) return;
-    period.users.set(server, (period.users.get(server) ?? new Set<number>()).add(hashUser(user)));
+    const hash = hashUser(user);
+    if (includes(period, server, hash)) return;
+    period.users.set(server, (period.users.get(server) ?? new Set<number>()).add(hash));
     period.count++;
   }
 
-  has(server: string, user: string): boolean {
-    return includes(this.#current, server, user) || includes(this.#previous, server, user);
+  /** Returns a function that tests whether a gateway is interested in the user. */
+  match(user: string): (server: string) => boolean {
+    const hash = hashUser(user);
+    return (server) =>
+      includes(this.#current, server, hash) || includes(this.#previous, server, hash);
   }
 }
 
@@ -51,6 +55,6 @@ function createPeriod(): Period {
   return { users: new Map(), count: 0 };
 }
 
-function includes({ users, count }: Period, server: string, user: string): boolean {
-  return count >= INTERESTS_MAX || users.get(server)?.has(hashUser(user)) === true;
+function includes({ users, count }: Period, server: string, hash: number): boolean {
+  return count >= INTERESTS_MAX || users.get(server)?.has(hash) === true;
 }

@@ -5,7 +5,7 @@
  *
  * Invariants: a user is online if a gateway has reported them as online within the last 60 s. If reported statuses
  * conflict, the one with the highest account version wins. No change is published when an invisible or hidden user goes
- * offline.
+ * offline. After a scoped query, a gateway is notified once, as soon as another query would return a change.
  */
 import { hex } from '../../core/bytes.ts';
 import type { Clock } from '../../core/clock.ts';
@@ -16,7 +16,7 @@ import type {
   PresenceReport,
   PresenceState,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
-import { PresenceInterests } from './presence-interests.ts';
+import { INTEREST_MS, PresenceInterests } from './presence-interests.ts';
 import type { ReadContext, ReadResult } from './read-context.ts';
 
 export const PRESENCE_TTL_MS = 60_000;
@@ -39,12 +39,24 @@ interface Heartbeat {
   readonly timeMs: number;
 }
 
+/** A gateway that polls only when it is notified. */
+interface Subscriber {
+  readonly server: string;
+  readonly atMs: number;
+  /** The position in the gateway's latest response. */
+  readonly through: number;
+  /** The position before the first change of interest. Undefined until the gateway is notified. */
+  notifiedAt?: number;
+}
+
 export class PresenceTracker {
   readonly #clock: Clock;
   readonly #entries = new Map<string, PresenceEntry>();
   /** The latest report from each gateway for each user, oldest first. */
   readonly #heartbeats = new Map<string, Heartbeat>();
   readonly #interests: PresenceInterests;
+  /** Keyed by the function that notifies the gateway, oldest first. */
+  readonly #subscribers = new Map<() => void, Subscriber>();
   #changes: { readonly key: string; readonly state: State }[] = [];
   /** The sequence number of the last change. After a restart, numbering resumes from a higher value. */
   #lastChange: number;
@@ -56,14 +68,42 @@ export class PresenceTracker {
   }
 
   readonly exchange = (
-    _: ReadContext,
+    { notifyPresence }: ReadContext,
     query: Plain<PresenceQuery>,
   ): Promise<ReadResult<PresenceAnswer>> =>
-    Promise.resolve({ response: this.respond(query), index: 0 });
+    Promise.resolve({ response: this.respond(query, notifyPresence), index: 0 });
 
-  respond(query: Plain<PresenceQuery>): Fields<PresenceAnswer> {
+  respond(query: Plain<PresenceQuery>, notify?: () => void): Fields<PresenceAnswer> {
+    if (notify === undefined || !query.scoped) return this.#buildResponse(query);
+    const before = this.#subscribers.get(notify);
+    this.#subscribers.delete(notify);
+    // Skip the changes that were of no interest. They may be gone, which would force the gateway to start over.
+    const since =
+      before?.through === query.since ? (before.notifiedAt ?? this.#lastChange) : query.since;
+    const response = this.#buildResponse({ ...query, since });
+    const through = this.#lastChange;
+    const atMs = this.#clock.monotonicMs();
+    if (response.anew === true || response.through !== through) notify();
+    else this.#subscribers.set(notify, { server: query.server, atMs, through });
+    return response;
+  }
+
+  expire(): void {
+    const nowMs = this.#clock.monotonicMs();
+    for (const [notify, { atMs }] of this.#subscribers) {
+      if (atMs > nowMs - INTEREST_MS) break;
+      this.#subscribers.delete(notify);
+    }
+    for (const [name, { key, server, atMs, timeMs }] of this.#heartbeats) {
+      if (atMs > nowMs - PRESENCE_TTL_MS) break;
+      this.#heartbeats.delete(name);
+      this.#removeServer(key, server, timeMs);
+    }
+  }
+
+  #buildResponse(query: Plain<PresenceQuery>): Fields<PresenceAnswer> {
     const { server, reports, users, known, scoped } = query;
-    this.#expire();
+    this.expire();
     for (const report of reports) this.#applyReport(server, report);
     if (scoped) for (const { user } of reports) this.#interests.add(server, hex(user));
     const since = known ? this.#lastChange - this.#changes.length : query.since;
@@ -74,7 +114,7 @@ export class PresenceTracker {
       since === 0 ? this.#changes.length : this.#changes.length - (this.#lastChange - since);
     const changes = this.#changes.slice(begin, begin + CHANGES_PER_ANSWER_MAX);
     for (const { key, state } of changes)
-      if (!scoped || this.#interests.has(server, key)) states.set(key, state);
+      if (!scoped || this.#interests.match(key)(server)) states.set(key, state);
     for (let at = 0; at + ID_BYTES <= users.length; at += ID_BYTES) {
       const key = hex(users.subarray(at, at + ID_BYTES));
       if (scoped) this.#interests.add(server, key);
@@ -110,15 +150,6 @@ export class PresenceTracker {
     if (!here && this.#heartbeats.delete(beat)) this.#removeServer(key, server, timeMs);
   }
 
-  #expire(): void {
-    const endMs = this.#clock.monotonicMs() - PRESENCE_TTL_MS;
-    for (const [name, { key, server, atMs, timeMs }] of this.#heartbeats) {
-      if (atMs > endMs) return;
-      this.#heartbeats.delete(name);
-      this.#removeServer(key, server, timeMs);
-    }
-  }
-
   #removeServer(key: string, server: string, timeMs: number): void {
     const present = this.#entries.get(key);
     if (present === undefined) return;
@@ -143,7 +174,14 @@ export class PresenceTracker {
   }
 
   #recordChange(state: State): void {
-    this.#changes.push({ key: hex(state.user), state });
+    const key = hex(state.user);
+    const isInterested = this.#interests.match(key);
+    for (const [notify, subscriber] of this.#subscribers) {
+      if (subscriber.notifiedAt !== undefined || !isInterested(subscriber.server)) continue;
+      subscriber.notifiedAt = this.#lastChange;
+      notify();
+    }
+    this.#changes.push({ key, state });
     this.#lastChange++;
     if (this.#changes.length >= 2 * CHANGES_MAX) this.#changes = this.#changes.slice(-CHANGES_MAX);
   }

@@ -9,10 +9,10 @@ import { QUERY, type QueryMethod, type QueryNumber } from '../../core/query.ts';
 import { getCodec, type Codec, type Plain } from '../../proto/codec.ts';
 import { DecodeError } from '../../proto/decode-error.ts';
 import { QUERY_SCHEMAS, type Queries } from '../../proto/queries.ts';
-import type { QueryHandler } from '../runtime/contract.ts';
+import type { Query, QueryHandler } from '../runtime/contract.ts';
 import type { StoreReads } from '../runtime/store-reads.ts';
 import { Arrivals } from './arrivals.ts';
-import type { ReadContext, Caller, Reads } from './read-context.ts';
+import type { ReadContext, Reads } from './read-context.ts';
 import { CONVERSATION_READS } from './conversation-reads.ts';
 import { readHeld } from './held-reads.ts';
 import { INVITE_READS } from './invite-reads.ts';
@@ -45,34 +45,41 @@ class QueryService {
   readonly #reads: StoreReads;
   readonly #handlers: ReadonlyMap<QueryNumber, Handler>;
 
-  constructor(reads: StoreReads, clock: Clock) {
+  constructor(reads: StoreReads, all: Reads) {
     this.#reads = reads;
-    const all = createReads(clock);
     const methods = Object.keys(QUERY) as QueryMethod[];
     this.#handlers = new Map(methods.map((method) => [QUERY[method], createHandler(method, all)]));
   }
 
   /** Rejects with a ParleyError. Any other error type indicates an internal failure in this process. */
-  async handle(method: number, caller: Caller, request: Uint8Array): Promise<QueryResult> {
+  async handle({
+    method,
+    caller: user,
+    device,
+    request,
+    notifyPresence,
+  }: Query): Promise<QueryResult> {
     const handler = this.#handlers.get(method as QueryNumber);
     if (handler === undefined)
       throw new ParleyError('PROTOCOL_UNSUPPORTED', `this broker does not support query ${method}`);
-    return handler({ reads: this.#reads, caller }, request);
+    return handler({ reads: this.#reads, caller: { user, device }, notifyPresence }, request);
   }
 }
 
 /** Adapts the service to the interface that the store expects. Logs any error other than an ordinary rejected request. */
 export function createQueryHandler(reads: StoreReads, log: Logger, clock: Clock): QueryHandler {
-  const service = new QueryService(reads, clock);
+  const presence = new PresenceTracker(clock);
+  const service = new QueryService(reads, createReads(clock, presence));
   return {
-    query: ({ method: number, caller, device, request }, reply) => {
+    expire: () => presence.expire(),
+    query: (query, reply) => {
       const failed = (thrown: unknown): void => {
         const error = toParleyError(thrown);
         if (error.reason === 'INVARIANT')
-          log.error('a query failed', { method: number, cause: String(error.cause) });
+          log.error('a query failed', { method: query.method, cause: String(error.cause) });
         reply.error(error);
       };
-      service.handle(number, { user: caller, device }, request).then(({ encode, index }) => {
+      service.handle(query).then(({ encode, index }) => {
         let response: Uint8Array;
         try {
           response = encode();
@@ -86,7 +93,7 @@ export function createQueryHandler(reads: StoreReads, log: Logger, clock: Clock)
   };
 }
 
-function createReads(clock: Clock): Reads<QueryMethod> {
+function createReads(clock: Clock, presence: PresenceTracker): Reads<QueryMethod> {
   return {
     ...CHANNEL_READS,
     ...CONVERSATION_READS,
@@ -96,7 +103,7 @@ function createReads(clock: Clock): Reads<QueryMethod> {
     ...SYNC_READS,
     ...THREAD_READS,
     'Link.Arrivals': new Arrivals(clock).assignPositions,
-    'Link.Presence': new PresenceTracker(clock).exchange,
+    'Link.Presence': presence.exchange,
     'Link.Journal': readJournal,
     'Link.Stored': listStored,
     'Link.Standing': readCurrentState,

@@ -13,6 +13,7 @@ export interface Caller {
 export interface ReadContext {
   readonly reads: StoreReads;
   readonly caller: Caller;
+  readonly notifyPresence?: (() => void) | undefined;
 }
 
 /** The response to a read: either a message to encode or a function that encodes it. */

@@ -57,7 +57,7 @@ export interface ConnectionHost {
   nowMs(): number;
   verify(token: string, address: string, done: (outcome: Caller | ParleyError) => void): void;
   /** Registers the connection as authenticated for this caller. */
-  admit(connection: Connection, caller: Caller): void;
+  admit(connection: Connection, caller: Caller, onRouted?: (outcome: undefined) => void): void;
   /** Returns the empty batch for the current event loop iteration. */
   getRootBatch(format: Socket['format']): Batch;
   /** Called when the client sends data. The resulting requests are sent at the end of the event loop iteration. */
@@ -359,7 +359,11 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
       case 'verify':
         return host.verify(effect.token, this.socket.address, this.#wrapCallback(effect.done));
       case 'admit':
-        return host.admit(this, effect.caller);
+        return host.admit(
+          this,
+          effect.caller,
+          effect.onRouted && this.#wrapCallback(effect.onRouted),
+        );
       case 'run':
         return this.#runRoutine(effect);
       case 'send':

@@ -70,6 +70,8 @@ export class FanOut {
         return this.#handleConversation(at, slab);
       case RECORD.membership:
         return this.#handleMembership(at, slab);
+      case RECORD.joinsConfirmed:
+        return this.#options.scopes.onJoinsConfirmed(shardAt(slab, at), extraAt(slab, at));
       case RECORD.receipts:
         return this.#handleReceipts(at, slab);
       case RECORD.progress:

@@ -59,6 +59,7 @@ import { Presence } from '../../api/runtime/presence/presence.ts';
 import { PresenceFilter } from '../../api/runtime/presence/presence-filter.ts';
 import { ReadsPrivacy } from '../../api/runtime/reads-privacy.ts';
 import { RouteScopes } from '../../api/store-client/route-scopes.ts';
+import { readOpenConversations } from '../../api/sync/directory.ts';
 import { Routes } from './routes.ts';
 import type { Caller } from '../../api/methods/caller.ts';
 import { isGuest } from '../../api/roles/guests.ts';
@@ -190,6 +191,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
       onDial: (store) => this.#onStoreDial(store),
       onSplit: (shardCount) => this.#feed.grow(shardCount),
       onLeader: (shard, features) => this.#scopes.onLeader(shard, features),
+      onPresenceChange: (store) => this.presence.onStoreChange(store),
     });
     this.#scopes = this.#createScopes();
     this.#fanOut = this.#createFanOut();
@@ -203,8 +205,13 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
     const { node, gateway } = options.place ?? ALONE;
     const server = `${node}.${gateway}`;
     const isOn = options.features.includes('presence');
-    const isScoped = (store: number): boolean => this.#scopes.isEnabled(store);
-    this.presence = new Presence({ ...options, stores: this.stores, server, isOn, isScoped });
+    this.presence = new Presence({
+      ...options,
+      stores: this.stores,
+      server,
+      isOn,
+      scopes: this.#scopes,
+    });
     this.shownPeople = new PresenceFilter({ ...options, presence: this.presence });
     this.runner = new RoutineRunner({
       ...options,
@@ -436,12 +443,13 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
   }
 
   /** Announces the caller's route and closes any older connection of the same device. */
-  admit(connection: Connection, caller: Caller): void {
+  admit(connection: Connection, caller: Caller, onRouted?: (outcome: undefined) => void): void {
     const { route, isNew, replaced } = this.#routes.add(caller, connection);
     if (!isGuest(caller)) this.users.add(caller.user);
     this.seen.touch(caller);
     this.presence.onUserConnect(caller.user);
-    this.#scopes.add(route, { isFirst: isNew, isResuming: connection.protocol.isSyncing });
+    const readsDirectory = connection.protocol.isSyncing || onRouted !== undefined;
+    this.#scopes.add(route, { isFirst: isNew, readsDirectory });
     if (replaced !== undefined) closeReplaced(replaced);
     connection.admittedMs = this.nowMs();
     this.quality.recordConnect(connection.admittedMs);
@@ -449,6 +457,17 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
     const owner = isGuest(caller) ? 'guests' : caller.userId;
     if (!this.#connections.assign(connection, owner, this.#options.limits.connectionsMax))
       connection.protocol.close('TOO_MANY_CONNECTIONS');
+    else if (onRouted !== undefined)
+      this.#scopes.complete(
+        route,
+        (observer) =>
+          this.runner.run(
+            readOpenConversations(caller),
+            (open) => observer(open instanceof Uint8Array ? open : undefined),
+            { address: connection.socket.address, caller: caller.userId },
+          ),
+        () => onRouted(undefined),
+      );
   }
 
   metrics(): readonly MetricSample[] {
@@ -534,6 +553,8 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
         const route = this.#routes.find(user);
         return route && this.#scopes.observeDirectory(route);
       },
+      canScopeRoute: (user) => this.#scopes.canScope({ user }),
+      listConfirmedShards: (user) => this.#scopes.listConfirmedShards(user),
       encodeContent: (content) => encodeContent(content),
       decodeContent,
       hashPayload: (clientMessageId, body) => hashPayload(hashKey, clientMessageId, body),

@@ -95,16 +95,15 @@ export class LocalUsers {
     this.#nextDueMs = nextDueMs;
   }
 
-  buildReport(user: Uint8Array): Fields<PresenceReport> {
+  /** `afterMs` replaces the usual time until the next heartbeat. */
+  buildReport(user: Uint8Array, afterMs?: number): Fields<PresenceReport> {
     const here = this.#getOrCreate(user);
     const nowMs = this.#clock.monotonicMs();
     const isHere = here.endsMs > nowMs;
-    here.dueMs = alignDeadline(
-      nowMs + HEARTBEAT_MS,
-      HEARTBEAT_MS,
-      this.#users.size,
-      HEARTBEATS_AT_ONCE,
-    );
+    here.dueMs =
+      afterMs !== undefined
+        ? nowMs + afterMs
+        : alignDeadline(nowMs + HEARTBEAT_MS, HEARTBEAT_MS, this.#users.size, HEARTBEATS_AT_ONCE);
     return {
       user,
       status: here.status ?? 'hidden',

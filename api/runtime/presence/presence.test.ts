@@ -46,6 +46,8 @@ class Cluster {
   /** The number of states in all responses. */
   states = 0;
   isScoped = false;
+  hasNotices = true;
+  resets = 0;
   readonly accounts = new Map<string, PresenceSettings>();
 
   board(): PresenceTracker {
@@ -57,6 +59,7 @@ class Cluster {
   }
 
   gateway(server: string): Presence {
+    const notifiers = this.boards.map((_, store) => () => presence.onStoreChange(store));
     const query: Stores['query'] = ({ key }, bytes, done) => {
       this.questions++;
       const target = this.getLeader(getShard(key));
@@ -64,15 +67,16 @@ class Cluster {
         const board = this.boards[target];
         if (board === undefined) return done(new ParleyError('PROTOCOL_UNSUPPORTED', 'old'));
         const question = input.decode(bytes) as unknown as Plain<PresenceQuery>;
-        const response = board.respond(question);
+        const response = board.respond(question, this.hasNotices ? notifiers[target] : undefined);
+        if (response.anew === true) this.resets++;
         this.states += response.states?.length ?? 0;
         const answer = output.encode(response as Uint8Array);
         done({ bytes: answer.slice(), index: 0 });
       });
     };
-    const presence = new Presence({
+    const presence: Presence = new Presence({
       stores: { shardCount: SHARDS, query, getShardLeader: (shard) => this.getLeader(shard) },
-      isScoped: () => this.isScoped,
+      scopes: { isEnabled: () => this.isScoped, sendsPresenceNotices: () => this.hasNotices },
       identity: {
         getPresenceSettings: (users) =>
           Promise.resolve(users.flatMap((user) => this.accounts.get(hex(user)) ?? [])),
@@ -271,5 +275,80 @@ describe('presence (R050, R053, R054, R055)', () => {
     const { questions } = cluster;
     await cluster.time.advance(6_000);
     assert.equal(cluster.questions, questions);
+  });
+});
+
+describe('presence in a large cluster', () => {
+  /** Bob watches Ann, who is online. */
+  async function startWatching(hasNotices = true) {
+    const fixture = createFixture();
+    const { cluster, near, far, bob } = fixture;
+    Object.assign(cluster, { isScoped: true, hasNotices });
+    near.onUserConnect(ANN);
+    far.watch(bob, [ANN]);
+    await cluster.time.advance(2_000);
+    assert.equal(bob.last, 'online');
+    return fixture;
+  }
+
+  function addChanges({ boards }: Cluster, count: number): void {
+    const report = { user: BOB, status: 'online', here: true, timeMs: 0 };
+    const reports = Array.from({ length: count }, (_, version) => ({ ...report, version }));
+    const users = new Uint8Array(0);
+    boards[0]?.respond({ server: '3.0', reports, users, since: 0, known: false, scoped: false });
+  }
+
+  it('sends one query per store and heartbeat, whenever the users arrived', async () => {
+    const { cluster, near, far } = await startWatching();
+    far.stop();
+    for (let i = 0; i < 20; i++) {
+      const user = newRawId(3);
+      cluster.set(user, 'online', 1);
+      near.onUserConnect(user);
+      near.watch(new Watcher(), [user]);
+      await cluster.time.advance(1_700);
+    }
+    cluster.questions = 0;
+    await cluster.time.advance(300_000);
+    assert.equal(cluster.questions, 10);
+  });
+
+  it('keeps polling a store that sends no notices', async () => {
+    const { cluster, near, bob } = await startWatching(false);
+    near.left(ANN, 0, true);
+    await cluster.time.advance(1_900);
+    assert.equal(bob.last, 'offline');
+  });
+
+  it('does not start over after more unrelated changes than the store keeps', async () => {
+    const { cluster, near, bob } = await startWatching();
+    addChanges(cluster, 45_000);
+    near.left(ANN, 0, true);
+    await cluster.time.advance(1_900);
+    assert.deepEqual([bob.last, cluster.resets], ['offline', 0]);
+  });
+
+  it('polls again if the changes do not fit in one response', async () => {
+    const { cluster, near, far, bob } = await startWatching();
+    far.watch(new Watcher(), [BOB]);
+    await cluster.time.advance(600);
+    addChanges(cluster, 11_000);
+    near.left(ANN, 0, true);
+    await cluster.time.advance(1_900);
+    assert.equal(bob.last, 'offline');
+  });
+
+  it('does not show a user as offline when a former leader returns', async () => {
+    const { cluster, near, bob } = await startWatching();
+    const { frames } = bob;
+    cluster.leader = 1;
+    await cluster.time.advance(90_000);
+    // The watcher's gateway notices the new leader first.
+    near.stop();
+    cluster.leader = 0;
+    await cluster.time.advance(1_000);
+    near.start();
+    await cluster.time.advance(5_000);
+    assert.equal(bob.frames, frames);
   });
 });

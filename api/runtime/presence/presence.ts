@@ -3,6 +3,8 @@
  * that leads the shard of a local or watched user (`broker/service/presence-tracker.ts`). Lost reports are resent. A
  * store running an older version does not track presence, so its users appear offline.
  *
+ * In a large cluster, the gateway skips a store until a report is due or the store announces a change.
+ *
  * Last-seen times come from the accounts service. Invisible users are looked up there just like offline users, so the
  * two cannot be distinguished by the response or its timing.
  */
@@ -16,10 +18,12 @@ import type {
   PresenceReport,
 } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 import { joinIds } from '../../sync/changes.ts';
+import { hashText } from '../../sync/listing.ts';
 import { getQuery } from '../../codecs/methods.ts';
 import type { IdentityPort, SharedPresence } from '../../routines/ports.ts';
+import type { RouteScopes } from '../../store-client/route-scopes.ts';
 import type { Stores } from '../../store-client/stores.ts';
-import { LocalUsers } from './local-users.ts';
+import { HEARTBEAT_MS, LocalUsers } from './local-users.ts';
 import { encodeStatus, WatchedUsers, type UserPresence, type Watcher } from './watched-users.ts';
 
 interface PresenceOptions {
@@ -32,8 +36,8 @@ interface PresenceOptions {
   readonly sharedPresence?: SharedPresence | undefined;
   /** If false, presence is not reported to anyone and the stores are not queried. */
   readonly isOn: boolean;
-  /** Whether to request only the changes of local and watched users from this store. The default is all changes. */
-  readonly isScoped?: (store: number) => boolean;
+  /** A store for which scopes are enabled returns only the changes of local and watched users. */
+  readonly scopes: Pick<RouteScopes, 'isEnabled' | 'sendsPresenceNotices'>;
 }
 
 interface StoreQuery {
@@ -65,6 +69,8 @@ export class Presence {
   readonly #through: number[] = [];
   /** For each store, whether the latest query was scoped. */
   readonly #wasScoped: boolean[] = [];
+  /** The stores that will announce their next change. */
+  readonly #quiet = new Set<number>();
   readonly #inFlight = new Set<number>();
   readonly #pendingLookups = new Map<string, Uint8Array>();
   #isLookingUp = false;
@@ -91,8 +97,14 @@ export class Presence {
 
   /** Called when there is a new Link to the store, which may have restarted. */
   onStoreConnect(store: number): void {
-    this.#through[store] = 0;
+    // With its position, the gateway receives the changes that it missed. A restarted store rejects the position.
+    if (this.#wasScoped[store] !== true) this.#through[store] = 0;
+    this.#quiet.delete(store);
     this.#resetShards((shard) => this.#leaders[shard] === store);
+  }
+
+  onStoreChange(store: number): void {
+    this.#quiet.delete(store);
   }
 
   onUserConnect(user: Uint8Array): void {
@@ -173,7 +185,7 @@ export class Presence {
         question.reports.push(user);
     });
     this.#watched.forEach((user, shard, isDue) => {
-      if (!isDue && stores === 'due') return;
+      if (!isDue && (stores === 'due' || this.#quiet.has(this.#leaders[shard] ?? -1))) return;
       const question = of(user, shard);
       if (isDue && question !== undefined && question.users.length < TOGETHER_MAX)
         question.users.push(user);
@@ -200,15 +212,18 @@ export class Presence {
   }
 
   #queryStore(store: number, { key, reports: due, users }: StoreQuery): void {
-    const reports = due.map((user) => this.#local.buildReport(user));
+    const { server, stores, clock, sharedPresence, scopes } = this.#options;
+    const scoped = scopes.isEnabled(store);
+    const turnMs = this.#getTimeToTurn(store);
+    const reports = due.map((user) => this.#local.buildReport(user, scoped ? turnMs : undefined));
     this.#inFlight.add(store);
-    const scoped = this.#options.isScoped?.(store) === true;
+    if (scoped && scopes.sendsPresenceNotices(store)) this.#quiet.add(store);
+    else this.#quiet.delete(store);
     // The cluster has grown, and the store does not know yet whom this gateway watches.
     if (scoped && this.#wasScoped[store] === false)
       this.#resetShards((shard) => this.#leaders[shard] === store);
     this.#wasScoped[store] = scoped;
-    this.#watched.scheduleQuery(users, scoped ? RENEW_MS : Infinity);
-    const { server, stores, clock, sharedPresence } = this.#options;
+    this.#watched.scheduleQuery(users, scoped ? RENEW_MS - HEARTBEAT_MS + turnMs : Infinity);
     if (reports.length > 0) sharedPresence?.publish(server, reports, clock.nowMs());
     const since = this.#through[store] ?? 0;
     const question = input.encode({
@@ -221,7 +236,12 @@ export class Presence {
     const head = { number, key, user: NO_USER, device: NO_USER, isPart: true };
     stores.query(head, question, (outcome) => {
       this.#inFlight.delete(store);
-      if (outcome instanceof ParleyError) return this.#onQueryError(outcome, reports, users);
+      // After a leader change, the response may come from another store.
+      const hasMoved = stores.getShardLeader(this.#getShard(key)) !== store;
+      if (outcome instanceof ParleyError || hasMoved) {
+        this.#quiet.delete(store);
+        return this.#onQueryError(outcome, reports, users);
+      }
       this.#local.onReported(reports, true);
       // The cast is safe because `output` is the codec for this query's response type.
       this.#onResponse(
@@ -233,12 +253,18 @@ export class Presence {
     });
   }
 
+  /** All heartbeats and renewals for a store share one query per period. Each gateway and store has its own offset. */
+  #getTimeToTurn(store: number): number {
+    const { server, clock } = this.#options;
+    return HEARTBEAT_MS - ((clock.monotonicMs() + hashText(`${store} ${server}`)) % HEARTBEAT_MS);
+  }
+
   #onQueryError(
-    { reason }: ParleyError,
+    error: unknown,
     reports: readonly Fields<PresenceReport>[],
     users: readonly Uint8Array[],
   ): void {
-    if (reason !== 'PROTOCOL_UNSUPPORTED') {
+    if (!(error instanceof ParleyError) || error.reason !== 'PROTOCOL_UNSUPPORTED') {
       this.#local.onReported(reports, false);
       this.#watched.scheduleQuery(users, 0);
       return;

@@ -8,6 +8,7 @@ import { encodeId } from '../../../core/ids.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { PresenceState } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { VisiblePresence } from '../../methods/contract.ts';
+import { HEARTBEAT_MS } from './local-users.ts';
 
 /** A user's presence before visibility rules are applied. */
 export interface UserPresence extends VisiblePresence {
@@ -27,6 +28,8 @@ interface WatchedUser {
   newcomers: Set<Watcher>;
   /** The time at which to query the leader of the user's shard. Infinity if no further query is needed. */
   askMs: number;
+  /** A new leader may lack the user's report until this time. 0 once a later query has been sent. */
+  settleMs: number;
   /** True once a leader has responded. */
   isKnown: boolean;
   /** Whether the user is online, according to the leader. */
@@ -85,13 +88,16 @@ export class WatchedUsers {
   }
 
   /**
-   * Called when these shards have new leaders or their store has lost its state. The displayed presence is kept until
-   * the users' gateways have had time to report again.
+   * Called when these shards have new leaders or their store has lost its state. The leader is queried at once, so that
+   * it reports changes. A user whom it does not know counts as offline only after gateways have had time to report again.
    */
   onLeaderChange(isMoved: (shard: number) => boolean): void {
     const laterMs = this.#clock.monotonicMs() + RETOLD_MS;
-    for (const watched of this.#users.values())
-      if (isMoved(this.#getShard(watched.user))) watched.askMs = watched.isKnown ? laterMs : 0;
+    for (const watched of this.#users.values()) {
+      if (!isMoved(this.#getShard(watched.user))) continue;
+      watched.askMs = 0;
+      if (watched.isKnown) watched.settleMs = laterMs;
+    }
   }
 
   forEach(visit: (user: Uint8Array, shard: number, isDue: boolean) => void): void {
@@ -101,10 +107,12 @@ export class WatchedUsers {
   }
 
   scheduleQuery(users: readonly Uint8Array[], afterMs: number): void {
-    const dueMs = this.#clock.monotonicMs() + afterMs;
+    const nowMs = this.#clock.monotonicMs();
     for (const user of users) {
       const watched = this.#users.get(hex(user));
-      if (watched !== undefined) watched.askMs = dueMs;
+      if (watched === undefined) continue;
+      if (watched.settleMs <= nowMs) watched.settleMs = 0;
+      watched.askMs = Math.min(nowMs + afterMs, watched.settleMs || Infinity);
     }
   }
 
@@ -117,7 +125,8 @@ export class WatchedUsers {
     state: Pick<Plain<PresenceState>, 'status' | 'timeMs'> | undefined,
   ): boolean {
     const watched = this.#users.get(hex(user));
-    if (watched === undefined) return false;
+    if (watched === undefined || (watched.settleMs > 0 && this.#mayBeUnreported(state)))
+      return false;
     const { shown } = watched;
     const wasThere = shown !== undefined && THERE.has(shown.status);
     const friendsOnly = state?.status.startsWith(FRIENDS) === true;
@@ -161,6 +170,12 @@ export class WatchedUsers {
     const pending = this.#pending;
     this.#pending = new Map();
     for (const [watcher, users] of pending) watcher.onPresence([...users.values()]);
+  }
+
+  /** A store that leads a shard again also returns the users who expired while another store received their reports. */
+  #mayBeUnreported(state: Pick<Plain<PresenceState>, 'status' | 'timeMs'> | undefined): boolean {
+    if (state === undefined) return true;
+    return state.status === 'offline' && state.timeMs < this.#clock.nowMs() - HEARTBEAT_MS;
   }
 
   #update(
@@ -213,6 +228,7 @@ export class WatchedUsers {
         watchers: new Set(),
         newcomers: new Set(),
         askMs: 0,
+        settleMs: 0,
         isKnown: false,
         isThere: false,
         shown: undefined,

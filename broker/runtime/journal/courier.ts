@@ -57,6 +57,7 @@ interface CourierOptions {
   ) => void;
   /** Writes the cursors to the shard's log, if other replicas need them. */
   readonly publish: () => void;
+  readonly onDelivered?: (conversation: Uint8Array) => void;
 }
 
 export class Courier implements SimpleResponder {
@@ -176,9 +177,15 @@ export class Courier implements SimpleResponder {
     }
   }
 
-  /** Whether there may be an undelivered change for this user. */
-  hasPending(user: Uint8Array): boolean {
-    return !this.#isComplete || this.#findNewest(user) !== undefined;
+  /** Whether there may be an undelivered change for this user, in the given conversation or in any. */
+  hasPending(user: Uint8Array, conversation?: Uint8Array): boolean {
+    return !this.#isComplete || this.#findNewest(user, conversation) !== undefined;
+  }
+
+  hasDeliveredThrough(index: number): boolean {
+    for (const { deliveries } of this.#routes.values())
+      if ((deliveries[0]?.change.index ?? Infinity) <= index) return false;
+    return this.#isComplete;
   }
 
   /**
@@ -243,6 +250,7 @@ export class Courier implements SimpleResponder {
     while (route.deliveries[done]?.isDone === true) done++;
     this.#drop(route, done);
     settle(delivery, true);
+    this.#options.onDelivered?.(delivery.change.conversation);
     this.schedulePublish();
     this.#send(route);
   }
@@ -280,10 +288,13 @@ export class Courier implements SimpleResponder {
     return route;
   }
 
-  #findNewest(user: Uint8Array): Delivery | undefined {
+  #findNewest(user: Uint8Array, conversation?: Uint8Array): Delivery | undefined {
     const route = this.#routes.get(this.#options.getShard(user));
     return route?.deliveries.findLast(
-      ({ change, isDone }) => !isDone && sameBytes(change.user, user),
+      ({ change, isDone }) =>
+        !isDone &&
+        sameBytes(change.user, user) &&
+        (conversation === undefined || sameBytes(change.conversation, conversation)),
     );
   }
 

@@ -52,10 +52,11 @@ export class DeliveryBarrier {
 
   /** Like `wait`, but does not wait for the `skipped` shards, and returns them along with the shards that timed out. */
   async waitForAvailable(user: Uint8Array, skipped: readonly number[]): Promise<number[]> {
+    const skippedSet = new Set(skipped);
     // Fast path for the common single-node case: with only one replica and no pending deliveries, there is nothing to
     // wait for.
     const open = [...this.#options.shards.keys()].filter(
-      (shard) => !skipped.includes(shard) && !this.#isSettled(shard, user),
+      (shard) => !skippedSet.has(shard) && !this.#isSettled(shard, user),
     );
     const count = this.#options.shards.length;
     const unconfirmed = open.length === 0 ? [] : await this.#waitForShards(user, open);

@@ -92,6 +92,12 @@ export class GatewayLink implements Outlet, Responder {
   #isClosed = false;
   #isCatchUpScheduled = false;
   #queries = 0;
+  #takesNotices = false;
+  /** The shard count in each shard's latest `joinsConfirmed` record of this term. */
+  readonly #confirmedJoins = new Map<number, number>();
+  readonly #notifyPresence = (): void => {
+    if (!this.#isClosed) this.out.begin({ kind: RECORD.presenceChanged }, 0);
+  };
   /** Indexed by shard. */
   readonly #rounds: CommandRound[] = [];
   readonly #onRecord = (at: number, slab: Slab): void => this.#handleRecord(at, slab);
@@ -108,10 +114,17 @@ export class GatewayLink implements Outlet, Responder {
 
   /** Notifies the gateway whether the store leads a shard, both initially and whenever leadership changes. */
   notifyLeadership(shard: number): void {
+    this.#confirmedJoins.delete(shard);
     const position = this.#options.getLeaderTerm(shard);
     const flags = position > 0 ? LEADS_FLAG.now : 0;
-    const extra = LEADS_FEATURE.resume | LEADS_FEATURE.scopes;
+    const extra = LEADS_FEATURE.resume | LEADS_FEATURE.scopes | LEADS_FEATURE.presenceNotices;
     this.out.begin({ kind: RECORD.leads, shard, flags, position, extra }, 0);
+  }
+
+  confirmJoins(shard: number, shardCount: number): void {
+    if (!this.#takesNotices || this.#confirmedJoins.get(shard) === shardCount) return;
+    this.#confirmedJoins.set(shard, shardCount);
+    this.out.begin({ kind: RECORD.joinsConfirmed, shard, extra: shardCount }, 0);
   }
 
   notifyEngineUnavailable(shard: number): void {
@@ -215,6 +228,7 @@ export class GatewayLink implements Outlet, Responder {
         if (flagsAt(slab, at) === ROUTES_FLAG.deferral)
           this.out.setDeferral(countAt(slab, at) === 1 ? this.#options.timers : undefined);
         if ((extraAt(slab, at) & ROUTES_FEATURE.relays) !== 0) this.takesRelays = true;
+        this.#takesNotices ||= (extraAt(slab, at) & ROUTES_FEATURE.notices) !== 0;
         if (flagsAt(slab, at) === ROUTES_FLAG.scoped) {
           this.takesMemberships = true;
           this.hasScopedRoutes ||= payloadAt(slab, at).length > 0;
@@ -309,6 +323,7 @@ export class GatewayLink implements Outlet, Responder {
         caller: payload.subarray(0, 16),
         device: payload.subarray(16, QUERY_HEADER_BYTES),
         request: payload.subarray(QUERY_HEADER_BYTES),
+        notifyPresence: this.#takesNotices ? this.#notifyPresence : undefined,
       },
       this.#createReply(request, method),
     );

@@ -5,6 +5,7 @@ import { prependNodeIds } from '../../../core/node-ids.ts';
 import type { Logger } from '../../../core/observe.ts';
 import { RELAY_QUERY } from '../../../core/query.ts';
 import { RECORD, type RecordHeader } from '../../../core/record.ts';
+import { FEATURE_LEVEL } from '../../conversation/features.ts';
 import type { Planner } from '../../fanout/planner.ts';
 import { Replay } from '../../fanout/replay.ts';
 import { Routes } from '../../fanout/routes.ts';
@@ -197,6 +198,8 @@ export class Gateways {
 
   /** Reports the index up to which everything has been sent, along with any gaps. */
   reportProgress(): void {
+    this.#store?.queries.expire?.();
+    if (this.#isQuiet) this.#confirmJoins();
     const { size } = this.links;
     const isThrottled =
       size > PROGRESS_LINKS_MAX && [...this.links].some((link) => link.hasScopedRoutes);
@@ -221,6 +224,18 @@ export class Gateways {
         else if (unit.shard.isHalted && (unit.shard.fault !== undefined || unit.log.isAlone))
           link.notifyStopped(shard);
       }
+    }
+  }
+
+  /** Holds commits in the shards that this store leads, and reports those that directory reads need not wait for. */
+  #confirmJoins(): void {
+    const { shards } = this.#options.map;
+    for (const number of this.#listLedShards()) {
+      const unit = this.#store?.units[number];
+      if (unit?.shard.isServing !== true || unit.modulus !== shards) continue;
+      if (unit.machine.settings.featureLevel < FEATURE_LEVEL.heldCommits) continue;
+      if (!unit.heldCommits.confirm(unit.shard.applied, shards)) continue;
+      for (const link of this.links) link.confirmJoins(number, shards);
     }
   }
 

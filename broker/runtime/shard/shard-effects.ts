@@ -28,6 +28,7 @@ import type { Erasures } from '../flush/erasures.ts';
 import type { HeldRows } from '../flush/held-rows.ts';
 import { COURIER, type Courier } from '../journal/courier.ts';
 import type { Heads } from '../journal/heads.ts';
+import type { HeldCommits } from '../journal/held-commits.ts';
 import type { JournalBuilder } from '../journal/journal-builder.ts';
 import type { GroupCounts } from '../links/group-counts.ts';
 import type { BlockCache } from '../rows/block-cache.ts';
@@ -53,6 +54,7 @@ interface ShardEffectsOptions {
   /** Rows trimmed since the last flush. */
   readonly trimmed: TrimmedRows[];
   readonly courier: Courier;
+  readonly heldCommits: HeldCommits;
   readonly hotTail: HotTail;
   readonly cache: BlockCache;
   readonly planner: Planner;
@@ -101,8 +103,15 @@ export class ShardEffects {
   }
 
   /** `due` holds the pending response for this entry, if the entry was proposed locally. */
-  applyConversation(index: number, applied: ApplyResult, due: PendingResponses | undefined): void {
-    const { machine, journal, planner, history } = this.#options;
+  applyConversation(
+    index: number,
+    command: Uint8Array,
+    applied: ApplyResult,
+    due: PendingResponses | undefined,
+  ): void {
+    const { machine, journal, planner, history, heldCommits } = this.#options;
+    if (due?.answerer !== undefined && due.request !== 0)
+      due.answerer = heldCommits.wrap(due.answerer, command, applied);
     this.#origin.index = index;
     journal.recordEntry(index);
     const { row, registers, thread } = applied;
@@ -137,7 +146,7 @@ export class ShardEffects {
 
   /**
    * Before the row is delivered, new members are sent the conversation's full state and the sender is sent a commit
-   * acknowledgment.
+   * acknowledgment, unless that is held (held-commits.ts).
    */
   #deliver(
     applied: ApplyResult,

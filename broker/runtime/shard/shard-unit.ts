@@ -25,6 +25,7 @@ import type { FlushableShard } from '../flush/flusher.ts';
 import type { SplitMeta } from '../flush/shard-meta.ts';
 import { COURIER, Courier } from '../journal/courier.ts';
 import { Heads } from '../journal/heads.ts';
+import { HeldCommits } from '../journal/held-commits.ts';
 import { JournalBuilder, type JournalCut } from '../journal/journal-builder.ts';
 import { filterChanged, type UnflushedChanges } from '../journal/journal-changes.ts';
 import { decodeJournal } from '../journal/journal.ts';
@@ -110,6 +111,7 @@ export class ShardUnit implements FlushableShard {
   split: SplitMeta | undefined;
   readonly #trimmed: TrimmedRows[] = [];
   readonly courier: Courier;
+  readonly heldCommits: HeldCommits;
   readonly effects: ShardEffects;
   readonly log: EngineShardLog;
   readonly #journal = new JournalBuilder();
@@ -141,7 +143,9 @@ export class ShardUnit implements FlushableShard {
       timers: store.timers,
       submit: store.submit,
       publish: () => this.#publishCursors(),
+      onDelivered: (conversation) => this.heldCommits.onDelivered(conversation),
     });
+    this.heldCommits = new HeldCommits({ courier: this.courier, timers: store.timers });
     this.effects = new ShardEffects({
       ...store,
       shard: number,
@@ -156,6 +160,7 @@ export class ShardUnit implements FlushableShard {
       channels: this.channels,
       trimmed: this.#trimmed,
       courier: this.courier,
+      heldCommits: this.heldCommits,
     });
     const needs = new CommandLoader({ ...store, machine, accounts, overlays: this.overlays });
     const owner = new Owner(number, store.map);

@@ -433,7 +433,7 @@ export class Shard implements ShardLogEvents {
     }
     const applied = machine.apply(index, detachRows(payload), releaseMs);
     this.#published = index;
-    effects.applyConversation(index, applied, this.#commands.takeResponse(index, term));
+    effects.applyConversation(index, payload, applied, this.#commands.takeResponse(index, term));
     if (kind === COMMAND_KIND.shardSettings) effects.applySettings();
   }
 

@@ -37,10 +37,10 @@ import type {
   GatewayContext,
 } from '../../../api/methods/contract.ts';
 import type { Effect, RowEvent, RowVerdict } from './contract.ts';
-import { getUsablePosition } from '../../../api/sync/sync-token.ts';
+import { getUsablePosition, type SyncPosition } from '../../../api/sync/sync-token.ts';
 import { TypingTracker } from './typing.ts';
 
-type Phase = 'new' | 'verifying' | 'live' | 'closed';
+type Phase = 'new' | 'verifying' | 'routing' | 'live' | 'closed';
 type Hello = NonNullable<ClientFrame['hello']>;
 
 /**
@@ -303,7 +303,7 @@ export class ClientProtocol {
   }
 
   tick(nowMs: number): void {
-    if (this.#phase === 'closed') return;
+    if (this.#phase === 'closed' || this.#phase === 'routing') return;
     if (this.#deadlines.isExpired(nowMs)) this.#extendIfInGrace(nowMs);
     for (const event of this.#deadlines.takeDue(nowMs)) {
       if (event.is === 'close') return this.close(event.reason);
@@ -363,11 +363,34 @@ export class ClientProtocol {
       return this.#rejectHello(id, toParleyError(error));
     }
     this.#wantsHints = hello.features.includes('hints');
-    const partialSync = hello.features.includes('partialSync');
-    const { progress } = this.#admit(outcome, partialSync, nowMs);
+    this.#admit(outcome, hello.features.includes('partialSync'), nowMs);
     const since = getUsablePosition(hello.resume?.syncToken ?? '', outcome.user, this.#context);
+    if (since !== undefined || this.#context.canScopeRoute?.(outcome.user) !== true) {
+      this.#emit({ is: 'admit', caller: outcome });
+      return this.#sendReady(id, hello, { since, cursors }, nowMs);
+    }
+    // The client may never list its conversations, and still expects every row that follows `ready`.
+    this.#phase = 'routing';
+    this.#emit({
+      is: 'admit',
+      caller: outcome,
+      onRouted: (_, routedMs) => {
+        if (this.#phase === 'routing') this.#sendReady(id, hello, { since, cursors }, routedMs);
+      },
+    });
+  }
+
+  #sendReady(
+    id: number,
+    hello: Hello,
+    { since, cursors }: { since: SyncPosition | undefined; cursors: readonly ResumeCursor[] },
+    nowMs: number,
+  ): void {
+    const { caller, progress } = this.#parts();
+    const partialSync = hello.features.includes('partialSync');
+    this.#phase = 'live';
     this.push(
-      readyFrame(id, this.#context, outcome, {
+      readyFrame(id, this.#context, caller, {
         connectionId: this.connectionId,
         resumed: since !== undefined,
         ...(partialSync ? { partialSync } : {}),
@@ -391,8 +414,7 @@ export class ClientProtocol {
     this.close(isFault ? 'MALFORMED' : error.reason);
   }
 
-  #admit(caller: Caller, isPartialSync: boolean, nowMs: number): AdmittedState {
-    this.#phase = 'live';
+  #admit(caller: Caller, isPartialSync: boolean, nowMs: number): void {
     this.#deadlines.onAdmitted(caller.expiresAtMs - this.#context.wallMs(), nowMs);
     const emit = (effect: Effect): void => this.#emit(effect);
     const progress = new SyncProgress({
@@ -413,8 +435,6 @@ export class ClientProtocol {
       onListed: (position) => progress.onListed(position),
     });
     this.#admitted = { caller, requests, progress };
-    this.#emit({ is: 'admit', caller });
-    return this.#admitted;
   }
 
   #replay(frame: ClientFrame, nowMs: number): void {

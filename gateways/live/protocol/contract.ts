@@ -28,7 +28,12 @@ export type Effect =
     }
   | { readonly is: 'verify'; readonly token: string; readonly done: Done<Caller> }
   /** Authenticates the connection as this caller and closes the device's older connection. */
-  | { readonly is: 'admit'; readonly caller: Caller }
+  | {
+      readonly is: 'admit';
+      readonly caller: Caller;
+      /** If set, the gateway scopes the user's route, and calls this once pushes reach the connection. */
+      readonly onRouted?: Done<undefined>;
+    }
   | {
       readonly is: 'run';
       readonly routine: Routine<unknown>;
