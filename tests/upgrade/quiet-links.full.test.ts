@@ -31,7 +31,9 @@ describe(`quiet Links beside nodes of ${LATEST_RELEASE.name}`, () => {
   it('lose nothing while distant nodes of both versions restart', async function () {
     this.timeout(1_200_000);
     const released = await extractRelease(LATEST_RELEASE.commit);
-    await cluster.start(released, { PARLEY_SCOPED_ROUTES_NODES_MIN: '2' }, [1, 2, 3, 4, 5]);
+    // Five nodes on one machine stall each other for longer than the default election timeout.
+    const settings = { PARLEY_SCOPED_ROUTES_NODES_MIN: '2', PARLEY_ELECTION_TIMEOUT_MS: '1000' };
+    await cluster.start(released, settings, [1, 2, 3, 4, 5]);
     load = await startLoad({
       server: cluster,
       random: createRandom(deriveSeed(23)),
