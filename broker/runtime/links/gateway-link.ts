@@ -44,6 +44,8 @@ import { CommandRound } from './command-round.ts';
 
 /** The maximum number of concurrent queries per Link. Additional queries are rejected. */
 const QUERIES_PER_LINK_MAX = 4096;
+/** Raises that limit on a store that leads thousands of shards, because several services each query all shards at once. */
+const QUERIES_PER_SHARD_MAX = 4;
 /**
  * Queries are rejected while more than this many bytes are in flight, because pages are large and a Link closes if its
  * queue overflows.
@@ -309,7 +311,10 @@ export class GatewayLink implements Outlet, Responder {
 
   #handleQuery(at: number, slab: Slab): void {
     const request = requestAt(slab, at);
-    if (this.#queries >= QUERIES_PER_LINK_MAX) {
+    if (
+      this.#queries >=
+      Math.max(QUERIES_PER_LINK_MAX, QUERIES_PER_SHARD_MAX * this.#options.listLedShards().length)
+    ) {
       this.#rejectQuery(request);
       return;
     }
