@@ -145,6 +145,17 @@ describe('a node without data', () => {
         assert.doesNotThrow(() => assertSameBootstrap(dataDir, cluster, hasLogUrl));
     });
 
+    it('keeps the founder’s size of the first shard, however many brokers are listed later', () => {
+      for (const [brokers, expected] of [
+        [5, undefined],
+        [6, true],
+      ] as const) {
+        rmSync(join(dataDir, 'cluster.json'), { force: true });
+        openCluster({ ...made, dataDir, isNew: true, brokers });
+        assert.equal(openCluster({ ...made, dataDir, brokers: 9 }).hasSmallFirstShard, expected);
+      }
+    });
+
     it('does not need the setting after a recovery, even if the cluster never served users', async () => {
       const cluster = await follow(true, true);
       await startNewEpoch({ dataDir, cluster, wrap }, async (begins) => begins());

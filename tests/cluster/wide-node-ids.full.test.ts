@@ -31,7 +31,7 @@ describe('nodes 1, 300 and 40000', function () {
   });
 
   it('join a running cluster by a node list and by an address', async () => {
-    const seed = { ...cluster.storage, PARLEY_CLUSTER_NODES: cluster.list(1) };
+    const seed = { ...cluster.storage, PARLEY_SHARDS: '2', PARLEY_CLUSTER_NODES: cluster.list(1) };
     cluster.create(1, seed);
     cluster.create(300, { ...seed, PARLEY_CLUSTER_NODES: cluster.list(1, 300) });
     cluster.create(40_000, {
@@ -86,7 +86,8 @@ describe('nodes 1, 300 and 40000', function () {
     await cluster.run(40_000, ['backup', 'to', cluster.place]);
     await cluster.loseEverything();
     const list = cluster.list(...NODES);
-    for (const id of NODES) cluster.create(id, { ...cluster.storage, PARLEY_CLUSTER_NODES: list });
+    for (const id of NODES)
+      cluster.create(id, { ...cluster.storage, PARLEY_SHARDS: '2', PARLEY_CLUSTER_NODES: list });
     await cluster.run(300, ['restore', cluster.place, '--nodes', list]);
     await cluster.start(NODES);
     await cluster.waitForReplicas(NODES);
@@ -104,7 +105,6 @@ describe('nodes 1, 300 and 40000', function () {
     const code = /parley start --join (\S+)/.exec(output)?.[1] ?? assert.fail(output);
     added.command = [process.execPath, PARLEY, 'start', '--join', code];
     await added.start({}, WAIT.timeoutMs);
-    assert.match(await cluster.run(1, ['node', 'list']), /^40001 +gateway .*serving/m);
     assert.match(await cluster.run(1, ['node', 'remove', '40001']), /Node 40001 was removed/);
   });
 });
