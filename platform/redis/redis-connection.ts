@@ -11,6 +11,7 @@ export interface RedisConnection {
   /** Runs a script whose keys all share one hash tag. Rejects if the deadline passes. */
   eval(script: string, options: { keys: string[]; arguments: string[] }): Promise<unknown>;
   evalSha(sha: string, options: { keys: string[]; arguments: string[] }): Promise<unknown>;
+  hmGet(key: string, fields: string[]): Promise<(string | null)[]>;
   /** Returns the same connection with another deadline, or with none for 0. */
   withCommandOptions(options: { timeout: number }): RedisConnection;
   destroy(): void;

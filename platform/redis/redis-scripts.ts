@@ -36,13 +36,27 @@ export class RedisScripts {
   }
 
   /** Returns a reply for each call. After a rejection, some of the calls may have run, or may still run. */
-  async run<Reply>(script: Script, calls: readonly Call[]): Promise<readonly Reply[]> {
-    const replies: unknown[] = [];
+  run<Reply>(script: Script, calls: readonly Call[]): Promise<readonly Reply[]> {
+    const replies = this.#runEach(calls, (connection, call) => runScript(connection, script, call));
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the script determines the reply's type
+    return replies as Promise<Reply[]>;
+  }
+
+  /** Reads fields of hashes without a script, which would cost Redis more CPU time. */
+  readFields(calls: readonly Call[]): Promise<readonly (string | null)[][]> {
+    return this.#runEach(calls, (connection, [key, ...fields]) => connection.hmGet(key, fields));
+  }
+
+  async #runEach<Reply>(
+    calls: readonly Call[],
+    send: (connection: RedisConnection, call: Call) => Promise<Reply>,
+  ): Promise<Reply[]> {
+    const replies: Reply[] = [];
     for (const chunk of splitIntoChunks(calls, CALLS_AT_ONCE)) {
       const opening = this.#getConnection();
       try {
         const connection = await opening;
-        const running = chunk.map((call) => runScript(connection, script, call));
+        const running = chunk.map((call) => send(connection, call));
         replies.push(...(await withDeadline(Promise.all(running))));
       } catch (thrown) {
         this.#close(opening);
@@ -52,8 +66,7 @@ export class RedisScripts {
         throw new ParleyError('BACKEND_UNAVAILABLE', message);
       }
     }
-    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the script determines the reply's type
-    return replies as Reply[];
+    return replies;
   }
 
   stop(): void {

@@ -45,8 +45,6 @@ export const MARK_STALE: Script = defineScript(`redis.call('HDEL', KEYS[1], 'his
 export const LOAD_USER: Script = defineScript(`${READ_HISTORY}
 return { isCurrent and redis.call('HGET', KEYS[1], 'counted') or '', redis.call('HGETALL', KEYS[1]) }`);
 
-export const LOAD: Script = defineScript(`return redis.call('HMGET', KEYS[1], unpack(ARGV))`);
-
 /**
  * Takes a deadline in seconds, then a conversation, counts and `notified` for each state. A write that arrives after its
  * deadline may recreate a state that was deleted since, so it forces a recount. Lua would round large numbers when it

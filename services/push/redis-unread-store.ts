@@ -57,8 +57,7 @@ export class RedisUnreadStore implements UnreadStore {
 
   async load(members: readonly Member[]): Promise<readonly UnreadState[]> {
     const groups = groupByUser(members);
-    const replies = await this.#redis.run<readonly (string | null)[]>(
-      lua.LOAD,
+    const replies = await this.#redis.readFields(
       groups.map(([user, own]) => [this.#toKey(user), ...own.map((one) => one.conversation)]),
     );
     return groups.flatMap(([, own], i) =>
