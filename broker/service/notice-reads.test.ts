@@ -67,6 +67,7 @@ describe('notice reads for inactive users', () => {
     await node.time.settle();
     const after = await notice(node, 1);
     assert.deepEqual([after?.members, after?.whole], [[], true]);
+    assert.deepEqual([before?.left.length, after?.left.length], [0, 2]);
   });
 
   it('return messages deleted in the meantime, even behind many newer rows', async () => {

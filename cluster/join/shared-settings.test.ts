@@ -8,6 +8,7 @@ describe('the settings of a joining node', () => {
     const env = {
       PARLEY_POSTGRES_URL: 'postgres://parley:pw@db1/parley',
       PARLEY_POSTGRES_STANDBY_URL: 'postgres://parley:pw@db2,db3/parley',
+      PARLEY_PUSH_REDIS_URL: 'rediss://parley:pw@redis1,rediss://parley:pw@redis2',
     };
     const { config } = loadConfig({ flags: [], env, workingDir: '/srv', readText: () => '' });
     const node = { node: 2, region: '', zone: '', host: '', members: [] };

@@ -33,6 +33,8 @@ const OWN: ReadonlySet<Name> = new Set<Name>([
   'nodeAddress',
   'nodeDialAddresses',
 ]);
+/** A dedicated broker does not need these passwords. */
+const DATABASES: readonly Name[] = ['postgresUrl', 'postgresStandbyUrl', 'pushRedisUrl'];
 const ALL_ADDRESSES = ['0.0.0.0', '::'];
 
 /** Returns the settings keyed by environment variable name. */
@@ -50,7 +52,7 @@ export function buildNodeSettings(
   const shared = [...getNonDefaultSettings(config)].filter(
     ([name, text]) =>
       !OWN.has(name) &&
-      (servesUsers || (name !== 'postgresUrl' && name !== 'postgresStandbyUrl')) &&
+      (servesUsers || !DATABASES.includes(name)) &&
       ((name !== 'host' && name !== 'grpcHost') || ALL_ADDRESSES.includes(text)),
   );
   const all: readonly (readonly [Name, string])[] = [

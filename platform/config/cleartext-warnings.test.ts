@@ -13,6 +13,13 @@ describe('cleartext connection warnings', () => {
     ]);
   });
 
+  it('warns about a remote Redis that receives unread counts without TLS', async () => {
+    const pushRedisUrl = new Secret('redis://localhost,redis://:hunter2@a:6379,rediss://b');
+    assert.deepEqual(await getCleartextWarnings(defaultConfig({ pushRedisUrl })), [
+      'PARLEY_PUSH_REDIS_URL connects in cleartext to a:6379: use rediss:// to connect with TLS',
+    ]);
+  });
+
   it('include the setting, the host and the fix, but never the password', async () => {
     const expected = {
       'kafka://localhost?ca=/ca.pem': /^ca= in SETTING has no effect.*kafkas:/,
