@@ -32,7 +32,8 @@ export async function findRetractions(
     for (const target of person.targets.filter(supportsSilentPush)) {
       const { device } = target;
       // A device displays only the newest notification of a conversation.
-      const newest = shown[device]?.at(-1) ?? 0;
+      const newest = shown[device]?.at(-1);
+      if (newest === undefined) continue;
       const isDeleted = update.deleted.includes(newest);
       const sequence =
         isDeleted || isRead(newest)
