@@ -146,8 +146,11 @@ class TlsTransport implements DirectTransport {
       isConnecting: () => socket.connecting,
       isReading: () => this.#onFrame !== undefined,
       ping: (value) => {
+        // Both frames share one write.
+        socket.cork();
         this.#nats?.announcePosition();
         this.write(encodeControl(PING, value));
+        socket.uncork();
       },
       onTimeout: () => {
         const error = new ParleyError('PING_TIMEOUT', 'the other node is not responding');

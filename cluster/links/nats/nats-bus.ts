@@ -163,7 +163,7 @@ export class NatsBus implements Bus {
 
   #dispatch({ subject, data }: Msg): void {
     try {
-      const message = Buffer.from(data.buffer, data.byteOffset, data.length);
+      const message = Buffer.isBuffer(data) ? data : Buffer.from(data);
       this.transports.get(readToken(message))?.onMessage(subject, message);
     } catch (error) {
       // The client would swallow the exception, but a failed invariant must stop the thread, as it does on a direct Link.
