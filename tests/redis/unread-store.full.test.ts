@@ -138,6 +138,10 @@ describe('unread counts in a Redis Cluster', () => {
   let survivor: RedisUnderTest;
   let victim: RedisUnderTest;
 
+  const setNodeTimeout = (ms: string): void => {
+    for (const server of cluster.servers)
+      cluster.run(server, 'CONFIG', 'SET', 'cluster-node-timeout', ms);
+  };
   const listKeys = (server: RedisUnderTest): string => cluster.run(server, 'KEYS', '*');
   /** Returns a counted state on the victim, and one on another primary. */
   async function createStates(): Promise<[UnreadState, UnreadState]> {
@@ -203,10 +207,6 @@ describe('unread counts in a Redis Cluster', () => {
   it('rejects a write to a hung primary, and has no badge after that write arrives late', async () => {
     const [state, other] = await createStates();
     // The cluster must stay up, so that the primary accepts the delayed write.
-    const setNodeTimeout = (ms: string): void => {
-      for (const server of cluster.servers)
-        cluster.run(server, 'CONFIG', 'SET', 'cluster-node-timeout', ms);
-    };
     setNodeTimeout('60000');
     victim.pause();
     const late = { ...state, unread: 5 };
@@ -216,10 +216,10 @@ describe('unread counts in a Redis Cluster', () => {
     );
     assert.deepEqual(await store.load([state]), [late]);
     assert.deepEqual(await readBadges(store, [state, other]), [undefined, 1]);
-    setNodeTimeout('3000');
   });
 
   it('has no badge for the users of a killed primary, whose replica missed a write', async () => {
+    setNodeTimeout('3000');
     const replica = await cluster.addReplica(victim);
     await cluster.waitUntilHealthy();
     const [state, other] = await createStates();
