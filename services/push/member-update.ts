@@ -21,6 +21,8 @@ export interface MemberUpdate extends Member {
   member: Plain<NoticeMember> | undefined;
   /** Set if the count may still wait for a read marker. */
   countWait: Wait | undefined;
+  /** The journal position of the change, unless the update comes from a claimed row. */
+  since?: number;
   readonly messages: PendingMessage[];
   /** The sequence numbers of deleted and expired messages. */
   deleted: readonly number[];

@@ -43,7 +43,10 @@ const GIVEN_UP_MS = 24 * 3600 * 1000;
 /** How long outcomes wait for the responses that are still outstanding. */
 const GATHER_MS = 200;
 /** A notification then moves to its own row, so that a slow push service does not enlarge the list. Well below the claim. */
-const LISTED_MS_MAX = 4_000;
+const LISTED_MS_MAX = 8_000;
+const LIST_CHECK_MS = 1_000;
+/** How long a request waits for the device's earlier requests. */
+const ORDER_MS_MAX = 3_000;
 const LISTED_MAX = 2_000;
 /** With more unrecorded outcomes than this, new notifications wait for the database. */
 const OUTCOMES_MAX = 10_000;
@@ -63,6 +66,10 @@ export class Outbox {
   readonly #inRows = new WeakSet<Delivery>();
   readonly #outcomes = new Map<Delivery, Settlement>();
   readonly #requests = new Map<Delivery, Promise<void>>();
+  /** The unanswered requests of each device. */
+  readonly #byDevice = new Map<string, Set<{ message: PushMessage; done: Promise<void> }>>();
+  /** Outcomes that wait for the list's row, or until they fill their own. */
+  #untraced: readonly Settlement[] = [];
   /** Defined while the store may hold a list. */
   #listId: string | undefined;
   #writes: Promise<unknown> = Promise.resolve();
@@ -73,7 +80,7 @@ export class Outbox {
     this.#options = options;
     const run = async (): Promise<number> => {
       await this.#serialize(() => this.#flush());
-      return this.#listed.size > 0 ? LISTED_MS_MAX : Infinity;
+      return this.#listed.size > 0 ? LIST_CHECK_MS : Infinity;
     };
     this.#job = new Job({ ...PUSH_JOB, timers, log, run });
   }
@@ -139,8 +146,22 @@ export class Outbox {
     });
   }
 
+  /** Concurrent requests can arrive in any order, which would leave an older badge or text on the device. */
   send(delivery: Delivery, target: PushTarget, message: PushMessage): void {
-    this.#requests.set(delivery, this.#deliver(delivery, target, message));
+    const own = this.#byDevice.get(target.device) ?? new Set();
+    const earlier = [...own].filter(
+      ({ message: { badge, collapseId } }) =>
+        badge !== message.badge || collapseId === message.collapseId,
+    );
+    const done = this.#waitFor(earlier.map((one) => one.done))
+      .then(() => this.#deliver(delivery, target, message))
+      .finally(() => {
+        own.delete(request);
+        if (own.size === 0) this.#byDevice.delete(target.device);
+      });
+    const request = { message, done };
+    this.#byDevice.set(target.device, own.add(request));
+    this.#requests.set(delivery, done);
     this.#scheduleFlush();
   }
 
@@ -151,10 +172,22 @@ export class Outbox {
     this.#scheduleFlush();
   }
 
+  async #waitFor(requests: readonly Promise<void>[]): Promise<void> {
+    if (requests.length === 0) return;
+    await new Promise<unknown>((done) => {
+      const late = this.#options.timers.after(ORDER_MS_MAX, () => done(undefined));
+      void Promise.all(requests)
+        .then(done)
+        .finally(() => late.cancel());
+    });
+  }
+
   /** Never rejects. */
   async #deliver(delivery: Delivery, target: PushTarget, message: PushMessage): Promise<void> {
     const { sender, clock, tables, log } = this.#options;
-    const answer = await sender.send(target, message);
+    const answer: PushResult = this.#job.isStopped
+      ? { is: 'later', text: 'the server is stopping' }
+      : await sender.send(target, message);
     if (answer.is === 'gone')
       await tables.forget(target).catch((cause: unknown) => {
         log.debug('cannot remove an invalid push registration', { cause: String(cause) });
@@ -197,7 +230,11 @@ export class Outbox {
   async #flush(): Promise<void> {
     const { tables, unread, hasTrace, usesRounds, clock } = this.#options;
     const outcomes = new Map(this.#outcomes);
-    const [settled, added, traced]: [Settlement[], Settlement[], Settlement[]] = [[], [], []];
+    const [settled, added, traced]: [Settlement[], Settlement[], Settlement[]] = [
+      [],
+      [],
+      [...this.#untraced],
+    ];
     for (const [delivery, outcome] of outcomes) {
       const hasFailed = outcome.state === 'waiting' || (outcome.tried && outcome.state !== 'taken');
       if (this.#hasRow(delivery)) settled.push(outcome);
@@ -213,10 +250,13 @@ export class Outbox {
     const remaining = open.flatMap(([one]) => (this.#hasRow(one) ? [] : one));
     // If the list is in PostgreSQL, the trace takes over its row.
     const ids = remaining.length === 0 ? [this.#listId] : [];
+    const untraced =
+      remaining.length === 0 ? [] : traced.splice(traced.length - (traced.length % TRACED_PER_ROW));
     for (const some of splitIntoChunks(traced, TRACED_PER_ROW))
       await tables.addTrace(ids.pop() ?? this.#createId(), some);
     if (this.#listId !== undefined && remaining.length < Math.max(1, this.#listed.size))
       await unread.saveInFlight(this.#listId, remaining);
+    this.#untraced = untraced;
     if (remaining.length === 0) this.#listId = undefined;
     for (const one of this.#listed.keys())
       if (outcomes.has(one) || this.#hasRow(one)) this.#listed.delete(one);

@@ -34,6 +34,8 @@ interface Reader {
   /** When the user was last active on a connected laptop. */
   laptopUsedMs?: number;
   hasLeft?: boolean;
+  /** The read marker in the thread of message 1, which the user then follows. */
+  threadRead?: number;
   /** The number of other connected members, who have no push device. */
   bystanders?: number;
   /** The content of messages that are not plain text, by sequence. */
@@ -55,6 +57,10 @@ class Fixture {
   held = [0];
   position = 0;
   epoch = 1;
+  /** How long the next requests take to reach the push service. */
+  delaysMs: number[] = [];
+  /** The number of queries for a single message that fail. */
+  failingQueries = 0;
   requestCount = 0;
   /** The number of notifications that the service has accepted since it recovered. */
   taken = 0;
@@ -172,7 +178,7 @@ class Fixture {
     this.requestCount++;
     this.#inFlight++;
     if (!this.isAway && this.#inFlight > this.taken + 1) this.isStorm = true;
-    await new Promise<void>((done) => this.time.after(ANSWER_MS, done));
+    await new Promise<void>((done) => this.time.after(this.delaysMs.shift() ?? ANSWER_MS, done));
     this.#inFlight--;
     if (this.isAway) return { is: 'later', isAway: true, text: '503' };
     this.taken++;
@@ -187,6 +193,7 @@ class Fixture {
       getShard: () => this.shard,
       listConversations: () => Promise.resolve([]),
       queryNotices: (_shard, questions) => {
+        if (questions[0]?.through && this.failingQueries-- > 0) return rejectUnexpected();
         const answer = questions.flatMap(({ conversation, after, through }) => {
           const reader = found.get(encodeUuid(conversation));
           return reader === undefined ? [] : [this.#buildNotice(reader, after, through)];
@@ -230,8 +237,18 @@ class Fixture {
         notify,
         historyFrom,
         hasRoute,
+        mayHaveReadThread: reader.threadRead !== undefined,
         ...counts,
       })),
+      threads:
+        reader.threadRead === undefined
+          ? []
+          : [
+              {
+                threadRoot: 1,
+                followers: [{ user: base64(user), readThrough: reader.threadRead }],
+              },
+            ],
       whole: reader.hasLeft === true,
     };
     const [read] = notices.fromJson({ notices: [notice] }).notices;
@@ -320,6 +337,30 @@ describe('the push notification worker', () => {
     await fixture.pass(1_000, fixture.readers, 0);
     await fixture.pass(1_000, fixture.readers);
     assert.equal(fixture.got.size, 1);
+  });
+
+  it('does not let a newer badge overtake a slow request', async () => {
+    const [fixture, reader] = await sendOne();
+    fixture.delaysMs = [1_500];
+    for (let i = 0; i < 2; i++) {
+      fixture.write(reader);
+      await fixture.pass(1_000, [reader]);
+    }
+    assert.deepEqual(fixture.list(reader), ['message 1 1', 'message 2 2', 'message 3 3']);
+  });
+
+  it('retracts a thread reply although the first checks of its thread fail', async () => {
+    const special = { 2: { text: { body: 'reply' }, threadRoot: 1 } };
+    const [fixture, reader] = await sendOne({ readThrough: 1, threadRead: 0, special });
+    fixture.write(reader);
+    await fixture.pass(1_000, [reader]);
+    [reader.threadRead, fixture.failingQueries] = [2, 2];
+    await fixture.pass(1_000, [reader], 0);
+    await fixture.wait(3);
+    assert.deepEqual(
+      fixture.got.get(reader.device)?.map(({ kind }) => kind),
+      ['message', 'read'],
+    );
   });
 
   it('sends the canary one notification per minute, regardless of the number of workers', async () => {

@@ -21,7 +21,20 @@ export async function findRetractions(
   updates: readonly MemberUpdate[],
 ): Promise<readonly Addressed[]> {
   const showing = updates.filter(({ shown }) => Object.keys(shown).length > 0);
-  const replies = await Promise.all(showing.map((update) => findReadReplies(notices, update)));
+  const replies = await Promise.all(
+    showing.map((update) =>
+      findReadReplies(notices, update).catch((): readonly number[] => {
+        // An unavailable shard must not delay other notifications, so a wait repeats the check.
+        const [{ since, found }, timeMs] = [update, clock.nowMs()];
+        if (since !== undefined)
+          update.waits = [
+            ...update.waits,
+            { sequence: found.notice.head, timeMs, since, dueMs: timeMs, devices: [] },
+          ];
+        return [];
+      }),
+    ),
+  );
   const [read, deleted]: [Addressed[], Addressed[]] = [[], []];
   for (const [i, update] of showing.entries()) {
     const { user, conversation, member, person, shown } = update;
@@ -91,10 +104,7 @@ async function findReadReplies(
   const selectRead = async (sequences: readonly number[]): Promise<readonly number[]> => {
     const unread = [...new Set(sequences)].filter((sequence) => sequence > member.readThrough);
     const checks = unread.map(async (sequence) => {
-      // An unavailable shard must not delay other notifications.
-      const found = await notices
-        .fetchMessage(toRawId(conversation), sequence, member.user)
-        .catch(() => undefined);
+      const found = await notices.fetchMessage(toRawId(conversation), sequence, member.user);
       const message = found?.notice.messages[0];
       return found &&
         message &&

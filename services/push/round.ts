@@ -72,7 +72,7 @@ export class Round {
       // The end of the first wait brings the member's state up to date.
       if (mayWait && !hasNews && all.some(({ devices }) => devices === undefined)) continue;
       const update = this.#addMember(key, found);
-      Object.assign(update, { waits: unreadWaits, countWait });
+      Object.assign(update, { waits: unreadWaits, countWait, since });
       if (!mayWait) update.messages.push(...fresh);
     }
     const stored = notice.whole ? await unread.listUsers?.(conversation) : undefined;
@@ -110,6 +110,7 @@ export class Round {
         countWait: undefined,
         waits: update.waits.filter((one) => one !== wait),
       });
+      update.since = Math.min(wait.since, update.since ?? Infinity);
       const message = findMessage(found, request);
       if (!Array.isArray(message)) update.messages.push({ found, message, wait });
       else
