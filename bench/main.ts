@@ -74,7 +74,7 @@ async function run(name: string, options: RunOptions): Promise<void> {
   const reports: Report[] = [];
   for (let i = 0; i < options.runs; i++) {
     process.stderr.write(`Running ${name} (${i + 1} of ${options.runs}) ...\n`);
-    const report = await runTurn(name, options);
+    const report = await runTurn(name, options, i);
     reports.push(report);
     // Print individual runs to stderr. The last line of stdout is reserved for the medians.
     if (options.runs > 1) process.stderr.write(`${JSON.stringify(report)}\n`);
@@ -90,10 +90,12 @@ async function run(name: string, options: RunOptions): Promise<void> {
   print(JSON.stringify({ scenario: name, ...terms, options: shown, ...report }));
 }
 
-async function runTurn(name: string, options: RunOptions): Promise<Report> {
-  const report = await runOnce(name, options);
-  if (options.against === undefined) return report;
+/** The checkouts take turns going first, so that the order favors neither. */
+async function runTurn(name: string, options: RunOptions, turn: number): Promise<Report> {
+  if (options.against === undefined) return runOnce(name, options);
+  const first = turn % 2 === 0 ? await runOnce(name, options) : undefined;
   const against = await withCheckout(options.against, () => runOnce(name, options));
+  const report = first ?? (await runOnce(name, options));
   return { ...report, against, ratios: computeRatios(report, against) };
 }
 
