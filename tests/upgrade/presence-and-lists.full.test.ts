@@ -3,6 +3,7 @@
 // @covers api/runtime/presence api/sync/directory broker/runtime/journal/held-commits
 /** A cluster in large-cluster mode in which gateways and stores of two versions serve each other. */
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { after, describe, it } from 'mocha';
 import { call } from '../../bench/accounts.ts';
 import { fetchMetric } from '../../bench/fleet.ts';
@@ -53,8 +54,10 @@ describe(`presence and lists beside nodes of ${LATEST_RELEASE.name}`, () => {
           ),
         );
       for (const { client } of watchers) {
-        const { commit } = await client.sendText(`direct:${userId}`, 'hello');
-        const { conversationId } = commit ?? assert.fail('the message was rejected');
+        const body = { message: { text: { body: 'hello' } } };
+        const send = { to: `direct:${userId}`, clientMessageId: randomUUID(), body };
+        const { commit, error } = await client.request({ send });
+        const { conversationId } = commit ?? assert.fail(JSON.stringify(error));
         const list = await client.call('Sync.ListConversations', {});
         assert.ok(JSON.stringify(list).includes(conversationId));
         await own.waitFor(
