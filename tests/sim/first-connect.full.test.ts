@@ -45,7 +45,7 @@ class Fixture {
       node: { ...swarm.node, settings, copySlab },
     });
     const { placement } = this.world.cluster;
-    const isFar = (node: number): boolean => placement[HOME]?.includes(node) === false;
+    const isFar = (node: number): boolean => placement[HOME]?.some((one) => one === node) === false;
     this.shard = placement.findIndex((place) => place.slice(0, 2).every(isFar));
     const gateways = this.world.gateways.filter(({ home }) => isFar(home.replica));
     this.ann = this.#createDevice(
