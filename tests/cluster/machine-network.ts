@@ -7,7 +7,7 @@ import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_pr
 import { once } from 'node:events';
 
 const BRIDGE = 'bridge';
-const OWN_HOST = 254;
+export const OWN_HOST = 254;
 /** An unused MAC address. Packets sent to it are silently dropped. */
 const NOWHERE = '02:00:00:00:00:00';
 

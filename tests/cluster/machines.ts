@@ -11,6 +11,7 @@ import { REAL_RANDOM } from '../../platform/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { buildInterposer, type Interposer } from '../system/power-cut.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
+import type { LargeClusterServers } from './large-cluster-servers.ts';
 import { getAddress, MachineNetwork } from './machine-network.ts';
 
 const HTTP_PORT = 8080;
@@ -56,18 +57,24 @@ export class Machines {
   }
 
   /** The accounts database is accessed through a socket in its directory, so it is reachable from every network. */
-  async start(ids: readonly number[], env: Readonly<Record<string, string>>): Promise<void> {
+  async start(
+    ids: readonly number[],
+    env: Readonly<Record<string, string>>,
+    servers?: LargeClusterServers,
+  ): Promise<void> {
     await this.network.start(ids);
     mkdirSync(join(this.#root, 'accounts'));
     const keyFile = join(this.#root, 'key');
-    openKeyFile(keyFile, { isDataDirectoryNew: true, random: REAL_RANDOM });
+    const { secret } = openKeyFile(keyFile, { isDataDirectoryNew: true, random: REAL_RANDOM });
     const all = {
       ...LOAD_SETTINGS,
       PARLEY_LOG_LEVEL: 'info',
       PARLEY_HOST: '0.0.0.0',
       PARLEY_HTTP_PORT: String(HTTP_PORT),
       PARLEY_KEY_FILE: keyFile,
-      PARLEY_POSTGRES_URL: formatPostgresUrl(await this.#postgres.start()),
+      ...((await servers?.start(secret, ids)) ?? {
+        PARLEY_POSTGRES_URL: formatPostgresUrl(await this.#postgres.start()),
+      }),
       PARLEY_CLUSTER_NODES: ids.map((id) => `${id}=${getAddress(id)}:${NODE_PORT}`).join(','),
       ...env,
     };

@@ -12,6 +12,7 @@ import { Command } from 'commander';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
 import { listNodeIds } from '../../core/testing/wide-node-ids.ts';
 import { injectFault, waitForCatchUp } from '../cluster/cluster-faults.ts';
+import { LargeClusterServers } from '../cluster/large-cluster-servers.ts';
 import { MachineFaults } from '../cluster/machine-faults.ts';
 import { hasEmptyNetwork, canCreateNetworks } from '../cluster/machine-network.ts';
 import { Machines } from '../cluster/machines.ts';
@@ -95,10 +96,11 @@ async function runClusterFaults(
 }
 
 async function runMachineFaults(
-  { nodes, faults: count, seed, logs, wide }: Options,
+  { nodes, faults: count, seed, logs, wide, large }: Options,
   signal?: AbortSignal,
 ): Promise<NemesisReport> {
   const machines = new Machines();
+  const servers = large === true ? new LargeClusterServers() : undefined;
   const random = createRandom(seed);
   const faults = new MachineFaults(machines, random);
   const fault = async (served: () => Promise<void>): Promise<void> =>
@@ -111,7 +113,11 @@ async function runMachineFaults(
   // A run that hangs and is killed must also leave its logs.
   const saving = setInterval(saveLogs, SAVE_LOGS_MS);
   try {
-    await machines.start(listNodeIds(nodes, wide), nodes === 3 ? NEMESIS_ENV : FIVE_NODES_ENV);
+    await machines.start(
+      listNodeIds(nodes, wide),
+      nodes === 3 ? NEMESIS_ENV : FIVE_NODES_ENV,
+      servers,
+    );
     print(`${nodes} nodes have started`);
     await waitForCatchUp(machines, (await machines.waitForPlacement()).flat().length);
     const options = { server: machines, faults: count, random, injectFault: fault, log: print };
@@ -126,6 +132,7 @@ async function runMachineFaults(
     throw error;
   } finally {
     await machines.remove();
+    await servers?.remove();
     clearInterval(saving);
     saveLogs();
   }
@@ -139,6 +146,7 @@ interface Options {
   readonly seed: number;
   readonly minutes?: number;
   readonly wide?: boolean;
+  readonly large?: boolean;
   readonly logs?: string;
   readonly gatewayThreads: number;
 }
@@ -175,8 +183,8 @@ async function runClusterNemesis(options: Options): Promise<void> {
     throw new TypeError(
       `--nodes ${nodes} needs root, ip and a C compiler: install them, or use --nodes 3`,
     );
-  if (!hasMachines && options.wide === true)
-    throw new TypeError('--wide needs root, ip and a C compiler: install them');
+  if (!hasMachines && (options.wide === true || options.large === true))
+    throw new TypeError('--wide and --large need root, ip and a C compiler: install them');
   if (!hasMachines)
     print('Skipped partitions and power cuts: they need root, ip and a C compiler.');
   const signal =
@@ -193,6 +201,7 @@ const program = new Command('nemesis')
   .option('--minutes <n>', 'stop injecting cluster faults after this time', Number)
   .option('--logs <directory>', 'save the log of each machine in this directory')
   .option('--wide', 'give the nodes of a cluster sparse 16-bit IDs')
+  .option('--large', 'turn on the modes of large clusters; needs nats-server and redis-server')
   .option('--gateway-threads <n>', 'gateway threads of each node', Number, 1)
   .option('--kills <n>', 'kills of real processes', Number, 50)
   .option('--cuts <n>', 'power cuts', Number, 20)

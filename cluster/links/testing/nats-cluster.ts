@@ -22,11 +22,11 @@ export class NatsCluster {
   }
 
   /** Only chooses the ports, so that the nodes can start first and create their key file. */
-  static async create(count = 3): Promise<NatsCluster> {
+  static async create(count = 3, host = '127.0.0.1'): Promise<NatsCluster> {
     const servers: NatsServerAddress[] = [];
     while (servers.length < count)
       servers.push({
-        host: '127.0.0.1',
+        host,
         port: await findFreePort(),
         routePort: await findFreePort(),
       });
