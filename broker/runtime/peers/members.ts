@@ -12,6 +12,7 @@ import type { ReplicaId } from '../../../core/ids.ts';
 import { LEADERS_FLAG } from '../../../core/record-flags.ts';
 import type { ConfigurationTarget, FollowerStatus } from '../../consensus/contract.ts';
 import type { Configuration } from '../../consensus/message.ts';
+import type { ClusterMap } from '../../placement/cluster-map.ts';
 import type { Placement } from '../../placement/replica-placement.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import { isSplitPending } from '../split/split-progress.ts';
@@ -39,6 +40,8 @@ export class Members {
   readonly audience: Audience;
   /** Undefined in a small cluster. */
   #near: NearPeers | undefined;
+  /** The map that this store had at the check before the last. */
+  #earlierMap: ClusterMap | undefined;
 
   constructor(options: StoreOptions, maps: MapReplica, send: (record: PlacementRecord) => void) {
     this.#options = options;
@@ -61,7 +64,7 @@ export class Members {
     this.#heard.record(record);
     if (flags !== LEADERS_FLAG.places) return false;
     // A restarted store announces its old version to all, and must not receive a map from each.
-    if (this.audience.needs(peer)) this.#maps.onPeerVersion(peer, version);
+    if (this.audience.needs(peer) && !this.#isMapInFlight) this.#maps.onPeerVersion(peer, version);
     return this.audience.recordReceived(peer, count === 1);
   }
 
@@ -84,6 +87,7 @@ export class Members {
     const [options, maps, heard] = [this.#options, this.#maps, this.#heard];
     maps.readStored();
     const { map, peers } = maps;
+    this.#earlierMap = this.#near?.map;
     if (map === undefined || !isQuiet(map, options.limits.scopedRoutesNodesMin))
       this.#near = undefined;
     else if (this.#near?.map !== map) this.#near = new NearPeers(map, options.replica);
@@ -167,6 +171,11 @@ export class Members {
     const wanted = [...new Set([...this.#getPlacement(shard), ...staying])];
     const target = computeNextStep(configuration, wanted);
     if (target !== undefined && canCommit(target.voters, followers)) log.reconfigure(target);
+  }
+
+  /** Whether a large cluster's map is so new that announcements may have crossed the coordinator's copies. */
+  get #isMapInFlight(): boolean {
+    return this.#earlierMap !== undefined && this.#earlierMap !== this.#maps.map;
   }
 
   get #version(): number {
