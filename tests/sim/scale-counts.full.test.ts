@@ -32,7 +32,7 @@ describe('the counts of a large cluster', () => {
       // In a larger cluster, fewer of a user's 20 conversations share a leader.
       assert.ok(connect.records <= (nodes <= 32 ? 170 : 230), 'records per first connect');
       assert.equal(connect.byKind['delivered'], undefined);
-      assert.ok((mapChange.byKind['clusterMap'] ?? Infinity) <= 10 * nodes, 'copies of the map');
+      assert.ok((mapChange.byKind['clusterMap'] ?? Infinity) <= 3 * nodes, 'copies of the map');
       assert.ok(offlineNotices > 0);
       assert.equal(drain?.resyncs, 0);
     });

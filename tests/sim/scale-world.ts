@@ -204,7 +204,9 @@ class ScaleWorld {
   async #changeMap(idle: Cost): Promise<Cost> {
     const { cluster } = this.#world;
     const map = cluster.map as ClusterMap;
-    const cost = await this.#measure(2, [() => this.#proposeMap(map)]);
+    const { id, address } = cluster.first.listing;
+    const change = { kind: 'update', id, address, region: '', zone: '' } as const;
+    const cost = await this.#measure(2, [() => void cluster.first.store?.changeClusterMap(change)]);
     if (!cluster.nodes.every(({ store }) => store?.clusterMap?.version === map.version + 1))
       throw new Error('the new map did not reach every store');
     return averageCost(cost, 1, idle, 2);
