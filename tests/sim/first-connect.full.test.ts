@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { REJECTIONS } from '../../broker/runtime/commands/rejections.ts';
-import { directConversationRaw, encodeUuid, getSlot } from '../../core/ids.ts';
+import { directConversationRaw, encodeUuid, getSlot, type ReplicaId } from '../../core/ids.ts';
 import type { Slab } from '../../core/record.ts';
 import { TEST_SEED } from '../../core/testing/test-seed.ts';
 import { createCaseSwarm, spreadLeaders } from './case-world.ts';
@@ -45,7 +45,8 @@ class Fixture {
       node: { ...swarm.node, settings, copySlab },
     });
     const { placement } = this.world.cluster;
-    const isFar = (node: number): boolean => placement[HOME]?.some((one) => one === node) === false;
+    const isFar = (node: ReplicaId): boolean =>
+      placement[HOME]?.some((one) => one === node) === false;
     this.shard = placement.findIndex((place) => place.slice(0, 2).every(isFar));
     const gateways = this.world.gateways.filter(({ home }) => isFar(home.replica));
     this.ann = this.#createDevice(
