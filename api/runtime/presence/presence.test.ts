@@ -220,6 +220,26 @@ describe('presence (R050, R053, R054, R055)', () => {
     );
   });
 
+  it('does not show an invisible user as online when a former leader returns', async () => {
+    const { cluster, near, far, bob } = createFixture();
+    far.watch(bob, [ANN]);
+    near.onUserConnect(ANN);
+    await cluster.time.advance(2_000);
+    cluster.leader = 1;
+    cluster.set(ANN, 'invisible', 2);
+    near.onStatusChange(ANN);
+    await cluster.time.advance(5_000);
+    assert.equal(bob.last, 'offline');
+    const receivedCount = bob.received.length;
+    // The watcher's gateway notices the new leader first.
+    near.stop();
+    cluster.leader = 0;
+    await cluster.time.advance(1_000);
+    near.start();
+    await cluster.time.advance(5_000);
+    assert.deepEqual(bob.received.slice(receivedCount), []);
+  });
+
   it('does not replace a watcher’s exact last-seen time with an older stored time', async () => {
     const { cluster, near, far, bob } = createFixture();
     far.watch(bob, [ANN]);

@@ -30,6 +30,8 @@ interface WatchedUser {
   askMs: number;
   /** A new leader may lack the user's report until this time. 0 once a later query has been sent. */
   settleMs: number;
+  /** The account version of the last state that was applied. */
+  version: number;
   /** True once a leader has responded. */
   isKnown: boolean;
   /** Whether the user is online, according to the leader. */
@@ -122,11 +124,15 @@ export class WatchedUsers {
    */
   applyState(
     user: Uint8Array,
-    state: Pick<Plain<PresenceState>, 'status' | 'timeMs'> | undefined,
+    state: Pick<Plain<PresenceState>, 'status' | 'timeMs' | 'version'> | undefined,
   ): boolean {
     const watched = this.#users.get(hex(user));
     if (watched === undefined || (watched.settleMs > 0 && this.#mayBeUnreported(state)))
       return false;
+    const version = state?.version ?? watched.version;
+    // A store that leads a shard again may still hold the status from before the user became invisible.
+    if (watched.settleMs > 0 && version < watched.version) return false;
+    watched.version = version;
     const { shown } = watched;
     const wasThere = shown !== undefined && THERE.has(shown.status);
     const friendsOnly = state?.status.startsWith(FRIENDS) === true;
@@ -229,6 +235,7 @@ export class WatchedUsers {
         newcomers: new Set(),
         askMs: 0,
         settleMs: 0,
+        version: 0,
         isKnown: false,
         isThere: false,
         shown: undefined,
