@@ -4,7 +4,13 @@
  * and restarts are all handled the same way.
  */
 import { isIP } from 'node:net';
-import { createClient, createCluster, ErrorReply, TimeoutError } from 'redis';
+import {
+  createClient,
+  createCluster,
+  ErrorReply,
+  RootNodesUnavailableError,
+  TimeoutError,
+} from 'redis';
 import { REAL_TIMERS } from '../system/real-time.ts';
 
 export interface RedisConnection {
@@ -118,8 +124,9 @@ async function connectWithTimeout<T extends Connectable>(
   connection: T,
   connectMs: number,
 ): Promise<T> {
-  // The pending call rejects with the same error.
-  connection.on('error', () => undefined);
+  // A cluster client reports why a node failed only in this event.
+  let cause: unknown;
+  connection.on('error', (error) => (cause ??= error));
   let isLate = false;
   // A server may accept the connection and never respond.
   const late = REAL_TIMERS.after(connectMs, () => {
@@ -132,6 +139,7 @@ async function connectWithTimeout<T extends Connectable>(
     return connection;
   } catch (error) {
     connection.destroy();
+    if (error instanceof RootNodesUnavailableError) error.cause = cause;
     throw isLate ? new TimeoutError() : error;
   } finally {
     late.cancel();

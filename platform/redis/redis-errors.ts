@@ -29,6 +29,11 @@ const listFixes = ({ setting, permissions }: RedisUse): readonly (readonly [RegE
     /^CLUSTERDOWN|^All the root nodes/,
     'run `redis-cli --cluster check`, and make every primary reachable from this node',
   ],
+  // The library fails in these ways if a slot has no primary, or is the first to move to a new one.
+  [
+    /^Cannot find node|\(reading '(master|replicas)'\)/,
+    `run \`redis-cli --cluster check\`, and list only current cluster nodes in ${setting}`,
+  ],
   [/^OOM/, 'raise maxmemory, or set an eviction policy'],
   [/^READONLY/, `point ${setting} at the primary or at a Sentinel`],
   [/^ERR (DB index|SELECT)/, `correct the database number in ${setting}`],
@@ -42,6 +47,10 @@ const listFixes = ({ setting, permissions }: RedisUse): readonly (readonly [RegE
 
 export function diagnoseRedisError(thrown: unknown, use: RedisUse = RATE_LIMITS): Diagnosis {
   const chain = causeChain(thrown);
+  if (chain[0]?.message.startsWith('All the root nodes') === true && chain.length > 1) {
+    const { cause, fix } = diagnoseRedisError(chain[1], use);
+    return { cause, fix: `for every primary that CLUSTER SLOTS lists, ${fix}` };
+  }
   // The library's timeout errors do not have a code, and one of them does not have a message either.
   if (chain.some((error) => /TimeoutError|timed out/.test(error.constructor.name + error.message)))
     return diagnoseTimeout();

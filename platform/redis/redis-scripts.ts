@@ -26,7 +26,7 @@ export class RedisScripts {
   readonly #urls: readonly string[];
   readonly #use: RedisUse;
   #connection: Promise<RedisConnection> | undefined;
-  #failedConnects = 0;
+  #failures = 0;
   #isStopped = false;
 
   /** The URLs are tried in order. */
@@ -59,6 +59,8 @@ export class RedisScripts {
         const running = chunk.map((call) => send(connection, call));
         replies.push(...(await withDeadline(Promise.all(running))));
       } catch (thrown) {
+        // A node that has left its cluster still accepts connections, so continue with the next URL.
+        if (this.#connection === opening) this.#failures++;
         this.#close(opening);
         const { cause, fix } = diagnoseRedisError(thrown, this.#use);
         const message = `cannot use Redis (${this.#use.setting}): ${cause}: ${fix}`;
@@ -86,14 +88,14 @@ export class RedisScripts {
     // The library uses 25 MB and takes a second to load, so it is loaded only when needed.
     const { openRedis } = await import('./redis-connection.ts');
     for (let tries = 1; ; tries++) {
-      const url = this.#urls[this.#failedConnects % this.#urls.length] ?? '';
+      const url = this.#urls[this.#failures % this.#urls.length] ?? '';
       const opening = openRedis(url, onBroken, DEADLINE_MS);
       try {
         // One deadline per chunk replaces the library's timer per command.
         return (await withDeadline(opening)).withCommandOptions({ timeout: 0 });
       } catch (thrown) {
         this.#close(opening);
-        this.#failedConnects++;
+        this.#failures++;
         if (tries >= this.#urls.length || this.#isStopped) throw thrown;
       }
     }

@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'mocha';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
 import { RedisScripts } from '../../platform/redis/redis-scripts.ts';
@@ -168,6 +169,27 @@ describe('unread counts in a Redis Cluster', () => {
   });
 
   testUnreadStore(() => store);
+
+  it('tries the next URL if a listed node has left the cluster', async () => {
+    const busPort = String(await findFreePort());
+    const left = new RedisUnderTest(...USER, '--cluster-enabled', 'yes', '--cluster-port', busPort);
+    await left.start();
+    const own = new RedisScripts([left, survivor].map(toUrl), PUSH_REDIS);
+    const read = (): Promise<unknown> => own.readFields([['parley:push:none', 'field']]);
+    try {
+      assert.deepEqual(await read().catch(read), [[null]]);
+    } finally {
+      own.stop();
+      await left.remove();
+    }
+  });
+
+  it('explains why the discovery of the primaries failed', async () => {
+    cluster.run(victim, 'ACL', 'SETUSER', 'parley', 'off');
+    const problem = await checkPushRedis(toUrl(survivor), REAL_CLOCK);
+    cluster.run(victim, 'ACL', 'SETUSER', 'parley', 'on');
+    assert.match(problem?.cause ?? '', /^WRONGPASS/);
+  });
 
   it('reads and writes at each step of a slot migration', async () => {
     let [state] = await createStates();
