@@ -11,6 +11,7 @@ import { PUSH_TRAFFIC_ENV, PushTraffic, type Reader } from '../system/push-traff
 import { RollingCluster } from '../upgrade/rolling-cluster.ts';
 import { CURRENT_VERSION } from '../upgrade/versions.ts';
 
+const IN_FLIGHT = 24;
 const HOLDERS = `select distinct holder from parley_consumers.positions
   where consumer = 'push' and held_until > now()`;
 
@@ -56,8 +57,14 @@ describe('three push workers', () => {
     await traffic.waitForPushes(await traffic.sendToEveryShard([asleep]));
     await traffic.sendToEveryShard([asleep]);
 
-    const killedMs = Date.now();
+    const { service } = traffic;
+    const answeredCount = service.taken.length;
+    let answer = (): void => undefined;
+    service.answersAfter = new Promise<void>((done) => (answer = done));
+    await waitFor(() => service.taken.length >= answeredCount + IN_FLIGHT, 'requests in flight');
     await cluster.kill(cluster.nodes[2] ?? assert.fail());
+    const unanswered = new Set(service.taken.slice(answeredCount));
+    answer();
     await traffic.waitForProgress();
     await traffic.stop();
     await traffic.waitForPushes(traffic.incoming);
@@ -69,9 +76,9 @@ describe('three push workers', () => {
     await traffic.readAll();
 
     const repeated = traffic.listRepeated().filter((push) => !repeatedBefore.has(push));
-    const ageMs = Math.max(0, ...repeated.map(({ atMs }) => killedMs - atMs));
+    const inFlight = repeated.filter((push) => unanswered.has(push));
     process.stdout.write(
-      `NOTE ${repeated.length} of ${traffic.incoming.length} notifications repeated, first sent up to ${ageMs} ms before the kill\n`,
+      `NOTE ${repeated.length} of ${traffic.incoming.length} notifications repeated, of which ${inFlight.length} were unanswered at the kill\n`,
     );
     assert.deepEqual(
       repeated.filter((push) => confirmed.has(push)),

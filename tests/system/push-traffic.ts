@@ -181,12 +181,13 @@ export class PushTraffic {
 
   /** Reads every message, and waits for the retractions. */
   async readAll(): Promise<void> {
-    for (const reader of this.#readers) {
+    const reading = this.#readers.map(async (reader) => {
       const unread = this.#listUnread(reader);
       for (let at = 0; at < unread.length; at += 50)
         await this.#read(reader, unread.slice(at, at + 50));
       await this.waitForPushes(unread, 'read');
-    }
+    });
+    await Promise.all(reading);
   }
 
   async #run(): Promise<void> {

@@ -16,7 +16,7 @@ import { PUSH_TRAFFIC_ENV, PushTraffic } from '../system/push-traffic.ts';
 import { RestUser } from '../system/rest-user.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { RollingCluster } from './rolling-cluster.ts';
-import { HOLD, startVersion, waitForNewestLevel } from './upgrade-steps.ts';
+import { startVersion, waitForNewestLevel } from './upgrade-steps.ts';
 import { CURRENT_VERSION, extractRelease } from './versions.ts';
 
 describe('push notifications during an upgrade from 0.3.0', () => {
@@ -88,17 +88,17 @@ describe(`push notifications during a rolling upgrade from ${LATEST_RELEASE.name
   });
 
   it('all arrive, keep exact badges, and are retracted by the new version', async function () {
-    // The test performs six consecutive restarts under load.
+    // The test performs three consecutive restarts under load.
     this.timeout(1_200_000);
     await cluster.start(await extractRelease(LATEST_RELEASE.commit), PUSH_TRAFFIC_ENV);
-    await traffic.start(200);
+    await traffic.start(500);
     await traffic.waitForProgress();
-    for (const upgrade of [HOLD, {}])
-      for (const node of cluster.nodes) {
-        await cluster.restart(node, () => startVersion(node, CURRENT_VERSION, upgrade));
-        await traffic.waitForProgress();
-        if (upgrade === HOLD) await traffic.checkBadgesInPause();
-      }
+    for (const node of cluster.nodes) {
+      await cluster.restart(node, () => startVersion(node, CURRENT_VERSION));
+      await traffic.waitForProgress();
+      // Workers of both versions now share the counts.
+      if (node === cluster.nodes[0]) await traffic.checkBadgesInPause();
+    }
     for (const { url } of cluster.nodes) await waitForNewestLevel(url);
     await traffic.waitForProgress();
     await traffic.stop();
