@@ -53,6 +53,7 @@ export class NotificationModel {
   readonly type: ConversationType;
   readonly isEncrypted: boolean;
   readonly users: readonly ModelUser[];
+  readonly online: Set<number> = new Set([OBSERVER]);
   /** Whether the observer's device is connected. */
   hasDevice = false;
 
@@ -162,7 +163,7 @@ export class NotificationModel {
     const level = this.getLevel(user);
     if (level === 'none' || this.isRead(user, message)) return false;
     const reason = this.getReason(user, message, viewer);
-    if (reason !== undefined && (reason !== 'here' || user === OBSERVER)) return true;
+    if (reason !== undefined && (reason !== 'here' || this.online.has(user))) return true;
     return level === 'all' && isInTimeline(message);
   }
 

@@ -34,6 +34,7 @@ const WITHOUT_KEYWORD = ['hello', 'équipement', 'neon call', 'on calls'];
 const LEVELS = ['all', 'mentions', 'none'] as const;
 const STORED_LEVEL = { default: 0, mentions: 1, none: 2, all: 3 } as const;
 const OWNER = 0;
+const OUTSIDER = testId(99).with(6, 0x70).with(8, 0x80);
 const USER_GROUP = encodeId('ugr', getRawId(OWNER));
 const contentCodec = getCodec(ContentSchema);
 
@@ -46,15 +47,16 @@ export class Scenario {
   /** A client takes several times as long as the rest of a scenario, so only every fifth seed has one. */
   readonly usesDevice: boolean;
   head = 0;
+  probes = 0;
   readonly #random: ReturnType<typeof seededRandom>;
   readonly #showsHistory: boolean;
   #mlsEpoch = 0;
   /** A client can only read the rows that it has received. */
   #settledHead = 0;
 
-  constructor(seed: number) {
+  constructor(seed: number, usesDevice: boolean = seed % 5 === 0) {
     this.#random = seededRandom(seed);
-    this.usesDevice = seed % 5 === 0;
+    this.usesDevice = usesDevice;
     const type = (['dm', 'groupDm', 'group', 'channel'] as const)[seed % 4] ?? 'dm';
     const isEncrypted = type !== 'channel' && seed % 3 === 0;
     const users = USERS.map((_, user) => this.#createUser(user < (type === 'dm' ? 2 : 3)));
@@ -131,12 +133,32 @@ export class Scenario {
     if (choice < 62) this.#edit(message);
     else if (choice < 68) this.#delete(message);
     else if (choice < 79) this.#updateThread(user, root.sequence);
-    else if (choice < 85) this.#read(user);
+    else if (choice < 85) this.#read(user, this.pick([0, 0, 1, 4]));
     else if (choice < 90) this.#setLevel(user);
     else if (choice < 93) this.#hide(user, message.sequence);
     else if (choice < 95) this.#react(user, message.sequence);
     else this.toggleMembership(this.pick(model.isEncrypted ? [2, 3, 4] : [OBSERVER, 2, 3, 4]));
     return undefined;
+  }
+
+  /** Sends each user a DM from an outsider. The model does not include these messages. */
+  sendProbes(): void {
+    const clientMessageId = testId(++this.probes, 9);
+    const body = contentCodec.encode({ message: { text: { body: 'probe' } } });
+    const { flags, ...facts } = checkContent(contentCodec.decode(body));
+    for (const peer of USERS)
+      this.world.submit(
+        encodeSend({
+          ...{ clientSeq: 0, after: 0, outbox: NO_ID, device: NO_ID, expireAfterS: 0, ...facts },
+          ...{ timeMs: 0, key: getProbeDm(peer), caller: OUTSIDER, peer, body },
+          ...{ flags: flags | SEND_FLAG.direct, clientMessageId, payloadHash: clientMessageId },
+        }),
+      );
+  }
+
+  readAll(): void {
+    for (const [user, { isMember }] of this.model.users.entries())
+      if (isMember) this.#read(user, 0);
   }
 
   #openGroupDm(): void {
@@ -234,9 +256,9 @@ export class Scenario {
     else model.readThread(user, root, readThrough);
   }
 
-  #read(user: number): void {
+  #read(user: number, unreadRows: number): void {
     const state = this.model.getUser(user);
-    const read = Math.max(0, this.#settledHead - this.pick([0, 0, 1, 4]));
+    const read = Math.max(0, this.#settledHead - unreadRows);
     this.history.push(`read ${JSON.stringify({ user, read })}`);
     this.world.submit(buildMarkCommand(this.id, getRawId(user), { read }));
     state.readThrough = Math.max(state.readThrough, read);
@@ -371,6 +393,10 @@ export class Scenario {
       hasKeyword,
     };
   }
+}
+
+export function getProbeDm(user: Uint8Array): Uint8Array {
+  return directConversationRaw(OUTSIDER, user);
 }
 
 export function getRawId(user: number): Uint8Array {

@@ -66,6 +66,10 @@ export class World {
     this.#pending.push(this.#link.command(command));
   }
 
+  addRoutes(users: readonly Uint8Array[]): void {
+    this.#link?.addRoutes(users.map((user, i) => [i + 1, user]));
+  }
+
   /** Advances time by at least `ms`, and throws if a submitted command was rejected. */
   async settle(ms: number): Promise<void> {
     const { time } = this.node;
