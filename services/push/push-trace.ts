@@ -19,7 +19,10 @@ export async function completeTrace(
     .flatMap(({ user, historyFrom }) => (historyFrom <= sequence ? encodeUuid(user) : []))
     .filter((user) => user !== getSenderUuid(message));
   const people = await tables.people(users);
-  const states = await unread.load([...people.keys()].map((user) => ({ user, conversation })));
+  const members = [...people.keys()].map((user) => ({ user, conversation }));
+  // Operators need the recorded deliveries most while Redis is unavailable.
+  const states = await unread.load(members).catch(() => undefined);
+  if (states === undefined) return recorded;
   const notified = new Map(states.map((state) => [state.user, state.notified]));
   const byDevice = new Map(recorded.map((one) => [one.device, one]));
   for (const { user, targets } of people.values()) {
