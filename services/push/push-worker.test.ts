@@ -38,6 +38,8 @@ interface Reader {
   threadRead?: number;
   /** The number of other connected members, who have no push device. */
   bystanders?: number;
+  /** Other members, who have the same markers. */
+  members?: readonly Uint8Array[];
   /** The content of messages that are not plain text, by sequence. */
   special?: Record<number, object>;
 }
@@ -61,6 +63,7 @@ class Fixture {
   delaysMs: number[] = [];
   /** The number of queries for a single message that fail. */
   failingQueries = 0;
+  singleQueries = 0;
   requestCount = 0;
   /** The number of notifications that the service has accepted since it recovered. */
   taken = 0;
@@ -95,6 +98,13 @@ class Fixture {
     );
   }
 
+  addPhone(user: Uint8Array): string {
+    const device = encodeUuid(newRawId(this.time.nowMs()));
+    const target = { device, provider: 'fcm', token: device, preview: 'full' } as const;
+    this.ledger.register(encodeUuid(user), target);
+    return device;
+  }
+
   write(reader: Reader): void {
     reader.writtenMs.push(this.time.nowMs());
   }
@@ -117,9 +127,7 @@ class Fixture {
 
   #move(): Reader {
     const user = newRawId(this.time.nowMs());
-    const device = encodeUuid(newRawId(this.time.nowMs()));
-    const target = { device, provider: 'fcm', token: device, preview: 'full' } as const;
-    this.ledger.register(encodeUuid(user), target);
+    const device = this.addPhone(user);
     const conversation = directConversationRaw(this.#ann, user);
     return { conversation, user, device, writtenMs: [], readThrough: 0 };
   }
@@ -193,6 +201,7 @@ class Fixture {
       getShard: () => this.shard,
       listConversations: () => Promise.resolve([]),
       queryNotices: (_shard, questions) => {
+        if (questions[0]?.through) this.singleQueries++;
         if (questions[0]?.through && this.failingQueries-- > 0) return rejectUnexpected();
         const answer = questions.flatMap(({ conversation, after, through }) => {
           const reader = found.get(encodeUuid(conversation));
@@ -225,7 +234,7 @@ class Fixture {
     const counts = { unreadCount: unread.length, mentionCount };
     const hasRoute = reader.laptopUsedMs !== undefined;
     const users = Array.from({ length: reader.bystanders ?? 0 }, () => newRawId(this.time.nowMs()));
-    if (!reader.hasLeft) users.push(user);
+    if (!reader.hasLeft) users.push(user, ...(reader.members ?? []));
     const notice = {
       conversation: base64(conversation),
       kind: 'direct',
@@ -361,6 +370,18 @@ describe('the push notification worker', () => {
       fixture.got.get(reader.device)?.map(({ kind }) => kind),
       ['message', 'read'],
     );
+  });
+
+  it('checks a displayed message once for all members of a group', async () => {
+    const members = Array.from({ length: 50 }, () => newRawId(0));
+    const [fixture, reader] = await sendOne({ members, threadRead: 0 });
+    for (const user of members) fixture.addPhone(user);
+    for (let i = 0; i < 2; i++) {
+      fixture.singleQueries = 0;
+      fixture.write(reader);
+      await fixture.pass(1_000, [reader]);
+    }
+    assert.deepEqual([fixture.got.size, fixture.singleQueries], [51, 1]);
   });
 
   it('sends the canary one notification per minute, regardless of the number of workers', async () => {

@@ -4,7 +4,7 @@ import type { Clock } from '../../core/clock.ts';
 import { supportsSilentPush, toRawId, type Addressed } from './candidates.ts';
 import type { LiveUsers } from './contract.ts';
 import { removeShown, type MemberUpdate } from './member-update.ts';
-import type { NoticeFetcher } from './notice-fetcher.ts';
+import type { FetchedNotice, NoticeFetcher } from './notice-fetcher.ts';
 import { getThreadPosition } from './relevance.ts';
 import type { UnreadStore } from './unread-store.ts';
 
@@ -15,15 +15,19 @@ interface RetractionDependencies {
   readonly clock: Clock;
 }
 
+/** By conversation and sequence number. A notice has every member's thread marker, so a group needs only one query. */
+type MessageQueries = Map<string, Promise<FetchedNotice | undefined>>;
+
 /** Also removes the notifications from each update's `shown`. */
 export async function findRetractions(
   { unread, notices, live, clock }: RetractionDependencies,
   updates: readonly MemberUpdate[],
 ): Promise<readonly Addressed[]> {
   const showing = updates.filter(({ shown }) => Object.keys(shown).length > 0);
+  const queries: MessageQueries = new Map();
   const replies = await Promise.all(
     showing.map((update) =>
-      findReadReplies(notices, update).catch((): readonly number[] => {
+      findReadReplies(notices, queries, update).catch((): readonly number[] => {
         // An unavailable shard must not delay other notifications, so a wait repeats the check.
         const [{ since, found }, timeMs] = [update, clock.nowMs()];
         if (since !== undefined)
@@ -98,13 +102,17 @@ export async function findRetractions(
 /** Returns the notified replies that were read in their threads, provided that a device displays one of them. */
 async function findReadReplies(
   notices: NoticeFetcher,
+  queries: MessageQueries,
   { conversation, member, shown }: MemberUpdate,
 ): Promise<readonly number[]> {
   if (member?.mayHaveReadThread !== true) return [];
   const selectRead = async (sequences: readonly number[]): Promise<readonly number[]> => {
     const unread = [...new Set(sequences)].filter((sequence) => sequence > member.readThrough);
     const checks = unread.map(async (sequence) => {
-      const found = await notices.fetchMessage(toRawId(conversation), sequence, member.user);
+      const key = `${conversation} ${sequence}`;
+      if (!queries.has(key))
+        queries.set(key, notices.fetchMessage(toRawId(conversation), sequence, member.user));
+      const found = await queries.get(key);
       const message = found?.notice.messages[0];
       return found &&
         message &&
