@@ -222,7 +222,13 @@ function checkSystem(facts: Facts): CheckResult {
     );
   return {
     summary: 'disks, clocks, certificates and settings',
-    notes: [...new Set(listProbes(facts, 'database').flatMap(({ notes }) => notes))],
+    notes: [
+      ...new Set(
+        [...listProbes(facts, 'database'), ...listProbes(facts, 'store')].flatMap(
+          ({ notes }) => notes,
+        ),
+      ),
+    ],
     troubles: [
       ...cluster.nodes.filter(isReachable).flatMap(diagnoseNode),
       ...reported.filter((one) => !LOG_ENGINE_FAILURE.test(one.what) && !isRedundant(one)),

@@ -27,6 +27,7 @@ import {
 } from './database-probes.ts';
 import { withDeadline } from './deadline.ts';
 import { FileProbe } from './file-probe.ts';
+import { listScaleAdvice } from './scale-advice.ts';
 import { SharedResult } from './shared-result.ts';
 import { listSignupAdvice } from './signup-advice.ts';
 import { probeStorage } from './storage-probe.ts';
@@ -42,6 +43,7 @@ export interface StoredData {
 
 export interface ProbeSources {
   readonly config: Config;
+  readonly membership: { readonly brokers: readonly number[] };
   readonly cluster: () => Pick<Cluster, 'shards' | 'isRecovered' | 'epoch'> | undefined;
   readonly store: () => { report(): Promise<StoreReport> } | undefined;
   readonly links: () => { getLinkedNodes(): Promise<readonly number[]> } | undefined;
@@ -68,7 +70,7 @@ export class NodeProbes {
   }
 
   async run(isRoutine: boolean): Promise<Fields<NodeHealth>> {
-    const { config, getCalls, links } = this.#sources;
+    const { config, getCalls, links, membership } = this.#sources;
     const own = getCalls(config.nodeId);
     const [backup, { troubles }, linkedNodes] = await withDeadline(
       Promise.all([
@@ -84,6 +86,7 @@ export class NodeProbes {
     };
     const isGateway = hasRole(config, 'gateway');
     const hasAccounts = isGateway || hasRole(config, 'worker');
+    const outgrown = isRoutine ? [] : listScaleAdvice(config, membership.brokers.length);
     const learners: { shard: number; node: number }[] = [];
     const [store, database, destination, files, attachments, consumers] = await Promise.all([
       runProbe(hasRole(config, 'broker'), async () => {
@@ -91,7 +94,10 @@ export class NodeProbes {
         for (const { shard, followers } of shards)
           for (const { replica: node, isLearner } of followers)
             if (isLearner === true) learners.push({ shard, node });
-        return { count: shards.reduce((sum, { quarantined = 0 }) => sum + quarantined, 0) };
+        return {
+          count: shards.reduce((sum, { quarantined = 0 }) => sum + quarantined, 0),
+          notes: outgrown,
+        };
       }),
       runProbe(hasAccounts, async () => {
         await this.#requireData().database.query(
@@ -100,7 +106,9 @@ export class NodeProbes {
         );
         return {
           ...(await reuse(this.#conversion)),
-          notes: isRoutine ? [] : [...listSignupAdvice(config), ...(await this.#listAdvice())],
+          notes: isRoutine
+            ? []
+            : [...outgrown, ...listSignupAdvice(config), ...(await this.#listAdvice())],
         };
       }),
       runProbe(backup.periodMs > 0, () => reuse(this.#destination)),

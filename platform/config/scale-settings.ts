@@ -1,0 +1,66 @@
+/**
+ * The settings that a cluster needs as it grows. `parley capacity` assumes and prints them, and `parley doctor` warns of
+ * missing ones. Each step comes before PostgreSQL would limit the modeled chat workload, or once NATS pays off.
+ */
+import type { Config } from './config-table.ts';
+
+export type ScaleStep = 'accounts' | 'search' | 'redis' | 'standbys' | 'nats';
+
+interface ScaleSettings {
+  readonly brokersMin: number;
+  /** Lines of a settings file. */
+  readonly settings: readonly string[];
+  /** Follows "to". */
+  readonly purpose: string;
+  readonly isMissing: (config: Config) => boolean;
+}
+
+/** The token lifetime and the last-seen step of the `accounts` step. */
+export const ACCOUNT_WRITES_MS = 3_600_000;
+
+const usesDatabase = ({ roles }: Config): boolean =>
+  roles.includes('gateway') || roles.includes('worker');
+
+export const SCALE_SETTINGS: Readonly<Record<ScaleStep, ScaleSettings>> = {
+  redis: {
+    brokersMin: 40,
+    settings: ['PARLEY_PUSH_REDIS_URL=<url>', 'PARLEY_PUSH_TRACE=off'],
+    purpose: 'move the writes of push notifications out of PostgreSQL',
+    isMissing: (config) =>
+      usesDatabase(config) && (config.pushRedisUrl.isEmpty() || config.pushTrace === 'on'),
+  },
+  search: {
+    brokersMin: 80,
+    settings: ['PARLEY_SEARCH_URL=<url>'],
+    purpose: 'move the search index out of PostgreSQL',
+    isMissing: (config) =>
+      usesDatabase(config) && !config.featuresOff.includes('search') && config.searchUrl.isEmpty(),
+  },
+  accounts: {
+    brokersMin: 160,
+    settings: [
+      `PARLEY_ACCESS_TOKEN_TTL_MS=${ACCOUNT_WRITES_MS}`,
+      `PARLEY_LAST_SEEN_STEP_MS=${ACCOUNT_WRITES_MS}`,
+    ],
+    purpose: 'reduce token refreshes and last-seen writes',
+    isMissing: ({ roles, accessTokenTtlMs, lastSeenStepMs }) =>
+      roles.includes('gateway') && Math.min(accessTokenTtlMs, lastSeenStepMs) < ACCOUNT_WRITES_MS,
+  },
+  standbys: {
+    brokersMin: 256,
+    settings: ['PARLEY_POSTGRES_STANDBY_URL=<url>'],
+    purpose: 'move reads off the PostgreSQL primary',
+    isMissing: (config) => usesDatabase(config) && config.postgresStandbyUrl.isEmpty(),
+  },
+  nats: {
+    brokersMin: 512,
+    settings: ['PARLEY_LINKS_NATS_URL=<url>'],
+    purpose: 'merge the network writes between gateways and brokers',
+    isMissing: ({ linksNatsUrl }) => linksNatsUrl.length === 0,
+  },
+};
+
+export function listScaleSteps(brokers: number): ScaleStep[] {
+  const steps = Object.keys(SCALE_SETTINGS) as ScaleStep[];
+  return steps.filter((step) => brokers >= SCALE_SETTINGS[step].brokersMin);
+}
