@@ -161,10 +161,10 @@ function clusterOptions(): readonly Option[] {
     new Option(
       '--nodes <count>',
       'number of nodes to simulate (default: the minimum required)',
-    ).argParser(countParser({ min: 1, max: 1000 })),
+    ).argParser(countParser({ min: 1, max: CONFIG_TABLE.shards.max })),
     new Option(
       '--shards <count>',
-      'number of shards (default: four per node, 16 to 1,024)',
+      'number of shards (default: four per node, 16 to 4,096)',
     ).argParser(parseShardCount),
     new Option('--replicas <count>', 'replicas per conversation')
       .argParser(countParser(CONFIG_TABLE.clusterReplicas))

@@ -25,7 +25,7 @@ const LIMITS: Readonly<Record<MachineLimit, string>> = {
   trial: 'the highest rate tested',
 };
 const NOT_COUNTED =
-  'Not included: files, sign-ins, account changes, history reads, typing, client TLS.';
+  'Not included: files, sign-ins, account changes, history reads, typing, client TLS, OpenSearch machines.';
 
 export function formatTrial(tried: StepResult): string {
   const { messagesPerSecond, p99Ms, cores, used, limit } = tried;
@@ -71,6 +71,7 @@ export function formatPlan(plan: Plan, request: PlanRequest): string {
     ['memory', `${formatSize(plan.memoryBytes)} required per node`],
     ['P99', plan.p99Ms === null ? 'unbounded: messages arrive faster than they are processed' : `${formatApproximate(plan.p99Ms)} ms from sender to receiver`],
     ['PostgreSQL', `${formatApproximate(plan.databaseCores)} cores, on one server shared by all nodes`],
+    ['other machines', formatServiceMachines(plan, request)],
     ['peak load', `${formatApproximate(plan.messagesPerSecond)} messages per second, ${formatApproximate(plan.connections)} connections, ${formatApproximate(plan.reconnectsPerSecond)} reconnects per second`],
     ['capacity', `${formatApproximate(plan.usersMax)} users; the limit is ${LIMITS[plan.limit]}`],
   ] as const; // biome-ignore format: one row per line
@@ -85,24 +86,51 @@ export function formatPlan(plan: Plan, request: PlanRequest): string {
       Infinity,
     ),
     '',
+    ...formatSettings(plan),
+    '',
     `Machines: ${formatExact(machine.cores)} cores, ${formatSize(machine.memoryBytes)} of memory, up to ${formatExact(machine.connectionsMax)} connections per node, ${formatExact(machine.roundTripMs)} ms round trip between nodes; every node has all roles.`,
     `Push: ${pluralize(pushDevices, 'device')} per user; ${formatPercent(notifiedShare)} of recipients get a notification.`,
     ...formatAssumptions(habits),
   ].join('\n');
 }
 
+function formatServiceMachines({ serviceMachines }: Plan, request: PlanRequest): string {
+  const { postgres, standbys, redis, nats } = serviceMachines;
+  const size = `${formatExact(request.databaseCoresMax)} cores`;
+  const counts = [
+    [postgres, `the PostgreSQL primary (${size})`],
+    [standbys, `standbys (${size} each)`],
+    [redis, 'Redis'],
+    [nats, 'NATS'],
+  ] as const;
+  const used = counts.filter(([count]) => count > 0);
+  return used.map(([count, name]) => `${formatExact(count)} for ${name}`).join(', ') || 'none';
+}
+
+function formatSettings({ settings }: Plan): readonly string[] {
+  if (settings.length === 0) return ['Settings: the defaults suit this size.'];
+  return [
+    'Settings for this size (see docs/operate/large-clusters.md):',
+    ...settings.map((line) => `  ${line}`),
+  ];
+}
+
 function formatVerdict(plan: Plan, users: number, isFound: boolean): readonly string[] {
   const nodes = `${formatExact(plan.nodes)} node${plan.nodes === 1 ? '' : 's'}`;
   const lines: string[] = [];
   if (!plan.canBeBuilt)
-    lines.push(`${nodes} cannot form one cluster: the highest node ID is ${NODES_MAX}.`);
+    lines.push(
+      `${nodes} may not form one cluster: its map is only known to hold ${formatExact(NODES_MAX)}.`,
+    );
+  else if (plan.fits && !plan.isSimulated && isFound)
+    lines.push(`${formatExact(users)} users need an estimated ${nodes}.`);
   else if (plan.fits && !plan.isSimulated)
     lines.push(`It is unknown whether ${formatExact(users)} users fit on ${nodes}.`);
   else if (plan.fits) lines.push(`${formatExact(users)} users fit on ${nodes}.`);
   else if (!isFound) lines.push(`${formatExact(users)} users do not fit on ${nodes}.`);
   else
     lines.push(
-      `${formatExact(users)} users do not fit into one cluster of up to ${SIMULATED_NODES_MAX} nodes, the largest simulated size. Of the sizes tested, ${nodes} support the most users: ${formatApproximate(plan.usersMax)}.`,
+      `${formatExact(users)} users do not fit into one cluster of up to ${formatExact(NODES_MAX)} nodes. Of the sizes tested, ${nodes} support the most users: ${formatApproximate(plan.usersMax)}.`,
       'Separate clusters cannot communicate with each other. The figures below assume that all users are on that cluster.',
     );
   if (plan.fits && plan.machines < 3)
@@ -177,7 +205,7 @@ export function formatCosts(costs: Costs): string {
     'SECONDS: one idle second. TURNS: one wakeup. SLABS: one batch of records between threads or nodes.',
     'DELIVERIES: one message to one connection. MARKS: one delivery or read receipt. COPIES: one message or receipt sent to another replica.',
     'CALLS: one gRPC call between nodes. SEARCH: indexing cost per shard per second, and per message.',
-    `PUSH: one message for one device. PostgreSQL writes ${costs.push.skipped.rows} rows if the notification is skipped, and ${costs.push.sent.rows} if it is sent, plus the unread count.`,
+    `PUSH: one message for one device. PostgreSQL writes ${costs.push.skipped.rows} rows if the notification is skipped, and ${costs.push.sent.rows} if it is sent.`,
     `The batching window is ${gatherMs} ms. On a saturated node it is ${fullGatherMs} ms, plus ${furtherNodeMs} ms per additional node, up to ${HEARTBEAT_MS} ms.`,
     `P99 on one node: ${formatApproximate(p99Ms.calm)} ms under light load, ${formatApproximate(p99Ms.busy)} ms with no headroom, ${formatApproximate(p99Ms.full)} ms when saturated. Double these values for a cluster.`,
   ].join('\n');

@@ -4,6 +4,8 @@ import { describe, it } from 'mocha';
 import { RECORD, SlabWriter } from '../../core/record.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
+import { SCALE_SETTINGS } from '../../platform/config/scale-settings.ts';
+import { formatPlan } from '../capacity-report.ts';
 import {
   computeCores,
   parseCosts,
@@ -12,9 +14,9 @@ import {
   type Costs,
 } from './costs.ts';
 import { computeUtilization, fitCosts, type Run, type Runs } from './fit.ts';
-import { countCalls, countSlabs } from './link-work.ts';
+import { countCalls, countControlFrames, countSlabs } from './link-work.ts';
 import { DEFAULT_USAGE, type MessageMix } from './usage-profile.ts';
-import { planCapacity, type Plan, type PlanRequest } from './plan.ts';
+import { DEFAULT_CLUSTER, planCapacity, type Plan, type PlanRequest } from './plan.ts';
 import {
   rampUp,
   computeCapacity,
@@ -96,16 +98,33 @@ describe('cluster traffic', () => {
     );
   });
 
-  it('interpolates between simulated sizes, and extrapolates only the records between all stores', () => {
+  it('interpolates between simulated sizes, and keeps the counts of the largest beyond them', () => {
     const getRows = (nodes: number): number => readSimulatedCounts(nodes).rowRecords;
     assert.ok(getRows(3) > getRows(1));
     assertNear(getRows(2), (getRows(1) + getRows(3)) / 2);
     assert.equal(getRows(1000), getRows(128));
-    assertNear(
-      readSimulatedCounts(255).idlePeerRecords,
-      2 * readSimulatedCounts(128).idlePeerRecords,
-    );
     assert.equal(countCalls(255), countCalls(9));
+  });
+
+  it('groups stores without changing their work', () => {
+    const traffic = computeTraffic({ nodes: 50, shards: 256, replicas: 3 }, DIRECTS);
+    const demand = { messagesPerSecond: 10_000, connections: 1000 };
+    const grouped = traffic.groups.flatMap((group) =>
+      Array.from({ length: group.count }, () => group),
+    );
+    const [all, some] = [traffic.stores, grouped].map((stores) =>
+      sumBy(computeWork(traffic, demand, 5, stores), ({ store }) => store.slabs ?? 0),
+    );
+    assert.ok(traffic.groups.length < 50);
+    assertNear(some ?? 0, all ?? 1);
+  });
+
+  it('adds control frames with the size of a quiet cluster only on the first shard’s replicas', () => {
+    for (const store of computeTraffic({ nodes: 32, shards: 32, replicas: 3 }, DIRECTS).stores)
+      assert.equal(
+        countControlFrames(200, store) > countControlFrames(100, store),
+        store.hasFirstShard,
+      );
   });
 
   it('predicts the slabs that a real writer sends with deferral', () => {
@@ -284,11 +303,16 @@ describe('a capacity plan', () => {
 
   it('counts the rows that push writes, and reports them as a limit', () => {
     const habits = { ...QUESTION.habits, onlineShare: 0 };
-    // 1,000 messages per second reach two devices each, and write two rows per device and 1.2 per recipient.
-    const query = { ...QUESTION, habits, users: 720_000, nodes: 3, databaseRowsMax: 5000 };
+    // 1,000 messages per second reach two devices each, and half of the recipients cost two rows.
+    const query = { ...QUESTION, habits, users: 720_000, nodes: 3, databaseRowsMax: 1000 };
     const [without, plan] = [planCapacity(query), planCapacity({ ...query, pushDevices: 2 })];
-    assertNear(plan.used.rows, 5200 / 5000 / 0.7, 0.01);
-    assertNear(plan.databaseCores - without.databaseCores, 2000 * 30e-6 + 1200 * 55e-6, 0.01);
+    // The trace adds 20 rows, and the three workers' lists 24.
+    assertNear(plan.used.rows - without.used.rows, 1044 / 1000 / 0.7, 0.01);
+    assert.equal(
+      planCapacity({ ...query, pushDevices: 2, notifiedShare: 0 }).used.rows,
+      without.used.rows,
+    );
+    assertNear(plan.databaseCores - without.databaseCores, 2000 * 30e-6 + 500 * 55e-6, 0.01);
     assert.deepEqual([without.fits, plan.fits, plan.limit], [true, false, 'rows']);
   });
 
@@ -304,26 +328,51 @@ describe('a capacity plan', () => {
   it('reserves memory for the Links to every other node', () => {
     const getBytes = (nodes: number): number =>
       planCapacity({ ...QUESTION, users: 1, nodes }).memoryBytes;
-    assertNear(getBytes(13) - getBytes(3), 10 * 6 * 140e3, 0.001);
+    assertNear(getBytes(13) - getBytes(3), 10 * 6 * 150e3, 0.001);
   });
 
-  it('reports that 1,000 nodes were not simulated and cannot be built', () => {
+  it('reports that 1,000 nodes were not simulated, and that 4,000 do not fit', () => {
     const plan = planCapacity({ ...QUESTION, nodes: 1000 });
-    assert.deepEqual([plan.canBeBuilt, plan.fits, plan.shards], [false, false, 1024]);
-    assert.equal(plan.isSimulated, false);
-    assert.equal(
-      planCapacity({ ...QUESTION, nodes: 1000, shards: 256 }).leadingNothing,
-      1000 - 256,
-    );
+    assert.deepEqual([plan.canBeBuilt, plan.isSimulated, plan.shards], [true, false, 4096]);
+    const huge = planCapacity({ ...QUESTION, nodes: 4000, shards: 256 });
+    assert.deepEqual([huge.canBeBuilt, huge.fits, huge.leadingNothing], [false, false, 4000 - 256]);
   });
 
-  it('finds no cluster size for fifty million connections, and suggests only a simulated size', () => {
-    const habits = { ...QUESTION.habits, onlineShare: 1, messagesEach: 0.01 };
-    const machine = { ...QUESTION.machine, connectionsMax: 1e7, memoryBytes: 1e12, cores: 64 };
-    const plan = planCapacity({ ...QUESTION, users: 50e6, habits, machine });
-    assert.deepEqual([plan.fits, plan.isSimulated], [false, true]);
-    assert.ok(plan.usersMax < 50e6);
+  it('suggests the size with the most users if none suffices', () => {
+    const plan = planCapacity({ ...QUESTION, users: 1e10 });
+    assert.deepEqual([plan.fits, plan.canBeBuilt], [false, true]);
+    assert.ok(plan.usersMax > planCapacity({ ...QUESTION, nodes: 128 }).usersMax);
   });
+
+  for (const [step, relieved] of [
+    ['redis', 'rows'],
+    ['search', 'rows'],
+    ['accounts', 'rows'],
+    ['standbys', 'database'],
+    ['nats', 'store'],
+  ] as const)
+    it(`prints and applies the ${step} settings from their size on, before PostgreSQL is the limit`, () => {
+      const { brokersMin, settings } = SCALE_SETTINGS[step];
+      const chat = { habits: DEFAULT_USAGE, notifiedShare: 0.6, nodesPerMachine: 3 };
+      const query = {
+        ...QUESTION,
+        ...DEFAULT_CLUSTER,
+        ...chat,
+        costs: readBundledCosts(),
+        users: brokersMin * 100_000,
+      };
+      const before = planCapacity({ ...query, nodes: brokersMin - 1 });
+      const after = planCapacity({ ...query, nodes: brokersMin });
+      for (const line of settings)
+        assert.deepEqual(
+          [before, after].map((plan) => formatPlan(plan, query).includes(line)),
+          [false, true],
+        );
+      assert.ok(after.used[relieved] < 0.98 * before.used[relieved]);
+      assert.ok(before.limit !== 'rows' && before.limit !== 'database');
+      if (step !== 'search' && step !== 'accounts')
+        assert.ok(before.serviceMachines[step] === 0 && after.serviceMachines[step] > 1);
+    });
 
   it('sizes disks for every replica with headroom, and needs more nodes for small disks', () => {
     const query = { ...QUESTION, users: 1e6 };

@@ -1,10 +1,13 @@
 /** Counts the slabs, control frames and calls between nodes, per second. */
+import { FIRST_SHARD_REPLICAS } from '../../broker/placement/replica-placement.ts';
+import { ROTATED_PEERS } from '../../broker/runtime/peers/audience.ts';
 import { DEFER_MS } from '../../core/record.ts';
 import { DISTANT_BROKERS_MIN } from '../../cluster/membership/distant-peers.ts';
 import { POLL_MS, POLLED_NODES_MAX } from '../../cluster/membership/gateway-directory.ts';
 import { CONFIG_TABLE } from '../../platform/config/config-table.ts';
 import { PING_MS } from '../../cluster/links/link-keepalive.ts';
 import { HEARTBEAT_MS } from '../../cluster/links/link-router.ts';
+import type { StoreShares } from './traffic.ts';
 
 /** The records per second in one direction of a Link. */
 export interface RecordRates {
@@ -12,8 +15,6 @@ export interface RecordRates {
   readonly deferrable: number;
 }
 
-/** Both ends of a Link ping. Recent data replaces a ping, so this is an upper bound. */
-export const LINK_PINGS: number = 2000 / PING_MS;
 /** A store accepts Links from another node's gateway, main thread and store, and dials that store. */
 export const LINKS_PER_NODE = 4;
 
@@ -37,13 +38,32 @@ export function countSlabs(
   return countBatches(urgent, gatherMs) + timers * firedShare;
 }
 
-/** Returns the pings and heartbeats of a store that shares shards with `peers` other stores. */
-export function countControlFrames(nodes: number, peers: number): number {
-  const watched = nodes < DISTANT_BROKERS_MIN ? nodes - 1 : peers;
+export function isQuiet(nodes: number): boolean {
+  return nodes >= DISTANT_BROKERS_MIN;
+}
+
+function countNearNodes(nodes: number, { neighbors }: StoreShares): number {
+  return isQuiet(nodes) ? neighbors.size : nodes - 1;
+}
+
+/**
+ * Counts both ends' pings on one Link to every near node. Recent data replaces a ping, so this is an upper bound. The
+ * measured idle cost of a quiet Link includes its pings (link-overhead.ts).
+ */
+export function countPings(nodes: number, store: StoreShares): number {
+  return (countNearNodes(nodes, store) * 2000) / PING_MS;
+}
+
+/** Returns the pings, heartbeats and announcements that a store sends and receives. */
+export function countControlFrames(nodes: number, store: StoreShares): number {
+  const near = countNearNodes(nodes, store);
+  const distant = nodes - 1 - near;
   // Heartbeats replace one end's pings on each of the two Raft Links.
-  return (
-    (nodes - 1) * LINKS_PER_NODE * LINK_PINGS + 2 * watched * (1000 / HEARTBEAT_MS - 1000 / PING_MS)
-  );
+  const heartbeats = 2 * near * (1000 / HEARTBEAT_MS - 1000 / PING_MS);
+  // Every store announces its clock and leaders to the first shard's replicas. On a quiet Link, a ping answers.
+  const sent = Math.min(distant, ROTATED_PEERS + (store.hasFirstShard ? 0 : FIRST_SHARD_REPLICAS));
+  const received = store.hasFirstShard ? distant : Math.min(distant, ROTATED_PEERS);
+  return LINKS_PER_NODE * countPings(nodes, store) + heartbeats + 2 * (near + sent + received);
 }
 
 /** A node polls a few other nodes for their gateways' addresses. */

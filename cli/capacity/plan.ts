@@ -3,11 +3,17 @@
  * that can support that many users.
  */
 import { SHARDS_MAX } from '../../broker/placement/shard-map.ts';
+import { toEnvName } from '../../platform/config/config.ts';
 import { CONFIG_TABLE } from '../../platform/config/config-table.ts';
 import { countGatewayThreads } from '../../platform/config/gateway-thread-count.ts';
+import {
+  SCALE_SETTINGS,
+  listScaleSteps,
+  type ScaleStep,
+} from '../../platform/config/scale-settings.ts';
 import { computeCores, maxIterationMs, countWaits, type Costs } from './costs.ts';
 import { roundSignificant } from './fit.ts';
-import { computeLinkBytes, computeLinkCores } from './link-overhead.ts';
+import { NATS_SLAB_US, computeLinkBytes, computeLinkCores } from './link-overhead.ts';
 import {
   LOG_BYTES,
   SIZES,
@@ -16,8 +22,14 @@ import {
   storedBytesPerUser,
   type UsageProfile,
 } from './usage-profile.ts';
-import { computePushCost, type PushUsage } from './push-work.ts';
-import { computeSessionCores, countRefreshes } from './session-work.ts';
+import { computePushLoad, type PushUsage } from './push-work.ts';
+import {
+  countServiceMachines,
+  type ServiceCores,
+  type ServiceMachines,
+} from './service-machines.ts';
+import { computeSessionCores, countSessionRows } from './session-work.ts';
+import { computeStandbyCores } from './standby-work.ts';
 import { SIMULATED_NODES_MAX } from './simulated-counts.ts';
 import {
   MEASURED_NODES,
@@ -70,6 +82,11 @@ export interface PlanRequest extends PushUsage {
   readonly costs: Costs;
 }
 
+/** A request for one cluster size. `machine` is one node's share. */
+interface NodeRequest extends PlanRequest {
+  readonly steps: readonly ScaleStep[];
+}
+
 export type Limit =
   | (typeof THREADS)[number]
   | 'cores'
@@ -85,6 +102,9 @@ export interface Plan extends Topology, Required<Demand> {
   readonly fits: boolean;
   readonly canBeBuilt: boolean;
   readonly machines: number;
+  readonly serviceMachines: ServiceMachines;
+  /** The settings that the plan assumes, as lines of a settings file. */
+  readonly settings: readonly string[];
   readonly gatewayThreads: number;
   /** False if the cluster is larger than any simulated one. */
   readonly isSimulated: boolean;
@@ -107,8 +127,8 @@ export interface Plan extends Topology, Required<Demand> {
   readonly leadingNothing: number;
 }
 
-/** Node numbers must fit in one byte in settings and connection IDs. */
-export const NODES_MAX: number = CONFIG_TABLE.nodeId.max;
+/** The largest cluster whose map is known to fit its log entry (decision 0125). */
+export const NODES_MAX = 3072;
 export const DEFAULT_CLUSTER: Omit<PlanRequest, 'users' | 'habits' | 'nodes' | 'shards' | 'costs'> =
   {
     machine: {
@@ -130,23 +150,23 @@ export const DEFAULT_CLUSTER: Omit<PlanRequest, 'users' | 'habits' | 'nodes' | '
 /** A message waits for about eight batches on its way, so a longer window cannot deliver it within 100 ms. */
 const PLANNED_GATHER_MS_MAX = 12.5;
 /** In machines. Two is skipped, because two machines are no more fault-tolerant than one. */
-const SIZES_TRIED = [1, 3, 4, 5, 6, 8, 12, 16, 24, 32, 48, 64, 96];
+const SIZES_TRIED = [
+  1, 3, 4, 5, 6, 8, 12, 16, 24, 32, 48, 64, 96, 128, 192, 256, 384, 512, 768, 1024, 1536, 2048,
+];
 /** With fewer shards per node than this, some nodes would lead far more shards than others. */
 const SHARDS_EACH = 4;
 /** Gateway to leader, leader to follower and back, leader to gateway. */
 const ROUND_TRIPS = 2;
-/** A reconnect stores the last-seen times of the user and the device. */
-const RECONNECT_ROWS = 2;
 /** Per write to the search index. */
 const SEARCH_ROWS = 2;
 const GROWTH = 100;
 const SEARCHED_MAX = 1e12;
 
-/** If no simulated cluster size can support all users, returns the size that supports the most. */
+/** If no cluster size can support all users, returns the size that supports the most. */
 export function planCapacity(question: PlanRequest): Plan {
   if (question.nodes !== undefined) return computePlan(question, question.nodes);
   const tooSmall: Plan[] = [];
-  const machinesMax = Math.floor(SIMULATED_NODES_MAX / question.nodesPerMachine);
+  const machinesMax = Math.floor(NODES_MAX / question.nodesPerMachine);
   for (const machines of [...SIZES_TRIED.filter((size) => size < machinesMax), machinesMax]) {
     const plan = computePlan(question, machines === 1 ? 1 : machines * question.nodesPerMachine);
     if (plan.fits)
@@ -168,7 +188,7 @@ function findSmallestFit(question: PlanRequest, tooFew: number, fitting: Plan): 
 }
 
 /** Divides a machine's resources among its nodes. */
-function toNodeRequest(request: PlanRequest, nodes: number): PlanRequest {
+function toNodeRequest(request: PlanRequest, nodes: number): NodeRequest {
   const nodesPerMachine = Math.min(nodes, request.nodesPerMachine);
   const { cores, memoryBytes, diskBytes = Infinity } = request.machine;
   const machine = {
@@ -184,7 +204,32 @@ function toNodeRequest(request: PlanRequest, nodes: number): PlanRequest {
     clusterNodes: nodes === 1 ? [] : ['other nodes'],
   };
   const gatewayThreads = countGatewayThreads(settings, { ...machine, platform: 'linux' });
-  return { ...request, machine, nodesPerMachine, gatewayThreads };
+  const hasPush = request.pushDevices > 0;
+  // Without push lookups, standbys cost the primary more than they save.
+  const isUseful = {
+    accounts: true,
+    nats: true,
+    search: request.habits.hasSearch,
+    redis: hasPush,
+    standbys: hasPush,
+  };
+  const steps = listScaleSteps(nodes).filter((step) => isUseful[step]);
+  return { ...request, machine, nodesPerMachine, gatewayThreads, steps };
+}
+
+function listSettings(request: PlanRequest, shards: number, steps: readonly ScaleStep[]): string[] {
+  const values = [
+    ['shards', shards],
+    ['clusterReplicas', request.replicas],
+    ['gatewayThreads', request.gatewayThreads],
+    ['connectionsMax', request.machine.connectionsMax],
+  ] as const;
+  return [
+    ...values
+      .filter(([name, value]) => value !== CONFIG_TABLE[name].default)
+      .map(([name, value]) => `${toEnvName(name)}=${value}`),
+    ...steps.flatMap((step) => SCALE_SETTINGS[step].settings),
+  ];
 }
 
 function computePlan(request: PlanRequest, nodes: number): Plan {
@@ -215,11 +260,14 @@ function computePlan(request: PlanRequest, nodes: number): Plan {
     isSimulated: nodes <= SIMULATED_NODES_MAX,
     ...shape,
     machines: Math.ceil(nodes / question.nodesPerMachine),
+    serviceMachines: countServiceMachines(request, nodes, cores.services),
+    settings: listSettings(request, shape.shards, question.steps),
     gatewayThreads: question.gatewayThreads,
     messagesPerSecond: roundSignificant(demand.messagesPerSecond),
     connections: Math.round(demand.connections),
     reconnectsPerSecond: roundSignificant(demand.reconnectsPerSecond),
     pushesPerSecond: roundSignificant(demand.pushesPerSecond),
+    notificationsPerSecond: roundSignificant(demand.notificationsPerSecond),
     p99Ms: isTaken(demand.messagesPerSecond)
       ? estimateP99Ms(question, nodes, { longerMs, ...cores })
       : null,
@@ -238,7 +286,7 @@ function computePlan(request: PlanRequest, nodes: number): Plan {
 }
 
 /** On a saturated node, event loop iterations get longer until the node can keep up. Returns how much longer they get. */
-function estimateIterationMs(question: PlanRequest, traffic: Traffic, demand: Demand): number {
+function estimateIterationMs(question: NodeRequest, traffic: Traffic, demand: Demand): number {
   const { costs } = question;
   const mostMs = maxIterationMs(costs, traffic.shape.nodes) - costs.gatherMs;
   const isBehind = (us: number): boolean =>
@@ -269,7 +317,7 @@ interface Load {
   readonly memoryBytes: number;
 }
 
-function computeLoad(question: PlanRequest, traffic: Traffic, users: number): Load {
+function computeLoad(question: NodeRequest, traffic: Traffic, users: number): Load {
   const { habits, machine } = question;
   const connections = users * habits.onlineShare;
   const demand = {
@@ -285,16 +333,16 @@ function computeLoad(question: PlanRequest, traffic: Traffic, users: number): Lo
   );
   const cores = computeCoreUsage(question, traffic, demand, gatherMs);
   const connectionsEach = connections / traffic.stores.length;
-  const ledShare = Math.max(...traffic.stores.map(({ led }) => led));
+  const ledShare = Math.max(...traffic.groups.map(({ led }) => led));
   const routeBytes = connections * Math.min(1, traffic.routesPerUser * ledShare) * SIZES.routeBytes;
   const memoryBytes =
     SIZES.nodeBytes +
     computeLinkBytes(traffic) +
     (traffic.gatewayThreads - 1) * SIZES.gatewayThreadBytes +
     (connectionsEach * SIZES.connectionBytes + routeBytes) / UTILIZATION_MAX;
-  const heldShare = Math.max(...traffic.stores.map(({ held }) => held));
+  const heldShare = Math.max(...traffic.groups.map(({ held }) => held));
   const diskBytes = LOG_BYTES + (users * storedBytesPerUser(habits) * heldShare) / UTILIZATION_MAX;
-  const rowWrites = countRowWrites(question, traffic.shape, demand);
+  const rowWrites = countRowWrites({ ...question, users }, traffic.shape, demand);
   const used = {
     gateway: cores.most.gateway / UTILIZATION_MAX,
     store: (cores.most.store + cores.most.nodes) / UTILIZATION_MAX,
@@ -315,28 +363,30 @@ function computeLoad(question: PlanRequest, traffic: Traffic, users: number): Lo
   return { demand, used, diskBytes, memoryBytes };
 }
 
-function countRowWrites(question: PlanRequest, shape: Topology, demand: Required<Demand>): number {
-  const { messages = 0 } = question.habits.hasSearch
-    ? computeDeferredSearchWork(shape, demand)
-    : {};
+function countRowWrites(question: NodeRequest, shape: Topology, demand: Required<Demand>): number {
+  const { messages = 0 } =
+    question.habits.hasSearch && !question.steps.includes('search')
+      ? computeDeferredSearchWork(shape, demand)
+      : {};
   // A busy shard's journal position is saved about once a second.
   const positions = Math.min(shape.shards, demand.messagesPerSecond);
   return (
-    countRefreshes(demand) +
-    demand.reconnectsPerSecond * RECONNECT_ROWS +
-    demand.pushesPerSecond * computePushCost(question.costs, question, shape.nodes).rows +
+    countSessionRows(demand, question.users, question.steps) +
+    computePushLoad(question, demand, shape.nodes).rows +
     messages * shape.nodes * SEARCH_ROWS +
     positions
   );
 }
 
 function toRates(
-  { habits, pushDevices }: PlanRequest,
+  { habits, pushDevices, notifiedShare }: PlanRequest,
   messagesPerSecond: number,
-): Record<'messagesPerSecond' | 'pushesPerSecond', number> {
+): Record<'messagesPerSecond' | 'pushesPerSecond' | 'notificationsPerSecond', number> {
+  const pushesPerSecond = messagesPerSecond * countRecipients(habits) * pushDevices;
   return {
     messagesPerSecond,
-    pushesPerSecond: messagesPerSecond * countRecipients(habits) * pushDevices,
+    pushesPerSecond,
+    notificationsPerSecond: pushesPerSecond * notifiedShare,
   };
 }
 
@@ -347,51 +397,79 @@ interface CoreUsage {
   readonly busiest: number;
   readonly mean: number;
   readonly database: number;
+  readonly services: ServiceCores;
   /** The utilization of the busiest thread or of the CPU, whichever is higher. */
   readonly busyShare: number;
 }
 
 function computeCoreUsage(
-  question: PlanRequest,
+  question: NodeRequest,
   traffic: Traffic,
   demand: Demand,
   gatherMs: number,
 ): CoreUsage {
-  const { costs, habits, machine } = question;
-  const { us } = computePushCost(costs, question, traffic.shape.nodes);
-  const push = mapParts((part) => ((demand.pushesPerSecond ?? 0) * us[part]) / 1e6);
-  const search = habits.hasSearch ? computeSearchWork(traffic.shape, demand) : {};
-  const deferredSearch = habits.hasSearch ? computeDeferredSearchWork(traffic.shape, demand) : {};
-  const sessions = computeSessionCores(costs, traffic, demand);
-  const nodes = computeWork(traffic, demand, gatherMs).map((work, i) => {
-    const led = traffic.stores[i]?.led ?? 0;
-    const links = computeLinkCores(costs, traffic, demand, { work, led });
-    return mapParts((part) => {
-      const share = part === 'store' ? led : 1 / traffic.shape.nodes;
+  const { costs, habits, machine, steps } = question;
+  const { shape, groups } = traffic;
+  const [hasNats, hasStandbys] = [steps.includes('nats'), steps.includes('standbys')];
+  const push = computePushLoad(question, demand, shape.nodes);
+  const reads: Partial<Record<Part | 'standby', number>> = hasStandbys
+    ? computeStandbyCores(demand, shape.nodes)
+    : { database: push.lookupCores / shape.nodes };
+  const search = computeSearchCores(question, shape, demand);
+  const sessions = computeSessionCores(costs, traffic, demand, steps);
+  // In a single-node deployment, the database runs on the same machine.
+  const own = PARTS.filter((part) => part !== 'database' || shape.nodes === 1);
+  const nodes = computeWork(traffic, demand, gatherMs, groups).map((work, i) => {
+    const { led = 0, count = 0 } = groups[i] ?? {};
+    const links = computeLinkCores(costs, traffic, demand, { work, led, hasNats });
+    const cores = mapParts((part) => {
+      const share = part === 'store' ? led : 1 / shape.nodes;
       return (
         computeCores(work[part], costs.unitUs[part]) +
-        // The main thread tokenizes every message, however long it has waited.
-        computeCores(part === 'main' ? search : deferredSearch, costs.searchUs[part]) +
+        search[part] +
         share * sessions[part] +
         // Push workers divide whole shards among themselves, as leaders do.
-        (part === 'main' ? led : share) * push[part] +
-        (links[part] ?? 0)
+        (part === 'main' ? led : share) * push.cores[part] +
+        (links[part] ?? 0) +
+        (reads[part] ?? 0)
       );
     });
+    return {
+      cores,
+      count,
+      whole: sumBy(own, (part) => cores[part]),
+      slabs: work.gatewaySlabs.store,
+    };
   });
-  // In a single-node deployment, the database runs on the same machine.
-  const own = PARTS.filter((part) => part !== 'database' || nodes.length === 1);
-  const wholes = nodes.map((node) => sumBy(own, (part) => node[part]));
-  const most = mapParts((part) => Math.max(...nodes.map((node) => node[part])));
+  const most = mapParts((part) => Math.max(...nodes.map(({ cores }) => cores[part])));
   most.gateway /= traffic.gatewayThreads;
-  const busiest = Math.max(...wholes);
+  const busiest = Math.max(...nodes.map(({ whole }) => whole));
   return {
     most,
     busiest,
-    mean: sumBy(wholes, (whole) => whole) / nodes.length,
-    database: sumBy(nodes, (node) => node.database),
+    mean: sumBy(nodes, ({ count, whole }) => count * whole) / shape.nodes,
+    database: sumBy(nodes, ({ count, cores }) => count * cores.database),
+    services: {
+      standbys: hasStandbys ? push.lookupCores + shape.nodes * (reads.standby ?? 0) : 0,
+      redis: push.redisCores,
+      nats: hasNats ? (sumBy(nodes, ({ count, slabs }) => count * slabs) * NATS_SLAB_US) / 1e6 : 0,
+    },
     busyShare: Math.max(busiest / machine.cores, ...THREADS.map((thread) => most[thread])),
   };
+}
+
+/** With a search engine, a node is assumed to do the same work as with PostgreSQL. */
+function computeSearchCores(
+  { costs, habits, steps }: NodeRequest,
+  shape: Topology,
+  demand: Demand,
+): Record<Part, number> {
+  return mapParts((part) => {
+    if (!habits.hasSearch || (part === 'database' && steps.includes('search'))) return 0;
+    // The main thread tokenizes every message, however long it has waited.
+    const compute = part === 'main' ? computeSearchWork : computeDeferredSearchWork;
+    return computeCores(compute(shape, demand), costs.searchUs[part]);
+  });
 }
 
 function findBottleneck(used: Plan['used']): readonly [Limit, number] {

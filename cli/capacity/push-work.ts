@@ -1,11 +1,17 @@
-/** The CPU time and PostgreSQL writes that push notifications cause. */
-import type { Costs, PushCost } from './costs.ts';
-import { mapParts } from './work.ts';
+/** The CPU time and writes that push notifications cause in the whole cluster. */
+import type { ScaleStep } from '../../platform/config/scale-settings.ts';
+import type { Costs } from './costs.ts';
+import { mapParts, type Demand, type Part } from './work.ts';
 
-/** PostgreSQL's CPU time per row in a trial of version 0.3.0, which wrote its push rows in every round. */
+/** PostgreSQL's CPU time per row, measured on version 0.3.0. */
 const ROW_US = 55;
-/** Version 0.4.0 batched unread counts with up to this many workers. */
-const BATCHING_WORKERS_MAX = 8;
+/** Counted by `npm run bench -- push-rows`. The trace inserts and later deletes one row per 100 outcomes. */
+const ROWS = { perNotified: 2, perOutcome: 0.02, perRound: 2, perWorkerMax: 8 } as const;
+/** Per user, from `node tests/redis/bench.ts`. */
+const WORKER_US = { lookup: 23, save: 105, remove: 116 } as const;
+const REDIS_US = { lookup: 6, save: 78, remove: 104 } as const;
+/** A user with one unread conversation. */
+export const REDIS_USER_BYTES: number = 330 + 170;
 
 export interface PushUsage {
   /** Devices with push notifications, per user. */
@@ -14,18 +20,47 @@ export interface PushUsage {
   readonly notifiedShare: number;
 }
 
-/** Returns the average cost of one message for one device. */
-export function computePushCost(
-  { push: { sent, skipped } }: Costs,
-  { pushDevices, notifiedShare }: PushUsage,
+interface PushLoad {
+  /** `database` excludes `lookupCores`. */
+  readonly cores: Readonly<Record<Part, number>>;
+  /** The PostgreSQL reads that a standby can serve. */
+  readonly lookupCores: number;
+  readonly redisCores: number;
+  readonly rows: number;
+}
+
+export function computePushLoad(
+  request: PushUsage & { readonly costs: Costs; readonly steps: readonly ScaleStep[] },
+  { messagesPerSecond, pushesPerSecond = 0, notificationsPerSecond = 0 }: Demand,
   nodes: number,
-): PushCost {
-  const average = (read: (cost: PushCost) => number): number =>
-    notifiedShare * read(sent) + (1 - notifiedShare) * read(skipped);
-  // A trial ends before the worker merges its batch of unread counts, which writes a row per recipient. Without
-  // batches, the message and its read marker each write that row. The fractions are what longer runs added to that.
-  const unreadRows = (nodes <= BATCHING_WORKERS_MAX ? 1.2 : 2.1) / Math.max(1, pushDevices);
-  const us = mapParts((part) => average((cost) => cost.us[part]));
-  us.database += unreadRows * ROW_US;
-  return { us, rows: average(({ rows }) => rows) + unreadRows };
+): PushLoad {
+  const { sent, skipped } = request.costs.push;
+  const skips = pushesPerSecond - notificationsPerSecond;
+  // Unread counts are stored per recipient, not per device.
+  const recipients = pushesPerSecond / Math.max(1, request.pushDevices);
+  const notified = recipients * request.notifiedShare;
+  const us = mapParts((part) => notificationsPerSecond * sent.us[part] + skips * skipped.us[part]);
+  // A trial measures PostgreSQL as a whole. All but the write of a notification is assumed to be its device lookup.
+  const lookupUs = notificationsPerSecond * Math.max(0, sent.us.database - ROW_US);
+  // A trial's notified users never read. A worker's time to remove a count was measured only with Redis.
+  us.main += notified * WORKER_US.remove;
+  us.database += notified * ROW_US - lookupUs;
+  let rows =
+    notified * ROWS.perNotified +
+    notificationsPerSecond * ROWS.perOutcome +
+    Math.min(nodes * ROWS.perWorkerMax, notified * ROWS.perRound);
+  let redisUs = 0;
+  if (request.steps.includes('redis')) {
+    const lookups = recipients + messagesPerSecond;
+    // The PostgreSQL client's time that this replaces is unknown, so it is not subtracted.
+    us.main += lookups * WORKER_US.lookup + notified * WORKER_US.save;
+    redisUs = lookups * REDIS_US.lookup + notified * (REDIS_US.save + REDIS_US.remove);
+    us.database = rows = 0;
+  }
+  return {
+    cores: mapParts((part) => us[part] / 1e6),
+    lookupCores: lookupUs / 1e6,
+    redisCores: redisUs / 1e6,
+    rows,
+  };
 }

@@ -9,12 +9,10 @@ export interface SimulatedCounts {
   readonly rowRecords: number;
   /** Records between gateways and stores for one message's markers and receipts. */
   readonly markerRecords: number;
-  /** Records for one disconnect and resume, without Raft rounds. */
+  /** Records for one disconnect and resume, without Raft rounds and the polls of its watchers. */
   readonly reconnectRecords: number;
-  /** Records per idle node and second, between gateways and stores. */
+  /** Records per idle node and second, between gateways and stores. Not used for quiet clusters. */
   readonly idleGatewayRecords: number;
-  /** Records per idle node and second, between stores. Raft heartbeats depend on placement and are not included. */
-  readonly idlePeerRecords: number;
   /** The number of stores that hold a route for one online user. */
   readonly routesPerUser: number;
 }
@@ -22,17 +20,13 @@ export interface SimulatedCounts {
 export const SIMULATED_NODES_MAX = 128;
 export const COUNTS_FILE: URL = new URL('./simulated-counts.json', import.meta.url);
 
-/**
- * Interpolates between the two nearest sizes. A larger cluster gets the counts of the largest simulated one, except for
- * the records that every store sends to every other.
- */
+/** Interpolates between the two nearest sizes. A larger cluster gets the counts of the largest simulated one. */
 export function readSimulatedCounts(nodes: number): SimulatedCounts {
   const table = JSON.parse(readFileSync(COUNTS_FILE, 'utf8')) as readonly SimulatedCounts[];
   const below = table.findLast((row) => row.nodes <= nodes);
   const above = table.find((row) => row.nodes > nodes);
   invariant(below !== undefined, 'capacity.table-starts-at-one-node');
-  if (above === undefined)
-    return { ...below, idlePeerRecords: (below.idlePeerRecords * (nodes - 1)) / (below.nodes - 1) };
+  if (above === undefined) return below;
   const share = (nodes - below.nodes) / (above.nodes - below.nodes);
   const counts = { ...below };
   for (const name of Object.keys(below) as (keyof SimulatedCounts)[])

@@ -1,5 +1,5 @@
 /** Adjusts the simulator's counts to a message mix, and divides them among the nodes by the real shard placement. */
-import { FIRST_SHARD_REPLICAS, placeShards } from '../../broker/placement/replica-placement.ts';
+import { placeShards } from '../../broker/placement/replica-placement.ts';
 import type { ReplicaId } from '../../core/ids.ts';
 import { readSimulatedCounts, type SimulatedCounts } from './simulated-counts.ts';
 import { DEFAULT_USAGE, type MessageMix } from './usage-profile.ts';
@@ -17,6 +17,14 @@ export interface StoreShares {
   held: number;
   /** For each other store, the shards that one of the two leads and the other follows. */
   readonly peers: Map<number, number>;
+  /** The stores that share a shard with this one. */
+  readonly neighbors: Set<number>;
+  hasFirstShard: boolean;
+}
+
+/** Stores that do the same work, so that the model evaluates only one of them. */
+interface StoreGroup extends StoreShares {
+  count: number;
 }
 
 export interface Traffic extends Omit<SimulatedCounts, 'nodes'> {
@@ -26,6 +34,7 @@ export interface Traffic extends Omit<SimulatedCounts, 'nodes'> {
   /** The presence polls per second from a gateway to a store that holds some of its users. */
   readonly pollsPerStore: number;
   readonly stores: readonly StoreShares[];
+  readonly groups: readonly StoreGroup[];
   /** Connections that receive a message, including the sender's. */
   readonly deliveries: number;
   /** Markers per message. */
@@ -36,6 +45,8 @@ export interface Traffic extends Omit<SimulatedCounts, 'nodes'> {
 
 /** The size of the largest cluster on which costs are measured. */
 export const MEASURED_NODES = 3;
+/** Placing thousands of shards takes up to a second, and one command tries only a few dozen sizes. */
+const PLACEMENTS = new Map<string, readonly StoreShares[]>();
 
 export function computeTraffic(
   shape: Topology,
@@ -43,13 +54,15 @@ export function computeTraffic(
   gatewayThreads: number = 1,
 ): Traffic {
   const { nodes, ...counts } = readSimulatedCounts(shape.nodes);
+  const stores = divideShards(shape);
   const deliveries = 1 + countRecipients(mix);
   return {
     ...counts,
     shape,
     gatewayThreads,
     pollsPerStore: readSimulatedCounts(1).idleGatewayRecords / 2,
-    stores: divideShards(shape),
+    stores,
+    groups: groupStores(stores),
     deliveries,
     marks: (deliveries - 1) * mix.marks,
     rowRecords:
@@ -75,18 +88,43 @@ function countMarkerHops({ groupShare, groupMembers, marks }: MessageMix): numbe
   return marks * (3 * (1 - groupShare) + 2 * groupShare * (groupMembers - 1));
 }
 
+function groupStores(stores: readonly StoreShares[]): readonly StoreGroup[] {
+  const groups = new Map<string, StoreGroup>();
+  for (const store of stores) {
+    const { led, held, peers, neighbors, hasFirstShard } = store;
+    const shares = [...peers.values()].toSorted((a, b) => a - b);
+    const key = [led, held, neighbors.size, hasFirstShard, ...shares].join();
+    groups.set(key, { ...store, count: (groups.get(key)?.count ?? 0) + 1 });
+  }
+  return [...groups.values()];
+}
+
 function divideShards(shape: Topology): readonly StoreShares[] {
+  const key = [shape.nodes, shape.shards, shape.replicas].join();
+  const cached = PLACEMENTS.get(key);
+  if (cached !== undefined) return cached;
   const nodes = Array.from({ length: shape.nodes }, (_, i) => (i + 1) as ReplicaId);
-  const stores = nodes.map((): StoreShares => ({ led: 0, held: 0, peers: new Map() }));
+  const stores = nodes.map(
+    (): StoreShares => ({
+      led: 0,
+      held: 0,
+      peers: new Map(),
+      neighbors: new Set(),
+      hasFirstShard: false,
+    }),
+  );
   const share = 1 / shape.shards;
-  const [first = [], ...others] = placeShards({ ...shape, nodes });
-  for (const replicas of [first.slice(0, FIRST_SHARD_REPLICAS), ...others])
+  const placement = placeShards({ ...shape, nodes, hasSmallFirstShard: true });
+  for (const [shard, replicas] of placement.entries())
     for (const [rank, node] of replicas.entries()) {
       const store = stores[node - 1] as StoreShares;
       store.held += share;
+      store.hasFirstShard ||= shard === 0;
+      for (const peer of replicas) if (peer !== node) store.neighbors.add(peer);
       if (rank === 0) store.led += share;
       for (const peer of rank === 0 ? replicas.slice(1) : replicas.slice(0, 1))
         store.peers.set(peer, (store.peers.get(peer) ?? 0) + share);
     }
+  PLACEMENTS.set(key, stores);
   return stores;
 }

@@ -12,13 +12,14 @@ import { PROGRESS_MS } from '../../broker/runtime/store-bounds.ts';
 import { LAN_TICKS } from '../../broker/runtime/store-options.ts';
 import { DEFER_MS_MAX, ENTRIES_MAX } from '../../services/indexes/search/backlog.ts';
 import {
-  LINK_PINGS,
   countBatches,
   countCalls,
   countControlFrames,
+  countPings,
   countSlabs,
+  isQuiet,
 } from './link-work.ts';
-import type { Topology, Traffic } from './traffic.ts';
+import type { StoreShares, Topology, Traffic } from './traffic.ts';
 import { CONFIG_TABLE } from '../../platform/config/config-table.ts';
 
 /**
@@ -51,7 +52,10 @@ export const UNITS = [
 ] as const;
 export type Unit = (typeof UNITS)[number];
 export type Units = Readonly<Partial<Record<Unit, number>>>;
-export type Work = Readonly<Record<Part, Units>>;
+export interface Work extends Readonly<Record<Part, Units>> {
+  /** The part of each thread's slabs that travels between a gateway and another node's store. NATS can carry these. */
+  readonly gatewaySlabs: Readonly<Record<'gateway' | 'store', number>>;
+}
 
 /** The load on the whole cluster. */
 export interface Demand {
@@ -60,6 +64,8 @@ export interface Demand {
   readonly reconnectsPerSecond?: number;
   /** Each message counts once for every push device of its recipients. */
   readonly pushesPerSecond?: number;
+  /** The pushes that are sent. */
+  readonly notificationsPerSecond?: number;
 }
 
 export const HEARTBEAT_MS: number = LAN_TICKS.tickMs * LAN_TICKS.heartbeatTicks;
@@ -76,6 +82,8 @@ const PRESENCE_MARKS = 0.3;
 const REPLY_SECONDS = 300;
 /** The assumed share of connects that have no sync token. */
 const FIRST_CONNECT_SHARE = 0.02;
+/** The users who watch each user's presence, as in the simulation. */
+const WATCHERS = 8;
 
 export function mapParts<T>(of: (part: Part) => T): Record<Part, T> {
   return Object.fromEntries(PARTS.map((part) => [part, of(part)])) as Record<Part, T>;
@@ -92,10 +100,21 @@ export function countResumes({ connections, reconnectsPerSecond = 0 }: Demand): 
   return reconnectsPerSecond + (connections * AUDIT_SHARE * 1000) / CHECK_INTERVAL_MS;
 }
 
-/** Returns the presence polls per second of one node's gateway threads. */
-export function countPolls(traffic: Traffic, { connections }: Demand): number {
+/** Returns how often per second the stores of a quiet cluster notify one node's gateway threads of presence changes. */
+function countNotices(traffic: Traffic, { reconnectsPerSecond = 0 }: Demand): number {
   const { nodes } = traffic.shape;
-  const reports = ((connections / nodes) * 1000) / PRESENCE_MS;
+  if (!isQuiet(nodes)) return 0;
+  const roundsMax = traffic.gatewayThreads * nodes * traffic.pollsPerStore;
+  const changes = (2 * reconnectsPerSecond * WATCHERS) / nodes;
+  return roundsMax * (1 - Math.exp(-changes / roundsMax));
+}
+
+/** Returns the presence polls per second of one node's gateway threads. */
+export function countPolls(traffic: Traffic, demand: Demand): number {
+  const { nodes } = traffic.shape;
+  if (isQuiet(nodes))
+    return countNotices(traffic, demand) + (traffic.gatewayThreads * nodes * 1000) / PRESENCE_MS;
+  const reports = ((demand.connections / nodes) * 1000) / PRESENCE_MS;
   // The simulation has so few users that a gateway polls only some of the stores for presence.
   return (
     traffic.gatewayThreads *
@@ -114,7 +133,7 @@ interface GatewayWork {
 }
 
 function computeGatewayWork(traffic: Traffic, demand: Demand, gatherMs: number): GatewayWork {
-  const { stores, gatewayThreads: threads } = traffic;
+  const { stores, groups, gatewayThreads: threads } = traffic;
   const nodes = stores.length;
   const [rate, connections] = [demand.messagesPerSecond / nodes, demand.connections / nodes];
   const pings = (connections * 1000) / CONFIG_TABLE.pingIntervalMs.default;
@@ -126,12 +145,15 @@ function computeGatewayWork(traffic: Traffic, demand: Demand, gatherMs: number):
     threads *
     Math.min(Math.min(nodes, PROGRESS_LINKS_MAX) * PROGRESS_PER_SECOND, demand.messagesPerSecond);
   const rows = rate * traffic.rowRecords;
-  // A push lookup reaches the gateways that received the message.
-  const lookups = Math.min(rows, (demand.pushesPerSecond ?? 0) / nodes);
+  // Before a notification, a lookup reaches the recipient's gateway.
+  const lookups = Math.min(rows, (demand.notificationsPerSecond ?? 0) / nodes);
   const receipts = rate * (traffic.markerRecords - traffic.marks);
   const directions = [
     { urgent: rate + queries, deferrable: rate * traffic.marks + lookups },
-    { urgent: rows + queries, deferrable: receipts + progress + lookups },
+    {
+      urgent: rows + queries + countNotices(traffic, demand),
+      deferrable: receipts + progress + lookups,
+    },
   ];
   const records = sumBy(directions, ({ urgent, deferrable }) => urgent + deferrable);
   const countSlabsWith = (led: number): number =>
@@ -143,7 +165,7 @@ function computeGatewayWork(traffic: Traffic, demand: Demand, gatherMs: number):
   const units = {
     seconds: threads,
     turns: threads * countBatches((records + pings) / threads, gatherMs),
-    slabs: sumBy(stores, ({ led }) => countSlabsWith(led)) + threads * (nodes - 1) * LINK_PINGS,
+    slabs: sumBy(groups, ({ led, count }) => count * countSlabsWith(led)),
     // Sync tokens, pings and pongs were not measured. They are priced like a message, a delivery and a marker.
     messages: rate + rows + syncTokens,
     deliveries: rate * traffic.deliveries + pings,
@@ -153,23 +175,28 @@ function computeGatewayWork(traffic: Traffic, demand: Demand, gatherMs: number):
 }
 
 /** Returns the work that each node does. Records that arrive within `gatherMs` of the first one are batched together. */
-export function computeWork(traffic: Traffic, demand: Demand, gatherMs: number): readonly Work[] {
-  const { stores } = traffic;
+export function computeWork(
+  traffic: Traffic,
+  demand: Demand,
+  gatherMs: number,
+  stores: readonly StoreShares[] = traffic.stores,
+): readonly Work[] {
   const rate = demand.messagesPerSecond;
-  const nodes = stores.length;
+  const { nodes } = traffic.shape;
   const gateway = computeGatewayWork(traffic, demand, gatherMs);
   const shared = { seconds: 1, messages: rate / nodes };
-  // A connect without a sync token adds and removes a route on every store, and its list waits for every leader.
-  const firstConnects = nodes === 1 ? 0 : (demand.reconnectsPerSecond ?? 0) * FIRST_CONNECT_SHARE;
-  const gatewayUnits = { ...gateway.units, slabs: (gateway.units.slabs ?? 0) + 2 * firstConnects };
-  // Each second's announcements to one store share a slab.
-  const announcements = Math.min(traffic.idlePeerRecords, nodes - 1);
-  return stores.map(({ led, held, peers }) => {
+  // Unless the cluster is quiet, a connect without a sync token adds and removes a route on every store, and its list
+  // waits for every leader.
+  const firstConnects =
+    nodes === 1 || isQuiet(nodes) ? 0 : (demand.reconnectsPerSecond ?? 0) * FIRST_CONNECT_SHARE;
+  const { slabs = 0 } = gateway.units;
+  return stores.map((store) => {
+    const { led, held, peers } = store;
+    const pings = traffic.gatewayThreads * countPings(nodes, store);
     const raft = [...peers.values()].map(
       (share) => 2 * rate * share * (1 + traffic.marks) + HEARTBEATS_PER_SECOND,
     );
-    // A store receives as many idle records as it sends.
-    const idleFrames = countControlFrames(nodes, peers.size) + 2 * announcements;
+    const idleFrames = countControlFrames(nodes, store);
     const peerSlabs = sumBy(raft, (count) => 2 * countBatches(count / 2, gatherMs)) + idleFrames;
     const copies = (rate * sumBy(peers.values(), Number)) / 2;
     const markCopies = copies * traffic.marks;
@@ -187,7 +214,8 @@ export function computeWork(traffic: Traffic, demand: Demand, gatherMs: number):
       marks: remoteRate * traffic.markerRecords + 2 * markCopies,
     };
     return {
-      gateway: gatewayUnits,
+      gatewaySlabs: { gateway: (slabs * (nodes - 1)) / nodes, store: (nodes - 1) * slabsPerNode },
+      gateway: { ...gateway.units, slabs: slabs + pings + 2 * firstConnects },
       store: {
         seconds: 1,
         turns,

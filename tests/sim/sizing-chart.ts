@@ -11,6 +11,7 @@ interface Series {
 
 const [WIDTH, HEIGHT, DESKTOP_SCALE] = [400, 432, 1.3];
 const PLOT = { left: 56, right: 378, top: 76, bottom: 326 };
+const LABEL_WIDTH = 30;
 const STYLE = `
 svg { --page: #fff; --text: #181c23; --muted: #5b6472; --grid: #e2e5ea; --s0: #2260d8; --s1: #0c8a6a; --s2: #c2620a }
 @media (prefers-color-scheme: dark) {
@@ -47,7 +48,9 @@ export function drawSizingChart(series: readonly Series[], targetPerSecond: numb
       `<path class="grid" d="M${left} ${toY(rate)}H${right}"/>`,
       drawText(left - 10, toY(rate) + 4, rate.toLocaleString('en', { notation: 'compact' }), 'end'),
     ]),
-    ...sizes.map((machines) => drawText(toX(machines), bottom + 18, String(machines), 'middle')),
+    ...sizes
+      .filter((machines, i) => toX(sizes[i + 1] ?? Infinity) - toX(machines) >= LABEL_WIDTH)
+      .map((machines) => drawText(toX(machines), bottom + 18, String(machines), 'middle')),
     drawText(
       (left + right) / 2,
       bottom + 37,

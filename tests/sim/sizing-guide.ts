@@ -30,11 +30,16 @@ export const LOADS: Readonly<Record<'chat' | 'withoutPush' | 'backend', Load>> =
   },
 };
 
-/** With three nodes each, 85 machines use every node number. */
-const MACHINES = [1, 3, 8, 16, 32, 64, 85];
+const MACHINES = [1, 3, 8, 32, 85, 341, 700, 1024];
 const NODES_PER_MACHINE = [1, 2, 3];
 const HIGH_NOTIFIED_SHARE = 0.6;
 const TARGET_PER_SECOND = 500_000;
+const SERVICES = [
+  ['postgres', 'PostgreSQL'],
+  ['standbys', 'Standbys'],
+  ['redis', 'Redis'],
+  ['nats', 'NATS'],
+] as const;
 const LIMITS: Readonly<Record<Limit, string>> = {
   gateway: 'the gateway thread',
   store: 'the store thread',
@@ -68,11 +73,8 @@ export function renderGuide(
     runs.map((run) => [label, String(run.shape.nodes), formatRounded(run.messagesPerSecond)]),
   );
   const mostlyNotified = { ...LOADS.chat, notifiedShare: HIGH_NOTIFIED_SHARE };
-  const rates = sizes.map((machines) =>
-    formatRounded(planAtLimit(mostlyNotified, machines, costs).messagesPerSecond),
-  );
   const sections = new Map([
-    ['notified', formatTable(['Machines', ...sizes.map(String)], [['Messages/s', ...rates]])],
+    ['notified', formatPlans(sizes.map((size) => planAtLimit(mostlyNotified, size, costs)))],
     ['verdict', series.map(({ label, plans }) => formatVerdict(label, plans)).join('\n')],
     ...series.map(({ name, plans }) => [name, formatPlans(plans)] as const),
     [
@@ -106,20 +108,31 @@ function planAtLimit(load: Load, machines: number, costs: Costs): Plan {
 function formatVerdict(label: string, plans: readonly Plan[]): string {
   const best = plans.reduce((most, plan) => (plan.usersMax > most.usersMax ? plan : most));
   const enough = plans.find(({ messagesPerSecond }) => messagesPerSecond >= TARGET_PER_SECOND);
-  const subject = enough === undefined ? 'no size carries' : `${enough.machines} machines carry`;
-  const peak = `${formatRounded(best.messagesPerSecond)} on ${best.machines} machines${best.isSimulated ? '' : ' (extrapolated)'}`;
-  return `- **${label}: ${subject} ${formatExact(TARGET_PER_SECOND)} messages per second.** The model reaches ${peak}.\n  The next bottleneck is ${LIMITS[best.limit]}.`;
+  const subject =
+    enough === undefined ? 'no size reaches' : `${formatExact(enough.machines)} machines reach`;
+  const peak = `${formatRounded(best.messagesPerSecond)} on ${formatExact(best.machines)} machines${best.isSimulated ? '' : ' (extrapolated)'}`;
+  return `- **${label}: ${subject} ${formatExact(TARGET_PER_SECOND)} messages per second.** The highest modeled rate is ${peak}.\n  The next bottleneck is ${LIMITS[best.limit]}.`;
 }
 
 function formatPlans(plans: readonly Plan[]): string {
+  const services = SERVICES.filter(([name]) =>
+    plans.some((plan) => plan.serviceMachines[name] > 0),
+  );
   return formatTable(
-    ['Machines', 'Messages/s', 'Online users', 'Nodes', 'PostgreSQL cores', 'Limited by'],
+    [
+      'Node machines',
+      'Messages/s',
+      'Online users',
+      'Nodes',
+      ...services.map(([, title]) => title),
+      'Limited by',
+    ],
     plans.map((plan) => [
-      `${plan.machines}${plan.isSimulated ? '' : ' †'}`,
+      `${formatExact(plan.machines)}${plan.isSimulated ? '' : ' †'}`,
       formatRounded(plan.messagesPerSecond),
       formatRounded(plan.connections),
-      String(plan.nodes),
-      formatRounded(Math.ceil(plan.databaseCores * 10) / 10),
+      formatExact(plan.nodes),
+      ...services.map(([name]) => String(plan.serviceMachines[name])),
       LIMITS[plan.limit].replace(/^(?:the )?(.)/, (_, first: string) => first.toUpperCase()),
     ]),
   );

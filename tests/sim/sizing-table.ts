@@ -14,15 +14,18 @@ export function toSimulatedCounts(result: ScaleResult): SimulatedCounts {
   const count = ({ byKind }: Cost, kinds: readonly string[]): number =>
     roundSignificant(sumBy(kinds, (kind) => byKind[kind] ?? 0));
   const usersPerNode = Math.max(options.usersPerNode, options.groupMembers / options.nodes);
+  // A notice causes a query and its result. The model counts those itself, because changes share them under load.
+  const notices = count(resume, ['presenceChanged']) + count(presence, ['presenceChanged']);
   return {
     nodes: options.nodes,
     rowRecords: count(message, ['row']),
     // One command is the message itself.
     markerRecords: roundSignificant(count(message, ['command', 'receipts']) - 1),
     // Under load, many reads share one Raft round.
-    reconnectRecords: roundSignificant(resume.records - count(resume, ['raft']) + presence.records),
+    reconnectRecords: roundSignificant(
+      resume.records - count(resume, ['raft']) + presence.records - 3 * notices,
+    ),
     idleGatewayRecords: roundSignificant(idle.records - count(idle, [...PEER_KINDS, 'raft'])),
-    idlePeerRecords: count(idle, PEER_KINDS),
     routesPerUser: roundSignificant(result.routesPerNode / usersPerNode),
   };
 }

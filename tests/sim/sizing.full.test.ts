@@ -35,8 +35,8 @@ describe('the sizing model', () => {
       const linkUs = { storeSlab: factor, gatewaySlab: factor, call: factor };
       return renderGuide(guide, { ...measured, linkUs, runs }, [1, 32]).guide;
     };
-    assert.match(render(0.02), /\*\*Backend: \d+ machines carry 500,000/);
-    assert.match(render(5), /\*\*Backend: no size carries 500,000/);
+    assert.match(render(0.02), /\*\*Backend: \d+ machines reach 500,000/);
+    assert.match(render(5), /\*\*Backend: no size reaches 500,000/);
   });
 
   it('predicts the counts of a cluster size and message mix that are not in its table', async () => {
