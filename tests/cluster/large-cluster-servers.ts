@@ -31,8 +31,6 @@ export class LargeClusterServers {
       PARLEY_PUSH_TRACE: 'off',
       PARLEY_LAST_SEEN_STEP_MS: '3600000',
       PARLEY_SCOPED_ROUTES_NODES_MIN: '2',
-      // With more shards, every two nodes would share one, and no Link would be quiet.
-      PARLEY_SHARDS: '4',
       PARLEY_DEFERRED_RECORDS_NODES_MIN: '1',
     };
   }
