@@ -98,7 +98,7 @@ class Devices {
   }
 
   async #connect(i: number): Promise<void> {
-    const [{ url = '', webSocketUrl = '' } = {}] = this.#node.addresses;
+    const { url = '', webSocketUrl = '' } = this.#node.addresses[0] ?? {};
     const client: LoadClient = new LoadClient({
       onRow: (conversation, sequence) => {
         if (i % 2 === 0) return;

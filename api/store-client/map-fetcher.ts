@@ -25,7 +25,8 @@ export class MapFetcher {
   onVersion(store: number, version: number): void {
     if (version <= this.#options.getVersion()) return;
     this.#offers.set(store, version);
-    this.#timer ??= this.#options.timers.after(COLLECT_MS, () => this.#fetch());
+    if (this.#timer !== undefined) return;
+    this.#timer = this.#options.timers.after(COLLECT_MS, () => this.#fetch());
   }
 
   onDisconnect(store: number): void {

@@ -55,9 +55,7 @@ describe('a cluster with a PostgreSQL standby', () => {
     const client = await connect(user);
     await primary.query(`update sessions set revoked_at = now(), announced_at = now()
       where user_id = '${toUuid('usr', user.userId)}'`);
-    const startMs = performance.now();
     await client.ended;
-    console.log(`NOTE the revocation took ${Math.round(performance.now() - startMs)} ms`);
     assert.equal((await user.request('GET', '/v1/conversations'))['reason'], 'SESSION_REVOKED');
   }
 
