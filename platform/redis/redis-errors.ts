@@ -58,7 +58,7 @@ export function diagnoseRedisError(thrown: unknown, use: RedisUse = RATE_LIMITS)
   const [reply = ''] = (chain.at(-1)?.message ?? String(thrown)).split(', with args');
   return (
     diagnoseNetworkError(thrown) ?? {
-      cause: reply.slice(0, REPLY_CHARS_MAX),
+      cause: reply.slice(0, REPLY_CHARS_MAX).replace(/\.$/, ''),
       fix: listFixes(use).find(([pattern]) => pattern.test(reply))?.[1] ?? 'read the Redis log',
     }
   );
