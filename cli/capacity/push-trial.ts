@@ -22,6 +22,8 @@ const STEPS: Readonly<Record<Recipients, Step>> = {
 };
 /** Time for the worker to record its outcomes, and for PostgreSQL to update its statistics. */
 const SETTLE_MS = 3000;
+/** A user's first notification starts a recount, and an idle PostgreSQL connection reports its writes seconds later. */
+const AFTER_WARM_MS = 12_000;
 const LATE_MS = 60_000;
 const POLL_MS = 100;
 
@@ -62,6 +64,7 @@ export async function measurePush(trial: Trial): Promise<Costs['push']> {
     await trial.registerPush((i) => JSON.stringify({ endpoint: `${origin}/${i}`, keys }));
     // The first notifications warm up the worker.
     await measure('offline', countPushes('offline'));
+    await sleep(AFTER_WARM_MS);
     const sending = await measure('offline', countPushes('offline'));
     return {
       skipped: toCost(online, await measure('online'), countPushes('online')),
