@@ -22,7 +22,7 @@ function traceCommand(): Command {
     printResult(options, answer, () => {
       if (answer.deliveries.length === 0)
         printMessage(
-          'No recipient has a device registered for notifications, or the message is older than 7 days.',
+          'No recipient has a device registered for notifications, the message is older than 7 days, or its shard or Redis is unavailable. To check for an outage, run "parley doctor".',
         );
       else printOutput(answer.deliveries.map(formatDelivery).join('\n'));
     });
