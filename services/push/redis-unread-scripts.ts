@@ -17,6 +17,9 @@ export const PUSH_REDIS: RedisUse = {
 /** Every key expires, so that nothing stays behind after a restore or after Redis is turned off. */
 const LIFE_SECONDS = 30 * 86_400;
 const RENEW = `redis.call('EXPIRE', KEYS[1], ${LIFE_SECONDS})`;
+/** Far longer than a round or recount that began before the erasure. */
+const ERASED_SECONDS = 3600;
+const SKIP_ERASED = `if redis.call('HEXISTS', KEYS[1], 'erased') == 1 then return '' end`;
 const SERVER = `string.match(redis.call('INFO', 'replication'), 'master_replid:(%w+)')`;
 /** ARGV[1] is the store's generation. */
 const READ_HISTORY = `
@@ -27,6 +30,7 @@ local isCurrent = string.sub(history, 1, 16) == stamp`;
 /** Takes a generation and a random token. Returns a value that changes whenever the hash may have lost a write. */
 export const OPEN_HISTORY: Script = defineScript(`${READ_HISTORY}
 if not isCurrent then
+  ${SKIP_ERASED}
   history = stamp .. ARGV[2]
   redis.call('HSET', KEYS[1], 'history', history, 'counted', '')
   ${RENEW}
@@ -50,7 +54,7 @@ return { isCurrent and redis.call('HGET', KEYS[1], 'counted') or '', redis.call(
  * deadline may recreate a state that was deleted since, so it forces a recount. Lua would round large numbers when it
  * encodes them, so the script stores its arguments unchanged.
  */
-export const SAVE: Script = defineScript(`
+export const SAVE: Script = defineScript(`${SKIP_ERASED}
 if tonumber(redis.call('TIME')[1]) >= tonumber(ARGV[1]) then
   redis.call('HDEL', KEYS[1], 'history', 'counted')
 end
@@ -72,6 +76,12 @@ for i = 2, #ARGV, 3 do
   end
 end
 ${RENEW}`);
+
+/** Replaces a user's hash with a tombstone that blocks late writes. */
+export const ERASE: Script = defineScript(`
+redis.call('DEL', KEYS[1])
+redis.call('HSET', KEYS[1], 'erased', '')
+redis.call('EXPIRE', KEYS[1], ${ERASED_SECONDS})`);
 
 /** Takes a random ID, and returns the first ID that any worker offered. */
 export const IDENTIFY: Script = defineScript(`

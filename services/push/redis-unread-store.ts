@@ -80,7 +80,7 @@ export class RedisUnreadStore implements UnreadStore {
         const [counted = '', fields = []] = replies[i] ?? [];
         const [countedEpoch = 0, untilMs = -Infinity] = counted.split(' ').map(Number);
         const states = splitIntoChunks(fields, 2)
-          .filter(([name]) => name !== 'history' && name !== 'counted')
+          .filter(([name]) => name !== 'history' && name !== 'counted' && name !== 'erased')
           .flatMap(([conversation = '', value]) => decodeState({ user, conversation }, value));
         return [
           user,
@@ -128,7 +128,7 @@ export class RedisUnreadStore implements UnreadStore {
   }
 
   async eraseUser(user: string): Promise<void> {
-    await this.#redis.run(lua.DELETE, [[this.#toKey(user)]]);
+    await this.#redis.run(lua.ERASE, [[this.#toKey(user)]]);
   }
 
   /** Each list has its own key, so that the lists are spread over a cluster. One sorted set holds their IDs. */

@@ -237,10 +237,16 @@ describe('three nodes with unread counts in a Redis Cluster', () => {
     assert.equal(countKeys(toUuid('usr', readers[0]?.userId ?? '')), 2);
   });
 
-  it('deletes the hash of an erased user', async () => {
+  it('replaces the hash of an erased user with a tombstone', async () => {
     const { name, userId } = readers[0] ?? assert.fail();
-    const hashes = countKeys(toUuid('usr', userId));
+    const hasTombstone = (): boolean =>
+      redis.servers.some((one) =>
+        redis
+          .run(one, 'KEYS', `*${toUuid('usr', userId)}`)
+          .split('\n')
+          .some((key) => redis.run(one, 'HKEYS', key).trim() === 'erased'),
+      );
     await cluster.run(1, ['user', 'erase', name, '--yes']);
-    await waitFor(() => countKeys(toUuid('usr', userId)) === hashes - 1, 'the erasure', WAIT);
+    await waitFor(hasTombstone, 'the erasure', WAIT);
   });
 });

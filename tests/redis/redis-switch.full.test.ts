@@ -146,7 +146,7 @@ describe('switching the store of unread counts', () => {
     await copy.markStale();
     assert.equal(countHashes(), 2);
     await copy.eraseUser(state.user);
-    assert.equal(countHashes(), 1);
+    assert.deepEqual(await copy.load([state]), []);
     assert.deepEqual(await readBadges(original, [state]), [1]);
   });
 });

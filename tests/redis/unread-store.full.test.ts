@@ -61,6 +61,20 @@ describe('unread counts in a single Redis', () => {
     assert.deepEqual(await readBadges(store, [state]), [undefined]);
   });
 
+  it('ignores a round or recount that races an erasure', async () => {
+    const state = createUnreadState();
+    await recount(store, [state]);
+    await store.eraseUser(state.user);
+    await store.markStale([state.user]);
+    await store.beginRecount([state.user]);
+    await store.save([state]);
+    await store.finishRecount([state.user], state.epoch);
+    const found = await store.loadUsers([state.user], state.epoch);
+    assert.deepEqual(found.get(state.user), { isCounted: false, states: [] });
+    const seconds = Number(server.runCli('TTL', `parley:push:a:${state.user}`));
+    assert.ok(seconds > 0 && seconds <= 3600, `the key expires in ${seconds} seconds`);
+  });
+
   it('needs a recount after a restore of Parley, and after a week', async () => {
     const state = createUnreadState();
     await recount(store, [state]);
