@@ -69,9 +69,13 @@ export class Outbox {
   /** The unanswered requests of each device. */
   readonly #byDevice = new Map<string, Set<{ message: PushMessage; done: Promise<void> }>>();
   /** Outcomes that wait for the list's row, or until they fill their own. */
-  #untraced: readonly Settlement[] = [];
+  readonly #untraced: Settlement[] = [];
   /** Defined while the store may hold a list. */
   #listId: string | undefined;
+  /** Whether the stored list has deliveries that have left `#listed`. */
+  #isListStale = false;
+  /** The last list whose ID a trace has taken over. */
+  #tracedListId: string | undefined;
   #writes: Promise<unknown> = Promise.resolve();
   #gatherTimer: Timer | undefined;
 
@@ -136,6 +140,8 @@ export class Outbox {
       const listed = fresh.splice(0, usesRounds() ? LISTED_MAX - this.#listed.size : 0);
       const own = await this.#addRows(fresh);
       if (listed.length > 0) {
+        // Finish a failed flush first, so that the list does not overwrite a trace.
+        if (this.#listId !== undefined && this.#listId === this.#tracedListId) await this.#flush();
         this.#listId ??= this.#createId();
         await unread.saveInFlight(this.#listId, [...this.#listed.keys(), ...listed]);
         for (const one of listed) this.#listed.set(one, clock.nowMs());
@@ -226,41 +232,58 @@ export class Outbox {
     this.#job.start();
   }
 
-  /** A delivery leaves the list only after its row, if it needs one, is stored. */
+  /** A delivery leaves the list only after its row, if it needs one, is stored. A retry repeats no completed write. */
   async #flush(): Promise<void> {
     const { tables, unread, hasTrace, usesRounds, clock } = this.#options;
-    const outcomes = new Map(this.#outcomes);
-    const [settled, added, traced]: [Settlement[], Settlement[], Settlement[]] = [
-      [],
-      [],
-      [...this.#untraced],
-    ];
-    for (const [delivery, outcome] of outcomes) {
+    const [settled, added]: [[Delivery, Settlement][], [Delivery, Settlement][]] = [[], []];
+    for (const [delivery, outcome] of this.#outcomes) {
       const hasFailed = outcome.state === 'waiting' || (outcome.tried && outcome.state !== 'taken');
-      if (this.#hasRow(delivery)) settled.push(outcome);
-      else if (hasFailed || !usesRounds()) added.push(outcome);
-      else if (hasTrace) traced.push(outcome);
+      if (this.#hasRow(delivery)) settled.push([delivery, outcome]);
+      else if (hasFailed || !usesRounds()) added.push([delivery, outcome]);
+      else {
+        if (hasTrace) this.#untraced.push(outcome);
+        this.#markRecorded(delivery);
+      }
     }
-    for (const some of splitIntoChunks(settled, WRITTEN_AT_ONCE)) await tables.settle(some);
-    await tables.add(added);
-    const open = [...this.#listed].filter(([one]) => !outcomes.has(one));
-    await this.#addRows(
-      open.flatMap(([one, atMs]) => (clock.nowMs() - atMs >= LISTED_MS_MAX ? one : [])),
+    for (const some of splitIntoChunks(settled, WRITTEN_AT_ONCE)) {
+      await tables.settle(some.map(([, outcome]) => outcome));
+      for (const [one] of some) this.#markRecorded(one);
+    }
+    await tables.add(added.map(([, outcome]) => outcome));
+    for (const [one] of added) this.#markRecorded(one);
+    const slow = [...this.#listed].flatMap(([one, atMs]) =>
+      clock.nowMs() - atMs >= LISTED_MS_MAX ? one : [],
     );
-    const remaining = open.flatMap(([one]) => (this.#hasRow(one) ? [] : one));
-    // If the list is in PostgreSQL, the trace takes over its row.
-    const ids = remaining.length === 0 ? [this.#listId] : [];
-    const untraced =
-      remaining.length === 0 ? [] : traced.splice(traced.length - (traced.length % TRACED_PER_ROW));
-    for (const some of splitIntoChunks(traced, TRACED_PER_ROW))
-      await tables.addTrace(ids.pop() ?? this.#createId(), some);
-    if (this.#listId !== undefined && remaining.length < Math.max(1, this.#listed.size))
-      await unread.saveInFlight(this.#listId, remaining);
-    this.#untraced = untraced;
-    if (remaining.length === 0) this.#listId = undefined;
-    for (const one of this.#listed.keys())
-      if (outcomes.has(one) || this.#hasRow(one)) this.#listed.delete(one);
-    for (const one of outcomes.keys()) this.#outcomes.delete(one);
+    await this.#addRows(slow);
+    for (const one of slow) this.#unlist(one);
+    await this.#writeTrace();
+    if (this.#listId !== undefined && (this.#isListStale || this.#listed.size === 0))
+      await unread.saveInFlight(this.#listId, [...this.#listed.keys()]);
+    this.#isListStale = false;
+    if (this.#listed.size === 0) this.#listId = undefined;
+  }
+
+  async #writeTrace(): Promise<void> {
+    const isListEmpty = this.#listed.size === 0;
+    while (this.#untraced.length >= (isListEmpty ? 1 : TRACED_PER_ROW)) {
+      // If the list is in PostgreSQL, the trace takes over its row.
+      const listId = isListEmpty && this.#listId !== this.#tracedListId ? this.#listId : undefined;
+      await this.#options.tables.addTrace(
+        listId ?? this.#createId(),
+        this.#untraced.slice(0, TRACED_PER_ROW),
+      );
+      this.#tracedListId = listId ?? this.#tracedListId;
+      this.#untraced.splice(0, TRACED_PER_ROW);
+    }
+  }
+
+  #markRecorded(delivery: Delivery): void {
+    this.#outcomes.delete(delivery);
+    this.#unlist(delivery);
+  }
+
+  #unlist(delivery: Delivery): void {
+    if (this.#listed.delete(delivery)) this.#isListStale = true;
   }
 
   async #addRows(deliveries: readonly Delivery[]): Promise<ReadonlySet<string>> {
