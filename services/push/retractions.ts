@@ -27,14 +27,15 @@ export async function findRetractions(
   const queries: MessageQueries = new Map();
   const replies = await Promise.all(
     showing.map((update) =>
-      findReadReplies(notices, queries, update).catch((): readonly number[] => {
+      findReadReplies(notices, queries, update).catch((thrown: unknown): readonly number[] => {
         // An unavailable shard must not delay other notifications, so a wait repeats the check.
         const [{ since, found }, timeMs] = [update, clock.nowMs()];
-        if (since !== undefined)
-          update.waits = [
-            ...update.waits,
-            { sequence: found.notice.head, timeMs, since, dueMs: timeMs, devices: [] },
-          ];
+        // A claimed row has no journal position to hold, so its claim must expire instead.
+        if (since === undefined) throw thrown;
+        update.waits = [
+          ...update.waits,
+          { sequence: found.notice.head, timeMs, since, dueMs: timeMs, devices: [] },
+        ];
         return [];
       }),
     ),
@@ -45,18 +46,20 @@ export async function findRetractions(
     if (member === undefined || person === undefined) continue;
     const isRead = (sequence: number): boolean =>
       sequence <= member.readThrough || replies[i]?.includes(sequence) === true;
-    update.shown = removeShown(shown, (_, one) => isRead(one) || update.deleted.includes(one));
+    const isDismissed = (sequence: number): boolean =>
+      isRead(sequence) || update.deleted.includes(sequence);
+    // Older messages stay listed, because the device still displays one of them if the newest fails.
+    update.shown = removeShown(
+      shown,
+      (device, one) =>
+        update.deleted.includes(one) || (isRead(one) && isDismissed(shown[device]?.at(-1) ?? one)),
+    );
     for (const target of person.targets.filter(supportsSilentPush)) {
       const { device } = target;
       // A device displays only the newest notification of a conversation.
-      const newest = shown[device]?.at(-1);
-      if (newest === undefined) continue;
-      const isDeleted = update.deleted.includes(newest);
-      const sequence =
-        isDeleted || isRead(newest)
-          ? newest
-          : shown[device]?.findLast((one) => one <= member.readThrough);
-      if (sequence === undefined) continue;
+      const sequence = shown[device]?.at(-1);
+      if (sequence === undefined || !isDismissed(sequence)) continue;
+      const isDeleted = update.deleted.includes(sequence);
       const delivery = {
         device,
         conversation,
