@@ -106,6 +106,8 @@ export interface Consumer {
    * shard may no longer be in the log.
    */
   onEpochChange(shard: number): Promise<void>;
+  /** Only applies to `new`. Called before the position moves past changes that were trimmed from the journal. */
+  onChangesSkipped?(): Promise<void>;
 }
 
 /** Another worker takes over a dead worker's shards within LEASE_MS + RENEW_MS. */

@@ -289,7 +289,11 @@ export class JournalFollower extends Job {
     const found = await journal.readChanges(shard, position.position);
     if (found.epoch !== position.epoch) return this.#resetShard(shard);
     const { through, trimmed, hasMore, firstRows, heads, firstKept } = found;
-    if (trimmed && !walks) return this.#startAtEnd(shard);
+    if (trimmed && !walks) {
+      const end = await this.#startAtEnd(shard);
+      await consumer.onChangesSkipped?.();
+      return end;
+    }
     if (trimmed) {
       const next = { ...position, walked: undefined, isWhole: false };
       return { changes: emptyChanges(next), next, hasMore: true };

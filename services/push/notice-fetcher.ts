@@ -1,7 +1,7 @@
 /** Queries the broker for new activity in conversations, using as many requests as needed. */
 import { BoundedMap } from '../../core/bounded-map.ts';
 import { encodeUuid } from '../../core/ids.ts';
-import { ParleyError } from '../../core/errors.ts';
+import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { Timers } from '../../core/clock.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type {
@@ -9,6 +9,7 @@ import type {
   NoticeMember,
   NoticesAnswer,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { ShardChanges } from '../../platform/journal/contract.ts';
 import type { Conversations, NoticeQuery } from '../../platform/broker-client/broker-queries.ts';
 
@@ -21,8 +22,22 @@ export interface FetchedNotice {
   readonly index: number;
   /** True if the query requested no rows. The head may then include a message that the journal has yet to report. */
   readonly skipsRows?: boolean;
+  /** Where the query started, if this worker has not scanned the conversation before. */
+  readonly replaysAfter?: number;
+  /** By user, an older message that still notifies. */
+  readonly omitted?: ReadonlyMap<string, FetchedMessage>;
 }
 
+export interface FetchedMessage {
+  readonly found: FetchedNotice;
+  readonly message: Plain<Message>;
+}
+
+/** The broker scans this many rows for a notice, and leaves no gap among this many of the newest messages. */
+const NOTICE_ROWS = 64;
+const NOTICE_MESSAGES = 16;
+/** Bounds a replay after an outage or import. Waits are among its oldest rows, because they last at most a minute. */
+const REPLAYED_ROWS_MAX = 16_384;
 const QUESTIONS_AT_ONCE = 256;
 const REMEMBERED_MAX = 100_000;
 /** Time out and retry later, so that a shard without a leader does not block the others. */
@@ -63,11 +78,34 @@ export class NoticeFetcher {
       const after = known ?? (firstRow === 0 ? NO_ROWS : firstRow - 1);
       return { conversation, after, sinceIndex: since };
     });
-    const skipped = new Set(
-      questions.flatMap((one) => (one.after === NO_ROWS ? encodeUuid(one.conversation) : [])),
-    );
-    const found = await this.query(shard, questions);
-    return found.map((one) => (skipped.has(one.conversation) ? { ...one, skipsRows: true } : one));
+    const starts = new Map(questions.map((one) => [encodeUuid(one.conversation), one.after]));
+    return (await this.query(shard, questions)).map((one) => {
+      const after = starts.get(one.conversation) ?? NO_ROWS;
+      if (after === NO_ROWS) return { ...one, skipsRows: true };
+      return this.#through.get(one.conversation) === undefined
+        ? { ...one, replaysAfter: after }
+        : one;
+    });
+  }
+
+  /** Yields the messages above `after` that the notice may omit, newest page first. */
+  async *fetchOlder({ notice }: FetchedNotice, after: number): AsyncGenerator<FetchedNotice> {
+    const { conversation } = notice;
+    const shard = this.#conversations.getShard(conversation);
+    let through = Math.min(getLastOmitted(notice), after + REPLAYED_ROWS_MAX);
+    while (through > after) {
+      const range = { after: Math.max(after, through - NOTICE_ROWS), through };
+      const [page] = await this.query(shard, [{ conversation, ...range, sinceIndex: 0 }]).catch(
+        (thrown: unknown) => {
+          // A 0.2.0 broker rejects `through`.
+          if (toParleyError(thrown).reason === 'UNKNOWN_FIELD') return [];
+          throw thrown;
+        },
+      );
+      if (page === undefined) return;
+      if (page.notice.messages.length > 0) yield page;
+      through = getLastOmitted(page.notice);
+    }
   }
 
   /** Returns a notice that has no other message. */
@@ -117,4 +155,10 @@ export class NoticeFetcher {
       answer.then(done, fail).finally(() => late.cancel());
     });
   }
+}
+
+/** Returns the newest row that may hold a message that is not in the notice. */
+function getLastOmitted({ messages, head }: Plain<Notice>): number {
+  const oldest = messages.at(-NOTICE_MESSAGES) ?? messages[0];
+  return oldest === undefined ? head - NOTICE_ROWS : oldest.sequence - 1;
 }

@@ -18,14 +18,13 @@ import {
   type DecidedCandidate,
 } from './candidates.ts';
 import type { LiveUsers, PushMessage, UserLookup } from './contract.ts';
-import { ACK_WAIT_MS } from './decision.ts';
 import { getGroupTitle, listTitleUsers } from './group-dm-title.ts';
 import { getNotified, removeShown, type MemberUpdate } from './member-update.ts';
 import type { NoticeFetcher } from './notice-fetcher.ts';
 import type { Outbox } from './outbox.ts';
 import { buildPushMessage, buildReadPush } from './push-content.ts';
 import { getDeliveryKey, SUPERSEDED, type Delivery, type Ledger } from './push-tables.ts';
-import { countNotifyingMessages, isThreadOnly } from './relevance.ts';
+import { countNotifyingMessages } from './relevance.ts';
 import { findRetractions } from './retractions.ts';
 import type { Round } from './round.ts';
 import { hasSameCount, toUnreadState, type UnreadCounts } from './unread-counts.ts';
@@ -254,7 +253,7 @@ function planMessages(
       );
       update.shown = { ...update.shown, [device]: kept };
       plan.sends.set(key, one);
-    } else if (wait && decision.untilMs - timeMs <= getMemoryWaitMax(one) && plan.room-- > 0)
+    } else if (wait && decision.untilMs - timeMs <= MEMORY_WAIT_MS_MAX && plan.room-- > 0)
       update.waits = [...update.waits, { ...wait, dueMs: decision.untilMs, devices: [device] }];
     else plan.deferred.push({ delivery, ...decision });
   }
@@ -289,11 +288,6 @@ function planState(
     plan.room--;
   }
   return undefined;
-}
-
-/** A replay finds only a conversation's newest rows, and those do not supersede a thread reply. */
-function getMemoryWaitMax({ message }: DecidedCandidate): number {
-  return isThreadOnly(message) ? ACK_WAIT_MS : MEMORY_WAIT_MS_MAX;
 }
 
 function byNewest(a: Addressed, b: Addressed): number {

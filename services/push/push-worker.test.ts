@@ -5,7 +5,11 @@ import { NOOP_LOGGER } from '../../core/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { getCodec, type Plain } from '../../proto/codec.ts';
-import { NoticesAnswerSchema, type Notice } from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import {
+  JournalAnswerSchema,
+  NoticesAnswerSchema,
+  type Notice,
+} from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { PushResult, PushMessage, PushTarget } from './contract.ts';
 import { PushWorker } from './push-worker.ts';
 import { Sender } from './sender.ts';
@@ -18,6 +22,8 @@ import { listStalls } from '../../platform/jobs/job.ts';
 
 const ANSWER_MS = 50;
 const MENTION = { text: { body: '@channel', entities: [{ type: 'mention_all', length: 8 }] } };
+/** A row that is not a message. */
+const REACTION = {};
 const notices = getCodec(NoticesAnswerSchema);
 const rejectUnexpected = (): Promise<never> =>
   Promise.reject(new Error('this test asks for nothing here'));
@@ -87,6 +93,13 @@ class Fixture {
     this.#workers = [this.#hire('')];
   }
 
+  /** Runs the worker from a position that the journal no longer has. */
+  async followTrimmedJournal(): Promise<void> {
+    this.#workers[0]?.start();
+    await this.time.advance(1_000);
+    await this.#workers[0]?.stop();
+  }
+
   async wait(seconds: number): Promise<void> {
     for (let i = 0; i < seconds; i++) await this.pass(1_000);
   }
@@ -145,10 +158,16 @@ class Fixture {
     };
     return new PushWorker({
       ids: { resolveUsers: () => assert.fail(), findConversation: () => assert.fail() },
-      journal: { readChanges: rejectUnexpected, stored: rejectUnexpected },
+      journal: {
+        readChanges: async (_shard, after) =>
+          getCodec(JournalAnswerSchema).fromJson({ epoch: 1, through: 9, trimmed: after < 9 }),
+        stored: rejectUnexpected,
+      },
       positions: {
-        prepare: rejectUnexpected,
-        acquire: rejectUnexpected,
+        prepare: () => Promise.resolve(),
+        acquire: async () => [
+          { shard: 0, epoch: 1, position: 0, walked: undefined, isWhole: true },
+        ],
         save: rejectUnexpected,
         release: rejectUnexpected,
       },
@@ -239,7 +258,11 @@ class Fixture {
       conversation: base64(conversation),
       kind: 'direct',
       head,
-      messages: messages.slice(after, head).slice(-16),
+      messages: messages
+        .slice(after, head)
+        .slice(-64)
+        .filter(({ content }) => content.message !== REACTION)
+        .slice(-16),
       members: users.map((id) => ({
         user: base64(id),
         readThrough,
@@ -372,6 +395,54 @@ describe('the push notification worker', () => {
     );
   });
 
+  it('retracts a thread reply although its check fails during the retry of a later message', async () => {
+    const special = { 2: { text: { body: 'reply' }, threadRoot: 1 } };
+    const [fixture, reader] = await sendOne({ readThrough: 1, threadRead: 0, special });
+    fixture.write(reader);
+    await fixture.pass(1_000, [reader]);
+    [fixture.isAway, fixture.delaysMs] = [true, [1_500]];
+    fixture.write(reader);
+    await fixture.pass(1_000, [reader]);
+    await fixture.pass(1_000, [Object.assign(reader, { threadRead: 2, notify: 'none' })], 0);
+    [fixture.isAway, fixture.failingQueries] = [false, 1];
+    for (let i = 0; i < 10; i++) await fixture.pass(5_000).catch(() => undefined);
+    assert.deepEqual(fixture.list(reader), ['message 2 1', 'read 2 0']);
+  });
+
+  it('retracts nothing until the newest notified message is read', async () => {
+    const [fixture, reader] = await sendOne();
+    fixture.write(reader);
+    for (const readThrough of [0, 1, 2])
+      await fixture.pass(1_000, [Object.assign(reader, { readThrough })]);
+    assert.deepEqual(fixture.list(reader), ['message 1 1', 'message 2 2', 'read 2 0']);
+  });
+
+  it('retracts a read message if the notification that would replace it fails', async () => {
+    const [fixture, reader] = await sendOne();
+    [fixture.isAway, fixture.delaysMs] = [true, [1_500]];
+    fixture.write(reader);
+    for (const readThrough of [0, 1, 2])
+      await fixture.pass(1_000, [Object.assign(reader, { readThrough })]);
+    fixture.isAway = false;
+    await fixture.wait(30);
+    assert.deepEqual(fixture.list(reader), ['message 1 1', 'read 1 0']);
+  });
+
+  it('records each outcome once while the in-flight list cannot be saved', async () => {
+    const fixture = new Fixture(1, { workers: 1, hasCanary: true });
+    const { unread, ledger, readers, time } = fixture;
+    fixture.write(readers[0] ?? assert.fail());
+    await fixture.pass(0, readers);
+    const save = unread.saveInFlight.bind(unread);
+    unread.saveInFlight = rejectUnexpected;
+    await time.advance(10_000);
+    unread.saveInFlight = save;
+    await time.advance(60_000);
+    const tries = [...ledger.lines.values()].map((line) => line.tries);
+    assert.deepEqual([tries, ledger.traced.length], [[1], 1]);
+    await unread.recoverInFlight(rejectUnexpected);
+  });
+
   it('checks a displayed message once for all members of a group', async () => {
     const members = Array.from({ length: 50 }, () => newRawId(0));
     const [fixture, reader] = await sendOne({ members, threadRead: 0 });
@@ -490,6 +561,30 @@ describe('a push for a connected member', () => {
     assert.deepEqual(fixture.list(reader), ['message 16 16']);
   });
 
+  for (const [name, later] of Object.entries({ reactions: REACTION, 'other messages': undefined }))
+    it(`survives a takeover after many ${name}`, async () => {
+      const special: Record<number, object> = { 2: { text: { body: 'reply' }, threadRoot: 1 } };
+      const [fixture, reader] = await sendOne({
+        ...idle,
+        notify: 'mentions',
+        threadRead: 0,
+        special,
+      });
+      fixture.write(reader);
+      await fixture.pass(1_000, [reader]);
+      assert.deepEqual(fixture.list(reader), []);
+      for (let sequence = 3; sequence < 200; sequence++) {
+        fixture.write(reader);
+        if (later) special[sequence] = later;
+      }
+      for (let takeover = 0; takeover < 2; takeover++) {
+        fixture.replaceWorker();
+        await fixture.pass(1_000, [reader], 1);
+        await fixture.wait(10);
+        assert.deepEqual(fixture.list(reader), ['message 2 0']);
+      }
+    });
+
   for (const when of ['at once', 'later'])
     it(`is sent once after a split, if the worker acquires the new shard ${when}`, async () => {
       const [fixture, reader] = await sendOne(idle);
@@ -570,6 +665,13 @@ describe('the unread state', () => {
     await fixture.pass(1_000, [reader]);
     await fixture.wait(1);
     assert.equal(fixture.unread.states.size, 0);
+  });
+
+  it('needs a recount after the journal was trimmed', async () => {
+    const [fixture, reader] = await sendOne();
+    const user = encodeUuid(reader.user);
+    await fixture.followTrimmedJournal();
+    assert.equal((await fixture.unread.loadUsers([user], 1)).get(user)?.isCounted, false);
   });
 
   it('does not suppress a sequence number that a new epoch reuses', async () => {

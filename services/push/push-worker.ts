@@ -24,6 +24,7 @@ import { PUSH_JOB, type LiveUsers, type PushMessage, type UserLookup } from './c
 import { NoticeFetcher } from './notice-fetcher.ts';
 import { toNoticeMessage, TEST_MESSAGE } from './notice-text.ts';
 import { Notifier } from './notifier.ts';
+import { addOmittedMessages } from './omitted-messages.ts';
 import { Outbox, type OutboxOptions } from './outbox.ts';
 import type { ClaimedDelivery, Recipient } from './push-tables.ts';
 import { Round } from './round.ts';
@@ -154,10 +155,13 @@ export class PushWorker implements Consumer, Metered {
     const round = await this.#startRound();
     const failed = new Map<number, string>();
     const requests = changes.map((change) =>
-      this.#notices.fetchChanged(change).catch((thrown: unknown) => {
-        failed.set(change.shard, describeJobError(thrown));
-        return [];
-      }),
+      this.#notices
+        .fetchChanged(change)
+        .then((newest) => addOmittedMessages({ ...this.#options, notices: this.#notices }, newest))
+        .catch((thrown: unknown) => {
+          failed.set(change.shard, describeJobError(thrown));
+          return [];
+        }),
     );
     const found = await Promise.all(requests);
     for (const [i, { since }] of changes.entries())
@@ -197,6 +201,10 @@ export class PushWorker implements Consumer, Metered {
     this.#waits.retain((other) => other !== shard);
     this.#notices.clear();
     await this.#options.tables.clearMessages();
+    await this.#options.unread.markStale();
+  }
+
+  async onChangesSkipped(): Promise<void> {
     await this.#options.unread.markStale();
   }
 

@@ -7,7 +7,12 @@ import { getSenderUuid, type Addressed, type Candidate } from './candidates.ts';
 import { ACK_WAIT_MS } from './decision.ts';
 import { fetchDueNotices } from './due-notices.ts';
 import type { MemberUpdate } from './member-update.ts';
-import { findMember, type FetchedNotice, type NoticeFetcher } from './notice-fetcher.ts';
+import {
+  findMember,
+  type FetchedMessage,
+  type FetchedNotice,
+  type NoticeFetcher,
+} from './notice-fetcher.ts';
 import type { Outbox } from './outbox.ts';
 import { SUPERSEDED, type Ledger } from './push-tables.ts';
 import { getReadMarker, isThreadOnly } from './relevance.ts';
@@ -45,17 +50,22 @@ export class Round {
       dueMs: nowMs + ACK_WAIT_MS,
       devices: [],
     };
-    const messages = notice.messages.map((message) => {
-      const { sequence, timeMs } = message;
+    const addWait = (one: FetchedMessage): FetchedMessage & { wait: Wait; sender: string } => {
+      const { sequence, timeMs } = one.message;
       const dueMs = Math.min(timeMs, nowMs) + ACK_WAIT_MS;
-      const wait: Wait = { sequence, timeMs, since, dueMs };
-      return { found, message, wait, sender: getSenderUuid(message) };
-    });
+      return {
+        ...one,
+        wait: { sequence, timeMs, since, dueMs },
+        sender: getSenderUuid(one.message),
+      };
+    };
+    const messages = notice.messages.map((message) => addWait({ found, message }));
     const { waits, unread } = this.#deps;
     for (const member of notice.members) {
       const key = { user: encodeUuid(member.user), conversation };
       const known = waits.get(key);
-      const fresh = messages.filter(
+      const omitted = found.omitted?.get(key.user);
+      const fresh = (omitted ? [addWait(omitted), ...messages] : messages).filter(
         ({ message, sender }) =>
           sender !== key.user &&
           message.sequence > getReadMarker(notice, message, member) &&
