@@ -118,7 +118,11 @@ function checkNotices(
       return decide({ sequence, timeMs, isMention }, reader, 'phone', nowMs).is === 'push';
     }),
   );
-  const expected = model.listIncoming(user).filter((each) => model.notifies(user, each, 'server'));
+  // Reading the conversation past a reply dismisses the reply's push.
+  const { readThrough } = model.getUser(user);
+  const expected = model
+    .listIncoming(user)
+    .filter((each) => each.sequence > readThrough && model.notifies(user, each, 'server'));
   assert.deepEqual(toSequences(pushed), toSequences(expected), `the pushes to user ${user}`);
 }
 
