@@ -14,6 +14,7 @@ import {
   getTexts,
   ClientFixture,
 } from '../../test/client-fixture.ts';
+import { holdResponse } from '../../test/hold-response.ts';
 import { SignalCodec } from '../calls/signal-codec.ts';
 import { createClient, getEngine } from '../client.ts';
 import type { Conversation } from '../conversation-interface.ts';
@@ -139,6 +140,36 @@ describe('a client on a dishonest server', () => {
     }
     assert.ok(log.written.every(({ body }) => body?.member === undefined));
   });
+
+  for (const [outcome, response] of [
+    ['late', undefined],
+    ['lost', { error: { reason: 'COMMIT_UNKNOWN' } }],
+  ] as const)
+    for (const hasBody of [true, false])
+      it(`decrypts a new DM if its first row arrives ${hasBody ? 'with' : 'without'} a body and the response is ${outcome}`, async () => {
+        const [ana, bo] = await twoUsers();
+        const { rows } = fixture.server.direct(ANA, BO);
+        fixture.server.onFrame = (frame) => {
+          const item = frame.rows?.items[0];
+          const isFirst = hasBody && item !== undefined && rows.length === 1;
+          return [isFirst ? { rows: { items: [{ ...item, rows }] } } : frame];
+        };
+        const respond = holdResponse(fixture.server, 'Messages.Send', response);
+        const [own, theirs] = [ana.client.direct(BO), bo.client.direct(ANA)];
+        const timelines = [own.timeline(), theirs.timeline()];
+        const question = own.send(textContent('question'));
+        await fixture.until(() => rows.length === 1);
+        await fixture.sent(theirs.send(textContent('early')));
+        await fixture.advance(500);
+        respond();
+        await fixture.sent(question);
+        await fixture.sent(theirs.send(textContent('answer')));
+        for (const timeline of timelines) {
+          await fixture.until(() => getTexts(timeline).includes('answer'));
+          assert.deepEqual(getTexts(timeline), ['early', 'question', 'answer']);
+        }
+        assert.ok(rows.every(({ body }) => body?.sealed !== undefined));
+      });
 
   it('rejects call signals that are unencrypted, rerouted or under superseded keys', async () => {
     const [ana, bo] = await twoUsers();
