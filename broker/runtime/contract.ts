@@ -69,4 +69,6 @@ export interface QueryHandler {
   query(query: Query, reply: QueryReply): void;
   /** Called at least once a second, so that in-memory state expires even if there are no queries. */
   expire?(): void;
+  /** Called when the store becomes the shard's leader, before the gateways are notified. */
+  onLeading?(shard: number): void;
 }

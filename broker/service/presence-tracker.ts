@@ -5,7 +5,8 @@
  *
  * Invariants: a user is online if a gateway has reported them as online within the last 60 s. If reported statuses
  * conflict, the one with the highest account version wins. No change is published when an invisible or hidden user goes
- * offline. After a scoped query, a gateway is notified once, as soon as another query would return a change.
+ * offline. After a scoped query, a gateway is notified once, as soon as another query would return a change. A
+ * status from before this store last became the shard's leader is withheld until a gateway reports the user again.
  */
 import { hex } from '../../core/bytes.ts';
 import type { Clock } from '../../core/clock.ts';
@@ -30,6 +31,7 @@ type State = Fields<PresenceState> & { readonly user: Uint8Array; readonly statu
 interface PresenceEntry {
   state: State;
   readonly servers: Set<string>;
+  isOutdated?: boolean;
 }
 
 interface Heartbeat {
@@ -57,7 +59,7 @@ export class PresenceTracker {
   readonly #interests: PresenceInterests;
   /** Keyed by the function that notifies the gateway, oldest first. */
   readonly #subscribers = new Map<() => void, Subscriber>();
-  #changes: { readonly key: string; readonly state: State }[] = [];
+  #changes: { readonly key: string; readonly state: State; isOutdated?: boolean }[] = [];
   /** The sequence number of the last change. After a restart, numbering resumes from a higher value. */
   #lastChange: number;
 
@@ -101,6 +103,16 @@ export class PresenceTracker {
     }
   }
 
+  /**
+   * Withholds the statuses of these users, who may have become invisible under another leader. Their entries remain, so
+   * that a user whom no gateway reports again is still published as offline.
+   */
+  invalidate(isAffected: (user: Uint8Array) => boolean): void {
+    for (const items of [this.#entries.values(), this.#changes])
+      for (const item of items)
+        if (item.state.status !== 'offline' && isAffected(item.state.user)) item.isOutdated = true;
+  }
+
   #buildResponse(query: Plain<PresenceQuery>): Fields<PresenceAnswer> {
     const { server, reports, users, known, scoped } = query;
     this.expire();
@@ -113,14 +125,15 @@ export class PresenceTracker {
     const begin =
       since === 0 ? this.#changes.length : this.#changes.length - (this.#lastChange - since);
     const changes = this.#changes.slice(begin, begin + CHANGES_PER_ANSWER_MAX);
-    for (const { key, state } of changes)
-      if (!scoped || this.#interests.match(key)(server)) states.set(key, state);
+    for (const { key, state, isOutdated } of changes)
+      if (isOutdated !== true && (!scoped || this.#interests.match(key)(server)))
+        states.set(key, state);
     for (let at = 0; at + ID_BYTES <= users.length; at += ID_BYTES) {
       const key = hex(users.subarray(at, at + ID_BYTES));
       if (scoped) this.#interests.add(server, key);
       const present = this.#entries.get(key);
       // The current state may be newer than the changes in this response, in which case it is reported twice.
-      if (present !== undefined) states.set(key, present.state);
+      if (present !== undefined && present.isOutdated !== true) states.set(key, present.state);
     }
     return {
       states: [...states.values()],
@@ -147,6 +160,7 @@ export class PresenceTracker {
     }
     if (version > (state.version ?? 0) || state.status === 'offline')
       this.#updateState(present, { ...state, status: report.status, version, server });
+    else if (here && present.isOutdated === true) this.#updateState(present, state);
     if (!here && this.#heartbeats.delete(beat)) this.#removeServer(key, server, timeMs);
   }
 
@@ -170,6 +184,7 @@ export class PresenceTracker {
       state.status === present.state.status
         ? { ...state, timeMs: present.state.timeMs ?? 0 }
         : { ...state, timeMs: this.#clock.nowMs() };
+    present.isOutdated = false;
     this.#recordChange(present.state);
   }
 

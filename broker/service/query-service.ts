@@ -72,6 +72,7 @@ export function createQueryHandler(reads: StoreReads, log: Logger, clock: Clock)
   const service = new QueryService(reads, createReads(clock, presence));
   return {
     expire: () => presence.expire(),
+    onLeading: (shard) => presence.invalidate((user) => reads.getShard(user) === shard),
     query: (query, reply) => {
       const failed = (thrown: unknown): void => {
         const error = toParleyError(thrown);

@@ -190,7 +190,10 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
       onSlabDone: () => this.#armFlush(),
       onDial: (store) => this.#onStoreDial(store),
       onSplit: (shardCount) => this.#feed.grow(shardCount),
-      onLeader: (shard, features) => this.#scopes.onLeader(shard, features),
+      onLeader: (shard, features) => {
+        this.#scopes.onLeader(shard, features);
+        this.presence.onLeader(shard);
+      },
       onPresenceChange: (store) => this.presence.onStoreChange(store),
     });
     this.#scopes = this.#createScopes();

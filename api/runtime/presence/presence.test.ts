@@ -214,10 +214,8 @@ describe('presence (R050, R053, R054, R055)', () => {
     const late = new Watcher();
     far.watch(late, [ANN]);
     await cluster.time.advance(600);
-    assert.deepEqual(
-      late.received.map(({ status, lastSeenTimeMs }) => [status, lastSeenTimeMs]),
-      [['offline', SEEN_MS]],
-    );
+    assert.deepEqual(late.received, bob.received.slice(-1));
+    assert.equal(bob.frames, frameCount);
   });
 
   it('does not show an invisible user as online when a former leader returns', async () => {
@@ -240,6 +238,17 @@ describe('presence (R050, R053, R054, R055)', () => {
     assert.deepEqual(bob.received.slice(receivedCount), []);
   });
 
+  it('is restored when a store leads a shard again between two polls', async () => {
+    const { cluster, near, far, bob } = createFixture();
+    near.onUserConnect(ANN);
+    await cluster.time.advance(2_000);
+    cluster.boards[0]?.invalidate(() => true);
+    near.onLeader(getShard(ANN));
+    far.watch(bob, [ANN]);
+    await cluster.time.advance(1_900);
+    assert.equal(bob.last, 'online');
+  });
+
   it('does not replace a watcher’s exact last-seen time with an older stored time', async () => {
     const { cluster, near, far, bob } = createFixture();
     far.watch(bob, [ANN]);
@@ -251,6 +260,7 @@ describe('presence (R050, R053, R054, R055)', () => {
     far.watch(late, [ANN]);
     await cluster.time.advance(2_000);
     assert.equal(late.last, 'offline');
+    far.onProfileChange(ANN, 1);
     assert.ok((bob.received.at(-1)?.lastSeenTimeMs ?? 0) > SEEN_MS);
   });
 

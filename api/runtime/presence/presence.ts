@@ -65,6 +65,8 @@ export class Presence {
   readonly #watched: WatchedUsers;
   /** For each shard, the store that received the most recent report and query. */
   readonly #leaders: number[];
+  /** The shards whose leadership has changed since the last poll. */
+  readonly #moved = new Set<number>();
   /** For each store, the position up to which its changes have been received. */
   readonly #through: number[] = [];
   /** For each store, whether the latest query was scoped. */
@@ -101,6 +103,11 @@ export class Presence {
     if (this.#wasScoped[store] !== true) this.#through[store] = 0;
     this.#quiet.delete(store);
     this.#resetShards((shard) => this.#leaders[shard] === store);
+  }
+
+  /** Called when a store announces that it leads the shard. It needs new reports even if it was also the last leader. */
+  onLeader(shard: number): void {
+    this.#moved.add(shard);
   }
 
   onStoreChange(store: number): void {
@@ -195,7 +202,7 @@ export class Presence {
   }
 
   #followLeaders(): void {
-    const moved = new Set<number>();
+    const moved = this.#moved;
     while (this.#leaders.length < this.#options.stores.shardCount) this.#leaders.push(-1);
     for (const [shard, before] of this.#leaders.entries()) {
       const now = this.#options.stores.getShardLeader(shard);
@@ -204,6 +211,7 @@ export class Presence {
       moved.add(shard);
     }
     if (moved.size > 0) this.#resetShards((shard) => moved.has(shard));
+    moved.clear();
   }
 
   #resetShards(isMeant: (shard: number) => boolean): void {

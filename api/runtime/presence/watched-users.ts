@@ -130,7 +130,7 @@ export class WatchedUsers {
     if (watched === undefined || (watched.settleMs > 0 && this.#mayBeUnreported(state)))
       return false;
     const version = state?.version ?? watched.version;
-    // A store that leads a shard again may still hold the status from before the user became invisible.
+    // An older store, or a gateway that has missed the change, may still report the user's previous status.
     if (watched.settleMs > 0 && version < watched.version) return false;
     watched.version = version;
     const { shown } = watched;
@@ -154,9 +154,12 @@ export class WatchedUsers {
   }
 
   /** Records when an offline user was last seen. 0 means that the time is hidden. */
-  lastSeen(user: Uint8Array, lastSeenTimeMs: number, friendsOnly: boolean): void {
+  lastSeen(user: Uint8Array, storedMs: number, friendsOnly: boolean): void {
     const watched = this.#users.get(hex(user));
     if (watched === undefined || !watched.isKnown || watched.isThere) return;
+    // The stored time can be older than the one that the leader reported (PARLEY_LAST_SEEN_STEP_MS).
+    const lastSeenTimeMs =
+      storedMs === 0 ? 0 : Math.max(storedMs, watched.shown?.lastSeenTimeMs ?? 0);
     this.#update(watched, { status: 'offline', lastSeenTimeMs, friendsOnly });
   }
 
@@ -198,12 +201,9 @@ export class WatchedUsers {
       ...(friendsOnly && { friendsOnly }),
       ...(updateTimeMs > 0 && { updateTimeMs }),
     };
-    // The stored time can be older than the one that the leader reported (PARLEY_LAST_SEEN_STEP_MS).
-    const isOlder =
-      shown.lastSeenTimeMs > 0 && shown.lastSeenTimeMs < (before?.lastSeenTimeMs ?? 0);
     const isSame =
       before?.status === shown.status &&
-      (isOlder || before.lastSeenTimeMs === shown.lastSeenTimeMs) &&
+      before.lastSeenTimeMs === shown.lastSeenTimeMs &&
       before.friendsOnly === shown.friendsOnly;
     for (const watcher of isSame ? newcomers : watched.watchers) this.#enqueue(watcher, shown);
     watched.shown = shown;

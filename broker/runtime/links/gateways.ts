@@ -188,6 +188,7 @@ export class Gateways {
 
   /** Called when the store gains or loses leadership of the shard. */
   onLeadershipChange(shard: number): void {
+    if (this.#store?.units[shard]?.shard.isLeading === true) this.#store.queries.onLeading?.(shard);
     this.#relay.onLeadershipChange(shard);
     this.#ledShards = undefined;
     for (const link of this.links) {
