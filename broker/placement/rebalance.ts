@@ -117,11 +117,12 @@ class Plan {
   repair(): void {
     const isLeaving = (node: ReplicaId): boolean => !this.#active.has(node);
     const isDead = (node: ReplicaId): boolean => isLeaving(node) && !this.#isUp(node);
+    // A dead replica remains if the broker that will replace it is busy.
+    const isReady = (shard: number): boolean =>
+      this.#isSettled(shard) && !this.#getPlace(shard).some(isDead);
     this.#moveEach((shard) => this.#findEviction(shard, isDead));
-    this.#moveEach((shard) =>
-      this.#isSettled(shard) ? this.#findEviction(shard, isLeaving) : undefined,
-    );
-    this.#moveEach((shard) => (this.#isSettled(shard) ? this.#findResize(shard) : undefined));
+    this.#moveEach((shard) => (isReady(shard) ? this.#findEviction(shard, isLeaving) : undefined));
+    this.#moveEach((shard) => (isReady(shard) ? this.#findResize(shard) : undefined));
   }
 
   /** Moves replicas out of a region, zone or host that they share with another replica, or into the leader region. */

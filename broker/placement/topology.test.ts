@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import type { ReplicaId } from '../../core/ids.ts';
 import { applyChange, type ClusterMap } from './cluster-map.ts';
 import { seedClusterMap } from './node-list.ts';
 import { rebalance } from './rebalance.ts';
@@ -46,6 +47,28 @@ function getRegions({ placement, members }: ClusterMap): string[] {
 }
 
 describe('rebalancing', () => {
+  it('keeps a working replica while the replacement for a dead one is busy', () => {
+    const start = createMap('a b c a b c b c', { shards: 4 });
+    // Broker 1 is dead, and only broker 4 is in its region.
+    const placement = [
+      [4, 5, 6, 7, 8],
+      [2, 1, 3],
+      [7, 8, 4],
+      [7, 8, 4],
+    ] as ReplicaId[][];
+    const members = start.members.map((one) =>
+      one.id <= 2 ? { ...one, state: 'leaving' as const } : one,
+    );
+    const isUp = (node: number): boolean => node !== 1;
+    const plan = (others: 'moving' | 'settled') =>
+      rebalance(
+        { ...start, members, placement, isRebalancing: false },
+        { shards: ['settled', 'settled', others, others], isUp, canReceive: isUp },
+      ).placement[1];
+    assert.deepEqual(plan('moving'), [2, 1, 3]);
+    assert.deepEqual(plan('settled'), [2, 3, 4]);
+  });
+
   it('leaves each broker at most eight Raft peers when three brokers grow to 32', () => {
     let map = createMap('- - -', { shards: 128 });
     for (let id = 4; id <= 32; id++)
