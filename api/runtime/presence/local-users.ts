@@ -74,10 +74,11 @@ export class LocalUsers {
     if (here.connections === 0 && here.endsMs === Infinity) here.endsMs = this.#nextDueMs = 0;
   }
 
-  /** Called when these shards have new leaders. */
-  onLeaderChange(isMoved: (shard: number) => boolean): void {
-    for (const here of this.#users.values())
-      if (isMoved(this.#getShard(here.user))) here.dueMs = this.#nextDueMs = 0;
+  /** Called when these shards have new leaders. Returns their users. */
+  onLeaderChange(isMoved: (shard: number) => boolean): Uint8Array[] {
+    const moved = [...this.#users.values()].filter(({ user }) => isMoved(this.#getShard(user)));
+    for (const here of moved) here.dueMs = this.#nextDueMs = 0;
+    return moved.map(({ user }) => user);
   }
 
   /** Calls `tell` for each user whose report to the leader is due. */

@@ -238,6 +238,20 @@ describe('presence (R050, R053, R054, R055)', () => {
     assert.deepEqual(bob.received.slice(receivedCount), []);
   });
 
+  it('keeps a status that was set through another gateway just before a leader change', async () => {
+    const { cluster, near, far, bob } = createFixture();
+    near.onUserConnect(ANN);
+    await cluster.time.advance(2_000);
+    cluster.set(ANN, 'invisible', 2);
+    far.onStatusChange(ANN);
+    await cluster.time.advance(2_000);
+    cluster.leader = 1;
+    await cluster.time.advance(300_000);
+    far.watch(bob, [ANN]);
+    await cluster.time.advance(600);
+    assert.equal(bob.last, 'offline');
+  });
+
   it('is restored when a store leads a shard again between two polls', async () => {
     const { cluster, near, far, bob } = createFixture();
     near.onUserConnect(ANN);

@@ -215,7 +215,8 @@ export class Presence {
   }
 
   #resetShards(isMeant: (shard: number) => boolean): void {
-    this.#local.onLeaderChange(isMeant);
+    // Only the previous leader may have known of a status that was set through another gateway.
+    this.#lookUp(this.#local.onLeaderChange(isMeant));
     this.#watched.onLeaderChange(isMeant);
   }
 
