@@ -21,5 +21,6 @@ describe('the push trace', () => {
     };
     const found = { conversation: 'group', notice, epoch: 1, index: 1 };
     assert.deepEqual(await completeTrace(stores, [delivery], found), [delivery]);
+    await assert.rejects(completeTrace(stores, [], found), /Redis is unavailable/);
   });
 });

@@ -21,7 +21,10 @@ export async function completeTrace(
   const people = await tables.people(users);
   const members = [...people.keys()].map((user) => ({ user, conversation }));
   // Operators need the recorded deliveries most while Redis is unavailable.
-  const states = await unread.load(members).catch(() => undefined);
+  const states = await unread.load(members).catch((error: unknown) => {
+    if (recorded.length === 0) throw error;
+    return undefined;
+  });
   if (states === undefined) return recorded;
   const notified = new Map(states.map((state) => [state.user, state.notified]));
   const byDevice = new Map(recorded.map((one) => [one.device, one]));
