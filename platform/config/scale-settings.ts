@@ -36,6 +36,12 @@ export const SCALE_SETTINGS: Readonly<Record<ScaleStep, ScaleSettings>> = {
     isMissing: (config) =>
       usesDatabase(config) && !config.featuresOff.includes('search') && config.searchUrl.isEmpty(),
   },
+  standbys: {
+    brokersMin: 120,
+    settings: ['PARLEY_POSTGRES_STANDBY_URL=<url>'],
+    purpose: 'move reads off the PostgreSQL primary',
+    isMissing: (config) => usesDatabase(config) && config.postgresStandbyUrl.isEmpty(),
+  },
   accounts: {
     brokersMin: 160,
     settings: [
@@ -45,12 +51,6 @@ export const SCALE_SETTINGS: Readonly<Record<ScaleStep, ScaleSettings>> = {
     purpose: 'reduce token refreshes and last-seen writes',
     isMissing: ({ roles, accessTokenTtlMs, lastSeenStepMs }) =>
       roles.includes('gateway') && Math.min(accessTokenTtlMs, lastSeenStepMs) < ACCOUNT_WRITES_MS,
-  },
-  standbys: {
-    brokersMin: 256,
-    settings: ['PARLEY_POSTGRES_STANDBY_URL=<url>'],
-    purpose: 'move reads off the PostgreSQL primary',
-    isMissing: (config) => usesDatabase(config) && config.postgresStandbyUrl.isEmpty(),
   },
   nats: {
     brokersMin: 512,
