@@ -24,6 +24,8 @@ const LIMITS: Readonly<Record<MachineLimit, string>> = {
   delay: 'message latency (a slow disk, or other load on this machine)',
   trial: 'the highest rate tested',
 };
+/** Connections to PostgreSQL. The limit is a rule of thumb. */
+const [NODE_CONNECTIONS, UNPOOLED_CONNECTIONS_MAX] = [40, 1000];
 const NOT_COUNTED =
   'Not included: files, sign-ins, account changes, history reads, typing, client TLS, OpenSearch machines.';
 
@@ -137,10 +139,15 @@ function formatVerdict(plan: Plan, users: number, isFound: boolean): readonly st
     lines.push('To survive the loss of a machine, use three machines.');
   if (
     plan.nodes > 1 &&
+    (plan.fits || !isFound) &&
     ['store', 'gateway', 'main'].includes(plan.limit) &&
     plan.used.cores < plan.used[plan.limit] / 2
   )
     lines.push('Most cores stay idle. To use them, raise --nodes-per-machine.');
+  if (plan.nodes * NODE_CONNECTIONS > UNPOOLED_CONNECTIONS_MAX)
+    lines.push(
+      `Each node opens up to ${NODE_CONNECTIONS} PostgreSQL connections, so run PgBouncer.`,
+    );
   if (plan.leadingNothing > 0)
     lines.push(
       `${formatExact(plan.leadingNothing)} of the nodes lead no shard, because there are too few shards.`,

@@ -67,7 +67,7 @@ describe('the advice for a cluster that has outgrown its settings', () => {
     }).checks.find(({ name }) => name === 'system');
     assert.deepEqual(
       [system?.status, system?.notes.map((note) => /PARLEY_\w+/.exec(note)?.[0])],
-      ['passed', ['PARLEY_LINKS_NATS_URL']],
+      ['passed', ['PARLEY_LINKS_NATS_URL', 'PARLEY_ELECTION_TIMEOUT_MS']],
     );
   });
 });

@@ -341,6 +341,8 @@ describe('a capacity plan', () => {
   it('suggests the size with the most users if none suffices', () => {
     const plan = planCapacity({ ...QUESTION, users: 1e10 });
     assert.deepEqual([plan.fits, plan.canBeBuilt], [false, true]);
+    assert.match(formatPlan(plan, QUESTION), /PgBouncer/);
+    assert.doesNotMatch(formatPlan(plan, QUESTION), /--nodes-per-machine/);
     assert.ok(plan.usersMax > planCapacity({ ...QUESTION, nodes: 128 }).usersMax);
   });
 

@@ -209,6 +209,7 @@ function toNodeRequest(request: PlanRequest, nodes: number): NodeRequest {
   const isUseful = {
     accounts: true,
     nats: true,
+    elections: true,
     search: request.habits.hasSearch,
     redis: hasPush,
     standbys: hasPush,

@@ -1,10 +1,10 @@
 /**
  * The settings that a cluster needs as it grows. `parley capacity` assumes and prints them, and `parley doctor` warns of
- * missing ones. Each step comes before PostgreSQL would limit the modeled chat workload, or once NATS pays off.
+ * missing ones. Each step that relieves PostgreSQL comes before the primary would limit the modeled chat workload.
  */
 import type { Config } from './config-table.ts';
 
-export type ScaleStep = 'accounts' | 'search' | 'redis' | 'standbys' | 'nats';
+export type ScaleStep = 'accounts' | 'search' | 'redis' | 'standbys' | 'nats' | 'elections';
 
 interface ScaleSettings {
   readonly brokersMin: number;
@@ -17,6 +17,7 @@ interface ScaleSettings {
 
 /** The token lifetime and the last-seen step of the `accounts` step. */
 export const ACCOUNT_WRITES_MS = 3_600_000;
+const ELECTION_TIMEOUT_MS = 1000;
 
 const usesDatabase = ({ roles }: Config): boolean =>
   roles.includes('gateway') || roles.includes('worker');
@@ -57,6 +58,12 @@ export const SCALE_SETTINGS: Readonly<Record<ScaleStep, ScaleSettings>> = {
     settings: ['PARLEY_LINKS_NATS_URL=<url>'],
     purpose: 'merge the network writes between gateways and brokers',
     isMissing: ({ linksNatsUrl }) => linksNatsUrl.length === 0,
+  },
+  elections: {
+    brokersMin: 2000,
+    settings: [`PARLEY_ELECTION_TIMEOUT_MS=${ELECTION_TIMEOUT_MS}`],
+    purpose: 'prevent elections while a broker plans shard moves',
+    isMissing: ({ electionTimeoutMs }) => electionTimeoutMs < ELECTION_TIMEOUT_MS,
   },
 };
 
