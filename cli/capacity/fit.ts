@@ -85,7 +85,7 @@ export function fitCosts({ machine, linkUs, sessionUs, push, runs, withSearch }:
 }
 
 /** Simulates the work done by an average node in a run, using the batch sizes observed in that run. */
-function simulateRun(run: Run): { run: Run; gatherMs: number; work: Work } {
+function simulateRun(run: Run): { run: Run; gatherMs: number; work: Omit<Work, 'gatewaySlabs'> } {
   const traffic = computeTraffic(run.shape, run.mix);
   const held = sumBy(traffic.stores, (store) => store.held * (1 + traffic.marks));
   const entries = (run.messagesPerSecond * held) / run.shape.nodes;

@@ -409,7 +409,7 @@ function computeCoreUsage(
   demand: Demand,
   gatherMs: number,
 ): CoreUsage {
-  const { costs, habits, machine, steps } = question;
+  const { costs, machine, steps } = question;
   const { shape, groups } = traffic;
   const [hasNats, hasStandbys] = [steps.includes('nats'), steps.includes('standbys')];
   const push = computePushLoad(question, demand, shape.nodes);

@@ -38,7 +38,7 @@ describe('the push worker', () => {
     await tables.prepare();
     // Claims and retries must become due in virtual time.
     const query = database.query.bind(database);
-    database.query = (statement, values = []) => {
+    database.query = (statement, values) => {
       const text = statement.text.replaceAll('now()', () => `$${values.length + 1}::timestamptz`);
       return query(
         { ...statement, text },

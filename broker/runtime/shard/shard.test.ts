@@ -74,7 +74,7 @@ function setUpShard(): {
     owner: { owns: () => true, claim: ignore },
     needs: { tryPrepare: (command: Uint8Array) => command, pin: ignore, unpin: ignore },
     effects: {
-      applyConversation: (_: number, __: object, due: PendingResponses): void => {
+      applyConversation: (_: number, __: Uint8Array, ___: object, due: PendingResponses): void => {
         if (machine.isFaultyAfter) throw new Error('a fault behind the machine');
         const { answerer: waiting } = due;
         due.answerer = undefined;

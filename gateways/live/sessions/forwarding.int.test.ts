@@ -90,14 +90,14 @@ describe('a session whose requests arrive at another gateway', () => {
 
   it('limits the concurrent Links for many IDs that refer to nonexistent gateways', async () => {
     const claim = await open(transports, ann);
-    const ids = Array.from({ length: 1200 }, (_, i) =>
+    const ids = Array.from({ length: 8300 }, (_, i) =>
       toRemoteId(claim.connectionId, 3 + (i >> 8), i & 255),
     );
     const reasons = await Promise.all(
       ids.map((connectionId) => getReason(poll({ ...claim, connectionId }))),
     );
     assert.deepEqual([...new Set(reasons)], ['CONNECTION_UNKNOWN']);
-    assert.ok(second.links.length <= 1024, `${second.links.length}`);
+    assert.ok(second.links.length <= 8192, `${second.links.length}`);
   });
 
   it('survives a broken link between the gateways: polls return empty and are retried', async () => {

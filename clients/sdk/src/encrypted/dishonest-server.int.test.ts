@@ -150,7 +150,7 @@ describe('a client on a dishonest server', () => {
         const [ana, bo] = await twoUsers();
         const { rows } = fixture.server.direct(ANA, BO);
         fixture.server.onFrame = (frame) => {
-          const item = frame.rows?.items[0];
+          const item = frame.rows?.items?.[0];
           const isFirst = hasBody && item !== undefined && rows.length === 1;
           return [isFirst ? { rows: { items: [{ ...item, rows }] } } : frame];
         };
