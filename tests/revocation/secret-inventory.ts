@@ -59,7 +59,7 @@ export const EXEMPT_SECRETS: Readonly<Record<string, string>> = {
     'StartImportJobRequest.slack_token',
   'Known only to the nodes, and ends with its backup': 'StepBackupRequest.token',
   'Never leaves the server': `platform/postgres/embedded-postgres.ts#1 services/media/open-store.ts#1
-    services/accounts/identity/accounts.ts#2`,
+    services/accounts/identity/accounts.ts#2 services/push/redis-unread-store.ts#1`,
   'Issued before an account is known': `BeginProviderResponse.ticket BeginProviderResponse.url
     ContinueRequest.returned_url BeginPasskeyResponse.ticket step:provider step:newcomer step:passkey
     services/accounts/identity/sign-in/sign-in.ts#1`,

@@ -1,4 +1,4 @@
-// @covers services/accounts/identity/adapters/pg-sessions services/accounts/identity/call-batcher
+// @covers services/accounts/identity/adapters/pg-sessions platform/database/call-batcher
 // @no-rerun
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
