@@ -9,6 +9,9 @@ import type { Machine, Machines } from './machines.ts';
 /** Outages last longer than an election, and often longer than the timeout for an unresponsive connection. */
 const OUTAGE_MS_MIN = 1000;
 const OUTAGE_MS_MAX = 8000;
+/** A log frame needs a write and a sync, so it takes from far less than the election timeout to more than that. */
+const DISK_DELAY_MS_MIN = 10;
+const DISK_DELAY_MS_MAX = 500;
 
 /** No fault rolls back a disk or makes replicas diverge. Unlike metrics, the logs survive restarts. */
 const FORBIDDEN_LOG =
@@ -63,6 +66,22 @@ const ALL_FAULTS: readonly Fault[] = [
   ({ a, b, random }) => cutPower([a, b], random),
   (struck) => partitionNetwork(struck, bothWays([struck.a], [struck.b]), waitOutOutage),
   (struck) => partitionNetwork(struck, oneWay([struck.a], struck.others), waitOutSingleOutage),
+  async (struck) => {
+    const { a, others, random } = struck;
+    const nodes = [a, ...others.filter(() => random() < 0.5)];
+    const ms = Math.round(DISK_DELAY_MS_MIN * (DISK_DELAY_MS_MAX / DISK_DELAY_MS_MIN) ** random());
+    for (const { power } of nodes) power.setDelay(ms);
+    await waitOutOutage(struck);
+    for (const { power } of nodes) power.setDelay(0);
+    return `the disk of ${nodes.map(({ id }) => id).join(', ')} took ${ms} ms per write and sync`;
+  },
+  async (struck) => {
+    const { a } = struck;
+    a.power.setDelay(Infinity);
+    await waitOutSingleOutage(struck);
+    a.power.setDelay(0);
+    return `the disk of ${a.id} stalled`;
+  },
 ];
 
 /**

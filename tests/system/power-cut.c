@@ -2,7 +2,8 @@
 // POWER_CUT_ROOT along with the overwritten bytes, and every successful fsync or fdatasync.
 // After the processes are killed, power-cut.ts rolls back all unsynced writes. kill -9 alone cannot
 // reveal a missing fsync, because the page cache survives it. While the file POWER_CUT_HOLD exists,
-// syncs block, so that the power loss happens while the disk is busy.
+// syncs block, so that the power loss happens while the disk is busy. While the file POWER_CUT_DELAY
+// exists, each write and sync first waits one millisecond per byte of that file's size.
 // Limitation: truncation, renaming and creation are treated as immediately durable. Only contents are lost.
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -35,7 +36,7 @@ struct record {
   uint32_t new_length;
 };
 
-static const char *root, *journal_dir, *hold;
+static const char *root, *journal_dir, *hold, *delay;
 static int journal = -1;
 static pid_t journal_pid;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -52,10 +53,11 @@ static uint64_t now_ns(void) {
 static int watched(int fd, struct stat *st) {
   if (fd < 3 || fd >= FDS) return 0;
   if (!root) {
-    root = getenv("POWER_CUT_ROOT");
     journal_dir = getenv("POWER_CUT_JOURNAL");
     hold = getenv("POWER_CUT_HOLD");
-    if (!root || !journal_dir || !hold) { root = ""; return 0; }
+    delay = getenv("POWER_CUT_DELAY");
+    root = getenv("POWER_CUT_ROOT");
+    if (!root || !journal_dir || !hold || !delay) { root = ""; return 0; }
   }
   if (!root[0] || fstat(fd, st) || !S_ISREG(st->st_mode)) return 0;
   if (fds[fd].known && fds[fd].ino == st->st_ino) return fds[fd].watched;
@@ -68,6 +70,13 @@ static int watched(int fd, struct stat *st) {
   fds[fd].ino = st->st_ino;
   fds[fd].known = 1;
   return fds[fd].watched;
+}
+
+// Reads the delay repeatedly, so that lowering it releases the calls that are waiting.
+static void wait_for_disk(void) {
+  uint64_t began = now_ns();
+  struct stat st;
+  while (stat(delay, &st) == 0 && (now_ns() - began) / 1000000 < (uint64_t)st.st_size) usleep(2000);
 }
 
 static uint64_t birth(int fd) {
@@ -113,6 +122,7 @@ static void before(int fd, uint64_t offset, size_t length, const struct stat *st
 static ssize_t write_parts(int fd, const struct iovec *parts, int count, int64_t offset) {
   struct stat st;
   int is_watched = watched(fd, &st);
+  if (is_watched) wait_for_disk();
   int positional = offset >= 0;
   if (!is_watched || count > 64)
     return positional ? syscall(SYS_pwritev, fd, parts, count, offset, 0) : syscall(SYS_writev, fd, parts, count);
@@ -152,6 +162,7 @@ ssize_t pwritev64(int fd, const struct iovec *parts, int count, off64_t offset) 
 static int synced(int fd, long number) {
   struct stat st;
   if (!watched(fd, &st)) return (int)syscall(number, fd);
+  wait_for_disk();
   while (access(hold, F_OK) == 0) usleep(1000);
   struct record r = {0x54554350, KIND_SYNC, now_ns(), st.st_ino, birth(fd), 0, 0, 0, 0};
   int result = (int)syscall(number, fd);

@@ -14,6 +14,7 @@ import {
   readFileSync,
   rmSync,
   statSync,
+  truncateSync,
   writeFileSync,
   writeSync,
 } from 'node:fs';
@@ -25,6 +26,8 @@ const COMPILERS = ['/usr/bin/gcc', '/usr/bin/cc', '/usr/bin/clang'];
 const RECORD_BYTES = 56;
 const MAGIC = 0x54554350;
 const SECTOR_BYTES = 512;
+/** Longer than any test. */
+const STALL_MS = 2 ** 30;
 
 /** Returns undefined if this machine does not have a compiler. The caller is responsible for reporting that. */
 export function findCompiler(): string | undefined {
@@ -36,6 +39,8 @@ export interface Interposer {
   readonly env: Readonly<Record<string, string>>;
   /** Blocks all syncs until the power is cut, so that any writes made in the meantime remain unsynced. */
   holdSyncs(): void;
+  /** Delays every write and sync, including those that are waiting. Infinity stalls the disk, and 0 restores it. */
+  setDelay(ms: number): void;
   /** Call this once all tracked processes have exited. Clears the journal. */
   cut(random: () => number): CutReport;
 }
@@ -63,6 +68,7 @@ export function buildInterposer(root: string, workDir: string): Interposer {
   const library = join(workDir, 'power-cut.so');
   const journal = join(workDir, 'journal');
   const hold = join(workDir, 'hold');
+  const delay = join(workDir, 'delay');
   mkdirSync(journal, { recursive: true, mode: 0o777 });
   execFileSync(compiler, ['-shared', '-fPIC', '-O1', '-o', library, SOURCE, '-ldl', '-lpthread']);
   return {
@@ -71,9 +77,15 @@ export function buildInterposer(root: string, workDir: string): Interposer {
       POWER_CUT_ROOT: root,
       POWER_CUT_JOURNAL: journal,
       POWER_CUT_HOLD: hold,
+      POWER_CUT_DELAY: delay,
     },
     holdSyncs: () => writeFileSync(hold, ''),
+    setDelay: (ms) => {
+      writeFileSync(delay, '', { flag: 'a' });
+      truncateSync(delay, Math.min(ms, STALL_MS));
+    },
     cut: (random) => {
+      rmSync(delay, { force: true });
       rmSync(hold, { force: true });
       return simulatePowerCut(root, journal, random);
     },

@@ -65,6 +65,20 @@ describe('the power-cut interposer', () => {
     run(`const a=fs.openSync('held','w');fs.writeSync(a,'kept');fs.fdatasyncSync(a);`);
     assert.equal(interposer.cut(lose).lost, 0);
   });
+  for (const call of ["write(a,'late',done)", 'fdatasync(a,done)'])
+    it(`blocks ${call} while the disk is stalled, and completes it afterwards`, async () => {
+      interposer.setDelay(Infinity);
+      const child = start(`const a=fs.openSync('slow','w'),done=()=>fs.writeSync(1,'done');
+        fs.${call};setTimeout(()=>fs.writeSync(1,'waiting,'),100);`);
+      const closed = once(child, 'close');
+      let output = '';
+      child.stdout.on('data', (bytes: Buffer) => (output += bytes.toString()));
+      await once(child.stdout, 'data');
+      interposer.setDelay(0);
+      await closed;
+      interposer.cut(lose);
+      assert.equal(output, 'waiting,done');
+    });
   it('counts a sync by another process and touches nothing outside its root', () => {
     const outside = join(work, 'outside');
     run(
