@@ -421,7 +421,7 @@ export class StoreHost {
   }
 
   async #openWal(key: DataKey, recovery: WalRecovery, listener: WalListener): Promise<RemoteWal> {
-    const { directory, wal, logLevel, name } = this.#options;
+    const { directory, wal } = this.#options;
     const { port1, port2 } = new MessageChannel();
     const options: SyncThreadOptions = {
       port: port2,
@@ -429,8 +429,6 @@ export class StoreHost {
       key,
       tail: recovery.tail,
       wal,
-      logLevel,
-      name: `${name}-sync`,
     };
     this.#syncThread = new Worker(resolveThreadFile('./sync-thread', import.meta.url), {
       workerData: options,

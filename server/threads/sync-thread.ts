@@ -9,7 +9,6 @@ import type { DataKey } from '../../storage-engine/key-ring.ts';
 import { NodeDisk } from '../../storage-engine/node-disk.ts';
 import { SyncLoop, type SyncReply, type SyncRequest } from '../../storage-engine/wal/sync-loop.ts';
 import { WalWriter, type WalOptions } from '../../storage-engine/wal/wal-writer.ts';
-import { createLogger, type LogLevel } from '../monitoring/log.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { toSyncPort } from './port.ts';
 
@@ -19,15 +18,9 @@ export interface SyncThreadOptions {
   readonly key: DataKey;
   readonly tail: WalTail;
   readonly wal: WalOptions;
-  readonly logLevel: LogLevel;
-  readonly name: string;
 }
 
-/** The process exit code used when the log can no longer be written. */
-const EXIT_LOG_FAILED = 70;
-
 function main(options: SyncThreadOptions): void {
-  const log = createLogger(options.logLevel, options.name);
   const disk = new NodeDisk(options.directory);
   const writer = new WalWriter({
     disk,
@@ -40,12 +33,8 @@ function main(options: SyncThreadOptions): void {
     port: toSyncPort<SyncReply, SyncRequest>(options.port),
     writer,
     timers: REAL_TIMERS,
-    exit: (error) => {
-      log.error('the log could not be written; exiting so that no unsynced write is acknowledged', {
-        cause: String(error),
-      });
-      process.exit(EXIT_LOG_FAILED);
-    },
+    // This ends only the thread. The store logs the reported failure and ends the process.
+    exit: () => process.exit(1),
   });
   loop.start();
 }
