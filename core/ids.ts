@@ -51,22 +51,42 @@ export function splitRawIds(bytes: Uint8Array): Uint8Array[] {
   );
 }
 
+/** The length of an ID's text form. */
+export const ID_CHARACTERS = 30;
+
 /** Encodes 16 raw bytes as text. The first character holds 3 bits, so it is at most `7`. */
 export function encodeId(prefix: IdPrefix, raw: Uint8Array): string {
-  let end = 0;
-  for (; end < prefix.length; end++) SCRATCH[end] = prefix.charCodeAt(end);
-  SCRATCH[end++] = UNDERSCORE;
-  let buffer = 0;
-  let bits = 2;
-  for (let i = 0; i < ID_BYTES; i++) {
-    buffer = ((buffer << 8) | (raw[i] ?? 0)) & 0xffff;
-    bits += 8;
-    while (bits >= 5) {
-      bits -= 5;
-      SCRATCH[end++] = CHARACTER[(buffer >>> bits) & 31] ?? 0;
-    }
-  }
+  const end = writeIdDigits(SCRATCH, writeIdPrefix(SCRATCH, 0, prefix), raw, 0);
   return SCRATCH.toString('latin1', 0, end);
+}
+
+/** Writes the prefix and its underscore as ASCII. Returns the end offset. */
+export function writeIdPrefix(out: Buffer, at: number, prefix: IdPrefix): number {
+  for (let i = 0; i < prefix.length; i++) out[at + i] = prefix.charCodeAt(i);
+  out[at + prefix.length] = UNDERSCORE;
+  return at + prefix.length + 1;
+}
+
+/** Writes the 26 ASCII digits of the ID at `raw[from]`, without allocating. Returns the end offset. */
+export function writeIdDigits(out: Buffer, at: number, raw: Uint8Array, from: number): number {
+  const first = raw[from] ?? 0;
+  out[at] = CHARACTER[first >>> 5] ?? 0;
+  out[at + 1] = CHARACTER[first & 31] ?? 0;
+  let end = at + 2;
+  // Five bytes make eight digits.
+  for (let i = from + 1; i < from + ID_BYTES; i += 5, end += 8) {
+    const middle = raw[i + 2] ?? 0;
+    writeFourDigits(out, end, ((raw[i] ?? 0) << 12) | ((raw[i + 1] ?? 0) << 4) | (middle >>> 4));
+    writeFourDigits(out, end + 4, (middle << 16) | ((raw[i + 3] ?? 0) << 8) | (raw[i + 4] ?? 0));
+  }
+  return end;
+}
+
+function writeFourDigits(out: Buffer, at: number, bits: number): void {
+  out[at] = CHARACTER[(bits >>> 15) & 31] ?? 0;
+  out[at + 1] = CHARACTER[(bits >>> 10) & 31] ?? 0;
+  out[at + 2] = CHARACTER[(bits >>> 5) & 31] ?? 0;
+  out[at + 3] = CHARACTER[bits & 31] ?? 0;
 }
 
 /** Decodes an ID to raw bytes. Returns undefined if the text is not a valid ID with this prefix. */
@@ -118,7 +138,7 @@ function isUuid(raw: Uint8Array, version: number): boolean {
   return (raw[6] ?? 0) >>> 4 === version && (raw[8] ?? 0) >>> 6 === 2;
 }
 
-const UUID_CHARACTERS = 36;
+export const UUID_CHARACTERS = 36;
 const HYPHEN = 45;
 const HEX: Buffer = Buffer.from('0123456789abcdef', 'latin1');
 /** Maps a character code to its hex digit value, or -1 if it is not a hex digit. */
@@ -149,14 +169,19 @@ export function decodeUuid(text: string): Uint8Array | undefined {
 
 /** Encodes 16 raw bytes as a hyphenated lowercase UUID. */
 export function encodeUuid(raw: Uint8Array): string {
-  let end = 0;
+  return SCRATCH.toString('latin1', 0, writeUuid(SCRATCH, 0, raw, 0));
+}
+
+/** Writes the UUID at `raw[from]` as ASCII, without allocating. Returns the end offset. */
+export function writeUuid(out: Buffer, at: number, raw: Uint8Array, from: number): number {
+  let end = at;
   for (let i = 0; i < ID_BYTES; i++) {
-    if (i === 4 || i === 6 || i === 8 || i === 10) SCRATCH[end++] = HYPHEN;
-    const byte = raw[i] ?? 0;
-    SCRATCH[end++] = HEX[byte >>> 4] ?? 0;
-    SCRATCH[end++] = HEX[byte & 15] ?? 0;
+    if (i === 4 || i === 6 || i === 8 || i === 10) out[end++] = HYPHEN;
+    const byte = raw[from + i] ?? 0;
+    out[end++] = HEX[byte >>> 4] ?? 0;
+    out[end++] = HEX[byte & 15] ?? 0;
   }
-  return SCRATCH.toString('latin1', 0, UUID_CHARACTERS);
+  return end;
 }
 
 /** Generates a UUIDv7 (RFC 9562 §5.7): a 48-bit millisecond timestamp followed by 74 random bits. */

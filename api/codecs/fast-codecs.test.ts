@@ -81,13 +81,14 @@ describe('the fast codecs', () => {
       assert.ok(accepted.map(formatPath).includes('send.clientMessageId'));
     });
 
+  // row-frames.test.ts checks that the protobuf frame has the same fields as the JSON frame.
   it('encode every field of a row', () => {
     const rows = setAllFields(session.RowsSchema);
     const [item] = rows['items'] as [{ rows: [{ body: Values }] }];
     const [row] = item.rows;
-    const parts = { ...item, ...row, body: contents.encode(row.body) } as never;
+    const parts = { ...item, ...row } as never;
     const json = hot.encodeRowJson(parts, JSON.stringify(contents.toJson(row.body)));
-    assertFrame({ rows }, hot.encodeRowProto(parts), json);
+    assert.equal(json.toString(), JSON.stringify(frames.toJson({ rows })));
   });
 
   it('encode every field of a commit and a result', () => {

@@ -59,7 +59,7 @@ describe('hot frames', () => {
     assert.equal(hot.decodeTextContent(Buffer.from([0x0a, 5, 0x0a, 3, 0x0a, 1, 0xff])), undefined);
     assert.equal(hot.decodeTextContent(new Uint8Array(0)), undefined);
   });
-  it('match the codec’s bytes and JSON for rows, with and without bodies and numbers', () => {
+  it('match the codec’s JSON for rows, with and without bodies and numbers', () => {
     const conversationId = encodeId('cnv', newRawId(1));
     for (const text of TEXTS)
       for (const sequence of [1, 127, 128, 2 ** 31, 2 ** 40 - 1])
@@ -81,7 +81,6 @@ describe('hot frames', () => {
             },
           };
           const parts = { conversationId, epoch: 1_700_000_000, head: sequence, ...row };
-          assert.deepEqual(hot.encodeRowProto(parts), addLengthPrefix(frames.encode(frame)));
           const json = isBare ? undefined : JSON.stringify({ message: { text: { body: text } } });
           assert.equal(
             hot.encodeRowJson(parts, json).toString(),

@@ -4,12 +4,21 @@
  * from 13 to 2 µs for protobuf, from 9 to 3 µs for JSON, and from 5 to 1 µs for content.
  */
 import { isUtf8 } from 'node:buffer';
-import { encodeId } from '../../core/ids.ts';
+import {
+  ID_BYTES,
+  ID_CHARACTERS,
+  UUID_CHARACTERS,
+  writeIdDigits,
+  writeIdPrefix,
+  writeUuid,
+  type IdPrefix,
+} from '../../core/ids.ts';
 import type { ReceiptsPayload } from '../../core/link-payload.ts';
 import { widenHold } from '../../core/record.ts';
+import { revealsDevice, ROW_AT, ROW_FLAG, type RowView } from '../../core/row.ts';
 import type { Commit } from '../methods/caller.ts';
 
-/** The fields of a row frame that both encodings need. */
+/** The fields of a row frame in their text form. */
 export interface RowFrameFields {
   readonly conversationId: string;
   readonly epoch: number;
@@ -21,8 +30,13 @@ export interface RowFrameFields {
   readonly outboxId: string;
   readonly clientSeq: number;
   readonly clientMessageId: string;
-  /** A protobuf-encoded parley.v1.Content, or undefined if the row does not have a body. */
-  readonly body: Uint8Array | undefined;
+}
+
+/** The conversation that a pushed row belongs to. */
+export interface RowPlace {
+  readonly conversation: Uint8Array;
+  readonly epoch: number;
+  readonly head: number;
 }
 
 export interface CommitFields extends Commit {
@@ -34,12 +48,14 @@ interface CommitFrameFields extends CommitFields {
   readonly id: number;
 }
 
-/** Enough for the IDs, numbers and tags of one row frame, excluding its body. */
+/** Enough for the IDs, numbers and tags of one commit or receipt. */
 const SCRATCH_BYTES = 1024;
 /** A scratch buffer whose contents are not preserved between calls. Every writer copies its output before returning. */
 const SCRATCH: Buffer = Buffer.alloc(SCRATCH_BYTES);
 const LENGTH_DELIMITED = 2;
 const VARINT_MAX_BYTES = 8;
+const ID_FIELD_BYTES = 2 + ID_CHARACTERS;
+const UUID_FIELD_BYTES = 2 + UUID_CHARACTERS;
 
 /** Encodes Content{message{text{body}}} as protobuf. */
 export function encodeTextContent(text: string): Uint8Array {
@@ -94,34 +110,47 @@ export function encodeRowJson(parts: RowFrameFields, bodyJson: string | undefine
   return Buffer.from(`{"rows":{"items":[{${item.slice(1)},"rows":[{${row.slice(1)}}]}]}}`, 'utf8');
 }
 
-/** Encodes the same frame as a varint-delimited ServerFrame. */
-export function encodeRowProto(parts: RowFrameFields): Buffer {
-  const { body } = parts;
-  const row = SCRATCH;
-  let rowLength = writeNumber(row, 0, 1, parts.sequence);
-  rowLength = writeNumber(row, rowLength, 2, parts.timeMs);
-  rowLength = writeAscii(row, rowLength, 3, parts.senderUserId);
-  rowLength = writeAscii(row, rowLength, 4, parts.senderDeviceId);
-  rowLength = writeAscii(row, rowLength, 5, parts.outboxId);
-  rowLength = writeNumber(row, rowLength, 6, parts.clientSeq);
-  rowLength = writeAscii(row, rowLength, 7, parts.clientMessageId);
-  const bodyLength = body === undefined ? 0 : 1 + varintBytes(body.length) + body.length;
-  const inRow = rowLength + bodyLength;
-  const itemStart = rowLength;
-  let at = writeAscii(row, itemStart, 1, parts.conversationId);
-  at = writeNumber(row, at, 2, parts.epoch);
-  at = writeNumber(row, at, 3, parts.head);
-  const itemHead = at - itemStart;
+/**
+ * Encodes the same frame as a varint-delimited ServerFrame. It writes the IDs straight from the row, without creating
+ * strings. `body` is a protobuf-encoded parley.v1.Content.
+ */
+export function encodeRowProto(
+  row: RowView,
+  place: RowPlace,
+  body: Uint8Array | undefined,
+): Buffer {
+  const { bytes, sequence, timeMs, clientSeq } = row;
+  const hasSender = hasId(bytes, ROW_AT.sender);
+  const hasDevice = hasId(bytes, ROW_AT.device) && revealsDevice(row);
+  const hasOutbox = row.has(ROW_FLAG.outbox);
+  const hasMessageId = hasId(bytes, ROW_AT.clientMessageId);
+  const inRow =
+    numberBytes(sequence) +
+    numberBytes(timeMs) +
+    numberBytes(clientSeq) +
+    (Number(hasSender) + Number(hasDevice)) * ID_FIELD_BYTES +
+    (Number(hasOutbox) + Number(hasMessageId)) * UUID_FIELD_BYTES +
+    (body === undefined ? 0 : 1 + varintBytes(body.length) + body.length);
+  const itemHead = ID_FIELD_BYTES + numberBytes(place.epoch) + numberBytes(place.head);
   const inItem = itemHead + 1 + varintBytes(inRow) + inRow;
   const inRows = 1 + varintBytes(inItem) + inItem;
   const inFrame = 1 + varintBytes(inRows) + inRows;
   const out = Buffer.allocUnsafe(varintBytes(inFrame) + inFrame);
-  at = writeVarint(out, 0, inFrame);
+  let at = writeVarint(out, 0, inFrame);
   at = writeTag(out, at, 6, inRows);
   at = writeTag(out, at, 1, inItem);
-  at += row.copy(out, at, itemStart, itemStart + itemHead);
+  at = writeIdDigits(out, beginId(out, at, 1, 'cnv'), place.conversation, 0);
+  at = writeNumber(out, at, 2, place.epoch);
+  at = writeNumber(out, at, 3, place.head);
   at = writeTag(out, at, 4, inRow);
-  at += row.copy(out, at, 0, rowLength);
+  at = writeNumber(out, at, 1, sequence);
+  at = writeNumber(out, at, 2, timeMs);
+  if (hasSender) at = writeIdDigits(out, beginId(out, at, 3, 'usr'), bytes, ROW_AT.sender);
+  if (hasDevice) at = writeIdDigits(out, beginId(out, at, 4, 'dev'), bytes, ROW_AT.device);
+  if (hasOutbox) at = writeUuid(out, writeTag(out, at, 5, UUID_CHARACTERS), bytes, ROW_AT.outbox);
+  at = writeNumber(out, at, 6, clientSeq);
+  if (hasMessageId)
+    at = writeUuid(out, writeTag(out, at, 7, UUID_CHARACTERS), bytes, ROW_AT.clientMessageId);
   if (body === undefined) return out;
   at = writeTag(out, at, 8, body.length);
   out.set(body, at);
@@ -203,7 +232,7 @@ export function encodeReceiptsProto(
   const marks = SCRATCH;
   let length = 0;
   if (receipts.is === 'peer') {
-    length = writeAscii(marks, length, 1, encodeId('usr', receipts.user));
+    length = writeIdDigits(marks, beginId(marks, length, 1, 'usr'), receipts.user, 0);
     length = writeNumber(marks, length, 2, receipts.deliveredThrough);
     length = writeNumber(marks, length, 3, receipts.readThrough);
     length = writeNumber(marks, length, 4, receipts.timeMs);
@@ -225,9 +254,24 @@ export function encodeReceiptsProto(
   return out;
 }
 
+function hasId(bytes: Uint8Array, at: number): boolean {
+  for (let i = at; i < at + ID_BYTES; i++) if (bytes[i] !== 0) return true;
+  return false;
+}
+
+/** Writes an ID field up to its digits. */
+function beginId(bytes: Buffer, at: number, field: number, prefix: IdPrefix): number {
+  return writeIdPrefix(bytes, writeTag(bytes, at, field, ID_CHARACTERS), prefix);
+}
+
+/** Returns the number of bytes that `writeNumber` writes. */
+function numberBytes(value: number): number {
+  return value === 0 ? 0 : 1 + varintBytes(value);
+}
+
 function varintBytes(value: number): number {
   let count = 1;
-  for (let rest = value; rest >= 128; count++) rest = Math.floor(rest / 128);
+  for (let limit = 128; value >= limit; limit *= 128) count++;
   return count;
 }
 

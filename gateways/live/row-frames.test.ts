@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
+import fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { encodeId, newRawId } from '../../core/ids.ts';
 import { BODY_KIND, encodeRow, ROW_FLAG, RowView, type BodyKind } from '../../core/row.ts';
+import { TEST_SEED } from '../../core/testing/test-seed.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { JsonObject } from '../../proto/json-value.ts';
 import { RowFrames } from './row-frames.ts';
+import { decodeServerFrame, encodeFrame } from './wire.ts';
 
 describe('row frames', () => {
   it('report an imported message in the head of a large group, but not a silent one', () => {
@@ -43,5 +46,39 @@ describe('row frames', () => {
     };
     assert.equal(formsWithDevice(BODY_KIND.message), 4);
     assert.equal(formsWithDevice(BODY_KIND.sealed), 0);
+  });
+
+  it('have the codec’s protobuf bytes for the fields of their JSON form', () => {
+    const id = fc.oneof(
+      fc.uint8Array({ minLength: 16, maxLength: 16 }),
+      fc.constant(new Uint8Array(16)),
+    );
+    // These are the values at which a varint changes its length.
+    const number = fc.tuple(fc.nat(7), fc.nat(1)).map(([bytes, less]) => 128 ** bytes - less);
+    const rows = fc.record({
+      ...{ sequence: number, timeMs: number, clientSeq: number, target: number },
+      ...{ ordinal: number, mentionAllOrdinal: number, flags: fc.nat(255), mentions: id },
+      ...{ device: id, sender: id, outbox: id, clientMessageId: id, payloadHash: id },
+      bodyKind: fc.constantFrom(BODY_KIND.message, BODY_KIND.sealed),
+      body: fc
+        .nat(20_000)
+        .map((length) =>
+          getCodec(ContentSchema).encode({ message: { text: { body: 'x'.repeat(length + 1) } } }),
+        ),
+    });
+    const places = fc.record({
+      conversation: id,
+      epoch: fc.nat(),
+      head: number,
+      isLargeGroup: fc.boolean(),
+    });
+    const property = fc.property(rows, places, (row, place) => {
+      const frames = new RowFrames(new RowView(encodeRow(row)), place);
+      for (const form of ['full', 'stub'] as const) {
+        const frame = decodeServerFrame('json', frames.getChunk('json', form));
+        assert.deepEqual(frames.getChunk('proto', form), encodeFrame('proto', frame));
+      }
+    });
+    fc.assert(property, { seed: TEST_SEED, numRuns: 300 });
   });
 });

@@ -14,12 +14,13 @@ import {
   encodeRowProto,
   decodeTextContent,
   type RowFrameFields,
+  type RowPlace,
 } from '../../api/codecs/hot-frames.ts';
 import { encodeFrame, type Format } from './wire.ts';
 
 type RowForm = 'full' | 'stub' | 'head';
 
-type RowFields = Omit<RowFrameFields, 'conversationId' | 'epoch' | 'head' | 'body'>;
+type RowFields = Omit<RowFrameFields, 'conversationId' | 'epoch' | 'head'>;
 
 const contentCodec = getCodec(ContentSchema);
 
@@ -32,25 +33,17 @@ export class RowFrames implements RowEvent {
   readonly timeMs: number;
   readonly device: Uint8Array;
   readonly outbox: Uint8Array;
-  readonly clientMessageId: Uint8Array;
   readonly #view: RowView;
-  readonly #conversation: Uint8Array;
-  #cache: { readonly format: Format; readonly form: RowForm; readonly chunk: Buffer }[] = [];
+  readonly #place: RowPlace;
+  /** Indexed by `getChunkIndex`. */
+  readonly #chunks = new Array<Buffer | undefined>(6);
   #body: Uint8Array | undefined;
   #cachedFields: RowFields | undefined;
 
   /** The row is read in place, so it must be encoded before its slab is released. */
-  constructor(
-    row: RowView,
-    place: {
-      readonly conversation: Uint8Array;
-      readonly epoch: number;
-      readonly head: number;
-      readonly isLargeGroup: boolean;
-    },
-  ) {
+  constructor(row: RowView, place: RowPlace & { readonly isLargeGroup: boolean }) {
     this.#view = row;
-    this.#conversation = place.conversation;
+    this.#place = place;
     this.conversationId = encodeId('cnv', place.conversation);
     this.epoch = place.epoch;
     this.head = place.head;
@@ -59,22 +52,24 @@ export class RowFrames implements RowEvent {
     this.timeMs = row.timeMs;
     this.device = row.device;
     this.outbox = row.outbox;
-    this.clientMessageId = row.clientMessageId;
+  }
+
+  get clientMessageId(): Uint8Array {
+    return this.#view.clientMessageId;
   }
 
   getChunk(format: Format, form: RowForm): Buffer {
-    for (const made of this.#cache)
-      if (made.format === format && made.form === form) return made.chunk;
-    const chunk =
-      form === 'head' ? encodeFrame(format, this.#buildHeadFrame()) : this.#encodeRow(format, form);
-    this.#cache.push({ format, form, chunk });
-    return chunk;
+    return (this.#chunks[getChunkIndex(format, form)] ??=
+      form === 'head'
+        ? encodeFrame(format, this.#buildHeadFrame())
+        : this.#encodeRow(format, form));
   }
 
   #encodeRow(format: Format, form: 'full' | 'stub'): Buffer {
     const { conversationId, epoch, head } = this;
     const isBare = form === 'stub' || this.#view.has(ROW_FLAG.redacted);
     const body = isBare ? undefined : this.#getBody();
+    if (format === 'proto') return encodeRowProto(this.#view, this.#place, body);
     const fields = this.#getFields();
     // Spreading `fields` would take V8's slow path.
     const parts = {
@@ -88,9 +83,7 @@ export class RowFrames implements RowEvent {
       outboxId: fields.outboxId,
       clientSeq: fields.clientSeq,
       clientMessageId: fields.clientMessageId,
-      body,
     };
-    if (format === 'proto') return encodeRowProto(parts);
     return encodeRowJson(parts, body === undefined ? undefined : encodeContentJson(body));
   }
 
@@ -105,7 +98,7 @@ export class RowFrames implements RowEvent {
               ...this.#getFields(),
               content: this.#getBody(),
               changeSequence: sequence,
-              messageId: encodeId('msg', messageIdRaw(timeMs, sequence, this.#conversation)),
+              messageId: encodeId('msg', messageIdRaw(timeMs, sequence, this.#place.conversation)),
             },
           }
         : {};
@@ -138,6 +131,10 @@ export class RowFrames implements RowEvent {
     this.#body ??= getContentBytes(this.#view);
     return this.#body;
   }
+}
+
+function getChunkIndex(format: Format, form: RowForm): number {
+  return (format === 'proto' ? 0 : 3) + (form === 'full' ? 0 : form === 'stub' ? 1 : 2);
 }
 
 /**
