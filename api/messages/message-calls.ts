@@ -18,7 +18,7 @@ import type { GatewayContext, ReportedMarker } from '../methods/contract.ts';
 import { isQuarantinedError } from '../../core/quarantine-error.ts';
 import { toReply, type Handlers, type Reply } from '../routines/handler.ts';
 import { forwardRead } from '../conversations/forward-read.ts';
-import { parseSendAddress } from '../policy/direct-access.ts';
+import { toSendAddress } from '../policy/direct-access.ts';
 import { authorizeSend } from './send-policy.ts';
 
 export const MESSAGE_HANDLERS = {
@@ -52,7 +52,8 @@ function* handleSend(
   caller: Caller,
   context: GatewayContext,
 ): Routine<Reply<'Messages.Send'>> {
-  const send = prepareSend(request, caller, context, parseSendAddress(request.to, caller, context));
+  const address = toSendAddress(parseAddress(request.to, caller.user, 'to'), caller, context);
+  const send = prepareSend(request, caller, context, address);
   const judgement = yield* authorizeSend(send, caller, context);
   const commit = yield* commitSend(send, judgement);
   yield* reportMediaChange(send);

@@ -1,7 +1,7 @@
 /** Decides who can create a DM. Only a command that names the peer can create one, so using the DM's ID is always safe. */
 import { BUILT_IN } from '../../core/application.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { parseAddress, type Address } from '../methods/address.ts';
+import type { Address } from '../methods/address.ts';
 import type { Caller } from '../methods/caller.ts';
 import type { GatewayContext } from '../methods/contract.ts';
 import { perform, type Routine } from '../routines/routine.ts';
@@ -37,8 +37,7 @@ export function* canReachPeer(
 }
 
 /** Omits a restricted peer if the DM is known to exist, so that the send needs no check. */
-export function parseSendAddress(to: string, caller: Caller, context: GatewayContext): Address {
-  const address = parseAddress(to, caller.user, 'to');
+export function toSendAddress(address: Address, caller: Caller, context: GatewayContext): Address {
   const { conversation, conversationId, peer } = address;
   if (!isRestrictedPeer(peer, caller, context)) return address;
   const seenMs = context.policyCache.directs.get(conversationId) ?? -Infinity;

@@ -7,7 +7,7 @@ import { ParleyError, retryError } from '../../../core/errors.ts';
 import { TransientMap } from '../../../core/transient-map.ts';
 import type { MethodName } from '../../../api/methods/method-names.ts';
 import { dispatch, type CallOutcome } from '../../../api/dispatch/dispatcher.ts';
-import type { Address } from '../../../api/methods/address.ts';
+import { parseAddress, type Address } from '../../../api/methods/address.ts';
 import { METHOD_RULES, parseMethod } from '../../../api/methods/method-table.ts';
 import { getShard } from '../../../api/sync/availability.ts';
 import { errorFrame } from './server-frames.ts';
@@ -29,7 +29,7 @@ import type { ClientFrame, GatewayContext } from '../../../api/methods/contract.
 import type { Done, Effect, RowEvent } from './contract.ts';
 import type { SyncPosition } from '../../../api/sync/sync-token.ts';
 import { parseReport } from '../../../api/messages/message-calls.ts';
-import { isRestrictedPeer, parseSendAddress } from '../../../api/policy/direct-access.ts';
+import { isRestrictedPeer, toSendAddress } from '../../../api/policy/direct-access.ts';
 import { authorizeSend } from '../../../api/messages/send-policy.ts';
 import { needsSendLimits } from '../../../api/messages/send-limits.ts';
 
@@ -81,6 +81,7 @@ export class Requests {
   readonly #outboxes: Uint8Array[] = [];
   /** The IDs of messages that were sent without an outbox and whose rows have not been pushed yet. */
   #ownMessageIds: Set<string> | undefined;
+  #lastRecipient: { readonly to: string; readonly address: Address } | undefined;
 
   constructor(options: RequestsOptions) {
     this.#context = options.surroundings;
@@ -98,7 +99,7 @@ export class Requests {
     if (id <= 0) throw badField('id', 'is required: every send gets a reply');
     this.#checkInFlight();
     this.#context.admitFrame('Messages.Send', this.#caller());
-    const address = parseSendAddress(request.to, this.#caller(), this.#context);
+    const address = toSendAddress(this.#parseRecipient(request.to), this.#caller(), this.#context);
     const send = prepareSend(request, this.#caller(), this.#context, address);
     const lane = this.#getLane(send.conversationId);
     if (lane.inFlight >= this.#context.limits.inflightSendsMax)
@@ -199,6 +200,16 @@ export class Requests {
     if (!sameBytes(row.device, this.#caller().device)) return false;
     for (const outbox of this.#outboxes) if (sameBytes(outbox, row.outbox)) return true;
     return this.#ownMessageIds?.delete(hex(row.clientMessageId)) ?? false;
+  }
+
+  /**
+   * Keeps the last address, because deriving a DM's ID takes a hash. The address depends only on the text and on the
+   * connection's user, who never changes. It grants no access.
+   */
+  #parseRecipient(to: string): Address {
+    if (this.#lastRecipient?.to !== to)
+      this.#lastRecipient = { to, address: parseAddress(to, this.#caller().user, 'to') };
+    return this.#lastRecipient.address;
   }
 
   /** Runs the checks that the log cannot perform, then proposes the message. Subsequent sends are queued in the meantime. */
