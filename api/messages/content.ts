@@ -55,26 +55,19 @@ function getMessageFacts(message: TextMessage): ContentFacts {
     (mentions.all ? SEND_FLAG.mentionAll : 0);
   // Whether the message being replied to exists can only be checked against the log.
   const { replyTo: target, threadRoot } = message;
-  const facts = {
+  const mediaIds = getMessageMediaIds(message);
+  // Spreading optional fields would take V8's slow path.
+  return {
     bodyKind: BODY_KIND.message,
     flags,
     target,
     threadRoot,
     mentions: mentions.users,
     mentionsGroups: mentions.hasGroups,
+    expireAfterS: Math.ceil(message.expireAfterMs / 1000),
+    forwardOf: decodeId('msg', message.forwardOf),
+    mediaIds: mediaIds.length > 0 ? mediaIds : undefined,
   };
-  const expireAfterS = Math.ceil(message.expireAfterMs / 1000);
-  return { ...facts, expireAfterS, ...getForwardFacts(message), ...getMediaFacts(message) };
-}
-
-function getForwardFacts({ forwardOf }: TextMessage): { forwardOf?: Uint8Array } {
-  const raw = decodeId('msg', forwardOf);
-  return raw === undefined ? {} : { forwardOf: raw };
-}
-
-function getMediaFacts(message: TextMessage): { mediaIds?: readonly string[] } {
-  const mediaIds = getMessageMediaIds(message);
-  return mediaIds.length > 0 ? { mediaIds } : {};
 }
 
 function getEditFacts(edit: NonNullable<Content['edit']>): ContentFacts {
@@ -87,9 +80,9 @@ function getEditFacts(edit: NonNullable<Content['edit']>): ContentFacts {
   // Votes refer to options by position, so an edit cannot supply options.
   if (edit.message.poll !== undefined) throw uneditableField('body.edit.message.poll');
   const facts = getTargetFacts(BODY_KIND.edit, edit.target, 'body.edit.target');
-  const media = getMediaFacts(edit.message);
+  const mediaIds = getMessageMediaIds(edit.message);
   // A message that references files is later looked up by its sequence number.
-  if (media.mediaIds !== undefined && (edit.target?.clientSeq ?? 0) > 0)
+  if (mediaIds.length > 0 && (edit.target?.clientSeq ?? 0) > 0)
     throw badField('body.edit.target', 'requires a sequence if the edit has attachments');
   const mentionsGroups = mentions.hasGroups;
   // The edit keeps the users of the message's group mentions, which requires reading that message.
@@ -102,8 +95,8 @@ function getEditFacts(edit: NonNullable<Content['edit']>): ContentFacts {
     flags,
     mentions: mentions.users,
     mentionsGroups,
-    ...getForwardFacts(edit.message),
-    ...media,
+    forwardOf: decodeId('msg', edit.message.forwardOf),
+    mediaIds: mediaIds.length > 0 ? mediaIds : undefined,
   };
 }
 
@@ -147,14 +140,15 @@ const NO_MENTIONS: Mentions = { users: EMPTY, all: false, hasGroups: false };
 
 function checkMessage(message: TextMessage, field: string): Mentions {
   const { text, attachments, custom } = message;
-  if (isBlank(text?.body ?? '') && attachments.length === 0 && custom === undefined)
+  const hasText = !isBlank(text?.body ?? '');
+  if (!hasText && attachments.length === 0 && custom === undefined)
     throw new ParleyError('BAD_TEXT', `${field} must not be empty`, { field });
   checkFields(message, CONTENT_RULES.TextMessage, field);
   for (const [i, attachment] of attachments.entries())
     checkFields(attachment, CONTENT_RULES.Attachment, `${field}.attachments[${i}]`);
   if (custom !== undefined) checkFields(custom, CONTENT_RULES.Custom, `${field}.custom`);
   if (message.card !== undefined) checkLinkPreview(message.card, `${field}.card`);
-  checkButtons(message.buttons, !isBlank(text?.body ?? ''), `${field}.buttons`);
+  checkButtons(message.buttons, hasText, `${field}.buttons`);
   if (message.poll !== undefined) checkPoll(message.poll, message, `${field}.poll`);
   if (message.origin !== undefined)
     checkFields(message.origin, CONTENT_RULES.Origin, `${field}.origin`);

@@ -37,6 +37,8 @@ export interface GatewayContext {
   isShardUnavailable(shard: number): boolean;
   /** Call this before reading a directory. Returns undefined unless the user's route is scoped or can become scoped. */
   observeDirectory?(user: Uint8Array): DirectoryObserver | undefined;
+  /** Returns true if the user is cached as existing. Otherwise, the user must be looked up. */
+  isKnownUser?(user: Uint8Array): boolean;
   canScopeRoute?(user: Uint8Array): boolean;
   /** Returns the shards that acknowledge the user's own joins only once they are in the directory. */
   listConfirmedShards?(user: Uint8Array): readonly number[];

@@ -38,6 +38,10 @@ export class KnownUsers {
     this.#known.set(user, true);
   }
 
+  has(user: Uint8Array): boolean {
+    return this.#known.has(user);
+  }
+
   remove(user: Uint8Array): void {
     this.#known.delete(user);
   }

@@ -16,9 +16,9 @@ export interface ContentFacts {
   /** True if the message or edit has a `mention_group` entity. */
   readonly mentionsGroups?: boolean;
   /** The message being forwarded. */
-  readonly forwardOf?: Uint8Array;
+  readonly forwardOf?: Uint8Array | undefined;
   /** The files that the content references. */
-  readonly mediaIds?: readonly string[];
+  readonly mediaIds?: readonly string[] | undefined;
 }
 
 /** Returns the send flag for the thread fields of a plain or encrypted message at `field`. */

@@ -300,15 +300,21 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
   /** Performs the protocol's effects until there are none left. */
   perform(): void {
     if (this.#isPerforming) return;
+    this.#performEffects();
+    if (!this.#isEnded) this.#host.reschedule(this);
+  }
+
+  #performEffects(): void {
+    if (this.#isPerforming) return;
     this.#isPerforming = true;
     for (let effects = this.protocol.takeEffects(); effects.length > 0; ) {
       for (const effect of effects) this.#tryEffect(effect);
       effects = this.protocol.takeEffects();
     }
     this.#isPerforming = false;
-    if (!this.#isEnded) this.#host.reschedule(this);
   }
 
+  /** Call `perform` after the last frame, which updates the connection's deadline. */
   #createReader(nowMs: number): FrameReader {
     const { protocol } = this;
     return {
@@ -317,7 +323,7 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
         this.#unchargedFrames++;
         if (isUserActivity(frame)) this.usedMs = nowMs;
         protocol.frame(frame, nowMs);
-        this.perform();
+        this.#performEffects();
       },
       onUnreadable: (error, id) => {
         this.#unchargedFrames++;

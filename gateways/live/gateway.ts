@@ -556,6 +556,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
         const route = this.#routes.find(user);
         return route && this.#scopes.observeDirectory(route);
       },
+      isKnownUser: (user) => this.users.has(user),
       canScopeRoute: (user) => this.#scopes.canScope({ user }),
       listConfirmedShards: (user) => this.#scopes.listConfirmedShards(user),
       encodeContent: (content) => encodeContent(content),

@@ -235,7 +235,11 @@ export class Requests {
           goOn();
         },
       });
-    } else if (peer === undefined || isUnknown !== undefined)
+    } else if (
+      peer === undefined ||
+      isUnknown !== undefined ||
+      this.#context.isKnownUser?.(peer) === true
+    )
       this.#propose(
         id,
         send,
