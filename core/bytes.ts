@@ -106,6 +106,23 @@ export function u53At(bytes: Uint8Array, at: number): number {
   return u32At(bytes, at) + u32At(bytes, at + 4) * HIGH;
 }
 
+// Creating a DataView costs more than all the writes of a command. Writes past the end are ignored.
+
+export function setU16At(bytes: Uint8Array, at: number, value: number): void {
+  bytes[at] = value;
+  bytes[at + 1] = value >>> 8;
+}
+
+export function setU32At(bytes: Uint8Array, at: number, value: number): void {
+  setU16At(bytes, at, value & 0xffff);
+  setU16At(bytes, at + 2, value >>> 16);
+}
+
+export function setU53At(bytes: Uint8Array, at: number, value: number): void {
+  setU32At(bytes, at, value >>> 0);
+  setU32At(bytes, at + 4, Math.floor(value / HIGH));
+}
+
 export function writeU53(view: DataView, at: number, value: number): void {
   view.setUint32(at, value >>> 0, true);
   view.setUint32(at + 4, Math.floor(value / HIGH), true);

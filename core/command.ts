@@ -4,7 +4,17 @@
  * the payload of a `command` record and, once the leader has timestamped it, as the payload of the log entry. These are
  * on-disk formats, covered by golden tests (command-codec.test.ts).
  */
-import { readU53, toDataView, writeU53, allocateTransient } from './bytes.ts';
+import {
+  readU53,
+  setU16At,
+  setU32At,
+  setU53At,
+  toDataView,
+  u16At,
+  u32At,
+  u53At,
+  allocateTransient,
+} from './bytes.ts';
 import { invariant } from './invariant.ts';
 import { BODY_KIND, type BodyKind } from './row.ts';
 
@@ -582,9 +592,8 @@ const AHEAD_MS_MAX: number = 2 ** 32 - 1;
  * timestamp is ahead of the leader's clock.
  */
 export function stampCommand(bytes: Uint8Array, timeMs: number, aheadMs: number = 0): void {
-  const view = toDataView(bytes);
-  writeU53(view, COMMAND_OFFSET.timeMs, timeMs);
-  if (aheadMs > 0) view.setUint32(COMMAND_OFFSET.aheadMs, Math.min(aheadMs, AHEAD_MS_MAX), true);
+  setU53At(bytes, COMMAND_OFFSET.timeMs, timeMs);
+  if (aheadMs > 0) setU32At(bytes, COMMAND_OFFSET.aheadMs, Math.min(aheadMs, AHEAD_MS_MAX));
 }
 
 /** Returns the leader's timestamp from an encoded command. */
@@ -601,25 +610,24 @@ export function encodeSend(command: Omit<SendCommand, 'kind'>): Uint8Array {
   const { expireAfterS = 0, threadRoot = 0 } = command;
   const bodyEnd = SEND_OFFSET.mentions + command.mentions.length + command.body.length;
   const bytes = allocateTransient(bodyEnd + (threadRoot > 0 ? THREAD_ROOT_BYTES : 0));
-  const view = toDataView(bytes);
   bytes[COMMAND_OFFSET.version] = COMMAND_VERSION;
   bytes[COMMAND_OFFSET.kind] = COMMAND_KIND.send;
-  view.setUint16(COMMAND_OFFSET.flags, command.flags, true);
-  writeU53(view, COMMAND_OFFSET.timeMs, command.timeMs);
+  setU16At(bytes, COMMAND_OFFSET.flags, command.flags);
+  setU53At(bytes, COMMAND_OFFSET.timeMs, command.timeMs);
   bytes.set(command.key, COMMAND_OFFSET.key);
   bytes.set(command.caller, COMMAND_OFFSET.caller);
   const isExpiring = expireAfterS > 0 && command.bodyKind === BODY_KIND.message;
   bytes[SEND_OFFSET.bodyKind] = isExpiring ? EXPIRING : command.bodyKind;
   if (threadRoot > 0) {
     bytes[SEND_OFFSET.bodyKind] = command.bodyKind === BODY_KIND.sealed ? ENCRYPTED_REPLY : REPLY;
-    writeU53(view, bodyEnd, threadRoot);
+    setU53At(bytes, bodyEnd, threadRoot);
   }
   bytes[SEND_OFFSET.pollShape] = command.pollShape ?? 0;
-  view.setUint16(SEND_OFFSET.mentionCount, command.mentions.length / 16, true);
-  view.setUint32(SEND_OFFSET.expireAfterS, expireAfterS, true);
-  writeU53(view, SEND_OFFSET.clientSeq, command.clientSeq);
-  writeU53(view, SEND_OFFSET.after, command.after);
-  writeU53(view, SEND_OFFSET.target, command.target);
+  setU16At(bytes, SEND_OFFSET.mentionCount, command.mentions.length / 16);
+  setU32At(bytes, SEND_OFFSET.expireAfterS, expireAfterS);
+  setU53At(bytes, SEND_OFFSET.clientSeq, command.clientSeq);
+  setU53At(bytes, SEND_OFFSET.after, command.after);
+  setU53At(bytes, SEND_OFFSET.target, command.target);
   bytes.set(command.device, SEND_OFFSET.device);
   bytes.set(command.outbox, SEND_OFFSET.outbox);
   bytes.set(command.clientMessageId, SEND_OFFSET.clientMessageId);
@@ -639,7 +647,6 @@ export function isThreadReply(send: Uint8Array): boolean {
 /** Reads a send command in place. Sends are the only commands on the hot path. */
 export class SendView {
   readonly bytes: Uint8Array;
-  readonly #view: DataView;
 
   constructor(bytes: Uint8Array) {
     invariant(
@@ -648,17 +655,16 @@ export class SendView {
       { length: bytes.length },
     );
     this.bytes = bytes;
-    this.#view = toDataView(bytes);
   }
 
   get flags(): number {
-    return this.#view.getUint16(COMMAND_OFFSET.flags, true);
+    return u16At(this.bytes, COMMAND_OFFSET.flags);
   }
   has(flag: number): boolean {
     return (this.flags & flag) !== 0;
   }
   get timeMs(): number {
-    return readU53(this.#view, COMMAND_OFFSET.timeMs);
+    return u53At(this.bytes, COMMAND_OFFSET.timeMs);
   }
   get key(): Uint8Array {
     return commandKey(this.bytes);
@@ -672,22 +678,22 @@ export class SendView {
     return kind === EXPIRING || kind === REPLY ? BODY_KIND.message : (kind as BodyKind);
   }
   get pollShape(): number {
-    return this.#view.getUint8(SEND_OFFSET.pollShape);
+    return this.bytes[SEND_OFFSET.pollShape] ?? 0;
   }
   get mentionCount(): number {
-    return this.#view.getUint16(SEND_OFFSET.mentionCount, true);
+    return u16At(this.bytes, SEND_OFFSET.mentionCount);
   }
   get expireAfterS(): number {
-    return this.#view.getUint32(SEND_OFFSET.expireAfterS, true);
+    return u32At(this.bytes, SEND_OFFSET.expireAfterS);
   }
   get clientSeq(): number {
-    return readU53(this.#view, SEND_OFFSET.clientSeq);
+    return u53At(this.bytes, SEND_OFFSET.clientSeq);
   }
   get after(): number {
-    return readU53(this.#view, SEND_OFFSET.after);
+    return u53At(this.bytes, SEND_OFFSET.after);
   }
   get target(): number {
-    return readU53(this.#view, SEND_OFFSET.target);
+    return u53At(this.bytes, SEND_OFFSET.target);
   }
   get device(): Uint8Array {
     return this.bytes.subarray(SEND_OFFSET.device, SEND_OFFSET.outbox);
@@ -718,7 +724,7 @@ export class SendView {
   }
   /** 0 unless the send is a thread reply. */
   get threadRoot(): number {
-    return isThreadReply(this.bytes) ? readU53(this.#view, this.bodyEnd) : 0;
+    return isThreadReply(this.bytes) ? u53At(this.bytes, this.bodyEnd) : 0;
   }
 }
 

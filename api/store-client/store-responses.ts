@@ -1,5 +1,5 @@
 /** A store's responses to commands, and the errors that may be returned instead. */
-import { readU53, toDataView } from '../../core/bytes.ts';
+import { u53At } from '../../core/bytes.ts';
 import { COMMAND_OFFSET } from '../../core/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { countAt, flagsAt, payloadAt, positionAt, type Slab } from '../../core/record.ts';
@@ -9,7 +9,7 @@ import type { Commit } from '../methods/caller.ts';
 export function readCommit(at: number, slab: Slab): Commit {
   return {
     sequence: positionAt(slab, at),
-    timeMs: readU53(toDataView(payloadAt(slab, at)), 0),
+    timeMs: u53At(payloadAt(slab, at), 0),
     queued: countAt(slab, at),
     replayed: (flagsAt(slab, at) & COMMIT_FLAG.replayed) !== 0,
   };

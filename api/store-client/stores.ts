@@ -412,10 +412,13 @@ export class Stores implements Metered {
     else pending.onResult?.({ bytes: this.#retainPayload(at, slab), index: positionAt(slab, at) });
   }
 
-  #onCommitted({ payload, deadlineMs, attempts, onCommit }: PendingRequest, answer: Commit): void {
+  #onCommitted(
+    { header, payload, deadlineMs, attempts, onCommit }: PendingRequest,
+    answer: Commit,
+  ): void {
     const beganMs = deadlineMs - COMMAND_DEADLINE_MS;
     if (payload[COMMAND_OFFSET.kind] === COMMAND_KIND.send)
-      this.#options.quality?.committed(commandKey(payload), answer, beganMs, attempts);
+      this.#options.quality?.committed(header.id, answer, beganMs, attempts);
     onCommit?.(answer);
   }
 

@@ -38,6 +38,7 @@ const DIRECT_MEMBERS_MAX = 2;
 export class ResidentView implements ConversationView {
   readonly #live: LiveConversation;
   readonly #settings: ShardSettings;
+  #conversation: Uint8Array | undefined;
 
   /** The conversation must exist and be resident. */
   constructor(residents: Residents, resident: number, settings: ShardSettings) {
@@ -46,7 +47,7 @@ export class ResidentView implements ConversationView {
   }
 
   get conversation(): Uint8Array {
-    return this.#live.residents.getId(this.#live.resident);
+    return (this.#conversation ??= this.#live.residents.getId(this.#live.resident));
   }
   get kind(): 'direct' | 'group' {
     return this.#live.header.isDirect ? 'direct' : 'group';

@@ -2,7 +2,7 @@
  * Delivers store pushes to connections: rows, full conversations, receipts, typing events and session revocations. A
  * row is encoded at most once per format, regardless of how many connections receive it.
  */
-import { ByteReader } from '../../core/bytes.ts';
+import { ByteReader, u32At } from '../../core/bytes.ts';
 import { encodeId } from '../../core/ids.ts';
 import {
   decodeAccountEvent,
@@ -123,7 +123,7 @@ export class FanOut {
     const before = this.#deliveries;
     const isWatched = quality.beginFanOut(conversation, row);
     for (let i = 0; i < handles.count; i++)
-      for (const connection of routes.getByHandle(handles.view.getUint32(4 + i * 4, true)))
+      for (const connection of routes.getByHandle(u32At(payload, 4 + i * 4)))
         this.#deliver(connection, row, isWatched);
     quality.arrived(conversation, row, this.#deliveries - before);
   }
@@ -173,9 +173,7 @@ export class FanOut {
         : encodeFrame(format, toReceiptsFrame(conversationId, receipts));
     const chunks: Partial<Record<Format, Buffer>> = {};
     for (let i = 0; i < handles.count; i++)
-      for (const connection of this.#options.routes.getByHandle(
-        handles.view.getUint32(4 + i * 4, true),
-      )) {
+      for (const connection of this.#options.routes.getByHandle(u32At(payload, 4 + i * 4))) {
         if (!connection.protocol.acceptsReceipts()) continue;
         if (receipts.is === 'me')
           connection.protocol.confirmMarkers(conversationId, receipts, this.#options.nowMs());
@@ -204,9 +202,7 @@ export class FanOut {
     const isTyping = payload[handles.end + 16] === 1;
     const nowMs = this.#options.nowMs();
     for (let i = 0; i < handles.count; i++)
-      for (const connection of this.#options.routes.getByHandle(
-        handles.view.getUint32(4 + i * 4, true),
-      )) {
+      for (const connection of this.#options.routes.getByHandle(u32At(payload, 4 + i * 4))) {
         connection.protocol.typing({ conversationId, userId }, isTyping, nowMs);
         connection.perform();
       }
@@ -215,13 +211,11 @@ export class FanOut {
 
 interface Handles {
   readonly count: number;
-  readonly view: DataView;
   /** The payload offset at which the list of handles ends. */
   readonly end: number;
 }
 
 function readHandles(payload: Uint8Array): Handles {
-  const view = new DataView(payload.buffer, payload.byteOffset, payload.byteLength);
-  const count = view.getUint32(0, true);
-  return { count, view, end: 4 + count * 4 };
+  const count = u32At(payload, 0);
+  return { count, end: 4 + count * 4 };
 }
