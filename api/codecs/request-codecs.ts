@@ -50,8 +50,7 @@ function hasOnly(field: string, message: Values, defaults: Values): boolean {
 export function readRequest(method: MethodName, request: unknown): unknown {
   const { input } = getMethod(method);
   try {
-    // Copy the bytes, because the transport reuses its buffer before the response arrives.
-    if (request instanceof Uint8Array) return input.decode(request.slice());
+    if (request instanceof Uint8Array) return input.decode(request);
     return input.fromJson(request ?? {});
   } catch (error) {
     throw toDecodeError(error);

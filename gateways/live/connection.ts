@@ -179,9 +179,7 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
       const error = new ParleyError('MALFORMED', 'the message type does not match the subprotocol');
       this.protocol.onMalformed(error, 0, nowMs);
     } else {
-      // Copy the data, because the transport reuses its buffer and frames may have to wait until the token is verified.
-      const own = this.protocol.caller === undefined ? Buffer.from(data) : data;
-      readMessage(format, own, this.#createReader(nowMs));
+      readMessage(format, data, this.#createReader(nowMs));
     }
     this.#chargeInput(data.length, elementsBefore);
     this.perform();

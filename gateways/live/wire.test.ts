@@ -27,6 +27,27 @@ describe('client messages', () => {
           id,
         );
   });
+  it('keeps the bytes of a frame after the transport reuses its buffer', () => {
+    const codec = getCodec(ClientFrameSchema);
+    const bytes = Uint8Array.of(1, 2, 3);
+    for (const frame of [
+      { id: 1, send: { body: { message: { attachments: [{ key: bytes }] } } } },
+      { id: 2, call: { method: 'Messages.Send', request: bytes } },
+    ]) {
+      const data = addLengthPrefix(codec.encode(frame));
+      const read: object[] = [];
+      readMessage('proto', data, {
+        isOver: () => false,
+        frame: (decoded) => void read.push(decoded),
+        onUnreadable: (error) => assert.fail(error),
+      });
+      data.fill(0);
+      assert.deepEqual(
+        read.map((decoded) => codec.encode(decoded)),
+        [codec.encode(frame)],
+      );
+    }
+  });
   it('reports an unreadable frame with its ID where possible', () => {
     assert.deepEqual(readEvents('json', Buffer.from('{"id":7,"nothing":{}}')), ['UNKNOWN_FIELD 7']);
     assert.deepEqual(readEvents('json', Buffer.from('{"id":"7","nothing":{}}')), [

@@ -202,7 +202,8 @@ function readProtoFrame(
   try {
     const send = decodeTextSend(bytes);
     if (send === undefined && budget !== undefined) scanProtobuf(bytes, FRAME_BUDGET, budget);
-    reader.frame(send ?? clientFrameCodec.decode(bytes));
+    // Decoded `bytes` fields are views, and a request can outlive the transport's buffer.
+    reader.frame(send ?? clientFrameCodec.decode(Buffer.from(bytes)));
   } catch (error) {
     reader.onUnreadable(toDecodeError(error), readProtoId(bytes));
   }
