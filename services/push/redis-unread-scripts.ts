@@ -83,6 +83,30 @@ redis.call('DEL', KEYS[1])
 redis.call('HSET', KEYS[1], 'erased', '')
 redis.call('EXPIRE', KEYS[1], ${ERASED_SECONDS})`);
 
+/** Erases a user from another namespace, whose installation may still run. Keeps a tombstone, but adds none. */
+export const ERASE_COPY: Script = defineScript(`${SKIP_ERASED} redis.call('DEL', KEYS[1])`);
+
+/** Takes a user, and removes their deliveries from an in-flight list. */
+export const ERASE_IN_FLIGHT: Script = defineScript(`
+local text = redis.call('GET', KEYS[1])
+if not text or not string.find(text, ARGV[1], 1, true) then return end
+local list, kept = cjson.decode(text), {}
+for _, one in ipairs(list.deliveries) do
+  if one.user ~= ARGV[1] then table.insert(kept, one) end
+end
+if #kept == 0 then return redis.call('DEL', KEYS[1]) end
+list.deliveries = kept
+redis.call('SET', KEYS[1], cjson.encode(list), 'KEEPTTL')`);
+
+/** Takes a namespace that is in use. Forgets the namespaces whose keys have expired. */
+export const ADD_NAMESPACE: Script = defineScript(`
+local now = redis.call('TIME')[1]
+redis.call('ZADD', KEYS[1], now, ARGV[1])
+redis.call('ZREMRANGEBYSCORE', KEYS[1], '-inf', now - ${LIFE_SECONDS})
+${RENEW}`);
+
+export const LIST_ALL: Script = defineScript(`return redis.call('ZRANGE', KEYS[1], 0, -1)`);
+
 /** Takes a random ID, and returns the first ID that any worker offered. */
 export const IDENTIFY: Script = defineScript(`
 redis.call('HSETNX', KEYS[1], 'id', ARGV[1])

@@ -32,6 +32,7 @@ const LISTS_AT_ONCE = 64;
 export const RECOUNTS_MAX = 10_000;
 /** Repairs losses that the replication ID cannot reveal, such as a write that a replaced primary accepted. */
 const COUNTED_MS = 7 * 86_400_000;
+const NAMESPACES = `${lua.KEY_PREFIX}:namespaces`;
 
 export class RedisUnreadStore implements UnreadStore {
   readonly namespace: string;
@@ -49,6 +50,7 @@ export class RedisUnreadStore implements UnreadStore {
 
   /** Returns the same ID to all workers that reach the same data, whatever their URLs. */
   async identify(): Promise<string> {
+    await this.#redis.run(lua.ADD_NAMESPACE, [[NAMESPACES, this.namespace]]);
     const [id = ''] = await this.#redis.run<string>(lua.IDENTIFY, [
       [this.#toKey('store'), createToken()],
     ]);
@@ -127,8 +129,17 @@ export class RedisUnreadStore implements UnreadStore {
     );
   }
 
+  /** Covers every namespace, because a restore abandons one. Unrelated installations have no user ID in common. */
   async eraseUser(user: string): Promise<void> {
     await this.#redis.run(lua.ERASE, [[this.#toKey(user)]]);
+    for (const namespace of await this.#listAll(NAMESPACES)) {
+      await this.#redis.run(lua.ERASE_COPY, [[this.#toKey(user, namespace)]]);
+      const lists = await this.#listAll(this.#toKey('in-flight', namespace));
+      await this.#redis.run(
+        lua.ERASE_IN_FLIGHT,
+        lists.map((id) => [this.#toKey(`in-flight:${id}`, namespace), user]),
+      );
+    }
   }
 
   /** Each list has its own key, so that the lists are spread over a cluster. One sorted set holds their IDs. */
@@ -170,8 +181,12 @@ export class RedisUnreadStore implements UnreadStore {
     return generation;
   }
 
-  #toKey(name: string): string {
-    return `${lua.KEY_PREFIX}:${this.namespace}:${name}`;
+  async #listAll(key: string): Promise<readonly string[]> {
+    return (await this.#redis.run<readonly string[]>(lua.LIST_ALL, [[key]]))[0] ?? [];
+  }
+
+  #toKey(name: string, namespace = this.namespace): string {
+    return `${lua.KEY_PREFIX}:${namespace}:${name}`;
   }
 }
 

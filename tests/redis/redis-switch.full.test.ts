@@ -134,7 +134,7 @@ describe('switching the store of unread counts', () => {
     assert.equal(countHashes(), 1);
   });
 
-  it('gives a restored copy its own keys in the same Redis, and erases only those', async () => {
+  it('gives a restored copy its own keys in the same Redis, and erases a user from the old keys too', async () => {
     const original = createWorker('/0');
     await run(original);
     await recount(original, [state]);
@@ -145,8 +145,16 @@ describe('switching the store of unread counts', () => {
     await copy.save([{ ...state, unread: 7 }]);
     await copy.markStale();
     assert.equal(countHashes(), 2);
+    assert.deepEqual(await readBadges(original, [state]), [1]);
+    const sent = { ...state, device: 'phone', sequence: 1, kind: 'message', timeMs: 0 } as const;
+    await original.saveInFlight('crashed', [sent, { ...sent, user: 'other' }]);
     await copy.eraseUser(state.user);
     assert.deepEqual(await copy.load([state]), []);
-    assert.deepEqual(await readBadges(original, [state]), [1]);
+    assert.deepEqual(await original.load([state]), []);
+    const list = server.runCli('GET', server.runCli('KEYS', '*:crashed').trim());
+    assert.deepEqual([list.includes(state.user), list.includes('other')], [false, true]);
+    // The original installation may still be running.
+    assert.deepEqual(await readBadges(original, [state]), [undefined]);
+    await recount(original, [state]);
   });
 });
