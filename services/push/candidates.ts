@@ -9,7 +9,7 @@ import { decide, type Decision } from './decision.ts';
 import { getNotified, type MemberUpdate } from './member-update.ts';
 import type { FetchedNotice } from './notice-fetcher.ts';
 import type { Delivery, Recipient } from './push-tables.ts';
-import { getRelevance } from './relevance.ts';
+import { getReadMarker, getRelevance } from './relevance.ts';
 import type { Wait } from './waits.ts';
 
 /** A delivery to a device that is still registered. */
@@ -78,7 +78,7 @@ export async function decideCandidates(
     const { settings } = one.person;
     const { user, device, sequence, timeMs } = delivery;
     const isOnline = present.has(user);
-    const { isMention, level, readThrough } = getRelevance(
+    const { isMention, level } = getRelevance(
       found.notice,
       message,
       { member, settings, isOnline },
@@ -86,7 +86,7 @@ export async function decideCandidates(
     );
     const reader = {
       level,
-      readThrough,
+      readThrough: getReadMarker(found.notice, message, member),
       deliveredThrough: member.deliveredThrough,
       snoozeUntilMs: settings.snoozeUntilMs,
       live: present.get(user) ?? [],

@@ -51,10 +51,12 @@ export function getRelevance(
     isAddressed: thread.isFollowing,
     isThreadOnly: isInThread,
   });
+  // A thread reply ignores the conversation's read marker, but must not reveal history that the member cannot read.
+  const floor = isInThread ? member.historyFrom - 1 : member.readThrough;
   return {
     isMention: mention === 'here' ? isOnline : mention !== undefined,
     level: needsNoMention ? 'all' : level === 'none' ? 'none' : 'mentions',
-    readThrough: getReadMarker(notice, message, member),
+    readThrough: Math.max(floor, thread.readThrough),
   };
 }
 

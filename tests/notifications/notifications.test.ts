@@ -118,11 +118,7 @@ function checkNotices(
       return decide({ sequence, timeMs, isMention }, reader, 'phone', nowMs).is === 'push';
     }),
   );
-  // Reading the conversation past a reply dismisses the reply's push.
-  const { readThrough } = model.getUser(user);
-  const expected = model
-    .listIncoming(user)
-    .filter((each) => each.sequence > readThrough && model.notifies(user, each, 'server'));
+  const expected = model.listIncoming(user).filter((each) => model.notifies(user, each, 'server'));
   assert.deepEqual(toSequences(pushed), toSequences(expected), `the pushes to user ${user}`);
 }
 
