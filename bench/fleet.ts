@@ -15,6 +15,13 @@ import {
 import type { ServerUnderLoad } from './server-process.ts';
 
 const GENERATOR = fileURLToPath(new URL('./generator.ts', import.meta.url));
+/** A large heap keeps the generator's garbage collection from competing with the server. */
+const GENERATOR_FLAGS = [
+  '--max-old-space-size=4096',
+  '--initial-old-space-size=256',
+  '--min-semi-space-size=32',
+  '--max-semi-space-size=32',
+];
 
 /** Reading memory usage can stall the server for a few ms, so it is done before the measurement starts. */
 const MEMORY_READ_MS = 200;
@@ -64,9 +71,7 @@ export async function runLoads(
   loads: readonly Load[],
   timing: Timing,
 ): Promise<Measurements> {
-  const generators = loads.map(() =>
-    fork(GENERATOR, ['generate'], { execArgv: ['--max-old-space-size=4096'] }),
-  );
+  const generators = loads.map(() => fork(GENERATOR, ['generate'], { execArgv: GENERATOR_FLAGS }));
   try {
     await Promise.all(
       generators.map((generator, i) => {

@@ -26,18 +26,25 @@ class ProtoWriter {
     return value === 0 ? this : this.varint(field * 8).varint(value);
   }
 
+  /** Starts a length-delimited field. */
+  open(field: number, length: number): this {
+    return this.varint(field * 8 + 2).varint(length);
+  }
+
   bytes(field: number, value: Buffer): this {
-    this.varint(field * 8 + 2).varint(value.length);
+    this.open(field, value.length);
     this.#at += value.copy(this.#bytes, this.#at);
     return this;
   }
 
   text(field: number, value: string): this {
-    return this.bytes(field, Buffer.from(value, 'latin1'));
+    this.open(field, value.length);
+    this.#at += this.#bytes.write(value, this.#at, 'latin1');
+    return this;
   }
 
   finish(): Buffer {
-    return this.#bytes.subarray(0, this.#at);
+    return this.#at === this.#bytes.length ? this.#bytes : this.#bytes.subarray(0, this.#at);
   }
 }
 
@@ -93,11 +100,17 @@ function encodeContent(body: Buffer): Buffer {
   return new ProtoWriter(size).bytes(1, message).finish();
 }
 
-export function encodeSend(send: OutgoingSend): Buffer {
-  const request = encodeOutboxSend(send);
-  return encodeDelimited(
-    new ProtoWriter(request.length + 24).number(1, send.id).bytes(3, request).finish(),
-  );
+const sizeVarint = (value: number): number =>
+  value < 128 ? 1 : 1 + sizeVarint(Math.floor(value / 128));
+const sizeNumber = (value: number): number => (value === 0 ? 0 : 1 + sizeVarint(value));
+const sizeField = (length: number): number => 1 + sizeVarint(length) + length;
+
+/** Encodes a send frame up to its last field's value, which is `content` or `text`, so that the value is not copied. */
+export function encodeSendHead(send: OutgoingSend): Buffer {
+  const request = sizeOutboxSend(send);
+  const frame = sizeNumber(send.id) + sizeField(request);
+  const out = new ProtoWriter(sizeVarint(frame) + frame - (send.content ?? send.text).length);
+  return writeOutboxHead(out.varint(frame).number(1, send.id).open(3, request), send).finish();
 }
 
 /** A gRPC message starts with a compression flag and a four-byte length. */
@@ -113,15 +126,33 @@ export function encodePublish(userId: string, send: OutgoingSend, usesOutbox: bo
 }
 
 function encodeOutboxSend(send: OutgoingSend): Buffer {
-  const content = send.content ?? encodeContent(send.text);
-  return new ProtoWriter(content.length + 320)
+  const tail = send.content ?? send.text;
+  const head = writeOutboxHead(new ProtoWriter(sizeOutboxSend(send) - tail.length), send);
+  return Buffer.concat([head.finish(), tail]);
+}
+
+function sizeOutboxSend(send: OutgoingSend): number {
+  return (
+    sizeField(send.to.length) +
+    sizeField(send.outboxId.length) +
+    sizeNumber(send.clientSeq) +
+    sizeNumber(send.after) +
+    sizeField(send.clientMessageId.length) +
+    sizeField(send.content?.length ?? sizeField(sizeField(sizeField(send.text.length))))
+  );
+}
+
+function writeOutboxHead(out: ProtoWriter, send: OutgoingSend): ProtoWriter {
+  out
     .text(1, send.to)
     .text(2, send.outboxId)
     .number(3, send.clientSeq)
     .number(4, send.after)
-    .text(5, send.clientMessageId)
-    .bytes(6, content)
-    .finish();
+    .text(5, send.clientMessageId);
+  if (send.content !== undefined) return out.open(6, send.content.length);
+  const text = sizeField(send.text.length);
+  const message = sizeField(text);
+  return out.open(6, sizeField(message)).open(1, message).open(1, text).open(1, send.text.length);
 }
 
 /** Encodes delivery or read markers, given as (conversation, sequence number) pairs. */

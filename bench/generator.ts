@@ -12,12 +12,14 @@ import {
   type SendLoad,
   type ToGenerator,
 } from './load.ts';
+import { findStamp, readSentMs, readSerial, writeStamp } from './message-stamp.ts';
 import { NatsBatcher } from './nats-batcher.ts';
 import { NatsClient } from './nats-client.ts';
 import { PublishClient } from './publish-client.ts';
 import { createTextGenerator } from './search-text.ts';
 
-const HEADER_BYTES = 48;
+/** Each pool that small buffers are cut from costs an allocation outside the heap. */
+const BUFFER_POOL_BYTES = 64 * 1024;
 /** Each message is a random slice of this much generated text, which is cheaper than generating it. */
 const FILLER_BYTES = 4_000_000;
 const CONNECTS_AT_ONCE = 64;
@@ -97,9 +99,9 @@ class SendRun implements Run {
   readonly #clients: Client[];
   readonly #filler: Buffer;
   /** For group loads, tracks how many deliveries are still outstanding for each in-flight message. */
-  readonly #inFlight = new Map<string, { left: number; acked: boolean; next: () => void }>();
+  readonly #inFlight = new Map<number, { left: number; acked: boolean; next: () => void }>();
   /** Only tracked for loads that read history back. */
-  readonly #acknowledgedKeys = new Set<string>();
+  readonly #acknowledgedKeys = new Set<number>();
   #publisher: PublishClient | undefined;
   #natsPublisher: NatsClient | undefined;
   #fromMs = Infinity;
@@ -188,7 +190,7 @@ class SendRun implements Run {
     for (const { user, targets } of senders)
       for (const target of targets)
         for (const text of await fetchTexts(url, users[user] as Account, target))
-          missing.delete(text.slice(2, 22).trimEnd());
+          missing.delete(readSerial(Buffer.from(text), 0));
     this.#counters.notInHistory = missing.size;
   }
 
@@ -239,11 +241,11 @@ class SendRun implements Run {
     dueMs: number,
     next: (outcome: 'commit' | 'error' | 'closed') => void,
   ): void {
-    const serial = this.#serial++;
-    const key = `${process.pid.toString(36)}.${serial.toString(36)}`;
+    const key = this.#serial++;
     const start = Math.floor(Math.random() * FILLER_BYTES);
-    const text = Buffer.from(this.#filler.subarray(start, start + this.#load.bodyBytes));
-    text.write(`~P${key.padEnd(20)}${dueMs.toFixed(3).padStart(20)}~`, 'latin1');
+    const text = Buffer.allocUnsafe(this.#load.bodyBytes);
+    this.#filler.copy(text, 0, start, start + text.length);
+    writeStamp(text, key, dueMs);
     const group = this.#load.deliveriesPerSend > 1;
     const awaited = {
       left: this.#load.deliveriesPerSend,
@@ -270,25 +272,23 @@ class SendRun implements Run {
     });
   }
 
-  #settle(key: string, awaited: { left: number; acked: boolean; next: () => void }): void {
+  #settle(key: number, awaited: { left: number; acked: boolean; next: () => void }): void {
     if (!awaited.acked || awaited.left > 0) return;
     this.#inFlight.delete(key);
     awaited.next();
   }
 
   #onRow(bytes: Buffer, start: number, end: number): void {
-    const at = bytes.indexOf('~P', start, 'latin1');
-    if (at < 0 || at + HEADER_BYTES > end) return;
+    const at = findStamp(bytes, start, end);
+    if (at < 0) return;
     const time = now();
     this.#counters.delivered++;
     if (time >= this.#fromMs && time < this.#untilMs) {
       this.#counters.deliveries++;
-      this.#counters.endToEnd.add(
-        (time - Number(bytes.toString('latin1', at + 22, at + 42))) * 1000,
-      );
+      this.#counters.endToEnd.add((time - readSentMs(bytes, at)) * 1000);
     }
     if (this.#inFlight.size === 0) return;
-    const key = bytes.toString('latin1', at + 2, at + 22).trimEnd();
+    const key = readSerial(bytes, at);
     const awaited = this.#inFlight.get(key);
     if (awaited === undefined) return;
     awaited.left--;
@@ -398,6 +398,7 @@ function createRun(load: SendLoad | IdleLoad | HistoryLoad): SendRun | IdleRun |
 
 /** The entry point of the forked process. */
 export function generate(): void {
+  Buffer.poolSize = BUFFER_POOL_BYTES;
   let run: SendRun | IdleRun | HistoryRun | undefined;
   const failed = (error: unknown): void => sendToParent({ is: 'failed', why: String(error) });
   process.on('message', (message: ToGenerator) => {

@@ -12,7 +12,7 @@ import {
   ProtoReader,
   PONG,
   encodeReceipt,
-  encodeSend,
+  encodeSendHead,
   SERVER,
   type OutgoingSend,
 } from './frames.ts';
@@ -24,7 +24,7 @@ export const MARKS_PERIOD_MS = 100;
 const NO_TEXT = Buffer.alloc(0);
 
 export interface LoadEvents {
-  /** Called when a row with a body arrives. The text is in bytes [start, end). */
+  /** Called when a row with a body arrives. The text is in bytes [start, end), which are valid only during the call. */
   readonly onRow: (
     conversation: string,
     sequence: number,
@@ -150,7 +150,7 @@ export class LoadClient {
     };
     if (this.relay !== undefined) return this.relay(send, done);
     this.#pendingSends.set(id, done);
-    this.#socket?.send(encodeSend(send));
+    this.#socket?.send(encodeSendHead(send), content ?? text);
   }
 
   /** Reads the result in place, while its bytes are still valid. Rejects if the call fails or the connection closes. */

@@ -102,7 +102,9 @@ export interface LoadResult {
   readonly endedMs: number;
 }
 
+const ORIGIN_MS = performance.timeOrigin;
+
 /** Returns the wall-clock time with sub-millisecond precision, comparable across processes on one machine. */
 export function now(): number {
-  return performance.timeOrigin + performance.now();
+  return ORIGIN_MS + performance.now();
 }

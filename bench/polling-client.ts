@@ -65,8 +65,8 @@ class PollingClient implements RawSocket {
           });
   }
 
-  send(payload: Buffer): void {
-    this.#queue.push(payload);
+  send(payload: Buffer, tail?: Buffer): void {
+    this.#queue.push(tail === undefined ? payload : Buffer.concat([payload, tail]));
     if (this.#isSending) return;
     this.#isSending = true;
     setImmediate(() => this.#run(this.#sendAll()));

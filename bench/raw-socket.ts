@@ -5,11 +5,12 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
+import { createReader, writeParts } from './socket-buffers.ts';
 import { dial } from './tls.ts';
 
 export interface RawSocket {
-  /** Queues one binary message. All messages queued in the same event loop iteration are sent in a single write. */
-  send(payload: Buffer): void;
+  /** Queues one binary message, which `tail` continues. All messages queued in the same event loop iteration are sent in a single write. */
+  send(payload: Buffer, tail?: Buffer): void;
   close(): void;
   /** Returns the bytes transferred in both directions, including TLS overhead. */
   wireBytes(): number;
@@ -38,22 +39,24 @@ class Connection implements RawSocket {
   readonly wireBytes: () => number;
   readonly #events: RawSocketEvents;
   #pendingUpgrade: { done: () => void; fail: (error: unknown) => void } | undefined;
-  #rest: Buffer | undefined;
-  #isCorked = false;
+  #queue: Buffer[] = [];
   #closeCode = 1006;
 
   constructor(url: URL, protocol: string, events: RawSocketEvents) {
     this.#events = events;
-    const { socket, wireBytes } = dial(url, () => {
-      socket.write(buildUpgradeRequest(url, protocol));
-    });
+    const { socket, wireBytes } = dial(
+      url,
+      () => {
+        socket.write(buildUpgradeRequest(url, protocol));
+      },
+      createReader((bytes) => this.#consume(bytes)),
+    );
     this.#socket = socket;
     this.wireBytes = wireBytes;
     this.opened = new Promise((done, fail) => {
       this.#pendingUpgrade = { done, fail };
       socket.once('error', fail);
     });
-    socket.on('data', (bytes: Buffer) => this.#read(bytes));
     socket.on('error', () => undefined);
     socket.on('close', () => {
       this.#pendingUpgrade?.fail(new TypeError('closed before the upgrade'));
@@ -61,30 +64,22 @@ class Connection implements RawSocket {
     });
   }
 
-  send(payload: Buffer): void {
-    this.#write(encodeFrame(2, payload));
+  send(payload: Buffer, tail?: Buffer): void {
+    this.#queueFrame(2, payload, tail);
   }
 
   close(): void {
     this.#socket.destroy();
   }
 
-  #write(bytes: Buffer): void {
-    if (!this.#isCorked) {
-      this.#isCorked = true;
-      this.#socket.cork();
+  #queueFrame(opcode: number, payload: Buffer, tail?: Buffer): void {
+    if (this.#queue.length === 0)
       setImmediate(() => {
-        this.#isCorked = false;
-        this.#socket.uncork();
+        writeParts(this.#socket, this.#queue);
+        this.#queue = [];
       });
-    }
-    this.#socket.write(bytes);
-  }
-
-  #read(bytes: Buffer): void {
-    const all = this.#rest === undefined ? bytes : Buffer.concat([this.#rest, bytes]);
-    const used = this.#consume(all);
-    this.#rest = used < all.length ? all.subarray(used) : undefined;
+    this.#queue.push(encodeFrameHeader(opcode, payload.length + (tail?.length ?? 0)), payload);
+    if (tail !== undefined) this.#queue.push(tail);
   }
 
   #consume(bytes: Buffer): number {
@@ -126,7 +121,7 @@ class Connection implements RawSocket {
     const end = start + length;
     if (bytes.length < end) return at;
     const opcode = (bytes[at] ?? 0) & 15;
-    if (opcode === 9) this.#write(encodeFrame(10, bytes.subarray(start, end)));
+    if (opcode === 9) this.#queueFrame(10, Buffer.from(bytes.subarray(start, end)));
     else if (opcode === 8) {
       this.#closeCode = length >= 2 ? bytes.readUInt16BE(start) : 1005;
       this.#socket.end();
@@ -148,10 +143,9 @@ function buildUpgradeRequest(url: URL, protocol: string): string {
   ].join('\r\n');
 }
 
-function encodeFrame(opcode: number, payload: Buffer): Buffer {
-  const length = payload.length;
+function encodeFrameHeader(opcode: number, length: number): Buffer {
   const header = length < 126 ? 6 : length < 65_536 ? 8 : 14;
-  const out = Buffer.allocUnsafe(header + length);
+  const out = Buffer.allocUnsafe(header);
   out[0] = 0x80 | opcode;
   if (length < 126) out[1] = 0x80 | length;
   else if (length < 65_536) {
@@ -161,7 +155,6 @@ function encodeFrame(opcode: number, payload: Buffer): Buffer {
     out[1] = 0x80 | 127;
     out.writeBigUInt64BE(BigInt(length), 2);
   }
-  out.fill(0, header - 4, header);
-  payload.copy(out, header);
+  out.writeUInt32BE(0, header - 4);
   return out;
 }

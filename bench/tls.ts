@@ -8,6 +8,7 @@ import net from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import tls from 'node:tls';
+import { readInPlace, type Reader } from './socket-buffers.ts';
 
 /** Returns the server settings. Requires openssl. */
 export function setUpTls(): Readonly<Record<string, string>> {
@@ -34,15 +35,21 @@ export interface DialResult {
 }
 
 /** Calls `opened` when the socket is ready for writing, which with TLS is after the handshake. */
-export function dial(url: URL, opened: () => void): DialResult {
+export function dial(url: URL, opened: () => void, read?: Reader): DialResult {
   const isTls = url.protocol === 'wss:' || url.protocol === 'https:';
-  const raw = net.connect({ host: url.hostname, port: Number(url.port), noDelay: true });
+  const raw = net.connect({
+    host: url.hostname,
+    port: Number(url.port),
+    noDelay: true,
+    ...(read !== undefined && !isTls && { onread: readInPlace(read) }),
+  });
   const wireBytes = (): number => raw.bytesRead + raw.bytesWritten;
   if (!isTls) {
     raw.once('connect', opened);
     return { socket: raw, wireBytes };
   }
   const socket = tls.connect({ socket: raw, host: url.hostname });
+  if (read !== undefined) socket.on('data', read);
   socket.once('secureConnect', opened);
   return { socket, wireBytes };
 }
