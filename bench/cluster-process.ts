@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { getNodeArguments } from './checkout.ts';
+import { getLaunch, getNodeArguments } from './checkout.ts';
 import { findFreePort } from '../core/testing/free-port.ts';
 import { fetchMetric } from './fleet.ts';
 import {
@@ -68,7 +68,7 @@ export class ClusterProcess implements Cluster {
   ) {
     this.#env = { ...process.env, UV_THREADPOOL_SIZE: '16', ...LOAD_SETTINGS, ...env };
     this.#child = spawn(
-      process.execPath,
+      getLaunch().node,
       [...getNodeArguments('tools/parley.ts'), 'cluster', '--nodes', String(nodes), ...flags],
       {
         env: { ...this.#env, PARLEY_DATA_DIR: env['PARLEY_DATA_DIR'] ?? this.dataDir },
@@ -172,7 +172,7 @@ export class ClusterProcess implements Cluster {
     const dataDir = join(this.#root, `joined-${id}`);
     const log = openSync(`${dataDir}.log`, 'a');
     // Linux shares CPU time between sessions. The initial nodes have their own, so the new node needs one too.
-    const child = spawn(process.execPath, [STOP_WITH_PARENT, PROGRAM, 'start', '--join', code], {
+    const child = spawn(getLaunch().node, [STOP_WITH_PARENT, PROGRAM, 'start', '--join', code], {
       env: { ...this.#env, PARLEY_DATA_DIR: dataDir },
       stdio: ['ignore', 'pipe', log, 'ipc'],
       detached: true,

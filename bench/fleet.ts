@@ -65,27 +65,61 @@ export interface Timing {
   readonly onRunning?: ((isRunning: boolean) => void) | undefined;
 }
 
+/** One generator process for each load. */
+export class Fleet {
+  readonly #loads: readonly Load[];
+  readonly #generators: readonly ChildProcess[];
+
+  constructor(loads: readonly Load[]) {
+    this.#loads = loads;
+    this.#generators = loads.map(() =>
+      fork(GENERATOR, ['generate'], { execArgv: GENERATOR_FLAGS }),
+    );
+  }
+
+  get pids(): number[] {
+    return this.#generators.flatMap(({ pid }) => pid ?? []);
+  }
+
+  async connect(): Promise<void> {
+    await Promise.all(
+      this.#generators.map((generator, i) => {
+        const ready = waitForMessage(generator, 'ready');
+        sendCommand(generator, { is: 'load', load: this.#loads[i] as Load });
+        return ready;
+      }),
+    );
+  }
+
+  /** Starts the load at once, and measures it from `fromMs`. */
+  run(fromMs: number, untilMs: number, staysConnected = false): Promise<LoadResult[]> {
+    const done = Promise.all(
+      this.#generators.map(async (one) => (await waitForMessage(one, 'done')) as LoadResult),
+    );
+    // The caller awaits the result later. Unhandled, a failure would end this process and leave the server running.
+    done.catch(() => undefined);
+    for (const generator of this.#generators)
+      sendCommand(generator, { is: 'run', fromMs, untilMs, staysConnected });
+    return done;
+  }
+
+  stop(): void {
+    for (const generator of this.#generators) generator.kill();
+  }
+}
+
 /** Runs each load in its own process and aggregates the results. */
 export async function runLoads(
   server: MeasuredServer,
   loads: readonly Load[],
   timing: Timing,
 ): Promise<Measurements> {
-  const generators = loads.map(() => fork(GENERATOR, ['generate'], { execArgv: GENERATOR_FLAGS }));
+  const fleet = new Fleet(loads);
   try {
-    await Promise.all(
-      generators.map((generator, i) => {
-        const ready = waitForMessage(generator, 'ready');
-        sendCommand(generator, { is: 'load', load: loads[i] as Load });
-        return ready;
-      }),
-    );
+    await fleet.connect();
     const fromMs = now() + timing.warmSeconds * 1000;
     const untilMs = fromMs + timing.seconds * 1000;
-    const done = generators.map((generator) => waitForMessage(generator, 'done'));
-    // A failure during the warm-up is thrown below. Unhandled, it would end this process and leave the server running.
-    Promise.all(done).catch(() => undefined);
-    for (const generator of generators) sendCommand(generator, { is: 'run', fromMs, untilMs });
+    const done = fleet.run(fromMs, untilMs);
     await sleepUntil(fromMs - MEMORY_READ_MS);
     timing.onRunning?.(true);
     const rssBefore = getServerRss(server);
@@ -99,22 +133,18 @@ export async function runLoads(
       () => byMinute.push(Math.round(getServerRss(server) / 1e6)),
       60_000,
     );
-    await Promise.race([time, Promise.all(done)]).finally(() => clearInterval(sampler));
+    await Promise.race([time, done]).finally(() => clearInterval(sampler));
     timeIsUp.abort();
     timing.onRunning?.(false);
     const after = await takeSample(server);
     const rss = getServerRss(server);
     const searchLagSeconds = await fetchSearchLag(server);
-    const counted = (await Promise.all(done)).map((message) => message as LoadResult);
+    const counted = await done;
     const endedMs = Math.max(...counted.map((part) => part.endedMs));
     const measured = aggregate(
       counted,
       {
-        cpu: after.cpu - before.cpu,
-        nodeCpu: after.nodeCpu - before.nodeCpu,
-        switches: after.switches - before.switches,
-        syncs: after.syncs - before.syncs,
-        diskFlushes: after.diskFlushes - before.diskFlushes,
+        ...subtractSamples(after, before),
         rssBefore,
         rss,
         searchLagSeconds,
@@ -123,11 +153,11 @@ export async function runLoads(
     );
     return byMinute.length > 1 ? { ...measured, serverRssMbByMinute: byMinute } : measured;
   } finally {
-    for (const generator of generators) generator.kill();
+    fleet.stop();
   }
 }
 
-function aggregate(
+export function aggregate(
   counted: readonly LoadResult[],
   cost: Sample & Readonly<Record<'rssBefore' | 'rss' | 'searchLagSeconds', number>>,
   seconds: number,
@@ -176,7 +206,7 @@ export function round(value: number): number {
   return Number(value.toFixed(2));
 }
 
-interface Sample {
+export interface Sample {
   readonly cpu: number;
   readonly nodeCpu: number;
   readonly switches: number;
@@ -186,6 +216,14 @@ interface Sample {
 
 export async function takeSample(server: MeasuredServer): Promise<Sample> {
   const pids = server.pid === undefined ? [] : getProcessTree(server.pid);
+  return {
+    ...readUsage(server, pids),
+    syncs: await sumMetric(server, 'parley_store_frames_total'),
+  };
+}
+
+/** Leaves out the syncs, because a request for metrics costs the server CPU time. */
+export function readUsage(server: MeasuredServer, pids: readonly number[]): Sample {
   const [cpu, switches] = [readCpuSeconds(pids), countContextSwitches(pids)];
   const nodes = server.cluster?.nodes.map(({ pid }) => pid) ?? [];
   const nodeCpu = nodes.length === 0 ? cpu : readCpuSeconds(nodes) / nodes.length;
@@ -194,7 +232,17 @@ export async function takeSample(server: MeasuredServer): Promise<Sample> {
     nodeCpu,
     switches,
     diskFlushes: countDiskFlushes(),
-    syncs: await sumMetric(server, 'parley_store_frames_total'),
+    syncs: 0,
+  };
+}
+
+export function subtractSamples(after: Sample, before: Sample): Sample {
+  return {
+    cpu: after.cpu - before.cpu,
+    nodeCpu: after.nodeCpu - before.nodeCpu,
+    switches: after.switches - before.switches,
+    syncs: after.syncs - before.syncs,
+    diskFlushes: after.diskFlushes - before.diskFlushes,
   };
 }
 
@@ -257,7 +305,7 @@ function waitForMessage(
 }
 
 /** Aborting cancels the timer, which would otherwise keep the process alive. */
-async function sleepUntil(atMs: number, signal?: AbortSignal): Promise<void> {
+export async function sleepUntil(atMs: number, signal?: AbortSignal): Promise<void> {
   const options = signal === undefined ? {} : { signal };
   await setTimeout(Math.max(0, atMs - now()), undefined, options).catch(() => undefined);
 }

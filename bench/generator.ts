@@ -31,7 +31,8 @@ const SENDS_AT_ONCE = 1_000;
 type Client = LoadClient | NatsClient;
 
 interface Run {
-  run(fromMs: number, untilMs: number): Promise<LoadResult>;
+  prepare(): Promise<void>;
+  run(fromMs: number, untilMs: number, staysConnected: boolean): Promise<LoadResult>;
 }
 
 function sendToParent(message: FromGenerator): void {
@@ -49,6 +50,14 @@ class Counters {
   readonly refusals: Record<string, number> = {};
   readonly ack: Histogram = new Histogram();
   readonly endToEnd: Histogram = new Histogram();
+
+  /** Resets the counts of the measured period. The others continue. */
+  startPeriod(): void {
+    this.sends = 0;
+    this.deliveries = 0;
+    this.ack.counts.fill(0);
+    this.endToEnd.counts.fill(0);
+  }
 
   countRejection(reason: string): void {
     this.refusals[reason] = (this.refusals[reason] ?? 0) + 1;
@@ -107,6 +116,7 @@ class SendRun implements Run {
   #fromMs = Infinity;
   #untilMs = Infinity;
   #serial = 0;
+  #unanswered = 0;
 
   constructor(load: SendLoad) {
     this.#load = load;
@@ -152,16 +162,21 @@ class SendRun implements Run {
     await publisher.connect(port, []);
   }
 
-  async run(fromMs: number, untilMs: number): Promise<LoadResult> {
+  async run(fromMs: number, untilMs: number, staysConnected: boolean): Promise<LoadResult> {
+    this.#counters.startPeriod();
     this.#fromMs = fromMs;
     this.#untilMs = untilMs;
     let cpu = 0;
     setTimeout(() => (cpu = -getCpuSeconds()), Math.max(0, fromMs - now()));
     const senders = this.#load.window > 0 ? this.#runClosedLoop() : this.#runOpenLoop();
+    // A group message that never reaches a member would block its sender forever.
+    const giveUp = setTimeout(() => this.#releaseSenders(), untilMs + LAST_ONES_MS - now());
     await senders;
+    clearTimeout(giveUp);
     const endedMs = Math.min(now(), untilMs);
     cpu += getCpuSeconds();
     await this.#waitForDeliveries();
+    if (staysConnected) return this.#counters.toResult(this.#clients, cpu, endedMs);
     const isAnyMissed = this.#counters.lost > 0 || this.#clients.some(({ skips }) => skips > 0);
     if (this.#load.readsBack === true && isAnyMissed) await this.#readBack();
     this.#publisher?.close();
@@ -170,13 +185,18 @@ class SendRun implements Run {
     return this.#counters.toResult(this.#clients, cpu, endedMs);
   }
 
+  #releaseSenders(): void {
+    for (const { next } of this.#inFlight.values()) next();
+    this.#inFlight.clear();
+  }
+
   /** Waits until every acknowledged message has been delivered, or until deliveries stop making progress. */
   async #waitForDeliveries(): Promise<void> {
     const deadline = now() + LAST_ONES_MS;
     const wanted = (): number =>
       this.#counters.acknowledged * Math.max(this.#load.deliveriesPerSend, 1);
-    while (now() < deadline && this.#counters.delivered < wanted())
-      await new Promise((done) => setTimeout(done, 50));
+    while (now() < deadline && (this.#unanswered > 0 || this.#counters.delivered < wanted()))
+      await new Promise((done) => setTimeout(done, 10));
     this.#counters.lost = Math.max(0, wanted() - this.#counters.delivered);
   }
 
@@ -253,7 +273,9 @@ class SendRun implements Run {
       next: () => next('commit'),
     };
     if (group) this.#inFlight.set(key, awaited);
+    this.#unanswered++;
     this.#clients[user]?.send(target, text, (outcome, reason) => {
+      this.#unanswered--;
       if (outcome !== 'commit') {
         this.#inFlight.delete(key);
         this.#counters.countRejection(reason);
@@ -385,7 +407,7 @@ function countMessages(bytes: Buffer, start: number, end: number): number {
   return messages;
 }
 
-function createRun(load: SendLoad | IdleLoad | HistoryLoad): SendRun | IdleRun | HistoryRun {
+function createRun(load: SendLoad | IdleLoad | HistoryLoad): Run {
   switch (load.is) {
     case 'send':
       return new SendRun(load);
@@ -399,7 +421,7 @@ function createRun(load: SendLoad | IdleLoad | HistoryLoad): SendRun | IdleRun |
 /** The entry point of the forked process. */
 export function generate(): void {
   Buffer.poolSize = BUFFER_POOL_BYTES;
-  let run: SendRun | IdleRun | HistoryRun | undefined;
+  let run: Run | undefined;
   const failed = (error: unknown): void => sendToParent({ is: 'failed', why: String(error) });
   process.on('message', (message: ToGenerator) => {
     if (message.is === 'load') {
@@ -407,7 +429,7 @@ export function generate(): void {
       run.prepare().then(() => sendToParent({ is: 'ready' }), failed);
     } else
       run
-        ?.run(message.fromMs, message.untilMs)
+        ?.run(message.fromMs, message.untilMs, message.staysConnected)
         .then((counted) => sendToParent({ is: 'done', ...counted }), failed);
   });
 }

@@ -74,7 +74,13 @@ export type Load = SendLoad | IdleLoad | HistoryLoad;
 /** Times are in ms based on performance.timeOrigin, so they are comparable across processes on one machine. */
 export type ToGenerator =
   | { readonly is: 'load'; readonly load: Load }
-  | { readonly is: 'run'; readonly fromMs: number; readonly untilMs: number };
+  | {
+      readonly is: 'run';
+      readonly fromMs: number;
+      readonly untilMs: number;
+      /** If set, another run of the same send load follows. */
+      readonly staysConnected: boolean;
+    };
 
 export type FromGenerator =
   | { readonly is: 'ready' }

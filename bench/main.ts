@@ -3,32 +3,39 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
+import { compareInSlices, compareWholeRuns, type AgainstOptions } from './against.ts';
 import { runCapacity } from './capacity.ts';
-import { withCheckout } from './checkout.ts';
+import { withLaunch } from './checkout.ts';
 import { runDecodeBudget } from './decode-budget.ts';
-import { fetchSearchLag, getServerRss, getWebSocketLibrary } from './fleet.ts';
+import { fetchSearchLag, getServerRss, getWebSocketLibrary, runLoads } from './fleet.ts';
 import { runFullDisk } from './full-disk.ts';
 import { GATEWAY_THREADS } from './gateway-threads.ts';
 import { DEFAULT_RATE_SETTINGS } from './heavy-account.ts';
 import { HEAVY_CALLS } from './heavy-calls.ts';
 import { HEAVY_REQUESTS } from './heavy-requests.ts';
 import { runImportGrowth, runImportJob } from './import-job.ts';
+import { checkLibrary, LIBRARIES, withLibrary } from './libraries.ts';
 import { countDiskFlushes } from './machine.ts';
 import { K6_SCRIPTS, runK6 } from './k6-scripts.ts';
-import { computeMedians, computeRatios } from './medians.ts';
+import { computeMedians } from './medians.ts';
 import { checkConnections } from './node-share-connections.ts';
 import { runNodeShare, type NodeShareOptions } from './node-share.ts';
 import { ONLINE_SETTINGS } from './online.ts';
 import type { BenchOptions, Report, Scenario } from './options.ts';
 import { getNatsVersion } from './nats-server.ts';
 import { runBackupScale, runMigration, runRegions } from './test-programs.ts';
-import { SCENARIOS } from './scenarios.ts';
+import { NATS_SETUPS } from './nats-setups.ts';
+import { finishProfiles, prepareProfiles, setRecording } from './profiles.ts';
+import { SCENARIOS, SEND_LOADS, type SendLoadName } from './scenarios.ts';
+import { SLICE_SECONDS } from './slices.ts';
 import { waitForBalance, startCluster } from './cluster-process.ts';
 import { setUpTls } from './tls.ts';
-import { runVersus } from './versus.ts';
+import { runVersus, type VersusOptions } from './versus.ts';
 import { attachServer, startServer, type ServerUnderLoad } from './server-process.ts';
 
 const SECONDS = 15;
+const SLICED_TURNS = 20;
+const SLICED_WARM = 15;
 /**
  * Background tasks that the server runs once a minute only affect tail latency, and only show up in runs that last
  * several minutes.
@@ -59,29 +66,31 @@ function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-type RunOptions = NodeShareOptions & {
-  readonly runs: number;
-  readonly natsStreams: number;
-  readonly natsWarm?: number;
-  readonly against?: string;
-  readonly costs?: string;
-  readonly logUrl?: string;
-};
+type RunOptions = NodeShareOptions &
+  VersusOptions &
+  AgainstOptions & {
+    readonly runs: number;
+    readonly profile?: string;
+    readonly costs?: string;
+    readonly logUrl?: string;
+  };
 
 async function run(name: string, options: RunOptions): Promise<void> {
   if (options.logUrl !== undefined && options.runs > 1)
     program.error('--log-url holds the logs of one server: use a separate location for each run');
+  const flags = options.profile === undefined ? [] : [prepareProfiles(options.profile)];
   const reports: Report[] = [];
   for (let i = 0; i < options.runs; i++) {
     process.stderr.write(`Running ${name} (${i + 1} of ${options.runs}) ...\n`);
-    const report = await runTurn(name, options, i);
+    const report = await withLaunch({ flags }, () =>
+      withLibrary(options.library?.[0], () => runTurn(name, options, i)),
+    );
     reports.push(report);
     // Print individual runs to stderr. The last line of stdout is reserved for the medians.
     if (options.runs > 1) process.stderr.write(`${JSON.stringify(report)}\n`);
   }
   const report = computeMedians(reports) as Report;
-  for (const [field, value] of Object.entries(report))
-    process.stderr.write(`${field.padEnd(24)} ${JSON.stringify(value)}\n`);
+  printFields(report);
   // The URL may contain a password.
   const { logUrl, ...shown } = options;
   const durability =
@@ -90,13 +99,43 @@ async function run(name: string, options: RunOptions): Promise<void> {
   print(JSON.stringify({ scenario: name, ...terms, options: shown, ...report }));
 }
 
-/** The checkouts take turns going first, so that the order favors neither. */
-async function runTurn(name: string, options: RunOptions, turn: number): Promise<Report> {
-  if (options.against === undefined) return runOnce(name, options);
-  const first = turn % 2 === 0 ? await runOnce(name, options) : undefined;
-  const against = await withCheckout(options.against, () => runOnce(name, options));
-  const report = first ?? (await runOnce(name, options));
-  return { ...report, against, ratios: computeRatios(report, against) };
+/** Gives each confidence interval its own line. */
+function printFields(report: Report, prefix = ''): void {
+  for (const [field, value] of Object.entries(report)) {
+    const text = JSON.stringify(value) ?? '';
+    if (text.includes(':{"ratio":')) printFields(value as Report, `${prefix}${field}.`);
+    else process.stderr.write(`${(prefix + field).padEnd(24)} ${text}\n`);
+  }
+}
+
+function isSendLoad(name: string, options: RunOptions): name is SendLoadName {
+  return Object.hasOwn(SEND_LOADS, name) && options.application !== true;
+}
+
+function hasOtherSide({ against, againstLibrary }: RunOptions): boolean {
+  return against !== undefined || againstLibrary !== undefined;
+}
+
+function runTurn(name: string, options: RunOptions, turn: number): Promise<Report> {
+  if (!hasOtherSide(options)) return runOnce(name, options);
+  if (options.slices && isSendLoad(name, options)) return compareInSlices(name, options);
+  return compareWholeRuns(() => runOnce(name, options), options, turn);
+}
+
+/** Records the measured period of a send load, or the whole of another scenario. */
+function addProfiling(name: string, scenario: Scenario, options: RunOptions): Scenario {
+  const { profile, warm, seconds } = options;
+  if (profile === undefined) return scenario;
+  const onRunning = (isRunning: boolean): void => setRecording(profile, isRunning);
+  const record = async (server: ServerUnderLoad): Promise<Report> => {
+    if (!isSendLoad(name, options)) {
+      onRunning(true);
+      return scenario(server, options);
+    }
+    const loads = await SEND_LOADS[name](server, options);
+    return { ...(await runLoads(server, loads, { warmSeconds: warm, seconds, onRunning })) };
+  };
+  return (server) => record(server).finally(() => finishProfiles(profile));
 }
 
 /** Adds the fields that every scenario reports. A field is null if the scenario has stopped the server that it describes. */
@@ -105,6 +144,7 @@ async function runScenario(
   server: ServerUnderLoad,
   options: RunOptions,
 ): Promise<Report> {
+  checkLibrary(server);
   const webSocketLibrary = getWebSocketLibrary(server);
   const flushesBefore = countDiskFlushes();
   const report = await scenario(server, options);
@@ -142,7 +182,7 @@ async function runOnce(name: string, options: RunOptions): Promise<Report> {
   let server: ServerUnderLoad | undefined;
   try {
     server = await prepareServer(name, options, engine);
-    return await runScenario(scenario, server, options);
+    return await runScenario(addProfiling(name, scenario, options), server, options);
   } finally {
     await server?.stop();
     rmSync(mediaDir, { recursive: true, force: true });
@@ -184,6 +224,10 @@ function createNumberOption(name: string, fallback: number, doc: string): Option
   return new Option(`--${name} <n>`, doc).default(fallback).argParser(parseWholeNumber);
 }
 
+function createListOption(name: string, all: readonly string[], doc: string): Option {
+  return new Option(`--${name} <names...>`, doc).choices(all).default(all, 'all');
+}
+
 /** Rejects non-numeric input. Otherwise, the benchmark would not measure anything and would report 0. */
 function parseWholeNumber(given: string): number {
   if (!/^\d+$/.test(given)) throw new InvalidArgumentError('It must be a whole number.');
@@ -195,12 +239,39 @@ function parseLinkCounts(given: string): number[] {
   return [...counts].filter((count) => count > 1).sort((a, b) => a - b);
 }
 
-function checkNats(): void {
+function checkVersus({ natsStreams, natsSetups }: RunOptions): void {
+  if (natsStreams === 0) program.error('--nats-streams must be at least 1');
+  if (!natsSetups.some((setup) => NATS_SETUPS[setup]?.syncsPositions))
+    program.error(
+      '--nats-setups needs a setup that is as durable as Parley: add batched or unbatched',
+    );
   try {
     getNatsVersion();
   } catch (error) {
     program.error((error as Error).message);
   }
+}
+
+function checkComparison(name: string, options: RunOptions): void {
+  if (name === 'versus') checkVersus(options);
+  else if ((options.library?.length ?? 0) > 1)
+    program.error('only versus takes several libraries: use --against-library');
+  if (options.turns === 0 && (name === 'versus' || isSendLoad(name, options)))
+    program.error('--turns must be at least 1');
+  if (options.profile !== undefined && !Object.hasOwn(SCENARIOS, name))
+    program.error(`${name} cannot be profiled: remove --profile`);
+}
+
+/** In slices, `--seconds` is another way to give the number of turns. */
+function getDefaults(
+  name: string,
+  options: RunOptions,
+  hasSeconds: boolean,
+): Partial<BenchOptions> {
+  const isCompared = name === 'versus' || (hasOtherSide(options) && isSendLoad(name, options));
+  if (!isCompared || !options.slices) return SCENARIO_DEFAULTS[name] ?? {};
+  const turns = hasSeconds ? Math.ceil(options.seconds / SLICE_SECONDS) || 1 : SLICED_TURNS;
+  return { warm: SLICED_WARM, turns };
 }
 
 function parseCheckout(given: string): string {
@@ -238,10 +309,34 @@ const program: Command = new Command('bench')
   .addOption(
     new Option(
       '--against <folder>',
-      'alternate each run with the server of another checkout, and report ratios',
+      'alternate with the server of another checkout, and report ratios',
     )
       .argParser(parseCheckout)
       .conflicts(['url', 'logUrl']),
+  )
+  .addOption(
+    new Option('--library <names...>', 'WebSocket library of the server; versus accepts both')
+      .choices(Object.keys(LIBRARIES))
+      .conflicts('url'),
+  )
+  .addOption(
+    new Option(
+      '--against-library <name>',
+      'alternate with a server that uses this library (default: --library)',
+    )
+      .choices(Object.keys(LIBRARIES))
+      .conflicts(['url', 'logUrl']),
+  )
+  .option(
+    '--no-slices',
+    'compare whole runs on new servers (versus; pairs, rate, single and group with --against)',
+  )
+  .addOption(
+    new Option('--profile <folder>', 'write a CPU profile of each server thread').conflicts([
+      'url',
+      'against',
+      'againstLibrary',
+    ]),
   )
   .addOption(
     new Option(
@@ -261,7 +356,13 @@ const program: Command = new Command('bench')
       `measurement duration in seconds (rate: ${RATE_SECONDS}; push: ${PUSH_SECONDS}; heavy-account, heavy-application: ${HEAVY_SECONDS})`,
     ),
   )
-  .addOption(createNumberOption('warm', 4, `warm-up duration in seconds (push: ${PUSH_WARM})`))
+  .addOption(
+    createNumberOption(
+      'warm',
+      4,
+      `warm-up duration in seconds (push: ${PUSH_WARM}; in slices: ${SLICED_WARM})`,
+    ),
+  )
   .addOption(createNumberOption('pairs', 100, 'pairs of users online'))
   .addOption(createNumberOption('window', 8, 'messages in flight per sender'))
   .addOption(
@@ -351,17 +452,15 @@ const program: Command = new Command('bench')
     createNumberOption(
       'turns',
       5,
-      'alternating rounds (versus, edge, publish, spread with --beside, pictures, decode-budget, online)',
+      `alternating rounds (edge, publish, spread with --beside, pictures, decode-budget, online; versus and --against in slices: ${SLICED_TURNS})`,
     ),
   )
   .addOption(
     createNumberOption('nats-streams', 4, 'streams in the NATS setups with batches (versus)'),
   )
-  .option(
-    '--nats-warm <n>',
-    'warm-up for NATS in seconds (versus; default: --warm)',
-    parseWholeNumber,
-  )
+  .addOption(createNumberOption('nats-warm', 4, 'warm-up for NATS in seconds (versus)'))
+  .addOption(createListOption('nats-setups', Object.keys(NATS_SETUPS), 'NATS setups (versus)'))
+  .addOption(createListOption('loads', ['rate', 'group', 'pairs'], 'loads to compare (versus)'))
   .addOption(createNumberOption('pictures', 50, 'images sent per minute (pictures)'))
   .addOption(
     new Option(
@@ -395,9 +494,7 @@ const program: Command = new Command('bench')
   })
   .action(async (name: string, script: string, options: RunOptions, command: Command) => {
     const isGiven = (option: string): boolean => command.getOptionValueSource(option) === 'cli';
-    if (name === 'versus' && (options.turns === 0 || options.natsStreams === 0))
-      program.error('--turns and --nats-streams must be at least 1');
-    if (name === 'versus') checkNats();
+    checkComparison(name, options);
     if (
       ['backup-scale', 'migrate', 'import-job', 'import-growth', 'node-share'].includes(name) &&
       ['url', 'logUrl', 'nodes', 'tls'].some(isGiven)
@@ -413,7 +510,7 @@ const program: Command = new Command('bench')
     else if (['failover', 'rejoin', 'resize', 'regions', 'capacity'].includes(name))
       await run(name, { ...options, nodes: 3 });
     else {
-      const defaults = Object.entries(SCENARIO_DEFAULTS[name] ?? {}).filter(
+      const defaults = Object.entries(getDefaults(name, options, isGiven('seconds'))).filter(
         ([option]) => !isGiven(option),
       );
       await run(name, { ...options, ...Object.fromEntries(defaults) });

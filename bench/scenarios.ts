@@ -76,13 +76,16 @@ function buildPairLoads(
   });
 }
 
+async function preparePairs(server: ServerUnderLoad, options: BenchOptions): Promise<SendLoad[]> {
+  return buildPairLoads(server, await createUsers(server.url, 'pair', options.pairs * 2), options);
+}
+
 async function runPairs(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   if (options.application === true)
     return runApplicationPairs(server, options, (accounts) =>
       buildPairLoads(server, accounts, options),
     );
-  const users = await createUsers(server.url, 'pair', options.pairs * 2);
-  const figures = await runLoads(server, buildPairLoads(server, users, options), {
+  const figures = await runLoads(server, await preparePairs(server, options), {
     warmSeconds: options.warm,
     seconds: options.seconds,
   });
@@ -117,10 +120,13 @@ function buildRateLoads(
   }));
 }
 
+async function prepareRate(server: ServerUnderLoad, options: BenchOptions): Promise<SendLoad[]> {
+  return buildRateLoads(server, await createUsers(server.url, 'rate', options.pairs * 2), options);
+}
+
 async function runRate(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   const before = await fetchWrittenBytes(server);
-  const users = await createUsers(server.url, 'rate', options.pairs * 2);
-  const figures = await runLoads(server, buildRateLoads(server, users, options), {
+  const figures = await runLoads(server, await prepareRate(server, options), {
     warmSeconds: options.warm,
     seconds: options.seconds,
   });
@@ -191,27 +197,26 @@ async function runImages(server: ServerUnderLoad, options: BenchOptions): Promis
 }
 
 /** Measures user-perceived latency with one sender and one message in flight. */
-async function runSingle(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  return {
-    ...(await runPairs(server, {
-      ...options,
-      pairs: 1,
-      window: 1,
-      conversations: 1,
-      processes: 1,
-    })),
-  };
-}
+const SINGLE = { pairs: 1, window: 1, conversations: 1, processes: 1 };
 
-async function runGroup(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+async function prepareGroup(server: ServerUnderLoad, options: BenchOptions): Promise<SendLoad[]> {
   const users = await createUsers(server.url, 'group', options.members);
   const conversation = await createGroup(server.url, users);
-  const share = Math.ceil(users.length / options.processes);
+  return buildGroupLoads(buildSendLoad(options, server), users, conversation, options.processes);
+}
+
+export function buildGroupLoads(
+  common: Omit<SendLoad, 'users' | 'senders'>,
+  users: readonly Account[],
+  conversation: string,
+  processes: number,
+): SendLoad[] {
+  const share = Math.ceil(users.length / processes);
   const senders = Math.min(4, users.length);
-  const loads = Array.from({ length: options.processes }, (_, p): SendLoad => {
+  return Array.from({ length: processes }, (_, p): SendLoad => {
     const online = users.slice(p * share, (p + 1) * share);
     return {
-      ...buildSendLoad(options, server),
+      ...common,
       users: online,
       // Run all senders in the first process, because a process can only track outstanding deliveries to its own
       // members.
@@ -224,7 +229,10 @@ async function runGroup(server: ServerUnderLoad, options: BenchOptions): Promise
       deliveriesPerSend: p === 0 ? online.length - 1 : 0,
     };
   });
-  const figures = await runLoads(server, loads, {
+}
+
+async function runGroup(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+  const figures = await runLoads(server, await prepareGroup(server, options), {
     warmSeconds: options.warm,
     seconds: options.seconds,
   });
@@ -341,6 +349,16 @@ async function runStart(server: ServerUnderLoad): Promise<Report> {
   };
 }
 
+export type SendLoadName = 'pairs' | 'rate' | 'single' | 'group';
+
+/** The scenarios that are one steady load. Each function creates the load's users. */
+export const SEND_LOADS: Readonly<Record<SendLoadName, typeof preparePairs>> = {
+  pairs: preparePairs,
+  rate: prepareRate,
+  single: (server, options) => preparePairs(server, { ...options, ...SINGLE }),
+  group: prepareGroup,
+};
+
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   pairs: runPairs,
   team: runTeam,
@@ -352,7 +370,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   rate: runRate,
   'gateway-threads': withThreadShares(runRate),
   overload: runOverload,
-  single: runSingle,
+  single: (server, options) => runPairs(server, { ...options, ...SINGLE }),
   spread: runSpread,
   group: runGroup,
   idle: runIdle,

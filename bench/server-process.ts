@@ -5,7 +5,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { getNodeArguments } from './checkout.ts';
+import { getLaunch, getNodeArguments } from './checkout.ts';
 import { measureDiskBytes } from './machine.ts';
 
 const READY_DEADLINE_MS = 180_000;
@@ -126,6 +126,7 @@ export async function startServer(
   const directory = join(root, 'data');
   let running = await spawnServer(directory, env);
   const end = async (signal: 'SIGTERM' | 'SIGKILL'): Promise<void> => {
+    if (running.child.exitCode !== null || running.child.signalCode !== null) return;
     const exited = once(running.child, 'exit');
     running.child.kill(signal);
     await exited;
@@ -180,7 +181,7 @@ async function spawnServer(
   env: Readonly<Record<string, string>>,
 ): Promise<{ readonly child: ChildProcess; readonly url: string; readonly readyMs: number }> {
   const began = performance.now();
-  const child = spawn(process.execPath, getNodeArguments('server/main.ts'), {
+  const child = spawn(getLaunch().node, getNodeArguments('server/main.ts'), {
     env: {
       ...process.env,
       UV_THREADPOOL_SIZE: '16',

@@ -1,0 +1,73 @@
+/** Prepares a Parley server or a NATS server for the same send load. */
+import { startCluster, waitForBalance } from './cluster-process.ts';
+import { checkLibrary } from './libraries.ts';
+import { startNats } from './nats-server.ts';
+import { NATS_SETUPS, type LoadName, type NatsSetup } from './nats-setups.ts';
+import type { BenchOptions } from './options.ts';
+import { buildGroupLoads, SEND_LOADS, type SendLoadName } from './scenarios.ts';
+import { buildSendLoad } from './send-load.ts';
+import { startServer } from './server-process.ts';
+import type { Contender } from './slices.ts';
+
+export type NatsOptions = BenchOptions & {
+  readonly natsStreams: number;
+  readonly natsWarm: number;
+};
+
+export async function startParleyContender(
+  name: string,
+  load: SendLoadName,
+  options: BenchOptions,
+  settings: Readonly<Record<string, string>> = {},
+): Promise<Contender> {
+  const { nodes, warm } = options;
+  const server = await (nodes === 1
+    ? startServer(settings)
+    : startCluster(settings, nodes).then(waitForBalance));
+  try {
+    checkLibrary(server);
+    return { name, server, loads: await SEND_LOADS[load](server, options), warmSeconds: warm };
+  } catch (error) {
+    await server.stop();
+    throw error;
+  }
+}
+
+export async function startNatsContender(
+  name: string,
+  load: LoadName,
+  options: NatsOptions,
+): Promise<Contender> {
+  const { nodes, pairs, members, natsStreams, natsWarm, marks, rate } = options;
+  const setup = NATS_SETUPS[name] as NatsSetup;
+  const server = await startNats(nodes, setup.usesBatches ? natsStreams : 1, setup);
+  const users = Array.from({ length: load === 'group' ? members : 2 * pairs }, (_, i) => ({
+    userId: `user${i}`,
+    deviceId: '',
+    accessToken: '',
+    refreshToken: '',
+  }));
+  const common = {
+    ...buildSendLoad(options, { url: '', webSocketUrls: [] }),
+    natsPorts: server.ports,
+    usesNatsBatches: setup.usesBatches,
+  };
+  const contender = { name, server, warmSeconds: natsWarm };
+  if (load === 'group')
+    return { ...contender, loads: buildGroupLoads(common, users, server.getSubject(0), 1) };
+  // In each pair, the even-numbered user sends to the next one.
+  const senders = Array.from({ length: pairs }, (_, pair) => ({
+    user: 2 * pair,
+    targets: [server.getSubject(pair)],
+  }));
+  try {
+    await Promise.all(
+      senders.map(({ user }, pair) => server.addConsumer(`user${user + 1}`, pair, marks)),
+    );
+  } catch (error) {
+    await server.stop();
+    throw error;
+  }
+  const pace = load === 'rate' ? { window: 0, ratePerSecond: rate } : {};
+  return { ...contender, loads: [{ ...common, users, senders, ...pace }] };
+}
