@@ -1,4 +1,4 @@
-/** The entry point for `npm start`. */
-import { runServer } from './run.ts';
+/** Starts the server of a clone from its bundles. Existing deployments and scripts call this path. */
+import { runProgram } from '../tools/bundle/launch.mjs';
 
-await runServer('parley', process.argv.slice(2));
+await runProgram('server/start');

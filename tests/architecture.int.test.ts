@@ -295,6 +295,8 @@ function splitWords(table: Readonly<Record<string, string>>): Map<string, readon
 }
 
 function mayImport(from: string, to: string): boolean {
+  // This released entry point only launches the bundles, and is not part of them.
+  if (from === 'server/main.ts') return to === 'tools/bundle/launch.mjs';
   for (const [folder, order] of ORDER) {
     const rank = order.indexOf(getSubfolder(folder, from) ?? '');
     const target = getSubfolder(folder, to);

@@ -1,17 +1,22 @@
 /**
- * Builds `dist/package/`, which holds the contents of the published package: the server and the operator CLI compiled
- * to JavaScript, plus the contract files and the web client at the same paths as in the source tree. npm runs this for
+ * Builds `dist/package/`, which holds the contents of the published package: the bundles of the server and the
+ * CLI, plus the contract files and the web client at the same paths as in the source tree. npm runs this for
  * `npm pack`, for `npm install` in a clone, and when installing from git.
  */
-import { cpSync, rmSync } from 'node:fs';
+import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { node, ROOT, setup } from './setup.mjs';
+import { formatBundleNotices } from './release/notices.ts';
+import { ROOT, setup } from './setup.mjs';
 
 const PACKAGE = join(ROOT, 'dist/package');
 
 setup({ dev: true, quiet: true });
 rmSync(PACKAGE, { recursive: true, force: true });
-node('node_modules/typescript/bin/tsc', ['-p', 'tsconfig.package.json']);
+// The bundler is available only after setup.
+const { buildBundles } = await import('./bundle/build.ts');
+const folder = join(PACKAGE, 'bundles');
+const bundled = await buildBundles({ root: ROOT, folder, assets: PACKAGE });
+writeFileSync(join(folder, 'licenses.txt'), formatBundleNotices(bundled));
 cpSync(join(ROOT, 'package.json'), join(PACKAGE, 'package.json'));
 for (const file of ['cli/capacity/measured-costs.json', 'cli/capacity/simulated-counts.json'])
   cpSync(join(ROOT, file), join(PACKAGE, file));

@@ -7,7 +7,7 @@
 const fs = require('node:fs');
 const path = require('node:path');
 
-const PROGRAM = '../dist/package/tools/parley.js';
+const PROGRAM = '../dist/package/bundles/main.js';
 const [major, minor] = process.versions.node.split('.').map(Number);
 if (major < 22 || (major === 22 && minor < 19) || major === 23)
   exitWithError(

@@ -1,17 +1,21 @@
 /**
  * Sets up everything on a machine that only has Node and npm: installs the packages, and builds the SDK and the web
- * client. Each step is skipped if its inputs have not changed, so subsequent starts take milliseconds. The server,
- * tools and tests run directly from their TypeScript sources.
+ * client. Each step is skipped if its inputs have not changed, so subsequent starts take milliseconds. Tools and
+ * tests run directly from their TypeScript sources, and bundle/launch.mjs bundles the server.
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
   existsSync,
+  lstatSync,
   mkdirSync,
   readFileSync,
   readdirSync,
+  readlinkSync,
   rmSync,
   statSync,
+  symlinkSync,
+  unlinkSync,
   writeFileSync,
 } from 'node:fs';
 import module from 'node:module';
@@ -21,6 +25,7 @@ import { canRunParley, REQUIRED_NODE_VERSIONS } from './node-version.mjs';
 import { NPM, npmEnvironment, warnIfRegistryUnreachable } from './npm.mjs';
 
 export const ROOT = fileURLToPath(new URL('..', import.meta.url));
+export const COMPILE_CACHE = join(ROOT, '.parley', 'compiled');
 const SKIPPED = new Set(['node_modules', 'dist', 'dist-test', 'data']);
 const MANIFESTS = [
   'package.json',
@@ -32,6 +37,9 @@ const MANIFESTS = [
 ];
 /** A package that is installed only with the development tools. */
 const DEV_MARKER = 'node_modules/mocha';
+const LOCK_POLL_MS = 100;
+/** An older lock is abandoned, even if another process has reused its holder's ID. */
+const LOCK_AGE_MS_MAX = 300_000;
 
 /**
  * Installs and builds what the server needs. `dev` also installs the tools for tests, checks and generators. `build:
@@ -112,8 +120,8 @@ function checkNode() {
 }
 
 /** Enables the compile cache, so that types are stripped from each source file only once, including in later threads and processes. */
-function setUpCompileCache() {
-  process.env.NODE_COMPILE_CACHE ??= join(ROOT, '.parley', 'compiled');
+export function setUpCompileCache() {
+  process.env.NODE_COMPILE_CACHE ??= COMPILE_CACHE;
   module.enableCompileCache(process.env.NODE_COMPILE_CACHE);
 }
 
@@ -126,6 +134,48 @@ function step(name, hash, product, work) {
   rmSync(stamp, { force: true });
   work();
   writeFileSync(stamp, hash);
+}
+
+/** Runs `work` while no other process holds the lock, which is a symbolic link to the ID of its holder. */
+export function withLock(path, work) {
+  while (!tryLock(path)) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LOCK_POLL_MS);
+  const unlock = () => releaseLock(path, (holder) => holder === process.pid);
+  process.once('exit', unlock);
+  try {
+    work();
+  } finally {
+    process.off('exit', unlock);
+    unlock();
+  }
+}
+
+function tryLock(path) {
+  try {
+    symlinkSync(String(process.pid), path);
+    return true;
+  } catch (error) {
+    if (error.code !== 'EEXIST')
+      fail(`Cannot create ${path} (${error.code}). Check its folder's permissions and free space.`);
+  }
+  const isOld = () => Date.now() - lstatSync(path).mtimeMs > LOCK_AGE_MS_MAX;
+  releaseLock(path, (holder) => holder === process.pid || !isRunning(holder) || isOld());
+  return false;
+}
+
+function releaseLock(path, isReleasable) {
+  try {
+    if (isReleasable(Number(readlinkSync(path)))) unlinkSync(path);
+  } catch (error) {
+    if (error.code !== 'ENOENT') throw error;
+  }
+}
+
+export function isRunning(pid) {
+  try {
+    return process.kill(pid, 0);
+  } catch (error) {
+    return error.code === 'EPERM';
+  }
 }
 
 function hashFiles(paths) {
@@ -175,7 +225,7 @@ function run(command, args, cwd, env) {
   }
 }
 
-function fail(text) {
+export function fail(text) {
   process.stderr.write(`${text}\n`);
   process.exit(1);
 }

@@ -9,6 +9,9 @@ import { PackedConversationMachine } from '../../broker/conversation/machine.ts'
 import { commandKey, commandKind } from '../../core/command.ts';
 import { encodeId, getSlot } from '../../core/ids.ts';
 
+// The patches below apply to source modules, not to their copies in a bundle.
+process.env['RUN_FROM_SOURCE'] = '1';
+
 const FILE = process.env['APPLY_FAULT_FILE'] ?? '';
 const { prototype } = PackedConversationMachine;
 // oxlint-disable-next-line typescript/unbound-method -- it is called with its machine

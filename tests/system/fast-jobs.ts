@@ -6,6 +6,9 @@ import { getCallSites } from 'node:util';
 import { Job } from '../../platform/jobs/job.ts';
 import { REAL_TIMERS } from '../../platform/system/real-time.ts';
 
+// The patches below apply to source modules, not to their copies in a bundle.
+process.env['RUN_FROM_SOURCE'] = '1';
+
 const PAUSE_MS_MAX = 1_000;
 const STALL_SPEEDUP = 20;
 

@@ -5,6 +5,7 @@ import { readManifest, ROOT } from './commands.ts';
 
 export const NOTICES = 'THIRD-PARTY-LICENSES.txt';
 export const WEB_NOTICES = 'dist/package/clients/web/dist/licenses.txt';
+const PACKAGE_FOLDER = /^.*node_modules\/(@[^/]+\/)?[^/]+/;
 const LICENSE_FILE = /^(licen[cs]e|copying|notice)/i;
 /** These packages' binaries contain other projects, which their own license files do not cover. */
 const EMBEDDED = {
@@ -20,6 +21,13 @@ LGPL-3, MPL-1.1 and MPL-2.0.
 export function formatNotices(program: string, packagePaths: readonly string[]): string {
   const sections = new Set(packagePaths.map((path) => formatPackage(join(program, path))));
   return [INTRO, ...sections, readFileSync(join(program, WEB_NOTICES), 'utf8')].join('\n');
+}
+
+/** The bundles contain copies of packages, without their comments. `files` are relative to the repository. */
+export function formatBundleNotices(files: Iterable<string>): string {
+  const paths = [...files].flatMap((file) => PACKAGE_FOLDER.exec(file)?.[0] ?? []);
+  const sections = [...new Set(paths)].toSorted().map((path) => formatPackage(join(ROOT, path)));
+  return [INTRO, ...sections].join('\n');
 }
 
 function formatPackage(folder: string): string {

@@ -31,7 +31,7 @@ export async function loadCommands(): Promise<readonly CliCommand[]> {
   });
   const parse = mock.method(Command.prototype, 'parseAsync', () => Promise.resolve());
   try {
-    await import('../../../tools/parley.ts');
+    await import('../../../cli/main.ts');
     const list = (command: Command, prefix: string): CliCommand[] =>
       [command.name(), ...command.aliases()].flatMap((word) => [
         { name: `${prefix}${word}`, flags: listFlags(command), action: actions.get(command) },

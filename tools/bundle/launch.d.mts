@@ -1,0 +1,2 @@
+export function runProgram(entry: 'server/start' | 'cli/main'): Promise<void>;
+export function ensureBundles(): string | undefined;

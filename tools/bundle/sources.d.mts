@@ -1,0 +1,2 @@
+export function listSources(root: string): string[];
+export function hashSources(root: string): string;
