@@ -62,6 +62,13 @@ export function rebalance(map: ClusterMap, health: ClusterHealth): ClusterMap {
   return getActiveBrokers(map).every(health.canReceive) ? { ...map, isRebalancing: false } : map;
 }
 
+/** Whether `rebalance` leaves the map unchanged, whichever brokers are up. */
+export function isPlacementFinal(map: ClusterMap): boolean {
+  if (map.isRebalancing || map.members.some(({ state }) => state === 'leaving')) return false;
+  const shards = map.placement.map((): ShardProgress => 'settled');
+  return rebalance(map, { shards, isUp: () => true, canReceive: () => true }) === map;
+}
+
 class Plan {
   readonly placement: Placement[];
   readonly #map: ClusterMap;

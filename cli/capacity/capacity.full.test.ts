@@ -119,12 +119,9 @@ describe('cluster traffic', () => {
     assertNear(some ?? 0, all ?? 1);
   });
 
-  it('adds control frames with the size of a quiet cluster only on the first shard’s replicas', () => {
+  it('adds no control frames with the size of a quiet cluster', () => {
     for (const store of computeTraffic({ nodes: 32, shards: 32, replicas: 3 }, DIRECTS).stores)
-      assert.equal(
-        countControlFrames(200, store) > countControlFrames(100, store),
-        store.hasFirstShard,
-      );
+      assert.equal(countControlFrames(200, store), countControlFrames(100, store));
   });
 
   it('predicts the slabs that a real writer sends with deferral', () => {

@@ -1,5 +1,4 @@
 /** Counts the slabs, control frames and calls between nodes, per second. */
-import { FIRST_SHARD_REPLICAS } from '../../broker/placement/replica-placement.ts';
 import { ROTATED_PEERS } from '../../broker/runtime/peers/audience.ts';
 import { DEFER_MS } from '../../core/record.ts';
 import { DISTANT_BROKERS_MIN } from '../../cluster/membership/distant-peers.ts';
@@ -60,10 +59,9 @@ export function countControlFrames(nodes: number, store: StoreShares): number {
   const distant = nodes - 1 - near;
   // Heartbeats replace one end's pings on each of the two Raft Links.
   const heartbeats = 2 * near * (1000 / HEARTBEAT_MS - 1000 / PING_MS);
-  // Every store announces its clock and leaders to the first shard's replicas. On a quiet Link, a ping answers.
-  const sent = Math.min(distant, ROTATED_PEERS + (store.hasFirstShard ? 0 : FIRST_SHARD_REPLICAS));
-  const received = store.hasFirstShard ? distant : Math.min(distant, ROTATED_PEERS);
-  return LINKS_PER_NODE * countPings(nodes, store) + heartbeats + 2 * (near + sent + received);
+  // A store sends and receives announcements in rotation. On a quiet Link, a ping answers each.
+  const rotated = 2 * Math.min(distant, ROTATED_PEERS);
+  return LINKS_PER_NODE * countPings(nodes, store) + heartbeats + 2 * (near + rotated);
 }
 
 /** A node polls a few other nodes for their gateways' addresses. */

@@ -19,7 +19,6 @@ export interface StoreShares {
   readonly peers: Map<number, number>;
   /** The stores that share a shard with this one. */
   readonly neighbors: Set<number>;
-  hasFirstShard: boolean;
 }
 
 /** Stores that do the same work, so that the model evaluates only one of them. */
@@ -91,9 +90,9 @@ function countMarkerHops({ groupShare, groupMembers, marks }: MessageMix): numbe
 function groupStores(stores: readonly StoreShares[]): readonly StoreGroup[] {
   const groups = new Map<string, StoreGroup>();
   for (const store of stores) {
-    const { led, held, peers, neighbors, hasFirstShard } = store;
+    const { led, held, peers, neighbors } = store;
     const shares = [...peers.values()].toSorted((a, b) => a - b);
-    const key = [led, held, neighbors.size, hasFirstShard, ...shares].join();
+    const key = [led, held, neighbors.size, ...shares].join();
     groups.set(key, { ...store, count: (groups.get(key)?.count ?? 0) + 1 });
   }
   return [...groups.values()];
@@ -110,16 +109,14 @@ function divideShards(shape: Topology): readonly StoreShares[] {
       held: 0,
       peers: new Map(),
       neighbors: new Set(),
-      hasFirstShard: false,
     }),
   );
   const share = 1 / shape.shards;
   const placement = placeShards({ ...shape, nodes, hasSmallFirstShard: true });
-  for (const [shard, replicas] of placement.entries())
+  for (const replicas of placement)
     for (const [rank, node] of replicas.entries()) {
       const store = stores[node - 1] as StoreShares;
       store.held += share;
-      store.hasFirstShard ||= shard === 0;
       for (const peer of replicas) if (peer !== node) store.neighbors.add(peer);
       if (rank === 0) store.led += share;
       for (const peer of rank === 0 ? replicas.slice(1) : replicas.slice(0, 1))

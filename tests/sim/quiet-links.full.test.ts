@@ -126,6 +126,32 @@ describe('quiet Links', () => {
     assert.deepEqual([cluster.counters.distantTimeouts, cluster.counters.relayedDials], [0, 0]);
   });
 
+  it('reach the first shard’s replicas, which still repair the map of brokers that missed it together', async () => {
+    const { cluster, advance } = await startWorld(9, 2, 4);
+    const { members, network, placement } = cluster;
+    const distant = members.flatMap((a) =>
+      members.filter((b) => a !== b && network.isDistant(a, b.replica)),
+    ).length;
+    // One rotation takes eight seconds.
+    const idleClocks = 8 * (9 * 8 - distant) + distant;
+    assert.equal((await advance(8000))['clock'], idleClocks);
+
+    const island = members.filter((node) =>
+      placement[0]?.every((id) => id !== node.replica && network.isDistant(node, id)),
+    );
+    assert.equal(island.length, 3, placement.join(' '));
+    for (const a of island)
+      for (const b of members) if (!island.includes(b)) network.block(a, b, 30_000);
+    void cluster.first.store?.changeClusterMap({ kind: 'replicas', replicas: 3 });
+    const countVersions = (): number =>
+      new Set(members.map(({ store }) => store?.clusterMap?.version)).size;
+    await advance(29_000);
+    assert.equal(countVersions(), 2);
+    await advance(15_000);
+    assert.equal(countVersions(), 1);
+    assert.equal((await advance(8000))['clock'], idleClocks);
+  });
+
   it('let a store learn all leaders after a restart or the loss of its Links, and notice its wrong clock', async () => {
     const { world, cluster, advance } = await startWorld(8);
     const [node = assert.fail(), ahead = assert.fail()] = cluster.members

@@ -43,15 +43,21 @@ export class Announcements {
   #checks = 0;
   /** The last check at which this store declined some announcements. */
   #partialCheck = 0;
+  /** The peers that this store listens to, each with the check at which it began. */
+  #listeningSince = new Map<ReplicaId, number>();
 
   constructor(replica: ReplicaId) {
     this.#replica = replica;
   }
 
-  /** Called once per second. */
-  tick(listensToAll: boolean): void {
+  /** Called once per second, with the peers that this store listens to, or undefined for all. */
+  tick(peers: readonly ReplicaId[], needed: ReadonlySet<ReplicaId> | undefined): void {
     this.#checks++;
-    if (!listensToAll) this.#partialCheck = this.#checks;
+    if (needed !== undefined) this.#partialCheck = this.#checks;
+    const since = new Map<ReplicaId, number>();
+    for (const peer of needed ?? peers)
+      since.set(peer, this.#listeningSince.get(peer) ?? this.#checks);
+    this.#listeningSince = since;
   }
 
   /** Whether this store has been listening long enough to have heard from every store that is up. */
@@ -67,9 +73,10 @@ export class Announcements {
       this.#shards.set(shard, { term: position, progress: extra, check });
   }
 
-  /** Whether the node has never announced itself, although this store has been running for long enough. */
-  isUnheard(node: ReplicaId): boolean {
-    return this.#checks > FRESH_CHECKS && !this.#nodes.has(node);
+  /** Lists the peers that do not announce themselves, although this store has listened to them for long enough. */
+  *listSilent(): Iterable<ReplicaId> {
+    for (const [peer, since] of this.#listeningSince)
+      if (this.#checks - since >= FRESH_CHECKS && !this.isUp(peer)) yield peer;
   }
 
   /** Reliable only while `isComplete` is true. */

@@ -10,14 +10,18 @@ describe('the audience of a store', () => {
     const audience = new Audience(SELF);
     const tick = (): ReplicaId[] => audience.tick([PEER, OTHER], new Set());
     for (const peer of tick()) {
-      audience.recordReceived(peer, true);
+      audience.recordReceived(peer, true, 1);
       assert.equal(audience.recordSent(peer), true);
     }
     assert.deepEqual(tick(), []);
     audience.reset(PEER);
+    assert.deepEqual(
+      [audience.hasConfirmed(PEER, 1), audience.hasConfirmed(OTHER, 1)],
+      [false, true],
+    );
     assert.deepEqual(tick(), [PEER]);
     assert.equal(audience.recordSent(PEER), false);
-    audience.recordReceived(PEER, true);
+    audience.recordReceived(PEER, true, 1);
     assert.equal(audience.recordSent(PEER), true);
     assert.deepEqual(tick(), []);
   });

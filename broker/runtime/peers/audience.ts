@@ -14,6 +14,8 @@ interface PeerState {
   declines?: boolean;
   /** Whether this store declined in its last announcement to the peer. Undefined until the first. */
   isDeclined?: boolean;
+  /** The map version in the peer's last announcement. */
+  version?: number;
 }
 
 export class Audience {
@@ -46,15 +48,22 @@ export class Audience {
     return this.#peers.get(peer)?.declines !== true;
   }
 
+  /** Whether the peer has announced this map version or a later one since its Link opened. */
+  hasConfirmed(peer: ReplicaId, version: number): boolean {
+    return (this.#peers.get(peer)?.version ?? 0) >= version;
+  }
+
   /** Records an announcement to the peer. Returns whether it declines the peer's announcements. */
   recordSent(peer: ReplicaId): boolean {
     return (this.#getState(peer).isDeclined = this.#canDecline(peer));
   }
 
   /** Returns true if the peer has just started to listen again. */
-  recordReceived(peer: ReplicaId, declines: boolean): boolean {
+  recordReceived(peer: ReplicaId, declines: boolean, version: number): boolean {
     const wasListening = this.isListening(peer);
-    this.#getState(peer).declines = declines;
+    const state = this.#getState(peer);
+    state.declines = declines;
+    state.version = version;
     return !wasListening && !declines;
   }
 

@@ -8,9 +8,10 @@ import {
   getActiveBrokers,
   getBrokers,
   isWideMap,
+  type NodeList,
 } from '../../placement/cluster-map.ts';
 import { applyListEdits, seedClusterMap } from '../../placement/node-list.ts';
-import { rebalance } from '../../placement/rebalance.ts';
+import { isPlacementFinal, rebalance } from '../../placement/rebalance.ts';
 import { isConfigured } from '../../placement/shard-settings.ts';
 import type { StoreOptions } from '../store-options.ts';
 import { getListChecksum, type Announcements } from './announcements.ts';
@@ -60,6 +61,11 @@ export function coordinate(inputs: CoordinatorInputs): void {
   if (next !== map) maps.commit({ ...next, version: map.version + 1 });
 }
 
+/** Whether a coordinator with this node list has a decision to make that depends on which brokers are up. */
+export function hasPendingChanges(map: ClusterMap, list: NodeList = map.list): boolean {
+  return !isPlacementFinal(map) || !haveSameMembers(applyListEdits(map, list), map);
+}
+
 /** An edit takes effect once all listed brokers have restarted with it. */
 function findListEdits(
   map: ClusterMap,
@@ -88,8 +94,9 @@ function haveSameMembers(a: ClusterMap, b: ClusterMap): boolean {
 }
 
 function findMoves(map: ClusterMap, { heard, preferences }: CoordinatorInputs): ClusterMap {
+  if (!heard.isComplete) return map;
   const shards = map.placement.flatMap((_, shard) => heard.getProgress(shard, map.version) ?? []);
-  if (!heard.isComplete || shards.length < map.placement.length) return map;
+  if (shards.length < map.placement.length) return map;
   return rebalance(map, {
     shards,
     isUp: (node) => heard.isUp(node),

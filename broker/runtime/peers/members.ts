@@ -65,7 +65,7 @@ export class Members {
     if (flags !== LEADERS_FLAG.places) return false;
     // A restarted store announces its old version to all, and must not receive a map from each.
     if (this.audience.needs(peer) && !this.#isMapInFlight) this.#maps.onPeerVersion(peer, version);
-    return this.audience.recordReceived(peer, count === 1);
+    return this.audience.recordReceived(peer, count === 1, version);
   }
 
   /**
@@ -90,17 +90,15 @@ export class Members {
     this.#earlierMap = this.#near?.map;
     if (map === undefined || !isQuiet(map, options.limits.scopedRoutesNodesMin))
       this.#near = undefined;
-    else if (this.#near?.map !== map) this.#near = new NearPeers(map, options.replica);
-    const needed = this.#near?.findNeeded(watched);
-    heard.tick(needed === undefined);
+    else if (this.#near?.map !== map)
+      this.#near = new NearPeers(map, options.replica, options.cluster?.list);
+    const needed = this.#near?.findNeeded(watched, () =>
+      peers.filter((peer) => !this.audience.hasConfirmed(peer, this.#version)),
+    );
+    heard.tick(peers, needed);
     const checksum = this.#checksum;
     // A peer whose map predates this store does not announce itself here, and the brokers that it knows may be gone.
-    for (const peer of needed ?? peers)
-      if (
-        peer !== options.replica &&
-        (heard.isComplete ? !heard.isUp(peer) : heard.isUnheard(peer))
-      )
-        maps.onPeerVersion(peer, 0);
+    for (const peer of heard.listSilent()) maps.onPeerVersion(peer, 0);
     const isDisputed = maps.map === undefined && heard.isDisputed(maps.peers, checksum);
     for (const unit of watched) {
       if (!unit.shard.isServing) continue;

@@ -1,8 +1,9 @@
 /** Finds the peers that a node of a large cluster stays in close contact with. */
 import type { ReplicaId } from '../../../core/ids.ts';
 import { getMembers } from '../../consensus/configuration.ts';
-import { getBrokers, type ClusterMap } from '../../placement/cluster-map.ts';
+import { getBrokers, type ClusterMap, type NodeList } from '../../placement/cluster-map.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
+import { hasPendingChanges } from './map-coordinator.ts';
 
 type Layout = Pick<ClusterMap, 'members' | 'placement'>;
 
@@ -32,8 +33,11 @@ export class NearPeers {
   readonly peers: Set<ReplicaId>;
   readonly #replica: ReplicaId;
   readonly #isFirstShardEverywhere: boolean;
+  readonly #list: NodeList | undefined;
+  #hasPendingChanges: boolean | undefined;
 
-  constructor(map: ClusterMap, replica: ReplicaId) {
+  constructor(map: ClusterMap, replica: ReplicaId, list: NodeList | undefined) {
+    this.#list = list;
     this.map = map;
     this.#replica = replica;
     this.#isFirstShardEverywhere = isFirstShardEverywhere(map);
@@ -43,12 +47,21 @@ export class NearPeers {
     for (const id of next) if (this.peers.size < NEAR_PEERS_MIN) this.peers.add(id);
   }
 
-  /** Returns the peers whose announcements the store needs now, or undefined for all, because it may coordinate the map. */
-  findNeeded(units: readonly ShardUnit[]): ReadonlySet<ReplicaId> | undefined {
+  /**
+   * Returns the peers whose announcements the store needs now, or undefined for all. A store that may coordinate the
+   * map needs all while changes are pending, and otherwise adds the peers that have not confirmed this map.
+   */
+  findNeeded(
+    units: readonly ShardUnit[],
+    listUnconfirmed: () => readonly ReplicaId[],
+  ): ReadonlySet<ReplicaId> | undefined {
     const { placement } = this.map;
-    if (units.some(({ shard }) => shard.shard === 0 && shard.isLeading)) return undefined;
-    if (!this.#isFirstShardEverywhere && placement[0]?.includes(this.#replica)) return undefined;
     const needed = new Set(this.peers);
+    if (this.#mayCoordinate(units)) {
+      this.#hasPendingChanges ??= hasPendingChanges(this.map, this.#list);
+      if (this.#hasPendingChanges) return undefined;
+      for (const id of listUnconfirmed()) needed.add(id);
+    }
     for (const { log } of units) {
       const isKnown = log.leader !== 0;
       if (log.isPassive && isKnown) continue;
@@ -58,5 +71,10 @@ export class NearPeers {
       if (log.leaderTerm > 0) for (const id of getMembers(log.status.configuration)) needed.add(id);
     }
     return needed;
+  }
+
+  #mayCoordinate(units: readonly ShardUnit[]): boolean {
+    if (units.some(({ shard }) => shard.shard === 0 && shard.isLeading)) return true;
+    return !this.#isFirstShardEverywhere && this.map.placement[0]?.includes(this.#replica) === true;
   }
 }
