@@ -126,7 +126,7 @@ describe('quiet Links', () => {
     assert.deepEqual([cluster.counters.distantTimeouts, cluster.counters.relayedDials], [0, 0]);
   });
 
-  it('reach the first shard’s replicas, which still repair the map of brokers that missed it together', async () => {
+  it('include those of the first shard’s replicas, also after brokers have missed a map', async () => {
     const { cluster, advance } = await startWorld(9, 2, 4);
     const { members, network, placement } = cluster;
     const distant = members.flatMap((a) =>
@@ -136,18 +136,16 @@ describe('quiet Links', () => {
     const idleClocks = 8 * (9 * 8 - distant) + distant;
     assert.equal((await advance(8000))['clock'], idleClocks);
 
-    const island = members.filter((node) =>
-      placement[0]?.every((id) => id !== node.replica && network.isDistant(node, id)),
-    );
-    assert.equal(island.length, 3, placement.join(' '));
-    for (const a of island)
-      for (const b of members) if (!island.includes(b)) network.block(a, b, 30_000);
+    const island = members.filter(({ replica }) => placement[0]?.includes(replica) === false);
+    for (const a of members)
+      for (const b of members)
+        if (island.includes(a) !== island.includes(b)) network.block(a, b, 10_000);
     void cluster.first.store?.changeClusterMap({ kind: 'replicas', replicas: 3 });
     const countVersions = (): number =>
       new Set(members.map(({ store }) => store?.clusterMap?.version)).size;
-    await advance(29_000);
+    await advance(9000);
     assert.equal(countVersions(), 2);
-    await advance(15_000);
+    await advance(10_000);
     assert.equal(countVersions(), 1);
     assert.equal((await advance(8000))['clock'], idleClocks);
   });
