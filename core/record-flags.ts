@@ -123,7 +123,7 @@ export const LEADERS_FLAG = {
   keep: 2,
   /**
    * The sender leads the shard in term `position`. Also sent repeatedly. `extra` is twice the sender's cluster map
-   * version, plus 1 if the shard's members match that map.
+   * version, plus 1 if the shard's members match that map. `count` is a voter that the shard is moving away from, or 0.
    */
   leads: 3,
   /** Like `leads`, but also indicates that the receiver should not hold a replica of the shard. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import type { ReplicaId } from '../../core/ids.ts';
 import { TEST_SEED } from '../../core/testing/test-seed.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import type { ClusterMap } from './cluster-map.ts';
@@ -17,18 +18,23 @@ function countReplicas(places: ClusterMap['placement']): readonly number[] {
 function settle(first: ClusterMap): readonly [ClusterMap, number] {
   const random = seededRandom(TEST_SEED);
   const shards = first.placement.map((): ShardProgress => 'settled');
+  const sources: (ReplicaId | undefined)[] = [];
+  const getSource = (shard: number): ReplicaId | undefined => sources[shard];
   let [map, movingMax] = [first, 0];
   for (let plan = 0; map.isRebalancing; plan++) {
     assert.ok(plan < 1000, 'the replicas never stop moving');
     const before = map.placement;
-    map = rebalance(map, { shards, isUp: () => true, canReceive: () => true });
+    map = rebalance(map, { shards, getSource, isUp: () => true, canReceive: () => true });
     for (const [shard, place] of map.placement.entries()) {
       const added = place.filter((node) => before[shard]?.includes(node) !== true);
       if (added.length === 0) continue;
       assert.deepEqual([added.length, shards[shard]], [1, 'settled']);
       shards[shard] = 'moving';
+      sources[shard] = before[shard]?.find((node) => !place.includes(node));
     }
-    const moving = map.placement.filter((_, shard) => shards[shard] === 'moving');
+    const moving = map.placement
+      .map((place, shard) => place.concat(getSource(shard) ?? []))
+      .filter((_, shard) => shards[shard] === 'moving');
     assert.ok(Math.max(...countReplicas(moving)) <= 2, 'a broker takes part in too many moves');
     movingMax = Math.max(movingMax, moving.length);
     for (const shard of shards.keys()) if (random.unit() < 0.5) shards[shard] = 'settled';

@@ -17,6 +17,8 @@ export type ShardProgress = 'settled' | 'moving' | 'unknown';
 export interface ClusterHealth {
   /** Indexed by shard. */
   readonly shards: readonly ShardProgress[];
+  /** Returns the broker that a moving shard is leaving, which the placement no longer lists. */
+  readonly getSource?: (shard: number) => ReplicaId | undefined;
   readonly isUp: (node: ReplicaId) => boolean;
   /** False if the node is down or declines shards, for example because its disk is nearly full. */
   readonly canReceive: (node: ReplicaId) => boolean;
@@ -86,7 +88,7 @@ class Plan {
   /** The number of searches that have found a move, whether or not it could start. */
   #searches = 0;
 
-  constructor(map: ClusterMap, { shards, isUp, canReceive }: ClusterHealth) {
+  constructor(map: ClusterMap, { shards, getSource, isUp, canReceive }: ClusterHealth) {
     this.#index = new ReplicaIndex(map.placement);
     this.placement = this.#index.placement;
     this.#map = map;
@@ -99,7 +101,7 @@ class Plan {
     // A move to a broker that cannot receive it does not count, because it would block the other brokers' moves.
     for (const [shard, place] of map.placement.entries())
       if (shards[shard] === 'moving' && canReceive(place.at(-1) as ReplicaId))
-        this.#occupy(shard, place);
+        this.#occupy(shard, place.concat(getSource?.(shard) ?? []));
   }
 
   get hasChanges(): boolean {

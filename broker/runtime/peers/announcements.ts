@@ -39,7 +39,10 @@ export function unpackVersion(extra: number): number {
 export class Announcements {
   readonly #replica: ReplicaId;
   readonly #nodes = new Map<ReplicaId, { readonly checksum: number; readonly check: number }>();
-  readonly #shards = new Map<number, { term: number; progress: number; check: number }>();
+  readonly #shards = new Map<
+    number,
+    { term: number; progress: number; source: number; check: number }
+  >();
   #checks = 0;
   /** The last check at which this store declined some announcements. */
   #partialCheck = 0;
@@ -65,12 +68,12 @@ export class Announcements {
     return this.#checks - this.#partialCheck > FRESH_CHECKS;
   }
 
-  record({ peer, flags, shard, position, extra }: PlacementRecord): void {
+  record({ peer, flags, shard, position, extra, count = 0 }: PlacementRecord): void {
     const check = this.#checks;
     if (flags === LEADERS_FLAG.places) this.#nodes.set(peer, { checksum: extra, check });
     if (flags !== LEADERS_FLAG.leads && flags !== LEADERS_FLAG.leadsWithoutYou) return;
     if (position >= (this.#shards.get(shard)?.term ?? 0))
-      this.#shards.set(shard, { term: position, progress: extra, check });
+      this.#shards.set(shard, { term: position, progress: extra, source: count, check });
   }
 
   /** Lists the peers that do not announce themselves, although this store has listened to them for long enough. */
@@ -90,6 +93,11 @@ export class Announcements {
     if (report === undefined || !this.#isFresh(report)) return 'unknown';
     if (unpackVersion(report.progress) !== version) return undefined;
     return report.progress === packProgress(version, true) ? 'settled' : 'moving';
+  }
+
+  /** Returns the broker that the shard is moving away from. Older leaders do not report it. */
+  getSource(shard: number): ReplicaId | undefined {
+    return (this.#shards.get(shard)?.source || undefined) as ReplicaId | undefined;
   }
 
   /** Counts the nodes that last announced this checksum. This store always counts. */

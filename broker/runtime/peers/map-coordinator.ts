@@ -99,6 +99,7 @@ function findMoves(map: ClusterMap, { heard, preferences }: CoordinatorInputs): 
   if (shards.length < map.placement.length) return map;
   return rebalance(map, {
     shards,
+    getSource: (shard) => heard.getSource(shard),
     isUp: (node) => heard.isUp(node),
     canReceive: (node) => heard.isUp(node) && preferences.canLead(node),
   });

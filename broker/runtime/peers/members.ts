@@ -150,7 +150,8 @@ export class Members {
       (one) => one.outgoing.length === 0 && computeNextStep(one, place) === undefined,
     );
     const extra = packProgress(this.#version, isSettled);
-    const record = { flags: LEADERS_FLAG.leads, shard, position: log.leaderTerm, extra };
+    const count = log.appliedConfiguration.voters.find((id) => !place.includes(id)) ?? 0;
+    const record = { flags: LEADERS_FLAG.leads, shard, position: log.leaderTerm, extra, count };
     this.#heard.record({ ...record, peer: this.#options.replica });
     const isAgreed = this.#isAgreed;
     for (const peer of peers) {
