@@ -338,7 +338,7 @@ class IdleRun implements Run {
   }
 
   async run(_fromMs: number, untilMs: number): Promise<LoadResult> {
-    await new Promise((done) => setTimeout(done, untilMs - now()));
+    await new Promise((done) => setTimeout(done, Math.max(0, untilMs - now())));
     const counted = this.#counters.toResult(this.#clients, 0, untilMs);
     for (const client of this.#clients) client.close();
     return counted;

@@ -1,7 +1,8 @@
 /** The benchmark scenarios, described in README.md in this directory. Each scenario returns its measurements. */
-import { createDevices, createGroup, createUsers, type Account } from './accounts.ts';
+import { createGroup, createUsers, type Account } from './accounts.ts';
 import { runApplicationPairs } from './application-pairs.ts';
 import { runConversationQuery } from './conversation-query.ts';
+import { runIdle } from './idle.ts';
 import { runIdleApplications } from './idle-applications.ts';
 import { measureBackup } from './backups.ts';
 import { runTransports } from './transports.ts';
@@ -22,7 +23,6 @@ import { runHeavyApplication } from './heavy-application.ts';
 import { runMissingScope } from './missing-scope.ts';
 import { runImport } from './imports.ts';
 import type { SendLoad } from './load.ts';
-import { getProcessTree, readResidentBytes } from './machine.ts';
 import { runLargeFile, runMedia, startImageUploads } from './media.ts';
 import { computeMedians } from './medians.ts';
 import { runOnline } from './online.ts';
@@ -237,39 +237,6 @@ async function runGroup(server: ServerUnderLoad, options: BenchOptions): Promise
     seconds: options.seconds,
   });
   return { members: options.members, ...figures };
-}
-
-async function runIdle(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  const devicesEach = 50;
-  const accounts = (
-    await Promise.all(
-      Array.from({ length: Math.ceil(options.connections / devicesEach) }, (_, u) =>
-        createDevices(server.url, `idle${u}`, devicesEach),
-      ),
-    )
-  )
-    .flat()
-    .slice(0, options.connections);
-  const rss = (): number =>
-    server.pid === undefined ? 0 : readResidentBytes(getProcessTree(server.pid));
-  const before = rss();
-  const share = Math.ceil(accounts.length / 2);
-  const loads = [0, 1].map((p) => ({
-    is: 'idle' as const,
-    url: server.url,
-    webSocketUrls: server.webSocketUrls,
-    users: accounts.slice(p * share, (p + 1) * share),
-  }));
-  const figures = await runLoads(server, loads, { warmSeconds: 5, seconds: options.seconds });
-  const held = accounts.length - figures.closed;
-  return {
-    connections: held,
-    kbPerConnection: round((figures.serverRssMb * 1e6 - before) / 1000 / Math.max(held, 1)),
-    serverRssMbBefore: Math.round(before / 1e6),
-    serverRssMb: figures.serverRssMb,
-    serverCores: figures.serverCores,
-    closed: figures.closed,
-  };
 }
 
 async function runHistory(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
