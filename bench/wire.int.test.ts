@@ -37,7 +37,7 @@ describe('the load generator', () => {
         const send = {
           ...fields,
           to: 'c',
-          content: { message: { text: { body: text.toString() } } },
+          body: { message: { text: { body: text.toString() } } },
         };
         const frame = toBinary(ClientFrameSchema, fromJson(ClientFrameSchema, { id, send }));
         const encoded = Buffer.concat([encodeSendHead({ ...fields, id, to: 'c', text }), text]);
