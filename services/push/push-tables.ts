@@ -3,6 +3,7 @@
  * wait for a long time. For a message and device, a row records the decisions, the attempts and when the next one is due.
  */
 import { splitIntoChunks } from '../../core/chunks.ts';
+import { SLOT_COUNT } from '../../core/ids.ts';
 import type { Database, DatabaseSession, Row, Value } from '../../platform/database/database.ts';
 import { migrate } from '../../platform/database/migrate.ts';
 import {
@@ -234,10 +235,13 @@ export class PushTables {
     slots: readonly number[],
   ): Promise<readonly ClaimedDelivery[]> {
     await this.#updateQueue('recover', RECOVER_ROUNDS, [UNANSWERED]);
+    // With an array, the planner would estimate each of up to 4,096 slots on every call.
+    const bitmap = Buffer.alloc(SLOT_COUNT / 8);
+    for (const slot of slots) bitmap[slot >> 3] = bitmap.readUInt8(slot >> 3) | (1 << (slot & 7));
     const rows = await this.#updateQueue(
       'claim',
       `with r as materialized (select ${KEYS} from ${SCHEMA}.deliveries where due_at <= now()
-           and (kind not in ('message', 'read') or ${SLOT} = any($3::integer[]))
+           and (kind not in ('message', 'read') or get_bit($3::bytea, ${SLOT}) <> 0)
          order by due_at limit $1 for update skip locked),
        claimed as (
          update ${SCHEMA}.deliveries d set state = 'sending', due_at = now() + $2 * interval '1 ms'
@@ -245,7 +249,7 @@ export class PushTables {
            and (d.state = 'waiting' or ${SAME}) returning d.*)
        select c.*, n.sealed from claimed c
        left join ${SCHEMA}.notices n on n.notice_id = c.conversation_id`,
-      [limit, claimMs, slots],
+      [limit, claimMs, bitmap],
     );
     return rows.map((row) => ({
       ...readDelivery(row),
