@@ -949,6 +949,10 @@ export const CONFIG_TABLE = {
     ['on', 'off'],
     'Whether to keep the outcome of every push notification in PostgreSQL for 7 days. With `off`, `parley push trace` shows only failures and the newest notifications of unread conversations.',
   ),
+  pushThreads: choice(
+    ['auto', '0', '1', '2', '3', '4', '5', '6', '7', '8'],
+    'Number of [threads that send push notifications](../administer/push.md#threads). With `0`, the main thread sends them. With `auto`, threads start only under load.',
+  ),
   apnsTopic: text(
     '',
     /^[A-Za-z0-9.-]{0,200}$/,

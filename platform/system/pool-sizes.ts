@@ -6,6 +6,7 @@ interface PoolSizes {
   /** The default of PARLEY_MEMORY_BYTES, from which the caches are sized. */
   readonly memoryBudgetBytes: number;
   readonly gatewayThreads: (isBroker: boolean, budgetBytes: number) => number;
+  readonly pushThreads: (budgetBytes: number) => number;
   readonly passwordThreads: (hashKib: number) => number;
   readonly compactionThreads: number;
   readonly codecThreads: number;
@@ -24,6 +25,8 @@ interface PoolSizes {
 /** Left for PostgreSQL and for the node's use beyond its budget. */
 const RESERVED_MB = 512;
 const GATEWAY_THREAD_MB = 256;
+/** Leaves room for a gateway thread, which is sized from the same memory. */
+const PUSH_THREAD_MB = 256 + GATEWAY_THREAD_MB;
 /** A password thread needs this in addition to its hash. */
 const PASSWORD_THREAD_MB = 16;
 
@@ -38,6 +41,13 @@ export function getPoolSizes(machine: MachineResources = readMachineResources())
         [1, 4],
         cores * (isBroker ? 3 / 8 : 1 / 2),
         1 + (memoryMb - budgetBytes / MIB - RESERVED_MB) / GATEWAY_THREAD_MB,
+      ),
+    pushThreads: (budgetBytes) =>
+      fit(
+        [0, 4],
+        cores / 2,
+        1 + cores / 4,
+        (memoryMb - budgetBytes / MIB - RESERVED_MB) / PUSH_THREAD_MB,
       ),
     passwordThreads: (hashKib) =>
       fit([1, 16], cores / 2, memoryMb / 8 / ((hashKib * KIB) / MIB + PASSWORD_THREAD_MB)),

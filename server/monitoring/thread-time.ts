@@ -5,7 +5,7 @@ export const THREAD_TIME = 'parley_thread_cpu_seconds_total';
 
 /** Returns the CPU time of the calling thread. */
 export function sampleThreadTime(
-  thread: 'main' | `gateway${string}` | 'store' | 'nodes',
+  thread: 'main' | `gateway${string}` | `push${string}` | 'store' | 'nodes',
 ): MetricSample[] {
   const { user, system } = process.threadCpuUsage();
   const help = 'CPU time per thread; a thread can use at most one core';

@@ -11,6 +11,10 @@ const LOWEST_GAUGES: ReadonlySet<string> = new Set([
   'parley_rates_shared',
   'parley_certificate_end_timestamp_seconds',
 ]);
+const HIGHEST_GAUGES: ReadonlySet<string> = new Set([
+  'parley_push_places_away',
+  'parley_push_store_conflict',
+]);
 
 export function combineGateways(threads: readonly NodeGateway[]): NodeGateway {
   /** Waits for every thread even if one fails, and then rejects, so that the caller can retry or stop. */
@@ -84,7 +88,7 @@ function mergeHops(traces: readonly Result<'findHops'>[]): Result<'findHops'> {
   };
 }
 
-function mergeSamples(samples: readonly MetricSample[]): readonly MetricSample[] {
+export function mergeSamples(samples: readonly MetricSample[]): readonly MetricSample[] {
   const merged = new Map<string, MetricSample>();
   for (const sample of samples) {
     const key = `${sample.name}${JSON.stringify(sample.labels)}`;
@@ -96,6 +100,7 @@ function mergeSamples(samples: readonly MetricSample[]): readonly MetricSample[]
 
 function mergeValue({ name, kind, value }: MetricSample, other: number): number {
   if (LOWEST_GAUGES.has(name)) return Math.min(value, other);
-  const isLevel = kind === 'gauge' && /_(ms|seconds|ratio)$/.test(name);
+  const isLevel =
+    kind === 'gauge' && (HIGHEST_GAUGES.has(name) || /_(ms|seconds|ratio)$/.test(name));
   return isLevel ? Math.max(value, other) : value + other;
 }

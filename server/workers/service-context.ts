@@ -18,6 +18,7 @@ import type { SERVICES } from '../../services/service-list.ts';
 import { findRunningDatabase } from '../accounts/accounts.ts';
 import { createImportFork } from './import-jobs.ts';
 import { createGroupDeletion } from './moderation.ts';
+import { createPushThreadFactory } from '../threads/push-threads.ts';
 import type { WorkersOptions } from './workers-options.ts';
 
 export type ServiceContext = ReturnType<typeof createServiceContext>;
@@ -53,6 +54,7 @@ export function createServiceContext(options: WorkersOptions, host: ServiceHost<
     surroundings: createSendContext(config, cluster),
     channelNames: createChannelNames(host),
     deletion: createGroupDeletion(options),
+    createPushThreads: createPushThreadFactory(options),
     forkImport: createImportFork(options),
     getSendCounts: async () => (await options.gateway?.getSendCounts()) ?? [],
     getFileStore: () => {

@@ -1,4 +1,5 @@
 /** Push notification types, and the interfaces that the push worker depends on. */
+import type { Metered } from '../../core/observe.ts';
 import type { Caller, PushPreview, PushProvider } from '../accounts/identity/contract.ts';
 import type { JobKind } from '../../platform/jobs/job.ts';
 
@@ -120,6 +121,14 @@ export interface PushCalls {
     serviceToken: string,
     request: NoticeRequest,
   ): Promise<{ readonly notificationId: string; readonly devices: number }>;
+}
+
+/** A node's workers, on the main thread or on their own threads. */
+export interface PushThreads extends Metered {
+  start(): void;
+  stop(): Promise<void>;
+  /** Makes the workers poll the queue for a short time. */
+  expectDue(): void;
 }
 
 export const PUSH_JOB: JobKind = {

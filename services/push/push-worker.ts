@@ -112,10 +112,17 @@ export class PushWorker implements Consumer, Metered {
     this.#follower.wakeIfIdle();
   }
 
-  /** Aborts in-flight deliveries, which another worker then repeats. */
-  async stop(): Promise<void> {
+  /** Releases the shards. In-flight deliveries continue, and their outcomes are recorded. */
+  async handOver(): Promise<void> {
     this.#dueTimer?.cancel();
     await Promise.all([this.#follower.stop(), this.#pruning.stop()]);
+    this.#waits.retain(() => false);
+    this.#notices.clear();
+  }
+
+  /** Aborts in-flight deliveries, which another worker then repeats. */
+  async stop(): Promise<void> {
+    await this.handOver();
     await this.#outbox.stop();
   }
 

@@ -30,6 +30,8 @@ const PLACES_MAX = 1_000;
 const SPREAD_MS = 5_000;
 
 export class Sender implements Metered {
+  /** The number of notifications passed to `send`. */
+  count = 0;
   readonly #options: SenderOptions;
   readonly #destinations = new Map<string, Destination>();
   readonly #responseCounts = new Map<string, number>();
@@ -44,6 +46,7 @@ export class Sender implements Metered {
 
   /** Never rejects. A result of `later` can also mean that the provider was never contacted. */
   send(target: PushTarget, message: PushMessage): Promise<PushResult> {
+    this.count++;
     const provider = this.#options.providers[target.provider];
     if (provider === undefined)
       return Promise.resolve({
