@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { call, createUsers, type Account } from './accounts.ts';
+import { fetchMetrics } from './fleet.ts';
 import { Histogram } from './histogram.ts';
 import type { BenchOptions, Report } from './options.ts';
 import { createTextGenerator } from './search-text.ts';
@@ -22,9 +23,14 @@ interface OfflineDevice {
 
 interface Sample {
   readonly rows: ReadonlyMap<string, number> | undefined;
+  readonly cpuSeconds: readonly number[];
   readonly notified: number;
 }
 
+const CPU_METRICS = {
+  mainUsPerNotification: 'parley_thread_cpu_seconds_total{thread="main"}',
+  processUsPerNotification: 'parley_process_process_cpu_seconds_total',
+};
 const SENDERS = 16;
 /** Notifications that arrive later than this count as lost. */
 const LATE_MS = 10_000;
@@ -52,6 +58,7 @@ export async function runPush(server: ServerUnderLoad, options: BenchOptions): P
   const untilMs = fromMs() + seconds * 1000;
   const takeSample = async (): Promise<Sample> => ({
     rows: await countWrittenRows(server.dataDir),
+    cpuSeconds: await fetchMetrics(server.url, Object.values(CPU_METRICS)),
     notified,
   });
   let first: Sample | undefined;
@@ -82,6 +89,7 @@ export async function runPush(server: ServerUnderLoad, options: BenchOptions): P
     messagesPerSecond: Math.round(sent / (warm + seconds)),
     notificationsPerSecond: Math.round((last.notified - (first ?? last).notified) / seconds),
     ...describeRows(first ?? last, last),
+    ...describeCpu(first ?? last, last),
     commitToPushMsP50: p50,
     commitToPushMsP99: p99,
     commitToPushMsP999: p999,
@@ -89,6 +97,16 @@ export async function runPush(server: ServerUnderLoad, options: BenchOptions): P
     skipped,
     refused,
   };
+}
+
+function describeCpu(first: Sample, last: Sample): Report {
+  const notified = last.notified - first.notified;
+  return Object.fromEntries(
+    Object.keys(CPU_METRICS).map((name, i) => {
+      const seconds = (last.cpuSeconds[i] ?? 0) - (first.cpuSeconds[i] ?? 0);
+      return [name, notified === 0 ? null : Math.round((seconds * 1e6) / notified)];
+    }),
+  );
 }
 
 /** PostgreSQL publishes a busy connection's statistics about once a second, which delays both samples alike. */
