@@ -72,7 +72,12 @@ export async function calibrate(
     runSteps(trial, SEARCHED, [WARMING, RESTING]),
   );
   print('Measuring push notifications.');
-  const push = await withTrial(context, { ...toOptions(1, false), directsEach: 2 }, measurePush);
+  const settings = { PARLEY_PUSH_THREADS: '1' };
+  const push = await withTrial(
+    context,
+    { ...toOptions(1, false), directsEach: 2, settings },
+    measurePush,
+  );
   return { machine, linkUs, sessionUs, push, runs, withSearch };
 }
 

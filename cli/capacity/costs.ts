@@ -7,6 +7,8 @@ import { HEARTBEAT_MS, PARTS, UNITS, mapParts, sumBy, type Part, type Units } fr
 /** The cost of one message for one push device. */
 export interface PushCost {
   readonly us: Readonly<Record<Part, number>>;
+  /** The push thread's time, which `us` excludes. Files from 0.4.0 count it in `us.main`. */
+  readonly workerUs?: number;
   /** PostgreSQL rows inserted or updated. */
   readonly rows: number;
 }
@@ -99,6 +101,9 @@ export function parseCosts(text: string, file: string): Costs {
     refuse('the cost per message is zero');
   const pushAt = (name: string): PushCost => ({
     us: mapParts((part) => amount('push', name, 'us', part)),
+    ...(at('push', name, 'workerUs') !== undefined && {
+      workerUs: amount('push', name, 'workerUs'),
+    }),
     rows: amount('push', name, 'rows'),
   });
   // Files from version 0.3.0 and older have no Link or push costs.

@@ -7,6 +7,10 @@ import { toEnvName } from '../../platform/config/config.ts';
 import { CONFIG_TABLE } from '../../platform/config/config-table.ts';
 import { countGatewayThreads } from '../../platform/config/gateway-thread-count.ts';
 import {
+  countPushThreads,
+  PUSH_THREADS_FROM_RATE,
+} from '../../platform/config/push-thread-count.ts';
+import {
   SCALE_SETTINGS,
   listScaleSteps,
   type ScaleStep,
@@ -84,11 +88,14 @@ export interface PlanRequest extends PushUsage {
 
 /** A request for one cluster size. `machine` is one node's share. */
 interface NodeRequest extends PlanRequest {
+  /** The number of threads under load. */
+  readonly pushThreads: number;
   readonly steps: readonly ScaleStep[];
 }
 
 export type Limit =
   | (typeof THREADS)[number]
+  | 'push'
   | 'cores'
   | 'connections'
   | 'memory'
@@ -199,11 +206,13 @@ function toNodeRequest(request: PlanRequest, nodes: number): NodeRequest {
   };
   const settings = {
     gatewayThreads: request.gatewayThreads,
+    pushThreads: CONFIG_TABLE.pushThreads.default,
     memoryBytes: CONFIG_TABLE.memoryBytes.default,
     roles: ['broker', 'gateway'] as const,
     clusterNodes: nodes === 1 ? [] : ['other nodes'],
   };
   const gatewayThreads = countGatewayThreads(settings, { ...machine, platform: 'linux' });
+  const pushThreads = countPushThreads(settings, { ...machine, platform: 'linux' });
   const hasPush = request.pushDevices > 0;
   // Without push lookups, standbys cost the primary more than they save.
   const isUseful = {
@@ -215,7 +224,7 @@ function toNodeRequest(request: PlanRequest, nodes: number): NodeRequest {
     standbys: hasPush,
   };
   const steps = listScaleSteps(nodes).filter((step) => isUseful[step]);
-  return { ...request, machine, nodesPerMachine, gatewayThreads, steps };
+  return { ...request, machine, nodesPerMachine, gatewayThreads, pushThreads, steps };
 }
 
 function listSettings(request: PlanRequest, shards: number, steps: readonly ScaleStep[]): string[] {
@@ -340,6 +349,7 @@ function computeLoad(question: NodeRequest, traffic: Traffic, users: number): Lo
     SIZES.nodeBytes +
     computeLinkBytes(traffic) +
     (traffic.gatewayThreads - 1) * SIZES.gatewayThreadBytes +
+    cores.pushThreads * SIZES.pushThreadBytes +
     (connectionsEach * SIZES.connectionBytes + routeBytes) / UTILIZATION_MAX;
   const heldShare = Math.max(...traffic.groups.map(({ held }) => held));
   const diskBytes = LOG_BYTES + (users * storedBytesPerUser(habits) * heldShare) / UTILIZATION_MAX;
@@ -349,6 +359,7 @@ function computeLoad(question: NodeRequest, traffic: Traffic, users: number): Lo
     store: (cores.most.store + cores.most.nodes) / UTILIZATION_MAX,
     nodes: cores.most.nodes / UTILIZATION_MAX,
     main: cores.most.main / UTILIZATION_MAX,
+    push: cores.pushThread / UTILIZATION_MAX,
     cores: cores.busiest / machine.cores / UTILIZATION_MAX,
     // In a cluster, the remaining nodes take over the connections of a failed machine.
     connections:
@@ -394,6 +405,9 @@ function toRates(
 interface CoreUsage {
   /** The CPU usage of each component on its most heavily loaded node. For the gateway, that of one thread. */
   readonly most: Readonly<Record<Part, number>>;
+  /** The number of running push threads, and the CPU usage of the busiest. */
+  readonly pushThreads: number;
+  readonly pushThread: number;
   /** Totals for a whole node. */
   readonly busiest: number;
   readonly mean: number;
@@ -413,6 +427,12 @@ function computeCoreUsage(
   const { shape, groups } = traffic;
   const [hasNats, hasStandbys] = [steps.includes('nats'), steps.includes('standbys')];
   const push = computePushLoad(question, demand, shape.nodes);
+  // Only a single node starts push threads by default.
+  const pushThreads =
+    (demand.notificationsPerSecond ?? 0) < PUSH_THREADS_FROM_RATE ? 0 : question.pushThreads;
+  const [onMain, onThreads] = pushThreads === 0 ? [push.workerCores, 0] : [0, push.workerCores];
+  const pushThread =
+    (onThreads * Math.ceil(shape.shards / Math.max(1, pushThreads))) / shape.shards;
   const reads: Partial<Record<Part | 'standby', number>> = hasStandbys
     ? computeStandbyCores(demand, shape.nodes)
     : { database: push.lookupCores / shape.nodes };
@@ -430,7 +450,7 @@ function computeCoreUsage(
         search[part] +
         share * sessions[part] +
         // Push workers divide whole shards among themselves, as leaders do.
-        (part === 'main' ? led : share) * push.cores[part] +
+        (part === 'main' ? led * (push.cores.main + onMain) : share * push.cores[part]) +
         (links[part] ?? 0) +
         (reads[part] ?? 0)
       );
@@ -438,7 +458,7 @@ function computeCoreUsage(
     return {
       cores,
       count,
-      whole: sumBy(own, (part) => cores[part]),
+      whole: sumBy(own, (part) => cores[part]) + onThreads,
       slabs: work.gatewaySlabs.store,
     };
   });
@@ -447,6 +467,8 @@ function computeCoreUsage(
   const busiest = Math.max(...nodes.map(({ whole }) => whole));
   return {
     most,
+    pushThreads,
+    pushThread,
     busiest,
     mean: sumBy(nodes, ({ count, whole }) => count * whole) / shape.nodes,
     database: sumBy(nodes, ({ count, cores }) => count * cores.database),
@@ -455,7 +477,11 @@ function computeCoreUsage(
       redis: push.redisCores,
       nats: hasNats ? (sumBy(nodes, ({ count, slabs }) => count * slabs) * NATS_SLAB_US) / 1e6 : 0,
     },
-    busyShare: Math.max(busiest / machine.cores, ...THREADS.map((thread) => most[thread])),
+    busyShare: Math.max(
+      busiest / machine.cores,
+      pushThread,
+      ...THREADS.map((thread) => most[thread]),
+    ),
   };
 }
 

@@ -88,6 +88,7 @@ function toCost(without: Interval, withPush: Interval, count: number): PushCost 
   };
   return {
     us: mapParts((part) => each(({ cpu }) => cpu[part] * 1e6)),
+    workerUs: each(({ pushCpu }) => pushCpu * 1e6),
     rows: each(({ rows }) => rows),
   };
 }

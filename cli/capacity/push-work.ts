@@ -23,6 +23,8 @@ export interface PushUsage {
 interface PushLoad {
   /** `database` excludes `lookupCores`. */
   readonly cores: Readonly<Record<Part, number>>;
+  /** The workers' time, on push threads or else on the main thread. `cores` excludes it. */
+  readonly workerCores: number;
   /** The PostgreSQL reads that a standby can serve. */
   readonly lookupCores: number;
   readonly redisCores: number;
@@ -42,8 +44,9 @@ export function computePushLoad(
   const us = mapParts((part) => notificationsPerSecond * sent.us[part] + skips * skipped.us[part]);
   // A trial measures PostgreSQL as a whole. All but the write of a notification is assumed to be its device lookup.
   const lookupUs = notificationsPerSecond * Math.max(0, sent.us.database - ROW_US);
+  let workerUs = notificationsPerSecond * (sent.workerUs ?? 0) + skips * (skipped.workerUs ?? 0);
   // A trial's notified users never read. A worker's time to remove a count was measured only with Redis.
-  us.main += notified * WORKER_US.remove;
+  workerUs += notified * WORKER_US.remove;
   us.database += notified * ROW_US - lookupUs;
   let rows =
     notified * ROWS.perNotified +
@@ -53,12 +56,13 @@ export function computePushLoad(
   if (request.steps.includes('redis')) {
     const lookups = recipients + messagesPerSecond;
     // The PostgreSQL client's time that this replaces is unknown, so it is not subtracted.
-    us.main += lookups * WORKER_US.lookup + notified * WORKER_US.save;
+    workerUs += lookups * WORKER_US.lookup + notified * WORKER_US.save;
     redisUs = lookups * REDIS_US.lookup + notified * (REDIS_US.save + REDIS_US.remove);
     us.database = rows = 0;
   }
   return {
     cores: mapParts((part) => us[part] / 1e6),
+    workerCores: workerUs / 1e6,
     lookupCores: lookupUs / 1e6,
     redisCores: redisUs / 1e6,
     rows,

@@ -42,6 +42,8 @@ export interface TrialNodesOptions {
 export interface ResourceUsage {
   /** CPU time in seconds. Gateway threads have similar loads, so `gateway` is the first one and `rest` includes the others. */
   readonly cpu: Readonly<Record<Part, number>>;
+  /** The CPU time of the first push thread, which `cpu` excludes. */
+  readonly pushCpu: number;
   readonly syncs: number;
 }
 
@@ -148,7 +150,11 @@ export class TrialNodes {
     const nodes = await Promise.all(this.addresses.map(({ url }) => this.#readNodeUsage(url)));
     const database = sumBy(findPostgresProcesses(join(this.#root, 'postgres')), readCpuSeconds);
     const cpu = { ...mapParts((part) => sumBy(nodes, (node) => node.cpu[part])), database };
-    return { cpu, syncs: sumBy(nodes, (node) => node.syncs) };
+    return {
+      cpu,
+      pushCpu: sumBy(nodes, (node) => node.pushCpu),
+      syncs: sumBy(nodes, (node) => node.syncs),
+    };
   }
 
   /** Returns the number of rows that PostgreSQL has inserted or updated. Its statistics lag by about a second. */
@@ -207,10 +213,12 @@ export class TrialNodes {
         thread === 'nodes' && this.shape.nodes === 1
           ? 0
           : getMetric(`${THREAD_TIME}{thread="${thread}"}`);
-      const rest = getMetric('parley_process_process_cpu_seconds_total') - sumBy(THREADS, ofThread);
+      const pushCpu = ofThread('push-1') || 0;
+      const rest =
+        getMetric('parley_process_process_cpu_seconds_total') - sumBy(THREADS, ofThread) - pushCpu;
       const syncs = getMetric('parley_store_frames_total');
       if (!Number.isNaN(rest + syncs))
-        return { cpu: { ...mapParts(ofThread), rest, database: 0 }, syncs };
+        return { cpu: { ...mapParts(ofThread), rest, database: 0 }, pushCpu, syncs };
     }
     throw new ParleyError('BACKEND_UNAVAILABLE', 'the temporary server is too busy to be measured');
   }

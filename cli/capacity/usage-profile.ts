@@ -44,6 +44,7 @@ export const SIZES = {
   nodeBytes: 1.5e9,
   /** Each gateway thread after the first. */
   gatewayThreadBytes: 60e6,
+  pushThreadBytes: 100e6,
   connectionBytes: 6000,
   /** The size of one online user's route in each store that holds it. */
   routeBytes: 600,

@@ -45,6 +45,7 @@ const LIMITS: Readonly<Record<Limit, string>> = {
   store: 'the store thread',
   nodes: 'the nodes thread',
   main: 'the main thread',
+  push: 'the push threads',
   cores: 'the CPU',
   connections: 'connections',
   memory: 'memory',
