@@ -6,6 +6,7 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import { compareInSlices, compareWholeRuns, type AgainstOptions } from './against.ts';
 import { runCapacity } from './capacity.ts';
 import { withLaunch } from './checkout.ts';
+import { runClone } from './clone.ts';
 import { runDecodeBudget } from './decode-budget.ts';
 import { fetchSearchLag, getServerRss, getWebSocketLibrary, runLoads } from './fleet.ts';
 import { runFullDisk } from './full-disk.ts';
@@ -159,6 +160,7 @@ async function runScenario(
 
 async function runOnce(name: string, options: RunOptions): Promise<Report> {
   if (name === 'decode-budget') return runDecodeBudget(options);
+  if (name === 'clone') return runClone();
   if (name === 'full-disk') return runFullDisk(options);
   // These scenarios start several servers in sequence.
   if (name === 'versus') return runVersus(options);
@@ -179,9 +181,11 @@ async function runOnce(name: string, options: RunOptions): Promise<Report> {
   const mediaDir = mkdtempSync(join(tmpdir(), 'parley-bench-media-'));
   const { logUrl } = options;
   const engine = logUrl === undefined ? {} : { PARLEY_LOG_URL: logUrl, PARLEY_MEDIA_DIR: mediaDir };
+  // A real first start has no compile cache.
+  const cache = name === 'start' ? { NODE_COMPILE_CACHE: join(mediaDir, 'compiled') } : {};
   let server: ServerUnderLoad | undefined;
   try {
-    server = await prepareServer(name, options, engine);
+    server = await prepareServer(name, options, { ...engine, ...cache });
     return await runScenario(addProfiling(name, scenario, options), server, options);
   } finally {
     await server?.stop();
@@ -291,6 +295,7 @@ const program: Command = new Command('bench')
     '<scenario>',
     [
       ...Object.keys(SCENARIOS),
+      'clone',
       'decode-budget',
       'versus',
       'backup-scale',
@@ -496,7 +501,9 @@ const program: Command = new Command('bench')
     const isGiven = (option: string): boolean => command.getOptionValueSource(option) === 'cli';
     checkComparison(name, options);
     if (
-      ['backup-scale', 'migrate', 'import-job', 'import-growth', 'node-share'].includes(name) &&
+      ['backup-scale', 'migrate', 'import-job', 'import-growth', 'node-share', 'clone'].includes(
+        name,
+      ) &&
       ['url', 'logUrl', 'nodes', 'tls'].some(isGiven)
     )
       program.error(`${name} starts its own server: remove --url, --log-url, --nodes and --tls`);
