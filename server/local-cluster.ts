@@ -236,6 +236,7 @@ class LocalCluster implements Service {
     if (!config.postgresUrl.isEmpty()) return config.postgresUrl.reveal();
     this.#postgres = new EmbeddedPostgres({
       dataDir: config.dataDir,
+      onCreate: () => log.info('creating the accounts database'),
       onError: (problem) => log.warn(problem.message),
     });
     return formatPostgresUrl(await this.#postgres.start());

@@ -26,7 +26,9 @@ import { NPM, npmEnvironment, warnIfRegistryUnreachable } from './npm.mjs';
 
 export const ROOT = fileURLToPath(new URL('..', import.meta.url));
 export const COMPILE_CACHE = join(ROOT, '.parley', 'compiled');
-const SKIPPED = new Set(['node_modules', 'dist', 'dist-test', 'data']);
+/** Exists from the start of a background build until a build succeeds. */
+export const WEB_STATUS = join(ROOT, 'clients/web/dist.status');
+const SKIPPED = new Set(['node_modules', 'dist', 'dist.status', 'dist-test', 'data']);
 const MANIFESTS = [
   'package.json',
   'package-lock.json',
@@ -44,12 +46,14 @@ const LOCK_AGE_MS_MAX = 300_000;
 /**
  * Installs and builds what the server needs. `dev` also installs the tools for tests, checks and generators. `build:
  * false` skips the SDK and the web client, for tools that need to work even when those fail to compile.
- * `serverLibrary` builds `@parley/server`, which the server itself does not need.
+ * `serverLibrary` builds `@parley/server`, which the server itself does not need. `server` bundles the server now
+ * instead of at its next start.
  */
 export function setup({
   dev = false,
   build = true,
   serverLibrary = dev && build,
+  server = false,
   quiet = false,
 } = {}) {
   const log = (text) => quiet || process.stderr.write(`${text}\n`);
@@ -62,7 +66,11 @@ export function setup({
     );
   }
   installPackages(dev, log);
-  if (build) buildClients(log);
+  if (server) node('tools/bundle/launch.mjs', []);
+  if (build && !areClientsBuilt()) {
+    const onWait = () => log('Waiting for another process to build the web client ...');
+    withLock(join(ROOT, '.parley/clients.lock'), () => buildClients(log), onWait);
+  }
   if (serverLibrary) buildServerLibrary(log);
   setUpCompileCache();
 }
@@ -82,19 +90,30 @@ function installPackages(dev, log) {
 
 /** The build tools are `dependencies` of clients/web, a private workspace that is never published. */
 function buildClients(log) {
-  step('sdk', hashTree(['clients/sdk']), 'clients/sdk/dist', () => {
+  const { sdk, react, web } = getClientSteps();
+  step(...sdk, () => {
     log('Compiling the SDK ...');
     // Clean the output directory first, so that stale files from an earlier source layout do not end up in the package.
     rmSync(join(ROOT, 'clients/sdk/dist'), { recursive: true, force: true });
     node('node_modules/typescript/bin/tsc', ['-b', 'clients/sdk']);
   });
+  step(...react, () => runVite('clients/react', 'Building the React components ...', log));
+  step(...web, () => runVite('clients/web', 'Building the web client ...', log));
+  rmSync(WEB_STATUS, { force: true });
+}
+
+/** Returns the name, the hash of the inputs and the product of each step. */
+function getClientSteps() {
   const sources = ['clients/sdk', 'clients/react'];
-  step('react', hashTree(sources), 'clients/react/dist/esm/index.js', () =>
-    runVite('clients/react', 'Building the React components ...', log),
-  );
-  step('web', hashTree([...sources, 'clients/web']), 'clients/web/dist/index.html', () =>
-    runVite('clients/web', 'Building the web client ...', log),
-  );
+  return {
+    sdk: ['sdk', hashTree(['clients/sdk']), 'clients/sdk/dist'],
+    react: ['react', hashTree(sources), 'clients/react/dist/esm/index.js'],
+    web: ['web', hashTree([...sources, 'clients/web']), 'clients/web/dist/index.html'],
+  };
+}
+
+export function areClientsBuilt() {
+  return !existsSync(WEB_STATUS) && Object.values(getClientSteps()).every((one) => isDone(...one));
 }
 
 function runVite(folder, message, log) {
@@ -128,17 +147,26 @@ export function setUpCompileCache() {
 /** Runs `work`, unless the stamp from the last successful run matches `hash` and the output still exists. */
 function step(name, hash, product, work) {
   const stamp = join(ROOT, '.parley', `${name}.stamp`);
-  if (existsSync(stamp) && existsSync(join(ROOT, product)) && readFileSync(stamp, 'utf8') === hash)
-    return;
+  if (isDone(name, hash, product)) return;
   // Remove the stamp first, so that an interrupted step runs again even if its output already exists.
   rmSync(stamp, { force: true });
   work();
   writeFileSync(stamp, hash);
 }
 
+function isDone(name, hash, product) {
+  const stamp = join(ROOT, '.parley', `${name}.stamp`);
+  return (
+    existsSync(stamp) && existsSync(join(ROOT, product)) && readFileSync(stamp, 'utf8') === hash
+  );
+}
+
 /** Runs `work` while no other process holds the lock, which is a symbolic link to the ID of its holder. */
-export function withLock(path, work) {
-  while (!tryLock(path)) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LOCK_POLL_MS);
+export function withLock(path, work, onWait) {
+  for (let polls = 0; !tryLock(path); polls++) {
+    if (polls === 1) onWait?.();
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LOCK_POLL_MS);
+  }
   const unlock = () => releaseLock(path, (holder) => holder === process.pid);
   process.once('exit', unlock);
   try {
@@ -234,5 +262,6 @@ if (process.argv[1] === fileURLToPath(import.meta.url))
   setup({
     dev: process.argv.includes('--dev'),
     build: !process.argv.includes('--no-build'),
+    server: !['--no-build', '--no-server', '--dev'].some((flag) => process.argv.includes(flag)),
     serverLibrary: process.argv.includes('--server-library') || undefined,
   });

@@ -5,5 +5,6 @@
  */
 import { setup } from './setup.mjs';
 
-setup();
-await import('../server/main.ts');
+setup({ build: false });
+const { runServerProgram } = await import('./bundle/launch.mjs');
+await runServerProgram('server/start');

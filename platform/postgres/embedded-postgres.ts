@@ -75,6 +75,8 @@ export interface EmbeddedPostgresOptions {
   readonly orphanLingerMs?: number;
   /** How long to wait at startup if a PostgreSQL instance in another container is still using the same data directory. */
   readonly othersWaitMs?: number;
+  /** Called before a new cluster is created, which takes several seconds. */
+  readonly onCreate?: () => void;
   /** Called when PostgreSQL has died and is being restarted, and on each failed restart. */
   readonly onError?: (error: ParleyError) => void;
 }
@@ -146,6 +148,7 @@ export class EmbeddedPostgres {
     const isNew = !existsSync(join(clusterDir, 'PG_VERSION'));
     const password = isNew ? createPassword(dataDir) : readPassword(dataDir);
     const { initdb } = this.#getBinaries();
+    if (isNew) this.#options.onCreate?.();
     await createCluster({ initdb, clusterDir, password: password.reveal(), runAs: this.#runAs });
     const connection = await this.#run(password);
     await ensureDatabase(connection);

@@ -426,6 +426,7 @@ function withAdvice(error: ParleyError): ParleyError {
 function createEmbedded(config: Config, log: Logger): EmbeddedPostgres {
   return new EmbeddedPostgres({
     dataDir: config.dataDir,
+    onCreate: () => log.info('creating the accounts database'),
     onError: (problem) => log.error(problem.message, { part: 'postgres' }),
   });
 }

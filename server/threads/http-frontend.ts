@@ -36,6 +36,7 @@ import { FailedUpgradeHandler } from '../../gateways/rest/failed-upgrades.ts';
 import { computeLoad, type GatewayAddress } from '../../gateways/rest/gateway-list.ts';
 import { RestService } from '../../gateways/rest/rest.ts';
 import { ServerRestService } from '../../gateways/rest/server-api.ts';
+import { BuildPage } from '../../gateways/rest/build-page.ts';
 import { StaticFiles } from '../../gateways/rest/static-files.ts';
 import { ForwardedHandler } from '../../gateways/live/sessions/forwarded-handler.ts';
 import { Sessions } from '../../gateways/live/sessions/sessions.ts';
@@ -316,12 +317,13 @@ export class HttpFrontend {
 
   #createStaticFiles(connectSources: () => readonly string[]): HttpPages | undefined {
     const dir = this.#options.settings.webDir;
-    if (!existsSync(join(dir, 'index.html'))) return undefined;
-    return new StaticFiles({
+    const files = new StaticFiles({
       dir,
       connectSources,
       fileSources: this.#options.settings.fileOrigins,
     });
+    if (existsSync(`${dir}.status`)) return new BuildPage(`${dir}.status`, files);
+    return existsSync(join(dir, 'index.html')) ? files : undefined;
   }
 
   #createHttpRouter(

@@ -16,7 +16,9 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, join } from 'node:path';
+import { isatty } from 'node:tty';
 import { pathToFileURL } from 'node:url';
+import { buildClientsInBackground } from '../background-build.mjs';
 import { COMPILE_CACHE, fail, isRunning, ROOT, setUpCompileCache, withLock } from '../setup.mjs';
 import { hashSources } from './sources.mjs';
 
@@ -26,18 +28,25 @@ const KEPT_BUILDS = 4;
 const ATTEMPTS_MAX = 5;
 const CACHE_AGE_MS_MAX = 7 * 86_400_000;
 
-export async function runProgram(entry) {
+/** Also builds the clients, and always shows its progress. */
+export function runServerProgram(entry) {
+  buildClientsInBackground();
+  return runProgram(entry, true);
+}
+
+/** By default, only a terminal shows progress, because scripts parse the output. */
+export async function runProgram(entry, showsProgress = isatty(2)) {
   setUpCompileCache();
-  // Coverage is merged with that of in-process tests, so both must run the same files.
-  const { RUN_FROM_SOURCE, NODE_V8_COVERAGE } = process.env;
-  const folder = RUN_FROM_SOURCE || NODE_V8_COVERAGE ? undefined : ensureBundles();
+  const folder = ensureBundles(showsProgress);
   if (folder !== undefined) registerProcess(folder);
   const file = folder ? join(folder, `${basename(entry)}.js`) : join(ROOT, `${entry}.ts`);
   await import(pathToFileURL(file).href);
 }
 
-/** Returns the folder of the current build, or undefined if there is none and the clone is read-only. */
-export function ensureBundles() {
+/** Returns the folder of the current build, or undefined if the sources must run instead. */
+function ensureBundles(showsProgress) {
+  // Coverage is merged with that of in-process tests, so both must run the same files.
+  if (process.env.RUN_FROM_SOURCE === '1' || process.env.NODE_V8_COVERAGE) return undefined;
   for (let attempts = 0; ; attempts++) {
     const hash = hashSources(ROOT);
     const folder = join(BUILDS, hash);
@@ -45,6 +54,7 @@ export function ensureBundles() {
     if (attempts === ATTEMPTS_MAX)
       fail('The source files changed during every build. Start again when they stop changing.');
     if (!canBuild()) return undefined;
+    if (showsProgress) process.stderr.write('Bundling the server ...\n');
     withLock(join(ROOT, '.parley/bundles.lock'), () => existsSync(folder) || build(hash));
   }
 }
@@ -63,7 +73,6 @@ function canBuild() {
 }
 
 function build(hash) {
-  process.stderr.write('Bundling the server ...\n');
   const draft = join(BUILDS, `draft-${process.pid}`);
   rmSync(draft, { recursive: true, force: true });
   mkdirSync(join(draft, 'processes'), { recursive: true });
@@ -114,3 +123,5 @@ function removeUnusedBuilds() {
     if (Date.now() - getTime(join(COMPILE_CACHE, name)) > CACHE_AGE_MS_MAX)
       rmSync(join(COMPILE_CACHE, name), { force: true });
 }
+
+if (process.argv[1] === import.meta.filename) ensureBundles(true);

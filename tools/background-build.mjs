@@ -1,0 +1,40 @@
+/** Builds the SDK and the web client while the server starts. gateways/rest/build-page.ts answers browsers meanwhile. */
+import { spawn } from 'node:child_process';
+import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { areClientsBuilt, ROOT, WEB_STATUS } from './setup.mjs';
+
+const LOG = join(ROOT, '.parley/web-build.log');
+
+/** If the server exits first, the build finishes, so that the next start can use it. */
+export function buildClientsInBackground() {
+  if (areClientsBuilt()) return;
+  process.stderr.write('Building the web client in the background ...\n');
+  // The server must find the status even if the builder starts late.
+  writeFileSync(WEB_STATUS, 'building');
+  const log = openSync(LOG, 'w');
+  const builder = spawn(process.execPath, [join(ROOT, 'tools/setup.mjs'), '--no-server'], {
+    stdio: ['ignore', log, log],
+  });
+  closeSync(log);
+  builder.unref();
+  builder.once('error', (error) => reportFailure(error.message));
+  builder.once('exit', (code, signal) => {
+    if (code === 0) process.stderr.write('The web client is built.\n');
+    // Ctrl-C also reaches the builder.
+    else if (signal !== 'SIGINT') reportFailure(signal ?? `exit code ${code}`);
+  });
+}
+
+function reportFailure(cause) {
+  try {
+    process.stderr.write(readFileSync(LOG));
+    writeFileSync(WEB_STATUS, 'failed');
+  } catch (error) {
+    // An uncaught error, for example on a full disk, would stop the server.
+    process.stderr.write(`${error.message}\n`);
+  }
+  process.stderr.write(
+    `The web client could not be built (${cause}). The APIs keep working. Fix the cause and run npm run build; the server needs no restart.\n`,
+  );
+}
