@@ -170,7 +170,7 @@ export function withLock(path, work, onWait) {
   const unlock = () => releaseLock(path, (holder) => holder === process.pid);
   process.once('exit', unlock);
   try {
-    work();
+    return work();
   } finally {
     process.off('exit', unlock);
     unlock();

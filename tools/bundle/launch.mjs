@@ -25,19 +25,27 @@ import { hashSources } from './sources.mjs';
 const BUILDS = join(ROOT, '.parley/bundles');
 /** The newest builds also stay for processes that cannot register, or whose IDs belong to another container. */
 const KEPT_BUILDS = 4;
+/** With less free memory, only one bundler runs at a time. */
+const PARALLEL_BUILD_BYTES = 2 * 2 ** 30;
 const ATTEMPTS_MAX = 5;
 const CACHE_AGE_MS_MAX = 7 * 86_400_000;
 
 /** Also builds the clients, and always shows its progress. */
 export function runServerProgram(entry) {
-  buildClientsInBackground();
-  return runProgram(entry, true);
+  const isParallel = process.availableMemory() >= PARALLEL_BUILD_BYTES;
+  if (isParallel) buildClientsInBackground();
+  const folder = ensureBundles(true);
+  if (!isParallel) buildClientsInBackground();
+  return loadProgram(entry, folder);
 }
 
-/** By default, only a terminal shows progress, because scripts parse the output. */
-export async function runProgram(entry, showsProgress = isatty(2)) {
+/** Only a terminal shows progress, because scripts parse the output. */
+export function runProgram(entry) {
+  return loadProgram(entry, ensureBundles(isatty(2)));
+}
+
+async function loadProgram(entry, folder) {
   setUpCompileCache();
-  const folder = ensureBundles(showsProgress);
   if (folder !== undefined) registerProcess(folder);
   const file = folder ? join(folder, `${basename(entry)}.js`) : join(ROOT, `${entry}.ts`);
   await import(pathToFileURL(file).href);
@@ -55,7 +63,7 @@ function ensureBundles(showsProgress) {
       fail('The source files changed during every build. Start again when they stop changing.');
     if (!canBuild()) return undefined;
     if (showsProgress) process.stderr.write('Bundling the server ...\n');
-    withLock(join(ROOT, '.parley/bundles.lock'), () => existsSync(folder) || build(hash));
+    if (!withLock(`${BUILDS}.lock`, () => existsSync(folder) || build(hash))) return undefined;
   }
 }
 
@@ -72,6 +80,7 @@ function canBuild() {
   }
 }
 
+/** Returns false if the bundler was killed. A machine that is too small for it can still run the sources. */
 function build(hash) {
   const draft = join(BUILDS, `draft-${process.pid}`);
   rmSync(draft, { recursive: true, force: true });
@@ -86,6 +95,12 @@ function build(hash) {
   if (status === 0 && isCurrent && !existsSync(join(BUILDS, hash)))
     renameSync(draft, join(BUILDS, hash));
   rmSync(draft, { recursive: true, force: true });
+  if (signal === 'SIGKILL') {
+    process.stderr.write(
+      'The bundler was killed, probably for lack of memory, so Parley runs from its sources. Set RUN_FROM_SOURCE=1 to skip the attempt, or install a package.\n',
+    );
+    return false;
+  }
   if (status !== 0 && isCurrent)
     fail(
       `The server could not be bundled (${error?.code ?? signal ?? 'see the lines above'}). Fix the cause, or set RUN_FROM_SOURCE=1 to run without bundles.`,
@@ -95,6 +110,7 @@ function build(hash) {
   } catch (thrown) {
     process.stderr.write(`Could not remove an old build: ${thrown.message}. Delete it manually.\n`);
   }
+  return true;
 }
 
 /** Protects a build from removal while this process may still load files from it. */
