@@ -2,6 +2,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, isAbsolute, join, relative, resolve } from 'node:path';
 import { rolldown, type OutputChunk, type Plugin } from 'rolldown';
+import { replaceBuiltinImports } from './builtins.ts';
 import { findThreadEntries } from './entries.ts';
 import { encodeLineTable } from './line-table.ts';
 import { LOCATION, rewriteLocations } from './locations.ts';
@@ -127,6 +128,6 @@ function keepLocations({ root, folder, assets }: BuildOptions): Plugin {
 
 function writeChunk({ fileName, code, map }: OutputChunk, { root, folder }: BuildOptions): void {
   const sources = map?.sources.map((path) => relative(root, resolve(folder, path))) ?? [];
-  writeFileSync(join(folder, fileName), code);
+  writeFileSync(join(folder, fileName), replaceBuiltinImports(code));
   writeFileSync(join(folder, `${fileName}.lines`), encodeLineTable(map?.mappings ?? '', sources));
 }
