@@ -77,6 +77,7 @@ interface PathHandlers {
 export class ConnectService implements HttpService {
   readonly #options: ConnectOptions;
   readonly #standard: StandardServices;
+  readonly #methods = new Map<string, ServedMethod>();
   readonly #handlers = new Map<string, PathHandlers>();
 
   constructor(options: ConnectOptions) {
@@ -92,15 +93,12 @@ export class ConnectService implements HttpService {
     const services = methods.map(({ descriptor }) => descriptor.parent);
     this.#standard = createStandardServices({ ...options, services });
     const standard = createStandardMethods(this.#standard);
-    for (const method of [...methods, ...standard]) {
-      const json = this.#createHandler(method, JSON_TEXT);
-      const protobuf = this.#createHandler(method, PROTOBUF);
-      this.#handlers.set(json.requestPath, { method, json, protobuf });
-    }
+    for (const method of [...methods, ...standard])
+      this.#methods.set(`/${method.descriptor.parent.typeName}/${method.descriptor.name}`, method);
   }
 
   getMethods(path: string): readonly string[] {
-    return this.#handlers.get(path)?.json.allowedMethods ?? [];
+    return this.#getHandlers(path)?.json.allowedMethods ?? [];
   }
 
   getRoute(path: string): string {
@@ -108,7 +106,7 @@ export class ConnectService implements HttpService {
   }
 
   async handle(exchange: HttpExchange): Promise<HttpResponse> {
-    const served = this.#handlers.get(exchange.request.path);
+    const served = this.#getHandlers(exchange.request.path);
     invariant(served !== undefined, 'connect.path-announced', { path: exchange.request.path });
     const { method } = served;
     const state = new RequestState(exchange, getPolicy(method).bytesMax);
@@ -134,6 +132,16 @@ export class ConnectService implements HttpService {
     // The router sends the error, as it does for REST.
     if (rejection !== undefined && state.isPlain) throw rejection;
     return toHttpResponse(response, state);
+  }
+
+  /** Handlers are created on first use, because all of them together take megabytes and most are never called. */
+  #getHandlers(path: string): PathHandlers | undefined {
+    const method = this.#methods.get(path);
+    if (method !== undefined && !this.#handlers.has(path)) {
+      const json = this.#createHandler(method, JSON_TEXT);
+      this.#handlers.set(path, { method, json, protobuf: this.#createHandler(method, PROTOBUF) });
+    }
+    return this.#handlers.get(path);
   }
 
   #createHandler(method: ServedMethod, encoding: Encoding): UniversalHandler {
