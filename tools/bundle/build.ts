@@ -27,6 +27,7 @@ const BUNDLED = new Set([
   '@peculiar/x509',
   '@prometheus-io/client',
   'commander',
+  'gemoji',
   'jose',
   'otpauth',
   'pg',
@@ -34,6 +35,7 @@ const BUNDLED = new Set([
   'reflect-metadata',
   'web-push',
   'ws',
+  'yauzl',
   'yazl',
 ]);
 /** `pg` and `ws` use these packages if they are installed. */
