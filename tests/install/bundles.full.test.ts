@@ -145,7 +145,7 @@ it('every module that Parley’s CLI and main thread load on demand works from t
   await run(process.execPath, ['tools/bundle/launch.mjs'], { cwd: ROOT, env });
   const cwd = join(ROOT, '.parley/bundles', hashSources(ROOT));
   const found = new Set(['./main.js']);
-  const imports = /(?:^import .*|\bimport\()"([^"]+)"/gm;
+  const imports = /(?:^import [^"]*|\bimport\()"([^"]+)"/gm;
   for (const name of found) {
     const code = name.startsWith('./') ? readFileSync(join(cwd, name), 'utf8') : '';
     for (const [, next = ''] of code.matchAll(imports)) found.add(next);

@@ -50,6 +50,8 @@ export function findGlibcLoader(): string[] {
     `uWebSockets.js needs glibc 2.${GLIBC_MINOR_MIN}, and this system has ${system}. Set UWS_GLIBC to a ` +
       `directory with a newer ${name}, such as lib64 of the conda-forge package sysroot_linux-64.`,
   );
+  // Under the loader, `process.execPath` is not Node, so a server could not start the bundler.
+  execFileSync(process.execPath, [join(import.meta.dirname, '../../tools/bundle/launch.mjs')]);
   // Node also needs the system's libstdc++, which the sysroot does not contain.
   const triplet = `${process.arch === 'arm64' ? 'aarch64' : 'x86_64'}-linux-gnu`;
   return [join(folder, name), '--library-path', `${folder}:/usr/lib/${triplet}:/usr/lib64`];
