@@ -152,6 +152,8 @@ it('every module that Parley’s CLI and main thread load on demand works from t
   }
   for (const name of ['@aws-sdk/client-s3', 'cassandra-driver', 'redis', 'apns2'])
     assert.ok(found.has(name), name);
+  // A dependency of web-push tries this package, which is not installed.
+  found.delete('kerberos');
   const program = `for (const name of ${JSON.stringify([...found].slice(1))}) await import(name)`;
   await run(process.execPath, ['--input-type=module', '-e', program], { cwd, env });
 });
