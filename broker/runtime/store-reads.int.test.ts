@@ -30,6 +30,21 @@ function getStoredBytes(node: TestNode): string {
 }
 
 describe('store reads', () => {
+  it('visit no shard to report the epoch once it is known', async () => {
+    const { store } = await TestNode.create();
+    assert.equal(store.reads.epoch, store.options.settings.epoch);
+    let visits = 0;
+    for (const { machine } of store.units) {
+      const { settings } = machine;
+      const get = (): typeof settings => {
+        visits++;
+        return settings;
+      };
+      Object.defineProperty(machine, 'settings', { get });
+    }
+    assert.deepEqual([store.reads.epoch, visits], [store.options.settings.epoch, 0]);
+  });
+
   it('see a commit that preceded the request (R143, CONTRACT 19)', async () => {
     const node = await TestNode.create();
     const gateway = node.connectGateway();

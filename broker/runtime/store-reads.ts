@@ -70,6 +70,8 @@ interface ReadableShard {
 export interface StoreReadsDependencies {
   /** If omitted, every shard counts as local. */
   readonly local?: { readonly units: StoreReadsDependencies['shards'] };
+  /** The configured epoch. No shard has a later one. */
+  readonly epoch?: number;
   readonly state: StateStore;
   readonly map: ShardMap;
   readonly shards: readonly ReadableShard[];
@@ -96,7 +98,9 @@ export class StoreReads {
 
   /** All shards share one epoch, but a shard that this store does not hold has none. That may be the first shard. */
   get epoch(): number {
-    const { local, shards } = this.#deps;
+    const { local, shards, epoch } = this.#deps;
+    // Most queries read the epoch, so they must not visit every shard.
+    if (this.#epoch === epoch) return epoch;
     for (const { machine } of local?.units ?? shards)
       this.#epoch = Math.max(this.#epoch, machine.settings.epoch);
     return this.#epoch;

@@ -444,7 +444,8 @@ export class Store implements Metered {
       request: (replica, question, answered) =>
         this.#peers.awaitDelivery(replica, question, answered),
     });
-    this.#reads = new StoreReads({ ...deps, state, shards: units, local, waits });
+    const { epoch } = this.options.settings;
+    this.#reads = new StoreReads({ ...deps, state, shards: units, local, waits, epoch });
     this.gateways.serve({
       ...deps,
       ...arrays,
