@@ -1,4 +1,5 @@
 /** The shard count doubles with each split: shard s of n hands half of its slots to shard s + n, which continues its log indexes. */
+import { splitIntoChunks } from './chunks.ts';
 
 /** One shard per slot. */
 export const SHARDS_MAX = 4096;
@@ -41,4 +42,11 @@ export function decodeShardList(bytes: Uint8Array, shardCount: number): number[]
   if (shardCount <= BYTE_SHARDS_MAX) return [...bytes];
   const length = bytes.length >>> 1;
   return Array.from({ length }, (_, i) => (bytes[2 * i] ?? 0) | ((bytes[2 * i + 1] ?? 0) << 8));
+}
+
+const SHARD_BATCHES_MAX = 64;
+
+/** Groups the shards for a scan that queries each group at once, so that more shards add no round trips. */
+export function listShardBatches(count: number): number[][] {
+  return splitIntoChunks([...Array(count).keys()], Math.ceil(count / SHARD_BATCHES_MAX));
 }

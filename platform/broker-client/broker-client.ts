@@ -5,7 +5,7 @@ import { NO_ID } from '../../core/command.ts';
 import { ParleyError, ignoreReason } from '../../core/errors.ts';
 import { encodeId, getSlot, splitRawIds } from '../../core/ids.ts';
 import { QUERY, type QueryMethod } from '../../core/query.ts';
-import { countShards, type ShardCount } from '../../core/shard-count.ts';
+import { countShards, listShardBatches, type ShardCount } from '../../core/shard-count.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
 import { getCodec, type Fields, type Plain } from '../../proto/codec.ts';
 import type { Member, Row } from '../../proto/gen/parley/v1/types_pb.ts';
@@ -204,9 +204,12 @@ export class BrokerClient {
 
   /** Whether a quarantine in any shard keeps a command by or about the user. */
   async hasQuarantinedCommands(user: Uint8Array): Promise<boolean> {
-    for (let shard = 0; shard < this.#stores.shardCount; shard++)
-      if ((await this.listQuarantines(shard, user)).length > 0) return true;
-    return false;
+    const { shardCount } = this;
+    for (const batch of listShardBatches(shardCount)) {
+      const found = await Promise.all(batch.map((shard) => this.listQuarantines(shard, user)));
+      if (found.some((items) => items.length > 0)) return true;
+    }
+    return shardCount !== this.shardCount && this.hasQuarantinedCommands(user);
   }
 
   async listQuarantines(

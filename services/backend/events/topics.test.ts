@@ -130,6 +130,31 @@ describe('topics', () => {
     assert.equal(new Set([first, second].flatMap(getContents)).size, 4 * PAGE);
   });
 
+  it('read 4,096 quiet shards in few round trips, and only a few busy ones', async () => {
+    const counts = Array.from({ length: 4096 }, (_, shard): number => (shard === 4000 ? 1 : 0));
+    const source = createSource(counts);
+    let [inFlight, roundTrips, reads] = [0, 0, 0];
+    const read: EventSource['read'] = (topic, at) => {
+      reads++;
+      if (inFlight++ === 0) roundTrips++;
+      return source.read(topic, at).finally(() => inFlight--);
+    };
+    const topics = new Topics({
+      select: async (events) => events,
+      tables: new MemoryTables(),
+      sources: [{ ...source, read }],
+      members: { getShards: async () => [] },
+      clock,
+    });
+    assert.deepEqual(getContents(await topics.read(TOPIC, 'all', 0, { from: 'earliest' })), [
+      '4000/1',
+    ]);
+    assert.ok(roundTrips <= 64, `${roundTrips} round trips`);
+    counts.fill(PAGE);
+    await topics.read(TOPIC, 'all', 0);
+    assert.equal(reads, 4096 + 4);
+  });
+
   it('stop waiting when a read is canceled', async () => {
     const canceled = new AbortController();
     const beganMs = clock.nowAtMs;

@@ -70,7 +70,10 @@ const EVENTS_ENOUGH = 1_000;
 const BYTES_ENOUGH = 400_000;
 /** gRPC clients accept 4 MiB by default, and the pages that are read together can exceed that. */
 const BYTES_MAX = 3_500_000;
-const SHARDS_AT_ONCE = 4;
+/** Batches grow with the number of shards that did not fill the response, because the next ones are likely as quiet. */
+const SHARDS_AT_ONCE = { min: 4, max: 128, shareOfRead: 1 / 4 } as const;
+/** A prime, so every shard gets its turn. A read rarely starts among the shards that the previous read has emptied. */
+const ROTATION_STEP = 2_654_435_761;
 /**
  * If a read skips more than this many entries without finding any events, the group's position is saved automatically,
  * so that those entries are not scanned again.
@@ -223,7 +226,8 @@ export class Topics {
     { topic, source, at, events }: ReadState,
     due: readonly number[],
   ): Promise<number[]> {
-    const first = this.#rotation.next++ % Math.max(1, due.length);
+    const count = Math.max(1, due.length);
+    const first = ((this.#rotation.next++ % count) * ROTATION_STEP) % count;
     const shards = [...due.slice(first), ...due.slice(0, first)];
     const more: number[] = [];
     let bytes = 0;
@@ -232,7 +236,9 @@ export class Topics {
     while (shards.length > 0) {
       const isEnough = events.length >= EVENTS_ENOUGH || bytes >= BYTES_ENOUGH;
       if (isEnough) return [...more, ...shards];
-      const some = shards.splice(0, SHARDS_AT_ONCE);
+      const { min, max, shareOfRead } = SHARDS_AT_ONCE;
+      const width = Math.floor((due.length - shards.length) * shareOfRead);
+      const some = shards.splice(0, Math.min(max, Math.max(min, width)));
       const pages = await Promise.allSettled(
         some.map(async (shard) => {
           const page = await source.read(topic, at.get(shard) ?? { shard, epoch: 0, position: 0 });

@@ -7,9 +7,11 @@ import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hex } from '../../../core/bytes.ts';
+import { splitIntoChunks } from '../../../core/chunks.ts';
 import { ParleyError, toParleyError, TRANSIENT_REASONS } from '../../../core/errors.ts';
 import { encodeId, splitRawIds } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/observe.ts';
+import { listShardBatches } from '../../../core/shard-count.ts';
 import { getCodec } from '../../../proto/codec.ts';
 import { ConversationSumsSchema } from '../../../proto/gen/parley/admin/v1/backup_pb.ts';
 import { verifyArchive } from './archived-history.ts';
@@ -155,8 +157,11 @@ async function restoreAndCompare(
       const { running } = await admin.getStatus({});
       const comparison = new Comparison(store, backup, running ? admin : undefined);
       const liveShards = running ? (await admin.getCluster({})).shards.length : 0;
-      for (let shard = 0; shard < store.shards; shard++)
-        if (!skipped.includes(shard)) await comparison.compare(shard, liveShards);
+      for (const batch of listShardBatches(store.shards))
+        await comparison.compare(
+          batch.filter((shard) => !skipped.includes(shard)),
+          liveShards,
+        );
       return { ...comparison.getFindings(), skippedShards: skipped.length };
     });
   } catch (cause) {
@@ -197,18 +202,27 @@ class Comparison {
     };
   }
 
-  async compare(shard: number, liveShards: number): Promise<void> {
+  async compare(shards: readonly number[], liveShards: number): Promise<void> {
+    const lists = await Promise.all(
+      shards.map((shard) => this.#selectConversations(shard, liveShards)),
+    );
+    const sampled = lists.flatMap((list) => list.sampled);
+    const missing = lists.flatMap((list) => list.missing);
+    for (const ids of splitIntoChunks(sampled, AT_ONCE)) await this.#compareBatch(ids);
+    for (const ids of splitIntoChunks(missing, AT_ONCE)) await this.#checkMissing(ids);
+  }
+
+  async #selectConversations(
+    shard: number,
+    liveShards: number,
+  ): Promise<Record<'sampled' | 'missing', readonly Uint8Array[]>> {
     const restored = await this.#listRestored(shard);
     this.#conversations += restored.size;
     const missing: Uint8Array[] = [];
     // The shard may have been split since the backup.
     for (let part = shard; part < liveShards; part += this.#store.shards)
       for (const id of await this.#listLive(part)) if (!restored.has(hex(id))) missing.push(id);
-    const ids = sample([...restored.values()]);
-    for (let at = 0; at < ids.length; at += AT_ONCE)
-      await this.#compareBatch(ids.slice(at, at + AT_ONCE));
-    for (let at = 0; at < missing.length; at += AT_ONCE)
-      await this.#checkMissing(missing.slice(at, at + AT_ONCE));
+    return { sampled: sample([...restored.values()]), missing };
   }
 
   async #listRestored(shard: number): Promise<Map<string, Uint8Array>> {
