@@ -18,7 +18,7 @@ describe('the check of a database with several hosts', () => {
   it('reports a standby problem if the primary works', () => {
     assert.equal(
       describeHosts(undefined, REFUSED),
-      'PostgreSQL: a standby is unavailable (db1:5432: the connection was refused), but the primary db0:5432 works',
+      'has a problem with PostgreSQL: a standby is unavailable (db1:5432: the connection was refused), but the primary db0:5432 works',
     );
   });
 

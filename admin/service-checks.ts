@@ -196,5 +196,8 @@ async function runCheck({ service, run }: ServiceCheck): Promise<Problem | strin
 
 /** `parley doctor` lists "cannot use PostgreSQL" as a root cause, so a service that still works is worded differently. */
 export function describeProblem(service: string, { cause, fix, isUsable }: Diagnosis): Problem {
-  return { what: `${isUsable === true ? '' : 'cannot use '}${service}: ${cause}`, advice: fix };
+  return {
+    what: `${isUsable === true ? 'has a problem with' : 'cannot use'} ${service}: ${cause}`,
+    advice: fix,
+  };
 }

@@ -2,9 +2,11 @@
  * `parley ca …`: issues the certificates that nodes use to authenticate each other, for operators who do not have their
  * own CA.
  */
+import { statSync } from 'node:fs';
 import { Command, InvalidArgumentError } from 'commander';
 import type { NatsServerAddress } from '../cluster/links/nats/nats-files.ts';
 import type { Authority } from '../cluster/links/node-certificates.ts';
+import { ParleyError } from '../core/errors.ts';
 import { REAL_CLOCK, REAL_RANDOM } from '../platform/system/real-time.ts';
 import { loadSettings, parsePositiveInteger } from './command-support.ts';
 import { printMessage } from './output.ts';
@@ -139,6 +141,11 @@ async function loadDefaultAuthority(command: Command): Promise<Authority> {
 async function loadSecret(command: Command): Promise<Uint8Array> {
   const { openKeyFile } = await import('../storage-engine/key-file.ts');
   const { keyFile } = loadSettings(command);
+  if (statSync(keyFile, { throwIfNoEntry: false }) === undefined)
+    throw new ParleyError(
+      'BAD_FIELD',
+      `this command needs the cluster's key file, but ${keyFile} does not exist: run the command on a node, or point PARLEY_KEY_FILE at a copy`,
+    );
   const { secret } = openKeyFile(keyFile, { isDataDirectoryNew: false, random: REAL_RANDOM });
   return secret;
 }
