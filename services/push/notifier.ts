@@ -73,6 +73,8 @@ export class Notifier {
   readonly #deps: NotifierDependencies;
   /** The states of the last round that took long enough for a lease to expire. */
   #savedLate: readonly UnreadState[] = [];
+  /** The deliveries to devices that may display an earlier message or attempt, which only their retraction removes. */
+  readonly #replacements = new WeakSet<Delivery>();
 
   constructor(deps: NotifierDependencies) {
     this.#deps = deps;
@@ -91,12 +93,15 @@ export class Notifier {
     );
     const plan: Plan = { sends: new Map(), deferred: [], skipped: [], busy, room: waits.room };
     const decided = await decideCandidates(this.#deps, updates.flatMap(findCandidates));
-    const retractions = await findRetractions(this.#deps, updates);
+    const retractions = await findRetractions(this.#deps, updates, decided);
     const byMember = groupBy(decided, ({ delivery }) => getMemberKey(delivery));
     const states = updates.flatMap((update) => {
       const own = byMember.get(getMemberKey(update)) ?? [];
+      for (const { delivery } of own)
+        if (getNotified(update).shown[delivery.device]) this.#replacements.add(delivery);
+      const deferredBefore = plan.deferred.length;
       planMessages(plan, update, own);
-      return planState(plan, update, own) ?? [];
+      return planState(plan, update, own, plan.deferred.length > deferredBefore) ?? [];
     });
     await this.#planRetractions(plan, retractions, retries);
     await outbox.defer(plan.deferred);
@@ -126,12 +131,15 @@ export class Notifier {
   }
 
   /** Removes failed notifications from the members' states, so that they are not retracted and supersede nothing. */
-  async forgetUndelivered(isHeld: (member: Member) => boolean): Promise<void> {
+  async forgetUndelivered(): Promise<void> {
     const { outbox, unread } = this.#deps;
-    const failed = [...outbox.undelivered];
-    if (failed.length === 0) return;
+    const undelivered = [...outbox.undelivered];
+    if (undelivered.length === 0) return;
+    const failed = undelivered.flatMap(([delivery, { isRetried }]) =>
+      isRetried && this.#replacements.has(delivery) ? [] : delivery,
+    );
     const keys = new Set(failed.map(getDeliveryKey));
-    const states = [...(await this.#loadStates(failed.filter(isHeld))).values()].map((state) => {
+    const states = [...(await this.#loadStates(failed)).values()].map((state) => {
       const { conversation, notified = NOT_NOTIFIED } = state;
       const shown = removeShown(notified.shown, (device, sequence) =>
         keys.has(getDeliveryKey({ device, conversation, sequence, kind: 'message' })),
@@ -139,7 +147,7 @@ export class Notifier {
       return { ...state, notified: { ...notified, shown } };
     });
     await unread.save(states);
-    outbox.undelivered.splice(0, failed.length);
+    for (const [delivery] of undelivered) outbox.undelivered.delete(delivery);
   }
 
   /** Loads the stored states, and then the devices of only those members who have a state or may need one. */
@@ -187,7 +195,9 @@ export class Notifier {
       const key = getDisplayKey(delivery);
       const newest =
         states.get(getMemberKey(delivery))?.notified?.shown[delivery.device]?.at(-1) ?? 0;
-      if (plan.sends.has(key) || newest > delivery.sequence)
+      const replacement = plan.sends.get(key);
+      if (replacement) this.#replacements.add(replacement.delivery);
+      if (replacement || (newest > delivery.sequence && !plan.busy.has(key)))
         plan.skipped.push([delivery, 'joined', SUPERSEDED]);
       // A retraction must not overtake its notification.
       else if (plan.busy.has(key))
@@ -264,6 +274,7 @@ function planState(
   plan: Plan,
   update: MemberUpdate,
   decided: readonly DecidedCandidate[],
+  hasDeferred: boolean,
 ): UnreadState | undefined {
   const { user, found, member, person, stored, shown, waits, countWait } = update;
   const before = getNotified(update);
@@ -275,6 +286,8 @@ function planState(
     shown,
   };
   const state = { ...toUnreadState(user, found, person && member), notified };
+  // A replay must skip a message that waits in a row, or both could send it.
+  if (hasDeferred && notified.through > before.through) return state;
   if (stored !== undefined && !isEmptyState(stored))
     return hasSameCount(stored, state) && isDeepStrictEqual(shown, before.shown)
       ? undefined

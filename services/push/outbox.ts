@@ -57,13 +57,14 @@ const TRACED_PER_ROW = 100;
 export class Outbox {
   readonly delays: PushDelays = new PushDelays();
   /** The messages that did not reach their devices. The caller removes them. */
-  readonly undelivered: Delivery[] = [];
+  readonly undelivered: Map<Delivery, { isRetried: boolean }> = new Map();
   readonly #options: OutboxOptions;
   readonly #job: Job;
   /** The in-flight list, with the time at which each delivery was added. */
   readonly #listed = new Map<Delivery, number>();
   /** The deliveries that got a row here. A claimed delivery also has one. */
   readonly #inRows = new WeakSet<Delivery>();
+  readonly #handedOver = new WeakSet<Delivery>();
   readonly #outcomes = new Map<Delivery, Settlement>();
   readonly #requests = new Map<Delivery, Promise<void>>();
   /** The unanswered requests of each device. */
@@ -95,6 +96,18 @@ export class Outbox {
     await Promise.all(this.#requests.values());
     this.#gatherTimer?.cancel();
     await this.#serialize(() => this.#flush()).catch(() => undefined);
+  }
+
+  /**
+   * Leaves the conversations that are no longer held to their next worker. A request that still waits goes to the queue,
+   * because it could overtake that worker's newer one.
+   */
+  handOver(isHeld: (conversation: string) => boolean): void {
+    for (const one of [...this.#requests.keys(), ...this.undelivered.keys()]) {
+      if ((one.kind !== 'message' && one.kind !== 'read') || isHeld(one.conversation)) continue;
+      this.#handedOver.add(one);
+      this.undelivered.delete(one);
+    }
   }
 
   /** Returns the deliveries that a push service has yet to answer. */
@@ -193,17 +206,20 @@ export class Outbox {
     const { sender, clock, tables, log } = this.#options;
     const answer: PushResult = this.#job.isStopped
       ? { is: 'later', text: 'the server is stopping' }
-      : await sender.send(target, message);
+      : this.#handedOver.has(delivery)
+        ? { is: 'later', text: 'another worker has taken over' }
+        : await sender.send(target, message);
     if (answer.is === 'gone')
       await tables.forget(target).catch((cause: unknown) => {
         log.debug('cannot remove an invalid push registration', { cause: String(cause) });
       });
-    if (delivery.kind === 'message') {
-      if (answer.is !== 'taken') this.undelivered.push(delivery);
-      else if (!delivery.tries) this.delays.add(clock.nowMs() - delivery.timeMs);
-    }
     const dueMs = this.#computeRetryTime(answer, delivery);
     const state = answer.is === 'taken' ? 'taken' : dueMs === undefined ? 'dropped' : 'waiting';
+    if (delivery.kind === 'message') {
+      if (state !== 'taken' && !this.#handedOver.has(delivery))
+        this.undelivered.set(delivery, { isRetried: state === 'waiting' });
+      if (state === 'taken' && !delivery.tries) this.delays.add(clock.nowMs() - delivery.timeMs);
+    }
     const outcome = this.#toOutcome(delivery, state, `${target.provider}: ${answer.text}`, dueMs);
     this.#outcomes.set(delivery, {
       ...outcome,

@@ -36,6 +36,7 @@ interface Reader {
   readonly writtenMs: number[];
   readThrough: number;
   notify?: string;
+  deleted?: number[];
   historyFrom?: number;
   /** When the user was last active on a connected laptop. */
   laptopUsedMs?: number;
@@ -258,6 +259,7 @@ class Fixture {
       conversation: base64(conversation),
       kind: 'direct',
       head,
+      deleted: reader.deleted ?? [],
       messages: messages
         .slice(after, head)
         .slice(-64)
@@ -406,7 +408,7 @@ describe('the push notification worker', () => {
     await fixture.pass(1_000, [Object.assign(reader, { threadRead: 2, notify: 'none' })], 0);
     [fixture.isAway, fixture.failingQueries] = [false, 1];
     for (let i = 0; i < 10; i++) await fixture.pass(5_000).catch(() => undefined);
-    assert.deepEqual(fixture.list(reader), ['message 2 1', 'read 2 0']);
+    assert.deepEqual(fixture.list(reader), ['message 2 1', 'read 3 0']);
   });
 
   it('retracts nothing until the newest notified message is read', async () => {
@@ -425,8 +427,21 @@ describe('the push notification worker', () => {
       await fixture.pass(1_000, [Object.assign(reader, { readThrough })]);
     fixture.isAway = false;
     await fixture.wait(30);
-    assert.deepEqual(fixture.list(reader), ['message 1 1', 'read 1 0']);
+    assert.deepEqual(fixture.list(reader), ['message 1 1', 'read 2 0']);
   });
+
+  for (const change of [{ readThrough: 2 }, { notify: 'none' }])
+    it(`retracts a deleted message whose failed replacement is dropped (${JSON.stringify(change)})`, async () => {
+      const [fixture, reader] = await sendOne();
+      [fixture.isAway, fixture.delaysMs] = [true, [1_500]];
+      fixture.write(reader);
+      await fixture.pass(1_000, [Object.assign(reader, { deleted: [1] })]);
+      await fixture.pass(1_000, [reader]);
+      fixture.isAway = false;
+      await fixture.pass(1_000, [Object.assign(reader, change)]);
+      await fixture.wait(30);
+      assert.deepEqual(fixture.list(reader), ['message 1 1', 'read 2 0']);
+    });
 
   it('records each outcome once while the in-flight list cannot be saved', async () => {
     const fixture = new Fixture(1, { workers: 1, hasCanary: true });

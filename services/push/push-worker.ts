@@ -116,6 +116,7 @@ export class PushWorker implements Consumer, Metered {
   async handOver(): Promise<void> {
     this.#dueTimer?.cancel();
     await Promise.all([this.#follower.stop(), this.#pruning.stop()]);
+    this.#outbox.handOver(() => false);
     this.#waits.retain(() => false);
     this.#notices.clear();
   }
@@ -138,7 +139,7 @@ export class PushWorker implements Consumer, Metered {
     this.#shards = held;
     // If the store is unavailable, the next round fails too, which leads here again.
     this.#notifier.verifyLateStates().catch(() => undefined);
-    this.#discardForeignWaits();
+    this.#discardForeignWork();
   }
 
   getDeferredSince(shard: number): number | undefined {
@@ -158,7 +159,7 @@ export class PushWorker implements Consumer, Metered {
       return new Map();
     }
     this.#isAllStale = false;
-    this.#discardForeignWaits();
+    this.#discardForeignWork();
     const round = await this.#startRound();
     const failed = new Map<number, string>();
     const requests = changes.map((change) =>
@@ -216,15 +217,14 @@ export class PushWorker implements Consumer, Metered {
   }
 
   /** After a takeover or a split, the shard's next worker replays the messages. That worker may be this one. */
-  #discardForeignWaits(): void {
+  #discardForeignWork(): void {
+    this.#outbox.handOver((conversation) => this.#isHeld(toRawId(conversation)));
     if (this.#waits.retain((shard) => this.#shards.has(shard))) this.#notices.clear();
   }
 
   async #startRound(): Promise<Round> {
     await this.#outbox.catchUp();
-    await this.#notifier.forgetUndelivered(({ conversation }) =>
-      this.#isHeld(toRawId(conversation)),
-    );
+    await this.#notifier.forgetUndelivered();
     return new Round({
       ...this.#options,
       notices: this.#notices,

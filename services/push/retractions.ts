@@ -1,10 +1,16 @@
 /** Finds the notifications to remove from devices, because their messages were read elsewhere, were deleted or have expired. */
 import { groupBy } from '../../core/chunks.ts';
 import type { Clock } from '../../core/clock.ts';
-import { supportsSilentPush, toRawId, type Addressed } from './candidates.ts';
+import {
+  supportsSilentPush,
+  toRawId,
+  type Addressed,
+  type DecidedCandidate,
+} from './candidates.ts';
 import type { LiveUsers } from './contract.ts';
 import { removeShown, type MemberUpdate } from './member-update.ts';
 import type { FetchedNotice, NoticeFetcher } from './notice-fetcher.ts';
+import { getDeliveryKey } from './push-tables.ts';
 import { getThreadPosition } from './relevance.ts';
 import type { UnreadStore } from './unread-store.ts';
 
@@ -22,7 +28,14 @@ type MessageQueries = Map<string, Promise<FetchedNotice | undefined>>;
 export async function findRetractions(
   { unread, notices, live, clock }: RetractionDependencies,
   updates: readonly MemberUpdate[],
+  decided: readonly DecidedCandidate[],
 ): Promise<readonly Addressed[]> {
+  // If a retry is no longer wanted, the device may still display the deleted message that it was meant to replace.
+  const abandoned = new Set(
+    decided
+      .filter(({ decision, wait }) => !wait && decision.is === 'drop')
+      .map(({ delivery }) => getDeliveryKey(delivery)),
+  );
   const showing = updates.filter(({ shown }) => Object.keys(shown).length > 0);
   const queries: MessageQueries = new Map();
   const replies = await Promise.all(
@@ -46,20 +59,24 @@ export async function findRetractions(
     if (member === undefined || person === undefined) continue;
     const isRead = (sequence: number): boolean =>
       sequence <= member.readThrough || replies[i]?.includes(sequence) === true;
-    const isDismissed = (sequence: number): boolean =>
-      isRead(sequence) || update.deleted.includes(sequence);
+    const isWithdrawn = (device: string, sequence: number): boolean =>
+      update.deleted.includes(sequence) ||
+      (!isRead(sequence) &&
+        abandoned.has(getDeliveryKey({ device, conversation, sequence, kind: 'message' })));
+    const isDismissed = (device: string, sequence: number): boolean =>
+      isRead(sequence) || isWithdrawn(device, sequence);
     // Older messages stay listed, because the device still displays one of them if the newest fails.
     update.shown = removeShown(
       shown,
       (device, one) =>
-        update.deleted.includes(one) || (isRead(one) && isDismissed(shown[device]?.at(-1) ?? one)),
+        isWithdrawn(device, one) ||
+        (isRead(one) && isDismissed(device, shown[device]?.at(-1) ?? one)),
     );
     for (const target of person.targets.filter(supportsSilentPush)) {
       const { device } = target;
       // A device displays only the newest notification of a conversation.
       const sequence = shown[device]?.at(-1);
-      if (sequence === undefined || !isDismissed(sequence)) continue;
-      const isDeleted = update.deleted.includes(sequence);
+      if (sequence === undefined || !isDismissed(device, sequence)) continue;
       const delivery = {
         device,
         conversation,
@@ -68,7 +85,7 @@ export async function findRetractions(
         user,
         timeMs: clock.nowMs(),
       } as const;
-      (isDeleted ? deleted : read).push({ delivery, person, target });
+      (isWithdrawn(device, sequence) ? deleted : read).push({ delivery, person, target });
     }
   }
   if (read.length === 0) return deleted;

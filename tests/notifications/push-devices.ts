@@ -19,8 +19,12 @@ const QUEUED_MS_MAX = 5_500;
 /** The notifications that are correct for a user from a given time on. */
 interface Expectation {
   readonly atMs: number;
+  readonly head: number;
   readonly badge: number;
   readonly messages: readonly ModelMessage[];
+  /** The messages in threads that the user follows. */
+  readonly followed: readonly ModelMessage[];
+  readonly isMember: boolean;
 }
 
 interface Device {
@@ -31,7 +35,8 @@ interface Device {
   /** The sequence numbers of the accepted notifications, and one entry for each repeat that a fault permits. */
   readonly received: number[];
   readonly repeats: number[];
-  /** The newest message that the push service was given, even if it rejected it. */
+  readonly rejected: number[];
+  /** The newest message that the push service was asked to display or remove, even if it rejected the request. */
   newest: number;
   /** The messages that have called for a notification ever since they were sent. */
   readonly owed: Set<ModelMessage>;
@@ -50,6 +55,8 @@ export class PushDevices {
   usedMs: number = -Infinity;
   /** Set while a recount may have failed. */
   mayOmitBadge = false;
+  /** Set while a crash, an error or a handover may cause retries. */
+  hadFault = false;
   readonly #scenario: Scenario;
   readonly #clock: Clock;
   readonly #devices: readonly Device[] = [...USERS.keys()].flatMap((user) =>
@@ -57,7 +64,7 @@ export class PushDevices {
       ...{ id: encodeUuid(testId(2 * user + i + 1, 7)), name: `${kind} ${user}`, user },
       ...{ expectations: [], answeredMs: -Infinity },
       ...{ isConnected: user === OBSERVER && kind === 'phone', displayed: undefined, lastProbe: 0 },
-      ...{ received: [], repeats: [], newest: 0, isFollowed: false, owed: new Set() },
+      ...{ received: [], repeats: [], rejected: [], newest: 0, isFollowed: false, owed: new Set() },
     })),
   );
   #observedCount = 0;
@@ -107,8 +114,11 @@ export class PushDevices {
       const messages = this.#listNotifying(user);
       device.expectations.push({
         atMs: this.#clock.nowMs(),
+        head: this.#scenario.head,
         badge: this.#computeBadge(user),
         messages,
+        followed: model.messages.filter(({ root }) => model.isFollowing(user, root)),
+        isMember: model.getUser(user).isMember,
       });
       for (const message of owed) if (!messages.includes(message)) owed.delete(message);
       device.isFollowed &&= model.isFollowing(user, device.displayed?.root ?? 0);
@@ -137,15 +147,12 @@ export class PushDevices {
       history.push(
         `  ${this.#clock.monotonicMs()} ms, ${device.name}: ${text}${isRejected ? ' (rejected)' : ''}`,
       );
-    if (kind === 'message' && !isProbe) device.newest = Math.max(device.newest, sequence);
+    if (!isProbe) device.newest = Math.max(device.newest, sequence);
+    if (isRejected && !isProbe && kind === 'message') device.rejected.push(sequence);
     if (isRejected) return;
     this.#expect(device, collapseId === data['conversationId'], `${text} has no collapse key`);
     if (kind === 'read') {
-      this.#expect(
-        device,
-        this.#isDismissed(device.user, sequence),
-        `${text} retracts an unread message`,
-      );
+      this.#expect(device, this.#mayRemove(device, sequence), `${text} retracts an unread message`);
       if (sequence >= (device.displayed?.sequence ?? 0)) device.displayed = undefined;
       return;
     }
@@ -176,6 +183,7 @@ export class PushDevices {
     }
     this.#decidedThrough = this.#scenario.head;
     this.mayOmitBadge = false;
+    this.hadFault = false;
   }
 
   checkProbes(): void {
@@ -199,10 +207,11 @@ export class PushDevices {
     const count = (list: number[]): number => list.filter((one) => one === sequence).length;
     expect(count(received) <= count(repeats), 'was repeated');
     const shown = displayed?.sequence ?? 0;
-    expect(sequence >= shown || this.#isDismissed(user, shown), 'replaced a newer one');
+    expect(sequence >= shown || this.#mayRemove(device, shown), 'replaced a newer one');
     received.push(sequence);
-    device.isFollowed = model.isFollowing(user, message.root);
-    device.displayed = message;
+    const sinceDecision = this.#listExpectations(device).filter(({ head }) => head >= sequence);
+    device.isFollowed = sinceDecision.every(({ followed }) => followed.includes(message));
+    device.displayed = sinceDecision.every(({ isMember }) => isMember) ? message : undefined;
     this.#dismissLocally(device);
   }
 
@@ -227,6 +236,13 @@ export class PushDevices {
     return model
       .listIncoming(user)
       .filter((one) => one.sequence > readThrough && model.notifies(user, one, 'server'));
+  }
+
+  /** A retry that is no longer wanted also removes its notification. */
+  #mayRemove({ user, rejected, owed }: Device, sequence: number): boolean {
+    const mayBeRetried = this.hadFault || rejected.includes(sequence);
+    const isOwed = [...owed].some((one) => one.sequence === sequence);
+    return (mayBeRetried && !isOwed) || this.#isDismissed(user, sequence);
   }
 
   #isDismissed(user: number, sequence: number): boolean {

@@ -101,6 +101,7 @@ class PushRun {
 
   #injectFault(): void {
     const scenario = this.#scenario;
+    this.#devices.hadFault = true;
     const kind = scenario.pick(['crash', 'crash', 'error', 'handover'] as const);
     if (kind !== 'handover') return this.#workers.scheduleFault(kind, scenario.pick(FAULT_PLACES));
     scenario.history.push(kind);
