@@ -189,6 +189,21 @@ describe('the journal follower', () => {
     assert.deepEqual(taker.taken, ['0:6', '0:7', '1:8']);
   });
 
+  it('loses nothing if the first flush makes its position look trimmed', async () => {
+    const journal = new FakeJournal(0);
+    const taker = new RecordingConsumer();
+    const time = follow(journal, new FakePositionStore(0), taker);
+    await time.settle();
+    const { readChanges } = journal;
+    journal.readChanges = async (shard, after) => ({
+      ...(await readChanges(shard, after)),
+      trimmed: after < 1,
+    });
+    journal.heads[0] = 3;
+    await time.advance(1000);
+    assert.deepEqual(taker.taken, ['0:2', '0:3']);
+  });
+
   it('can replay what a new server accepted before the first poll, but not a long or trimmed journal', async () => {
     const cases = [
       [() => ({}), ['0:1', '0:2', '0:3']],

@@ -290,6 +290,9 @@ export class JournalFollower extends Job {
     if (found.epoch !== position.epoch) return this.#resetShard(shard);
     const { through, trimmed, hasMore, firstRows, heads, firstKept } = found;
     if (trimmed && !walks) {
+      // A position from before the shard's first flush can lie among the leading entries.
+      if (position.position < LEADING_ENTRIES_MAX)
+        return this.#pollShard(shard, { ...position, position: position.position + 1 });
       const end = await this.#startAtEnd(shard);
       await consumer.onChangesSkipped?.();
       return end;

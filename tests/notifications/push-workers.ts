@@ -55,6 +55,8 @@ export class PushWorkers {
   readonly #time: VirtualTime;
   readonly #stores: PushStores;
   readonly #devices: PushDevices;
+  /** The broker distrusts a wall clock that jumps. Its messages then look old, as in a backlog, and wait in rows. */
+  readonly #hasOldMessages: boolean;
   readonly #calls = new Set<Promise<unknown>>();
   readonly #queries = new Set<Promise<unknown>>();
   readonly #stopping: Promise<unknown>[] = [];
@@ -72,12 +74,14 @@ export class PushWorkers {
     this.#time = time;
     this.#stores = stores;
     this.#devices = devices;
+    this.#hasOldMessages = scenario.chance(0.3);
   }
 
   /** Advances time in one jump, and then runs the workers until they only wait for timers. */
   async step(ms: number): Promise<void> {
     const { node } = this.#scenario.world;
     const time = this.#time;
+    if (!this.#hasOldMessages) node.time.skip(Math.max(0, time.nowMs() + ms - node.time.nowMs()));
     node.time.wallOffsetMs += time.nowMs() + ms - node.time.nowMs();
     time.skip(ms);
     while (this.#processes.length < 2) this.#processes.push(this.#startWorker());
