@@ -42,7 +42,7 @@ export function divideMemory(config: MemorySettings): MemoryShares {
     writeBufferBytes: share(32, 64 * MIB),
     heapGrowthPercent: Math.min(300, Math.round((150 * config.memoryBytes) / GIB)),
     // V8 would round up to three times a power of two.
-    youngGenerationMb: 3 * 2 ** Math.floor(Math.log2(share(64, 32 * MIB) / MIB)),
+    youngGenerationMb: 3 * 2 ** Math.floor(Math.log2(share(32, 32 * MIB) / MIB)),
   };
 }
 
