@@ -4,10 +4,10 @@ import { describe, it } from 'mocha';
 import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ClientFrameSchema } from '../../proto/gen/parley/client/v1/session_pb.ts';
-import { decodeTextSend } from './text-send.ts';
+import { decodeSingleReceipt, decodeTextSend } from './text-send.ts';
 
 const codec = getCodec(ClientFrameSchema);
-const number = fc.nat(2 ** 28 - 1);
+const number = fc.nat(2 ** 31 - 1);
 const text = fc
   .string({ unit: 'grapheme', maxLength: 60 })
   .filter((one) => !one.includes('\ufffd'));
@@ -60,5 +60,31 @@ describe('decodeTextSend', () => {
       { body: { message }, after: -1 },
     ])
       assert.equal(decodeTextSend(Buffer.from(codec.encode({ id: 1, send }))), undefined);
+  });
+});
+
+describe('decodeSingleReceipt', () => {
+  const large = fc.integer({ min: 0, max: 2 ** 35 - 1 });
+  const mark = fc.record({ conversationId: fc.string(), epoch: large, sequence: large });
+  const marks = fc.array(mark, { maxLength: 2 });
+  const receipts = fc.record({ delivered: marks, read: marks });
+
+  it('accepts receipts with one marker, and agrees with the codec on every changed or truncated frame', () => {
+    fc.assert(
+      fc.property(receipts, fc.nat(255), (receipt, value) => {
+        const bytes = Buffer.from(codec.encode({ receipt }));
+        const isSingle = receipt.delivered.length + receipt.read.length === 1;
+        assert.deepEqual(decodeSingleReceipt(bytes), isSingle ? codec.decode(bytes) : undefined);
+        for (const at of bytes.keys())
+          for (const changed of [
+            Buffer.from(bytes).fill(value, at, at + 1),
+            bytes.subarray(0, at),
+          ]) {
+            const frame = decodeSingleReceipt(changed);
+            if (frame !== undefined) assert.deepEqual(frame, codec.decode(changed));
+          }
+      }),
+      { seed: deriveSeed(3), numRuns: 300 },
+    );
   });
 });

@@ -1,6 +1,7 @@
 /**
- * A fast decoder for the most common protobuf frame: a send of plain text with its fields in order. It leaves every
- * other frame, including every invalid one, to the codec. text-send.test.ts checks that both return the same frames.
+ * Fast decoders for the most common protobuf frames, with their fields in order: a send of plain text, and a receipt
+ * with one marker. They leave every other frame, including every invalid one, to the codec. text-send.test.ts checks
+ * that they agree with the codec.
  */
 import { EMPTY } from '../../core/bytes.ts';
 import { getCodec, type Plain } from '../../proto/codec.ts';
@@ -21,6 +22,20 @@ export function decodeTextSend(bytes: Uint8Array): ClientFrame | undefined {
   const id = reader.readNumber(1);
   const send = reader.enterLast(3) ? readTextSend(reader) : undefined;
   return send && { ...EMPTY_FRAME, id, send };
+}
+
+/** Returns undefined if the codec must decode the frame. */
+export function decodeSingleReceipt(bytes: Uint8Array): ClientFrame | undefined {
+  if (!Buffer.isBuffer(bytes)) return undefined;
+  const reader = new OrderedReader(bytes);
+  if (!reader.enterLast(5)) return undefined;
+  const isRead = reader.isAtMessage(3);
+  if (!reader.enterLast(isRead ? 3 : 2)) return undefined;
+  const conversationId = reader.readText(1);
+  const marks = [{ conversationId, epoch: reader.readNumber(2), sequence: reader.readNumber(3) }];
+  if (!reader.isAtEnd) return undefined;
+  const receipt = { devicePosition: 0, delivered: isRead ? [] : marks, read: isRead ? marks : [] };
+  return { ...EMPTY_FRAME, receipt };
 }
 
 /** Returns undefined if the codec must decode the request. */
@@ -60,6 +75,10 @@ class OrderedReader {
     return this.#at === this.#bytes.length;
   }
 
+  isAtMessage(field: number): boolean {
+    return this.#bytes[this.#at] === field * 8 + LENGTH_DELIMITED;
+  }
+
   readNumber(field: number): number {
     return this.#takeTag(field * 8) ? this.#readVarint() : 0;
   }
@@ -86,12 +105,12 @@ class OrderedReader {
     return true;
   }
 
-  /** Reads values below 2^28. */
+  /** Reads values below 2^35, which include epochs. */
   #readVarint(): number {
     let value = 0;
-    for (let shift = 0; shift < 28; shift += 7) {
+    for (let scale = 1; scale < 2 ** 35; scale *= 128) {
       const byte = this.#bytes[this.#at++] ?? 0;
-      value |= (byte & 127) << shift;
+      value += (byte & 127) * scale;
       if (byte < 128) return value;
     }
     this.#fail();

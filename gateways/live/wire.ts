@@ -22,7 +22,7 @@ import { createFieldBudget, FRAMES_MAX, getMessageBudget } from '../../api/codec
 import { scanJson, scanJsonArray, splitJsonArray } from '../../api/codecs/json-scanner.ts';
 import { scanProtobuf } from '../../api/codecs/protobuf-scanner.ts';
 import { describeJsonError } from '../../api/codecs/json-syntax-error.ts';
-import { decodeTextSend } from '../../api/codecs/text-send.ts';
+import { decodeSingleReceipt, decodeTextSend } from '../../api/codecs/text-send.ts';
 import { getMethod, toDecodeError } from '../../api/codecs/methods.ts';
 import type { MethodName } from '../../api/methods/method-names.ts';
 import { FRAME_BYTES_MAX } from '../../api/validation/limits.ts';
@@ -200,10 +200,10 @@ function readProtoFrame(
   budget: DecodeBudget | undefined,
 ): void {
   try {
-    const send = decodeTextSend(bytes);
-    if (send === undefined && budget !== undefined) scanProtobuf(bytes, FRAME_BUDGET, budget);
+    const common = decodeTextSend(bytes) ?? decodeSingleReceipt(bytes);
+    if (common === undefined && budget !== undefined) scanProtobuf(bytes, FRAME_BUDGET, budget);
     // Decoded `bytes` fields are views, and a request can outlive the transport's buffer.
-    reader.frame(send ?? clientFrameCodec.decode(Buffer.from(bytes)));
+    reader.frame(common ?? clientFrameCodec.decode(Buffer.from(bytes)));
   } catch (error) {
     reader.onUnreadable(toDecodeError(error), readProtoId(bytes));
   }
