@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { under } from '../storage/store-port.ts';
-import { ANA, BO, ClientFixture } from '../../test/client-fixture.ts';
+import { ANA, BO, ClientFixture, userId } from '../../test/client-fixture.ts';
 
 describe('unread counts and markers', () => {
   it('counts unread as the server’s count plus later messages, and 0 after reading to the head (S8)', async () => {
@@ -137,5 +137,54 @@ describe('unread counts and markers', () => {
     await fixture.advance(3_000);
     assert.equal(member.delivered, 1);
     assert.equal(member.read, 1);
+  });
+});
+
+describe('markers in a busy group', () => {
+  async function openGroup(size: number) {
+    const fixture = new ClientFixture();
+    const members = [ANA, ...Array.from({ length: size - 2 }, (_, i) => userId(10 + i))];
+    const group = fixture.server.group(BO, crypto.randomUUID(), { name: 'all', members });
+    const chat = (await fixture.startDevice(ANA)).client.conversation(group.id);
+    chat.timeline().subscribe(() => undefined);
+    await fixture.advance(2_000);
+    const getMarkers = () => [group.members.get(ANA)?.delivered, group.members.get(ANA)?.read];
+    /** Posts and reads a message every 250 ms. Returns how often the server's markers moved. */
+    const post = async (count: number): Promise<number> => {
+      const seen = new Set([getMarkers().join()]);
+      for (let i = 0; i < count; i++) {
+        fixture.server.postMessage(group, BO, 'hi');
+        // `advance` adds time for the client to settle.
+        await fixture.advance(50);
+        chat.markRead(group.head);
+        await fixture.advance(100);
+        seen.add(getMarkers().join());
+      }
+      return seen.size - 1;
+    };
+    return { fixture, group, getMarkers, post };
+  }
+
+  it('are reported once per second after ten reports, and promptly again after a pause', async () => {
+    const { fixture, group, getMarkers, post } = await openGroup(100);
+    assert.equal(await post(10), 10);
+    assert.equal(await post(22), 5);
+    await fixture.advance(1_000);
+    assert.deepEqual(getMarkers(), [group.head, group.head]);
+    await fixture.advance(2_000);
+    assert.equal(await post(5), 5);
+  });
+
+  it('are not slowed down in a smaller group', async () => {
+    assert.equal(await (await openGroup(99)).post(20), 20);
+  });
+
+  it('do not delay the markers of other conversations', async () => {
+    const { fixture, post } = await openGroup(100);
+    const direct = fixture.server.direct(ANA, BO);
+    await post(11);
+    fixture.server.postMessage(direct, BO, 'hi');
+    await fixture.advance(200);
+    assert.equal(direct.members.get(ANA)?.delivered, 1);
   });
 });

@@ -10,6 +10,15 @@ import type { ConversationLog } from '../log/conversation-log.ts';
 import type { HostPort } from '../host.ts';
 
 const REPORT_MS = 100;
+/**
+ * The report interval in a busy large group, where the server keeps only one marker every 2 s. Together, the two
+ * intervals must stay below the 5 s after which the server sends a push notification.
+ */
+const BUSY_REPORT_MS = 1_000;
+const BUSY_MEMBERS_MIN = 100;
+/** A group is busy after this many delivery reports without a pause of `BUSY_PAUSE_MS`. */
+const BUSY_STREAK_MIN = 10;
+const BUSY_PAUSE_MS = 1_500;
 /** A short delay so that all messages from one frame are reported together. */
 const GATHER_MS = 5;
 const REPEAT_MS = 10_000;
@@ -30,6 +39,8 @@ interface SentMarker {
   readonly id: ConversationId;
   readonly sequence: Sequence;
   readonly atMs: number;
+  /** The number of reports of this kind and conversation since the last pause. */
+  readonly streak: number;
 }
 
 export class Markers {
@@ -43,6 +54,7 @@ export class Markers {
   #disconnectedAtMs = Number.POSITIVE_INFINITY;
   #reportedAtMs = Number.NEGATIVE_INFINITY;
   #cancel: (() => void) | undefined;
+  #dueMs = 0;
 
   constructor(host: HostPort, hooks: MarkersHooks) {
     this.#host = host;
@@ -101,8 +113,24 @@ export class Markers {
     const wanted = kind === 'read' ? this.#read : this.#delivered;
     if ((wanted.get(id) ?? 0) < sequence) wanted.set(id, sequence);
     // This timer also picks up any markers left over from an earlier report that was interrupted by a disconnect.
-    const restMs = this.#reportedAtMs + REPORT_MS - this.#host.monotonicMs();
-    this.#cancel ??= this.#host.after(Math.max(GATHER_MS, restMs), () => this.#report());
+    this.#scheduleReport(Math.max(this.#reportedAtMs + REPORT_MS, this.#getBusyUntilMs(id)));
+  }
+
+  #getBusyUntilMs(id: ConversationId): number {
+    const last = this.#reported.get(`delivered ${id}`);
+    const isLarge = (this.#hooks.getLog(id)?.resource.memberCount ?? 0) >= BUSY_MEMBERS_MIN;
+    const isBusy = isLarge && last !== undefined && last.streak >= BUSY_STREAK_MIN;
+    return isBusy ? last.atMs + BUSY_REPORT_MS : Number.NEGATIVE_INFINITY;
+  }
+
+  /** Keeps a report that is due earlier. Each report takes the markers of all conversations. */
+  #scheduleReport(earliestMs: number): void {
+    const nowMs = this.#host.monotonicMs();
+    const dueMs = Math.max(earliestMs, nowMs + GATHER_MS);
+    if (this.#cancel !== undefined && this.#dueMs <= dueMs) return;
+    this.#cancel?.();
+    this.#dueMs = dueMs;
+    this.#cancel = this.#host.after(dueMs - nowMs, () => this.#report());
   }
 
   #report(): void {
@@ -126,8 +154,7 @@ export class Markers {
     this.#recent = [...this.#recent, ...delivered, ...read]
       .filter((each) => nowMs - each.atMs <= REPEAT_MS)
       .slice(-RECENT_MAX);
-    if (this.#delivered.size + this.#read.size > 0)
-      this.#cancel = this.#host.after(REPORT_MS, () => this.#report());
+    if (this.#delivered.size + this.#read.size > 0) this.#scheduleReport(nowMs + REPORT_MS);
   }
 
   #take(kind: SentMarker['kind'], wanted: Map<ConversationId, Sequence>): SentMarker[] {
@@ -135,7 +162,9 @@ export class Markers {
     const atMs = this.#host.monotonicMs();
     for (const [id, sequence] of wanted) {
       if (taken.length >= ITEMS_MAX) break;
-      taken.push({ kind, id, sequence, atMs });
+      const last = this.#reported.get(`${kind} ${id}`);
+      const streak = last !== undefined && atMs - last.atMs < BUSY_PAUSE_MS ? last.streak + 1 : 1;
+      taken.push({ kind, id, sequence, atMs, streak });
       wanted.delete(id);
     }
     return taken;
