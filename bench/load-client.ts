@@ -21,6 +21,9 @@ import { openPoll } from './polling-client.ts';
 import { openSocket, type RawSocket, type RawSocketEvents } from './raw-socket.ts';
 
 export const MARKS_PERIOD_MS = 100;
+/** The SDK's report interval in a busy group of this size (clients/sdk/src/local/markers.ts). */
+const BUSY_MARKS_PERIOD_MS = 1_000;
+const BUSY_MEMBERS_MIN = 100;
 const NO_TEXT = Buffer.alloc(0);
 
 export interface LoadEvents {
@@ -94,6 +97,8 @@ export class LoadClient {
     account: Account,
     options: {
       readonly marks: boolean;
+      /** The size of the group from which this device receives messages without a pause. */
+      readonly busyGroupMembers?: number;
       readonly turn?: number;
       readonly transport?: Transport;
       readonly syncToken?: string;
@@ -117,7 +122,9 @@ export class LoadClient {
         : await openSocket(new URL(webSocketUrl), 'parley.v1.proto', events);
     this.#socket.send(encodeHello(account.accessToken, options.syncToken));
     await ready;
-    if (options.marks) this.#scheduleReport(performance.now() + Math.random() * MARKS_PERIOD_MS);
+    const isBusy = (options.busyGroupMembers ?? 0) >= BUSY_MEMBERS_MIN;
+    const periodMs = isBusy ? BUSY_MARKS_PERIOD_MS : MARKS_PERIOD_MS;
+    if (options.marks) this.#scheduleReport(performance.now() + Math.random() * periodMs, periodMs);
   }
 
   /** Sends are pipelined, and each send references its predecessor. */
@@ -204,11 +211,11 @@ export class LoadClient {
    * Schedules against absolute times, because interval timers in a single process tend to synchronize over time, which
    * does not happen with real devices.
    */
-  #scheduleReport(dueMs: number): void {
+  #scheduleReport(dueMs: number, periodMs: number): void {
     const inMs = Math.max(0, dueMs - performance.now());
     this.#markersTimer = setTimeout(() => {
       this.#reportMarkers();
-      this.#scheduleReport(dueMs + MARKS_PERIOD_MS);
+      this.#scheduleReport(dueMs + periodMs, periodMs);
     }, inMs);
   }
 
