@@ -81,7 +81,7 @@ const SAVE_LOGS_MS = 5000;
 const FIVE_NODES_ENV = { ...NEMESIS_ENV, PARLEY_ELECTION_TIMEOUT_MS: '1000' };
 
 async function runClusterFaults(
-  { faults: count, seed }: Options,
+  { faults: count, seed, everyMs = CLUSTER_EVERY_MS }: Options,
   signal?: AbortSignal,
 ): Promise<NemesisReport> {
   const cluster = await ClusterProcess.start(NEMESIS_ENV);
@@ -89,14 +89,14 @@ async function runClusterFaults(
   const fault = async (): Promise<void> => print(await injectFault(cluster, random));
   try {
     const options = { server: cluster, faults: count, random, injectFault: fault, log: print };
-    return await runNemesis({ ...options, signal, everyMs: CLUSTER_EVERY_MS, mayLosePushes: true });
+    return await runNemesis({ ...options, signal, everyMs, mayLosePushes: true });
   } finally {
     await cluster.remove();
   }
 }
 
 async function runMachineFaults(
-  { nodes, faults: count, seed, logs, wide, large }: Options,
+  { nodes, faults: count, seed, logs, wide, large, everyMs }: Options,
   signal?: AbortSignal,
 ): Promise<NemesisReport> {
   const machines = new Machines();
@@ -124,7 +124,7 @@ async function runMachineFaults(
     return await runNemesis({
       ...options,
       signal,
-      everyMs: nodes === 3 ? CLUSTER_EVERY_MS : FIVE_NODES_EVERY_MS,
+      everyMs: everyMs ?? (nodes === 3 ? CLUSTER_EVERY_MS : FIVE_NODES_EVERY_MS),
       mayLosePushes: true,
     });
   } catch (error) {
@@ -145,6 +145,7 @@ interface Options {
   readonly cuts: number;
   readonly seed: number;
   readonly minutes?: number;
+  readonly everyMs?: number;
   readonly wide?: boolean;
   readonly large?: boolean;
   readonly logs?: string;
@@ -199,6 +200,7 @@ const program = new Command('nemesis')
   .option('--nodes <n>', '3 or 5: faults of a cluster, instead of kills and power cuts', Number, 1)
   .option('--faults <n>', 'faults of a cluster', Number, 200)
   .option('--minutes <n>', 'stop injecting cluster faults after this time', Number)
+  .option('--every-ms <n>', 'time between the sends of each device in a cluster', Number)
   .option('--logs <directory>', 'save the log of each machine in this directory')
   .option('--wide', 'give the nodes of a cluster sparse 16-bit IDs')
   .option('--large', 'turn on the modes of large clusters; needs nats-server and redis-server')
