@@ -16,15 +16,18 @@ import { ShortHmac } from './short-hmac.ts';
 import { tokenizeQuery, tokenizeText, type TokenQuery } from './tokens.ts';
 import { WordCache } from './word-cache.ts';
 
-/** Most text uses a small set of distinct words, and hashing is much slower than a cache lookup. */
-const TOKENS_CACHED_MAX = 50_000;
+/** The tokens of a text have at most this many UTF-16 units. Labels are longer. */
+const SHORT_UNITS_MAX = 4;
+const SHORT_SLOT_BITS = 16;
+const SLOT_LENGTH = 4;
+const LONG_TOKENS_MAX = 10_000;
 
 export class TokenHashes {
   readonly #hmac: ShortHmac;
-  readonly #tokens = new Map<string, number>();
-  readonly #words = new WordCache((word) =>
-    [...tokenizeText(word)].map((token) => this.hash(token)),
-  );
+  /** A direct-mapped cache. A slot holds a token's length, its UTF-16 units in two pairs, and its hash. */
+  readonly #shortTokens = new Int32Array(SLOT_LENGTH << SHORT_SLOT_BITS);
+  readonly #longTokens = new Map<string, number>();
+  readonly #words = new WordCache((word) => tokenizeText(word).map((token) => this.hash(token)));
 
   constructor(key: Uint8Array) {
     this.#hmac = new ShortHmac(key);
@@ -32,12 +35,34 @@ export class TokenHashes {
 
   /** Returns a signed 32-bit integer. */
   hash(token: string): number {
-    const cached = this.#tokens.get(token);
+    if (token.length > 0 && token.length <= SHORT_UNITS_MAX) return this.#hashShort(token);
+    const cached = this.#longTokens.get(token);
     if (cached !== undefined) return cached;
     const hash = this.#hmac.computeInt32(token);
-    if (this.#tokens.size >= TOKENS_CACHED_MAX) this.#tokens.clear();
-    this.#tokens.set(token, hash);
+    if (this.#longTokens.size >= LONG_TOKENS_MAX) this.#longTokens.clear();
+    this.#longTokens.set(token, hash);
     return hash;
+  }
+
+  #hashShort(token: string): number {
+    const { length } = token;
+    let low = 0;
+    let high = 0;
+    for (let at = 0; at < length; at++) {
+      high = (high << 16) | (low >>> 16);
+      low = (low << 16) | token.charCodeAt(at);
+    }
+    const mixed = Math.imul(high, 0x85ebca6b);
+    const code = Math.imul(mixed ^ (mixed >>> 15) ^ low, 0x9e3779b1);
+    const at = SLOT_LENGTH * (code >>> (32 - SHORT_SLOT_BITS));
+    const slots = this.#shortTokens;
+    if (slots[at] !== length || slots[at + 1] !== low || slots[at + 2] !== high) {
+      slots[at] = length;
+      slots[at + 1] = low;
+      slots[at + 2] = high;
+      slots[at + 3] = this.#hmac.computeInt32(token);
+    }
+    return slots[at + 3] as number;
   }
 
   hashQuery(query: string, labels: readonly string[]): TokenQuery<number> {

@@ -4,6 +4,7 @@ import { findSnippet, parseQuery, toSearchableTexts } from '../../../core/messag
 import { SEARCH_CASES, textMessage } from '../../../core/testing/search-cases.ts';
 import { seededRandom } from '../../../core/testing/seeded-random.ts';
 import { deriveSeed } from '../../../core/testing/test-seed.ts';
+import { ShortHmac } from './short-hmac.ts';
 import { TokenHashes } from './token-hashes.ts';
 import { tokenizeText } from './tokens.ts';
 
@@ -21,6 +22,17 @@ describe('search index tokens', () => {
   it('gives a plain word the same tokens as when it needs normalizing', () => {
     for (const word of ['a', 'ab', 'abc', 'meeting', '7', '2026', 'v2x10'])
       assert.deepEqual(tokenizeText(word), tokenizeText(`(${word.toUpperCase()})`));
+  });
+
+  it('have the same hashes with and without the cache', () => {
+    const random = seededRandom(deriveSeed(8)).unit;
+    const hmac = new ShortHmac(new Uint8Array(32));
+    const units = '\0abcdeš会\uffff\ud83c';
+    const pickUnit = (): string => units.charAt(random() * units.length);
+    for (let turn = 0; turn < 20_000; turn++) {
+      const token = Array.from({ length: turn % 6 }, pickUnit).join('');
+      assert.equal(HASHES.hash(token), hmac.computeInt32(token), token);
+    }
   });
 
   it('cover every example that a query must find', () => {

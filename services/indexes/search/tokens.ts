@@ -24,26 +24,28 @@ const GRAM = 4;
 /** Normalization leaves such a word unchanged, and it is a single piece. */
 const PLAIN_WORD = /^[a-z\d]+$/;
 
-export function tokenizeText(text: string): ReadonlySet<string> {
-  const tokens = new Set<string>();
+/** A token can occur more than once. */
+export function tokenizeText(text: string): readonly string[] {
+  const tokens: string[] = [];
   const pieces = PLAIN_WORD.test(text) ? [text] : getSpellings(text).flatMap(splitDistinctPieces);
   for (const piece of pieces) {
     const joined = piece.replaceAll(JOINER, '');
     if (isUnspaced(piece)) {
-      for (const token of [...toNgrams(joined, 1), ...toNgrams(joined, 2)]) tokens.add(token);
+      toNgrams(joined, 1, tokens);
+      toNgrams(joined, 2, tokens);
       continue;
     }
-    for (const token of toNgrams(joined, GRAM)) tokens.add(token);
+    toNgrams(joined, GRAM, tokens);
     for (let at = 0, joinedAt = 0; at < piece.length; at++) {
       if (piece[at] === JOINER) continue;
       const isLetter = isLetterAt(piece, at);
       const isEnd = !isLetter || !isLetterAt(piece, at + 1);
       const start = isWordStart(piece, at) ? joined.slice(joinedAt, joinedAt + GRAM - 1) : '';
       for (let length = isEnd ? 1 : 2; length <= start.length; length++)
-        tokens.add(start.slice(0, length));
+        tokens.push(start.slice(0, length));
       joinedAt++;
       if (isLetter && isEnd && joinedAt >= GRAM - 1)
-        tokens.add(toEndToken(joined.slice(0, joinedAt)));
+        tokens.push(toEndToken(joined.slice(0, joinedAt)));
     }
   }
   return tokens;
@@ -71,8 +73,7 @@ function toEndToken(word: string): string {
   return `${word.slice(1 - GRAM)} `;
 }
 
-function toNgrams(text: string, length: number): string[] {
-  const found: string[] = [];
+function toNgrams(text: string, length: number, found: string[] = []): string[] {
   for (let at = 0; at + length <= text.length; at++) found.push(text.slice(at, at + length));
   return found;
 }
