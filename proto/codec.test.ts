@@ -109,6 +109,19 @@ describe('codec', () => {
     for (const id of [2 ** 53, 1.5, '9007199254740993', 'x', true, {}])
       assert.throws(() => frames.fromJson({ id }), { fault: 'bad-field', path: 'id' });
   });
+  it('decodes 64-bit integers of every length, and rejects truncated ones', () => {
+    const requests = getCodec(ListMessagesRequestSchema);
+    fc.assert(
+      fc.property(fc.maxSafeInteger(), (value) => {
+        for (let before = value; before !== 0; before = Math.trunc(before / 64)) {
+          const bytes = requests.encode({ before });
+          assert.equal(requests.decode(bytes).before, before);
+          assert.throws(() => requests.decode(bytes.subarray(0, -1)), DecodeError);
+        }
+      }),
+    );
+  });
+
   it('rejects bytes that are not valid UTF-8', () => {
     const bytes = Buffer.from(frames.encode({ send: { to: 'AB' } }));
     bytes[bytes.indexOf(0x41)] = 0xff;

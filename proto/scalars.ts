@@ -112,7 +112,7 @@ const INT64: Scalar = {
     parseJsonInteger(value, path, -Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER),
   toJson: (value) => value as number,
   read: (reader, path) => {
-    const value = Number(reader.int64());
+    const value = reader.readInt64();
     if (!Number.isSafeInteger(value)) throw new DecodeError('bad-field', path);
     return value;
   },

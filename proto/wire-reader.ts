@@ -22,6 +22,19 @@ export class WireReader extends BinaryReader {
     return this.pos + length;
   }
 
+  /** Reads values below 2^49, such as times and sequence numbers, without a bigint. Rounds values beyond 2^53. */
+  readInt64(): number {
+    const end = Math.min(this.pos + 7, this.len);
+    for (let at = this.pos, value = 0, scale = 1; at < end; at++, scale *= 128) {
+      const byte = this.#buffer[at] as number;
+      value += (byte & 127) * scale;
+      if (byte >= 128) continue;
+      this.pos = at + 1;
+      return value;
+    }
+    return Number(this.int64());
+  }
+
   readText(path: string): string {
     const end = this.readEnd();
     const text = this.#buffer.toString(undefined, this.pos, end);
