@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { utf8 } from '../../core/bytes.ts';
 import { BODY_KIND, ROW_AT, ROW_FLAG, encodeRow } from '../../core/row.ts';
 import { getCodec } from '../../proto/codec.ts';
+import { ScanAnswerSchema } from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
 import { ListMessagesResponseSchema } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import { MessageSchema } from '../../proto/gen/parley/v1/types_pb.ts';
@@ -11,7 +13,7 @@ import { NO_OVERLAY, encodeOverlay } from '../conversation/overlay.ts';
 import { changeReactions } from '../conversation/reactions.ts';
 import { decodeThread, encodeThread } from '../conversation/thread-state.ts';
 import type { CurrentRow } from '../runtime/contract.ts';
-import { encodeMessages } from './message-writer.ts';
+import { encodeMessages, encodeScanAnswer } from './message-writer.ts';
 import { renderMessage, renderRow } from './render.ts';
 
 const pages = getCodec(ListMessagesResponseSchema);
@@ -140,5 +142,31 @@ describe('message pages from the hand-written encoder', () => {
     const theirs = pages.encode({ messages, head: 9 });
     const rest = pages.encode({ head: 9 });
     assert.deepEqual(Buffer.from(encodeMessages(1, READER, rows, rest)), Buffer.from(theirs));
+  });
+});
+
+describe('a scan answer', () => {
+  it('has the same bytes as the general codec writes', () => {
+    const number = fc.oneof(fc.nat(200), fc.maxSafeNat());
+    const message = fc.record({
+      sequence: number,
+      timeMs: number,
+      sender: fc.uint8Array({ minLength: 16, maxLength: 16 }),
+      content: fc.oneof(fc.nat(200), fc.nat(300_000)).map((length) => Buffer.alloc(length, 'text')),
+    });
+    const channelName = fc.string({ unit: 'grapheme' });
+    const answers = fc.record({
+      messages: fc.array(message),
+      restLast: number,
+      restTimeMs: number,
+      channelName,
+    });
+    const codec = getCodec(ScanAnswerSchema);
+    fc.assert(
+      fc.property(
+        answers,
+        (answer) => Buffer.compare(encodeScanAnswer(answer), codec.encode(answer)) === 0,
+      ),
+    );
   });
 });

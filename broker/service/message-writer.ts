@@ -4,7 +4,11 @@
  */
 import { messageIdRaw } from '../../core/ids.ts';
 import { ROW_AT, ROW_FIXED_BYTES, ROW_FLAG, RowView, revealsDevice } from '../../core/row.ts';
-import { getCodec } from '../../proto/codec.ts';
+import { getCodec, type Plain } from '../../proto/codec.ts';
+import type {
+  ScanAnswer,
+  ScannedMessage,
+} from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
 import { ReactionCountSchema } from '../../proto/gen/parley/v1/types_pb.ts';
 import { decodeOverlay, NO_OVERLAY, type Overlay } from '../conversation/overlay.ts';
 import { tallyReactions } from '../conversation/reactions.ts';
@@ -25,6 +29,10 @@ const FIELD = {
   changeSequence: 13,
   messageId: 14,
 } as const;
+
+/** Field numbers of parley.broker.v1.ScanAnswer and ScannedMessage. */
+const SCAN_FIELD = { messages: 2, restLast: 3, restTimeMs: 4, channelName: 5 } as const;
+const SCANNED_FIELD = { sequence: 1, timeMs: 2, sender: 3, content: 4 } as const;
 
 const reactionCodec = getCodec(ReactionCountSchema);
 
@@ -80,6 +88,15 @@ export function encodeMessages(
   return out.finish();
 }
 
+type ScanPage = Omit<Plain<ScanAnswer>, 'denied'>;
+
+/** Encodes a ScanAnswer. As with `encodeMessages`, the result is only valid until the next page is encoded. */
+export function encodeScanAnswer(page: ScanPage): Uint8Array {
+  const out = new PageWriter(0);
+  out.scanAnswer(page);
+  return out.finish();
+}
+
 class PageWriter {
   #out: Uint8Array;
   #at = 0;
@@ -122,6 +139,26 @@ class PageWriter {
     this.#number(FIELD.changeSequence, overlay.changeSequence || row.sequence);
     const messageId = messageIdRaw(row.timeMs, row.sequence, reader.raw);
     this.#id(FIELD.messageId, PREFIX.msg, messageId, 0);
+    this.#endMessage(lengthAt);
+  }
+
+  scanAnswer({ messages, restLast, restTimeMs, channelName }: ScanPage): void {
+    for (const message of messages) this.#writeScanned(message);
+    this.#reserve(HEAD_BYTES_MAX);
+    this.#number(SCAN_FIELD.restLast, restLast);
+    this.#number(SCAN_FIELD.restTimeMs, restTimeMs);
+    if (channelName !== '') this.bytes(SCAN_FIELD.channelName, Buffer.from(channelName));
+  }
+
+  #writeScanned({ sequence, timeMs, sender, content }: Plain<ScannedMessage>): void {
+    this.#reserve(HEAD_BYTES_MAX);
+    this.#tag(SCAN_FIELD.messages, BYTES);
+    const lengthAt = this.#at;
+    this.#at += 3;
+    this.#number(SCANNED_FIELD.sequence, sequence);
+    this.#number(SCANNED_FIELD.timeMs, timeMs);
+    this.bytes(SCANNED_FIELD.sender, sender);
+    if (content.length > 0) this.bytes(SCANNED_FIELD.content, content);
     this.#endMessage(lengthAt);
   }
 

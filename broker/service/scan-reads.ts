@@ -14,6 +14,7 @@ import type {
 import type { CurrentRow } from '../runtime/contract.ts';
 import { openReadable, type ReadableConversation } from './access.ts';
 import { CHANNEL_READS } from './channel-reads.ts';
+import { encodeScanAnswer } from './message-writer.ts';
 import type { ReadContext, ReadResult } from './read-context.ts';
 import { isErased, renderMessage } from './render.ts';
 
@@ -67,23 +68,29 @@ export async function scanMessages(
   const { raw, index, channelName = '' } = at;
   const first = Math.max(request.first, at.first, 1);
   const messages: Plain<ScannedMessage>[] = [];
+  const respond = (restLast: number, restTimeMs: number): ReadResult<ScanAnswer> => ({
+    response: () => encodeScanAnswer({ messages, channelName, restLast, restTimeMs }),
+    index,
+  });
   let bytes = 0;
   for (let through = Math.min(request.last, at.head); through >= first; through -= MESSAGES_MAX) {
     const range = { from: first, through, limit: MESSAGES_MAX, newest: true };
     const rows = await context.reads.readRows(raw, range);
-    const found = rows.flatMap((row) => toScanned(at, row, request) ?? []).reverse();
+    const found = rows
+      .map((row) => toScanned(at, row, request))
+      .filter((message) => message !== undefined)
+      .reverse();
     for (const [i, message] of found.entries()) {
       bytes += message.content.length;
       if (bytes > request.bytesMax || messages.length === MESSAGES_MAX) {
         // Timestamps can decrease after a clock correction.
         const restTimeMs = Math.max(...found.slice(i).map(({ timeMs }) => timeMs));
-        const rest = { restLast: message.sequence, restTimeMs };
-        return { response: { messages, channelName, ...rest }, index };
+        return respond(message.sequence, restTimeMs);
       }
       messages.push(message);
     }
   }
-  return { response: { messages, channelName }, index };
+  return respond(0, 0);
 }
 
 function toScanned(
