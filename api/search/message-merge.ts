@@ -10,6 +10,7 @@ import { MIB } from '../../core/units.ts';
 import type { Caller } from '../methods/caller.ts';
 import { perform, type Routine } from '../routines/routine.ts';
 import { joinIds, splitIds } from '../sync/changes.ts';
+import { CandidateQueue } from './candidate-queue.ts';
 import {
   listPart,
   readParts,
@@ -53,9 +54,9 @@ export class MessageMerge {
   readonly #caller: Caller;
   readonly #start: SearchPosition;
   readonly #cursor: SearchCursor | undefined;
-  /** Both lists are sorted oldest first. */
+  /** Sorted oldest first. */
   #parts: UnreadPart[] = [];
-  #messages: Candidate[] = [];
+  readonly #messages = new CandidateQueue<Candidate>();
   /** The index has more parts, none of which is newer than this position. */
   #horizon: SearchPosition | undefined;
   #lookupLimit = 0;
@@ -80,7 +81,8 @@ export class MessageMerge {
   *peek(): Routine<Candidate | 'budget' | 'end'> {
     if (this.#lookupLimit === 0) yield* this.#lookUp();
     for (;;) {
-      const [message, part] = [this.#messages.at(-1), this.#parts.at(-1)];
+      const message = this.#messages.newest;
+      const part = this.#parts.at(-1);
       const next = part === undefined || (message && isOlder(part, message)) ? message : part;
       const hasAdvanced = this.position !== this.#start;
       if (this.#horizon !== undefined && (next === undefined || isOlder(next, this.#horizon))) {
@@ -90,7 +92,7 @@ export class MessageMerge {
       } else if (next === undefined || next.timeMs < this.#query.fromTimeMs) return 'end';
       else if (next === message) {
         if (this.#isUnsearched(message)) return message;
-        this.#messages.pop();
+        this.#messages.removeNewest();
       } else if (hasAdvanced && this.#partsRead >= PARTS_MAX) return 'budget';
       else yield* this.#read();
     }
@@ -99,12 +101,13 @@ export class MessageMerge {
   /** Moves past the candidate that `peek` returned. */
   advance(candidate: Candidate): void {
     this.position = candidate;
+    this.#messages.removeNewest();
   }
 
   /** Continues with the index alone. */
   abandonTail(): void {
     this.#parts = this.#parts.filter(({ isTail }) => !isTail);
-    this.#messages = this.#messages.filter(({ isTail }) => !isTail);
+    this.#messages.add(this.#messages.removeAll().filter(({ isTail }) => !isTail));
     this.isIncomplete = true;
   }
 
@@ -140,7 +143,7 @@ export class MessageMerge {
     const indexed = parts.map((part) => toUnread(part, false));
     const unindexed = tail?.ranges.map((range) => toUnread(range, true)) ?? [];
     this.#parts = [...indexed, ...unindexed].sort(comparePositions);
-    this.#messages = [];
+    this.#messages.removeAll();
     this.#horizon = indexed[limit - 1];
     this.#lookupLimit = limit;
     this.#excluded = this.#denied.size;
@@ -166,13 +169,12 @@ export class MessageMerge {
       const above = { ...part, sequence: part.sequence + 1 };
       if (i === 0 && isOlder(above, this.position)) this.position = above;
       for (const { bytes } of messages) this.#bytesRead += bytes;
-      this.#messages.push(...messages);
+      this.#messages.add(messages);
       if (rest !== undefined) this.#parts.push(rest);
     }
     if (this.#denied.size > deniedBefore)
       this.#parts = this.#parts.filter(({ conversation }) => !this.#denied.has(hex(conversation)));
-    this.#parts.sort(comparePositions);
-    this.#messages.sort(comparePositions);
+    if (contents.some(({ rest }) => rest !== undefined)) this.#parts.sort(comparePositions);
   }
 
   *#readBatch(batch: readonly UnreadPart[]): Routine<readonly PartContents[]> {

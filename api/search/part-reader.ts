@@ -60,7 +60,10 @@ export function* readParts(
       const tieSequence = order < 0 ? SEQUENCE_MAX : 0;
       const otherBytesMax = isMemoryLow ? 0 : PART_BYTES_MAX;
       const request = {
-        ...{ conversation, first, last, mayPreview },
+        conversation,
+        first,
+        last,
+        mayPreview,
         beforeTimeMs: before.timeMs,
         beforeSequence: order === 0 ? before.sequence : tieSequence,
         bytesMax: i === 0 ? FIRST_PART_BYTES_MAX : otherBytesMax,
