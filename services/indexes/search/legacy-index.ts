@@ -7,7 +7,7 @@ import { foldText } from '../../../core/name-search.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import type { PartMatch, SearchScope } from './contract.ts';
 import {
-  toPartMatch,
+  toPartMatches,
   IN_SCOPE,
   LAST_TIME_MS,
   NEWEST_FIRST,
@@ -75,7 +75,7 @@ export class LegacyIndex {
         ...[short, long].map((some) => some.map((stem) => this.#hashes.hash(stem))),
       ],
     );
-    return rows.map(toPartMatch);
+    return toPartMatches(rows);
   }
 
   async isEmpty(): Promise<boolean> {

@@ -36,13 +36,24 @@ export function compareNewestFirst(a: PartMatch, b: PartMatch): number {
   );
 }
 
-export function toPartMatch(row: Row): PartMatch {
-  return {
-    conversation: readConversationId(row),
-    first: Number(row['first_sequence']),
-    last: Number(row['last_sequence']),
-    lastTimeMs: Math.round(Number(row['last_ms'])),
-  };
+/** The IDs share one buffer, because copying a buffer for each part to a gateway's thread is slow. */
+export function toPartMatches(rows: readonly Row[]): readonly PartMatch[] {
+  const bytes = new Uint8Array(rows.length * ID_BYTES);
+  const ids = new Map<unknown, Uint8Array>();
+  return rows.map((row) => {
+    let conversation = ids.get(row['conversation_id']);
+    if (conversation === undefined) {
+      conversation = bytes.subarray(ids.size * ID_BYTES, (ids.size + 1) * ID_BYTES);
+      conversation.set(readConversationId(row));
+      ids.set(row['conversation_id'], conversation);
+    }
+    return {
+      conversation,
+      first: Number(row['first_sequence']),
+      last: Number(row['last_sequence']),
+      lastTimeMs: Math.round(Number(row['last_ms'])),
+    };
+  });
 }
 
 export function readConversationId(row: Row): Uint8Array {

@@ -17,7 +17,7 @@ import {
   type SearchScope,
 } from './contract.ts';
 import {
-  toPartMatch,
+  toPartMatches,
   readConversationId,
   IN_SCOPE,
   NEWEST_FIRST,
@@ -234,7 +234,7 @@ export class SearchTables implements IndexStore {
         values,
       );
       await session.run('commit');
-      return rows.map(toPartMatch);
+      return toPartMatches(rows);
     }, AbortSignal.timeout(FIND_MS_MAX));
   }
 
