@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { encodeBlock } from '../../../storage-engine/block.ts';
+import { encodeBlock, packBlocks } from '../../../storage-engine/block.ts';
 import type { StateEntry, StateStore } from '../../../storage-engine/contract.ts';
 import { blockKey } from '../../../storage-engine/keys.ts';
 import { testId } from '../../conversation/test-kit.ts';
@@ -30,7 +30,7 @@ function createOverlayEntry(text: string): StateEntry {
 }
 
 /** Sets up reads against a state store that lets the test control what it returns and when. */
-function createFixture(): {
+function createFixture(state?: Pick<StateStore, 'range'>): {
   readonly reads: BlockReads;
   readonly cache: BlockCache;
   answer(...entries: StateEntry[]): void;
@@ -39,7 +39,7 @@ function createFixture(): {
   const range = (): Promise<StateEntry[]> => new Promise((resolve) => waiting.push(resolve));
   const cache = new BlockCache(1e6);
   const reads = new BlockReads({
-    state: { range } as unknown as StateStore,
+    state: (state ?? { range }) as unknown as StateStore,
     hotTail: new HotTail({ shards: 1, bytesMax: 1 }),
     cache,
     archive: new ArchiveReader(undefined, new VirtualTime()),
@@ -58,6 +58,35 @@ describe('reads of removed rows', () => {
     const hole = reads.readRows({ ...EXTENT, head: 2 }, 2, 2);
     answer(createBlockEntry('the one before it'));
     await assert.rejects(hole, { reason: 'CORRUPT_ENTRY' });
+  });
+});
+
+describe('reads of stored rows', () => {
+  it('seek once, and read only the full blocks that contain the rows', async () => {
+    const rows = Array.from({ length: 256 }, (_, i) => Uint8Array.of(i));
+    const stored = [...packBlocks(1, rows)]
+      .map(({ first, value }) => ({ key: blockKey(0, CONVERSATION, first), value }))
+      .reverse();
+    for (const [from, through, blocks] of [
+      [128, 128, 1],
+      [128, 129, 2],
+      [129, 192, 1],
+      [120, 200, 3],
+    ] as const) {
+      let seeks = 0;
+      const { reads } = createFixture({
+        range: ({ gte, lt, limit }) => {
+          seeks++;
+          const found = stored.filter(
+            ({ key }) => Buffer.compare(key, gte) >= 0 && Buffer.compare(key, lt) < 0,
+          );
+          return Promise.resolve(found.slice(0, limit));
+        },
+      });
+      const read = await reads.readRows({ ...EXTENT, head: 256 }, from, through);
+      assert.deepEqual(read, rows.slice(from - 1, through));
+      assert.deepEqual([seeks, reads.blocksRead], [1, blocks]);
+    }
   });
 });
 

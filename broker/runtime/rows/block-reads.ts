@@ -5,8 +5,8 @@
 import { EMPTY, readU53, toDataView } from '../../../core/bytes.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { invariant } from '../../../core/invariant.ts';
-import { decodeBlock, type BlockView } from '../../../storage-engine/block.ts';
-import type { StateStore } from '../../../storage-engine/contract.ts';
+import { BLOCK_ROWS_MAX, decodeBlock, type BlockView } from '../../../storage-engine/block.ts';
+import type { StateEntry, StateStore } from '../../../storage-engine/contract.ts';
 import { blockRange, changeRange, readChangeKey } from '../../../storage-engine/keys.ts';
 import type { BucketView, ConversationView } from '../../conversation/contract.ts';
 import type { MergeRequest } from '../flush/block-merge.ts';
@@ -175,18 +175,31 @@ export class BlockReads {
   }
 
   /**
-   * Fetches blocks backward, starting with the block that contains `at`. The number of blocks to fetch is an estimate
-   * of how many it takes to cover [from, at].
+   * Reads stored blocks backward, starting with the block that contains `at`. A seek costs several times as much as a
+   * further block, so the estimated number of blocks allows for [from, at] crossing a block boundary.
    */
-  async #fetch(extent: Extent, at: number, from: number): Promise<readonly BlockView[]> {
+  async #readBlocks(extent: Extent, at: number, from: number): Promise<Uint8Array[]> {
     const { state, cache } = this.#options;
-    const wanted = Math.ceil((at - from + 1) / cache.getOrCreate(extent.conversation).rowsPerBlock);
-    const limit = Math.min(Math.max(wanted, 1), BLOCKS_PER_FETCH_MAX);
-    const { bucket, firstSequence } = findBucket(extent.buckets, at);
+    const { conversation, buckets } = extent;
+    const wanted = 1 + Math.ceil((at - from) / cache.getOrCreate(conversation).rowsPerBlock);
+    const limit = Math.min(wanted, BLOCKS_PER_FETCH_MAX);
+    const { bucket, firstSequence } = findBucket(buckets, at);
+    const readFrom = (first: number): Promise<StateEntry[]> => {
+      const { gte, lt } = blockRange(bucket, conversation, first, at + 1);
+      return state.range({ gte, lt, reverse: true, limit });
+    };
+    const nearest = Math.max(firstSequence, from - BLOCK_ROWS_MAX + 1);
+    let entries = await readFrom(nearest);
+    // Only the stub of an archived segment can start earlier and still cover these rows.
+    if (entries.length === 0 && nearest > firstSequence) entries = await readFrom(firstSequence);
+    return entries.map(({ value }) => value);
+  }
+
+  /** Returns and caches the block that contains `at`, followed by some of the earlier blocks. */
+  async #fetch(extent: Extent, at: number, from: number): Promise<readonly BlockView[]> {
+    const { cache } = this.#options;
     const { generation } = cache;
-    const range = blockRange(bucket, extent.conversation, firstSequence, at + 1);
-    const entries = await state.range({ ...range, reverse: true, limit });
-    let values = entries.map(({ value }) => value);
+    let values = await this.#readBlocks(extent, at, from);
     if (values.some(isStub)) values = await this.archive.resolveBlocks(values, at);
     const blocks = values.map((value) => decodeBlock(value));
     assertContiguous(blocks, at);
