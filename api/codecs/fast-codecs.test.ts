@@ -13,7 +13,7 @@ import { CommitSchema } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import * as session from '../../proto/gen/parley/client/v1/session_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import * as hot from './hot-frames.ts';
-import { encodeContent } from './request-codecs.ts';
+import { decodeContent, encodeContent } from './request-codecs.ts';
 import { formatPath, listFieldPaths, type FieldPath } from './testing/flood-bodies.ts';
 import { decodeTextPublish, decodeTextSend } from './text-send.ts';
 
@@ -58,6 +58,7 @@ describe('the fast codecs', () => {
       const bytes = Buffer.from(contents.encode(setField(TEXT, path)));
       const content = contents.decode(bytes);
       assert.deepEqual(Buffer.from(encodeContent(content)), bytes, name);
+      assert.deepEqual(decodeContent(bytes), content, name);
       const isPlain = 'message.text.body'.startsWith(name);
       assert.equal(
         hot.decodeTextContent(bytes),

@@ -5,7 +5,7 @@ import {
   TextMessageSchema,
   TextSchema,
 } from '../../proto/gen/parley/v1/content_pb.ts';
-import { encodeTextContent } from './hot-frames.ts';
+import { decodeTextContent, encodeTextContent } from './hot-frames.ts';
 import { getMethod, toDecodeError } from './methods.ts';
 import type { MethodName } from '../methods/method-names.ts';
 import type { Content } from '../methods/contract.ts';
@@ -18,8 +18,12 @@ const EMPTY_TEXT = getCodec(TextSchema).fromJson({});
 
 type Values = Readonly<Record<string, unknown>>;
 
+/** Do not modify the result: plain text messages share their empty lists. */
 export function decodeContent(bytes: Uint8Array): Content {
-  return contentCodec.decodeResponse(bytes);
+  const body = decodeTextContent(bytes);
+  return body === undefined
+    ? contentCodec.decodeResponse(bytes)
+    : { ...EMPTY_CONTENT, message: { ...EMPTY_MESSAGE, text: { ...EMPTY_TEXT, body } } };
 }
 
 /** Encodes content. Most messages are plain text, which hot-frames.ts encodes faster. */
