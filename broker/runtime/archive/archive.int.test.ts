@@ -32,22 +32,22 @@ class ArchiveFixture {
   readonly options: TestNodeOptions;
   readonly node: TestNode;
 
-  constructor(limits: TestNodeOptions['limits'] = {}) {
+  constructor(limits: TestNodeOptions['limits'] = {}, segmentRows = 4) {
     this.options = {
       limits: { shards: 1, hotTailBytesMax: 1, ...limits },
       history: ({ time }) => {
         const { mode } = this;
         if (mode === 'off') return undefined;
         const archive = this.archive.connect((run) => time.soon(run));
-        return { archive, mode, afterMs: AFTER_MS, segmentRows: 4, keptRows: 2 };
+        return { archive, mode, afterMs: AFTER_MS, segmentRows, keptRows: 2 };
       },
     };
     this.node = new TestNode(this.options);
   }
 
-  async fill(): Promise<this> {
+  async fill(count = TEXTS.length): Promise<this> {
     await this.node.start();
-    sendMany(this.node.connectGateway(), 1, TEXTS.length);
+    sendMany(this.node.connectGateway(), 1, count);
     await this.node.waitForFlush();
     return this;
   }
@@ -115,6 +115,19 @@ function encodeHolds(held: Uint8Array): Uint8Array {
 }
 
 describe('moving history to the archive', () => {
+  it('reads a row that is more than a block away from the start of its segment', async () => {
+    const fixture = new ArchiveFixture({}, 128);
+    const { node } = await fixture.fill(140);
+    await fixture.runPasses();
+    assert.equal(listStubs(node).length, 1);
+    const range = { ...ALL_ROWS, from: 100, through: 100 };
+    const rows = await node.until(node.store.reads.readRows(DIRECT, range));
+    assert.deepEqual(
+      rows.map(({ row }) => text(new RowView(row).body)),
+      ['hello 100'],
+    );
+  });
+
   it('moves only old rows, encrypted, and reads across both tiers', async () => {
     const fixture = await new ArchiveFixture().fill();
     assert.equal(fixture.archive.records.size, 0);
