@@ -57,8 +57,7 @@ const SETTINGS: Readonly<Record<string, string>> = {
   io_method: 'sync',
   jit: 'off',
   max_worker_processes: '1',
-  // A search of a large index scans it on two cores. The worker process exists only during the query.
-  max_parallel_workers: '1',
+  max_parallel_workers: '0',
   max_logical_replication_workers: '0',
   autovacuum_max_workers: '1',
   autovacuum_worker_slots: '2',
