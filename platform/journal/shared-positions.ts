@@ -68,6 +68,8 @@ export class SharedPositions implements PositionStore {
   /** The number of shards that `acquire` last returned. */
   #heldCount = 0;
   #isAlone = false;
+  /** The fair share at the last renewal. */
+  #fairShare = Infinity;
   /** The number of shards that are known to have a row. */
   #shardCount = 0;
   /** The position last read or saved for each held shard. A lower one means that the database went back in time. */
@@ -156,17 +158,18 @@ export class SharedPositions implements PositionStore {
         text: `with given as (select * from json_to_recordset($3::json)
             as r (shard integer, epoch bigint, position bigint, walked uuid, is_whole boolean, floor bigint)),
           held as materialized (select shard from ${SCHEMA}.positions p
-            where consumer = $1 and holder = $2
+            where consumer = $1 and holder = $2 and shard = any($5::integer[])
               and exists (select from given g where g.shard = p.shard and g.floor <= coalesce(p.position, 0))
             order by shard for update)
           update ${SCHEMA}.positions p
           set (epoch, position, walked, is_whole) = row(r.epoch, r.position, r.walked, r.is_whole),
             held_until = case when held_until > clock_timestamp()
               then ${LEASE_END} else held_until end
-          from given r where p.consumer = $1 and p.shard = r.shard and (select count(*) from held) = $4
+          from given r where p.consumer = $1 and p.shard = r.shard and p.shard = any($5::integer[])
+            and (select count(*) from held) = $4
           returning p.shard`,
       },
-      [consumer, worker, JSON.stringify(rows), rows.length],
+      [consumer, worker, JSON.stringify(rows), rows.length, rows.map(({ shard }) => shard)],
     );
     if (saved.length < rows.length)
       throw new LeaseLostError('another worker holds the shard lease');
@@ -182,27 +185,32 @@ export class SharedPositions implements PositionStore {
   async renewIfSettled(): Promise<boolean> {
     await this.#addShards();
     const { consumer, worker } = this.#options;
+    const held = this.#heldCount;
+    const wantsMore = held < this.#fairShare;
+    // Thousands of workers may run this, so each reads the others' positions only while it lacks shards.
+    const own = 'shard = any($3::integer[])';
     const [row] = await this.#options.database.query(
       {
         name: 'consumer_hold_as_before',
         text: `with seen as (${HEARTBEAT}),
-          kept as (${RENEWAL} and not (${JUST_RENEWED}) returning epoch)
+          kept as (${RENEWAL} and ${own} and not (${JUST_RENEWED}) returning epoch)
           select (select count(epoch) from kept) + (select count(epoch) from ${SCHEMA}.positions
-              where consumer = $1 and holder = $2 and ${JUST_RENEWED}) as begun, count(*) as all,
+              where consumer = $1 and holder = $2 and ${own} and ${JUST_RENEWED}) as begun, count(*) as all,
             count(*) filter (where not is_helper) as own, bool_or(worker = $2) as is_seen,
-            (select sum(position) from ${SCHEMA}.positions where consumer = $1 and holder = $2) as reached,
+            (select sum(position) from ${SCHEMA}.positions where consumer = $1 and holder = $2 and ${own}) as reached,
             (select count(*) from ${SCHEMA}.positions
-              where consumer = $1 and ${IS_EXPIRED}) as free
+              where $4 and consumer = $1 and ${IS_EXPIRED}) as free
           from ${SCHEMA}.workers where consumer = $1 and ${IS_ALIVE}`,
       },
-      [consumer, worker],
+      [consumer, worker, [...this.#floors.keys()], wantsMore],
     );
-    const held = this.#heldCount;
+    this.#fairShare = this.#toFairShare(row);
     this.#isAlone = Number(row?.['all']) === 1;
     if (row?.['is_seen'] !== true || Number(row['begun']) !== held) return false;
     if (Number(row['reached']) < [...this.#floors.values()].reduce((sum, one) => sum + one, 0))
       return false;
-    return held === Math.min(this.#toFairShare(row), held + Number(row['free']));
+    if (held >= this.#fairShare) return held === this.#fairShare;
+    return wantsMore && Number(row['free']) === 0;
   }
 
   isAlone(): boolean {
