@@ -301,6 +301,7 @@ export class ParleyNode {
       onTokenRevoked: (tokenId) => void this.#accountWatcher.backends.revokeToken(tokenId),
       propagateContact: (contact) => this.#accountWatcher.propagateContact(contact),
       chats: () => this.#grpc?.stores,
+      countNodes: () => this.#options.membership.map?.members.length ?? 1,
       areNodesUpgraded: (level) => this.#clusterService.haveAllReached(level),
     });
     this.#accounts = accounts;

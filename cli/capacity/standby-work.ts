@@ -1,9 +1,9 @@
 /** The overhead of reading from PostgreSQL standbys. The costs are assumptions, based on one run on a busy machine. */
+import { getPositionIntervalMs } from '../../platform/database/wal-position.ts';
 import { countBatches } from './link-work.ts';
 import type { Demand } from './work.ts';
 
-/** A node's reads share one query for the primary's WAL position in this time. */
-const POSITION_MS = 50;
+/** Per query for the primary's WAL position. */
 const POSITION_US = 370;
 /** Per statement, besides its rows. */
 const STATEMENT_US = { standby: 900, main: 1300 } as const;
@@ -17,14 +17,15 @@ export function computeStandbyCores(
   { reconnectsPerSecond = 0, notificationsPerSecond = 0 }: Demand,
   nodes: number,
 ): Record<'main' | 'database' | 'standby', number> {
+  const positionMs = getPositionIntervalMs(nodes);
   const statements =
     POLLS_PER_SECOND +
     PUSH_ROUND.statements * countBatches(notificationsPerSecond / nodes, PUSH_ROUND.ms) +
     // Each connect needs presence settings, which are read one batch at a time.
-    countBatches(reconnectsPerSecond / nodes, POSITION_MS);
+    countBatches(reconnectsPerSecond / nodes, positionMs);
   return {
     main: (statements * STATEMENT_US.main) / 1e6,
-    database: (Math.min(statements, 1000 / POSITION_MS) * POSITION_US) / 1e6,
+    database: (Math.min(statements, 1000 / positionMs) * POSITION_US) / 1e6,
     standby: (statements * STATEMENT_US.standby) / 1e6,
   };
 }

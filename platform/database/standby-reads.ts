@@ -18,7 +18,12 @@ import {
   STANDBY_SETTING,
   StandbyError,
 } from './standby.ts';
-import { includesTransactions, readPrimaryPosition, type PrimaryPosition } from './wal-position.ts';
+import {
+  getPositionIntervalMs,
+  includesTransactions,
+  readPrimaryPosition,
+  type PrimaryPosition,
+} from './wal-position.ts';
 
 interface StandbyUrls {
   readonly primaryUrl: string;
@@ -33,8 +38,6 @@ interface Member {
   problem?: Diagnosis | undefined;
 }
 
-/** Reads share a query for the primary's position, so that its cost does not grow with their rate. */
-const POSITION_INTERVAL_MS = 50;
 const FIRST_PAUSE_MS = 5;
 const PAUSE_MS_MAX = 200;
 /** Leaves time for the attempt that excludes a lagging standby. */
@@ -51,7 +54,11 @@ export class StandbyReads {
   #fallbackCount = 0;
   #isStopped = false;
 
-  constructor({ primaryUrl, standbyUrl }: StandbyUrls, log: Logger) {
+  constructor(
+    { primaryUrl, standbyUrl }: StandbyUrls,
+    log: Logger,
+    countNodes: () => number = () => 1,
+  ) {
     const parsed = parseStandbyUrls(standbyUrl);
     if ('problem' in parsed) throw new ParleyError('BAD_FIELD', parsed.problem);
     this.#log = log;
@@ -63,7 +70,9 @@ export class StandbyReads {
     });
     this.#positions = new CallBatcher({
       sizeMax: Infinity,
-      intervalMs: POSITION_INTERVAL_MS,
+      get intervalMs() {
+        return getPositionIntervalMs(countNodes());
+      },
       run: () => readPrimaryPosition(this.#primary),
     });
     this.#members = parsed.urls.map((url) => ({

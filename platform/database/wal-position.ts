@@ -35,6 +35,14 @@ const REPLAY = `select ${SOURCE}, coalesce(pg_last_wal_replay_lsn() - '0/0', 0) 
   (select received_tli from pg_stat_wal_receiver where status = 'streaming') as timeline,
   pg_is_in_recovery() as is_standby, pg_has_role('pg_read_all_stats', 'usage') as can_read_stats`;
 
+/**
+ * A node's reads share one position query in this time. Above 500 nodes it grows, which keeps the primary at 10,000 such
+ * queries per second. The upper limit bounds the delay of a push round, which reads several times.
+ */
+export function getPositionIntervalMs(nodes: number): number {
+  return Math.min(200, Math.max(50, nodes / 10));
+}
+
 /** Returns a position that covers every visible commit. */
 export async function readPrimaryPosition(primary: Database): Promise<PrimaryPosition> {
   const [row = {}] = await primary.query({ name: 'wal_primary', text: PRIMARY, isRead: true }, []);

@@ -45,7 +45,7 @@ export class DeferredAccounts {
   readonly signIn: SignInService = createDeferredProxy(SignIn, () => this.opened?.identity.signIn);
   readonly appUsers: AppUsers = createDeferredProxy(AppUsers, () => this.opened?.identity.appUsers);
 
-  constructor(options: AccountsOptions) {
+  constructor(options: AccountsOptions & { readonly countNodes: () => number }) {
     const { config, keyWrap } = options;
     this.#options = options;
     this.#activeUsers = new ActiveUsers(options.clock);
@@ -54,7 +54,11 @@ export class DeferredAccounts {
     this.#knownKeys = { dataDir: config.dataDir, wrap: keyWrap, url };
     const standbyUrl = config.postgresStandbyUrl.reveal();
     if (!this.#isEmbedded && standbyUrl !== '')
-      this.standbys = new StandbyReads({ primaryUrl: url, standbyUrl }, options.log);
+      this.standbys = new StandbyReads(
+        { primaryUrl: url, standbyUrl },
+        options.log,
+        options.countNodes,
+      );
   }
 
   /** Resolves to the keys used to verify access tokens, once the accounts database is either open or known to be unavailable. */
