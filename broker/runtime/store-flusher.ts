@@ -7,6 +7,9 @@ import type { ShardArrays } from './shard/shard-reloader.ts';
 import type { StoreDependencies } from './shard/shard-unit.ts';
 import type { StoreOptions } from './store-options.ts';
 
+/** Eviction visits every local shard, so a store with more shards than this skips it in some of the flusher's turns. */
+const SHARDS_PER_TURN = 64;
+
 interface Dependencies extends StoreDependencies, ShardArrays {
   readonly erased: ErasedShards;
   readonly recordSettings: () => Promise<void>;
@@ -27,6 +30,7 @@ export function createFlusher(options: StoreOptions, deps: Dependencies): Flushe
     getCourierFloor: (shard) => units[shard]?.courier.floor,
   });
   const held = new HeldRowPurger({ state, clock, machines, residency, erased });
+  let turns = 0;
   return new Flusher({
     state,
     shards: units,
@@ -41,12 +45,14 @@ export function createFlusher(options: StoreOptions, deps: Dependencies): Flushe
     trimWal: deps.trimWal,
     onErase: (shard) => erased.add(shard),
     maintain: async (mayWrite) => {
-      residency.shrink();
+      if (++turns % Math.ceil(Math.max(1, local.units.length) / SHARDS_PER_TURN) === 0)
+        residency.shrink();
       if (!mayWrite) return;
       await deps.recordSettings();
       await maintenance.step();
       // A partially updated conversation could appear to have no legal hold.
-      if (local.units.every(({ shard }) => shard.fault === undefined)) await held.step();
+      if (held.isDue && local.units.every(({ shard }) => shard.fault === undefined))
+        await held.step();
     },
   });
 }

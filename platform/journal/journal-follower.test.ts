@@ -359,6 +359,24 @@ describe('the journal follower when idle', () => {
     return [journal, taker, positions, time];
   }
 
+  it('becomes idle with 4,096 shards, although their responses take a second', async () => {
+    const journal = new NotifyingJournal();
+    const { readChanges } = journal;
+    const time = follow(
+      journal,
+      new FakePositionStore(...Array(4096).keys()),
+      new RecordingConsumer(),
+    );
+    let delay: Promise<void> | undefined;
+    journal.readChanges = async (shard, after) => {
+      await (delay ??= new Promise((done) => void time.after(1000, done)));
+      delay = undefined;
+      return readChanges(shard, after);
+    };
+    await time.advance(10_000);
+    assert.equal(journal.requestCount, 2 * 4096);
+  });
+
   it('stops polling shards, but keeps running consumer rounds and renewing leases', async () => {
     const [journal, taker, positions, time] = await calm();
     const rounds: boolean[] = [];

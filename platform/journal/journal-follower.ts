@@ -58,6 +58,11 @@ interface ShardRequest {
 
 /** The maximum time that a round waits for a shard to respond. */
 const POLL_WAIT_MS_MAX = 200;
+/**
+ * A worker with very many shards waits and rests for this long per shard. Its rounds would otherwise never be complete,
+ * so it would never become idle, and its polls would saturate the store.
+ */
+const SHARD_POLL_MS = 0.5;
 /** The longest wait after a failure, and the wait while this worker does not hold any shards. */
 const AGAIN_MS: number = RENEW_MS;
 /** Regular polling stops once everything has been processed and the journal has been idle for this long. */
@@ -167,7 +172,7 @@ export class JournalFollower extends Job {
     // delay.
     return wasCalm
       ? msUntilNextPeriod(clock, Math.ceil(restMs / CALM_STEP_MS) * CALM_STEP_MS)
-      : restMs;
+      : Math.max(restMs, this.#held.size * SHARD_POLL_MS);
   }
 
   async #follow(): Promise<RoundResult> {
@@ -259,7 +264,8 @@ export class JournalFollower extends Job {
     }
     let late: Timer | undefined;
     const isLate = new Promise<void>((done) => {
-      late = this.#options.timers.after(POLL_WAIT_MS_MAX, done);
+      const waitMs = Math.max(POLL_WAIT_MS_MAX, this.#held.size * SHARD_POLL_MS);
+      late = this.#options.timers.after(waitMs, done);
     });
     await Promise.race([
       Promise.all([...this.#requests.values()].map(({ answer }) => answer)),

@@ -91,16 +91,23 @@ export class HeldRowPurger {
   /** Performs a limited amount of pending work. Never runs concurrently with another writer. */
   async step(): Promise<void> {
     const { clock, machines } = this.#deps;
-    const nowMs = clock.monotonicMs();
-    if (this.#shard === undefined && nowMs - this.#lastScanMs >= SCAN_INTERVAL_MS) {
-      this.#lastScanMs = nowMs;
+    if (!this.isDue) return;
+    if (this.#shard === undefined) {
+      this.#lastScanMs = clock.monotonicMs();
       this.#shard = 0;
     }
-    if (this.#shard === undefined) return;
     // Shards on other stores must not take a step each.
     while (machines[this.#shard]?.settings.epoch === 0) this.#shard++;
     const isOver = await this.#purge(this.#shard);
     if (isOver) this.#shard = this.#shard + 1 < machines.length ? this.#shard + 1 : undefined;
+  }
+
+  /** Whether `step` has work. */
+  get isDue(): boolean {
+    return (
+      this.#shard !== undefined ||
+      this.#deps.clock.monotonicMs() - this.#lastScanMs >= SCAN_INTERVAL_MS
+    );
   }
 
   /** Returns false if the shard has more rows to delete. */
