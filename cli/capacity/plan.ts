@@ -17,6 +17,7 @@ import {
 } from '../../platform/config/scale-settings.ts';
 import { computeCores, maxIterationMs, countWaits, type Costs } from './costs.ts';
 import { roundSignificant } from './fit.ts';
+import { computeLeaseCores } from './lease-work.ts';
 import { NATS_SLAB_US, computeLinkBytes, computeLinkCores } from './link-overhead.ts';
 import {
   LOG_BYTES,
@@ -463,6 +464,7 @@ function computeCoreUsage(
     };
   });
   const most = mapParts((part) => Math.max(...nodes.map(({ cores }) => cores[part])));
+  const consumers = Number(question.pushDevices > 0) + Number(question.habits.hasSearch);
   most.gateway /= traffic.gatewayThreads;
   const busiest = Math.max(...nodes.map(({ whole }) => whole));
   return {
@@ -471,7 +473,9 @@ function computeCoreUsage(
     pushThread,
     busiest,
     mean: sumBy(nodes, ({ count, whole }) => count * whole) / shape.nodes,
-    database: sumBy(nodes, ({ count, cores }) => count * cores.database),
+    database:
+      sumBy(nodes, ({ count, cores }) => count * cores.database) +
+      consumers * computeLeaseCores(shape.nodes),
     services: {
       standbys: hasStandbys ? push.lookupCores + shape.nodes * (reads.standby ?? 0) : 0,
       redis: push.redisCores,
