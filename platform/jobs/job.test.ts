@@ -53,6 +53,15 @@ describe('a job', () => {
     );
   });
 
+  it('finds the origin in the stack trace of a bundle, which has no columns', async () => {
+    const stack = `Error: secret
+    at send (services/push/sender.ts:12)
+    at call (/parley/node_modules/redis/index.js:3:4)`;
+    start(() => Promise.reject(Object.assign(new Error('secret'), { stack })));
+    await time.settle();
+    assert.equal(listStalls(0).get(name), 'internal server error (Error, sender.ts:12)');
+  });
+
   it('reports an item that keeps failing midway, until a retry gets much further', async () => {
     let failsAfterMinutes = 3;
     job = new QueueJob({

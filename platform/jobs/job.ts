@@ -192,7 +192,8 @@ export function describeJobError(thrown: unknown): string {
   const { name, message, stack = '' } = thrown;
   const start = stack.indexOf(`${message}\n`);
   const frames = start < 0 ? '' : stack.slice(start + message.length);
-  const origin = /^ +at .*[/\\]([\w.-]+\.[cm]?[jt]s:\d+):\d+\)?$/m.exec(frames)?.[1];
+  // A frame from a bundle has no column.
+  const origin = /^ +at .*[/\\]([\w.-]+\.[cm]?[jt]s:\d+)(?::\d+)?\)?$/m.exec(frames)?.[1];
   return `${error.message} (${[name, getErrorCode(thrown), origin].filter(Boolean).join(', ')})`;
 }
 
