@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { waitForReadyUrl } from '../../bench/server-process.ts';
+import { waitFor } from '../../core/testing/wait-for.ts';
 
 /** The first start also has to install dependencies and compile. */
 const READY_DEADLINE_MS = 5 * 60_000;
@@ -87,10 +88,21 @@ export async function assertChatSurvivesKill(command: Command): Promise<readonly
   const second = await RunningCommand.start(command);
   try {
     await again(second.url);
+    await waitForWebClient(second);
   } finally {
     await second.end('SIGTERM');
   }
   return [first.output, second.output];
+}
+
+/** A clone builds the web client in the background, so its ready line does not show that the build works. */
+async function waitForWebClient(server: RunningCommand): Promise<void> {
+  const readStatus = async (): Promise<number | undefined> => {
+    const page = await fetch(server.url);
+    return (await page.text()).includes('being built') ? undefined : page.status;
+  };
+  const timing = { timeoutMs: READY_DEADLINE_MS, intervalMs: 500 };
+  assert.equal(await waitFor(readStatus, 'the web client', timing), 200, server.output);
 }
 
 /** Two users sign up, one sends a message and the other reads it. Returns a function that reads it again. */
