@@ -136,7 +136,13 @@ function addProfiling(name: string, scenario: Scenario, options: RunOptions): Sc
     const loads = await SEND_LOADS[name](server, options);
     return { ...(await runLoads(server, loads, { warmSeconds: warm, seconds, onRunning })) };
   };
-  return (server) => record(server).finally(() => finishProfiles(profile));
+  return async (server) => {
+    try {
+      return await record(server);
+    } finally {
+      await finishProfiles(profile);
+    }
+  };
 }
 
 /** Adds the fields that every scenario reports. A field is null if the scenario has stopped the server that it describes. */

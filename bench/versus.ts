@@ -86,10 +86,12 @@ async function measureWholeRuns(
   for (let turn = 0; turn < options.turns; turn++)
     for (const { start, turns } of turn % 2 === 0 ? sides : sides.toReversed()) {
       const { name, server, loads, warmSeconds } = await start();
-      const measured = await runLoads(server, loads, {
-        warmSeconds,
-        seconds: options.seconds,
-      }).finally(() => server.stop());
+      let measured;
+      try {
+        measured = await runLoads(server, loads, { warmSeconds, seconds: options.seconds });
+      } finally {
+        await server.stop();
+      }
       turns.push(measured);
       process.stderr.write(
         `Turn ${turn + 1} of ${options.turns}: ${name} ${measured.sendsPerSecond}/s\n`,

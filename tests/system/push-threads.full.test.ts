@@ -119,9 +119,11 @@ describe('push workers on threads', () => {
   it('report their failures as the node’s job', async () => {
     await sql('alter table parley_push.unread rename to missing');
     const isReported = (): boolean => /"item":"push-\d".*is delayed/.test(server.log);
-    await waitFor(isReported, 'the main thread’s report', WAIT).finally(() =>
-      sql('alter table parley_push.missing rename to unread'),
-    );
+    try {
+      await waitFor(isReported, 'the main thread’s report', WAIT);
+    } finally {
+      await sql('alter table parley_push.missing rename to unread');
+    }
   });
 
   it('lose no notification, badge or count in a crash', async () => {
