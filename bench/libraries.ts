@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fetchUws, findGlibcLoader } from '../tests/uws/test-library.ts';
+import { fetchUws, findGlibcLoader } from './uws-library.ts';
 import { getLaunch, withLaunch } from './checkout.ts';
 import { getWebSocketLibrary, type MeasuredServer } from './fleet.ts';
 

@@ -18,7 +18,7 @@ import type { SERVICES } from '../../services/service-list.ts';
 import { findRunningDatabase } from '../accounts/accounts.ts';
 import { createImportFork } from './import-jobs.ts';
 import { createGroupDeletion } from './moderation.ts';
-import { createPushThreadFactory } from '../threads/push-threads.ts';
+import { createPushThreadFactory } from './push-threads.ts';
 import type { WorkersOptions } from './workers-options.ts';
 
 export type ServiceContext = ReturnType<typeof createServiceContext>;

@@ -1,5 +1,5 @@
 // @requires linux openssl tinyproxy
-// @covers services/push/push-runtime server/threads/push-
+// @covers services/push/push-runtime server/threads/push- server/workers/push-
 /** Tests a real server whose push workers run on two threads, behind an outbound proxy. */
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';

@@ -11,7 +11,7 @@ import { parseLocation } from '../../gateways/live/gateway-location.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
 import { createUser } from '../system/conformance/accounts.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
-import { fetchUws, findGlibcLoader } from './test-library.ts';
+import { fetchUws, findGlibcLoader } from '../../bench/uws-library.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const TIMEOUT_MS = 180_000;

@@ -11,9 +11,9 @@ import { REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { PUSH_JOB } from '../../services/push/contract.ts';
 import type { PushNode } from '../../services/push/push-runtime.ts';
 import { findRunningDatabase } from '../accounts/accounts.ts';
-import { mergeSamples } from './gateway-fanout.ts';
-import type { HostCalls, PushReport, PushSignal, PushThreadData } from './push-thread.ts';
-import type { WorkersOptions } from '../workers/workers-options.ts';
+import { mergeSamples } from '../threads/gateway-fanout.ts';
+import type { HostCalls, PushReport, PushSignal, PushThreadData } from '../threads/push-thread.ts';
+import type { WorkersOptions } from './workers-options.ts';
 
 /** The same as the main thread's. */
 const YOUNG_GENERATION_MB = 24;
@@ -72,7 +72,7 @@ export class PushThreadHost {
   async #run(): Promise<never> {
     const { broker, shards, whenDue, ids, live, log } = this.#node;
     const { port1, port2 } = new MessageChannel();
-    this.#worker = new Worker(resolveThreadFile('./push-thread', import.meta.url), {
+    this.#worker = new Worker(resolveThreadFile('../threads/push-thread', import.meta.url), {
       workerData: { ...this.#buildData(), port: port2 },
       transferList: [port2],
       resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },

@@ -9,9 +9,9 @@ import { readMachineResources } from '../../platform/system/machine-resources.ts
 import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { PUSH_JOB, type PushThreads } from '../../services/push/contract.ts';
 import type { PushNode, PushRuntime } from '../../services/push/push-runtime.ts';
-import { mergeSamples } from './gateway-fanout.ts';
+import { mergeSamples } from '../threads/gateway-fanout.ts';
 import { PushThreadHost } from './push-thread-host.ts';
-import type { WorkersOptions } from '../workers/workers-options.ts';
+import type { WorkersOptions } from './workers-options.ts';
 
 const CHECK_MS = 2_000;
 /** One message to a large group must not start the threads. */
