@@ -297,11 +297,12 @@ export class JournalFollower extends Job {
     const { through, trimmed, hasMore, firstRows, heads, firstKept } = found;
     if (trimmed && !walks) {
       // A position from before the shard's first flush can lie among the leading entries.
-      if (position.position < LEADING_ENTRIES_MAX)
-        return this.#pollShard(shard, { ...position, position: position.position + 1 });
-      const end = await this.#startAtEnd(shard);
-      await consumer.onChangesSkipped?.();
-      return end;
+      const result =
+        position.position < LEADING_ENTRIES_MAX
+          ? await this.#pollShard(shard, { ...position, position: position.position + 1 })
+          : await this.#startAtEnd(shard);
+      if (position === this.#held.get(shard)) await consumer.onChangesSkipped?.();
+      return result;
     }
     if (trimmed) {
       const next = { ...position, walked: undefined, isWhole: false };
