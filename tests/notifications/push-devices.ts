@@ -128,7 +128,10 @@ export class PushDevices {
   }
 
   allowRepeat({ device, sequence }: Notification): void {
-    this.#devices.find(({ id }) => id === device)?.repeats.push(sequence);
+    const found = this.#devices.find(({ id }) => id === device) as Device;
+    found.repeats.push(sequence);
+    // If the message is read before its retry, no retraction tells a connected device that it superseded others.
+    if (found.isConnected) found.newest = Math.max(found.newest, sequence);
   }
 
   delayResponse(target: PushTarget, delayMs: number): void {
