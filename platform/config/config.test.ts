@@ -352,6 +352,14 @@ describe('configuration', () => {
 });
 
 describe('email settings', () => {
+  it('reject a password that is not percent-encoded, without quoting it', () => {
+    const check = (password: string): string =>
+      getProblems({ env: { PARLEY_SMTP_URL: `smtp://chat:${password}@mail.example.org` } }).join();
+    assert.match(check('100%sure'), /%25/);
+    assert.doesNotMatch(check('100%sure'), /sure/);
+    assert.doesNotMatch(check('100%25sure'), /%25/);
+  });
+
   it('report only the setting that is missing', () => {
     const PARLEY_SMTP_URL = 'smtp://mail.example.org';
     const requested = (env: Record<string, string>): readonly string[] | null =>

@@ -4,6 +4,7 @@ import { createInterface } from 'node:readline';
 import { describe, it } from 'mocha';
 import { NOOP_LOGGER } from '../../../../core/observe.ts';
 import { withSilentListener } from '../../../../core/testing/silent-listener.ts';
+import type { MailFailure } from '../sign-in/email.ts';
 import { SmtpMailer } from './smtp-mailer.ts';
 
 const REPLIES: Readonly<Record<string, string>> = {
@@ -12,7 +13,11 @@ const REPLIES: Readonly<Record<string, string>> = {
 };
 
 /** Returns the warnings that are logged when the server responds to `command` with `reply`. */
-async function sendRejected(command: string, reply: string): Promise<string> {
+async function sendRejected(
+  command: string,
+  reply: string,
+  failure: MailFailure = 'unavailable',
+): Promise<string> {
   const warnings: unknown[] = [];
   const log = { ...NOOP_LOGGER, warn: (...line: unknown[]): void => void warnings.push(line) };
   await withSilentListener(
@@ -20,7 +25,9 @@ async function sendRejected(command: string, reply: string): Promise<string> {
       const settings = { from: 'chat@example.org', publicUrl: 'https://chat.example.org' };
       const mailer = new SmtpMailer({ ...settings, url: `smtp://chat:secret@${address}` }, log);
       await assert.rejects(mailer.send({ to: 'ada@example.org', subject: 's', text: 't' }), {
-        reason: 'BACKEND_UNAVAILABLE',
+        failure,
+        reason: failure === 'rejected' ? 'BAD_FIELD' : 'BACKEND_UNAVAILABLE',
+        explanation: /^[^@]+$/,
       });
     },
     (socket) => {
@@ -51,4 +58,29 @@ describe('hosted mail services', () => {
     const reply = '554 Message rejected: Email address is not verified.';
     assert.match(await sendRejected('DATA', reply), /verify PARLEY_MAIL_FROM/);
   });
+});
+
+describe('a failed email', () => {
+  for (const [failure, command, reply] of [
+    ['rejected', 'RCPT', '550 5.1.1 <ada@example.org>: Recipient address rejected: User unknown'],
+    ['rejected', 'RCPT', '550 <rate@sender.example>: no such mailbox'],
+    ['deferred', 'RCPT', '450 4.1.2 Recipient address rejected: Domain not found'],
+    ['deferred', 'RCPT', '452 4.2.2 Mailbox is full'],
+    ['deferred', 'RCPT', '450 4.2.1 The user is receiving mail at a rate that prevents delivery'],
+    ['deferred', 'RCPT', '554 5.7.1 Recipient address rejected: Access denied'],
+    ['deferred', 'DATA', '554 5.7.1 Spam message rejected'],
+    ['throttled', 'DATA', '454 Throttling failure: Maximum sending rate exceeded.'],
+    ['throttled', 'DATA', '550 5.4.5 Daily user sending limit exceeded.'],
+    [
+      'throttled',
+      'MAIL',
+      '421 4.4.2 Message submission rate for this client has exceeded the limit',
+    ],
+    ['throttled', 'MAIL', '450 4.7.1 Error: too much mail from 127.0.0.1'],
+    ['unavailable', 'RCPT', '450 4.1.8 Sender address rejected: Domain not found'],
+    ['unavailable', 'RCPT', '454 4.7.1 Relay access denied'],
+    ['unavailable', 'RCPT', '421 4.3.2 Service shutting down'],
+    ['unavailable', 'DATA', '554 5.2.252 SendAsDenied'],
+  ] as const)
+    it(`is ${failure} after "${reply}"`, () => sendRejected(command, reply, failure));
 });

@@ -12,7 +12,7 @@ import {
 } from '../../../../core/diagnosis.ts';
 import { ParleyError } from '../../../../core/errors.ts';
 import type { Logger } from '../../../../core/observe.ts';
-import type { Email, Mailer } from '../sign-in/email.ts';
+import { MailError, type Email, type MailFailure, type Mailer } from '../sign-in/email.ts';
 
 export interface SmtpSettings {
   /** An smtp: or smtps: URL, with a username and password if the mail server requires them. */
@@ -38,6 +38,11 @@ const SMTP_PORT = 587;
 const SMTPS_PORT = 465;
 const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/;
 const REPLY_CHARS_MAX = 300;
+/** An enhanced status code about the recipient's address or mailbox (RFC 3463 §3.2, §3.3). */
+const RECIPIENT_STATUS = /^\d{3}[ -][45]\.(1\.[1-6]|2\.[12])\b/;
+/** SMTP has no status code for a sending limit. */
+const SENDING_LIMIT =
+  /throttl|\brate\b|ratelimit|too (many|much|fast)|(sending|submission|daily|hourly|connections?) ?(quota|limit)/i;
 
 /** Suggested fixes, matched by command and reply. Postfix reports a rejected client, HELO name or sender only at RCPT TO. */
 const FIXES: readonly (readonly [RegExp, string])[] = [
@@ -52,7 +57,7 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   ],
   [/^AUTH|: 53[045]\b|authenticat/i, 'check the username and password in PARLEY_SMTP_URL'],
   [/\b(helo|ehlo)\b/i, 'allow the host name of PARLEY_PUBLIC_URL on the mail server'],
-  [/^MAIL FROM|sender|\b5\.1\.[78]\b/i, 'set PARLEY_MAIL_FROM to an address that may send'],
+  [/^MAIL FROM|sender|SendAs|\b5\.1\.[78]\b/i, 'set PARLEY_MAIL_FROM to an address that may send'],
   [
     /relay(?! recipient)|client host/i,
     'add credentials to PARLEY_SMTP_URL, or allow this host to relay on the mail server',
@@ -68,7 +73,7 @@ export class SmtpMailer implements Mailer {
     this.#log = log;
   }
 
-  async send({ to, subject, text }: Email): Promise<void> {
+  async send({ to, subject, text, headers }: Email): Promise<void> {
     try {
       await this.#withTransporter((transporter) =>
         transporter.sendMail({
@@ -77,7 +82,7 @@ export class SmtpMailer implements Mailer {
           subject,
           text,
           // Auto-responders ignore emails with this header (RFC 3834 §5).
-          headers: { 'auto-submitted': 'auto-generated' },
+          headers: { ...headers, 'auto-submitted': 'auto-generated' },
         }),
       );
     } catch (cause) {
@@ -130,19 +135,17 @@ export class SmtpMailer implements Mailer {
     }
   }
 
-  #convertError(cause: SmtpError): ParleyError {
-    if (isRecipientRejected(cause)) {
-      this.#log.info('the mail server rejected a recipient', { cause: describeReply(cause) });
-      const message = 'the mail server does not accept this address';
-      return new ParleyError('BAD_FIELD', message, { field: 'email' }, { cause });
+  #convertError(error: SmtpError): MailError {
+    const failure = classifyFailure(error);
+    if (failure === 'unavailable') {
+      const { cause, fix } = this.#diagnose(error);
+      this.#log.warn('cannot send email (PARLEY_SMTP_URL)', { cause, fix });
+      return new MailError(failure, `${cause}; ${fix}`);
     }
-    this.#log.warn('cannot send email (PARLEY_SMTP_URL)', { ...this.#diagnose(cause) });
-    return new ParleyError(
-      'BACKEND_UNAVAILABLE',
-      'email cannot be sent right now',
-      {},
-      { cause, retryAfterMs: 30_000 },
-    );
+    const cause = describeReply(error);
+    if (failure === 'rejected') this.#log.info('the mail server rejected a recipient', { cause });
+    else this.#log.warn('the mail server did not accept an email', { failure, cause });
+    return new MailError(failure, redact(error.response ?? ''));
   }
 
   #diagnose(error: SmtpError): Diagnosis {
@@ -163,12 +166,20 @@ export class SmtpMailer implements Mailer {
   }
 }
 
-/** True only for a permanent rejection of the address itself. Class 5.7 indicates a policy rejection (RFC 3463 §3.8). */
-function isRecipientRejected(error: SmtpError): boolean {
-  const { command, responseCode = 0 } = error;
-  if (command !== 'RCPT TO' || responseCode < 500) return false;
+function classifyFailure(error: SmtpError): MailFailure {
+  const { command, response = '', responseCode = 0 } = error;
   const reply = describeReply(error);
-  return !/\b5\.7\.\d/.test(reply) && findFix(reply) === undefined;
+  const isAboutRecipient =
+    command === 'RCPT TO' && RECIPIENT_STATUS.test(response) && !/sender address/i.test(reply);
+  if (!isAboutRecipient) {
+    if (SENDING_LIMIT.test(reply)) return 'throttled';
+    const isAboutEmail = (command === 'RCPT TO' || command === 'DATA') && responseCode !== 421;
+    if (!isAboutEmail || findFix(reply) !== undefined) return 'unavailable';
+  }
+  // A policy (5.7.x) can be the operator's mistake, and a full mailbox (5.2.2) can be emptied.
+  const isFinal =
+    command === 'RCPT TO' && responseCode >= 500 && !/\b5\.(7\.\d|2\.2\b)/.test(reply);
+  return isFinal ? 'rejected' : 'deferred';
 }
 
 function findFix(reply: string): string | undefined {

@@ -1,20 +1,48 @@
 /** Email support: address handling and the mailer interface. */
 import { domainToASCII } from 'node:url';
-import { fieldError } from '../../../../core/errors.ts';
+import { ParleyError, fieldError } from '../../../../core/errors.ts';
 import { normalizeUnicode } from '../../../../core/normalize-unicode.ts';
 
 export interface Email {
   readonly to: string;
   readonly subject: string;
   readonly text: string;
+  /** Additional headers. A line break in a value cannot start another header. */
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
 export interface Mailer {
-  /**
-   * Resolves once a mail server has accepted the email. Rejects with BAD_FIELD if the mail server does not recognize
-   * the address, and with BACKEND_UNAVAILABLE on any other failure.
-   */
+  /** Resolves once a mail server has accepted the email. Otherwise, rejects with a `MailError`. */
   send(email: Email): Promise<void>;
+}
+
+/**
+ * - `rejected`: the address does not exist. Do not retry.
+ * - `deferred`: only this email failed, as with a full mailbox or a filter. Continue with the others.
+ * - `throttled`: the sender has exceeded a limit. Wait, and send more slowly.
+ * - `unavailable`: the connection, the login or the sender address failed, which affects every email.
+ */
+export type MailFailure = 'rejected' | 'deferred' | 'throttled' | 'unavailable';
+
+/** The message reveals nothing about the mail server, because anonymous callers can receive it. */
+export class MailError extends ParleyError {
+  readonly failure: MailFailure;
+  /** The cause and the next step, for admins. It contains no addresses or links. */
+  readonly explanation: string;
+
+  constructor(failure: MailFailure, explanation: string) {
+    const isRejected = failure === 'rejected';
+    super(
+      isRejected ? 'BAD_FIELD' : 'BACKEND_UNAVAILABLE',
+      isRejected
+        ? 'the mail server does not accept this address'
+        : 'email cannot be sent right now',
+      isRejected ? { field: 'email' } : {},
+      isRejected ? {} : { retryAfterMs: 30_000 },
+    );
+    this.failure = failure;
+    this.explanation = explanation;
+  }
 }
 
 const ADDRESS = /^[^\s@"(),:;<>[\]\\\p{Cc}]{1,64}@([\p{L}\p{N}_-]+\.)*[\p{L}\p{N}_-]+$/u;
