@@ -146,7 +146,7 @@ class SendRun implements Run {
         client.relay = (send, done) => this.#publisher?.publish(users[i]?.userId ?? '', send, done);
         return;
       }
-      const busyGroupMembers = focus.length > 0 ? users.length : 0;
+      const busyGroupMembers = this.#load.groupMembers ?? 0;
       const options = { marks, busyGroupMembers, turn: i, transport };
       await client.connect(this.#load, users[i] as Account, options);
       if (focus.length > 0) client.sendRaw(encodeFocus(focus));

@@ -36,6 +36,8 @@ export interface SendLoad {
   readonly transport: Transport;
   /** Every user has these conversations in focus. */
   readonly focus: readonly string[];
+  /** For group loads, the members in all processes. */
+  readonly groupMembers?: number;
   /** The maximum number of sends per sender. 0 means keep sending until the run ends. */
   readonly sendsMax: number;
   /**

@@ -16,6 +16,16 @@ describe('medians of runs', () => {
       name: 'a',
     });
   });
+  it('show a failure of any run, and the variation between runs', () => {
+    const run = (lost, ratio) => ({
+      lost,
+      sends: { ratio, low: ratio - 0.01, high: ratio + 0.01 },
+    });
+    assert.deepEqual(computeMedians([run(0, 0.8), run(0, 1), run(3, 1.25)]), {
+      lost: 3,
+      sends: { ratio: 1, low: 0.575, high: 1.74, median: 1 },
+    });
+  });
   it('equal the values of a single run, and the lower value of two runs', () => {
     assert.deepEqual(computeMedians([{ lost: 0 }]), { lost: 0 });
     assert.deepEqual(computeMedians([{ rate: 9 }, { rate: 7 }]), { rate: 7 });

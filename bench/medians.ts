@@ -1,15 +1,38 @@
 /** Combines several runs of a scenario into one report by taking the median of every number. */
+import { estimateTypicalRatio } from './intervals.ts';
+
+/** These fields are summed, because a median would hide one failed run among three. */
+const FAILURE_COUNTS = new Set([
+  'invalidRuns',
+  'duplicates',
+  'disorder',
+  'lost',
+  'skips',
+  'closed',
+  'notInHistory',
+  'notPushed',
+  'notFound',
+  'failedSends',
+]);
 
 /** The result has the same shape as the reports. Non-numeric values come from the first report. Requires at least one report. */
-export function computeMedians(reports: readonly unknown[]): unknown {
+export function computeMedians(reports: readonly unknown[], name = ''): unknown {
   const [first] = reports;
-  if (typeof first === 'number')
-    return computeMedian(reports.filter((one) => typeof one === 'number'));
+  if (typeof first === 'number') {
+    const values = reports.filter((one) => typeof one === 'number');
+    return FAILURE_COUNTS.has(name) ? values.reduce((a, b) => a + b) : computeMedian(values);
+  }
   if (typeof first !== 'object' || first === null || Array.isArray(first)) return first;
+  // An interval over several runs must include the variation between starts.
+  if (reports.length > 1 && 'ratio' in first && 'low' in first)
+    return estimateTypicalRatio(reports.map((one) => [Number(getField(one, 'ratio')), 1]));
   return Object.fromEntries(
     Object.keys(first).map((field) => [
       field,
-      computeMedians(reports.map((one) => getField(one, field))),
+      computeMedians(
+        reports.map((one) => getField(one, field)),
+        field,
+      ),
     ]),
   );
 }

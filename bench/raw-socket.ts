@@ -1,5 +1,5 @@
 /**
- * A raw WebSocket client for load tests (RFC 6455). It uses TCP directly, coalesces writes, uses a zero masking key and
+ * A raw WebSocket client for load tests (RFC 6455). It uses TCP directly, coalesces writes, uses a fixed masking key and
  * avoids copies. It is used to measure the server, so its own overhead must be low. Nothing else in the product uses
  * it.
  */
@@ -7,6 +7,9 @@ import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { createReader, writeParts } from './socket-buffers.ts';
 import { dial } from './tls.ts';
+
+/** All four bytes of the masking key, so that one pass masks a whole write. With zeros, `ws` would skip its unmasking. */
+const MASK = 0x15;
 
 export interface RawSocket {
   /** Queues one binary message, which `tail` continues. All messages queued in the same event loop iteration are sent in a single write. */
@@ -75,7 +78,7 @@ class Connection implements RawSocket {
   #queueFrame(opcode: number, payload: Buffer, tail?: Buffer): void {
     if (this.#queue.length === 0)
       setImmediate(() => {
-        writeParts(this.#socket, this.#queue);
+        writeParts(this.#socket, this.#queue, MASK);
         this.#queue = [];
       });
     this.#queue.push(encodeFrameHeader(opcode, payload.length + (tail?.length ?? 0)), payload);
@@ -155,6 +158,8 @@ function encodeFrameHeader(opcode: number, length: number): Buffer {
     out[1] = 0x80 | 127;
     out.writeBigUInt64BE(BigInt(length), 2);
   }
+  // The write masks the header too, which restores these bytes and turns the zeros into the key.
+  for (let at = 0; at < header - 4; at++) out[at] = (out[at] ?? 0) ^ MASK;
   out.writeUInt32BE(0, header - 4);
   return out;
 }

@@ -226,6 +226,7 @@ export function buildGroupLoads(
           : [],
       window: 2,
       focus: [conversation],
+      groupMembers: users.length,
       deliveriesPerSend: p === 0 ? online.length - 1 : 0,
     };
   });

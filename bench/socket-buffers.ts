@@ -29,8 +29,8 @@ export function readInPlace(read: Reader): OnReadOpts {
   };
 }
 
-/** Writes the parts with one system call. Strings are written as Latin-1. */
-export function writeParts(socket: Socket, parts: readonly (Buffer | string)[]): void {
+/** Writes the parts with one system call. Strings are written as Latin-1. Every byte is XORed with `mask`. */
+export function writeParts(socket: Socket, parts: readonly (Buffer | string)[], mask = 0): void {
   const length = parts.reduce((sum, part) => sum + part.length, 0);
   if (length > writeBuffer.length)
     writeBuffer = Buffer.allocUnsafeSlow(Math.max(length, WRITE_BUFFER_BYTES));
@@ -40,7 +40,16 @@ export function writeParts(socket: Socket, parts: readonly (Buffer | string)[]):
     else writeBuffer.set(part, at);
     at += part.length;
   }
+  if (mask !== 0) applyMask(writeBuffer, length, mask);
   socket.write(writeBuffer.subarray(0, length));
   // The socket keeps the bytes that the kernel did not accept at once.
   if (socket.writableLength > 0) writeBuffer = writeBuffer.subarray(length);
+}
+
+function applyMask(bytes: Buffer, length: number, mask: number): void {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, length);
+  const word = mask * 0x01010101;
+  let at = 0;
+  for (; at + 4 <= length; at += 4) view.setInt32(at, view.getInt32(at, true) ^ word, true);
+  for (; at < length; at++) view.setUint8(at, view.getUint8(at) ^ mask);
 }
