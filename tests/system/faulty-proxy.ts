@@ -155,6 +155,8 @@ export class FaultyProxy {
         if (!this.#isDeaf) client.write(bytes);
       });
     });
+    // Browsers disable Nagle's algorithm, which can hold a frame back for 40 ms.
+    server.setNoDelay();
     this.#sockets.add(client);
     const end = (): void => {
       this.#sockets.delete(client);
