@@ -1,4 +1,4 @@
-/** Builds the SDK and the web client while the server starts. gateways/rest/build-page.ts answers browsers meanwhile. */
+/** Builds the SDK and the web client before or while the server starts. gateways/rest/build-page.ts answers browsers meanwhile. */
 import { spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,6 +10,17 @@ const LOG = join(ROOT, '.parley/web-build.log');
 export function buildClientsInBackground() {
   if (areClientsBuilt()) return;
   process.stderr.write('Building the web client in the background ...\n');
+  startBuilder().unref();
+}
+
+/** Also resolves if the build fails, because the APIs work without the web client. */
+export async function buildClientsAndWait() {
+  if (areClientsBuilt()) return;
+  process.stderr.write('Building the web client before the server starts, to save memory ...\n');
+  await new Promise((resolve) => startBuilder().once('close', resolve));
+}
+
+function startBuilder() {
   // The server must find the status even if the builder starts late.
   writeFileSync(WEB_STATUS, 'building');
   const log = openSync(LOG, 'w');
@@ -17,13 +28,13 @@ export function buildClientsInBackground() {
     stdio: ['ignore', log, log],
   });
   closeSync(log);
-  builder.unref();
   builder.once('error', (error) => reportFailure(error.message));
   builder.once('exit', (code, signal) => {
     if (code === 0) process.stderr.write('The web client is built.\n');
     // Ctrl-C also reaches the builder.
     else if (signal !== 'SIGINT') reportFailure(signal ?? `exit code ${code}`);
   });
+  return builder;
 }
 
 function reportFailure(cause) {

@@ -1,5 +1,5 @@
-// @covers tools/bundle tools/setup tools/background-build core/thread-file package-lock.json
-/** Tests the real launcher and bundler on a small project, and then the lazy imports of Parley's own bundles. */
+// @covers tools/bundle tools/setup tools/background-build core/thread-file package-lock.json tools/release/notices deploy/licenses
+/** Tests the real launcher and bundler on a small project, and then the lazy imports and licenses of Parley's own bundles. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
@@ -16,11 +16,12 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { hashSources, listSources } from '../../tools/bundle/sources.mjs';
+import { formatBundleNotices } from '../../tools/release/notices.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const COPIED = ['tools', 'core/thread-file.ts', 'server/main.ts', 'tsconfig.base.json'];
@@ -115,15 +116,38 @@ describe('the bundles of a clone', () => {
     }
   });
 
-  it('keep serving after a failed client build, which a later build repairs', async () => {
+  /** Adds clients whose compiler fails. Returns the options for a process that sees this much free memory. */
+  function addBrokenClients(freeGib: number) {
     for (const name of ['sdk', 'server-node', 'react', 'web'])
       write(`clients/${name}/package.json`, '{}');
     write('package-lock.json', '{}');
     write('node_modules/typescript/bin/tsc', `throw new Error('a type error')`);
-    write('server/start.ts', `await process.stdin.toArray(); console.log('served')`);
+    write('memory.cjs', `process.availableMemory = () => ${freeGib * 2 ** 30}`);
     // The project has no packages to install.
     writeFileSync(join(cwd, 'npm'), '#!/bin/sh\n', { mode: 0o755 });
-    const options = { cwd, env: { PATH: cwd } };
+    return { cwd, env: { PATH: cwd, NODE_OPTIONS: '--require=./memory.cjs' } };
+  }
+
+  it('start only after the client build has ended if memory is low', async () => {
+    const options = addBrokenClients(1);
+    write('server/start.ts', `console.error('started')`);
+    const readOutput = async () =>
+      (await run(process.execPath, ['tools/start.mjs'], options)).stderr;
+    assert.match(await readOutput(), /could not be built.*\nstarted/);
+    write('node_modules/typescript/bin/tsc', '');
+    assert.match(await readOutput(), /is built.\nstarted/);
+  });
+
+  it('cannot be packaged with a dependency that only names its license', () => {
+    write('node_modules/bare/package.json', '{"name":"bare","version":"1.0.0","license":"MIT"}');
+    write('node_modules/bare/README.md', '## License\n\nMIT');
+    const file = relative(ROOT, join(cwd, 'node_modules/bare/index.js'));
+    assert.throws(() => formatBundleNotices([file]), /bare 1.0.0 .* no license text/);
+  });
+
+  it('keep serving after a failed client build, which a later build repairs', async () => {
+    const options = addBrokenClients(4);
+    write('server/start.ts', `await process.stdin.toArray(); console.log('served')`);
     const status = join(cwd, 'clients/web/dist.status');
     const running = run(process.execPath, ['tools/start.mjs'], options);
     try {
@@ -142,8 +166,7 @@ describe('the bundles of a clone', () => {
 
 it('every module that Parley’s CLI and main thread load on demand works from the bundles', async () => {
   const env = { NODE_V8_COVERAGE: '' };
-  await run(process.execPath, ['tools/bundle/launch.mjs'], { cwd: ROOT, env });
-  const cwd = join(ROOT, '.parley/bundles', hashSources(ROOT));
+  const cwd = await buildOwnBundles();
   const found = new Set(['./main.js']);
   const imports = /(?:^import [^"]*|\bimport\()"([^"]+)"/gm;
   for (const name of found) {
@@ -157,3 +180,26 @@ it('every module that Parley’s CLI and main thread load on demand works from t
   const program = `for (const name of ${JSON.stringify([...found].slice(1))}) await import(name)`;
   await run(process.execPath, ['--input-type=module', '-e', program], { cwd, env });
 });
+
+it('every package in Parley’s bundles has a license text', async () => {
+  const folder = await buildOwnBundles();
+  const files = readdirSync(folder)
+    .filter((name) => name.endsWith('.lines'))
+    .flatMap(
+      (name) => readFileSync(join(folder, name), 'latin1').match(/node_modules[\w@/.-]+/g) ?? [],
+    );
+  const sections = formatBundleNotices(files).split(/^={80}\n/m);
+  for (const [name, text] of [
+    ['@bufbuild/protobuf', /Buf Technologies[^]*2008 Google[^]*Redistributions in binary form/],
+    ['@connectrpc/connect-node', /The Connect Authors/],
+    ['http_ece', /Martin Thomson\s+Permission is hereby granted/],
+    ['Apache License,', /END OF TERMS AND CONDITIONS/],
+  ] as const)
+    assert.match(sections.find((section) => section.startsWith(`${name} `)) ?? '', text);
+});
+
+async function buildOwnBundles(): Promise<string> {
+  const env = { NODE_V8_COVERAGE: '' };
+  await run(process.execPath, ['tools/bundle/launch.mjs'], { cwd: ROOT, env });
+  return join(ROOT, '.parley/bundles', hashSources(ROOT));
+}

@@ -18,24 +18,24 @@ import {
 import { basename, join } from 'node:path';
 import { isatty } from 'node:tty';
 import { pathToFileURL } from 'node:url';
-import { buildClientsInBackground } from '../background-build.mjs';
+import { buildClientsAndWait, buildClientsInBackground } from '../background-build.mjs';
 import { COMPILE_CACHE, fail, isRunning, ROOT, setUpCompileCache, withLock } from '../setup.mjs';
 import { hashSources } from './sources.mjs';
 
 const BUILDS = join(ROOT, '.parley/bundles');
 /** The newest builds also stay for processes that cannot register, or whose IDs belong to another container. */
 const KEPT_BUILDS = 4;
-/** With less free memory, only one bundler runs at a time. */
+/** With less free memory, the builds run one at a time, and before the server starts. */
 const PARALLEL_BUILD_BYTES = 2 * 2 ** 30;
 const ATTEMPTS_MAX = 5;
 const CACHE_AGE_MS_MAX = 7 * 86_400_000;
 
 /** Also builds the clients, and always shows its progress. */
-export function runServerProgram(entry) {
+export async function runServerProgram(entry) {
   const isParallel = process.availableMemory() >= PARALLEL_BUILD_BYTES;
   if (isParallel) buildClientsInBackground();
   const folder = ensureBundles(true);
-  if (!isParallel) buildClientsInBackground();
+  if (!isParallel) await buildClientsAndWait();
   return loadProgram(entry, folder);
 }
 
