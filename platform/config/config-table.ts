@@ -294,7 +294,7 @@ export const CONFIG_TABLE = {
     4,
     'connections',
     { min: 1, max: 8 },
-    'Maximum PostgreSQL connections per node for accounts. Files, search, push and events use separate pools, so allow 40 per node in `max_connections`.',
+    'Maximum PostgreSQL connections per node for accounts. Files, search, push and events use separate pools, so allow 40 per node in `max_connections`, plus three per push thread.',
   ),
   postgresStandbyUrl: secret({
     unit: 'postgresql:// URL',
