@@ -38,6 +38,7 @@ import type { MediaService } from '../media/media.ts';
 import { deriveConversationTag, deriveGroupRequestId, deriveUnorderedName } from './row-names.ts';
 import { parseUserId } from '../accounts/identity/new-ids.ts';
 import { PART_BYTES, countParts } from '../media/ports.ts';
+import { listCaughtUpMembers } from './caught-up-members.ts';
 import { ImportedGroups } from './imported-groups.ts';
 import { prepareImportedSend, prepareRow } from './imported-row.ts';
 import type { AdminHandlers } from '../../platform/service/admin-calls.ts';
@@ -82,6 +83,8 @@ export class Imports implements ImportHandlers {
   readonly #options: ImportsOptions;
   readonly #groups: ImportedGroups;
   readonly #sequenceCaches = new Map<string, SequenceCache>();
+  /** The caches of the conversations that the running import has created. */
+  readonly #created = new WeakSet<SequenceCache>();
   /** The latest in-flight call for each conversation. */
   readonly #calls = new Map<string, Promise<unknown>>();
 
@@ -108,12 +111,14 @@ export class Imports implements ImportHandlers {
   ): Promise<Fields<admin.ImportConversationResponse>> {
     const tag = deriveConversationTag(request.source, request.key);
     const rows = await this.#readNewestRows(raw, tag);
+    const isNew = (await this.#options.broker.journal.readState(raw, NEWEST)) === undefined;
     let duplicateName = false;
     if (request.remindersUserId !== '') await this.#groups.openReminders(raw, request);
     else if (request.kind !== 'direct')
       duplicateName = await this.#groups.open(raw, request, rows.length > 0);
     this.#sequenceCaches.delete(hex(raw));
     const known = this.#getSequenceCache(raw);
+    if (isNew) this.#created.add(known);
     for (const { name, sequence } of rows) known.set(encodeUuid(name), sequence);
     // Only the last call can have been partially applied. The oldest name among the last ROWS_MAX rows may belong to an
     // earlier call, whose other rows are also known. This happens because a change shares its message's name but is
@@ -294,27 +299,30 @@ export class Imports implements ImportHandlers {
       : mediaRejectedError();
   };
 
-  /** Marks the whole conversation as read for all of its members. */
+  /** Marks the conversation as read for the members who have only imported rows left to read. */
   readonly endImport: ImportHandlers['endImport'] = async (request) => {
     const { conversationId, timeMs } = request;
     const raw = parseId('cnv', conversationId, 'conversationId');
+    const isNew = this.#created.has(this.#getSequenceCache(raw));
     this.#sequenceCaches.delete(hex(raw));
     const state = await this.#options.broker.journal.readState(raw, NEWEST);
     if (state === undefined) return {};
-    const { head = 0 } = state.conversation ?? {};
+    const { head = 0, epoch = 0 } = state.conversation ?? {};
     const whole = await this.#options.broker.journal.readState(raw, {
       through: 0,
       changesThrough: 0,
     });
-    const members = whole?.members ?? [];
-    const ids = members.map(({ user }) => parseUserId(encodeId('usr', user), 'members'));
+    const range = { raw, epoch, head, first: isNew ? head + 1 : state.first };
+    const users = (whole?.members ?? []).map(({ user }) => user);
+    const members = await listCaughtUpMembers(this.#options.broker, range, users);
+    const ids = members.map((user) => parseUserId(encodeId('usr', user), 'members'));
     const hiding = new Set<string>();
     for (let i = 0; i < ids.length; i += PAGE)
       for (const id of await this.#options.identity.findHidingReads(ids.slice(i, i + PAGE)))
         hiding.add(id);
     for (let i = 0; i < members.length; i += IN_FLIGHT_MAX)
       await Promise.all(
-        members.slice(i, i + IN_FLIGHT_MAX).map(({ user: caller }, at) => {
+        members.slice(i, i + IN_FLIGHT_MAX).map((caller, at) => {
           const marks = { deliveredThrough: head, readThrough: head };
           const hidesReads = hiding.has(ids[i + at] ?? '');
           const kind = COMMAND_KIND.mark;
