@@ -48,6 +48,8 @@ const GRAVE: ReadonlySet<string> = new Set([
   'RemoveSpammer',
   'MailClaims',
   'MailInvites',
+  'QueueClaims',
+  'ConfirmClaims',
   'MoveLogs',
   'RemoveFactors',
   'ResetPassword',

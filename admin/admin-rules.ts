@@ -182,6 +182,8 @@ const RULES: Rules = {
   createClaims: sensitiveRule('', ['userIds']),
   listClaims: readRule(),
   mailClaims: sensitiveRule('', ['userIds', 'resend']),
+  queueClaims: sensitiveRule('', ['userIds', 'resend']),
+  confirmClaims: sensitiveRule('', ['userIds']),
   revokeClaim: writeRule('userId'),
   // Do not record the address, because the audit log is retained after an account is erased.
   setClaimEmail: sensitiveRule('userId'),

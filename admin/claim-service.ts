@@ -21,6 +21,14 @@ export function claimHandlers(
       const workspaceName = (await workspace?.getWorkspaceProfile())?.name ?? '';
       return { results: await claims.mail({ ...request, workspaceName }) };
     },
+    queueClaims: async (request) => {
+      const { claims } = await administration();
+      const workspaceName = (await workspace?.getWorkspaceProfile())?.name ?? '';
+      return { count: await claims.queue({ ...request, workspaceName }) };
+    },
+    confirmClaims: async ({ userIds }) => ({
+      count: await (await administration()).claims.confirm(userIds),
+    }),
     revokeClaim: async ({ userId }) => {
       await (await administration()).claims.revoke(userId);
       return {};

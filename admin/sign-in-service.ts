@@ -35,8 +35,6 @@ export function signInHandlers(
     rejectSignups: async ({ requestIds }) => ({
       rejected: await (await administration()).signups.reject(requestIds),
     }),
-    mailInvites: async ({ emails, language }) => ({
-      invites: await (await administration()).signIn.mailInvites(emails, language),
-    }),
+    mailInvites: async (request) => (await administration()).signIn.mailInvites(request),
   };
 }

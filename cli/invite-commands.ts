@@ -3,16 +3,18 @@ import { Command } from 'commander';
 import { buildSignupLink } from '../services/accounts/identity/sign-in/redirects.ts';
 import { callServer, listAll, withPagination, printResult, withJson } from './command-support.ts';
 import type { JsonOption, ListOptions } from './command-support.ts';
+import { importedCommand } from './imported-invite-commands.ts';
 import { pluralize, formatDate, printOutput, printMessage, printTable } from './output.ts';
 
 const INT32_MAX = 2 ** 31 - 1;
 
 export function inviteCommand(): Command {
-  const invite = new Command('invite').description('manage invite codes for PARLEY_SIGNUP=invite');
+  const invite = new Command('invite').description('invite new and imported users');
   invite.addCommand(createCommand());
   invite.addCommand(mailCommand());
   invite.addCommand(listCommand());
   invite.addCommand(revokeCommand());
+  invite.addCommand(importedCommand());
   return invite;
 }
 
@@ -45,14 +47,20 @@ function createCommand(): Command {
 function mailCommand(): Command {
   const command = new Command('mail')
     .description('email a single-use invite link to each address')
-    .argument('<addresses...>', 'email addresses')
+    .argument('<addresses...>', 'email addresses, or a pasted list in quotes')
     .option('--language <language>', 'email language: en or de', 'en');
   return withJson(command).action(
     async (emails: string[], options: JsonOption & { language: string }) => {
       const { language } = options;
-      const { invites } = await callServer(command, (admin) =>
-        admin.mailInvites({ emails, language }),
-      );
+      const invites = await callServer(command, async (admin) => {
+        const results = [];
+        for (let rest: readonly string[] = emails; rest.length > 0; ) {
+          const answer = await admin.mailInvites({ emails: rest, language, allowPartial: true });
+          results.push(...answer.invites);
+          rest = answer.remaining;
+        }
+        return results;
+      });
       printResult(options, invites, () => {
         for (const { email, trouble: problem } of invites)
           printMessage(problem === '' ? `Sent to ${email}.` : `Not sent to ${email}: ${problem}.`);

@@ -2,7 +2,7 @@
 import { MIGRATIONS, SCHEMA } from '../platform/journal/shared-positions.ts';
 import type { Declaration } from '../platform/service/descriptor.ts';
 import { derived, durable, temporary, type TableDeclaration } from '../platform/service/tables.ts';
-import { ACCOUNTS } from './accounts/descriptor.ts';
+import { ACCOUNTS, INVITATIONS } from './accounts/descriptor.ts';
 import { PRIVACY } from './accounts/privacy/descriptor.ts';
 import { CLEANUP } from './backend/cleanup/descriptor.ts';
 import { EVENTS } from './backend/events/descriptor.ts';
@@ -38,6 +38,7 @@ export const SERVICES = {
   usage: USAGE,
   history: HISTORY,
   importJobs: IMPORT_JOBS,
+  invitations: INVITATIONS,
 };
 
 /** The state and jobs of platform/, of recovery/ and of the node itself. */

@@ -33,6 +33,8 @@ const REQUIRED: Readonly<Record<string, readonly string[]>> = {
   Invite: ['inviteId'],
   MailClaimsResponse: ['results'],
   MailedClaim: ['outcome'],
+  MailedInvite: ['email'],
+  MailInvitesResponse: ['invites'],
   PartLink: ['url'],
   PushDelivery: ['userId'],
   Report: ['reportId'],

@@ -42,6 +42,7 @@ import { SCAN_VERDICTS } from './migrations/0041-scan-verdicts.ts';
 import { SPAM_COUNTS } from './migrations/0044-spam-counts.ts';
 import { SIGNUP_REQUESTS } from './migrations/0045-signup-requests.ts';
 import { LOSSES } from './migrations/0046-losses.ts';
+import { CLAIM_QUEUE } from './migrations/0047-claim-queue.ts';
 
 export const MIGRATIONS: readonly Migration[] = [
   ACCOUNTS,
@@ -86,4 +87,5 @@ export const MIGRATIONS: readonly Migration[] = [
   SPAM_COUNTS,
   SIGNUP_REQUESTS,
   LOSSES,
+  CLAIM_QUEUE,
 ];

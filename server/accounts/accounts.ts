@@ -184,6 +184,8 @@ export async function startAccounts(
       mailer,
       publicUrl: config.publicUrl,
       passwordsOff: config.passwords === 'off',
+      ssoLink: provider === undefined ? '' : config.oidcLink,
+      supportsClaimQueue: () => options.areNodesUpgraded(FEATURE_LEVEL.claimQueue),
     });
     const { audit, database, setup, keyedRequests } = opened;
     return {

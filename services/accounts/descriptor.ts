@@ -1,10 +1,11 @@
 /** The node opens the accounts before every service, and closes them after the last one. */
 import { MIGRATIONS } from '../../platform/database/shared-schema.ts';
-import type { Declaration } from '../../platform/service/descriptor.ts';
+import type { Declaration, ServiceDescriptor } from '../../platform/service/descriptor.ts';
 import { durable } from '../../platform/service/tables.ts';
 import {
   ACCOUNT_CLEANUP_JOB,
   ACCOUNT_MIGRATION_JOB,
+  INVITATION_JOB,
   REVOCATION_JOB,
   USER_CHANGE_JOB,
 } from './identity/contract.ts';
@@ -53,3 +54,14 @@ export const ACCOUNTS = {
     USER_CHANGE_JOB,
   ],
 } as const satisfies Declaration;
+
+export const INVITATIONS = {
+  schema: undefined,
+  tables: {},
+  jobs: [INVITATION_JOB],
+  pool: undefined,
+  gatewayCalls: [],
+  adminCalls: [],
+  stopMs: 1000,
+  load: async () => (await import('./identity/invitation-sender.ts')).InvitationSender,
+} as const satisfies ServiceDescriptor;

@@ -6,7 +6,15 @@ import { ParleyError } from '../../core/errors.ts';
 import type { UserId } from '../../core/ids.ts';
 import { Administration } from '../../services/accounts/identity/administration.ts';
 import type { ImportedUser } from '../../services/accounts/identity/imported-users.ts';
-import type { Email } from '../../services/accounts/identity/sign-in/email.ts';
+import {
+  toProviderUser,
+  type Claims,
+} from '../../services/accounts/identity/adapters/open-id-claims.ts';
+import {
+  MailError,
+  type Email,
+  type MailFailure,
+} from '../../services/accounts/identity/sign-in/email.ts';
 import { CLIENT_ORIGIN, PASSWORD, useFreshIdentity } from './identity-setup.ts';
 import { toCaller } from './identity-fixture.ts';
 
@@ -37,6 +45,7 @@ describe('the invitations of imported accounts on PostgreSQL', () => {
       ...{ onRevoked: () => undefined, clearFailures: () => undefined, erasedMs: 1000 },
       mailer: { send: async (email) => void (await whileSending(), sent.push(email)) },
       publicUrl: 'https://chat.example',
+      supportsClaimQueue: async () => true,
     });
     ({ userId } = await importAnn({ email: EMAIL, title: 'CTO' }));
   });
@@ -116,6 +125,189 @@ describe('the invitations of imported accounts on PostgreSQL', () => {
     await administration.signIn.unlink(userId);
     await assert.rejects(claim(readCode(0)), ParleyError);
     assert.equal(await mail(true), 'no_address');
+  });
+
+  it('creates no account if the username in a link is changed', async () => {
+    const [inviteCode = ''] = await administration.claims.createCodes([userId]);
+    const request = { username: 'annie', password: PASSWORD, inviteCode };
+    await assert.rejects(fixture.node.identity.signUp(request, CLIENT_ORIGIN), /existing account/);
+    await claim(inviteCode);
+  });
+
+  describe('the queue', () => {
+    const queue = (...userIds: string[]) =>
+      administration.claims.queue({
+        userIds,
+        resend: false,
+        language: 'de',
+        workspaceName: 'Nord',
+      });
+    async function sendNext(failure?: MailFailure): Promise<unknown> {
+      whileSending = async () => failure && Promise.reject(new MailError(failure, 'the reply'));
+      const result = await administration.claims.mailNext();
+      return result instanceof MailError ? result.failure : result;
+    }
+
+    for (const failure of ['rejected', 'deferred', 'throttled', 'unavailable'] as const)
+      it(`continues with the next person if an email is ${failure}`, async () => {
+        await queue(userId);
+        await queue(
+          (await importAnn({ key: 'U2', username: 'bob', email: 'bob@example.org' })).userId,
+        );
+        await sendNext(failure);
+        const ann = await fixture.stores.claims.find(userId);
+        assert.deepEqual(
+          [ann?.mailExplanation, ann?.queued],
+          ['the reply', failure !== 'rejected'],
+        );
+        await sendNext();
+        await Promise.all([sendNext(), sendNext()]);
+        const retried = failure === 'throttled' || failure === 'unavailable' ? [EMAIL] : [];
+        assert.deepEqual(
+          sent.map(({ to }) => to),
+          ['bob@example.org', ...retried],
+        );
+        assert.match(sent[0]?.subject ?? '', /Konto bei Nord/);
+      });
+
+    it('gives up on a deferred email after four retries', async () => {
+      await queue(userId);
+      let tries = 0;
+      while ((await sendNext('deferred')) !== undefined && ++tries < 9)
+        await query(`update account_claims set mail_due_at = mail_due_at - interval '15 minutes'`);
+      assert.equal(tries, 5);
+    });
+
+    it('drops the email after a revocation, a new address or the arrival', async () => {
+      const { claims } = administration;
+      for (const end of [
+        () => claims.revoke(userId),
+        () => claims.setEmail(userId, 'new@example.org'),
+        async () => claim((await claims.createCodes([userId]))[0]),
+      ]) {
+        assert.equal(await queue(userId), 1);
+        await end();
+        await sendNext();
+        assert.deepEqual([sent, (await claims.summarize()).queued], [[], 0]);
+      }
+    });
+  });
+
+  describe('single sign-on', () => {
+    const VERIFIED = { email: 'Ann@example.org', email_verified: true };
+    const GOOGLE = { ...VERIFIED, iss: 'https://accounts.google.com' };
+    const ENTRA = {
+      iss: 'https://login.microsoftonline.com/tenant/v2.0',
+      preferred_username: EMAIL,
+    };
+    const AUTHENTIK = { email: EMAIL, email_verified: false, preferred_username: 'a.lee' };
+    const confirm = () => administration.claims.confirm([userId]);
+    const createCode = async (id = userId) => (await administration.claims.createCodes([id]))[0];
+
+    async function signIn(
+      claims: Claims,
+      inviteCode = '',
+      oidcLink: 'email' | 'off' | 'username' = 'email',
+    ): Promise<string> {
+      const { bench, stores } = fixture;
+      const issuer = typeof claims['iss'] === 'string' ? claims['iss'] : 'https://login.example';
+      bench.providerPerson = toProviderUser(
+        { sub: '1', ...claims },
+        { issuer, groupsClaim: '', trustedEmailDomains: [] },
+      );
+      const { identity } = await bench.createNodeOnPool(stores, {
+        oidcLink,
+        publicUrl: 'https://chat.example',
+      });
+      const returnUrl = 'https://chat.example/sign-in';
+      const { ticket } = await identity.signIn.beginProvider({ returnUrl });
+      const request = {
+        ticket,
+        inviteCode,
+        returnedUrl: `${returnUrl}?code=1`,
+        code: '',
+        passkey: '',
+      };
+      return identity.signIn.continueSignIn(request, CLIENT_ORIGIN).then(
+        ({ user }) => (user.userId === userId ? 'imported' : 'new'),
+        (error: ParleyError) => (error.details['imported'] ? 'refused' : error.message),
+      );
+    }
+
+    for (const [name, claims] of Object.entries({
+      Google: { ...GOOGLE, hd: 'example.org' },
+      'Entra ID': { ...ENTRA, email: EMAIL, xms_edov: true },
+      Okta: { ...VERIFIED, preferred_username: EMAIL },
+      Keycloak: { ...VERIFIED, preferred_username: 'ann' },
+      'Authentik with its scope mapping': { ...AUTHENTIK, ...VERIFIED },
+    }))
+      it(`opens the account once its address is confirmed: ${name}`, async () => {
+        assert.equal(await signIn(claims), 'refused');
+        await confirm();
+        assert.deepEqual(await Promise.all([signIn(claims), signIn(claims)]), [
+          'imported',
+          'imported',
+        ]);
+        assert.equal((await fixture.stores.signIn.findEmail(userId))?.toLowerCase(), EMAIL);
+        assert.equal((await query('select from users')).length, 1);
+      });
+
+    for (const [name, claims] of Object.entries({
+      'a personal Google account': GOOGLE,
+      'Entra ID': ENTRA,
+      Authentik: AUTHENTIK,
+    }))
+      it(`needs the link if the address is unverified: ${name}`, async () => {
+        await confirm();
+        const code = await createCode();
+        assert.equal(await signIn(claims), 'refused');
+        assert.equal(await signIn(claims, `${userId}-guessed`), 'refused');
+        assert.equal(await signIn(claims, code, 'off'), 'imported');
+        assert.equal(await signIn({ sub: '2' }, code), 'refused');
+        assert.equal(await fixture.stores.signIn.findEmail(userId), undefined);
+      });
+
+    it('links by address only with PARLEY_OIDC_LINK=email, also for an import by 0.4.0', async () => {
+      await query('update account_claims set email_hash = null');
+      await confirm();
+      assert.equal(await signIn(VERIFIED, '', 'off'), 'refused');
+      assert.equal(await signIn(VERIFIED, '', 'username'), 'refused');
+      assert.equal(await signIn(VERIFIED), 'imported');
+    });
+
+    for (const [name, change] of Object.entries({
+      'the invitation is revoked': () => administration.claims.revoke(userId),
+      'the address is edited': () => administration.claims.setEmail(userId, 'ANN@example.org'),
+      'the account is disabled': () => fixture.stores.administration.setDisabled(userId, 1),
+      'the account has a password': async () => claim(await createCode()),
+      'a password is being set': () =>
+        createCode().then(() => query('update signup_codes set uses_left = 0')),
+      'two accounts share it': () => importAnn({ key: 'U2', username: 'bob', email: EMAIL }),
+    }))
+      it(`refuses a confirmed address if ${name}`, async () => {
+        await confirm();
+        await change();
+        assert.equal(await signIn(VERIFIED), 'refused');
+      });
+
+    it('refuses an address that only folds to the confirmed one', async () => {
+      await administration.claims.setEmail(userId, 'kim@example.org');
+      await confirm();
+      assert.equal(await signIn({ ...VERIFIED, email: '\u212aim@example.org' }), 'refused');
+    });
+
+    it('ignores a colleague’s link', async () => {
+      const code = await createCode((await importAnn({ key: 'U2', username: 'bob' })).userId);
+      assert.equal(await signIn(VERIFIED, code), 'refused');
+    });
+
+    it('admits newcomers, but a namesake only with a single-use sign-up link', async () => {
+      const { identity } = fixture.node;
+      const namesake = { ...VERIFIED, email: 'ann@other.example' };
+      assert.equal(await signIn({ sub: '2', email: 'zoe@example.org' }), 'new');
+      assert.equal(await signIn(namesake, await identity.createSignupCode(30)), 'refused');
+      assert.equal(await signIn(namesake, await identity.createSignupCode(1)), 'new');
+    });
   });
 
   describe('a link that 0.3.0 created', () => {

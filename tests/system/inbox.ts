@@ -6,6 +6,8 @@ import { SMTPServer } from 'smtp-server';
 import { waitFor } from '../../core/testing/wait-for.ts';
 
 export class Inbox {
+  /** While set, every sender gets this temporary rejection. */
+  senderError: string | undefined;
   readonly #mails: { readonly to: string; readonly text: string }[] = [];
   readonly #server = new SMTPServer({
     disabledCommands: ['STARTTLS'],
@@ -14,6 +16,10 @@ export class Inbox {
       username === 'parley' && password === 'p@ss'
         ? done(null, { user: username })
         : done(new Error('unknown')),
+    onMailFrom: (_address, _session, done) =>
+      this.senderError === undefined
+        ? done()
+        : done(Object.assign(new Error(this.senderError), { responseCode: 454 })),
     onRcptTo: ({ address }, _session, done) =>
       address.startsWith('nobody@')
         ? done(Object.assign(new Error('no such mailbox'), { responseCode: 550 }))

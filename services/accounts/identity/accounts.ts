@@ -7,6 +7,7 @@ import { CallBatcher } from '../../../platform/database/call-batcher.ts';
 import type { UserId } from '../../../core/ids.ts';
 import type { AccountAudit } from './account-audit.ts';
 import { getAppRole, isAppUser, rejectAppUser } from './app-users/app-user-rules.ts';
+import { readClaimedUser } from './claim-codes.ts';
 import { rejectCommonPassword } from './common-passwords.ts';
 import type {
   Caller,
@@ -92,6 +93,12 @@ export class Accounts {
     const displayName = checkName(request.displayName ?? '', 'displayName');
     if (signup === 'closed' && !request.inviteCode) throw signupClosed();
     const found = await store.findByUsername(username);
+    const invited = readClaimedUser(request.inviteCode);
+    if (invited !== undefined && invited !== found?.userId)
+      throw fieldError(
+        'username',
+        'this invitation is for an existing account: use the username in the invitation',
+      );
     if (found !== undefined) throttle.check(found.userId, origin);
     const claimed = await this.#claimAccount(found, password, request);
     if (claimed !== undefined) return this.#finishSignUp(claimed, request, origin);

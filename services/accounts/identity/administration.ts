@@ -23,7 +23,7 @@ import type { PgStores } from './adapters/pg-stores.ts';
 import { parseAppReference, rejectAppUser } from './app-users/app-user-rules.ts';
 import { parseCommands } from './bot-commands.ts';
 import { Bots } from './bots.ts';
-import { Claims } from './claims.ts';
+import { Claims, type ClaimsOptions } from './claims.ts';
 import type { Revocation, ServiceToken } from './contract.ts';
 import { importUsers, type ImportUsersResult, type ImportRequest } from './imported-users.ts';
 import { PrivacyActions } from './privacy-actions.ts';
@@ -39,7 +39,8 @@ import type { AccountRow, ListedSession, PasswordHasher, RevokeMatch } from './p
 import { ServiceTokens } from './service-tokens.ts';
 import { checkName, checkPassword, checkFreeText, foldName } from './text-rules.ts';
 
-interface AdministrationOptions {
+interface AdministrationOptions
+  extends Pick<ClaimsOptions, 'passwordsOff' | 'ssoLink' | 'supportsClaimQueue'> {
   readonly stores: PgStores;
   readonly passwords: Pick<PasswordHasher, 'hash'>;
   readonly clock: Clock;
@@ -53,7 +54,6 @@ interface AdministrationOptions {
   /** Undefined if the server does not send email. */
   readonly mailer: Mailer | undefined;
   readonly publicUrl: string;
-  readonly passwordsOff?: boolean;
 }
 
 export interface PageRequest {

@@ -1,39 +1,45 @@
 /** Invites imported users to claim their accounts, by link or by email, and tracks who has arrived. */
-import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock } from '../../../core/clock.ts';
-import { ParleyError, toParleyError, fieldError } from '../../../core/errors.ts';
+import { ParleyError, fieldError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
 import { hashClaimCode } from './accounts.ts';
-import type { PgClaims, ClaimRecord, ClaimCode } from './adapters/pg-claims.ts';
+import type {
+  PgClaims,
+  ClaimRecord,
+  ClaimCode,
+  ClaimCounts,
+  MailWording,
+} from './adapters/pg-claims.ts';
+import { generateClaimCode } from './claim-codes.ts';
 import { parseUserId } from './new-ids.ts';
 import { getEmailTemplates } from './sign-in/email-templates.ts';
-import { checkEmail, type Mailer } from './sign-in/email.ts';
+import { checkEmail, MailError, trySend, type Mailer } from './sign-in/email.ts';
 import { buildSignupLink } from './sign-in/redirects.ts';
 
-interface ClaimsOptions {
+export interface ClaimsOptions {
   readonly store: PgClaims;
   readonly clock: Clock;
   readonly mailer: Mailer | undefined;
   readonly publicUrl: string;
   readonly passwordsOff?: boolean;
+  /** PARLEY_OIDC_LINK, or '' without single sign-on. */
+  readonly ssoLink?: string;
+  /** Undefined if no server is running. */
+  readonly supportsClaimQueue?: () => Promise<boolean>;
 }
 
 /** See `ListClaimsResponse` in claims.proto. */
-interface ClaimSummary {
-  readonly total: number;
-  readonly arrived: number;
+interface ClaimSummary extends ClaimCounts {
+  readonly ssoLink: string;
   readonly canMail: boolean;
   readonly passwordsOff: boolean;
   readonly publicUrl: string;
 }
 
-interface MailRequest {
+interface MailRequest extends MailWording {
   readonly userIds: readonly string[];
   readonly resend: boolean;
-  readonly language: string;
-  /** Lets the recipients recognize the sender. Empty if the workspace has no name. */
-  readonly workspaceName: string;
 }
 
 /** See `MailedClaim` in claims.proto. */
@@ -45,25 +51,32 @@ type Outcome =
   | 'rejected'
   | 'unavailable';
 
-const CODES_MAX = 500;
+const USERS_MAX = 500;
 const MAILS_MAX = 20;
 /** With one more SMTP session, a call stays below the console's deadline of 30 s. */
 const MAILING_MS_MAX = 10_000;
-const MAIL_INTERVAL_MS = 200;
+export const MAIL_INTERVAL_MS = 200;
 const RESEND_MS_MIN = 60_000;
 
 export class Claims {
   readonly #options: ClaimsOptions;
   /** Concurrent calls share the pace. */
   #nextMailMs = 0;
+  #isUpgraded = false;
 
   constructor(options: ClaimsOptions) {
     this.#options = options;
   }
 
   async summarize(): Promise<ClaimSummary> {
-    const { store, mailer, publicUrl, passwordsOff = false } = this.#options;
-    return { ...(await store.count()), canMail: mailer !== undefined, passwordsOff, publicUrl };
+    const { store, mailer, publicUrl, passwordsOff = false, ssoLink = '' } = this.#options;
+    return {
+      ...(await store.count()),
+      canMail: mailer !== undefined,
+      passwordsOff,
+      publicUrl,
+      ssoLink,
+    };
   }
 
   list(after: string, limit: number): Promise<readonly ClaimRecord[]> {
@@ -72,9 +85,8 @@ export class Claims {
 
   /** A code is '' if the account has been claimed or cannot have a password. */
   async createCodes(userIds: readonly string[]): Promise<readonly string[]> {
-    if (userIds.length > CODES_MAX) throw badCountError(`at most ${CODES_MAX}`);
     const codes: string[] = [];
-    for (const userId of userIds.map((id) => parseUserId(id, 'userIds'))) {
+    for (const userId of parseUserIds(userIds)) {
       const code = this.#generateCode(userId);
       codes.push((await this.#options.store.addCode(code)) ? code.text : '');
     }
@@ -84,27 +96,42 @@ export class Claims {
   async mail(
     request: MailRequest,
   ): Promise<readonly { readonly userId: UserId; readonly outcome: Outcome }[]> {
-    const { mailer, clock, passwordsOff } = this.#options;
-    if (mailer === undefined)
-      throw new ParleyError(
-        'FEATURE_DISABLED',
-        'email is not configured: set PARLEY_SMTP_URL, PARLEY_MAIL_FROM and PARLEY_PUBLIC_URL, or download the links instead',
-      );
-    if (passwordsOff === true)
-      throw new ParleyError(
-        'FEATURE_DISABLED',
-        'the links would not work, because PARLEY_PASSWORDS is off: let users sign in with single sign-on instead',
-      );
+    const { clock } = this.#options;
+    this.#requireMailer();
     const { length } = request.userIds;
     if (length === 0 || length > MAILS_MAX) throw badCountError(`1 to ${MAILS_MAX}`);
     const untilMs = clock.monotonicMs() + MAILING_MS_MAX;
     const results = [];
-    for (const userId of request.userIds.map((id) => parseUserId(id, 'userIds'))) {
-      const outcome = await this.#mailOne(mailer, userId, request);
+    for (const userId of parseUserIds(request.userIds)) {
+      await this.#waitForTurn();
+      const result = await this.#mailOne(userId, request, this.#getMailedBeforeMs(request));
+      const outcome = result instanceof MailError ? result.outcome : result;
       results.push({ userId, outcome });
       if (outcome === 'unavailable' || clock.monotonicMs() > untilMs) break;
     }
     return results;
+  }
+
+  /** Returns the number of emails that were queued. */
+  async queue(request: MailRequest): Promise<number> {
+    this.#requireMailer();
+    const userIds = parseUserIds(request.userIds);
+    await this.#requireUpgrade();
+    const wording = { ...request, language: /^[a-z]{2}/i.exec(request.language)?.[0] ?? '' };
+    return this.#options.store.enqueue(userIds, this.#getMailedBeforeMs(request), wording);
+  }
+
+  /** Returns undefined if no queued email is due. */
+  async mailNext(): Promise<Outcome | MailError | undefined> {
+    const next = await this.#options.store.takeQueued();
+    return next && this.#mailOne(next.userId, next);
+  }
+
+  /** Records that each address belongs to its user. Returns the number of confirmed addresses. */
+  async confirm(ids: readonly string[]): Promise<number> {
+    const userIds = parseUserIds(ids);
+    await this.#requireUpgrade();
+    return this.#options.store.confirm(userIds);
   }
 
   async revoke(id: string): Promise<void> {
@@ -119,14 +146,18 @@ export class Claims {
     if (email !== claim.email) await this.#options.store.setEmail(claim.userId, email);
   }
 
-  async #mailOne(mailer: Mailer, userId: UserId, request: MailRequest): Promise<Outcome> {
+  async #mailOne(
+    userId: UserId,
+    request: MailWording,
+    mailedBeforeMs?: number,
+  ): Promise<Outcome | MailError> {
     const { store, publicUrl } = this.#options;
     const claim = await store.find(userId);
     if (claim === undefined || claim.state === 'arrived') return 'not_invitable';
     if (claim.email === '') return 'no_address';
-    await this.#waitForTurn();
+    const mailer = this.#requireMailer();
     const code = this.#generateCode(userId);
-    const to = await store.beginMail(code, request.resend ? code.timeMs - RESEND_MS_MIN : 0);
+    const to = await store.beginMail(code, mailedBeforeMs);
     if (to === undefined) return 'already_sent';
     const { username } = claim;
     const url = `${buildSignupLink(code.text, publicUrl)}&username=${encodeURIComponent(username)}`;
@@ -135,13 +166,31 @@ export class Claims {
       new URL(publicUrl).host,
       request.workspaceName,
     );
-    const outcome = await mailer.send({ to, ...content }).then(
-      (): Outcome => 'sent',
-      (thrown: unknown): Outcome =>
-        toParleyError(thrown).reason === 'BAD_FIELD' ? 'rejected' : 'unavailable',
+    const error = await trySend(mailer, { to, ...content });
+    await store.endMail(code, error);
+    return error ?? 'sent';
+  }
+
+  #getMailedBeforeMs({ resend }: MailRequest): number {
+    return resend ? this.#options.clock.nowMs() - RESEND_MS_MIN : 0;
+  }
+
+  #requireMailer(): Mailer {
+    const { mailer } = this.#options;
+    if (mailer !== undefined) return mailer;
+    throw new ParleyError(
+      'FEATURE_DISABLED',
+      'email is not configured: set PARLEY_SMTP_URL, PARLEY_MAIL_FROM and PARLEY_PUBLIC_URL, or download the links instead',
     );
-    await store.endMail(code, outcome === 'sent' ? '' : outcome);
-    return outcome;
+  }
+
+  async #requireUpgrade(): Promise<void> {
+    this.#isUpgraded ||= (await this.#options.supportsClaimQueue?.()) === true;
+    if (this.#isUpgraded) return;
+    throw new ParleyError(
+      'FEATURE_DISABLED',
+      'every node must be running this version: start the server or finish the upgrade, and check "parley node list"',
+    );
   }
 
   async #waitForTurn(): Promise<void> {
@@ -156,7 +205,7 @@ export class Claims {
   }
 
   #generateCode(userId: UserId): ClaimCode & { readonly text: string } {
-    const text = randomBytes(12).toString('base64url').replace(/^-/, '_');
+    const text = generateClaimCode(userId);
     const timeMs = this.#options.clock.nowMs();
     return { userId, text, codeHash: hashClaimCode(userId, text), timeMs };
   }
@@ -171,6 +220,11 @@ export class Claims {
         : 'this account has already been claimed: if the wrong person claimed it, disable it',
     );
   }
+}
+
+function parseUserIds(ids: readonly string[]): readonly UserId[] {
+  if (ids.length > USERS_MAX) throw badCountError(`at most ${USERS_MAX}`);
+  return ids.map((id) => parseUserId(id, 'userIds'));
 }
 
 function badCountError(range: string): ParleyError {

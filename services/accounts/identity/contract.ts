@@ -436,3 +436,4 @@ export const ACCOUNT_MIGRATION_JOB: JobKind = {
   name: 'migrating existing accounts',
   table: 'users',
 };
+export const INVITATION_JOB: JobKind = { name: 'emailing invitations', table: 'account_claims' };

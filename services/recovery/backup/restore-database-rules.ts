@@ -209,13 +209,14 @@ export const MERGE_RULES: typeof CUSTOM_RULES = {
 };
 
 /**
- * A returning account gets its invitation address back, but none of its links. The links of 0.3.0 survive an erasure,
- * and the erased row may have been the only record of their revocation.
+ * A returning account gets its invitation address back, but not its confirmation or links. The links of 0.3.0 survive an
+ * erasure, and the erased row may have been the only record of their revocation.
  */
 function mergeAccountClaims(merged: MergedTable): string[] {
   return [
     ...[merged.base, merged.next].map(
-      (table) => `update ${table} set mailed_at = null, mail_error = '', sending_until = null`,
+      (table) => `update ${table} set mailed_at = null, mail_error = '', sending_until = null,
+        mail_due_at = null, is_confirmed = false`,
     ),
     ...returnWithAccount(IS_TRUSTED).build(merged),
     // An empty address keeps a later import from restoring an untrusted one.

@@ -90,6 +90,8 @@ export interface AdminResponses {
   readonly CreateClaims: CreateClaimsResponse;
   readonly ListClaims: ListClaimsResponse;
   readonly MailClaims: MailClaimsResponse;
+  readonly QueueClaims: QueueClaimsResponse;
+  readonly ConfirmClaims: ConfirmClaimsResponse;
   readonly RevokeClaim: RevokeClaimResponse;
   readonly SetClaimEmail: SetClaimEmailResponse;
   readonly EraseUser: EraseUserResponse;
@@ -603,10 +605,21 @@ export type ListClaimsResponse = {
   readonly canMail?: boolean;
   readonly passwordsOff?: boolean;
   readonly publicUrl?: string;
+  readonly queued?: number;
+  readonly failed?: number;
+  readonly ssoLink?: string;
 };
 
 export type MailClaimsResponse = {
   readonly results: readonly MailedClaim[];
+};
+
+export type QueueClaimsResponse = {
+  readonly count?: number;
+};
+
+export type ConfirmClaimsResponse = {
+  readonly count?: number;
 };
 
 export type RevokeClaimResponse = object;
@@ -734,7 +747,8 @@ export type UnlinkUserResponse = {
 };
 
 export type MailInvitesResponse = {
-  readonly invites?: readonly MailedInvite[];
+  readonly invites: readonly MailedInvite[];
+  readonly remaining?: readonly string[];
 };
 
 export type ListSignupsResponse = {
@@ -1156,6 +1170,9 @@ export type Claim = {
   readonly state: 'arrived' | 'failed' | 'mailed' | 'linked' | 'revoked' | 'new';
   readonly mailTimeMs?: number;
   readonly mailError?: string;
+  readonly mailExplanation?: string;
+  readonly queued?: boolean;
+  readonly confirmed?: boolean;
 };
 
 export type MailedClaim = {
@@ -1228,7 +1245,7 @@ export type GroupMember = {
 };
 
 export type MailedInvite = {
-  readonly email?: string;
+  readonly email: string;
   readonly trouble?: string;
 };
 

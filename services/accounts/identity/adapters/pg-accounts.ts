@@ -214,6 +214,10 @@ const TAKE_CODE: Statement = {
         or not exists (select from account_claims c where c.user_id = $2 and old_codes_ended))
     returning code_hash`,
 };
+const DELETE_CODE: Statement = {
+  name: 'signup_codes_delete',
+  text: 'delete from signup_codes where code_hash = $1',
+};
 const INSERT_CODE: Statement = {
   name: 'signup_codes_insert',
   text: `insert into signup_codes (code_hash, uses_left, uses, created_at)
@@ -429,6 +433,10 @@ export class PgAccounts {
   /** Consumes one use of the code. Returns false if it is unknown, revoked or used up. */
   async consumeSignupCode(codeHash: Uint8Array, userId: UserId): Promise<boolean> {
     return (await this.#database.query(TAKE_CODE, [codeHash, toUuid('usr', userId)])).length === 1;
+  }
+
+  async deleteSignupCode(codeHash: Uint8Array): Promise<void> {
+    await this.#database.query(DELETE_CODE, [codeHash]);
   }
 
   async #queryUserIds(

@@ -10,6 +10,7 @@ import {
   readUserId,
   toUuid,
 } from '../../../../platform/database/rows.ts';
+import { normalizeEmail, type MailError } from '../sign-in/email.ts';
 import { readNames } from './name-columns.ts';
 
 /** See `Claim` in claims.proto. */
@@ -21,6 +22,18 @@ export interface ClaimRecord {
   readonly state: 'arrived' | 'failed' | 'mailed' | 'linked' | 'revoked' | 'new';
   readonly mailTimeMs: number | undefined;
   readonly mailError: string;
+  readonly mailExplanation: string;
+  readonly queued: boolean;
+  readonly confirmed: boolean;
+}
+
+/** See `ListClaimsResponse` in claims.proto. */
+export type ClaimCounts = Readonly<Record<'total' | 'arrived' | 'queued' | 'failed', number>>;
+
+export interface MailWording {
+  readonly language: string;
+  /** Lets the recipients recognize the sender. Empty if the workspace has no name. */
+  readonly workspaceName: string;
 }
 
 export interface ClaimCode {
@@ -42,18 +55,27 @@ const INVITEES = `users left join account_claims c using (user_id) where ${CAN_S
   (select user_id from users where ${HAS_IMPORTED_ID} union select user_id from account_claims)`;
 const COLUMNS = `user_id, username, display_name, profile_pic_url, status_text, sealed,
   encrypted_email, mailed_at, mail_error, revoked_at, ${HAS_ARRIVED} as has_arrived,
+  mail_explanation, mail_due_at, is_confirmed,
   exists (select from signup_codes s
     where s.user_id = users.user_id and uses_left > 0 and s.revoked_at is null) as has_code`;
 /** Repeated downloads must not grow the table without limit. Emailed codes are counted separately. */
 const CODES_MAX = 10;
 /** Longer than an SMTP session can take. */
 const SENDING_MS = 30_000;
+/** An email that the mail server defers is retried this often, 15 minutes apart. */
+const DEFERRALS_MAX = 4;
+export const DUE_INVITATIONS = 'account_claims where mail_due_at <= now()';
+/** A condition on `account_claims c`. */
+const IS_ADDRESSABLE = `length(encrypted_email) > 0 and exists
+  (select from users where users.user_id = c.user_id and ${CAN_SIGN_IN} and not ${HAS_ARRIVED})`;
 /** Unlike null, this value keeps a later import from restoring an address that an admin removed. */
 const REMOVED_EMAIL = Buffer.alloc(0);
 
 const COUNT: Statement = {
   name: 'claims_count',
-  text: `select count(*) as total, count(*) filter (where ${HAS_ARRIVED}) as arrived from ${INVITEES}`,
+  text: `select count(*) as total, count(*) filter (where ${HAS_ARRIVED}) as arrived,
+    count(mail_due_at) as queued, count(*) filter (where mail_error <> '' and not ${HAS_ARRIVED}) as failed
+    from ${INVITEES}`,
   isRead: true,
 };
 const LIST: Statement = {
@@ -70,10 +92,11 @@ const FIND: Statement = {
 /** The row lock ensures that no write follows an erasure. */
 const REGISTER: Statement = {
   name: 'claims_register',
-  text: `insert into account_claims as c (user_id, encrypted_email)
-    select user_id, case when not ${HAS_ARRIVED} then $2::bytea end
+  text: `insert into account_claims as c (user_id, encrypted_email, email_hash)
+    select user_id, case when not ${HAS_ARRIVED} then $2::bytea end, $3::bytea
     from users where user_id = $1 and kind = 'person' for share
-    on conflict (user_id) do update set encrypted_email = excluded.encrypted_email
+    on conflict (user_id) do update set encrypted_email = excluded.encrypted_email,
+      email_hash = coalesce(excluded.email_hash, c.email_hash), is_confirmed = false
       where c.encrypted_email is null`,
 };
 const STORE_CODE = `pruned as (delete from signup_codes where code_hash in (
@@ -90,7 +113,9 @@ const ADD_CODE: Statement = {
 const BEGIN_MAIL: Statement = {
   name: 'claims_begin_mail',
   text: `with target as (update account_claims set sending_until = $4
-      where user_id = $1 and length(encrypted_email) > 0 and (mailed_at is null or mailed_at < $5)
+      where user_id = $1 and length(encrypted_email) > 0
+        and case when $5::timestamptz is null then mail_due_at is not null
+          else mailed_at is null or mailed_at < $5 end
         and (sending_until is null or sending_until < $3)
       returning user_id, encrypted_email, true as is_mailed),
     ${STORE_CODE} select encrypted_email from target`,
@@ -99,9 +124,37 @@ const BEGIN_MAIL: Statement = {
 const END_MAIL: Statement = {
   name: 'claims_end_mail',
   text: `with failed as (delete from signup_codes where code_hash = $2 and $4::text <> '')
-    update account_claims set sending_until = null, mail_error = $4,
+    update account_claims set sending_until = null, mail_error = $4, mail_explanation = $6,
+      mail_deferrals = mail_deferrals + ($5::text = 'deferred')::integer,
+      mail_due_at = case when mail_due_at is null then null when $4 = 'unavailable' then now()
+        when $5 = 'deferred' and mail_deferrals < ${DEFERRALS_MAX} then now() + interval '15 minutes' end,
       mailed_at = case when $4 = '' then $3 else mailed_at end
     where user_id = $1 and exists (select from signup_codes where code_hash = $2)`,
+};
+const ENQUEUE: Statement = {
+  name: 'claims_enqueue',
+  text: `update account_claims c set mail_due_at = now(), mail_deferrals = 0, mail_error = '',
+      mail_language = $3, mail_workspace = $4
+    where user_id = any($1::uuid[]) and ${IS_ADDRESSABLE} and (mailed_at is null or mailed_at < $2)
+    returning user_id`,
+};
+/** If this node fails, the email becomes due again. */
+const TAKE_QUEUED: Statement = {
+  name: 'claims_take_queued',
+  text: `update account_claims c
+    set mail_due_at = case when ${IS_ADDRESSABLE} then now() + interval '${SENDING_MS} ms' end
+    where user_id = (select user_id from ${DUE_INVITATIONS} order by mail_due_at limit 1 for update skip locked)
+    returning user_id, mail_language, mail_workspace`,
+};
+const CONFIRM: Statement = {
+  name: 'claims_confirm',
+  text: `update account_claims c set is_confirmed = true, revoked_at = null
+    where user_id = any($1::uuid[]) and ${IS_ADDRESSABLE} returning user_id`,
+};
+const FIND_CONFIRMED: Statement = {
+  name: 'claims_find_confirmed',
+  text: `select encrypted_email from account_claims c where user_id = $1 and is_confirmed and ${IS_ADDRESSABLE}`,
+  isRead: true,
 };
 const FINISH: Statement = {
   name: 'claims_finish',
@@ -111,7 +164,7 @@ const FINISH: Statement = {
     where user_id = $1 and exists (select from codes where code_hash = $2 and is_mailed)`,
 };
 const RESET = `update account_claims set mailed_at = null, mail_error = '', sending_until = null,
-  old_codes_ended = true`;
+  old_codes_ended = true, mail_due_at = null, is_confirmed = false`;
 
 export class PgClaims {
   readonly #database: Database;
@@ -124,12 +177,18 @@ export class PgClaims {
 
   /** Records that an import included the account. The address is stored only if the account is unclaimed and has none. */
   async register(userId: UserId, email: string): Promise<void> {
-    await this.#database.query(REGISTER, [toUuid('usr', userId), this.#encrypt(userId, email)]);
+    const values = [toUuid('usr', userId), this.#encrypt(userId, email), this.#hash(email)];
+    await this.#database.query(REGISTER, values);
   }
 
-  async count(): Promise<{ readonly total: number; readonly arrived: number }> {
+  async count(): Promise<ClaimCounts> {
     const [row = {}] = await this.#database.query(COUNT, []);
-    return { total: readNumber(row, 'total'), arrived: readNumber(row, 'arrived') };
+    return {
+      total: readNumber(row, 'total'),
+      arrived: readNumber(row, 'arrived'),
+      queued: readNumber(row, 'queued'),
+      failed: readNumber(row, 'failed'),
+    };
   }
 
   async list(after: UserId | undefined, limit: number): Promise<readonly ClaimRecord[]> {
@@ -149,17 +208,54 @@ export class PgClaims {
 
   /**
    * Stores the code and returns the address to send it to. Returns undefined if there is no address, if another call is
-   * sending, or if an email was sent after `mailedBeforeMs`.
+   * sending, or if an email was sent after `mailedBeforeMs`. Without that time, the email must still be queued.
    */
-  async beginMail(code: ClaimCode, mailedBeforeMs: number): Promise<string | undefined> {
-    const times = [new Date(code.timeMs + SENDING_MS), new Date(mailedBeforeMs)];
+  async beginMail(code: ClaimCode, mailedBeforeMs?: number): Promise<string | undefined> {
+    const times = [
+      new Date(code.timeMs + SENDING_MS),
+      mailedBeforeMs === undefined ? null : new Date(mailedBeforeMs),
+    ];
     const [row] = await this.#database.query(BEGIN_MAIL, [...toValues(code), ...times]);
-    return this.#decrypt(code.userId, row);
+    return decryptClaimEmail(this.#cipher, code.userId, row);
   }
 
-  /** An `error` other than '' deletes the code. */
-  async endMail(code: ClaimCode, error: string): Promise<void> {
-    await this.#database.query(END_MAIL, [...toValues(code), error]);
+  /** An error deletes the code. After an outage, a queued email goes to the back of the queue. */
+  async endMail(code: ClaimCode, error: MailError | undefined): Promise<void> {
+    const result = error ? [error.outcome, error.failure, error.explanation] : ['', '', ''];
+    await this.#database.query(END_MAIL, [...toValues(code), ...result]);
+  }
+
+  /** Returns the number of queued emails. Skips the users who were emailed after `mailedBeforeMs`. */
+  async enqueue(
+    userIds: readonly UserId[],
+    mailedBeforeMs: number,
+    { language, workspaceName }: MailWording,
+  ): Promise<number> {
+    const ids = userIds.map((id) => toUuid('usr', id));
+    const values = [ids, new Date(mailedBeforeMs), language, workspaceName];
+    return (await this.#database.query(ENQUEUE, values)).length;
+  }
+
+  /** Leases the email that has waited longest, or drops it if its user can no longer be invited. */
+  async takeQueued(): Promise<(MailWording & { readonly userId: UserId }) | undefined> {
+    const [row] = await this.#database.query(TAKE_QUEUED, []);
+    if (row === undefined) return undefined;
+    return {
+      userId: readUserId(row),
+      language: readText(row, 'mail_language'),
+      workspaceName: readText(row, 'mail_workspace'),
+    };
+  }
+
+  /** Returns the number of these users who now have a confirmed address. */
+  async confirm(userIds: readonly UserId[]): Promise<number> {
+    return (await this.#database.query(CONFIRM, [userIds.map((id) => toUuid('usr', id))])).length;
+  }
+
+  /** Returns the address of an enabled, unclaimed account, if an admin has confirmed it. */
+  async findConfirmedEmail(userId: UserId): Promise<string | undefined> {
+    const [row] = await this.#database.query(FIND_CONFIRMED, [toUuid('usr', userId)]);
+    return decryptClaimEmail(this.#cipher, userId, row);
   }
 
   /** Invalidates all of the account's codes. */
@@ -169,22 +265,27 @@ export class PgClaims {
 
   /** Also invalidates all of the account's codes. */
   setEmail(userId: UserId, email: string): Promise<void> {
-    const assignments = 'encrypted_email = $2, revoked_at = null';
-    return this.#reset(userId, assignments, this.#encrypt(userId, email) ?? REMOVED_EMAIL);
+    const assignments = 'encrypted_email = $2, email_hash = $3, revoked_at = null';
+    return this.#reset(
+      userId,
+      assignments,
+      this.#encrypt(userId, email) ?? REMOVED_EMAIL,
+      this.#hash(email),
+    );
   }
 
   /** Deletes the address and the codes. Returns the address if the code that claimed the account was sent there. */
   async finish(userId: UserId, codeHash: Uint8Array): Promise<string | undefined> {
     const [row] = await this.#database.query(FINISH, [toUuid('usr', userId), codeHash]);
-    return this.#decrypt(userId, row);
+    return decryptClaimEmail(this.#cipher, userId, row);
   }
 
   /** The update waits for a concurrent `beginMail`, so the separate delete also sees that call's code. */
-  async #reset(userId: UserId, assignments: string, value: Value): Promise<void> {
+  async #reset(userId: UserId, assignments: string, ...values: Value[]): Promise<void> {
     const id = toUuid('usr', userId);
     await this.register(userId, '');
     await runShortTransaction(this.#database, async (session) => {
-      await session.run(`${RESET}, ${assignments} where user_id = $1`, [id, value]);
+      await session.run(`${RESET}, ${assignments} where user_id = $1`, [id, ...values]);
       await session.run('delete from signup_codes where user_id = $1', [id]);
     });
   }
@@ -195,9 +296,12 @@ export class PgClaims {
     const state = getState(row);
     return {
       ...{ userId, username, displayName, state },
-      email: state === 'arrived' ? '' : (this.#decrypt(userId, row) ?? ''),
+      email: state === 'arrived' ? '' : (decryptClaimEmail(this.#cipher, userId, row) ?? ''),
       mailTimeMs: readOptionalTime(row, 'mailed_at'),
       mailError: state === 'failed' ? readText(row, 'mail_error') : '',
+      mailExplanation: state === 'failed' ? readText(row, 'mail_explanation') : '',
+      queued: state !== 'arrived' && row['mail_due_at'] !== null,
+      confirmed: state !== 'arrived' && row['is_confirmed'] === true,
     };
   }
 
@@ -205,11 +309,23 @@ export class PgClaims {
     return email === '' ? null : this.#cipher.seal(`claim email ${userId}`, email);
   }
 
-  #decrypt(userId: UserId, row: Row | undefined): string | undefined {
-    const bytes = row?.['encrypted_email'];
-    if (!(bytes instanceof Uint8Array) || bytes.length === 0) return undefined;
-    return String(this.#cipher.open(`claim email ${userId}`, bytes));
+  #hash(email: string): Uint8Array | null {
+    return email === '' ? null : hashEmail(this.#cipher, email);
   }
+}
+
+export function decryptClaimEmail(
+  cipher: FieldCipher,
+  userId: UserId,
+  row: Row | undefined,
+): string | undefined {
+  const bytes = row?.['encrypted_email'];
+  if (!(bytes instanceof Uint8Array) || bytes.length === 0) return undefined;
+  return String(cipher.open(`claim email ${userId}`, bytes));
+}
+
+export function hashEmail(cipher: FieldCipher, email: string): Uint8Array {
+  return cipher.hash('email', normalizeEmail(email));
 }
 
 function toValues({ userId, codeHash, timeMs }: ClaimCode): Value[] {

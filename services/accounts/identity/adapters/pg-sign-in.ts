@@ -1,11 +1,15 @@
 /** Stores sign-in steps and provider accounts in PostgreSQL. Personal data is encrypted or stored as a keyed hash. */
 import type { UserId } from '../../../../core/ids.ts';
 import type { FieldCipher } from '../../../../platform/database/field-cipher.ts';
-import { normalizeEmail } from '../sign-in/email.ts';
-import type { Database, Statement } from '../../../../platform/database/database.ts';
+import type {
+  Database,
+  DatabaseSession,
+  Statement,
+} from '../../../../platform/database/database.ts';
 import { runShortTransaction } from '../../../../platform/database/migrate.ts';
 import { readBytes, readUserId, toUuid } from '../../../../platform/database/rows.ts';
-import { HAS_IMPORTED_ID } from './pg-claims.ts';
+import { HAS_IMPORTED_ID, hashEmail } from './pg-claims.ts';
+import { PgImportedLinks } from './pg-imported-links.ts';
 
 export interface StepStore {
   insertStep(ticketHash: Uint8Array, step: object, expireTimeMs: number): Promise<void>;
@@ -80,12 +84,14 @@ const WITH_EMAIL: Statement = {
 };
 
 export class PgSignIn {
+  readonly imported: PgImportedLinks;
   readonly #database: Pick<Database, 'query' | 'shortSession'>;
   readonly #sealer: FieldCipher;
 
   constructor(database: Pick<Database, 'query' | 'shortSession'>, sealer: FieldCipher) {
     this.#database = database;
     this.#sealer = sealer;
+    this.imported = new PgImportedLinks(database, sealer);
   }
 
   async insertStep(ticketHash: Uint8Array, step: object, expireTimeMs: number): Promise<void> {
@@ -120,12 +126,17 @@ export class PgSignIn {
     return row === undefined ? undefined : readUserId(row);
   }
 
-  /** Returns false if either the subject or the account is already linked. */
-  async linkProviderAccount(subject: string, userId: UserId): Promise<boolean> {
+  /** Returns false if either the subject or the account is already linked, or if `isAllowed` refuses the locked account. */
+  async linkProviderAccount(
+    subject: string,
+    userId: UserId,
+    isAllowed?: (session: DatabaseSession) => Promise<boolean>,
+  ): Promise<boolean> {
     const id = toUuid('usr', userId);
     const linked = await runShortTransaction(this.#database, async (session) => {
       // Use a lock rather than a unique index, because older versions could store several links for one account.
       await session.run('select 1 from users where user_id = $1 for no key update', [id]);
+      if (isAllowed !== undefined && !(await isAllowed(session))) return [];
       const rows = await session.run(LINK_PROVIDER, [hashSubject(this.#sealer, subject), id]);
       if (rows.length === 1) await session.run(END_INVITATION, [id]);
       return rows;
@@ -154,19 +165,15 @@ export class PgSignIn {
     const id = toUuid('usr', userId);
     if (email === undefined) await this.#database.query(REMOVE_EMAIL, [id]);
     else {
-      const values = [id, this.#hashEmail(email), this.#sealer.seal(`email ${id}`, email)];
+      const values = [id, hashEmail(this.#sealer, email), this.#sealer.seal(`email ${id}`, email)];
       await this.#database.query(SET_EMAIL, values);
     }
   }
 
   /** Several accounts can share an address. */
   async findUsersByEmail(email: string, limit: number): Promise<readonly UserId[]> {
-    const rows = await this.#database.query(WITH_EMAIL, [this.#hashEmail(email), limit]);
+    const rows = await this.#database.query(WITH_EMAIL, [hashEmail(this.#sealer, email), limit]);
     return rows.map((row) => readUserId(row));
-  }
-
-  #hashEmail(email: string): Uint8Array {
-    return this.#sealer.hash('email', normalizeEmail(email));
   }
 }
 

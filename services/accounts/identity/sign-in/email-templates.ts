@@ -42,7 +42,7 @@ const en: EmailTemplates = {
   }),
   claim: ({ username, url }, host, workspace) => ({
     subject: `Your account at ${workspace || host} is ready`,
-    text: `${workspace || 'Your team'} has moved its chat to ${host}, along with your conversations.\nYour username is ${username}. Choose a password to sign in:\n\n    ${url}\n\nThe link works once. Do not forward this email, because anyone with the link can take over your account.\n`,
+    text: `${workspace || 'Your team'} has moved its chat to ${host}, along with your conversations.\nYour username is ${username}. Open your account here:\n\n    ${url}\n\nThe link works once. Do not forward this email, because anyone with the link can take over your account.\n`,
   }),
 };
 
@@ -69,7 +69,7 @@ const de: EmailTemplates = {
   }),
   claim: ({ username, url }, host, workspace) => ({
     subject: `Dein Konto bei ${workspace || host} ist bereit`,
-    text: `${workspace || 'Dein Team'} ist mit dem Chat zu ${host} umgezogen, samt deinen Unterhaltungen.\nDein Benutzername ist ${username}. Wähle ein Passwort, um dich anzumelden:\n\n    ${url}\n\nDer Link funktioniert einmal. Leite diese E-Mail nicht weiter, denn mit dem Link kann jeder dein Konto übernehmen.\n`,
+    text: `${workspace || 'Dein Team'} ist mit dem Chat zu ${host} umgezogen, samt deinen Unterhaltungen.\nDein Benutzername ist ${username}. Öffne hier dein Konto:\n\n    ${url}\n\nDer Link funktioniert einmal. Leite diese E-Mail nicht weiter, denn mit dem Link kann jeder dein Konto übernehmen.\n`,
   }),
 };
 

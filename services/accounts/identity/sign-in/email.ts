@@ -43,6 +43,22 @@ export class MailError extends ParleyError {
     this.failure = failure;
     this.explanation = explanation;
   }
+
+  /** `rejected` if only this email failed, and `unavailable` if the next one would fail too. */
+  get outcome(): 'rejected' | 'unavailable' {
+    return this.failure === 'rejected' || this.failure === 'deferred' ? 'rejected' : 'unavailable';
+  }
+}
+
+/** Returns undefined if the email was sent. */
+export async function trySend(mailer: Mailer, email: Email): Promise<MailError | undefined> {
+  try {
+    await mailer.send(email);
+    return undefined;
+  } catch (thrown) {
+    if (thrown instanceof MailError) return thrown;
+    throw thrown;
+  }
 }
 
 const ADDRESS = /^[^\s@"(),:;<>[\]\\\p{Cc}]{1,64}@([\p{L}\p{N}_-]+\.)*[\p{L}\p{N}_-]+$/u;

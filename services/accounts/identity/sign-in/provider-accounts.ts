@@ -1,6 +1,6 @@
 /**
  * Maps an SSO identity to a local account. This is the account that is already linked to it, an existing account that
- * matches the claim the operator configured, or a new account.
+ * matches the claim the operator configured, an imported account, or a new account.
  */
 import type { Clock } from '../../../../core/clock.ts';
 import { ParleyError } from '../../../../core/errors.ts';
@@ -14,6 +14,7 @@ import type { Origin, UserRole } from '../contract.ts';
 import type { AccountRow } from '../ports.ts';
 import { checkName } from '../text-rules.ts';
 import { isEmail, hasAllowedDomain } from './email.ts';
+import { linkImportedAccount, unprovenImportError } from './imported-links.ts';
 import { notApprovedError, type ApprovalQueue } from './approval-queue.ts';
 import {
   emailRequiredError,
@@ -70,6 +71,7 @@ export class ProviderAccounts {
     const row =
       (await this.#findLinked(user)) ??
       (await this.#linkExisting(user)) ??
+      (await this.#linkImported(user, inviteCode)) ??
       (await this.#createAccount(user, inviteCode, origin));
     return this.#syncRole(row, user);
   }
@@ -138,6 +140,15 @@ export class ProviderAccounts {
     if (!(await store.linkProviderAccount(user.subject, row.userId))) return this.#findLinked(user);
     await revokeSessions(row.userId);
     onSessionsRevoked(row.userId, 'linked');
+    return row;
+  }
+
+  async #linkImported(user: ProviderUser, inviteCode: string): Promise<AccountRow | undefined> {
+    const result = await linkImportedAccount(this.#options, user, inviteCode);
+    if (typeof result === 'object') this.#options.onCreated(result.userId);
+    // This also finds a link that a concurrent sign-in has created.
+    const row = await this.#findLinked(user);
+    if (row === undefined && result !== 'none') throw unprovenImportError();
     return row;
   }
 

@@ -1,12 +1,14 @@
 /** Operator actions for managing how users sign in. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock } from '../../../../core/clock.ts';
-import { ParleyError, toParleyError, fieldError } from '../../../../core/errors.ts';
+import { ParleyError, fieldError } from '../../../../core/errors.ts';
 import type { UserId } from '../../../../core/ids.ts';
-import { createSignupCode } from '../accounts.ts';
+import { createSignupCode, hashInviteCode } from '../accounts.ts';
 import type { PgAccounts } from '../adapters/pg-accounts.ts';
 import type { PgFactors, FactorKind } from '../adapters/pg-factors.ts';
 import type { PgSignIn } from '../adapters/pg-sign-in.ts';
-import { checkEmail, type Mailer } from './email.ts';
+import { parseAddressList } from './address-list.ts';
+import { trySend, type MailError, type Mailer } from './email.ts';
 import { getEmailTemplates } from './email-templates.ts';
 import { buildSignupLink } from './redirects.ts';
 
@@ -37,6 +39,9 @@ export interface MailedInvite {
 
 /** The maximum number of invites per call. The limit exists because the call blocks on the mail server. */
 const INVITES_MAX = 50;
+/** With one more email, a call stays below the console's deadline of 30 s. */
+const PARTIAL_MS = 10_000;
+const THROTTLE_WAITS_MS = [2_000, 4_000];
 
 export class SignInAdminService {
   readonly #options: SignInAdminOptions;
@@ -71,28 +76,42 @@ export class SignInAdminService {
   }
 
   /** Emails each address a sign-up link that can be used to create one account. */
-  async mailInvites(emails: readonly string[], language: string): Promise<readonly MailedInvite[]> {
-    const { mailer, publicUrl } = this.#options;
+  async mailInvites(request: {
+    readonly emails: readonly string[];
+    readonly language: string;
+    readonly allowPartial: boolean;
+  }): Promise<{
+    readonly invites: readonly MailedInvite[];
+    readonly remaining: readonly string[];
+  }> {
+    const { mailer, clock } = this.#options;
     if (mailer === undefined)
       throw new ParleyError('FEATURE_DISABLED', 'email is not configured: set PARLEY_SMTP_URL');
-    if (emails.length === 0 || emails.length > INVITES_MAX)
+    const addresses = parseAddressList(request.emails.join('\n'));
+    if (addresses.length === 0 || addresses.length > INVITES_MAX)
       throw fieldError('emails', `provide 1 to ${INVITES_MAX} addresses`);
-    // Validate all addresses before sending any email.
-    const addresses = [...new Set(emails.map(checkEmail))];
-    const host = new URL(publicUrl).host;
-    const mailed: MailedInvite[] = [];
+    const untilMs = request.allowPartial ? clock.monotonicMs() + PARTIAL_MS : Infinity;
+    const invites: MailedInvite[] = [];
     for (const email of addresses) {
-      const { accounts, clock } = this.#options;
-      const code = await createSignupCode(accounts, clock, 1);
-      const url = buildSignupLink(code, publicUrl);
-      const problem = await mailer
-        .send({ to: email, ...getEmailTemplates(language).invitation(url, host) })
-        .then(
-          () => '',
-          (error: unknown) => toParleyError(error).message,
-        );
-      mailed.push({ email, trouble: problem });
+      const error = await this.#mailInvite(mailer, email, request.language);
+      invites.push({ email, trouble: error ? `${error.message} (${error.explanation})` : '' });
+      if (clock.monotonicMs() > untilMs) break;
     }
-    return mailed;
+    return { invites, remaining: addresses.slice(invites.length) };
+  }
+
+  async #mailInvite(mailer: Mailer, to: string, language: string): Promise<MailError | undefined> {
+    const { accounts, clock, publicUrl } = this.#options;
+    const code = await createSignupCode(accounts, clock, 1);
+    const url = buildSignupLink(code, publicUrl);
+    const email = { to, ...getEmailTemplates(language).invitation(url, new URL(publicUrl).host) };
+    let error = await trySend(mailer, email);
+    for (const waitMs of THROTTLE_WAITS_MS) {
+      if (error?.failure !== 'throttled') break;
+      await sleep(waitMs);
+      error = await trySend(mailer, email);
+    }
+    if (error !== undefined) await accounts.deleteSignupCode(hashInviteCode(code));
+    return error;
   }
 }

@@ -2,7 +2,7 @@
 // @generated from file parley/admin/v1/claims.proto (package parley.admin.v1, syntax proto3)
 /* eslint-disable */
 
-// Invitations to claim imported accounts. A user claims an account by choosing its first password.
+// Invitations to claim imported accounts. A user claims an account by choosing its first password, or with single sign-on.
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/admin/v1/claims.proto.
  */
 export const file_parley_admin_v1_claims: GenFile = /*@__PURE__*/
-  fileDesc("ChxwYXJsZXkvYWRtaW4vdjEvY2xhaW1zLnByb3RvEg9wYXJsZXkuYWRtaW4udjEiiAEKBUNsYWltEg8KB3VzZXJfaWQYASABKAkSEAoIdXNlcm5hbWUYAiABKAkSFAoMZGlzcGxheV9uYW1lGAMgASgJEg0KBWVtYWlsGAQgASgJEg0KBXN0YXRlGAUgASgJEhQKDG1haWxfdGltZV9tcxgGIAEoAxISCgptYWlsX2Vycm9yGAcgASgJIjEKEUxpc3RDbGFpbXNSZXF1ZXN0Eg0KBWFmdGVyGAEgASgJEg0KBWxpbWl0GAIgASgFIqsBChJMaXN0Q2xhaW1zUmVzcG9uc2USJgoGY2xhaW1zGAEgAygLMhYucGFybGV5LmFkbWluLnYxLkNsYWltEhAKCGhhc19tb3JlGAIgASgIEg0KBXRvdGFsGAMgASgFEg8KB2Fycml2ZWQYBCABKAUSEAoIY2FuX21haWwYBSABKAgSFQoNcGFzc3dvcmRzX29mZhgGIAEoCBISCgpwdWJsaWNfdXJsGAcgASgJIkcKEU1haWxDbGFpbXNSZXF1ZXN0EhAKCHVzZXJfaWRzGAEgAygJEg4KBnJlc2VuZBgCIAEoCBIQCghsYW5ndWFnZRgDIAEoCSJDChJNYWlsQ2xhaW1zUmVzcG9uc2USLQoHcmVzdWx0cxgBIAMoCzIcLnBhcmxleS5hZG1pbi52MS5NYWlsZWRDbGFpbSIvCgtNYWlsZWRDbGFpbRIPCgd1c2VyX2lkGAEgASgJEg8KB291dGNvbWUYAiABKAkiJQoSUmV2b2tlQ2xhaW1SZXF1ZXN0Eg8KB3VzZXJfaWQYASABKAkiFQoTUmV2b2tlQ2xhaW1SZXNwb25zZSI2ChRTZXRDbGFpbUVtYWlsUmVxdWVzdBIPCgd1c2VyX2lkGAEgASgJEg0KBWVtYWlsGAIgASgJIhcKFVNldENsYWltRW1haWxSZXNwb25zZWIGcHJvdG8z");
+  fileDesc("ChxwYXJsZXkvYWRtaW4vdjEvY2xhaW1zLnByb3RvEg9wYXJsZXkuYWRtaW4udjEixQEKBUNsYWltEg8KB3VzZXJfaWQYASABKAkSEAoIdXNlcm5hbWUYAiABKAkSFAoMZGlzcGxheV9uYW1lGAMgASgJEg0KBWVtYWlsGAQgASgJEg0KBXN0YXRlGAUgASgJEhQKDG1haWxfdGltZV9tcxgGIAEoAxISCgptYWlsX2Vycm9yGAcgASgJEhgKEG1haWxfZXhwbGFuYXRpb24YCCABKAkSDgoGcXVldWVkGAkgASgIEhEKCWNvbmZpcm1lZBgKIAEoCCIxChFMaXN0Q2xhaW1zUmVxdWVzdBINCgVhZnRlchgBIAEoCRINCgVsaW1pdBgCIAEoBSLdAQoSTGlzdENsYWltc1Jlc3BvbnNlEiYKBmNsYWltcxgBIAMoCzIWLnBhcmxleS5hZG1pbi52MS5DbGFpbRIQCghoYXNfbW9yZRgCIAEoCBINCgV0b3RhbBgDIAEoBRIPCgdhcnJpdmVkGAQgASgFEhAKCGNhbl9tYWlsGAUgASgIEhUKDXBhc3N3b3Jkc19vZmYYBiABKAgSEgoKcHVibGljX3VybBgHIAEoCRIOCgZxdWV1ZWQYCCABKAUSDgoGZmFpbGVkGAkgASgFEhAKCHNzb19saW5rGAogASgJIkcKEU1haWxDbGFpbXNSZXF1ZXN0EhAKCHVzZXJfaWRzGAEgAygJEg4KBnJlc2VuZBgCIAEoCBIQCghsYW5ndWFnZRgDIAEoCSJDChJNYWlsQ2xhaW1zUmVzcG9uc2USLQoHcmVzdWx0cxgBIAMoCzIcLnBhcmxleS5hZG1pbi52MS5NYWlsZWRDbGFpbSIvCgtNYWlsZWRDbGFpbRIPCgd1c2VyX2lkGAEgASgJEg8KB291dGNvbWUYAiABKAkiSAoSUXVldWVDbGFpbXNSZXF1ZXN0EhAKCHVzZXJfaWRzGAEgAygJEg4KBnJlc2VuZBgCIAEoCBIQCghsYW5ndWFnZRgDIAEoCSIkChNRdWV1ZUNsYWltc1Jlc3BvbnNlEg0KBWNvdW50GAEgASgFIigKFENvbmZpcm1DbGFpbXNSZXF1ZXN0EhAKCHVzZXJfaWRzGAEgAygJIiYKFUNvbmZpcm1DbGFpbXNSZXNwb25zZRINCgVjb3VudBgBIAEoBSIlChJSZXZva2VDbGFpbVJlcXVlc3QSDwoHdXNlcl9pZBgBIAEoCSIVChNSZXZva2VDbGFpbVJlc3BvbnNlIjYKFFNldENsYWltRW1haWxSZXF1ZXN0Eg8KB3VzZXJfaWQYASABKAkSDQoFZW1haWwYAiABKAkiFwoVU2V0Q2xhaW1FbWFpbFJlc3BvbnNlYgZwcm90bzM");
 
 /**
  * An imported user who is neither disabled nor a bot.
@@ -67,6 +67,27 @@ export type Claim = Message<"parley.admin.v1.Claim"> & {
    * @generated from field: string mail_error = 7;
    */
   mailError: string;
+
+  /**
+   * With the state `failed`: the mail server's reply, or the cause and its fix.
+   *
+   * @generated from field: string mail_explanation = 8;
+   */
+  mailExplanation: string;
+
+  /**
+   * True while an email is waiting to be sent or retried.
+   *
+   * @generated from field: bool queued = 9;
+   */
+  queued: boolean;
+
+  /**
+   * True after ConfirmClaims.
+   *
+   * @generated from field: bool confirmed = 10;
+   */
+  confirmed: boolean;
 };
 
 /**
@@ -134,7 +155,7 @@ export type ListClaimsResponse = Message<"parley.admin.v1.ListClaimsResponse"> &
   canMail: boolean;
 
   /**
-   * True if PARLEY_PASSWORDS is off, so that nobody can use a link.
+   * True if PARLEY_PASSWORDS is off, so that a link works only with single sign-on.
    *
    * @generated from field: bool passwords_off = 6;
    */
@@ -146,6 +167,25 @@ export type ListClaimsResponse = Message<"parley.admin.v1.ListClaimsResponse"> &
    * @generated from field: string public_url = 7;
    */
   publicUrl: string;
+
+  /**
+   * The numbers of queued and of failed emails on all pages. An email that will be retried counts as both.
+   *
+   * @generated from field: int32 queued = 8;
+   */
+  queued: number;
+
+  /**
+   * @generated from field: int32 failed = 9;
+   */
+  failed: number;
+
+  /**
+   * PARLEY_OIDC_LINK. Empty without single sign-on.
+   *
+   * @generated from field: string sso_link = 10;
+   */
+  ssoLink: string;
 };
 
 /**
@@ -222,7 +262,7 @@ export type MailedClaim = Message<"parley.admin.v1.MailedClaim"> & {
    * - `already_sent`: an earlier call has sent the email, or is sending it.
    * - `no_address`: the user has no address.
    * - `not_invitable`: the account was not imported, has been claimed, is disabled or is a bot.
-   * - `rejected`: the mail server does not accept the address.
+   * - `rejected`: the mail server did not accept this email.
    * - `unavailable`: the mail server failed. The server's log has the cause.
    *
    * @generated from field: string outcome = 2;
@@ -236,6 +276,92 @@ export type MailedClaim = Message<"parley.admin.v1.MailedClaim"> & {
  */
 export const MailedClaimSchema: GenMessage<MailedClaim> = /*@__PURE__*/
   messageDesc(file_parley_admin_v1_claims, 5);
+
+/**
+ * @generated from message parley.admin.v1.QueueClaimsRequest
+ */
+export type QueueClaimsRequest = Message<"parley.admin.v1.QueueClaimsRequest"> & {
+  /**
+   * At most 500 users. The other fields are those of MailClaimsRequest.
+   *
+   * @generated from field: repeated string user_ids = 1;
+   */
+  userIds: string[];
+
+  /**
+   * @generated from field: bool resend = 2;
+   */
+  resend: boolean;
+
+  /**
+   * @generated from field: string language = 3;
+   */
+  language: string;
+};
+
+/**
+ * Describes the message parley.admin.v1.QueueClaimsRequest.
+ * Use `create(QueueClaimsRequestSchema)` to create a new message.
+ */
+export const QueueClaimsRequestSchema: GenMessage<QueueClaimsRequest> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_claims, 6);
+
+/**
+ * @generated from message parley.admin.v1.QueueClaimsResponse
+ */
+export type QueueClaimsResponse = Message<"parley.admin.v1.QueueClaimsResponse"> & {
+  /**
+   * Excludes the users who have no address, cannot be invited, or already have an email.
+   *
+   * @generated from field: int32 count = 1;
+   */
+  count: number;
+};
+
+/**
+ * Describes the message parley.admin.v1.QueueClaimsResponse.
+ * Use `create(QueueClaimsResponseSchema)` to create a new message.
+ */
+export const QueueClaimsResponseSchema: GenMessage<QueueClaimsResponse> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_claims, 7);
+
+/**
+ * @generated from message parley.admin.v1.ConfirmClaimsRequest
+ */
+export type ConfirmClaimsRequest = Message<"parley.admin.v1.ConfirmClaimsRequest"> & {
+  /**
+   * At most 500 users.
+   *
+   * @generated from field: repeated string user_ids = 1;
+   */
+  userIds: string[];
+};
+
+/**
+ * Describes the message parley.admin.v1.ConfirmClaimsRequest.
+ * Use `create(ConfirmClaimsRequestSchema)` to create a new message.
+ */
+export const ConfirmClaimsRequestSchema: GenMessage<ConfirmClaimsRequest> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_claims, 8);
+
+/**
+ * @generated from message parley.admin.v1.ConfirmClaimsResponse
+ */
+export type ConfirmClaimsResponse = Message<"parley.admin.v1.ConfirmClaimsResponse"> & {
+  /**
+   * Excludes the users who have no address or cannot be invited.
+   *
+   * @generated from field: int32 count = 1;
+   */
+  count: number;
+};
+
+/**
+ * Describes the message parley.admin.v1.ConfirmClaimsResponse.
+ * Use `create(ConfirmClaimsResponseSchema)` to create a new message.
+ */
+export const ConfirmClaimsResponseSchema: GenMessage<ConfirmClaimsResponse> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_claims, 9);
 
 /**
  * @generated from message parley.admin.v1.RevokeClaimRequest
@@ -252,7 +378,7 @@ export type RevokeClaimRequest = Message<"parley.admin.v1.RevokeClaimRequest"> &
  * Use `create(RevokeClaimRequestSchema)` to create a new message.
  */
 export const RevokeClaimRequestSchema: GenMessage<RevokeClaimRequest> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_claims, 6);
+  messageDesc(file_parley_admin_v1_claims, 10);
 
 /**
  * @generated from message parley.admin.v1.RevokeClaimResponse
@@ -265,7 +391,7 @@ export type RevokeClaimResponse = Message<"parley.admin.v1.RevokeClaimResponse">
  * Use `create(RevokeClaimResponseSchema)` to create a new message.
  */
 export const RevokeClaimResponseSchema: GenMessage<RevokeClaimResponse> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_claims, 7);
+  messageDesc(file_parley_admin_v1_claims, 11);
 
 /**
  * @generated from message parley.admin.v1.SetClaimEmailRequest
@@ -289,7 +415,7 @@ export type SetClaimEmailRequest = Message<"parley.admin.v1.SetClaimEmailRequest
  * Use `create(SetClaimEmailRequestSchema)` to create a new message.
  */
 export const SetClaimEmailRequestSchema: GenMessage<SetClaimEmailRequest> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_claims, 8);
+  messageDesc(file_parley_admin_v1_claims, 12);
 
 /**
  * @generated from message parley.admin.v1.SetClaimEmailResponse
@@ -302,5 +428,5 @@ export type SetClaimEmailResponse = Message<"parley.admin.v1.SetClaimEmailRespon
  * Use `create(SetClaimEmailResponseSchema)` to create a new message.
  */
 export const SetClaimEmailResponseSchema: GenMessage<SetClaimEmailResponse> = /*@__PURE__*/
-  messageDesc(file_parley_admin_v1_claims, 9);
+  messageDesc(file_parley_admin_v1_claims, 13);
 

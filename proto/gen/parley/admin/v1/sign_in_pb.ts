@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/admin/v1/sign_in.proto.
  */
 export const file_parley_admin_v1_sign_in: GenFile = /*@__PURE__*/
-  fileDesc("Ch1wYXJsZXkvYWRtaW4vdjEvc2lnbl9pbi5wcm90bxIPcGFybGV5LmFkbWluLnYxIiAKEEdldFNpZ25JblJlcXVlc3QSDAoEdXNlchgBIAEoCSJfChFHZXRTaWduSW5SZXNwb25zZRINCgVlbWFpbBgBIAEoCRIUCgxoYXNfcGFzc3dvcmQYAiABKAgSFAoMaGFzX3Byb3ZpZGVyGAMgASgIEg8KB2ZhY3RvcnMYBCADKAkiJAoUUmVtb3ZlRmFjdG9yc1JlcXVlc3QSDAoEdXNlchgBIAEoCSIoChVSZW1vdmVGYWN0b3JzUmVzcG9uc2USDwoHcmVtb3ZlZBgBIAEoBSIhChFVbmxpbmtVc2VyUmVxdWVzdBIMCgR1c2VyGAEgASgJIiUKElVubGlua1VzZXJSZXNwb25zZRIPCgdjaGFuZ2VkGAEgASgIIjYKEk1haWxJbnZpdGVzUmVxdWVzdBIOCgZlbWFpbHMYASADKAkSEAoIbGFuZ3VhZ2UYAiABKAkiRQoTTWFpbEludml0ZXNSZXNwb25zZRIuCgdpbnZpdGVzGAEgAygLMh0ucGFybGV5LmFkbWluLnYxLk1haWxlZEludml0ZSIuCgxNYWlsZWRJbnZpdGUSDQoFZW1haWwYASABKAkSDwoHdHJvdWJsZRgCIAEoCSIyChJMaXN0U2lnbnVwc1JlcXVlc3QSDQoFYWZ0ZXIYASABKAkSDQoFbGltaXQYAiABKAUiZwoTTGlzdFNpZ251cHNSZXNwb25zZRIvCgdzaWdudXBzGAEgAygLMh4ucGFybGV5LmFkbWluLnYxLldhaXRpbmdTaWdudXASEAoIaGFzX21vcmUYAiABKAgSDQoFdG90YWwYAyABKAUifwoNV2FpdGluZ1NpZ251cBISCgpyZXF1ZXN0X2lkGAEgASgJEhAKCHVzZXJuYW1lGAIgASgJEhQKDGRpc3BsYXlfbmFtZRgDIAEoCRINCgVlbWFpbBgEIAEoCRILCgNzc28YBSABKAgSFgoOY3JlYXRlX3RpbWVfbXMYBiABKAMiKgoUQXBwcm92ZVNpZ251cFJlcXVlc3QSEgoKcmVxdWVzdF9pZBgBIAEoCSJeChVBcHByb3ZlU2lnbnVwUmVzcG9uc2USDwoHdXNlcl9pZBgBIAEoCRIQCgh1c2VybmFtZRgCIAEoCRIOCgZtYWlsZWQYAyABKAgSEgoKbWFpbF9lcnJvchgEIAEoCSIrChRSZWplY3RTaWdudXBzUmVxdWVzdBITCgtyZXF1ZXN0X2lkcxgBIAMoCSIpChVSZWplY3RTaWdudXBzUmVzcG9uc2USEAoIcmVqZWN0ZWQYASABKAViBnByb3RvMw");
+  fileDesc("Ch1wYXJsZXkvYWRtaW4vdjEvc2lnbl9pbi5wcm90bxIPcGFybGV5LmFkbWluLnYxIiAKEEdldFNpZ25JblJlcXVlc3QSDAoEdXNlchgBIAEoCSJfChFHZXRTaWduSW5SZXNwb25zZRINCgVlbWFpbBgBIAEoCRIUCgxoYXNfcGFzc3dvcmQYAiABKAgSFAoMaGFzX3Byb3ZpZGVyGAMgASgIEg8KB2ZhY3RvcnMYBCADKAkiJAoUUmVtb3ZlRmFjdG9yc1JlcXVlc3QSDAoEdXNlchgBIAEoCSIoChVSZW1vdmVGYWN0b3JzUmVzcG9uc2USDwoHcmVtb3ZlZBgBIAEoBSIhChFVbmxpbmtVc2VyUmVxdWVzdBIMCgR1c2VyGAEgASgJIiUKElVubGlua1VzZXJSZXNwb25zZRIPCgdjaGFuZ2VkGAEgASgIIk0KEk1haWxJbnZpdGVzUmVxdWVzdBIOCgZlbWFpbHMYASADKAkSEAoIbGFuZ3VhZ2UYAiABKAkSFQoNYWxsb3dfcGFydGlhbBgDIAEoCCJYChNNYWlsSW52aXRlc1Jlc3BvbnNlEi4KB2ludml0ZXMYASADKAsyHS5wYXJsZXkuYWRtaW4udjEuTWFpbGVkSW52aXRlEhEKCXJlbWFpbmluZxgCIAMoCSIuCgxNYWlsZWRJbnZpdGUSDQoFZW1haWwYASABKAkSDwoHdHJvdWJsZRgCIAEoCSIyChJMaXN0U2lnbnVwc1JlcXVlc3QSDQoFYWZ0ZXIYASABKAkSDQoFbGltaXQYAiABKAUiZwoTTGlzdFNpZ251cHNSZXNwb25zZRIvCgdzaWdudXBzGAEgAygLMh4ucGFybGV5LmFkbWluLnYxLldhaXRpbmdTaWdudXASEAoIaGFzX21vcmUYAiABKAgSDQoFdG90YWwYAyABKAUifwoNV2FpdGluZ1NpZ251cBISCgpyZXF1ZXN0X2lkGAEgASgJEhAKCHVzZXJuYW1lGAIgASgJEhQKDGRpc3BsYXlfbmFtZRgDIAEoCRINCgVlbWFpbBgEIAEoCRILCgNzc28YBSABKAgSFgoOY3JlYXRlX3RpbWVfbXMYBiABKAMiKgoUQXBwcm92ZVNpZ251cFJlcXVlc3QSEgoKcmVxdWVzdF9pZBgBIAEoCSJeChVBcHByb3ZlU2lnbnVwUmVzcG9uc2USDwoHdXNlcl9pZBgBIAEoCRIQCgh1c2VybmFtZRgCIAEoCRIOCgZtYWlsZWQYAyABKAgSEgoKbWFpbF9lcnJvchgEIAEoCSIrChRSZWplY3RTaWdudXBzUmVxdWVzdBITCgtyZXF1ZXN0X2lkcxgBIAMoCSIpChVSZWplY3RTaWdudXBzUmVzcG9uc2USEAoIcmVqZWN0ZWQYASABKAViBnByb3RvMw");
 
 /**
  * @generated from message parley.admin.v1.GetSignInRequest
@@ -148,7 +148,7 @@ export const UnlinkUserResponseSchema: GenMessage<UnlinkUserResponse> = /*@__PUR
  */
 export type MailInvitesRequest = Message<"parley.admin.v1.MailInvitesRequest"> & {
   /**
-   * At most 50 addresses.
+   * At most 50 addresses in total. An entry can be a pasted list, such as `Ana <ana@example.org>, bob@example.org`.
    *
    * @generated from field: repeated string emails = 1;
    */
@@ -160,6 +160,13 @@ export type MailInvitesRequest = Message<"parley.admin.v1.MailInvitesRequest"> &
    * @generated from field: string language = 2;
    */
   language: string;
+
+  /**
+   * Lets the call end after ten seconds. Repeat it with `remaining`.
+   *
+   * @generated from field: bool allow_partial = 3;
+   */
+  allowPartial: boolean;
 };
 
 /**
@@ -177,6 +184,13 @@ export type MailInvitesResponse = Message<"parley.admin.v1.MailInvitesResponse">
    * @generated from field: repeated parley.admin.v1.MailedInvite invites = 1;
    */
   invites: MailedInvite[];
+
+  /**
+   * The addresses that were not tried. Empty without `allow_partial`.
+   *
+   * @generated from field: repeated string remaining = 2;
+   */
+  remaining: string[];
 };
 
 /**

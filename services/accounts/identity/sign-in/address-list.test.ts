@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { seededRandom } from '../../../../core/testing/seeded-random.ts';
+import { TEST_SEED } from '../../../../core/testing/test-seed.ts';
+import { parseAddressList } from './address-list.ts';
+
+const FORMS = [
+  '%',
+  '<%>',
+  'Ana <%>',
+  'Lind, Bob <%>',
+  '"Oke; \\"C\\" <c@other.example>" <%>',
+  '% (Sales, EU)',
+  'mailto:%',
+  '"%",',
+  '% <%>',
+  '\u202a%\u202c',
+  '\nAna Ruiz\t%\tSales\n',
+];
+const SEPARATORS = [',', ', ', '; ', ' ', '\r\n', ',\n\n', '\u00a0', '，'];
+
+describe('a pasted address list', () => {
+  it('yields exactly its addresses, in any mix of formats', () => {
+    const random = seededRandom(TEST_SEED);
+    const pick = (items: readonly string[]): string =>
+      items[Math.floor(random.unit() * items.length)] ?? '';
+    for (let round = 0; round < 500; round++) {
+      const addresses = Array.from(
+        { length: round % 7 },
+        (_, i) => `${pick(['a.b', "o'neil", 'x+y', 'Jörg'])}${i}@example.org`,
+      );
+      const text = addresses
+        .map((address) => pick(FORMS).replaceAll('%', address) + pick(SEPARATORS))
+        .join('');
+      assert.deepEqual(parseAddressList(text), addresses, text);
+    }
+  });
+
+  it('drops duplicates, and names a bad entry instead of guessing', () => {
+    assert.deepEqual(parseAddressList('Ana@example.org ana@EXAMPLE.org'), ['Ana@example.org']);
+    assert.throws(() => parseAddressList('ana@example.org, bob.example.org'), /"bob.example.org"/);
+    assert.throws(() => parseAddressList('ana lind@example.org'), /"ana"/);
+    assert.throws(() => parseAddressList('Bob <bob@>'), /"bob@"/);
+  });
+});

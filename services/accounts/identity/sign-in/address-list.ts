@@ -1,0 +1,47 @@
+/** Parses address lists as people paste them from a mail program, a spreadsheet or a document. */
+import { fieldError } from '../../../../core/errors.ts';
+import { truncateLine } from '../../../../core/truncate-line.ts';
+import { isEmail, normalizeEmail } from './email.ts';
+
+const TEXT_MAX = 20_000;
+/** A quoted display name can contain separators, and even another address. */
+const QUOTED_NAME = /"(?:[^"\\\n]|\\.){0,200}"( *<)?/g;
+const COMMENT = /\([^()@\n]*\)/g;
+
+/** Returns each address once. Throws an error that names the first entry that is neither an address nor its name. */
+export function parseAddressList(text: string): readonly string[] {
+  if (text.length > TEXT_MAX)
+    throw fieldError('emails', `the list has more than ${TEXT_MAX} characters: split it`);
+  const lines = text
+    .replaceAll(/\p{Cf}/gu, '')
+    .replaceAll(QUOTED_NAME, (quoted, bracket?: string) => bracket ?? quoted)
+    .replaceAll(COMMENT, ' ')
+    .split(/[\r\n;；]/);
+  const addresses = new Map<string, string>();
+  for (const entry of lines.flatMap(splitCells).flatMap(listEntries)) {
+    const address = entry.replace(/^(["'])(.*)\1$/, '$2').replace(/^mailto:/i, '');
+    if (!isEmail(address))
+      throw fieldError(
+        'email',
+        `invalid email address "${truncateLine(entry, 80)}": correct or remove it`,
+      );
+    if (!addresses.has(normalizeEmail(address))) addresses.set(normalizeEmail(address), address);
+  }
+  return [...addresses.values()];
+}
+
+/** Ignores the other columns of a spreadsheet row that has an address. */
+function splitCells(line: string): readonly string[] {
+  return line.includes('@') ? line.split('\t').filter((cell) => cell.includes('@')) : [line];
+}
+
+function listEntries(cell: string): readonly string[] {
+  // The parts alternate between plain text and the content of angle brackets.
+  return cell.split(/<([^<>]*)>/).flatMap((part, i, parts) => {
+    if (i % 2 === 1) return [part.trim()];
+    const words = part.split(/[\s,，、]+/).filter(Boolean);
+    if (i === parts.length - 1) return words;
+    // The words directly before a bracket are a name, as in `Lind, Bob <bob@example.org>`.
+    return words.slice(0, words.findLastIndex((word) => word.includes('@')) + 1);
+  });
+}
