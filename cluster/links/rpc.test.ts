@@ -44,6 +44,14 @@ describe('calls between threads', () => {
       return true;
     });
   });
+  it('reject only the calls above the client’s own limit', async () => {
+    const channel = new MessageChannel();
+    serveCalls(channel.port1, NOOP_LOGGER, { add: async () => 0 });
+    const client = createRpcClient<Adder>(channel.port2, { pendingMax: 5000 });
+    const calls = await Promise.allSettled(Array.from({ length: 5001 }, () => client.add(0, 0)));
+    channel.port1.close();
+    assert.equal(calls.filter(({ status }) => status === 'rejected').length, 1);
+  });
   it('time out at the deadline, except for calls that have no time limit', async () => {
     const channel = new MessageChannel();
     const slow = (): Promise<string> =>

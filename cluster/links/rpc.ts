@@ -81,11 +81,13 @@ interface CallOptions<T> {
   readonly unbounded?: readonly (keyof T & string)[];
   /** The deadline for all other methods. */
   readonly deadlineMs?: number;
+  /** The limit on calls in flight. Further calls fail with OVERLOADED. */
+  readonly pendingMax?: number;
 }
 
 /** Returns a proxy for the methods that the other thread exposes. Every method returns a promise. */
 export function createRpcClient<T extends object>(port: CallPort, options: CallOptions<T> = {}): T {
-  const deadlineMs = options.deadlineMs ?? DEADLINE_MS;
+  const { deadlineMs = DEADLINE_MS, pendingMax = PENDING_MAX } = options;
   const unbounded = new Set<string>(options.unbounded);
   const pending = new Map<
     number,
@@ -107,7 +109,7 @@ export function createRpcClient<T extends object>(port: CallPort, options: CallO
     else call.reject(decodeError(response.error));
   });
   const invoke = (method: string, args: readonly unknown[]): Promise<unknown> => {
-    if (pending.size >= PENDING_MAX)
+    if (pending.size >= pendingMax)
       return Promise.reject(
         new ParleyError('OVERLOADED', 'too many calls are in flight', {}, { retryAfterMs: 1000 }),
       );

@@ -48,9 +48,13 @@ export interface HostCalls extends StandbyReader, Pick<PushNode, 'getNames'> {
 }
 
 const REPORT_MS = 1_000;
+/** The same as the main thread's limit on broker queries. A recount queries every shard for each of many users at once. */
+const PENDING_MAX = 65_536;
 
 const data = workerData as PushThreadData;
-const host = createRpcClient<HostCalls & PushNode['ids'] & PushNode['live']>(data.port);
+const host = createRpcClient<HostCalls & PushNode['ids'] & PushNode['live']>(data.port, {
+  pendingMax: PENDING_MAX,
+});
 const log = createLogger(data.logLevel, data.name);
 let { shards } = data;
 let onChanged: (() => void) | undefined;
