@@ -61,6 +61,13 @@ const BOUNDS: readonly (Problem & { readonly metric: string; readonly above: num
       'set the same PARLEY_PUSH_REDIS_URL on every gateway and worker node; this report ends a minute later',
   },
   {
+    metric: 'parley_push_threads_failed',
+    above: 0,
+    what: 'has turned off a push thread that kept crashing, so notifications may be slower under load',
+    advice:
+      'find the cause in the log under "a push thread keeps crashing", and restart the node; if this repeats, set PARLEY_PUSH_THREADS=0',
+  },
+  {
     metric: 'parley_webhooks_paused',
     above: 0,
     what: 'has paused a webhook whose deliveries failed for a day',

@@ -1,4 +1,4 @@
-/** Runs one push thread as a job: serves its calls, reports its health, and restarts it if it exits. */
+/** Runs one push thread as a job: serves its calls, reports its health, and restarts it unless it keeps crashing. */
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MessageChannel, Worker } from 'node:worker_threads';
@@ -7,7 +7,8 @@ import { ParleyError } from '../../core/errors.ts';
 import type { MetricSample } from '../../core/observe.ts';
 import { resolveThreadFile } from '../../core/thread-file.ts';
 import { describeJobError, Job } from '../../platform/jobs/job.ts';
-import { REAL_TIMERS } from '../../platform/system/real-time.ts';
+import { LEASE_MS } from '../../platform/journal/contract.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { PUSH_JOB } from '../../services/push/contract.ts';
 import type { PushNode } from '../../services/push/push-runtime.ts';
 import { findRunningDatabase } from '../accounts/accounts.ts';
@@ -19,8 +20,10 @@ import type { WorkersOptions } from './workers-options.ts';
 const YOUNG_GENERATION_MB = 24;
 /** Longer than a worker waits for its last writes, and shorter than the service's deadline. */
 const STOP_MS = 1_500;
-/** A crash stays reported for this many reports of the next thread, so that a crash loop becomes a stall. */
+/** Earlier crashes are forgotten after this many reports of the next thread. */
 const STABLE_REPORTS = 20;
+/** Each restart renews the thread's leases, so a crash loop would keep its shards from the other workers. */
+const CRASHES_MAX = 3;
 
 export class PushThreadHost {
   readonly #name: PushThreadData['name'];
@@ -30,6 +33,8 @@ export class PushThreadHost {
   #worker: Worker | undefined;
   #report: PushReport | undefined;
   #reportCount = 0;
+  #reportedMs = -Infinity;
+  #crashCount = 0;
   /** The counters of the threads that have exited. Without them, the node's sums would fall. */
   #earlier: readonly MetricSample[] = [];
 
@@ -45,8 +50,14 @@ export class PushThreadHost {
     });
   }
 
+  /** False while the thread starts or is blocked. */
   get isReady(): boolean {
-    return this.#report?.isReady === true;
+    return this.#report?.isReady === true && REAL_CLOCK.monotonicMs() - this.#reportedMs < LEASE_MS;
+  }
+
+  /** Whether the thread kept crashing, and is no longer restarted. */
+  get hasFailed(): boolean {
+    return this.#crashCount === CRASHES_MAX;
   }
 
   /** Idempotent. */
@@ -89,6 +100,13 @@ export class PushThreadHost {
     port1.removeAllListeners('message').close();
     this.#earlier = mergeSamples(this.metrics().filter(({ kind }) => kind !== 'gauge'));
     [this.#report, this.#reportCount] = [undefined, 0];
+    if (!this.#job.isStopped && ++this.#crashCount === CRASHES_MAX) {
+      log.error('a push thread keeps crashing, and stays off until you restart the node', {
+        item: this.#name,
+        cause,
+      });
+      void this.#job.stop();
+    }
     throw new ParleyError(
       'BACKEND_UNAVAILABLE',
       `the thread ${this.#name} failed with ${cause}, and restarts: if this repeats, set PARLEY_PUSH_THREADS=0`,
@@ -135,8 +153,12 @@ export class PushThreadHost {
     const { problem, failures } = report;
     const isNew = problem !== this.#report?.problem || failures !== this.#report?.failures;
     this.#report = report;
+    this.#reportedMs = REAL_CLOCK.monotonicMs();
     this.#job.recordProgress();
-    if (++this.#reportCount === STABLE_REPORTS) this.#job.succeed();
+    if (++this.#reportCount === STABLE_REPORTS) {
+      this.#crashCount = 0;
+      this.#job.succeed();
+    }
     if (problem === undefined) this.#job.succeed(this.#name);
     else if (isNew) this.#job.fail(this.#name, problem);
   }

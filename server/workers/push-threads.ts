@@ -1,5 +1,5 @@
-/** Moves a node's push work from the main thread to its own threads (docs/decisions/0127-push-workers-on-threads.md). */
-import type { MetricSample } from '../../core/observe.ts';
+/** Moves a node's push work between the main thread and its own threads (docs/decisions/0127-push-workers-on-threads.md). */
+import { gauge, type MetricSample } from '../../core/observe.ts';
 import {
   countPushThreads,
   PUSH_THREADS_FROM_RATE,
@@ -16,6 +16,8 @@ import type { WorkersOptions } from './workers-options.ts';
 const CHECK_MS = 2_000;
 /** One message to a large group must not start the threads. */
 const BUSY_CHECKS = 3;
+/** Leaves time for one restart. A crashed thread's leases last longer anyway. */
+const UNREADY_CHECKS = 3;
 
 export function createPushThreadFactory(
   options: WorkersOptions,
@@ -29,6 +31,7 @@ class PushThreadPool implements PushThreads {
   readonly #isAutomatic: boolean;
   readonly #job: Job;
   readonly #load = new PushLoad();
+  #unreadyChecks = 0;
 
   constructor(options: WorkersOptions, node: PushNode, main: PushRuntime) {
     const { config, log } = options;
@@ -44,7 +47,7 @@ class PushThreadPool implements PushThreads {
       timers: REAL_TIMERS,
       log,
       everyMs: CHECK_MS,
-      run: () => this.#moveToThreads(),
+      run: () => this.#assignWork(),
     });
   }
 
@@ -63,19 +66,28 @@ class PushThreadPool implements PushThreads {
   }
 
   metrics(): readonly MetricSample[] {
-    return mergeSamples([this.#main, ...this.#threads].flatMap((one) => one.metrics()));
+    return [
+      ...mergeSamples([this.#main, ...this.#threads].flatMap((one) => one.metrics())),
+      gauge(
+        'parley_push_threads_failed',
+        'Push threads that kept crashing, and stay off until the node restarts',
+        this.#threads.filter(({ hasFailed }) => hasFailed).length,
+      ),
+    ];
   }
 
-  /** The main thread works until the threads do, so a thread that cannot start delays no notification. */
-  async #moveToThreads(): Promise<void> {
+  /** The main thread works until the threads are ready, and again while none is. */
+  async #assignWork(): Promise<void> {
     const count = this.#main.sender?.count ?? 0;
     if (this.#isAutomatic && !this.#load.hasBeenHigh(count, REAL_CLOCK.monotonicMs())) return;
     // This also waits for the check of the database's owner, which the threads do not repeat.
     await this.#main.open();
+    if (this.#job.isStopped) return;
     for (const thread of this.#threads) thread.start();
-    if (!this.#threads.every(({ isReady }) => isReady)) return;
-    await this.#main.handOver();
-    void this.#job.stop();
+    if (this.#threads.some(({ isReady }) => isReady)) {
+      this.#unreadyChecks = 0;
+      if (this.#threads.every((one) => one.isReady || one.hasFailed)) await this.#main.handOver();
+    } else if (++this.#unreadyChecks === UNREADY_CHECKS) this.#main.takeBack();
   }
 }
 

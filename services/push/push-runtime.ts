@@ -95,10 +95,19 @@ export class PushRuntime {
     for (const job of this.#startupJobs) job.start();
   }
 
-  /** Leaves all shards to other workers from now on. The stores and the sender stay usable. */
+  /** Leaves all shards to other workers until `takeBack`. The stores and the sender stay usable. */
   async handOver(): Promise<void> {
+    if (this.#hasHandedOver) return;
     this.#hasHandedOver = true;
     await this.#worker?.handOver();
+  }
+
+  /** Reverses a completed handover. Does nothing without one. */
+  takeBack(): void {
+    if (!this.#hasHandedOver) return;
+    this.#hasHandedOver = false;
+    this.#node.log.warn('no push thread is running, so the main thread sends the notifications');
+    this.#worker?.start();
   }
 
   async stop(): Promise<void> {

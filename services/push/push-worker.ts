@@ -66,12 +66,12 @@ export class PushWorker implements Consumer, Metered {
   readonly replaysShortJournal = true;
   readonly isIdempotent = true;
   readonly #options: PushWorkerOptions;
-  readonly #follower: JournalFollower;
-  readonly #pruning: Job;
   readonly #notices: NoticeFetcher;
   readonly #waits: Waits;
   readonly #outbox: Outbox;
   readonly #notifier: Notifier;
+  #follower: JournalFollower | undefined;
+  #pruning: Job | undefined;
   #shards: ReadonlySet<number> = new Set();
   #slots: { readonly key: string; readonly held: readonly number[] } = { key: '', held: [] };
   #isAllStale = false;
@@ -84,14 +84,19 @@ export class PushWorker implements Consumer, Metered {
   #canaryMs = -Infinity;
 
   constructor(options: PushWorkerOptions) {
-    const { conversations, tables, timers, log } = options;
+    const { conversations, timers } = options;
     this.#options = options;
     this.#notices = new NoticeFetcher(conversations, timers);
     this.#waits = new Waits((conversation) => conversations.getShard(conversation));
     this.#outbox = new Outbox(options);
     const shared = { ...options, notices: this.#notices, waits: this.#waits, outbox: this.#outbox };
     this.#notifier = new Notifier({ ...shared, counts: new UnreadCounts(shared) });
-    this.#follower = new JournalFollower({ ...options, ...PUSH_JOB, consumer: this });
+  }
+
+  /** Also restarts the worker after a completed handover. */
+  start(): void {
+    const { tables, timers, log } = this.#options;
+    this.#follower = new JournalFollower({ ...this.#options, ...PUSH_JOB, consumer: this });
     this.#pruning = new Job({
       ...PUSH_JOB,
       timers,
@@ -99,9 +104,6 @@ export class PushWorker implements Consumer, Metered {
       everyMs: PRUNE_MS,
       run: () => tables.prune(),
     });
-  }
-
-  start(): void {
     this.#dueTimer = this.#options.whenDue(() => this.expectDue());
     this.#follower.start();
   }
@@ -109,13 +111,13 @@ export class PushWorker implements Consumer, Metered {
   /** Polls the ledger for due deliveries for a short time. */
   expectDue(): void {
     this.#dueUntilMs = this.#options.clock.monotonicMs() + EXPECT_DUE_MS;
-    this.#follower.wakeIfIdle();
+    this.#follower?.wakeIfIdle();
   }
 
   /** Releases the shards. In-flight deliveries continue, and their outcomes are recorded. */
   async handOver(): Promise<void> {
     this.#dueTimer?.cancel();
-    await Promise.all([this.#follower.stop(), this.#pruning.stop()]);
+    await Promise.all([this.#follower?.stop(), this.#pruning?.stop()]);
     this.#outbox.handOver(() => false);
     this.#waits.retain(() => false);
     this.#notices.clear();
@@ -195,12 +197,12 @@ export class PushWorker implements Consumer, Metered {
       if (this.#hasTargets) await this.#processDue(nowMs);
     }
     // A worker that never holds a shard does not prune.
-    this.#pruning.start();
+    this.#pruning?.start();
     if (this.#hasTargets && nowMs - this.#recoveredMs >= RECOVER_MS) {
       await this.#outbox.recover();
       this.#recoveredMs = nowMs;
     }
-    if (!this.#hasTargets || (this.#follower.isCalm && !isDue)) return IDLE_POLL_MS;
+    if (!this.#hasTargets || (this.#follower?.isCalm === true && !isDue)) return IDLE_POLL_MS;
     const spentMs = clock.nowMs() - beganMs;
     return Math.max(1, POLL_MS - Math.max(0, spentMs));
   }
