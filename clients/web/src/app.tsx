@@ -23,6 +23,7 @@ import { clearSnapshot } from './list/snapshot.ts';
 import { clearLayout } from './settings/layout-cache.ts';
 import {
   getInvalidField,
+  getMetadata,
   getReason,
   describeReason,
 } from '@parley/react/internal/text/reason-text.ts';
@@ -111,6 +112,7 @@ function getErrorText(error: unknown): string {
   const needsInvitation =
     getReason(error) === 'SIGNUP_CLOSED' && getInvalidField(error) === 'inviteCode';
   if (needsInvitation) return strings.linkNeeded;
+  if ('imported' in getMetadata(error)) return strings.importUnlinked;
   if (getInvalidField(error) === 'email') return strings.providerEmailNeeded;
   return describeApproval(error) ?? describeReason(getReason(error));
 }

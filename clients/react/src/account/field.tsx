@@ -13,6 +13,7 @@ interface FieldProps {
   readonly error?: string | undefined;
   readonly defaultValue?: string | undefined;
   readonly isFirst?: boolean;
+  readonly isFixed?: boolean;
 }
 
 export function Field(props: FieldProps): ReactNode {
@@ -37,6 +38,7 @@ export function Field(props: FieldProps): ReactNode {
         dir="auto"
         autoFocus={props.isFirst === true}
         defaultValue={props.defaultValue}
+        readOnly={props.isFixed}
         aria-invalid={error !== undefined}
         aria-describedby={hint === undefined ? undefined : `${id}-note`}
       />

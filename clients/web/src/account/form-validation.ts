@@ -32,6 +32,15 @@ const EMAIL = /^[^\s@]+@[^\s@]+$/;
 const PASSWORD_MIN = 8;
 const PASSWORD_MAX = 128;
 
+export function suggestUsername(displayName: string): string {
+  const plain = displayName.slice(0, 100).normalize('NFKD').toLowerCase().replace(/ß/g, 'ss');
+  const name = plain
+    .trim()
+    .replace(/[\p{M}'’.]/gu, '')
+    .replace(/\s+/g, '.');
+  return USERNAME.test(name) ? name : '';
+}
+
 export function validateForm({
   mode,
   username,

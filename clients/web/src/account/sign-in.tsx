@@ -6,7 +6,13 @@ import { flushSync } from 'react-dom';
 import { Brand } from '../art/brand.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { strings } from '../i18n/strings.ts';
-import { type SignInValues, validateForm, type FormError, toFormError } from './form-validation.ts';
+import {
+  type SignInValues,
+  suggestUsername,
+  validateForm,
+  type FormError,
+  toFormError,
+} from './form-validation.ts';
 import { Field } from '@parley/react/internal/account/field.tsx';
 import { extractInviteCode, type SignupPolicy } from './signup-policy.ts';
 import { useWorkspace } from './workspace.ts';
@@ -94,10 +100,11 @@ function SsoButton({
 function PasswordSignIn(props: SignInProps): ReactNode {
   const { terms, invite } = props;
   const [mode, setMode] = useState<SignInValues['mode']>(() => getInitialMode(props));
-  const [needsCode, setNeedsCode] = useState(terms.mode === 'invite' || invite !== undefined);
+  const [needsCode, setNeedsCode] = useState(terms.mode === 'invite' && invite === undefined);
   const [formError, setFormError] = useState<FormError | undefined>(undefined);
   const [isBusy, setBusy] = useState(false);
   const form = useRef<HTMLFormElement>(null);
+  const suggested = useRef('');
   const isNew = mode === 'sign-up';
   const isAwaited = isNew && props.isAwaited === true;
 
@@ -113,6 +120,12 @@ function PasswordSignIn(props: SignInProps): ReactNode {
     });
     if (found !== undefined) focusField(form.current, found.field);
   };
+  const fillUsername = ({ elements }: HTMLFormElement, edited: EventTarget): void => {
+    const field = elements.namedItem('username') as HTMLInputElement;
+    const { name, value } = edited as HTMLInputElement;
+    if (name === 'displayName' && field.value === suggested.current)
+      field.value = suggested.current = suggestUsername(value);
+  };
   const swap = (): void => {
     // The other form's fields must be rendered before one of them can be focused.
     flushSync(() => {
@@ -125,7 +138,13 @@ function PasswordSignIn(props: SignInProps): ReactNode {
   return (
     <main className="gate">
       <div className="gate-main">
-        <form ref={form} className="gate-card" noValidate onSubmit={(e) => void submit(e)}>
+        <form
+          ref={form}
+          className="gate-card"
+          noValidate
+          onInput={(e) => fillUsername(e.currentTarget, e.target)}
+          onSubmit={(e) => void submit(e)}
+        >
           <Heading {...props} isNew={isNew} />
           <Fields
             emailNote={
@@ -137,7 +156,8 @@ function PasswordSignIn(props: SignInProps): ReactNode {
             isAwaited={isAwaited}
             username={props.username}
             error={formError}
-            invite={isNew && needsCode ? (invite ?? '') : undefined}
+            invite={isNew ? (invite ?? (needsCode ? '' : undefined)) : undefined}
+            hidesCode={!needsCode}
           />
           {formError !== undefined && formError.field === undefined && (
             <p className="error" role="alert">
@@ -230,20 +250,23 @@ interface FieldsProps {
   readonly emailNote: string | undefined;
   readonly isNew: boolean;
   readonly isAwaited: boolean;
-  /** The value of the invitation code field, or undefined if the field is not shown. */
+  /** The value of the invitation code field, or undefined if the form has no code. */
   readonly invite: string | undefined;
+  /** A code from a link stays hidden unless the server rejects it. */
+  readonly hidesCode: boolean;
   readonly username: string | undefined;
   readonly error: FormError | undefined;
 }
 
 function Fields(props: FieldsProps): ReactNode {
-  const { emailNote, isNew, isAwaited, invite, username, error: formError } = props;
+  const { emailNote, isNew, isAwaited, invite, hidesCode, username, error: formError } = props;
   const getError = (field: FormError['field']): string | undefined =>
     formError?.field === field ? formError?.text : undefined;
-  const hidesCode = isAwaited && Boolean(invite) && formError === undefined;
   return (
     <>
-      {hidesCode && <input type="hidden" name="inviteCode" value={invite} />}
+      {invite !== undefined && hidesCode && (
+        <input type="hidden" name="inviteCode" value={invite} />
+      )}
       {invite !== undefined && !hidesCode && (
         <Field
           label={strings.invitationCode}
@@ -274,6 +297,7 @@ function Fields(props: FieldsProps): ReactNode {
         />
       )}
       <Field
+        key={String(isAwaited)}
         label={strings.username}
         name="username"
         autoComplete="username"
@@ -281,6 +305,7 @@ function Fields(props: FieldsProps): ReactNode {
         error={getError('username')}
         note={isNew && !isAwaited ? strings.usernameNote : undefined}
         isFirst={!isNew}
+        isFixed={isAwaited}
       />
       <Field
         label={strings.password}

@@ -5,8 +5,7 @@ import { adminStrings } from './admin-strings.ts';
 import { formatClaimCsv } from './claim-csv.ts';
 import type { Claim } from './contract.ts';
 
-const MAILS_AT_ONCE = 5;
-const CODES_AT_ONCE = 200;
+const USERS_AT_ONCE = 200;
 
 export async function listClaims(admin: AdminClient): Promise<Claim[]> {
   const claims: Claim[] = [];
@@ -18,31 +17,27 @@ export async function listClaims(admin: AdminClient): Promise<Claim[]> {
   return claims;
 }
 
-/** Returns a summary of the outcomes. */
-export async function mailClaims(
+/** Returns the outcome as text, or '' for an outcome that the person's row shows. */
+export async function mailClaim(admin: AdminClient, { userId }: Claim): Promise<string> {
+  const request = { userIds: [userId], resend: true, language: document.documentElement.lang };
+  const [result] = (await admin.call('MailClaims', request)).results;
+  if (result?.outcome === 'already_sent') return adminStrings.claimsAlreadySent(1);
+  return result?.outcome === 'sent' ? adminStrings.claimsSent(1) : '';
+}
+
+/** Returns the number of users to whom the call applied. */
+export async function applyToClaims(
   admin: AdminClient,
+  method: 'QueueClaims' | 'ConfirmClaims',
   claims: readonly Claim[],
-  { resend, onProgress }: { resend: boolean; onProgress?: (done: number) => void },
-): Promise<string> {
-  const outcomes: string[] = [];
-  const language = document.documentElement.lang;
-  while (outcomes.length < claims.length && outcomes.at(-1) !== 'unavailable') {
-    onProgress?.(outcomes.length);
-    const some = claims.slice(outcomes.length, outcomes.length + MAILS_AT_ONCE);
-    const request = { userIds: some.map(({ userId }) => userId), resend, language };
-    const { results } = await admin.call('MailClaims', request);
-    outcomes.push(...results.map(({ outcome }) => outcome));
+  request: object = {},
+): Promise<number> {
+  let total = 0;
+  for (let i = 0; i < claims.length; i += USERS_AT_ONCE) {
+    const userIds = claims.slice(i, i + USERS_AT_ONCE).map(({ userId }) => userId);
+    total += (await admin.call(method, { ...request, userIds })).count ?? 0;
   }
-  const describe = (format: (count: number) => string, ...kinds: string[]): string[] => {
-    const { length } = outcomes.filter((outcome) => kinds.includes(outcome));
-    return length === 0 ? [] : [format(length)];
-  };
-  return [
-    ...describe(adminStrings.claimsSent, 'sent'),
-    ...describe(adminStrings.claimsAlreadySent, 'already_sent'),
-    ...describe(adminStrings.claimsNotSent, 'rejected', 'no_address', 'not_invitable'),
-    ...describe(() => adminStrings.claimsStopped, 'unavailable'),
-  ].join(' ');
+  return total;
 }
 
 export async function downloadClaims(
@@ -51,8 +46,8 @@ export async function downloadClaims(
   site: string,
 ): Promise<void> {
   const links = [];
-  for (let i = 0; i < claims.length; i += CODES_AT_ONCE) {
-    const some = claims.slice(i, i + CODES_AT_ONCE);
+  for (let i = 0; i < claims.length; i += USERS_AT_ONCE) {
+    const some = claims.slice(i, i + USERS_AT_ONCE);
     const userIds = some.map(({ userId }) => userId);
     const { codes } = await admin.call('CreateClaims', { userIds });
     links.push(...some.map((claim, at) => ({ ...claim, code: codes[at] ?? '' })));

@@ -2,7 +2,7 @@
 import { type ReactNode, useCallback, useEffect, useRef, useState } from 'react';
 import { ALWAYS, getErrorText, useAdmin, useQuery } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
-import { downloadClaims, listClaims, mailClaims } from './claim-calls.ts';
+import { applyToClaims, downloadClaims, listClaims } from './claim-calls.ts';
 import { ClaimRow } from './claim-row.tsx';
 import { ActionButton, ErrorMessage, Rows, Section } from './components.tsx';
 import { useAdminRoute } from './route.ts';
@@ -14,7 +14,7 @@ const SHOWN_AT_ONCE = 50;
 
 export function ClaimList(): ReactNode {
   const { answer, error, refetch } = useQuery('ListClaims', { limit: 1 }, ALWAYS);
-  // A failed poll must not discard the selection or the progress of sending.
+  // A failed poll must not discard the selection.
   const [summary, setSummary] = useState(answer);
   if (answer !== undefined && answer !== summary) setSummary(answer);
   return (
@@ -26,7 +26,7 @@ export function ClaimList(): ReactNode {
 }
 
 function ImportedPeople({ summary }: { summary: ListClaimsResponse }): ReactNode {
-  const { total = 0, arrived = 0, canMail = false, passwordsOff = false } = summary;
+  const { total = 0, arrived = 0, canMail = false } = summary;
   const { claims, error, reload } = useClaims(summary);
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
   const [shown, setShown] = useState(SHOWN_AT_ONCE);
@@ -40,18 +40,16 @@ function ImportedPeople({ summary }: { summary: ListClaimsResponse }): ReactNode
     ...{ items: found?.slice(0, shown), error, refetch: () => void reload() },
     loadMore: (found?.length ?? 0) > shown ? () => setShown(shown + SHOWN_AT_ONCE) : undefined,
   };
-  const note = passwordsOff
-    ? adminStrings.claimsNoPasswords
-    : canMail
-      ? adminStrings.claimsWhy
-      : adminStrings.claimsNoMail;
+  const note = canMail ? adminStrings.claimsWhy : adminStrings.claimsNoMail;
+  const ssoNote = adminStrings.claimsSso[summary.ssoLink ?? ''];
   return (
     <Section title={adminStrings.importedPeople}>
       <div className="admin-card claim-summary">
         <b>{adminStrings.arrivedOf(arrived, total)}</b>
         <progress value={arrived} max={total} aria-label={adminStrings.claimStates.arrived} />
         {arrived < total && <p className="note">{note}</p>}
-        {!passwordsOff && claims !== undefined && (
+        {arrived < total && ssoNote !== undefined && <p className="note">{ssoNote}</p>}
+        {claims !== undefined && (
           <BulkActions
             {...{ summary, selected, reload }}
             waiting={claims.filter(({ state }) => state !== 'arrived')}
@@ -67,7 +65,7 @@ function ImportedPeople({ summary }: { summary: ListClaimsResponse }): ReactNode
               <ClaimRow
                 key={claim.userId}
                 {...{ claim, reload }}
-                canMail={canMail && !passwordsOff}
+                canMail={canMail}
                 isSelected={selected.has(claim.userId)}
                 onSelect={(isSelected) => select(claim.userId, isSelected)}
               />
@@ -80,7 +78,7 @@ function ImportedPeople({ summary }: { summary: ListClaimsResponse }): ReactNode
 }
 
 /** Loads all users, sorted by name with failed emails first, and loads them again when the counts change. */
-function useClaims({ total, arrived }: ListClaimsResponse): {
+function useClaims(summary: ListClaimsResponse): {
   readonly claims?: readonly Claim[];
   readonly error?: string;
   readonly reload: () => Promise<void>;
@@ -101,7 +99,13 @@ function useClaims({ total, arrived }: ListClaimsResponse): {
       if (turn === latest.current) setResult((now) => ({ ...now, error: getErrorText(thrown) }));
     }
   }, [admin]);
-  useEffect(() => void reload(), [reload, total, arrived]);
+  const { total, arrived, queued, failed } = summary;
+  // A short queue can fill and empty between two polls.
+  const staleAt =
+    queued === undefined &&
+    result.claims?.some((claim) => claim.queued === true) === true &&
+    summary;
+  useEffect(() => void reload(), [reload, total, arrived, queued, failed, staleAt]);
   return { ...result, reload };
 }
 
@@ -118,10 +122,16 @@ function BulkActions(props: BulkActionsProps): ReactNode {
   const { summary, waiting, selected, clearSelection, reload } = props;
   const admin = useAdmin();
   const [status, setStatus] = useState('');
+  const [batch, setBatch] = useState<ReadonlySet<string>>(new Set());
   const chosen = waiting.filter(({ userId }) => selected.has(userId));
   const resend = chosen.length > 0;
   const toDownload = resend ? chosen : waiting.filter(({ state }) => state !== 'revoked');
-  const toMail = toDownload.filter(({ email, mailTimeMs }) => email && (resend || !mailTimeMs));
+  const toMail = toDownload.filter(
+    ({ email, mailTimeMs, queued }) => email && (resend || (!mailTimeMs && queued !== true)),
+  );
+  const toConfirm = toDownload.filter(
+    ({ email, confirmed, state }) => email && confirmed !== true && (resend || state !== 'failed'),
+  );
   const run = async (action: () => Promise<string>): Promise<void> => {
     let result = '';
     try {
@@ -132,8 +142,13 @@ function BulkActions(props: BulkActionsProps): ReactNode {
       setStatus(result);
     }
   };
-  const onProgress = (done: number): void =>
-    setStatus(adminStrings.mailingClaims(done + 1, toMail.length));
+  const mail = async (): Promise<string> => {
+    const request = { resend, language: document.documentElement.lang };
+    const skipped = toMail.length - (await applyToClaims(admin, 'QueueClaims', toMail, request));
+    await reload();
+    setBatch(new Set(skipped > 0 ? [] : toMail.map(({ userId }) => userId)));
+    return skipped > 0 ? adminStrings.claimsAlreadySent(skipped) : '';
+  };
   const download = async (): Promise<string> => {
     await downloadClaims(admin, toDownload, summary.publicUrl ?? location.origin);
     return adminStrings.claimsDownloaded;
@@ -146,7 +161,7 @@ function BulkActions(props: BulkActionsProps): ReactNode {
             label={adminStrings.mailClaims(toMail.length)}
             isMain
             confirm={[adminStrings.askMailClaims(toMail.length), adminStrings.askMailClaimsMore]}
-            act={() => run(() => mailClaims(admin, toMail, { resend, onProgress }))}
+            act={() => run(mail)}
           />
         )}
         {toDownload.length > 0 && (
@@ -156,13 +171,45 @@ function BulkActions(props: BulkActionsProps): ReactNode {
             act={() => run(download)}
           />
         )}
+        {(summary.ssoLink === 'email' || summary.canMail === true) && toConfirm.length > 0 && (
+          <ActionButton
+            label={adminStrings.confirmClaims(toConfirm.length)}
+            confirm={[
+              adminStrings.askConfirmClaims,
+              adminStrings.askConfirmClaimsMore(listDomains(toConfirm)),
+            ]}
+            act={() =>
+              run(() =>
+                applyToClaims(admin, 'ConfirmClaims', toConfirm).then(adminStrings.claimsConfirmed),
+              )
+            }
+          />
+        )}
         {resend && (
           <button type="button" className="button small" onClick={clearSelection}>
             {adminStrings.clearClaims}
           </button>
         )}
       </div>
-      <p role="status">{status}</p>
+      <p role="status">{[...describeMailing(waiting, batch), status].join(' ').trim()}</p>
     </>
   );
+}
+
+/** `batch` holds the users whose emails this page has queued. */
+function describeMailing(claims: readonly Claim[], batch: ReadonlySet<string>): readonly string[] {
+  const done = claims.filter(({ queued }) => queued !== true);
+  const sent = done.filter(({ userId, state }) => batch.has(userId) && state === 'mailed');
+  const failed = done.filter(({ state }) => state === 'failed');
+  const counts = [
+    [sent.length, adminStrings.claimsSent],
+    [failed.length, adminStrings.claimsNotSent],
+    [claims.length - done.length, adminStrings.claimsQueued],
+  ] as const;
+  return counts.flatMap(([count, format]) => (count === 0 ? [] : [format(count)]));
+}
+
+function listDomains(claims: readonly Claim[]): string {
+  const domains = claims.map(({ email = '' }) => email.replace(/^.*@/, '').toLowerCase());
+  return [...new Set(domains)].sort().join(', ');
 }

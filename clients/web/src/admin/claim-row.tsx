@@ -5,7 +5,7 @@ import { Icon } from '@parley/react/internal/art/icons.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import { getErrorText, useAdmin } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
-import { mailClaims } from './claim-calls.ts';
+import { mailClaim } from './claim-calls.ts';
 import { ActionButton, ErrorMessage, TextField } from './components.tsx';
 import { getDisplayName } from './user-row.tsx';
 import type { Claim } from './contract.ts';
@@ -45,12 +45,20 @@ export function ClaimRow(props: ClaimRowProps): ReactNode {
           </span>
           <span className="under clip">
             {hasArrived ? `@${username}` : (email ?? adminStrings.noClaimEmail)}
+            {claim.confirmed === true && ` · ${adminStrings.claimConfirmed}`}
           </span>
           <span className={state === 'failed' ? 'under bad' : 'under'} data-state={state}>
-            {mailError === 'rejected'
-              ? adminStrings.claimRejected
-              : adminStrings.claimStates[state] + time}
+            {claim.queued === true
+              ? state === 'failed'
+                ? adminStrings.claimRetrying
+                : adminStrings.claimQueued
+              : mailError === 'rejected'
+                ? adminStrings.claimRejected
+                : adminStrings.claimStates[state] + time}
           </span>
+          {claim.mailExplanation !== undefined && (
+            <span className="under claim-reply">{claim.mailExplanation}</span>
+          )}
         </span>
       </label>
       {!hasArrived && <ClaimActions {...props} />}
@@ -78,7 +86,7 @@ function ClaimActions({ claim, canMail, reload }: ClaimRowProps): ReactNode {
           <ActionButton
             label={send}
             name={adminStrings.actionFor(send, name)}
-            act={() => mailClaims(admin, [claim], { resend: true }).then(setStatus).then(reload)}
+            act={() => mailClaim(admin, claim).then(setStatus).then(reload)}
           />
         )}
         <button
@@ -91,7 +99,9 @@ function ClaimActions({ claim, canMail, reload }: ClaimRowProps): ReactNode {
         >
           {adminStrings.editClaimEmail}
         </button>
-        {state !== 'new' && state !== 'revoked' && (
+        {(claim.queued === true ||
+          claim.confirmed === true ||
+          (state !== 'new' && state !== 'revoked')) && (
           <ActionButton
             label={adminStrings.revoke}
             name={adminStrings.actionFor(adminStrings.revoke, name)}

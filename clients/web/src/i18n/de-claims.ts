@@ -8,11 +8,32 @@ export const deClaims: typeof enClaims = {
   importedPeople: 'Importierte Personen',
   arrivedOf: (arrived, total) =>
     `${arrived.toLocaleString()} von ${total.toLocaleString()} angekommen`,
-  claimsWhy: 'Jede Person braucht ihren eigenen Link, um ein Passwort für ihr Konto zu wählen.',
+  claimsWhy: 'Jede Person erhält ihren eigenen Link, um ihr Konto zu öffnen.',
   claimsNoMail:
     'Um die Einladungen per E-Mail zu senden, setze PARLEY_SMTP_URL, PARLEY_MAIL_FROM und PARLEY_PUBLIC_URL und starte den Server neu. Du kannst die Links auch herunterladen und selbst senden.',
-  claimsNoPasswords:
-    'Einladungslinks funktionieren nicht, weil die Anmeldung mit Passwort aus ist. Setze PARLEY_OIDC_LINK=username, damit Single Sign-on die importierten Konten öffnet.',
+  claimsSso: {
+    off: 'Die Links funktionieren auch mit Single Sign-on. Für eine Anmeldung ohne Link setze PARLEY_OIDC_LINK=email und bestätige hier die Adressen.',
+    email: 'Sobald du die Adressen bestätigst, funktioniert Single Sign-on ohne Link.',
+    username:
+      'Personen mit demselben Benutzernamen beim Identitätsanbieter können Single Sign-on ohne Link nutzen.',
+  },
+  confirmClaims: (count) =>
+    `${count.toLocaleString()} ${count === 1 ? 'Adresse' : 'Adressen'} bestätigen`,
+  askConfirmClaims: 'Gehört jede Adresse noch der jeweiligen Person?',
+  askConfirmClaimsMore: (domains) =>
+    `Wem eine bestätigte Adresse gehört, kann das Konto per Single Sign-on öffnen und verpasste Nachrichten per E-Mail erhalten, sofern diese Funktionen aktiv sind. Domains: ${domains}`,
+  claimsConfirmed: (count) => `Adressen von ${people(count)} bestätigt.`,
+  claimConfirmed: 'bestätigt',
+  claimsQueued: (count) =>
+    `Der Versand an ${people(count)} läuft noch. Du kannst diese Seite schließen.`,
+  claimQueued: 'Wartet auf den Versand',
+  claimRetrying: 'Noch nicht gesendet. Der Server versucht es erneut.',
+  inviteNew: 'Neue Person einladen',
+  inviteAddresses: 'E-Mail-Adressen',
+  inviteByLink: 'Erstelle einen Link, den du selbst weitergibst.',
+  sendInvites: 'Einladung senden',
+  sendingInvites: 'Wird gesendet … Lass diese Seite geöffnet.',
+  invitesSent: (addresses) => `An ${addresses} gesendet.`,
   mailClaims: (count) => `E-Mail an ${people(count)} senden`,
   askMailClaims: (count) => `Einladung an ${people(count)} senden?`,
   askMailClaimsMore:
@@ -20,13 +41,10 @@ export const deClaims: typeof enClaims = {
   downloadClaims: (count) =>
     `${count.toLocaleString()} ${count === 1 ? 'Link' : 'Links'} herunterladen (CSV)`,
   claimsDownloaded: 'Halte die Datei geheim und sende jeder Person nur ihren eigenen Link.',
-  mailingClaims: (done, total) => `Sende ${done} von ${total} … Lass diese Seite geöffnet.`,
   claimsSent: (count) => `E-Mail an ${people(count)} gesendet.`,
   claimsNotSent: (count) => `An ${people(count)} konnte nicht gesendet werden. Siehe Liste unten.`,
   claimsAlreadySent: (count) =>
     `${people(count)} übersprungen, weil gerade eine E-Mail gesendet wurde. Nach einer Minute kannst du erneut senden.`,
-  claimsStopped:
-    'Das Senden wurde wegen eines Fehlers des Mailservers beendet. Finde die Ursache mit „parley doctor“ und sende dann den Rest.',
   findClaim: 'Name oder E-Mail-Adresse',
   claimStates: {
     arrived: 'Angekommen',

@@ -42,6 +42,8 @@ export const de: Strings = {
   signInTitle: (name) => `Bei ${name} anmelden`,
   youAreFirst: 'Du bist die erste Person hier.',
   makeAccount: 'Erstelle ein Konto, um loszulegen.',
+  importUnlinked:
+    'Du hast anscheinend ein importiertes Konto. Nutze deinen Einladungslink oder dein Passwort, oder bitte deinen Admin um einen neuen Link.',
   awaited: 'Deine Nachrichten sind schon hier. Wähle ein Passwort.',
   setPassword: 'Passwort festlegen',
   havePassword: 'Du hast schon ein Passwort?',

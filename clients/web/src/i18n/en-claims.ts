@@ -7,11 +7,31 @@ export const enClaims = {
   importedPeople: 'Imported people',
   arrivedOf: (arrived: number, total: number) =>
     `${arrived.toLocaleString()} of ${total.toLocaleString()} arrived`,
-  claimsWhy: 'Each person needs their own link to choose a password and open their account.',
+  claimsWhy: 'Each person gets their own link to open their account.',
   claimsNoMail:
     'To email the invitations, set PARLEY_SMTP_URL, PARLEY_MAIL_FROM and PARLEY_PUBLIC_URL, and restart the server. You can also download the links and send them yourself.',
-  claimsNoPasswords:
-    'Invitation links do not work, because password sign-in is off. Set PARLEY_OIDC_LINK=username so that single sign-on opens the imported accounts.',
+  claimsSso: {
+    off: 'The links also work with single sign-on. To let people sign in without a link, set PARLEY_OIDC_LINK=email and confirm their addresses here.',
+    email: 'After you confirm their addresses, people can use single sign-on without a link.',
+    username:
+      'People with the same username at your identity provider can use single sign-on without a link.',
+  } as Readonly<Record<string, string>>,
+  confirmClaims: (count: number) =>
+    `Confirm ${count.toLocaleString()} ${count === 1 ? 'address' : 'addresses'}`,
+  askConfirmClaims: 'Does each address still belong to its person?',
+  askConfirmClaimsMore: (domains: string) =>
+    `The owner of a confirmed address can open the account with single sign-on and receive its missed messages by email, if those features are on. Domains: ${domains}`,
+  claimsConfirmed: (count: number) => `Confirmed the addresses of ${people(count)}.`,
+  claimConfirmed: 'confirmed',
+  claimsQueued: (count: number) => `Still sending to ${people(count)}. You can close this page.`,
+  claimQueued: 'Waiting to be sent',
+  claimRetrying: 'Not sent yet. The server will try again.',
+  inviteNew: 'Invite someone new',
+  inviteAddresses: 'Email addresses',
+  inviteByLink: 'Create a link to share yourself.',
+  sendInvites: 'Send invitation',
+  sendingInvites: 'Sending… Keep this page open.',
+  invitesSent: (addresses: string) => `Sent to ${addresses}.`,
   mailClaims: (count: number) => `Email ${people(count)}`,
   askMailClaims: (count: number) => `Email an invitation to ${people(count)}?`,
   askMailClaimsMore:
@@ -19,14 +39,10 @@ export const enClaims = {
   downloadClaims: (count: number) =>
     `Download ${count.toLocaleString()} ${count === 1 ? 'link' : 'links'} (CSV)`,
   claimsDownloaded: 'Keep the file private, and send each person only their own link.',
-  mailingClaims: (done: number, total: number) =>
-    `Sending ${done} of ${total}… Keep this page open.`,
   claimsSent: (count: number) => `Emailed ${people(count)}.`,
   claimsNotSent: (count: number) => `${people(count)} could not be emailed. See the list below.`,
   claimsAlreadySent: (count: number) =>
     `Skipped ${people(count)} who just got an email. You can resend after a minute.`,
-  claimsStopped:
-    'Sending stopped because the mail server failed. Run “parley doctor” to find the cause, then send the rest.',
   findClaim: 'Name or email address',
   claimStates: {
     arrived: 'Arrived',

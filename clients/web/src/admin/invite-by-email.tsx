@@ -1,0 +1,76 @@
+/** Emails sign-up links to typed or pasted addresses. Addresses that got no email stay in the field. */
+import { type ReactNode, useId, useState } from 'react';
+import { getErrorText, useAdmin } from './admin-client.ts';
+import { adminStrings } from './admin-strings.ts';
+import { ErrorMessage } from './components.tsx';
+import type { MailedInvite } from './contract.ts';
+
+export function InviteByEmail({ onSent }: { onSent: () => void }): ReactNode {
+  const admin = useAdmin();
+  const id = useId();
+  const [text, setText] = useState('');
+  const [results, setResults] = useState<readonly MailedInvite[]>([]);
+  const [error, setError] = useState<string | undefined>(undefined);
+  const [isBusy, setBusy] = useState(false);
+  const send = async (): Promise<void> => {
+    const request = { language: document.documentElement.lang, allowPartial: true };
+    const all: MailedInvite[] = [];
+    setBusy(true);
+    setError(undefined);
+    try {
+      for (let emails: readonly string[] = [text]; emails.length > 0; ) {
+        const { invites, remaining = [] } = await admin.call('MailInvites', { ...request, emails });
+        all.push(...invites);
+        emails = remaining;
+        const failed = all.flatMap(({ email, trouble }) => (trouble === undefined ? [] : [email]));
+        setText([...failed, ...remaining].join('\n'));
+      }
+    } catch (thrown) {
+      setError(getErrorText(thrown));
+    }
+    setResults(all);
+    setBusy(false);
+    onSent();
+  };
+  const sent = results.flatMap(({ email, trouble }) => (trouble === undefined ? [email] : []));
+  return (
+    <form
+      className="admin-fields invite-by-email"
+      onSubmit={(e) => {
+        e.preventDefault();
+        if (!isBusy) void send();
+      }}
+    >
+      <div className="admin-form">
+        <div className="field">
+          <label htmlFor={id}>{adminStrings.inviteAddresses}</label>
+          <textarea
+            id={id}
+            className="input"
+            rows={2}
+            required
+            readOnly={isBusy}
+            inputMode="email"
+            autoCapitalize="none"
+            spellCheck={false}
+            placeholder="ana@example.org, bob@example.org"
+            value={text}
+            onChange={(e) => setText(e.target.value)}
+          />
+        </div>
+        <button type="submit" className="button primary" aria-disabled={isBusy}>
+          {adminStrings.sendInvites}
+        </button>
+      </div>
+      <p role="status">
+        {isBusy
+          ? adminStrings.sendingInvites
+          : sent.length > 0 && adminStrings.invitesSent(sent.join(', '))}
+      </p>
+      {results.map(({ email, trouble }) => (
+        <ErrorMessage key={email} text={trouble && `${email}: ${trouble}`} />
+      ))}
+      <ErrorMessage text={error} />
+    </form>
+  );
+}

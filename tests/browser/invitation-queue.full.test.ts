@@ -1,0 +1,127 @@
+// @requires chromium
+// @covers services/accounts/identity/invitation- cli/imported-invite clients/web/src/admin/invit clients/web/src/admin/claim
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { after, before, describe, it } from 'mocha';
+import type { Browser, Page } from 'playwright-core';
+import { findFreePort } from '../../core/testing/free-port.ts';
+import { Inbox } from '../system/inbox.ts';
+import { SsoProvider } from '../system/sso-provider.ts';
+import { checkAccessibility } from './accessibility-check.ts';
+import { call, logIn } from './api.ts';
+import { openBrowser } from './browser.ts';
+import { signInAtProvider } from './provider.ts';
+import { RunningServer } from './running-server.ts';
+import { LIGHT_DEVICE, openDevice, signUp, WAIT_MS, waitForReady } from './user-actions.ts';
+
+const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
+const LINK = /(http:\S+invite=\S+)/;
+
+describe('the Invitations page', () => {
+  const [provider, inbox] = [new SsoProvider(), new Inbox()];
+  let server: RunningServer;
+  let browser: Browser;
+  let page: Page;
+  let visitor: Page;
+
+  const parley = (...args: string[]) =>
+    promisify(execFile)(process.execPath, [PARLEY, '--data-dir', server.dataDir, ...args]);
+  const press = (name: string, on = page): Promise<void> =>
+    on.getByRole('button', { name, exact: true }).click();
+
+  before(async () => {
+    await Promise.all([provider.start(), inbox.start()]);
+    const port = String(await findFreePort());
+    const baseURL = `http://localhost:${port}`;
+    server = new RunningServer({
+      ...provider.settings,
+      ...inbox.settings,
+      PARLEY_HTTP_PORT: port,
+      PARLEY_PUBLIC_URL: baseURL,
+      PARLEY_OIDC_LINK: 'email',
+    });
+    [browser] = await Promise.all([openBrowser(), server.start()]);
+    const options = { ...LIGHT_DEVICE, viewport: { width: 1280, height: 800 } };
+    page = await signUp(await openDevice(browser, () => server.url, options), 'ana', 'Ana Ruiz');
+    visitor = await browser.newPage({ ...LIGHT_DEVICE, baseURL, locale: 'en-GB' });
+    visitor.setDefaultTimeout(WAIT_MS);
+    await parley('user', 'role', 'ana', 'admin');
+    const people = ['nobody', 'ida', 'jon'].map((key) => ({
+      key,
+      username: key,
+      email: `${key}@example.org`,
+    }));
+    const { token } = await logIn(server.url, 'ana');
+    await call(
+      `POST ${server.url}/parley.admin.v1.AdminService/ImportPeople`,
+      { source: 'slack', existing: 'new', people },
+      token,
+    );
+    await page.goto('/#/admin/invitations');
+    await page.reload();
+  });
+  after(async () => {
+    await Promise.all([browser?.close(), server?.stop()]);
+    await Promise.all([provider.stop(), inbox.stop()]);
+  });
+
+  it('invites pasted addresses, whose sign-up hides the code and suggests a username', async () => {
+    const field = page.getByLabel('Email addresses');
+    await field.fill('nobody@example.org; Lind, Zoë <zoe@example.org>');
+    await press('Send invitation');
+    await page.getByText('Sent to zoe@example.org.').waitFor();
+    assert.equal(await field.inputValue(), 'nobody@example.org');
+    await checkAccessibility(page, 'new invitation');
+    await visitor.goto(await inbox.waitForMail('zoe@example.org', LINK));
+    await visitor.getByLabel('Your name').fill('Zoë Lind');
+    assert.equal(await visitor.getByLabel('Username').inputValue(), 'zoe.lind');
+    assert.equal(await visitor.getByLabel('Invitation code').count(), 0);
+  });
+
+  it('keeps sending after throttling, a bad address and leaving the page', async () => {
+    inbox.senderError = 'Throttling failure';
+    await press('Email 3 people');
+    await press('Email 3 people');
+    await page.getByText('454 Throttling failure').first().waitFor();
+    await page.goto('about:blank');
+    inbox.senderError = undefined;
+    await inbox.waitForMail('jon@example.org', LINK);
+    await page.setViewportSize({ width: 390, height: 844 });
+    await page.goto('/#/admin/invitations');
+    await page.getByText('550 no such mailbox').waitFor();
+    await checkAccessibility(page, 'new invitation');
+    await press('Confirm 2 addresses');
+    await page.getByText('550 no such mailbox').scrollIntoViewIfNeeded();
+    await checkAccessibility(page, 'address confirmation');
+    await press('Confirm 2 addresses');
+    await page.getByText('Confirmed the addresses of 2 people.').waitFor();
+  });
+
+  it('explains a refused single sign-on, which then succeeds from the link', async () => {
+    provider.people.set('ida', { name: 'Ida', email: 'ida@harbour.example' });
+    await visitor.goto('/');
+    await press('Sign in with Harbour & Sons', visitor);
+    await signInAtProvider(visitor, 'ida');
+    await visitor.getByText('You seem to have an imported account').waitFor();
+    await visitor.context().clearCookies();
+    await visitor.goto(await inbox.waitForMail('ida@example.org', LINK));
+    assert.equal(await visitor.getByLabel('Username').isEditable(), false);
+    await press('Sign in with Harbour & Sons', visitor);
+    await signInAtProvider(visitor, 'ida');
+    await waitForReady(visitor);
+  });
+
+  it('has the same actions as the command line', async () => {
+    const run = (...args: string[]) => parley('invite', 'imported', ...args);
+    const [list, mail, confirm] = await Promise.all([
+      run('list'),
+      run('mail'),
+      run('confirm', 'jon'),
+    ]);
+    assert.match(list.stdout, /ida .*arrived/);
+    assert.match(mail.stderr, /Queued 1 email\./);
+    assert.match(confirm.stderr, /of 1 user\./);
+  });
+});
