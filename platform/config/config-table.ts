@@ -718,7 +718,7 @@ export const CONFIG_TABLE = {
   ),
   oidcLink: choice(
     ['off', 'email', 'username'],
-    'How single sign-on identities are linked to existing accounts. `email`: by the email address that the provider has verified. `username`: by the provider’s `preferred_username`; use this only if users cannot choose their own username at the provider. `off`: identities are not linked, so every user gets a new account.',
+    'How single sign-on identities are linked to existing accounts. `email`: by the email address that the provider has verified. `username`: by the provider’s `preferred_username`; use this only if users cannot choose their own username at the provider. `off`: only the invitation of an [imported user](../administer/invite-imported-users.md#single-sign-on) links an account.',
   ),
   oidcUsernameDomain: text(
     '',
