@@ -134,6 +134,16 @@ describe('the invitations of imported accounts on PostgreSQL', () => {
     await claim(inviteCode);
   });
 
+  it('emails no sign-up link to an imported user', async () => {
+    const request = { emails: [`${EMAIL},`, 'zoe@example.org'], language: '', allowPartial: false };
+    const { invites } = await administration.signIn.mailInvites(request);
+    assert.match(invites[0]?.trouble ?? '', /imported account/);
+    assert.deepEqual(
+      sent.map(({ to }) => to),
+      ['zoe@example.org'],
+    );
+  });
+
   describe('the queue', () => {
     const queue = (...userIds: string[]) =>
       administration.claims.queue({

@@ -28,7 +28,7 @@ export const enClaims = {
   claimRetrying: 'Not sent yet. The server will try again.',
   inviteNew: 'Invite someone new',
   inviteAddresses: 'Email addresses',
-  inviteByLink: 'Create a link to share yourself.',
+  inviteByLink: 'Create a link that you can share.',
   sendInvites: 'Send invitation',
   sendingInvites: 'Sending… Keep this page open.',
   invitesSent: (addresses: string) => `Sent to ${addresses}.`,

@@ -42,6 +42,8 @@ const INVITES_MAX = 50;
 /** With one more email, a call stays below the console's deadline of 30 s. */
 const PARTIAL_MS = 10_000;
 const THROTTLE_WAITS_MS = [2_000, 4_000];
+const ALREADY_IMPORTED =
+  'an imported account has this address: use its own invitation, or create a link for a second account';
 
 export class SignInAdminService {
   readonly #options: SignInAdminOptions;
@@ -84,7 +86,7 @@ export class SignInAdminService {
     readonly invites: readonly MailedInvite[];
     readonly remaining: readonly string[];
   }> {
-    const { mailer, clock } = this.#options;
+    const { mailer, clock, store } = this.#options;
     if (mailer === undefined)
       throw new ParleyError('FEATURE_DISABLED', 'email is not configured: set PARLEY_SMTP_URL');
     const addresses = parseAddressList(request.emails.join('\n'));
@@ -93,6 +95,10 @@ export class SignInAdminService {
     const untilMs = request.allowPartial ? clock.monotonicMs() + PARTIAL_MS : Infinity;
     const invites: MailedInvite[] = [];
     for (const email of addresses) {
+      if ((await store.imported.findByEmail(email)).length > 0) {
+        invites.push({ email, trouble: ALREADY_IMPORTED });
+        continue;
+      }
       const error = await this.#mailInvite(mailer, email, request.language);
       invites.push({ email, trouble: error ? `${error.message} (${error.explanation})` : '' });
       if (clock.monotonicMs() > untilMs) break;
