@@ -70,6 +70,9 @@ export class SetupService implements SetupCalls {
     );
     if (signup === 'open' && this.#options.settings.live.origins.spamProtection === 'default')
       settings.set('PARLEY_SPAM_PROTECTION', 'on');
+    const { config, origins } = this.#options.settings.live;
+    if (!config.smtpUrl.isEmpty() && origins.mailNotifications === 'default')
+      settings.set('PARLEY_MAIL_NOTIFICATIONS', 'on');
     if (fixedWorkspaceType === undefined && request.workspaceType !== '')
       settings.set(
         'PARLEY_WORKSPACE_TYPE',

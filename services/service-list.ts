@@ -14,6 +14,7 @@ import { QUERIES } from './indexes/queries/descriptor.ts';
 import { SEARCH } from './indexes/search/descriptor.ts';
 import { MEDIA } from './media/descriptor.ts';
 import { PUSH } from './push/descriptor.ts';
+import { EMAIL } from './push/email/descriptor.ts';
 import { TEAM } from './team/descriptor.ts';
 import { BOTS } from './team/bots/descriptor.ts';
 import { USAGE } from './team/usage/descriptor.ts';
@@ -25,6 +26,7 @@ export const SERVICES = {
   media: MEDIA,
   privacy: PRIVACY,
   push: PUSH,
+  email: EMAIL,
   search: SEARCH,
   queries: QUERIES,
   projections: PROJECTIONS,

@@ -14,6 +14,7 @@ export const NOTIFICATION_RULES: Readonly<Record<NotificationRequest, MessageRul
   UpdateNotificationSettingsRequest: {
     level: { enum: NOTIFY_LEVELS },
     layout: { enum: ['workspace', 'messenger'] },
+    emailLanguage: { maxLength: 35 },
     snoozeUntilMs: NUMBER,
     activityReadTimeMs: NUMBER,
   },

@@ -56,6 +56,8 @@ export const FEATURE_LEVEL = {
   accountsOnlyInvites: 10,
   /** Push deletes an unread count when it reaches zero. An older worker would use its cached count instead. */
   pushUnreadOnly: 10,
+  /** Email for missed messages. Older gateways cannot serve its unsubscribe links. */
+  emailNotifications: 10,
   /** An erasure can delete the groups that its user created, a step that older workers would skip. */
   spammerRemoval: 10,
 } as const;

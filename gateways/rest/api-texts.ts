@@ -691,6 +691,9 @@ NotificationSettings.quietHours: The same value as \`User.quietHours\`.
 NotificationSettings.activityReadTimeMs: Activity up to and including this time is read.
 NotificationSettings.quietDays: If present, these hours apply instead of \`quietHours.from\` and \`quietHours.to\`, in \`quietHours.timeZone\`. A weekday that is not listed has no quiet hours.
 NotificationSettings.layout: The web client's layout: \`workspace\` or \`messenger\`. If empty, the client uses \`messenger\`.
+NotificationSettings.emailOff: True if you have turned off email about missed DMs and mentions.
+NotificationSettings.emailLanguage: The language of those emails, as a browser language tag. The default is English.
+NotificationSettings.emailStatus: \`ready\`, or \`no_address\` until you verify an address. Empty if the server does not offer you these emails.
 UpdateNotificationSettingsRequest.level: \`all\`, \`mentions\` or \`none\`.
 UpdateNotificationSettingsRequest.keywords: Replaces all keywords.
 UpdateNotificationSettingsRequest.snoozeUntilMs: 0 resumes notifications.
@@ -699,6 +702,8 @@ UpdateNotificationSettingsRequest.clearQuietHours: If true, turns quiet hours of
 UpdateNotificationSettingsRequest.activityReadTimeMs: The marker never moves back, or more than a few seconds past the current time.
 UpdateNotificationSettingsRequest.quietDays: Replaces the hours by weekday. Quiet hours must be on. With an empty list, \`quietHours\` applies every day.
 UpdateNotificationSettingsRequest.layout: \`workspace\` or \`messenger\`.
+UpdateNotificationSettingsRequest.emailOff: Turns email about missed DMs and mentions off or on.
+UpdateNotificationSettingsRequest.emailLanguage: A browser language tag, such as \`de\`.
 QuietDayList.days: At most one for each weekday.
 KeywordList.words: At most 50 keywords of up to 50 characters each.
 ListActivityRequest.conversationId: Limits the list to one conversation. The list is empty if you are not a member.

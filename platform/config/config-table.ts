@@ -774,6 +774,20 @@ export const CONFIG_TABLE = {
     'address',
     'Sender address for outgoing email, such as `Parley <chat@example.org>`.',
   ),
+  mailNotifications: reloadable(
+    choice(
+      ['off', 'on', 'no-text'],
+      'Whether users get [email about the DMs and mentions that they miss](../administer/email-notifications.md). With `no-text`, emails contain names and links, but no message text. Requires `PARLEY_SMTP_URL`.',
+    ),
+  ),
+  mailNotificationDelayMs: reloadable(
+    integer(
+      15 * MINUTE,
+      'ms',
+      { min: 1_000, max: DAY },
+      'How long a message stays unread before it is emailed. This is also the shortest time between two such emails to one user.',
+    ),
+  ),
   signupDomains: list({
     unit: 'domains',
     pattern: DOMAIN,

@@ -48,6 +48,8 @@ export function validateSignInConfig(config: Config): readonly string[] {
     problems.push(
       'PARLEY_SIGNUP_CHECK=email needs email to send verification codes: set PARLEY_SMTP_URL',
     );
+  if (config.mailNotifications !== 'off' && !sendsMails)
+    problems.push('PARLEY_MAIL_NOTIFICATIONS needs a mail server: set PARLEY_SMTP_URL');
   const jwt = readBuiltInJwt(config);
   return jwt === undefined ? problems : [...problems, ...findJwtProblems(jwt, VARIABLE_NAMES)];
 }

@@ -43,6 +43,7 @@ import { SPAM_COUNTS } from './migrations/0044-spam-counts.ts';
 import { SIGNUP_REQUESTS } from './migrations/0045-signup-requests.ts';
 import { LOSSES } from './migrations/0046-losses.ts';
 import { CLAIM_QUEUE } from './migrations/0047-claim-queue.ts';
+import { EMAIL_NOTIFICATIONS } from './migrations/0048-email-notifications.ts';
 
 export const MIGRATIONS: readonly Migration[] = [
   ACCOUNTS,
@@ -88,4 +89,5 @@ export const MIGRATIONS: readonly Migration[] = [
   SIGNUP_REQUESTS,
   LOSSES,
   CLAIM_QUEUE,
+  EMAIL_NOTIFICATIONS,
 ];

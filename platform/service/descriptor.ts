@@ -53,6 +53,8 @@ export interface Service extends Metered {
   /** The host starts and stops these jobs. */
   readonly jobs?: readonly Job[];
   start?(): void;
+  /** Called after a live setting may have changed. */
+  applySettings?(): void;
   stop(): Promise<void> | void;
   /** Returns the fields that this service adds to the user's own data export. */
   exportUser?(userId: string): Promise<object>;

@@ -89,6 +89,7 @@ export class ServiceHost<L extends List> {
     const disabled = this.#slots.filter((slot) => !this.#isEnabled(slot));
     const stopped = disabled.map((slot) => this.#stop(slot));
     for (const slot of disabled) slot.service = undefined;
+    for (const service of this.listServices()) service.applySettings?.();
     await Promise.all(stopped);
   }
 

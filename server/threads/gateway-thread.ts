@@ -33,6 +33,7 @@ import type {
 } from '../../services/accounts/identity/contract.ts';
 import type { IdentityService } from '../../services/accounts/identity/identity.ts';
 import type { SignInService } from '../../services/accounts/identity/sign-in/sign-in.ts';
+import type { UnsubscribeCalls } from '../../services/push/email/contract.ts';
 import type { ExportCalls } from '../../services/import-export/export-calls.ts';
 import type { PolicyChanges } from '../../services/accounts/access/policies.ts';
 import { listRevokedSessions } from '../../services/accounts/access/grace-revocations.ts';
@@ -123,6 +124,7 @@ interface MainCalls
     MessageModerator,
     TopicCalls,
     WorkspaceCalls,
+    UnsubscribeCalls,
     ExportCalls,
     SetupCalls,
     ServerApiPort,
@@ -239,6 +241,7 @@ class GatewayThread implements AdminGateway {
       notReady: () => this.#getNotReadyReasons(),
       getWarnings: () => this.#getWarnings(),
       renderMetrics: () => this.#main.renderMetrics(),
+      unsubscribe: this.#main,
       exports: this.#main,
       setup: this.#main,
       operators: this.#main,

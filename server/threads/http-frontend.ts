@@ -54,6 +54,8 @@ import { ImageLinks } from '../routes/image-links.ts';
 import { PlaintextFiles } from '../routes/plaintext-files.ts';
 import type { SetupCalls } from '../../services/team/setup/contract.ts';
 import { SetupRoutes } from '../routes/setup-routes.ts';
+import type { UnsubscribeCalls } from '../../services/push/email/contract.ts';
+import { UnsubscribePage } from '../routes/unsubscribe-page.ts';
 import { OpsPages } from '../monitoring/ops-page.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { getHttpUrl, getWebSocketUrl } from './web-socket-url.ts';
@@ -93,6 +95,7 @@ interface HttpFrontendOptions {
   readonly getWarnings: () => readonly string[];
   readonly renderMetrics: () => Promise<string>;
   readonly exports: ExportCalls;
+  readonly unsubscribe: UnsubscribeCalls;
   readonly setup: SetupCalls;
   readonly operators: OperatorPort;
   readonly serverApi: ServerApiPort & ApplicationWorkPort;
@@ -269,7 +272,8 @@ export class HttpFrontend {
       isEnabled: () => context.features.includes('bots'),
     });
     this.#assistant = this.#createAssistant(admission);
-    const pages = [...this.#createFilePages(admission), this.#assistant];
+    const unsubscribe = new UnsubscribePage(admission, this.#options.unsubscribe);
+    const pages = [...this.#createFilePages(admission), this.#assistant, unsubscribe];
     const serverRest = new ServerRestService(admission);
     const setup = new SetupRoutes(admission, this.#options.setup);
     return [...pages, lostUpgrades, longPoll, hooks, exports, setup, serverRest, rest, connect];

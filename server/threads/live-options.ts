@@ -41,6 +41,8 @@ const READERS = {
   signup: 'main',
   signupCheck: 'main',
   workspaceType: 'main',
+  mailNotifications: 'main',
+  mailNotificationDelayMs: 'main',
   oidcChatGroups: 'main',
   auditMs: 'main',
   applicationWorkRate: 'main',

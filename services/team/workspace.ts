@@ -27,6 +27,7 @@ import type { IdentityService } from '../accounts/identity/identity.ts';
 import type { UserId } from '../../core/ids.ts';
 import type { AuditLog } from '../accounts/audit/contract.ts';
 import type { KeyWrap } from '../accounts/identity/ports.ts';
+import type { EmailStatusLookup } from '../push/email/contract.ts';
 import type { MediaService, MediaReader } from '../media/media.ts';
 
 interface WorkspaceOptions extends ServiceOptions {
@@ -38,7 +39,7 @@ interface WorkspaceOptions extends ServiceOptions {
   readonly keyWrap: KeyWrap;
   readonly files: MediaService & MediaReader;
   readonly services: { readonly sendHooks: SendHooks };
-  readonly running: { readonly push?: CallPusher };
+  readonly running: { readonly push?: CallPusher; readonly email?: EmailStatusLookup };
 }
 
 export class Workspace implements WorkspaceCalls {

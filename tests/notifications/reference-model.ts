@@ -167,6 +167,17 @@ export class NotificationModel {
     return level === 'all' && isInTimeline(message);
   }
 
+  /** Returns the messages that belong in an email. */
+  listMissed(user: number): ModelMessage[] {
+    return this.listIncoming(user).filter((message) => {
+      const [level, reason] = [this.getLevel(user), this.getReason(user, message, 'server')];
+      const isRead =
+        this.isRead(user, message) || message.sequence <= this.getUser(user).readThrough;
+      const isDm = this.isDm && (reason === 'reply' || (level === 'all' && isInTimeline(message)));
+      return level !== 'none' && !isRead && (reason === 'mention' || isDm);
+    });
+  }
+
   countUnread(user: number, viewer: Viewer): { unread: number; mentions: number } {
     const unread = this.listIncoming(user).filter(
       (message) => isInTimeline(message) && message.sequence > this.getUser(user).readThrough,

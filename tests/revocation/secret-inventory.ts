@@ -57,6 +57,7 @@ export const EXEMPT_SECRETS: Readonly<Record<string, string>> = {
   'Expires after 10 minutes, and gives access to no data': 'TurnServer.credential',
   'Gives access to Slack only, and is discarded when the import ends':
     'StartImportJobRequest.slack_token',
+  'Only turns off email notifications, and ends when the address changes': 'pun_',
   'Known only to the nodes, and ends with its backup': 'StepBackupRequest.token',
   'Never leaves the server': `platform/postgres/embedded-postgres.ts#1 services/media/open-store.ts#1
     services/accounts/identity/accounts.ts#2 services/push/redis-unread-store.ts#1`,

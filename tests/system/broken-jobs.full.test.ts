@@ -22,6 +22,7 @@ import { DECLARATIONS } from '../../services/service-list.ts';
 import { getFindings } from '../cluster/doctor-findings.ts';
 import { ExternalPostgres, query } from '../migration/external-postgres.ts';
 import { ApplicationsFixture } from './applications/fixture.ts';
+import { Inbox } from './inbox.ts';
 import { RestUser } from './rest-user.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
@@ -30,6 +31,7 @@ const WAIT = { timeoutMs: 120_000 };
 
 describe('parley doctor', () => {
   const postgres = new ExternalPostgres();
+  const inbox = new Inbox();
   /** A mock endpoint for the webhook, the bot, Kafka and OpenSearch. The server has no messages to send there. */
   const receiver = createServer((_, response) => response.end());
   const started = new Set<string>();
@@ -85,6 +87,7 @@ describe('parley doctor', () => {
 
   before(async () => {
     await once(receiver.listen(0, '127.0.0.1'), 'listening');
+    await inbox.start();
     address = `127.0.0.1:${(receiver.address() as AddressInfo).port}`;
     superuserUrl = await postgres.create('jobs');
     await runSql(`create role server login password 'secret'`);
@@ -93,6 +96,9 @@ describe('parley doctor', () => {
       NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --import=${import.meta.resolve('./fast-jobs.ts')}`,
       PARLEY_POSTGRES_URL: superuserUrl.replace(/\/\/[^@]*@/, '//server:secret@'),
       PARLEY_PROJECTIONS: 'on',
+      ...inbox.settings,
+      PARLEY_PUBLIC_URL: `http://${address}`,
+      PARLEY_MAIL_NOTIFICATIONS: 'on',
       PARLEY_KAFKA_URL: `kafka://${address}`,
     });
     const { admin } = fixture;
@@ -107,6 +113,7 @@ describe('parley doctor', () => {
   after(async () => {
     receiver.close();
     await fixture?.stop();
+    await inbox.stop();
     await postgres.remove();
   });
 

@@ -20,6 +20,7 @@ import {
   readAccountSettings,
   type AccountSettings,
 } from '../../push/account-settings.ts';
+import type { EmailStatusLookup } from '../../push/email/contract.ts';
 import { REAL_CLOCK } from '../../../platform/system/real-time.ts';
 import type { SendHint, WorkspaceHandlers, WorkspaceService } from '../contract.ts';
 import { collectActivity } from './activity.ts';
@@ -31,6 +32,7 @@ interface NotificationsDependencies {
   readonly identity: IdentityService;
   readonly broker: BrokerClient;
   readonly sendHint: SendHint;
+  readonly running: { readonly email?: EmailStatusLookup };
 }
 
 interface Settings extends AccountSettings {
@@ -38,6 +40,9 @@ interface Settings extends AccountSettings {
   readonly quietDays?: readonly QuietDay[];
   readonly activityReadTimeMs: number;
   readonly layout: string;
+  readonly emailOff?: boolean;
+  readonly emailLanguage?: string;
+  readonly emailStatus?: string;
 }
 
 const SCANS_PER_USER_MAX = 8;
@@ -46,7 +51,8 @@ const CLOCK_SKEW_MS = 5_000;
 
 const READ: Statement = {
   name: 'notification_settings_read',
-  text: `select user_id, quiet_hours, notify_level, keywords, snooze_until_ms, activity_read_ms, layout
+  text: `select user_id, quiet_hours, notify_level, keywords, snooze_until_ms, activity_read_ms, layout,
+      email_off, email_language
     from users left join notification_settings using (user_id) where user_id = $1`,
   isRead: true,
 };
@@ -54,11 +60,12 @@ const READ: Statement = {
 const WRITE: Statement = {
   name: 'notification_settings_write',
   text: `insert into notification_settings as s
-    select user_id, $2::varchar, $3::bytea, $4::bigint, $5::bigint, $6::varchar
+    select user_id, $2::varchar, $3::bytea, $4::bigint, $5::bigint, $6::varchar, $7::boolean, $8::varchar
     from users where user_id = $1 and kind <> 'deleted' for share
     on conflict (user_id) do update set notify_level = coalesce($2, s.notify_level),
       keywords = coalesce($3, s.keywords), snooze_until_ms = coalesce($4, s.snooze_until_ms),
-      activity_read_ms = greatest($5, s.activity_read_ms), layout = coalesce($6, s.layout)`,
+      activity_read_ms = greatest($5, s.activity_read_ms), layout = coalesce($6, s.layout),
+      email_off = coalesce($7, s.email_off), email_language = coalesce($8, s.email_language)`,
 };
 
 export class Notifications implements WorkspaceService {
@@ -72,13 +79,18 @@ export class Notifications implements WorkspaceService {
   }
 
   readonly handlers: WorkspaceHandlers<'Notifications'> = {
-    'Notifications.GetSettings': (_request, { userId }) => this.#readSettings(userId),
+    'Notifications.GetSettings': (_request, { userId }) => this.#readWithStatus(userId),
     'Notifications.UpdateSettings': (request, caller) => this.#updateSettings(request, caller),
     'Notifications.ListActivity': (request, caller) => this.#listActivity(request, caller),
   };
 
   async exportUser(userId: string): Promise<object> {
     return { notificationSettings: await this.#readSettings(userId) };
+  }
+
+  async #readWithStatus(userId: string): Promise<Settings> {
+    const emailStatus = (await this.#deps.running.email?.getStatus(toUuid('usr', userId))) ?? '';
+    return { ...(await this.#readSettings(userId)), emailStatus };
   }
 
   async #readSettings(userId: string): Promise<Settings> {
@@ -91,6 +103,8 @@ export class Notifications implements WorkspaceService {
       ...(quietDays.length > 0 && { quietDays }),
       activityReadTimeMs: Number(row['activity_read_ms'] ?? 0),
       layout: row['layout'] === null ? '' : readText(row, 'layout'),
+      ...(row['email_off'] === true && { emailOff: true }),
+      ...(row['email_language'] !== null && { emailLanguage: readText(row, 'email_language') }),
     };
   }
 
@@ -121,9 +135,11 @@ export class Notifications implements WorkspaceService {
       request.snoozeUntilMs ?? null,
       Math.min(request.activityReadTimeMs, Math.floor(REAL_CLOCK.nowMs()) + CLOCK_SKEW_MS),
       request.layout || null,
+      request.emailOff ?? null,
+      request.emailLanguage.replace(/[^\w-]/g, '') || null,
     ]);
     sendHint({ userId, topic: 'notifications', exceptDeviceId: deviceId });
-    return this.#readSettings(userId);
+    return this.#readWithStatus(userId);
   }
 
   async #listActivity(

@@ -192,7 +192,10 @@ export const pushNotifications: Feature<User> = {
 export const layouts: Feature<null> = {
   fillsAfterUpgrade: true,
   async fill(world) {
-    await world.call(world.shared.bob, 'POST /v1/notification-settings', { layout: 'workspace' });
+    await world.call(world.shared.bob, 'POST /v1/notification-settings', {
+      layout: 'workspace',
+      emailOff: true,
+    });
     return null;
   },
   observe: (world) => world.read(world.shared.bob, '/v1/notification-settings'),

@@ -24,6 +24,12 @@ export interface NotificationSettings {
   readonly activityReadTimeMs: number;
   /** The web client's layout. Absent if neither the user nor the server has chosen one. */
   readonly layout?: 'workspace' | 'messenger';
+  /** True if the user has turned off email about missed DMs and mentions. */
+  readonly emailOff?: boolean;
+  /** The language of those emails, such as `de`. */
+  readonly emailLanguage?: string;
+  /** Absent if the server does not offer the user these emails. `update` ignores it. */
+  readonly emailStatus?: 'ready' | 'no_address';
 }
 
 /** The value is undefined until it has loaded. */
@@ -78,7 +84,7 @@ export class SyncedSettings
   }
 
   async update(change: Partial<NotificationSettings>): Promise<void> {
-    const { keywords, quietHours, quietDays, ...rest } = change;
+    const { keywords, quietHours, quietDays, emailStatus: _, ...rest } = change;
     this.#pending.add(change);
     this.#publish();
     try {

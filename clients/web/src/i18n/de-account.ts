@@ -14,7 +14,8 @@ export const deAccount: typeof enAccount = {
   usernameOrEmail: 'Benutzername oder E-Mail-Adresse',
   sendLink: 'Link senden',
   chooseNewPassword: 'Wähle ein neues Passwort',
-  emailNote: 'Damit kannst du dein Passwort zurücksetzen. Andere sehen die Adresse nicht.',
+  emailNote:
+    'Für Benachrichtigungen und zum Zurücksetzen deines Passworts. Andere sehen die Adresse nicht.',
 
   secondFactor: 'Bestätige deine Identität',
   secondFactorMore: 'Dein Konto ist mit Zwei-Faktor-Authentifizierung geschützt.',

@@ -355,6 +355,7 @@ export const deAdmin: typeof enAdmin = {
   settingChoices: {
     on: 'An',
     off: 'Aus',
+    'no-text': 'An, ohne Nachrichtentext',
     open: 'Alle',
     invite: 'Eingeladene',
     closed: 'Niemand',
@@ -432,6 +433,14 @@ export const deAdmin: typeof enAdmin = {
     MEDIA_TOTAL_BYTES_MAX: [
       'Gesamter Dateispeicher',
       'Für alle Personen zusammen. 0 bedeutet unbegrenzt.',
+    ],
+    MAIL_NOTIFICATIONS: [
+      'E-Mail bei verpassten Nachrichten',
+      'Sendet ungelesene Direktnachrichten und Erwähnungen per E-Mail. Erfordert einen Mailserver. Text aus verschlüsselten Chats ist nie enthalten.',
+    ],
+    MAIL_NOTIFICATION_DELAY_MS: [
+      'Wartezeit vor der E-Mail',
+      'So lange bleibt eine Nachricht zuvor ungelesen. Jede Person erhält in dieser Zeit höchstens eine E-Mail.',
     ],
     WORKSPACE_TYPE: [
       'Für wen dieser Workspace ist',

@@ -51,6 +51,11 @@ export const deNotifications = {
   keywords: 'Stichwörter',
   keywordAdd: 'Hinzufügen',
   keywordRemove: (word: string) => `${word} entfernen`,
+  emailNotifications: 'E-Mail bei verpassten Nachrichten',
+  emailNotificationNotes: {
+    ready: 'Für Direktnachrichten und Erwähnungen, die du nicht gelesen hast.',
+    no_address: 'Füge zuerst in den Einstellungen deine E-Mail-Adresse hinzu.',
+  },
   keywordsNote: 'Diese Wörter zählen wie eine Erwähnung. Trenne sie mit Kommas.',
   keywordsLimit: 'Verwende höchstens 50 Stichwörter mit je bis zu 50 Zeichen.',
   quietHours: 'Ruhezeiten',

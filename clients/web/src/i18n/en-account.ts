@@ -12,7 +12,7 @@ export const enAccount = {
   usernameOrEmail: 'Username or email address',
   sendLink: 'Send reset link',
   chooseNewPassword: 'Choose a new password',
-  emailNote: 'Used to reset your password if you forget it. Other people can’t see it.',
+  emailNote: 'Used for password resets and notifications. Other people can’t see it.',
 
   // Two-factor authentication
   secondFactor: 'Verify it’s you',

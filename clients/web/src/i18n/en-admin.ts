@@ -351,6 +351,7 @@ export const enAdmin = {
   settingChoices: {
     on: 'On',
     off: 'Off',
+    'no-text': 'On, without message text',
     open: 'Anyone',
     invite: 'Invited people',
     closed: 'No one',
@@ -427,6 +428,14 @@ export const enAdmin = {
     CHANNEL_CREATORS: ['Who can create channels', 'An account is new for its first three days.'],
     CHANNEL_MENTIONS: ['Who can use @channel', 'A chat’s owner and admins can always use it.'],
     MEDIA_TOTAL_BYTES_MAX: ['Total file storage', 'For all users together. Enter 0 for no limit.'],
+    MAIL_NOTIFICATIONS: [
+      'Email for missed messages',
+      'Emails people their unread DMs and mentions. Requires a mail server. Text from encrypted chats is never included.',
+    ],
+    MAIL_NOTIFICATION_DELAY_MS: [
+      'Wait before emailing',
+      'How long a message stays unread first. Each person gets at most one email in this time.',
+    ],
     WORKSPACE_TYPE: [
       'Who this workspace is for',
       'Sets the layout and notification level that people get when they first sign in. A team has the workspace layout and is notified of DMs and mentions. Existing users keep their settings.',

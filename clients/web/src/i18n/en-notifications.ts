@@ -45,6 +45,11 @@ export const enNotifications = {
   keywords: 'Keywords',
   keywordAdd: 'Add',
   keywordRemove: (word: string) => `Remove ${word}`,
+  emailNotifications: 'Email me about missed messages',
+  emailNotificationNotes: {
+    ready: 'For direct messages and mentions that you haven’t read.',
+    no_address: 'First add your email address in Settings.',
+  },
   keywordsNote: 'These words notify you like a mention. Separate them with commas.',
   keywordsLimit: 'Use at most 50 keywords of up to 50 characters each.',
   quietHours: 'Quiet hours',

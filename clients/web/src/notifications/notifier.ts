@@ -9,7 +9,7 @@ import { getNotificationState, useNotificationState } from '../status/notificati
 import { closeNotifications, trackNotification } from '../status/shown-notifications.ts';
 import { getDisplayName } from '@parley/react/internal/text/names.ts';
 import { getSpokenText } from '@parley/react/internal/timeline/row-text.ts';
-import { setCurrentNotifications } from './current.ts';
+import { setCurrentNotifications, useNotifications } from './current.ts';
 import { canPlayAudio, playAlertSound } from './sounds.ts';
 import { type AlertSource, watchAlert } from './watch-alert.ts';
 
@@ -17,6 +17,7 @@ export function Notifier(): null {
   const client = useClient();
   const selected = useRoute();
   usePush(client);
+  useEmailLanguage();
   useEffect(() => {
     const watchers = new Map<string, () => void>();
     const notifications = openNotifications(client, {
@@ -59,6 +60,17 @@ function usePush(client: Client): void {
     // support.
     (state === 'on' ? push.enable() : push.disable()).catch(() => undefined);
   }, [client, features, state]);
+}
+
+/** Runs once for each page load, so that two devices with different languages do not keep overwriting each other. */
+function useEmailLanguage(): void {
+  const store = useNotifications()?.settings;
+  const isOffered = useStore(store)?.emailStatus !== undefined;
+  useEffect(() => {
+    const emailLanguage = document.documentElement.lang;
+    if (isOffered && (store?.get()?.emailLanguage ?? 'en') !== emailLanguage)
+      store?.update({ emailLanguage }).catch(() => undefined);
+  }, [store, isOffered]);
 }
 
 async function handleAlert(

@@ -1,7 +1,7 @@
 /** The Notifications page of Settings. Every change is saved at once. */
 import type { NotificationSettings } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
-import { type ReactNode, useState } from 'react';
+import { type ReactNode, useEffect, useState } from 'react';
 import { Icon } from '@parley/react/internal/art/icons.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import { strings } from '../i18n/strings.ts';
@@ -31,6 +31,10 @@ export function NotificationsPage(): ReactNode {
     setErrorText('');
     store?.update(change).catch((error: unknown) => setErrorText(describeReason(getReason(error))));
   };
+  useEffect(() => {
+    // A change of address sends no hint, so an empty update reloads the status.
+    if (store?.get()?.emailStatus) store.update({}).catch(() => undefined);
+  }, [store]);
   return (
     <>
       <Switch
@@ -75,6 +79,15 @@ export function NotificationsPage(): ReactNode {
               {settings.level === 'mentions' && strings.encryptedMentionsNote}
             </p>
           </div>
+          {settings.emailStatus && (
+            <Switch
+              label={strings.emailNotifications}
+              note={strings.emailNotificationNotes[settings.emailStatus]}
+              isOn={settings.emailStatus === 'ready' && !settings.emailOff}
+              isDisabled={settings.emailStatus !== 'ready'}
+              onChange={(isOn) => save({ emailOff: !isOn })}
+            />
+          )}
           <Keywords settings={settings} save={save} />
           <QuietHours settings={settings} save={save} />
         </fieldset>

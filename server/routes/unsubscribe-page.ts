@@ -1,0 +1,64 @@
+/** One-click unsubscribe (RFC 8058). Only a POST changes the setting, because mail scanners open every link. */
+import type { Admission } from '../../api/admission/admission.ts';
+import { ignoreReason } from '../../core/errors.ts';
+import type { HttpExchange, HttpResponse, HttpService } from '../../gateways/http/exchange.ts';
+import { UNSUBSCRIBE_PATH, type UnsubscribeCalls } from '../../services/push/email/contract.ts';
+import { getEmailStrings, type EmailStrings } from '../../services/push/email/email-strings.ts';
+
+const HEADERS = {
+  'content-type': 'text/html; charset=utf-8',
+  'content-security-policy':
+    "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'; frame-ancestors 'none'",
+  // With `no-referrer`, the form would send `Origin: null`, which the router rejects.
+  'referrer-policy': 'strict-origin',
+};
+
+export class UnsubscribePage implements HttpService {
+  readonly #admission: Pick<Admission, 'admitSignedLink'>;
+  readonly #calls: UnsubscribeCalls;
+
+  constructor(admission: Pick<Admission, 'admitSignedLink'>, calls: UnsubscribeCalls) {
+    this.#admission = admission;
+    this.#calls = calls;
+  }
+
+  getMethods(path: string): readonly string[] {
+    return path === UNSUBSCRIBE_PATH ? ['GET', 'POST'] : [];
+  }
+
+  getRoute(): string {
+    return UNSUBSCRIBE_PATH;
+  }
+
+  async handle(exchange: HttpExchange): Promise<HttpResponse> {
+    const { query } = exchange.request;
+    const strings = getEmailStrings(query.get('lang') ?? '');
+    if (exchange.verb === 'GET') {
+      const form = `<form method="post"><button>${strings.unsubscribe}</button></form>`;
+      return renderPage(200, strings, strings.question, form);
+    }
+    const isDone = await this.#admission
+      .admitSignedLink(exchange, () => this.#calls.unsubscribeEmail(query.get('token') ?? ''))
+      .then(() => true, ignoreReason('TOKEN_INVALID'));
+    return isDone
+      ? renderPage(200, strings, strings.unsubscribed)
+      : renderPage(403, strings, strings.invalidLink);
+  }
+}
+
+/** The page contains nothing from the request. */
+function renderPage(status: number, strings: EmailStrings, title: string, form = ''): HttpResponse {
+  const body = `<!doctype html>
+<html lang="${strings.language}">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta name="color-scheme" content="light dark">
+<title>${title}</title>
+<style>
+  main { font: 1rem/1.5 system-ui, sans-serif; max-width: 28rem; margin: 15vh auto; padding: 1rem }
+  h1 { font-size: 1.4rem }
+  button { font: inherit; padding: 0.6rem 1.2rem }
+</style>
+<main><h1>${title}</h1><p>${strings.settingsNote}</p>${form}</main>
+</html>`;
+  return { status, headers: HEADERS, body };
+}

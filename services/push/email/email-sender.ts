@@ -1,0 +1,141 @@
+/** Sends each due user one email. Messages leave the store only after the mail server has answered. */
+import { computeBackoffMs } from '../../../core/backoff.ts';
+import type { Clock, Timers } from '../../../core/clock.ts';
+import { ParleyError } from '../../../core/errors.ts';
+import { counter, type Logger, type MetricSample } from '../../../core/observe.ts';
+import { isQuietTime } from '../../../core/quiet-time.ts';
+import { DAY, MINUTE } from '../../../core/units.ts';
+import type { WorkTrigger } from '../../../platform/database/work-probe.ts';
+import { RETRY_MS, type Job } from '../../../platform/jobs/job.ts';
+import { QueueJob, type Checkpoint, type Queue } from '../../../platform/jobs/queue-job.ts';
+import { MailError, type Email, type Mailer } from '../../accounts/identity/sign-in/email.ts';
+import {
+  EMAIL_JOB,
+  type DueEmail,
+  type EmailSettings,
+  type EmailStore,
+  type MissedMessages,
+} from './contract.ts';
+import { buildEmail } from './email-content.ts';
+import { fetchSection, type EmailSection, type SectionSources } from './email-sections.ts';
+
+interface SenderOptions extends SectionSources {
+  readonly config: EmailSettings & { readonly publicUrl: string };
+  readonly store: EmailStore;
+  readonly mailer: Mailer;
+  readonly getWorkspaceName: () => Promise<string>;
+  readonly whenDue: WorkTrigger;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly log: Logger;
+}
+
+/** Microsoft 365 allows three connections, and sign-in emails need one. */
+const CONCURRENCY = 2;
+/** A filter may object to one message's text, which must not hold back the others. */
+const DEFERRALS_WITH_TEXT = 3;
+/** The time after which mail servers give up too (RFC 5321 §4.5.4.1). */
+const DEFERRED_MS_MAX = 5 * DAY;
+
+export class EmailSender {
+  readonly job: Job;
+  readonly #options: SenderOptions;
+  readonly #outcomes = { sent: 0, rejected: 0, deferred: 0, throttled: 0, unavailable: 0 };
+  #pauses = 0;
+  #pausedUntilMs = -Infinity;
+
+  constructor(options: SenderOptions) {
+    const { store, clock, timers, whenDue, log } = options;
+    this.#options = options;
+    const queue: Queue<DueEmail> = {
+      ...store.queue,
+      findDue: async (...excluded) =>
+        clock.monotonicMs() < this.#pausedUntilMs ? undefined : store.queue.findDue(...excluded),
+    };
+    this.job = new QueueJob({
+      ...{ ...EMAIL_JOB, clock, timers, whenDue, log },
+      concurrency: CONCURRENCY,
+      getQueue: () => queue,
+      work: (due, checkpoint) => this.#process(due, checkpoint),
+    });
+  }
+
+  metrics(): readonly MetricSample[] {
+    return Object.entries(this.#outcomes).map(([outcome, count]) => ({
+      ...counter(
+        'parley_email_notifications_total',
+        'Attempts to email missed messages, by outcome',
+        count,
+      ),
+      labels: { outcome },
+    }));
+  }
+
+  async #process(due: DueEmail, checkpoint: Checkpoint): Promise<void> {
+    const { store, config, clock, getWorkspaceName } = this.#options;
+    const delayMs = config.mailNotificationDelayMs;
+    const missed = await store.list(due.user);
+    if (missed.length === 0) return due.finish();
+    const recipient = await store.findRecipient(due.user);
+    if (recipient?.isSubscribed !== true) return store.remove(missed).then(() => due.postpone(0));
+    if (isQuietTime(recipient, clock.nowMs()) || clock.nowMs() < recipient.settings.snoozeUntilMs)
+      return due.postpone(delayMs);
+    const [sections, fetched, errors]: [EmailSection[], MissedMessages[], unknown[]] = [[], [], []];
+    for (const one of missed)
+      try {
+        const section = await fetchSection(this.#options, one, recipient);
+        if (section !== undefined) sections.push(section);
+        fetched.push(one);
+      } catch (thrown) {
+        errors.push(thrown);
+      }
+    // An unavailable conversation waits for the next email, and is reported once nothing else is left.
+    if (fetched.length === 0) throw errors[0];
+    if (sections.length > 0) {
+      const workspaceName = await getWorkspaceName();
+      const includesText = config.mailNotifications === 'on' && due.deferrals < DEFERRALS_WITH_TEXT;
+      const { publicUrl } = config;
+      checkpoint();
+      await this.#send(
+        due,
+        buildEmail(sections, { recipient, publicUrl, workspaceName, includesText }),
+      );
+    }
+    await store.remove(fetched);
+    await due.postpone(sections.length > 0 ? delayMs : 0);
+  }
+
+  /** Returns if the email was accepted or never will be. Otherwise, schedules a retry and throws. */
+  async #send(due: DueEmail, email: Email): Promise<void> {
+    const { mailer, config, clock, log } = this.#options;
+    const delayMs = config.mailNotificationDelayMs;
+    try {
+      await mailer.send(email);
+      this.#outcomes.sent++;
+      this.#pauses = 0;
+    } catch (error) {
+      if (!(error instanceof MailError)) throw error;
+      const { failure, explanation } = error;
+      this.#outcomes[failure]++;
+      if (
+        failure === 'rejected' ||
+        (failure === 'deferred' && due.deferrals * delayMs >= DEFERRED_MS_MAX)
+      )
+        return log.warn('dropped an email notification: check the user’s address', {
+          user: due.user,
+          cause: explanation,
+        });
+      if (failure === 'deferred') await due.retry(delayMs, due.deferrals + 1);
+      else {
+        const pauseMs =
+          failure === 'throttled' ? MINUTE : computeBackoffMs(this.#pauses++, RETRY_MS, MINUTE);
+        this.#pausedUntilMs = clock.monotonicMs() + pauseMs;
+        await due.retry(pauseMs, due.deferrals);
+      }
+      throw new ParleyError(
+        'BACKEND_UNAVAILABLE',
+        `the mail server (PARLEY_SMTP_URL) did not accept an email: ${explanation}`,
+      );
+    }
+  }
+}

@@ -1,0 +1,118 @@
+import assert from 'node:assert/strict';
+import { afterEach, beforeEach, describe, it } from 'mocha';
+import { ParleyError } from '../../core/errors.ts';
+import { encodeId, encodeUuid } from '../../core/ids.ts';
+import { DAY } from '../../core/units.ts';
+import {
+  MailError,
+  type Email,
+  type MailFailure,
+} from '../../services/accounts/identity/sign-in/email.ts';
+import { DEFAULT_SETTINGS } from '../../services/push/account-settings.ts';
+import { EmailWorker } from './email-worker.ts';
+import { createMemoryStore } from './memory-email-store.ts';
+import { getProbeDm, getRawId, Scenario, USERS } from './scenario.ts';
+
+const FIRST = encodeUuid(getRawId(0));
+
+describe('an email that fails for one of five users', () => {
+  let scenario: Scenario;
+  let worker: EmailWorker;
+  let store: ReturnType<typeof createMemoryStore>;
+  let sent: string[];
+  let answer: (email: Email) => MailFailure | undefined;
+
+  async function passDays(days: number): Promise<void> {
+    worker.start();
+    for (let day = 0; day < days; day++) {
+      scenario.world.node.time.skip(DAY);
+      await scenario.settle(10_000);
+    }
+  }
+  function addMissed(user: Uint8Array, conversation: Uint8Array): Promise<void> {
+    const { epoch } = scenario.world.node.store.reads;
+    return store.add(
+      [{ user: encodeUuid(user), conversation: encodeUuid(conversation), epoch, sequences: [1] }],
+      0,
+    );
+  }
+
+  beforeEach(async () => {
+    scenario = new Scenario(1, false);
+    store = createMemoryStore(scenario.world.node.time);
+    sent = [];
+    await scenario.start();
+    scenario.sendProbes();
+    await scenario.settle(20);
+    for (const user of USERS) await addMissed(user, getProbeDm(user));
+    worker = new EmailWorker({
+      ...{ world: scenario.world, rangesMax: 100, onFault: () => undefined },
+      config: {
+        mailNotifications: 'on',
+        mailNotificationDelayMs: DAY,
+        publicUrl: 'https://chat.example',
+      },
+      people: { getNames: async () => new Map(), areBlocked: async () => [] },
+      store: {
+        ...store,
+        findRecipient: async (user) => ({
+          ...{ user, address: user, language: '', unsubscribeToken: '', quietHours: undefined },
+          ...{ isSubscribed: true, isUnclaimed: false, settings: DEFAULT_SETTINGS },
+        }),
+      },
+      mailer: {
+        async send(email) {
+          const failure = email.to === FIRST && answer(email);
+          if (failure) throw new MailError(failure, 'not accepted');
+          sent.push(email.to);
+        },
+      },
+    });
+  });
+  afterEach(() => worker.stop());
+
+  for (const [failure, days, isKept] of [
+    ['rejected', 1, false],
+    ['deferred', 5, true],
+    ['deferred', 6, false],
+    ['unavailable', 8, true],
+  ] as const)
+    it(`is ${isKept ? 'kept and reported' : 'dropped'} on day ${days} of "${failure}"`, async () => {
+      answer = () => failure;
+      await passDays(days);
+      assert.deepEqual(
+        [sent.length, (await store.list(FIRST)).length > 0, worker.isFailing],
+        [4, isKept, isKept],
+      );
+    });
+
+  it('collects every message of a burst during an outage', async () => {
+    answer = () => 'unavailable';
+    await passDays(1);
+    for (let i = 0; i < 80; i++) scenario.sendProbes();
+    await passDays(3);
+    assert.equal((await store.list(FIRST))[0]?.sequences.length, 81);
+  });
+
+  it('is sent without text if a filter keeps objecting to the text', async () => {
+    answer = ({ text }) => (text.includes('probe') ? 'deferred' : undefined);
+    await passDays(4);
+    assert.equal(sent.length, 5);
+  });
+
+  it('is sent without a conversation that cannot be read, which stays queued', async () => {
+    const { world, id } = scenario;
+    const query = world.query.bind(world);
+    world.query = (caller, descriptor, fields) =>
+      Reflect.get(fields, 'conversationId') === encodeId('cnv', id)
+        ? Promise.reject(new ParleyError('SHARD_UNAVAILABLE', 'no leader'))
+        : query(caller, descriptor, fields);
+    answer = () => undefined;
+    await addMissed(getRawId(0), id);
+    await passDays(2);
+    assert.deepEqual(
+      [sent.length, (await store.list(FIRST)).length, worker.isFailing],
+      [5, 1, true],
+    );
+  });
+});
