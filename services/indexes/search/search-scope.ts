@@ -3,7 +3,8 @@ import { decodeUuid, encodeUuid, ID_BYTES, splitRawIds } from '../../../core/ids
 import type { Row, Value } from '../../../platform/database/database.ts';
 import type { PartMatch, SearchScope } from './contract.ts';
 
-export const IN_SCOPE = `conversation_id = any($1::uuid[]) and last_at >= $2 and first_at <= $3
+export const IN_TIME_RANGE = 'last_at >= $2 and first_at <= $3';
+export const IN_SCOPE: string = `conversation_id = any($1::uuid[]) and ${IN_TIME_RANGE}
   and (first_at, conversation_id, first_sequence) < ($4, $5, $6)`;
 /** Parsing a number is much faster than parsing a timestamp. */
 export const LAST_TIME_MS = "date_part('epoch', last_at) * 1000 as last_ms";

@@ -1,6 +1,12 @@
 /** Reads and writes the search index, which is stored in the PostgreSQL accounts database. */
 import { encodeUuid, ID_BYTES } from '../../../core/ids.ts';
-import type { Database, Statement, Value } from '../../../platform/database/database.ts';
+import type {
+  Database,
+  DatabaseSession,
+  Row,
+  Statement,
+  Value,
+} from '../../../platform/database/database.ts';
 import { runTransaction } from '../../../platform/database/migrate.ts';
 import { buildFilterCondition } from './bloom-filter.ts';
 import {
@@ -20,6 +26,7 @@ import {
   toPartMatches,
   readConversationId,
   IN_SCOPE,
+  IN_TIME_RANGE,
   NEWEST_FIRST,
   LAST_TIME_MS,
   toScopeValues,
@@ -41,6 +48,10 @@ const WIDE_CONVERSATIONS_MIN = 32;
  */
 const IS_WIDE = `select sum(through) / ${BLOCK_ROWS} * 8192 >= pg_relation_size('${SCHEMA}.filters') as is_wide
   from ${SCHEMA}.progress where conversation_id = any($1::uuid[])`;
+const SELECT_PARTS = `select conversation_id, first_sequence, last_sequence, ${LAST_TIME_MS} from ${SCHEMA}.filters`;
+const SAMPLE_PERCENT = 2;
+/** A sample consists of whole pages, whose parts often have similar times, so its estimate needs a wide margin. */
+const SAMPLE_MARGIN = 4;
 
 /**
  * Locks `progress` before `filters`, as `clear` does. A new epoch is indexed from its first row, so it does not need a
@@ -225,14 +236,12 @@ export class SearchTables implements IndexStore {
       const mayBeWide = scope.conversations.length >= WIDE_CONVERSATIONS_MIN * ID_BYTES;
       const [estimate] = mayBeWide ? await session.run(IS_WIDE, values.slice(0, 1)) : [];
       const mayMatch = buildFilterCondition(query);
-      const condition =
-        estimate?.['is_wide'] === true
-          ? `case when ${mayMatch} then ${IN_SCOPE} end`
-          : `${IN_SCOPE} and case when ${mayMatch} then true end`;
-      const rows = await session.run(
-        `select conversation_id, first_sequence, last_sequence, ${LAST_TIME_MS} from ${SCHEMA}.filters where ${condition} ${NEWEST_FIRST}`,
-        values,
-      );
+      const rows = await (estimate?.['is_wide'] === true
+        ? scanTable(session, mayMatch, scope)
+        : session.run(
+            `${SELECT_PARTS} where ${IN_SCOPE} and case when ${mayMatch} then true end ${NEWEST_FIRST}`,
+            values,
+          ));
       await session.run('commit');
       return toPartMatches(rows);
     }, AbortSignal.timeout(FIND_MS_MAX));
@@ -267,6 +276,28 @@ export class SearchTables implements IndexStore {
       [],
     );
   }
+}
+
+/**
+ * Scans the whole table. Testing and sorting every part with a common word costs more than reading the table, so a sample
+ * estimates how far back the newest candidates reach, and the scan skips older parts. A wrong estimate costs a second
+ * scan but never changes the result.
+ */
+async function scanTable(
+  session: DatabaseSession,
+  mayMatch: string,
+  scope: SearchScope,
+): Promise<readonly Row[]> {
+  const clauses = `where case when ${IN_TIME_RANGE} and ${mayMatch} then ${IN_SCOPE} end ${NEWEST_FIRST}`;
+  const scanFrom = (fromTimeMs: number): Promise<readonly Row[]> =>
+    session.run(`${SELECT_PARTS} ${clauses}`, toScopeValues({ ...scope, fromTimeMs }));
+  const offset = Math.floor((scope.limit * SAMPLE_MARGIN * SAMPLE_PERCENT) / 100);
+  const [cutoff] = await session.run(
+    `${SELECT_PARTS} tablesample system (${SAMPLE_PERCENT}) ${clauses} offset ${offset}`,
+    toScopeValues({ ...scope, limit: 1 }),
+  );
+  const recent = cutoff === undefined ? [] : await scanFrom(Math.round(Number(cutoff['last_ms'])));
+  return recent.length === scope.limit ? recent : scanFrom(scope.fromTimeMs);
 }
 
 /** Builds the CTEs that replace the parts of stale blocks if `condition` holds. `toReplaceValues` supplies $1 to $4. */
