@@ -40,6 +40,8 @@ const LOOKUP_PARTS = 2 * PARTS_MAX;
 const LOOKUP_PARTS_MAX = 10_000;
 /** For a common word in one conversation, one part fills a page. Each further read covers twice as many parts. */
 const PARTS_AT_ONCE_MAX = 32;
+/** No part spans the start of a search from the present, so its first request cannot read more parts than this. */
+const LOOKUP_PARTS_FROM_PRESENT = PARTS_MAX + PARTS_AT_ONCE_MAX;
 /** After reading this much content, a request stops reading ahead. */
 const READ_AHEAD_BYTES_MAX = 4 * MIB;
 
@@ -130,7 +132,9 @@ export class MessageMerge {
       this.isIncomplete = true;
       return;
     }
-    const limit = this.#lookupLimit === 0 ? LOOKUP_PARTS : LOOKUP_PARTS_MAX;
+    const isFromPresent = this.#cursor === undefined && this.#query.untilTimeMs === 0;
+    const firstLimit = isFromPresent ? LOOKUP_PARTS_FROM_PRESENT : LOOKUP_PARTS;
+    const limit = this.#lookupLimit === 0 ? firstLimit : LOOKUP_PARTS_MAX;
     const all = this.#query.conversations;
     const conversations =
       this.#denied.size === 0
