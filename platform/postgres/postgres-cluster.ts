@@ -23,6 +23,7 @@ import {
 import { randomBytes } from 'node:crypto';
 import { basename, dirname, join } from 'node:path';
 import { ParleyError, wrapError } from '../../core/errors.ts';
+import { readMachineResources } from '../system/machine-resources.ts';
 import type { RunAs } from './postgres-account.ts';
 
 /** The major version of the pinned binaries. A cluster with a different version is rejected and never modified. */
@@ -57,7 +58,10 @@ const SETTINGS: Readonly<Record<string, string>> = {
   io_method: 'sync',
   jit: 'off',
   max_worker_processes: '1',
-  max_parallel_workers: '0',
+  // Only a query that lowers this cost gets the worker, as message search does. The process exits with the query.
+  parallel_setup_cost: '1e12',
+  max_parallel_workers: readMachineResources().cores >= 2 ? '1' : '0',
+  max_parallel_maintenance_workers: '0',
   max_logical_replication_workers: '0',
   autovacuum_max_workers: '1',
   autovacuum_worker_slots: '2',

@@ -296,6 +296,8 @@ async function scanTable(
     `${SELECT_PARTS} tablesample system (${SAMPLE_PERCENT}) ${clauses} offset ${offset}`,
     toScopeValues({ ...scope, limit: 1 }),
   );
+  // This is PostgreSQL's default. The embedded server raises it to keep other queries on one core.
+  await session.run('set local parallel_setup_cost = 1000');
   const recent = cutoff === undefined ? [] : await scanFrom(Math.round(Number(cutoff['last_ms'])));
   return recent.length === scope.limit ? recent : scanFrom(scope.fromTimeMs);
 }
