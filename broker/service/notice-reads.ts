@@ -79,7 +79,8 @@ async function buildNotice(
   const userIds = user.length > 0 ? [user] : listMemberIds(view);
   const members = userIds
     .filter((one) => hasRows || view.getUserChangeIndex(one) > sinceIndex)
-    .flatMap((one) => toNoticeMember(view, one, sinceIndex, reads.hasRoute(one)) ?? []);
+    .map((one) => toNoticeMember(view, one, sinceIndex, reads.hasRoute(one)))
+    .filter((member) => member !== undefined);
   // Deleting a conversation removes its members without a member row, and its ID may have been reused since.
   const mayBeDeleted = hasRows && (userIds.length === 0 || view.firstKept > Math.max(1, after));
   const notice = {
@@ -164,18 +165,18 @@ function toNoticeMember(
 ): Sparse<NoticeMember> | undefined {
   const me = view.me(user);
   if (me === undefined) return undefined;
-  const {
-    readThrough,
-    deliveredThrough,
-    unreadCount,
-    mentionCount,
+  const { notify, notifyOverride } = renderMe(me);
+  return {
+    user,
+    readThrough: me.readThrough,
+    deliveredThrough: me.deliveredThrough,
+    unreadCount: me.unreadCount,
+    mentionCount: me.mentionCount,
     notify,
     notifyOverride,
-    muteUntilMs,
-  } = renderMe(me);
-  const marks = { readThrough, deliveredThrough, unreadCount, mentionCount };
-  const settings = { notify, notifyOverride, muteUntilMs };
-  const { historyFrom } = me;
-  const mayHaveReadThread = view.overlayCount > 0 && view.getUserChangeIndex(user) > sinceIndex;
-  return { user, ...marks, ...settings, historyFrom, mayHaveReadThread, hasRoute };
+    muteUntilMs: me.muteUntilMs,
+    historyFrom: me.historyFrom,
+    mayHaveReadThread: view.overlayCount > 0 && view.getUserChangeIndex(user) > sinceIndex,
+    hasRoute,
+  };
 }
