@@ -2,6 +2,7 @@
  * A hand-written protobuf encoder for pages of messages. Message pages are the most frequent read, and the
  * general-purpose codec is five times slower. message-writer.test.ts checks that both encoders produce the same bytes.
  */
+import { allocateTransient, EMPTY } from '../../core/bytes.ts';
 import { messageIdRaw } from '../../core/ids.ts';
 import { ROW_AT, ROW_FIXED_BYTES, ROW_FLAG, RowView, revealsDevice } from '../../core/row.ts';
 import { getCodec, type Plain } from '../../proto/codec.ts';
@@ -86,6 +87,16 @@ export function encodeMessages(
   }
   out.raw(rest);
   return out.finish();
+}
+
+/** Encodes one Message that the general codec embeds in a response. The result outlives the next page. */
+export function encodeTransientMessage(reader: Reader, row: CurrentRow): Uint8Array {
+  const page = encodeMessages(1, reader, [row], EMPTY);
+  // Skip the one-byte tag and the length, which is a varint.
+  const start = page.findIndex((byte, i) => i > 0 && byte < 128) + 1;
+  const message = allocateTransient(page.length - start);
+  message.set(page.subarray(start));
+  return message;
 }
 
 type ScanPage = Omit<Plain<ScanAnswer>, 'denied'>;

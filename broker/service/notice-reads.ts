@@ -20,7 +20,8 @@ import type { StoreReads } from '../runtime/store-reads.ts';
 import type { ReadContext, ReadResult } from './read-context.ts';
 import { listMemberIds } from './conversation-reads.ts';
 import { PAGE_BYTES_MAX } from './message-reads.ts';
-import { isErased, renderMessage, renderMe } from './render.ts';
+import { encodeTransientMessage } from './message-writer.ts';
+import { isErased, renderMe } from './render.ts';
 import { requireServerCaller } from './mirror-reads.ts';
 import { readNoticeThreads } from './thread-reads.ts';
 
@@ -90,7 +91,7 @@ async function buildNotice(
     groupDmUsers: view.groupDmUsers,
     name: view.name,
     head,
-    messages: messages.map((row) => renderMessage({ raw, slot: -1 }, row)),
+    messages: messages.map((row) => encodeTransientMessage({ raw, slot: -1 }, row)),
     members,
     deleted,
     threads,
