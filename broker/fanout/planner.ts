@@ -5,7 +5,7 @@
  * Clients rely on the following order. New members receive the full conversation before the row that added them.
  * Removed members receive `removed`, but not the row that removed them or any later rows.
  */
-import { ByteWriter } from '../../core/bytes.ts';
+import { allocateTransient, ByteWriter } from '../../core/bytes.ts';
 import { encodeReceipts, type ReceiptsPayload } from '../../core/link-payload.ts';
 import { invariant } from '../../core/invariant.ts';
 import { RECORD, type RecordKind } from '../../core/record.ts';
@@ -236,7 +236,7 @@ export class Planner {
     invariant(this.#outlets.length === 0, 'fanout.one-plan-at-a-time');
     for (const user of update.users) this.#gatherRoutes(this.#routes.get(user));
     if (this.#outlets.length === 0) return;
-    const out = new ByteWriter(64);
+    const out = new ByteWriter(allocateTransient(64));
     encodeReceipts(update.payload, out);
     this.#send(RECORD.receipts, origin, conversation, out.finish());
   }
