@@ -293,7 +293,7 @@ async function saveCosts(command: Command, options: Options, file: string): Prom
   const { calibrate } = await import('./capacity/calibration.ts');
   const runs = await withTrialDirectory(command, options, (place) => {
     printMessage(
-      `Measuring for about five minutes, using temporary servers in ${place.directory}.`,
+      `Measuring for about six minutes, using temporary servers in ${place.directory}.`,
     );
     return calibrate(place, printMessage);
   });

@@ -15,15 +15,14 @@ import { DEFAULT_USAGE } from './usage-profile.ts';
 import { mapParts } from './work.ts';
 
 const { groupShare, marks } = DEFAULT_USAGE;
-const STEPS: Readonly<Record<Recipients, Step>> = {
-  online: { messagesPerSecond: 150, groupShare, marks, seconds: 4 },
-  // No conversation gets two messages, so no notification supersedes another.
-  offline: { messagesPerSecond: 140, groupShare, marks, seconds: 2 },
+/** A shorter load mostly measures JIT compilation, and includes a flush only by chance. */
+const STEPS: Readonly<Record<Recipients, Step & { readonly repeats: number }>> = {
+  online: { messagesPerSecond: 150, groupShare, marks, seconds: 15, repeats: 1 },
+  // No conversation gets two messages in one repeat, so no notification supersedes another.
+  offline: { messagesPerSecond: 140, groupShare, marks, seconds: 2, repeats: 6 },
 };
 /** Time for the worker to record its outcomes, and for PostgreSQL to update its statistics. */
 const SETTLE_MS = 3000;
-/** A user's first notification starts a recount, and an idle PostgreSQL connection reports its writes seconds later. */
-const AFTER_WARM_MS = 12_000;
 const LATE_MS = 60_000;
 const POLL_MS = 100;
 
@@ -38,22 +37,28 @@ export async function measurePush(trial: Trial): Promise<Costs['push']> {
     received++;
   });
   await once(service.listen(0, LOOPBACK), 'listening');
+  const send = async (to: Recipients, notifications = 0): Promise<void> => {
+    const { repeats } = STEPS[to];
+    received = 0;
+    for (let repeat = 1; repeat <= repeats; repeat++) {
+      await trial.sendAll(to, STEPS[to]);
+      const isWaiting = (): boolean => received < (notifications * repeat) / repeats;
+      for (let waitedMs = 0; isWaiting(); waitedMs += POLL_MS) {
+        if (waitedMs > LATE_MS)
+          throw trialError(`only ${received} of ${notifications} push notifications arrived`);
+        await sleep(POLL_MS);
+      }
+    }
+  };
   const measure = async (to: Recipients, notifications = 0): Promise<Interval> => {
     const before = await trial.takeSample();
-    received = 0;
-    await trial.sendAll(to, STEPS[to]);
-    const isWaiting = (): boolean => received < notifications;
-    for (let waitedMs = 0; isWaiting(); waitedMs += POLL_MS) {
-      if (waitedMs > LATE_MS)
-        throw trialError(`only ${received} of ${notifications} push notifications arrived`);
-      await sleep(POLL_MS);
-    }
+    await send(to, notifications);
     await sleep(SETTLE_MS + (to === 'online' ? ACK_WAIT_MS : 0));
     return [before, await trial.takeSample()];
   };
   try {
     await trial.addOfflineUsers();
-    await trial.sendAll('online', STEPS.online);
+    await send('online');
     const [online, offline] = [await measure('online'), await measure('offline')];
     // All devices share one key pair, because the notifications are never decrypted.
     const keys = {
@@ -62,12 +67,13 @@ export async function measurePush(trial: Trial): Promise<Costs['push']> {
     };
     const origin = `http://${LOOPBACK}:${(service.address() as AddressInfo).port}`;
     await trial.registerPush((i) => JSON.stringify({ endpoint: `${origin}/${i}`, keys }));
-    // The first notifications warm up the worker.
-    await measure('offline', countPushes('offline'));
-    await sleep(AFTER_WARM_MS);
+    // Warm up both paths. The second load also outlasts the recounts that a user's first notification starts.
+    await send('offline', countPushes('offline'));
+    await send('online');
+    const skipping = await measure('online');
     const sending = await measure('offline', countPushes('offline'));
     return {
-      skipped: toCost(online, await measure('online'), countPushes('online')),
+      skipped: toCost(online, skipping, countPushes('online')),
       sent: toCost(offline, sending, countPushes('offline')),
     };
   } finally {
@@ -77,8 +83,8 @@ export async function measurePush(trial: Trial): Promise<Costs['push']> {
 }
 
 function countPushes(to: Recipients): number {
-  const { messagesPerSecond, seconds } = STEPS[to];
-  return Math.round(messagesPerSecond * seconds * countRecipients(DEFAULT_USAGE));
+  const { messagesPerSecond, seconds, repeats } = STEPS[to];
+  return repeats * Math.round(messagesPerSecond * seconds * countRecipients(DEFAULT_USAGE));
 }
 
 function toCost(without: Interval, withPush: Interval, count: number): PushCost {
