@@ -13,7 +13,7 @@ import { NO_OVERLAY, encodeOverlay } from '../conversation/overlay.ts';
 import { changeReactions } from '../conversation/reactions.ts';
 import { decodeThread, encodeThread } from '../conversation/thread-state.ts';
 import type { CurrentRow } from '../runtime/contract.ts';
-import { encodeMessages, encodeScanAnswer } from './message-writer.ts';
+import { encodeMessages, encodeScanAnswer, encodeTransientMessage } from './message-writer.ts';
 import { renderMessage, renderRow } from './render.ts';
 
 const pages = getCodec(ListMessagesResponseSchema);
@@ -142,6 +142,8 @@ describe('message pages from the hand-written encoder', () => {
     const theirs = pages.encode({ messages, head: 9 });
     const rest = pages.encode({ head: 9 });
     assert.deepEqual(Buffer.from(encodeMessages(1, READER, rows, rest)), Buffer.from(theirs));
+    const embedded = rows.map((row) => encodeTransientMessage(READER, row));
+    assert.deepEqual(pages.encode({ messages: embedded, head: 9 }), theirs);
   });
 });
 
