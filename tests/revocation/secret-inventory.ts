@@ -44,13 +44,13 @@ export const SECRETS_BY_ROW: Readonly<Record<string, string>> = {
 export const EXEMPT_SECRETS: Readonly<Record<string, string>> = {
   'Not a secret': `ListClaimsResponse.public_url ServerStatus.url ServerStatus.web_socket_url NodeState.gateway_url PublishError.code
     Error.code ReasonRule.code MakeLinkCardRequest.url LinkCard.url Entity.url User.picture_url
-    BeginProviderRequest.return_url User.avatar_url UpsertUserRequest.avatar_url ItemError.code`,
+    BeginProviderRequest.return_url User.avatar_url UpsertUserRequest.avatar_url ItemError.code ListClaimsResponse.sso_link`,
   'Shown to anyone who has the invitation': 'InvitePreview.picture_url',
   'Belongs to the server, not to a user': `AddNodeResponse.code AddNodeResponse.secrets Webhook.url
     AddWebhookRequest.url AddWebhookResponse.secret RotateWebhookResponse.secret SetBotUrlRequest.url
     SetBotUrlResponse.secret MoveLogsRequest.url StepLogMoveRequest.url`,
-  'Sets only the first password of an imported account, and ends with RevokeClaim or that password':
-    'CreateClaimsResponse.codes services/accounts/identity/claims.ts#1',
+  'Opens only an unclaimed imported account, and ends with RevokeClaim or the first sign-in':
+    'CreateClaimsResponse.codes services/accounts/identity/claim-codes.ts#1',
   'Authenticates Parley to a backend, and gives no access to Parley':
     'SendHookSettings.url SendHookSettings.secret',
   'Ends for good when the server gets its first admin': 'admin/setup-service.ts#1',
