@@ -5,11 +5,12 @@
 import { normalizeLineEnds } from '../text-cleanup.ts';
 import { toCardType } from './card-types.ts';
 import { formatDate, DialectWriter, type NameResolver } from './dialects.ts';
+import { writeTable } from './table-writer.ts';
 import { TextWriter, type FormattedText } from './text-writer.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 /** Mattermost uses Slack's attachment format, with Markdown in the text fields. */
-type TextSyntax = 'mrkdwn' | 'markdown';
+export type TextSyntax = 'mrkdwn' | 'markdown';
 
 /** Limitation: blocks nested deeper than this are omitted. */
 const DEPTH_MAX = 8;
@@ -56,7 +57,11 @@ export function asString(value: unknown): string {
 
 /** A single object is treated as a one-element array. */
 export function asObjects(value: unknown): readonly Json[] {
-  return (Array.isArray(value) ? value : [value]).filter(isObject);
+  return asArray(value).filter(isObject);
+}
+
+function asArray(value: unknown): readonly unknown[] {
+  return Array.isArray(value) ? value : [value];
 }
 
 class BlockWriter {
@@ -172,16 +177,7 @@ class BlockWriter {
       this.#writePart(block[name], depth);
     }
     const rows: unknown = block['rows'];
-    if (!Array.isArray(rows)) return;
-    for (const [i, row] of rows.entries()) {
-      const cells = asObjects(row);
-      this.#writeRow(cells, depth);
-      // Clients recognize a table by the line below its first row.
-      if (i === 0 && cells.length > 1) {
-        this.#out.separate();
-        this.#out.write(cells.map(() => '---').join(' | '));
-      }
-    }
+    if (Array.isArray(rows)) this.#writeTable(rows, block['column_settings'], depth);
   }
 
   #writePart(part: unknown, depth: number): void {
@@ -198,16 +194,18 @@ class BlockWriter {
     }
   }
 
-  #writeRow(cells: readonly Json[], depth: number): void {
-    this.#out.separate();
-    for (const [i, cell] of cells.entries()) {
-      if (i > 0) this.#out.write(' | ');
-      const parts = cell['type'] === 'rich_text' ? asObjects(cell['elements']) : [cell];
-      for (const [j, part] of parts.entries()) {
-        if (j > 0) this.#out.separate(' ');
-        this.#writeBlock(part, depth + 1);
-      }
-    }
+  #writeTable(rows: readonly unknown[], settings: unknown, depth: number): void {
+    const cells = rows.map((row) => asArray(row).map((cell) => this.#convertCell(cell, depth)));
+    const align = asArray(settings).map((each) => (isObject(each) ? asString(each['align']) : ''));
+    writeTable(this.#out, cells, align);
+  }
+
+  #convertCell(cell: unknown, depth: number): FormattedText {
+    const out = new TextWriter();
+    const block = isObject(cell) ? cell : { type: 'raw_text', text: cell };
+    const parts = block['type'] === 'rich_text' ? block['elements'] : block;
+    new BlockWriter(out, this.#names).blocks(parts, depth);
+    return out.build();
   }
 
   #writeList({ elements, style, indent, offset }: Json): void {

@@ -315,10 +315,11 @@ describe('both converters', () => {
             convert === convertMrkdwn || type === 'italic' ? 2 : 4,
           );
           assert.equal(withoutMarks(body), withoutMarks(source));
-          assert.equal(
-            source.length - body.length,
-            marks.reduce((sum, count) => sum + count, 0),
-          );
+          const extra = source.length - body.length - marks.reduce((sum, count) => sum + count, 0);
+          // In mrkdwn, bold can also have double asterisks.
+          const mayBeDouble = convert === convertMrkdwn && source.includes('**');
+          const doubles = entities.filter(({ type }) => mayBeDouble && type === 'bold').length;
+          assert.ok(extra >= 0 && extra <= 2 * doubles && extra % 2 === 0, `${extra} more marks`);
         }
       }),
       { seed: deriveSeed(31), numRuns: 500 },

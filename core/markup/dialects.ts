@@ -10,8 +10,15 @@ export interface NameResolver {
   readonly getUserName: (key: string) => string | undefined;
   /** Slack refers to channels by ID, and Mattermost by name. A result with a `conversation` key becomes a link. */
   readonly findChannel?: (key: string) => { name: string; conversation?: string } | undefined;
+  /** Finds a user group by its ID or, in Markdown, by its handle. */
+  readonly findUserGroup?: (key: string) => { userGroupId: string; handle: string } | undefined;
+  /** Returns the label of a user, channel or user group for a reference that has none. */
+  readonly getLabel?: (key: string) => string | undefined;
   readonly emoji: EmojiNames;
-  /** True if `<!here>`, `<!channel>`, `<!everyone>` and `<!subteam^ugr_…>` are mentions. Otherwise they are plain text. */
+  /**
+   * True if `<!here>`, `<!channel>`, `<!everyone>` and `<!subteam^ugr_…>` are mentions. Otherwise they are plain text.
+   * As in Mattermost's webhooks, Markdown then accepts Slack's references, `@here`, `@channel` and `@all`.
+   */
   readonly mentionsAll?: boolean;
 }
 
@@ -108,20 +115,23 @@ export class DialectWriter {
     if (writeLabel !== undefined && url !== '') out.write(` (${url})`);
   }
 
-  user(user: string, label = ''): void {
+  user(user: string, label: string = this.#names.getLabel?.(user) ?? ''): void {
     const name = this.#names.getUserName(user);
     const write = (): void => this.#out.write(this.#formatMention(user, label));
     if (name === undefined) write();
     else this.#out.within({ type: 'mention', person: user }, write);
   }
 
-  userGroup(userGroupId: string, label = ''): void {
-    const write = (): void => this.#out.write(label || `@${userGroupId}`);
+  userGroup(userGroupId: string, label: string = this.#names.getLabel?.(userGroupId) ?? ''): void {
+    const write = (): void =>
+      this.#out.write(
+        label || `@${this.#names.findUserGroup?.(userGroupId)?.handle ?? userGroupId}`,
+      );
     if (this.#names.mentionsAll !== true || decodeId('ugr', userGroupId) === undefined) write();
     else this.#out.within({ type: 'mention_group', userGroupId }, write);
   }
 
-  channel(key: string, label = ''): void {
+  channel(key: string, label: string = this.#names.getLabel?.(key) ?? ''): void {
     const { name = label.replace(/^#/, '') || key, conversation } =
       this.#names.findChannel?.(key) ?? {};
     const write = (): void => this.#out.write(`#${name}`);
@@ -215,6 +225,7 @@ export class DialectWriter {
         return escaped === undefined ? undefined : literal(2, escaped);
       }
       case '<': {
+        if (this.#names.mentionsAll === true) return this.#referenceAt(line, at);
         const url = matchAt(AUTOLINK, line, at)?.[1];
         return url === undefined
           ? undefined
@@ -254,9 +265,13 @@ export class DialectWriter {
   #mentionAt(line: string, at: number): Token | undefined {
     const written = matchAt(AT_NAME, line, at)?.[1]?.toLowerCase();
     if (written === undefined) return undefined;
-    const user = [written, written.replace(/[._-]+$/, '')].find(
-      (name) => this.#names.getUserName(name) !== undefined,
-    );
+    const trimmed = written.replace(/[._-]+$/, '');
+    const length = trimmed.length + 1;
+    if (this.#names.mentionsAll === true && /^(?:here|channel|all)$/.test(trimmed))
+      return { length, write: () => this.broadcast(trimmed) };
+    const group = this.#names.findUserGroup?.(trimmed);
+    if (group !== undefined) return { length, write: () => this.userGroup(group.userGroupId) };
+    const user = [written, trimmed].find((name) => this.#names.getUserName(name) !== undefined);
     return user === undefined
       ? undefined
       : { length: user.length + 1, write: () => this.user(user) };

@@ -43,9 +43,16 @@ export class TextWriter {
     this.#endsLine = text.endsWith('\n');
   }
 
+  append({ body, entities }: FormattedText): void {
+    this.write(body);
+    const start = this.#body.length - body.length;
+    for (const entity of entities)
+      this.#entities.push({ ...entity, offset: start + entity.offset });
+  }
+
   /** Inserts the separator before the next text, unless that text already starts a new line. */
   separate(separator = '\n'): void {
-    if (!this.#endsLine && this.#separator !== '\n') this.#separator = separator;
+    if (!this.#endsLine && !this.#separator.startsWith('\n')) this.#separator = separator;
   }
 
   /** Applies the entity to any text that `write` adds. */
@@ -66,9 +73,15 @@ export class TextWriter {
   }
 }
 
-/** Joins texts with line breaks, skipping empty ones. */
+/** Joins texts with line breaks, skipping empty ones. A blank line keeps a text out of the table that precedes it. */
 export function joinLines(texts: readonly FormattedText[]): FormattedText {
-  const parts = texts.filter(({ body }) => body !== '');
+  const parts = texts
+    .filter(({ body }) => body !== '')
+    .map((text, i, all) =>
+      text.body.endsWith('|') && /^.*\|/.test(all[i + 1]?.body ?? '')
+        ? { ...text, body: `${text.body}\n` }
+        : text,
+    );
   let start = 0;
   const entities = parts.flatMap(({ body, entities: own }) => {
     const moved = own.map((entity) => ({ ...entity, offset: entity.offset + start }));

@@ -261,4 +261,18 @@ describe('incoming webhooks', () => {
     assert.equal(await refused(`GET /v1/conversations/${id}/hooks`), 'ROLE_REQUIRED');
     assert.equal(await refused(`POST /v1/conversations/${id}/hooks`), 'ROLE_REQUIRED');
   });
+
+  it('read Markdown if the URL asks for it', async () => {
+    const group = await createGroupWithHook();
+    const text =
+      '#### Build **failed** [log](https://ci.example) <https://ci.example|run> @channel. `@channel`';
+    await post(`${group.path}?format=markdown`, {
+      text,
+      attachments: [{ text: '~~old~~ @nobody' }],
+    });
+    assert.equal(
+      await fetchLastText(group),
+      '#### Build failed log run @all. @channel\nold @nobody',
+    );
+  });
 });

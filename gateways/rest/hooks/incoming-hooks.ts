@@ -16,6 +16,7 @@ import { requireHookCreator } from '../../../api/conversations/delegated-access.
 import type { JsonCalls } from '../calls.ts';
 import { readIdempotencyKey } from '../../http/safety-headers.ts';
 import { toPeer } from '../../http/peer.ts';
+import { MentionedNames } from './mentioned-names.ts';
 import { toMessages } from './slack-message.ts';
 import { readPayload, SlackError } from './slack-payload.ts';
 
@@ -95,7 +96,16 @@ export class IncomingHooks implements HttpService {
         admission.meter({ caller, address }, 0, parse),
       ),
     );
-    const texts = toMessages(payload, await this.#loadEmojiNames());
+    const emoji = await this.#loadEmojiNames();
+    const syntax = request.query.get('format') === 'markdown' ? 'markdown' : 'mrkdwn';
+    const mentioned = new MentionedNames();
+    let texts = toMessages(payload, emoji, { syntax, mentioned });
+    if (mentioned.needsLookup) {
+      await calls.runRoutine(mentioned.lookUp(caller), { caller, address });
+      texts = admission.meter({ caller, address }, body.length, () =>
+        toMessages(payload, emoji, { syntax, mentioned }),
+      );
+    }
     // Charge for the additional parts up front, so that a long message is not cut off halfway by the rate limit.
     for (let part = 1; part < texts.length; part++) admission.count(exchange, to);
     for (const [part, text] of texts.entries()) {

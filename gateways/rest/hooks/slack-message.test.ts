@@ -145,7 +145,7 @@ describe('a Slack payload', () => {
       [richText(section(text('db-1'))), cell(''), cell('9')],
     ];
     assert.deepEqual(convert({ blocks: [{ type: 'table', rows }] }), [
-      'Host | Zone | Load\n--- | --- | ---\ndb-1 |  | 9',
+      '| Host | Zone | Load |\n| --- | --- | --- |\n| db-1 |  | 9 |',
     ]);
   });
 
@@ -231,5 +231,9 @@ describe('a Slack payload', () => {
     assert.equal(parts.length, 6);
     for (const { body } of parts.slice(0, 5)) assert.equal(body.replaceAll('👍🏽', ''), '');
     assert.equal(parts[5]?.body.replaceAll('👍🏽', ''), '\n… (truncated)');
+  });
+
+  it('may use double asterisks for bold, as Grafana does', () => {
+    assert.deepEqual(convert({ text: '**Firing** 2**3' }), ['Firing 2**3', 'bold(Firing)']);
   });
 });

@@ -5,6 +5,7 @@ import {
   convertBlocks,
   asObjects,
   asString,
+  type TextSyntax,
 } from '../../../core/markup/attachments.ts';
 import { DialectWriter, type NameResolver } from '../../../core/markup/dialects.ts';
 import type { EmojiNames } from '../../../core/markup/emoji-names.ts';
@@ -17,11 +18,17 @@ import {
 } from '../../../core/markup/text-writer.ts';
 import { isBlank } from '../../../core/text-cleanup.ts';
 import { BODY_CODE_POINTS_MAX } from '../../../api/validation/limits.ts';
+import type { MentionedNames } from './mentioned-names.ts';
 import { SlackError, type Payload } from './slack-payload.ts';
 
 interface MessageText {
   readonly body: string;
   readonly entities: readonly (Omit<TextEntity, 'person'> & { readonly userId?: string })[];
+}
+
+interface ConversionOptions {
+  readonly syntax?: TextSyntax;
+  readonly mentioned?: MentionedNames;
 }
 
 const ATTACHMENTS_MAX = 100;
@@ -32,17 +39,26 @@ const TRUNCATED = '\n… (truncated)';
 const ATTACHMENT_FIELDS = ['pretext', 'title', 'fields', 'author_name', 'image_url', 'footer'];
 
 /** Text that is too long for one message is split into several messages. */
-export function toMessages(payload: Payload, emoji: EmojiNames): readonly MessageText[] {
+export function toMessages(
+  payload: Payload,
+  emoji: EmojiNames,
+  { syntax = 'mrkdwn', mentioned }: ConversionOptions = {},
+): readonly MessageText[] {
+  const findUserId = (key: string): string | undefined => {
+    if (decodeId('usr', key) !== undefined) return key;
+    return syntax === 'markdown' ? mentioned?.findUserId(key) : undefined;
+  };
   const names: NameResolver = {
     emoji,
-    getUserName: (key) => (decodeId('usr', key) === undefined ? undefined : ''),
+    getUserName: (key) => (findUserId(key) === undefined ? undefined : ''),
+    findUserGroup: (key) => mentioned?.findUserGroup(key),
     mentionsAll: true,
   };
   const attachments = asObjects(payload['attachments']);
   if (attachments.length > ATTACHMENTS_MAX) throw new SlackError('too_many_attachments');
   const { body, entities } = joinLines([
-    getMainText(payload, names),
-    ...attachments.map((each) => convertAttachment(each, names, 'mrkdwn', '\n')),
+    getMainText(payload, names, syntax),
+    ...attachments.map((each) => convertAttachment(each, names, syntax, '\n')),
   ]);
   const text = { body: body.trimEnd(), entities };
   const fits = text.body.length <= BODY_CODE_POINTS_MAX;
@@ -54,12 +70,12 @@ export function toMessages(payload: Payload, emoji: EmojiNames): readonly Messag
   return visible.map((part, i) => ({
     body: part.body + (isTruncated && i === visible.length - 1 ? TRUNCATED : ''),
     entities: part.entities.map(({ person: user, ...entity }) =>
-      user === undefined ? entity : { ...entity, userId: user },
+      user === undefined ? entity : { ...entity, userId: findUserId(user) ?? user },
     ),
   }));
 }
 
-function getMainText(payload: Payload, names: NameResolver): FormattedText {
+function getMainText(payload: Payload, names: NameResolver, syntax: TextSyntax): FormattedText {
   // When blocks are present, Slack uses `text` only for notifications.
   const blocks = convertBlocks(payload, names);
   if (blocks.body !== '') return blocks;
@@ -67,10 +83,10 @@ function getMainText(payload: Payload, names: NameResolver): FormattedText {
   const isAttachment =
     payload['attachments'] === undefined &&
     (text === '' || ATTACHMENT_FIELDS.some((name) => asString(payload[name]) !== ''));
-  if (isAttachment) return convertAttachment(payload, names, 'mrkdwn', '\n');
+  if (isAttachment) return convertAttachment(payload, names, syntax, '\n');
   const out = new TextWriter();
   const writer = new DialectWriter(out, names);
   if (payload['mrkdwn'] === false) writer.title(text);
-  else writer.mrkdwn(text);
+  else writer[syntax](text);
   return out.build();
 }

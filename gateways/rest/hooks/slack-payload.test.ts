@@ -84,4 +84,12 @@ describe('the body of an incoming webhook', () => {
     const body = Buffer.from('{"text":"\u0084Gruß\u0093 für"}', 'latin1');
     assert.deepEqual(await readPayload(body, ''), { text: '„Gruß“ für' });
   });
+
+  it('follows the declared charset unless the bytes are UTF-8', async () => {
+    const shiftJis = Buffer.from('{"text":"\x96\xbc\x91O"}', 'latin1');
+    for (const body of [shiftJis, Buffer.from('{"text":"名前"}')])
+      assert.deepEqual(await readPayload(body, 'application/json; charset=Shift_JIS'), {
+        text: '名前',
+      });
+  });
 });

@@ -1,4 +1,5 @@
 /** Parses the body of an incoming webhook request. Like Slack, it tolerates the sloppy input that shell scripts send. */
+import { isUtf8 } from 'node:buffer';
 import { Busboy } from '@fastify/busboy';
 import { checkJsonBudget } from '../../../api/codecs/decode-request.ts';
 import { ParleyError } from '../../../core/errors.ts';
@@ -39,11 +40,11 @@ export async function readPayload(
 }
 
 function extractJson(body: Buffer, contentType: string): string | Promise<string> {
-  const text = decodeText(body).trim();
+  const text = decodeText(body, contentType).trim();
   if (text.startsWith('{')) return text;
   return /^multipart\/form-data/i.test(contentType)
     ? readMultipartPayload(body, contentType)
-    : readFormPayload(text);
+    : readFormPayload(text, contentType);
 }
 
 function readMultipartPayload(body: Buffer, contentType: string): Promise<string> {
@@ -59,7 +60,7 @@ function readMultipartPayload(body: Buffer, contentType: string): Promise<string
 }
 
 /** `curl -d 'payload={…}'` does not encode the JSON, so its `&`, `+` and `%` are literal. */
-function readFormPayload(form: string): string {
+function readFormPayload(form: string, contentType: string): string {
   const value = /(?:^|&)payload=([^]*)/.exec(form)?.[1] ?? '';
   const raw = /^\s*\{/.test(value) ? value.slice(0, value.lastIndexOf('}') + 1) : '';
   const isUnencoded = /&|%(?![\da-f]{2})/i.test(raw) || (raw.includes(' ') && /\+|%20/.test(raw));
@@ -68,13 +69,19 @@ function readFormPayload(form: string): string {
   const bytes = Buffer.from(encoded.replaceAll('+', ' '))
     .toString('latin1')
     .replace(/%([\da-f]{2})/gi, (_, hex: string) => String.fromCodePoint(Number.parseInt(hex, 16)));
-  return decodeText(Buffer.from(bytes, 'latin1'));
+  return decodeText(Buffer.from(bytes, 'latin1'), contentType);
 }
 
-/** Windows tools write UTF-16 with a byte order mark, or Windows-1252. */
-function decodeText(bytes: Buffer): string {
+/** Windows tools write UTF-16 with a byte order mark, or a regional encoding. Some label UTF-8 with another charset. */
+function decodeText(bytes: Buffer, contentType: string): string {
   if (bytes[0] === 0xff && bytes[1] === 0xfe) return new TextDecoder('utf-16le').decode(bytes);
   if (bytes[0] === 0xfe && bytes[1] === 0xff) return new TextDecoder('utf-16be').decode(bytes);
+  const charset = /;\s*charset="?(?!utf|iso-8859-1\b|us-ascii)([\w-]+)/i.exec(contentType)?.[1];
+  try {
+    if (charset !== undefined && !isUtf8(bytes)) return new TextDecoder(charset).decode(bytes);
+  } catch {
+    // An unknown charset is ignored.
+  }
   return decodeUtf8OrWindows1252(bytes);
 }
 

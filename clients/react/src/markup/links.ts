@@ -26,7 +26,8 @@ export function findLinks(text: string, findShort?: LinkFinder): LinkMatch[] {
   const links: LinkMatch[] = [];
   for (const match of text.matchAll(LINK)) {
     const address = trimAddress(match[0]);
-    const href = toSafeHref(address);
+    // A table escapes the pipes in its cells.
+    const href = toSafeHref(address.replaceAll('\\|', '|'));
     if (href !== undefined)
       links.push({ from: match.index, to: match.index + address.length, href });
   }

@@ -26,8 +26,8 @@ export interface Token {
 export interface Syntax {
   readonly out: Output;
   /**
-   * Markdown supports double delimiters, backslash escapes, `~~~` fences and language names. Slack's mrkdwn does not
-   * support any of these.
+   * Markdown supports double delimiters, backslash escapes, `~~~` fences and language names. Slack's mrkdwn
+   * shares only `**`.
    */
   readonly isMarkdown: boolean;
   /** If true, Markdown also accepts Slack's `~strike~`. */
@@ -60,7 +60,13 @@ const MARKDOWN: Readonly<Record<string, string>> = {
   '~~': 'strike',
   '~': 'strike',
 };
-const MRKDWN: Readonly<Record<string, string>> = { '*': 'bold', _: 'italic', '~': 'strike' };
+/** Slack has no `**`, but tools such as Grafana send it. */
+const MRKDWN: Readonly<Record<string, string>> = {
+  '*': 'bold',
+  '**': 'bold',
+  _: 'italic',
+  '~': 'strike',
+};
 
 /** Known language names. Any other word after an opening fence is treated as the first line of code. */
 const LANGUAGE =
