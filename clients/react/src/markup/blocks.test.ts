@@ -138,4 +138,15 @@ describe('block markup', () => {
       { seed: deriveSeed(54), numRuns: 1000 },
     );
   });
+
+  it('does not number the second line of a list item', () => {
+    const blocks = toBlocks({
+      body: '1. a\nb',
+      entities: [{ type: 'number', offset: 0, length: 6 }],
+    });
+    assert.deepEqual(
+      blocks.map(({ mark, pieces }) => [mark, pieces.map(({ text }) => text).join('')]),
+      [['1.', 'a\nb']],
+    );
+  });
 });

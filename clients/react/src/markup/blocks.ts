@@ -189,7 +189,13 @@ function entityToBlocks(rendering: Rendering, span: Span, entity: Entity): Block
     const [mark = ''] = LINE_MARKERS[is].exec(body.slice(line.from, line.to)) ?? [];
     const to = rendering.budget > 0 ? line.to : span.to;
     const pieces = splitSegments(rendering, { from: line.from + mark.length, to });
-    lines.push({ is, pieces, mark: mark.trim() });
+    // A line without a marker continues the previous item.
+    const item = mark === '' && lines.at(-1)?.mark ? lines.pop() : undefined;
+    lines.push(
+      item
+        ? { ...item, pieces: [...item.pieces, { text: '\n', styles: [] }, ...pieces] }
+        : { is, pieces, mark: mark.trim() },
+    );
     if (to === span.to) break;
   }
   if (is !== 'quote') return lines;

@@ -119,7 +119,7 @@ function BlockGroup({ group, isActive }: { group: Blocks; isActive: boolean }): 
       return (
         <List>
           {groupBlocks(group, isNestedIn).map(([item, ...nested], i) => (
-            <li key={i} value={Number.parseInt(item.mark ?? '', 10) || undefined}>
+            <li key={i} value={item.mark?.match(/\d+/)?.[0]}>
               {inside(item)}
               <BlockList blocks={nested} isActive={isActive} />
             </li>
