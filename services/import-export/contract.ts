@@ -244,6 +244,8 @@ export interface SkipInfo {
    * content was lost.
    */
   readonly isExpected?: boolean;
+  /** If true, the report lists many places instead of a few examples. */
+  readonly isListed?: boolean;
 }
 
 /** A channel that was public in one of several workspaces must not become visible to the users of the others. */

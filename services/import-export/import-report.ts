@@ -26,6 +26,7 @@ export interface ReportEntry {
 }
 
 const PLACES_MAX = 5;
+const LISTED_PLACES_MAX = 200;
 const ENTRIES_MAX = 200;
 
 export class ImportReport {
@@ -43,7 +44,11 @@ export class ImportReport {
   readonly #entries = new Map<string, { count: number; places: string[]; expected: boolean }>();
 
   /** Records a problem, and counts the items as skipped if `loss` specifies their kind. */
-  note(what: string, where: string, { kind, count = 1, isExpected = false }: SkipInfo = {}): void {
+  note(
+    what: string,
+    where: string,
+    { kind, count = 1, isExpected = false, isListed = false }: SkipInfo = {},
+  ): void {
     if (count === 0) return;
     if (kind !== undefined) this.counts[kind].skipped += count;
     // Warnings may use at most half of the entries, to leave room for errors.
@@ -53,7 +58,7 @@ export class ImportReport {
     const entry = this.#entries.get(name) ?? { count: 0, places: [], expected: isExpected };
     this.#entries.set(name, entry);
     entry.count += count;
-    if (entry.places.length < PLACES_MAX) entry.places.push(where);
+    if (entry.places.length < (isListed ? LISTED_PLACES_MAX : PLACES_MAX)) entry.places.push(where);
   }
 
   add(column: 'read' | 'imported', items: Readonly<Partial<Record<ItemKind, number>>>): void {

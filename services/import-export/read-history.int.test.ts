@@ -148,3 +148,38 @@ describe('a channel without messages or a creation time', () => {
     assert.deepEqual([timeMs, description, topic], [1.6e12, 'Plans', 'Q3']);
   });
 });
+
+describe('the report of an import', () => {
+  async function listPlaces(files: Record<string, unknown>, about: RegExp): Promise<string[]> {
+    const report = new ImportReport();
+    (await readHistory(createMemoryArchive(files), undefined, report)).history.spool.close();
+    return report.entries.filter(({ what }) => about.test(what)).flatMap(({ places }) => places);
+  }
+
+  it('names every file with content that was not read', async () => {
+    const unread = ['a.json', 'b.json', 'c.csv', 'd.txt', 'e/f.html', '__uploads/F2/g.png'];
+    const slack = {
+      'users.json': [],
+      'c/2020-09-13.json': [{ user: 'U1', ts: '1', files: [{ id: 'F1' }] }],
+    };
+    const attached = '__uploads/F1/a.png';
+    const others = Object.fromEntries([...unread, attached].map((path) => [path, 'x']));
+    for (const history of [
+      slack,
+      { 'h.jsonl': toJsonLines(VERSION, postLine('ana', attached)) },
+      { 'h.jsonl': toJsonLines(messageLine('ana', attached)) },
+    ])
+      assert.deepEqual(
+        await listPlaces({ ...history, ...others, 'empty.json': '[\n\n]' }, /does not read/),
+        unread,
+      );
+  });
+
+  it('lists Slack canvases without their download tokens', async () => {
+    const permalink = 'https://slack.example/docs/T1/F1';
+    const canvas = { title: 'Runbook', permalink, url_private_download: `${permalink}?token=x` };
+    assert.deepEqual(await listPlaces({ 'users.json': [], 'canvases.json': [canvas] }, /./), [
+      `${permalink} Runbook`,
+    ]);
+  });
+});

@@ -23,6 +23,7 @@ import { parseReminder, References } from './references.ts';
 import { TIME_US_MAX } from './row-names.ts';
 import { hasSlackLists, hasSlackUsers, isSlack, readSlack } from './slack.ts';
 import { Spool } from './spool.ts';
+import { UnusedFiles } from './unused-files.ts';
 
 export const HISTORY_KINDS = ['slack', 'mattermost', 'parley'] as const;
 export type HistoryKind = (typeof HISTORY_KINDS)[number];
@@ -52,8 +53,10 @@ export class ParsedHistory implements HistorySink {
   fromServer = '';
   readonly report: ImportReport;
   readonly #reactors = new Set<string>();
+  readonly #unused: UnusedFiles | undefined;
 
-  constructor(report: ImportReport) {
+  constructor(report: ImportReport, unused?: UnusedFiles) {
+    this.#unused = unused;
     this.report = report;
   }
 
@@ -66,6 +69,7 @@ export class ParsedHistory implements HistorySink {
       return;
     }
     this.people.set(user.key, user);
+    this.#unused?.markUsed(user.photo?.path);
     this.report.add('read', { people: 1 });
     if (user.photo?.link !== undefined) this.report.linked.photos.found++;
   }
@@ -87,6 +91,8 @@ export class ParsedHistory implements HistorySink {
         kind: 'messages',
       });
     this.spool.add(conversation, message);
+    for (const { path, link } of message.files)
+      if (link === undefined) this.#unused?.markUsed(path);
     this.references.add(parseReminder(message));
     this.report.add('read', countItems(message));
     for (const { emoji, people: users } of message.reactions) {
@@ -105,6 +111,7 @@ export class ParsedHistory implements HistorySink {
   emoji(emoji: SourceEmoji): void {
     if (this.customEmoji.has(emoji.name)) return;
     this.customEmoji.set(emoji.name, emoji);
+    this.#unused?.markUsed(emoji.path);
     if (emoji.url !== undefined) this.report.linked.emoji.found++;
   }
 
@@ -115,6 +122,8 @@ export class ParsedHistory implements HistorySink {
   item(item: SourceItem): void {
     this.items.push(item);
     if (item.type !== 'emoji') this.references.add(item.about);
+    if (item.type === 'scheduled')
+      for (const { path } of item.content?.files ?? []) this.#unused?.markUsed(path);
   }
 
   server(id: string): void {
@@ -196,20 +205,22 @@ export async function readHistory(
   const found = given === 'slack' ? [] : await findHistoryFiles(archive);
   const kind = given ?? (await detectKind(archive, found));
   const lines = kind === 'mattermost' ? withoutDataFolder(found) : found;
-  const history = new ParsedHistory(report);
+  const unused = new UnusedFiles(archive);
+  const history = new ParsedHistory(report, unused);
   history.isSlack = kind === 'slack';
   try {
-    if (kind === 'slack') await readSlack(archive, history);
+    if (kind === 'slack') await readSlack(unused.archive, history);
     else if (lines.length === 0)
       throw new ParleyError(
         'BAD_FIELD',
         `it contains no .jsonl file, which ${kind} exports require`,
       );
     for (const path of kind === 'slack' ? [] : lines) {
-      const read = readLines(await archive.open(path));
+      const read = readLines(await unused.archive.open(path));
       if (kind === 'mattermost') await readMattermost(read, { archive, path }, history);
       else await readNativeLines(read, path, history);
     }
+    await unused.report(history);
     history.complete({
       listsUsers: kind === 'mattermost' || (kind === 'slack' && hasSlackUsers(archive)),
     });

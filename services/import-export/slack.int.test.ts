@@ -385,4 +385,40 @@ describe('a Slack export', () => {
       ['https://ci/7', 'https://ci/8', 'https://ci/8'],
     );
   });
+
+  it('prefers rich text, and takes from the plain copy what rich text lacks', async () => {
+    const post = (text: string, ...elements: object[]): object => ({
+      ...{ user: 'U1', ts: '1', text },
+      blocks: [{ type: 'rich_text', elements: [{ type: 'rich_text_section', elements }] }],
+    });
+    const closed = post(
+      '*Closed*Back `a\nb`',
+      { type: 'text', text: 'Closed', style: { bold: true } },
+      { type: 'text', text: 'Back ' },
+      { type: 'text', text: 'a\nb', style: { code: true } },
+    );
+    const share = {
+      is_share: true,
+      author_id: 'U2',
+      text: '*Closed*Back',
+      message_blocks: [{ message: closed }],
+    };
+    const { messages, texts } = await read({
+      'general/2014-05-13.json': [
+        closed,
+        { user: 'U1', ts: '2', attachments: [share] },
+        post(
+          '<!subteam^S1|@ops><#C9|old>',
+          { type: 'usergroup', usergroup_id: 'S1' },
+          { type: 'channel', channel_id: 'C9' },
+        ),
+        post('see F1', { type: 'text', text: 'see ' }, { type: 'future', file_id: 'F1' }),
+      ],
+    });
+    assert.deepEqual(texts, ['ClosedBack a\nb', '↪ Bob\nClosedBack a\nb', '@ops#old', 'see F1']);
+    assert.deepEqual(messages[0]?.text.entities, [
+      { type: 'bold', offset: 0, length: 6 },
+      { type: 'code', offset: 11, length: 3 },
+    ]);
+  });
 });

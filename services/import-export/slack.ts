@@ -2,7 +2,8 @@
  * Reads a Slack export, which contains lists of users and conversations, and a folder per conversation with one file
  * per day. Uploaded files appear as links, although some tools also include the files themselves.
  */
-import { convertAttachment, convertBlocks } from '../../core/markup/attachments.ts';
+import { convertAttachment } from '../../core/markup/attachments.ts';
+import { toCardType } from '../../core/markup/card-types.ts';
 import { convertMrkdwn, type NameResolver } from '../../core/markup/dialects.ts';
 import { EmojiNames } from '../../core/markup/emoji-names.ts';
 import { joinLines, toPlainText } from '../../core/markup/text-writer.ts';
@@ -32,6 +33,7 @@ import {
 } from './json-fields.ts';
 import { formatLink } from './message-content.ts';
 import { parseEmojiList } from './slack-emoji.ts';
+import { convertSlackText } from './slack-text.ts';
 
 const USERS_FILES = ['users.json', 'org_users.json'];
 const EMOJI_FILES = ['emoji.json', 'emojis.json'];
@@ -104,6 +106,8 @@ class SlackReader {
         for (const [i, entry] of (await this.#readList(`${root}${list}.json`)).entries())
           this.#addConversation({ root, list }, entry, `${root}${list}.json: entry ${i + 1}`);
     for (const name of EMOJI_FILES) await this.#readEmoji(name);
+    for (const root of roots)
+      for (const kind of ['canvases', 'lists']) await this.#reportDocuments(root, kind);
     const days: string[] = [];
     for (const path of paths) {
       const id = (UPLOADED.exec(path) ?? ATTACHED.exec(path))?.[1];
@@ -126,6 +130,20 @@ class SlackReader {
     const { name, isPublic } = channel;
     if (!isPublic && key !== this.#current) return { name: 'private-channel' };
     return isPublic && !this.#hasSeveralWorkspaces ? { name, conversation: key } : { name };
+  }
+
+  /** The report has each document's permalink, because its download URL contains a token. */
+  async #reportDocuments(root: string, kind: string): Promise<void> {
+    for (const entry of await this.#readList(`${root}${kind}.json`)) {
+      if (entry['is_tombstoned'] === true) continue;
+      const [link = ''] = getString(entry, 'permalink').split('?');
+      const title = getString(entry, 'title') || getString(entry, 'name') || getString(entry, 'id');
+      this.#sink.reportSkipped(
+        `Slack ${kind} (not imported: save them before you close Slack)`,
+        `${link} ${title}`.trim(),
+        { ...WARNING, isListed: true },
+      );
+    }
   }
 
   /** Accepts the response of `emoji.list`, or only its `emoji` field. */
@@ -369,11 +387,11 @@ class SlackReader {
     where: string,
   ): { readonly text: SourceText; readonly files: readonly SourceFile[] } {
     const source = getString(entry, 'text') || getString(getObject(entry, 'comment'), 'comment');
-    const useBlocks = source === '' || this.#hasLayout(getObjects(entry, 'blocks'));
-    const texts = [
-      useBlocks ? convertBlocks(entry, this.#names) : convertMrkdwn(source, this.#names),
+    const texts: SourceText[] = [
+      convertSlackText(source, getObjects(entry, 'blocks'), this.#names),
     ];
-    if (getString(entry, 'subtype') === 'me_message') texts.splice(0, 1, italicize(texts[0]));
+    if (getString(entry, 'subtype') === 'me_message')
+      texts.splice(0, 1, formatWhole('italic', texts[0]));
     const shared = getFiles(entry);
     for (const card of getObjects(entry, 'attachments')) {
       if (card['is_share'] === true || card['is_msg_unfurl'] === true) {
@@ -404,15 +422,6 @@ class SlackReader {
     return { text: joinLines(texts), files };
   }
 
-  /**
-   * If a message contains layout blocks from an app, `text` is only the fallback for notifications. In a user's
-   * message, `rich_text` duplicates `text`.
-   */
-  #hasLayout(blocks: readonly Json[]): boolean {
-    const layout = blocks.filter((block) => block['type'] !== 'rich_text');
-    return layout.length > 0 && convertBlocks({ blocks: layout }, this.#names).body.trim() !== '';
-  }
-
   /** Returns the original author's name, as a link to the original message, followed by the message's text. */
   #formatForwarded(card: Json): SourceText {
     const author =
@@ -421,21 +430,30 @@ class SlackReader {
     const blocks = getObjects(card, 'message_blocks').flatMap((each) =>
       getObjects(getObject(each, 'message'), 'blocks'),
     );
-    const hasText = getString(card, 'text') !== '' && !this.#hasLayout(blocks);
+    const text = convertSlackText(
+      getString(card, 'text'),
+      blocks.length > 0 ? blocks : getObjects(card, 'blocks'),
+      this.#names,
+    );
     // Omit the author's name, which is already in the heading.
-    const content = {
+    const rest = {
       ...card,
       author_name: '',
       footer: '',
-      text: hasText ? card['text'] : '',
-      blocks: hasText ? [] : [...getObjects(card, 'blocks'), ...blocks],
+      text: '',
+      blocks: blocks.length > 0 ? card['blocks'] : [],
+      fallback: text.body === '' ? card['fallback'] : '',
     };
+    const content = joinLines([
+      text,
+      convertAttachment({ ...rest, color: '' }, this.#names, 'mrkdwn'),
+    ]);
     const heading = formatLink(
       '↪',
       author,
       getString(card, 'from_url') || getString(card, 'original_url'),
     );
-    return joinLines([heading, convertAttachment(content, this.#names, 'mrkdwn')]);
+    return joinLines([heading, formatWhole(toCardType(getString(card, 'color')), content)]);
   }
 
   /**
@@ -501,7 +519,11 @@ function readProfile(user: Json): Pick<SourceUser, 'email' | 'title' | 'timeZone
   };
 }
 
-function italicize(text: SourceText = { body: '', entities: [] }): SourceText {
-  const whole = { type: 'italic', offset: 0, length: text.body.length };
-  return text.body === '' ? text : { ...text, entities: [whole, ...text.entities] };
+function formatWhole(
+  type: string | undefined,
+  text: SourceText = { body: '', entities: [] },
+): SourceText {
+  if (type === undefined || text.body === '') return text;
+  const whole = { type, offset: 0, length: text.body.length };
+  return { ...text, entities: [whole, ...text.entities] };
 }

@@ -75,7 +75,7 @@ class JobRun {
     const counted = countReads(archive, this.#beginStep('reading', historyBytes));
     const { kind, history } = await readHistory(counted, undefined, report);
     if (history.people.size === 0 && history.conversations.size === 0) {
-      const [first] = report.entries;
+      const first = report.entries.find(({ expected }) => !expected) ?? report.entries[0];
       const cause = first === undefined ? '' : ` (${first.what}: ${first.places[0]})`;
       throw new ParleyError(
         'BAD_FIELD',
