@@ -34,7 +34,15 @@ describe('/remind', () => {
       'at midnight': '01-07T00:00',
       'on Friday': '01-08T09:00',
       'on Wed at 17:00': '01-06T17:00',
-      Wednesday: '01-13T09:00',
+      'on Wednesday': '01-13T09:00',
+      'Friday 3pm': '01-08T15:00',
+      'next Monday': '01-11T09:00',
+      'today at 8': '01-06T20:00',
+      'tomorrow at 2': '01-07T14:00',
+      'tomorrow morning at 7': '01-07T07:00',
+      'tonight at 12': '01-07T00:00',
+      'tonight at 1': '01-07T01:00',
+      'at 2 at night': '01-07T02:00',
       'next week': '01-11T09:00',
       'on March 9th at 12pm': '03-09T12:00',
       'on the 9th of March': '03-09T09:00',
@@ -53,6 +61,17 @@ describe('/remind', () => {
   it('asks instead of guessing, and keeps the whole text', () => {
     for (const words of [
       'enjoy the sun',
+      'wake up tomorrow at 6:30',
+      'call Bo at 8',
+      'on Friday at 9 to call Bo',
+      'pay tomorrow at 12am',
+      'pay next Friday',
+      'buy tickets for tomorrow',
+      'move the meeting to 3pm',
+      'plan Black Friday',
+      'read John 3:16',
+      'call Bo tomorrow about the party on Friday',
+
       'pay on 3/4 at 9am',
       'pay on February 30',
       'pay at 25:00',
@@ -65,6 +84,8 @@ describe('/remind', () => {
       assert.equal(summarize(`me ${words}`), `time? ${words}`);
     assert.equal(summarize('me to stretch every Friday'), 'recurring? stretch every Friday');
     assert.equal(summarize('@bo to pay tomorrow'), 'recipient? @bo to pay tomorrow');
+    assert.equal(summarize('me that it closes at 5pm'), 'time? it closes at 5pm');
+    assert.equal(parseRemind('/remind me to sleep at 1', NOW + 13 * 3_600_000).problem, 'time');
     assert.equal(summarize('me in 5 minutes'), 'text? ');
   });
 

@@ -1,6 +1,7 @@
 /** Parses English phrases such as "in 20 minutes" and "on Friday at 3pm" in the device's time zone. */
 
 const MINUTE_MS = 60_000;
+const DAY_MINUTES = 24 * 60;
 const YEAR_MS = 365 * 24 * 60 * MINUTE_MS;
 const MORNING_HOUR = 9;
 const NUMBERS = 'one two three four five six seven eight nine ten'.split(' ');
@@ -24,8 +25,8 @@ const CLOCK =
 const DAY_PART =
   /(?:^| )(?:in the |this |at )(morning|afternoon|evening|night)$|(?<=\w) (morning|afternoon|evening|night)$/;
 
-/** Returns undefined unless the whole phrase is a time within the next year. */
-export function parseTimePhrase(source: string, nowMs: number): number | undefined {
+/** Returns the plausible readings, most likely first. There are none unless the whole phrase is a time within the next year. */
+export function parseTimePhrase(source: string, nowMs: number): number[] {
   const phrase = source
     .toLowerCase()
     .replace(/[\s,]+/g, ' ')
@@ -33,8 +34,9 @@ export function parseTimePhrase(source: string, nowMs: number): number | undefin
     .replace(/[.!]$/, '')
     .replace('half an hour', '30 minutes')
     .replace('tonight', 'today night');
-  const timeMs = parseDuration(phrase, nowMs)?.getTime() ?? parseDayAndClock(phrase, nowMs);
-  return timeMs !== undefined && timeMs > nowMs && timeMs <= nowMs + YEAR_MS ? timeMs : undefined;
+  const later = parseDuration(phrase, nowMs);
+  const times = later === undefined ? parseDayAndClock(phrase, nowMs) : [later.getTime()];
+  return [...new Set(times)].filter((timeMs) => timeMs > nowMs && timeMs <= nowMs + YEAR_MS);
 }
 
 /** Whether a word before a time phrase suggests that the phrase is only the end of a longer one. */
@@ -72,32 +74,52 @@ function addMonths(time: Date, count: number): void {
   if (time.getDate() !== day) time.setDate(0);
 }
 
-function parseDayAndClock(phrase: string, nowMs: number): number | undefined {
+function parseDayAndClock(phrase: string, nowMs: number): number[] {
   const clock = CLOCK.exec(phrase);
   const withoutClock = phrase.replace(CLOCK, '').trim();
   const [, part = '', partAfterDay = ''] = DAY_PART.exec(withoutClock) ?? [];
   const partHour = DAY_PARTS[part || partAfterDay];
   const day = withoutClock.replace(DAY_PART, '');
-  if (phrase === '') return undefined;
-  const minutes = clock === null ? (partHour ?? MORNING_HOUR) * 60 : toMinutes(clock, partHour);
-  if (minutes === undefined) return undefined;
-  const time = listDays(day, nowMs)
-    .map((date) => new Date(date.getFullYear(), date.getMonth(), date.getDate(), 0, minutes))
-    .find((each) => each.getTime() > nowMs);
-  // The clocks can skip the time.
-  return time?.getHours() === Math.floor(minutes / 60) % 24 ? time.getTime() : undefined;
+  if (phrase === '') return [];
+  const readings =
+    clock === null ? [(partHour ?? MORNING_HOUR) * 60] : listMinutes(clock, partHour);
+  const times = readings.flatMap((minutes) => {
+    const sinceMidnight = day === '' ? minutes % DAY_MINUTES : minutes;
+    return (
+      listDays(day, nowMs)
+        .map(
+          (date) => new Date(date.getFullYear(), date.getMonth(), date.getDate(), 0, sinceMidnight),
+        )
+        .filter((time) => time.getTime() > nowMs)
+        .slice(0, day.startsWith('next ') ? 2 : 1)
+        // The clocks can skip the time.
+        .filter((time) => time.getHours() === Math.floor(minutes / 60) % 24)
+        .map((time) => time.getTime())
+    );
+  });
+  // "At 3" can mean the night only if no day is named and that night comes first.
+  const isMidday = (timeMs: number): boolean =>
+    [12, 13, 14, 15].includes(new Date(timeMs).getHours());
+  const [first = 0] = day === '' ? times.sort((a, b) => a - b) : times;
+  return partHour === undefined && isMidday(first) ? times.filter(isMidday) : times;
 }
 
-/** Returns the minutes since the start of the day. Without "am" or "pm", 1 to 7 are in the afternoon. */
-function toMinutes(clock: RegExpExecArray, partHour: number | undefined): number | undefined {
+/** Returns each reading as minutes since the start of the day. A day's night continues past midnight. */
+function listMinutes(clock: RegExpExecArray, partHour: number | undefined): number[] {
   const [, hour12, minute12, half, hour24, minute24, bareHour, name] = clock;
-  if (name !== undefined) return (name === 'noon' ? 12 : 24) * 60;
+  if (name !== undefined) return [(name === 'noon' ? 12 : 24) * 60];
   const digits = hour12 ?? hour24 ?? bareHour ?? '';
   const [hour, minute] = [Number(digits), Number(minute12 ?? minute24 ?? 0)];
-  if (minute > 59 || hour > (half === undefined ? 23 : 12)) return undefined;
-  if (half !== undefined) return ((hour % 12) + (half === 'p' ? 12 : 0)) * 60 + minute;
-  const isLater = partHour === undefined ? /^[1-7]$/.test(digits) : partHour > 12 && hour < 12;
-  return (hour + (isLater ? 12 : 0)) * 60 + minute;
+  if (minute > 59 || hour > (half === undefined ? 23 : 12)) return [];
+  const am = (hour % 12) * 60 + minute;
+  const [pm, overnight] = [am + DAY_MINUTES / 2, am + DAY_MINUTES];
+  if (half === 'p' || hour > 12) return [pm];
+  if (partHour !== undefined && partHour >= 18 && hour % 12 < 5)
+    return [overnight, am, ...(half === undefined && hour === 4 ? [pm] : [])];
+  if (half === 'a') return hour === 12 ? [overnight, am] : [am];
+  if (partHour !== undefined) return partHour > 12 ? [pm] : hour === 12 ? [pm, am] : [am];
+  if (digits.startsWith('0')) return [am];
+  return hour % 12 < 7 ? [pm, am] : [am, pm];
 }
 
 /** Returns the days that the phrase can mean, earliest first. */
@@ -114,7 +136,9 @@ function listDays(phrase: string, nowMs: number): Date[] {
   const weekday = prefix === undefined ? WEEKDAYS.indexOf(name) : findName(WEEKDAYS, name);
   if (weekday >= 0) {
     const days = (weekday - now.getDay() + 7) % 7;
-    return prefix === 'next' ? after(days || 7) : after(days, days + 7);
+    // On a Wednesday, "next Friday" can be in this week or in the next.
+    const isThisWeek = (weekday || 7) > (now.getDay() || 7);
+    return prefix === 'next' && !isThisWeek ? after(days || 7) : after(days, days + 7);
   }
   const later = /^in \S+ ?(?:day|week|month)s?$/.test(phrase) && parseDuration(phrase, nowMs);
   return later ? [later] : listDates(phrase.replace(/^on (?:the )?/, ''), now.getFullYear());
