@@ -128,10 +128,10 @@ describe('the web client build', () => {
     );
   });
 
-  it('the service worker does not download PDF.js or <parley-chat>', () => {
+  it('the service worker does not download PDF.js, the encoding detector or <parley-chat>', () => {
     assert.doesNotMatch(
       readFileSync(join(DIST, 'service-worker.js'), 'utf8'),
-      /pdfjs\/|parley-chat/,
+      /pdfjs\/|jschardet|parley-chat/,
     );
   });
 

@@ -314,6 +314,7 @@ export const deRare: typeof enRare = {
       binary: 'Das ist keine Textdatei. Lade sie herunter, um sie in einer anderen App zu öffnen.',
       damaged: 'Diese PDF-Datei ist beschädigt. Lade sie herunter und versuche eine andere App.',
       locked: 'Diese PDF-Datei ist passwortgeschützt. Lade sie herunter, um sie zu öffnen.',
+      encoding: 'Zeichenkodierung. Wähle eine andere, wenn der Text falsch aussieht.',
       oldBrowser:
         'Dieser Browser ist zu alt für die PDF-Vorschau. Aktualisiere ihn oder lade die Datei herunter.',
       noViewer:

@@ -317,6 +317,7 @@ export const enRare = {
       binary: 'This isn’t a text file. Download it to open it in another app.',
       damaged: 'This PDF is damaged and can’t be shown. Download it to try another app.',
       locked: 'This PDF is password-protected. Download it to open it.',
+      encoding: 'Text encoding. If the text looks wrong, choose another.',
       oldBrowser: 'This browser is too old to preview PDFs. Update it, or download the file.',
       noViewer: 'Couldn’t load the PDF viewer. Reload the page, or download the file.',
       page: (number: number, count: number): string => `Page ${number} of ${count}`,

@@ -12,16 +12,52 @@ const CONTROLS = /[\0-\u0008\u000e-\u001f]/g;
 /** A log can contain a few control characters. Compressed data has about one in ten. */
 const CONTROL_SHARE_MAX = 0.02;
 
+/** Maps each encoding that browsers decode to the detector's name for it. */
+const REGIONAL = new Map<string, string>([
+  ...Object.entries({
+    Shift_JIS: 'CP932',
+    'EUC-KR': 'CP949',
+    'Windows-874': 'CP874',
+    Macintosh: 'MacRoman',
+  }),
+  ...[
+    ...['Big5', 'EUC-JP', 'GB18030', 'IBM866', 'ISO-2022-JP', 'KOI8-R', 'KOI8-U'],
+    ...[2, 5, 6, 7].map((part) => `ISO-8859-${part}`),
+    ...Array.from({ length: 9 }, (_, i) => `Windows-125${i}`),
+  ].map((name) => [name, name] as const),
+]);
+export const ENCODINGS: readonly string[] = [...REGIONAL.keys(), 'UTF-8'].sort();
+
+/** Returns one of `ENCODINGS`, or undefined if there is nothing to guess because the file is Unicode or binary. */
+export async function guessEncoding(
+  bytes: Uint8Array,
+  isPartial: boolean,
+): Promise<string | undefined> {
+  if (findEncoding(bytes) !== undefined) return undefined;
+  const text = new TextDecoder().decode(bytes, { stream: isPartial });
+  const [damaged, nonAscii] = [count(text, /\ufffd/g), count(text, /[\u0080-\uffff]/g)];
+  if (nonAscii === 0 && text.includes('\u001b$B')) return 'ISO-2022-JP';
+  if (damaged === 0 || decodeText(bytes, isPartial) === undefined) return undefined;
+  // A UTF-8 file can have a few damaged characters. East Asian encodings are often half valid as UTF-8.
+  if (damaged < nonAscii && damaged <= Math.max(1, nonAscii / 4)) return 'UTF-8';
+  // The detector is large. If it cannot be loaded, the user can still choose the encoding.
+  const detector = await import('jschardet').catch(() => undefined);
+  const found = detector?.detect(bytes, { detectEncodings: [...REGIONAL.values()] }).encoding;
+  return (
+    ENCODINGS.find((name) => (REGIONAL.get(name) ?? name).toLowerCase() === found?.toLowerCase()) ??
+    'Windows-1252'
+  );
+}
+
 /** Returns undefined for binary data. If `isPartial` is set, the bytes can end inside a character. */
-export function decodeText(bytes: Uint8Array, isPartial: boolean): string | undefined {
-  const decode = (encoding: string): string =>
-    new TextDecoder(encoding).decode(bytes, { stream: isPartial });
-  const encoding = findEncoding(bytes);
-  let text = decode(encoding ?? 'utf-8');
-  // One damaged character does not make a UTF-8 file Latin-1.
-  if (encoding === undefined && 2 * count(text, /\ufffd/g) > count(text, /[\u0080-\uffff]/g))
-    text = decode('windows-1252');
-  text = text.replace(TERMINAL_CODES, '');
+export function decodeText(
+  bytes: Uint8Array,
+  isPartial: boolean,
+  encoding: string = findEncoding(bytes) ?? 'utf-8',
+): string | undefined {
+  const text = new TextDecoder(encoding)
+    .decode(bytes, { stream: isPartial })
+    .replace(TERMINAL_CODES, '');
   if (count(text, CONTROLS) > Math.max(1, text.length * CONTROL_SHARE_MAX)) return undefined;
   return text.replace(CONTROLS, '').replace(/\r\n?/g, '\n');
 }

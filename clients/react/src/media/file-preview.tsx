@@ -4,7 +4,7 @@ import { type ReactNode, useEffect, useState } from 'react';
 import { Sheet } from '../chat/sheet.tsx';
 import { strings } from '../i18n/strings.ts';
 import { describeFileError } from './file-error.ts';
-import { decodeText } from './decode-text.ts';
+import { decodeText, ENCODINGS, guessEncoding } from './decode-text.ts';
 import { formatSize, getPreviewKind } from './file-kind.ts';
 import { useHost } from '../chat/host.ts';
 import { divideClusters } from '../text/long-clusters.ts';
@@ -17,10 +17,19 @@ interface FilePreviewProps {
   readonly onClose: () => void;
 }
 
+interface TextContent {
+  readonly is: 'text';
+  readonly text: string;
+  readonly isPartial: boolean;
+  readonly bytes: Uint8Array;
+  /** Set if the encoding is a guess, which the user can correct. */
+  readonly encoding: string | undefined;
+}
+
 type Content =
   | { readonly is: 'loading' }
   | { readonly is: 'error'; readonly message: string }
-  | { readonly is: 'text'; readonly text: string; readonly isPartial: boolean }
+  | TextContent
   | { readonly is: 'pdf'; readonly blob: Blob };
 
 /** A preview downloads the whole file, because an encrypted file is verified as a whole. */
@@ -56,6 +65,7 @@ export function FilePreview({ file, load, save, onClose }: FilePreviewProps): Re
         <div className="sheet-body file-preview">
           {content.is === 'error' && <p role="alert">{content.message}</p>}
           {content.is === 'pdf' && PdfPages && <PdfPages blob={content.blob} onError={fail} />}
+          {content.is === 'text' && <EncodingChoice content={content} onChange={setContent} />}
           {content.is === 'text' && (
             // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- the arrow keys scroll the text
             <pre tabIndex={0} dir="ltr">
@@ -65,6 +75,31 @@ export function FilePreview({ file, load, save, onClose }: FilePreviewProps): Re
         </div>
       </Sheet>
     </div>
+  );
+}
+
+function EncodingChoice({
+  content,
+  onChange,
+}: {
+  content: TextContent;
+  onChange: (content: TextContent) => void;
+}): ReactNode {
+  if (content.encoding === undefined) return null;
+  const messages = strings.writing.file;
+  const choose = (encoding: string): void => {
+    const text = decodeText(content.bytes, content.isPartial, encoding) ?? messages.binary;
+    onChange({ ...content, encoding, text });
+  };
+  return (
+    <label className="field">
+      <span className="note">{messages.encoding}</span>
+      <select className="input" value={content.encoding} onChange={(e) => choose(e.target.value)}>
+        {ENCODINGS.map((name) => (
+          <option key={name}>{name}</option>
+        ))}
+      </select>
+    </label>
   );
 }
 
@@ -79,13 +114,12 @@ async function readContent(file: Attachment, load: () => Promise<Blob>): Promise
   if (blob.size === 0) return { is: 'error', message: messages.empty };
   if (isPdf) return { is: 'pdf', blob };
   const isPartial = blob.size > TEXT_BYTES_MAX;
-  const text = decodeText(
-    new Uint8Array(await blob.slice(0, TEXT_BYTES_MAX).arrayBuffer()),
-    isPartial,
-  );
+  const bytes = new Uint8Array(await blob.slice(0, TEXT_BYTES_MAX).arrayBuffer());
+  const encoding = await guessEncoding(bytes, isPartial);
+  const text = decodeText(bytes, isPartial, encoding);
   return text === undefined
     ? { is: 'error', message: messages.binary }
-    : { is: 'text', text, isPartial };
+    : { is: 'text', text, isPartial, bytes, encoding };
 }
 
 /** PDF.js needs `Promise.withResolvers` and `ArrayBuffer.transferToFixedLength`, which Safari added in 17.4. */
