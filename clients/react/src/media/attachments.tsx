@@ -15,10 +15,9 @@ import { lazyScreen } from '../chat/lazy-screens.tsx';
 import { useToast } from '../status/toasts.tsx';
 import { describeFileError } from './file-error.ts';
 import { strings } from '../i18n/strings.ts';
-import { getFileKind, getPreviewKind, formatDuration, formatSize } from './file-kind.ts';
+import { getFileKind, getPreviewKind, formatSize } from './file-kind.ts';
 import { type FileRef, useFiles, useOpenedFile, useConversationScope } from './files.tsx';
 import { saveBlob } from './save.ts';
-import { usePoster } from './use-poster.ts';
 import { useHost } from '../chat/host.ts';
 
 interface AttachmentsProps {
@@ -43,6 +42,7 @@ const NEAR = '600px';
 const AudioPlayer = lazy(async () => ({
   default: (await import('./audio-player.tsx')).AudioPlayer,
 }));
+const VideoPlayer = lazyScreen(async () => (await import('./video-player.tsx')).VideoPlayer);
 const Viewer = lazyScreen(async () => (await import('./viewer.tsx')).Viewer);
 const FilePreview = lazyScreen(async () => (await import('./file-preview.tsx')).FilePreview);
 
@@ -114,54 +114,13 @@ function ImageAttachment(props: MediaProps): ReactNode {
   );
 }
 
-/** Only the poster is loaded at first. The video itself is loaded when the user plays it. */
 function VideoAttachment(props: MediaProps): ReactNode {
-  const { row, file, tabIndex } = props;
-  const files = useFiles();
-  const { conversationId } = useConversationScope();
-  const [isWanted, setWanted] = useState(false);
-  const isHere = row.sequence === undefined || file.key !== undefined;
   const box = useRef<HTMLDivElement>(null);
-  const poster = usePoster({ ...row, conversationId }, file, useNearViewport(box) && !isHere);
-  const opened = useOpenedFile(props, isWanted && isHere);
-  const [link, setLink] = useState<string | undefined>(undefined);
-  const notify = useToast();
-  const play = (): void => {
-    setWanted(true);
-    if (isHere) return;
-    files
-      .link(file, { conversationId, sequence: row.sequence ?? 0 })
-      .then(setLink, (error: unknown) => notify(describeFileError(error)));
-  };
-  const url = isHere ? opened.url : link;
-  const length = formatDuration(file.durationMs ?? 0);
+  const isNear = useNearViewport(box);
   return (
     <div ref={box} className="picture video" style={computeBoxStyle({ ...props, isAlone: true })}>
-      <BlurredPreview file={file} />
-      {poster !== undefined && <img src={poster} alt="" decoding="async" draggable={false} />}
-      {url === undefined ? (
-        <button
-          type="button"
-          className="play"
-          tabIndex={tabIndex}
-          aria-label={`${strings.play} ${file.name ?? strings.video} ${length}`}
-          aria-busy={isWanted}
-          onClick={play}
-        >
-          <Icon name="play" size={28} />
-          <span className="length">{length}</span>
-        </button>
-      ) : (
-        // oxlint-disable-next-line jsx-a11y/media-has-caption -- user-uploaded videos have no captions
-        <video
-          src={url}
-          controls
-          autoPlay
-          playsInline
-          tabIndex={tabIndex}
-          onError={props.onUndecodable}
-        />
-      )}
+      <BlurredPreview file={props.file} />
+      <VideoPlayer {...props} isNear={isNear} />
     </div>
   );
 }

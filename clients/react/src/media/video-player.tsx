@@ -1,0 +1,67 @@
+/** Only the poster is loaded at first. The video itself is loaded when the user plays it. */
+import type { Attachment } from '@parley/sdk';
+import { type ReactNode, useState } from 'react';
+import { Icon } from '../art/icons.tsx';
+import { strings } from '../i18n/strings.ts';
+import { useToast } from '../status/toasts.tsx';
+import { describeFileError } from './file-error.ts';
+import { formatDuration } from './file-kind.ts';
+import { type FileRef, useConversationScope, useFiles, useOpenedFile } from './files.tsx';
+import { usePoster } from './use-poster.ts';
+
+interface VideoPlayerProps extends FileRef {
+  readonly file: Attachment;
+  readonly tabIndex: number;
+  /** Whether the video is near the viewport. */
+  readonly isNear: boolean;
+  readonly onUndecodable: () => void;
+}
+
+export function VideoPlayer(props: VideoPlayerProps): ReactNode {
+  const { row, file, tabIndex } = props;
+  const files = useFiles();
+  const { conversationId } = useConversationScope();
+  const [isWanted, setWanted] = useState(false);
+  const isHere = row.sequence === undefined || file.key !== undefined;
+  const poster = usePoster({ ...row, conversationId }, file, props.isNear && !isHere);
+  const opened = useOpenedFile(props, isWanted && isHere);
+  const [link, setLink] = useState<string | undefined>(undefined);
+  const notify = useToast();
+  const play = (): void => {
+    setWanted(true);
+    if (isHere) return;
+    files
+      .link(file, { conversationId, sequence: row.sequence ?? 0 })
+      .then(setLink, (error: unknown) => notify(describeFileError(error)));
+  };
+  const url = isHere ? opened.url : link;
+  const length = formatDuration(file.durationMs ?? 0);
+  return (
+    <>
+      {poster !== undefined && <img src={poster} alt="" decoding="async" draggable={false} />}
+      {url === undefined ? (
+        <button
+          type="button"
+          className="play"
+          tabIndex={tabIndex}
+          aria-label={`${strings.play} ${file.name ?? strings.video} ${length}`}
+          aria-busy={isWanted}
+          onClick={play}
+        >
+          <Icon name="play" size={28} />
+          <span className="length">{length}</span>
+        </button>
+      ) : (
+        // oxlint-disable-next-line jsx-a11y/media-has-caption -- user-uploaded videos have no captions
+        <video
+          src={url}
+          controls
+          autoPlay
+          playsInline
+          tabIndex={tabIndex}
+          onError={props.onUndecodable}
+        />
+      )}
+    </>
+  );
+}
