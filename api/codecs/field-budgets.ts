@@ -66,6 +66,7 @@ const ITEMS_MAX: Readonly<Record<string, number>> = {
   // An update can send back a resource as the client read it, including the fields that only the server sets.
   'User.commands': BOT_COMMANDS_MAX,
   'Conversation.memberUserIds': NAMES_MAX,
+  'Conversation.removedUserIds': NAMES_MAX,
   'Conversation.pins': NAMES_MAX,
   'Conversation.lockedProperties': NAMES_MAX,
   'Me.hidden': limits.HIDE_MAX,

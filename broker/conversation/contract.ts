@@ -238,6 +238,8 @@ export interface ConversationView {
   readonly isGroupDm: boolean;
   /** The current members of a group DM, up to GROUP_DM_MEMBERS_MAX. Empty for any other conversation. */
   readonly groupDmUsers: readonly Uint8Array[];
+  /** Like `groupDmUsers`, for the removed and erased members. */
+  readonly groupDmRemovedUsers: readonly Uint8Array[];
   readonly name: string;
   readonly description: string;
   readonly pictureMediaId: string;

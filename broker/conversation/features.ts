@@ -52,6 +52,8 @@ export const FEATURE_LEVEL = {
   heldCommits: 10,
   /** Queued invitations and confirmed addresses, which an older node would not end when it revokes an invitation. */
   claimQueue: 10,
+  /** A group DM lists its removed members, in a field that older gateways do not know. */
+  groupDmRemovedUsers: 10,
   /** Invitations that admit no guests. Older replicas cannot enforce this, so the proposer checks the level. */
   accountsOnlyInvites: 10,
   /** Push deletes an unread count when it reaches zero. An older worker would use its cached count instead. */

@@ -16,12 +16,13 @@ import type {
   Restriction,
 } from './contract.ts';
 import { countDeletedUnread } from './deleted-unread.ts';
+import { FEATURE_LEVEL } from './features.ts';
 import { getVisibleMarkers } from './frozen-markers.ts';
 import { BUCKET_BYTES, SETTINGS_BIT } from './header.ts';
 import { groupGuestsByInvitation, readInvitations } from './invitations.ts';
 import { LiveConversation } from './live-conversation.ts';
 import { findMarkerTime, MARKER } from './marker-history.ts';
-import { MEMBER_FLAG } from './member.ts';
+import { MEMBER_FLAG, type MemberCursor } from './member.ts';
 import { readU48 } from './packed.ts';
 import { MENTIONS_MAX } from './mentions.ts';
 import { listPins } from './pins.ts';
@@ -56,12 +57,19 @@ export class ResidentView implements ConversationView {
     return this.#live.header.isGroupDm;
   }
   get groupDmUsers(): readonly Uint8Array[] {
+    return this.#listGroupDmUsers((member) => member.isPresent);
+  }
+  get groupDmRemovedUsers(): readonly Uint8Array[] {
+    if (this.#settings.featureLevel < FEATURE_LEVEL.groupDmRemovedUsers) return [];
+    return this.#listGroupDmUsers((member) => !member.isPresent && member.has(MEMBER_FLAG.removed));
+  }
+  #listGroupDmUsers(isListed: (member: MemberCursor) => boolean): readonly Uint8Array[] {
     const live = this.#live;
     const users: Uint8Array[] = [];
     if (!live.header.isGroupDm) return users;
     for (let slot = 0; slot < live.header.slotCount; slot++) {
       live.seekMember(slot);
-      if (live.member.isPresent) users.push(live.member.user.slice());
+      if (isListed(live.member)) users.push(live.member.user.slice());
     }
     return users.slice(0, GROUP_DM_MEMBERS_MAX);
   }

@@ -7,7 +7,7 @@ import { NOTIFY_OVERRIDE } from '../../core/command.ts';
 import { BUILT_IN } from '../../core/application.ts';
 import { listLocked } from '../../core/property-locks.ts';
 import { ROLES } from '../../core/facts.ts';
-import { isZero } from '../../core/bytes.ts';
+import { isZero, sameBytes } from '../../core/bytes.ts';
 import { BODY_KIND, ROW_FLAG, RowView, revealsDevice, type BodyKind } from '../../core/row.ts';
 import { getCodec, type Fields } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
@@ -113,7 +113,8 @@ export function renderMessage(reader: Reader, current: CurrentRow): Fields<Messa
   const shared = {
     ...base,
     ...changes,
-    editCount: overlay.editCount,
+    editCount:
+      overlay.editCount === 1 && onlyAddsCard(overlay.body, row.body) ? 0 : overlay.editCount,
     editTimeMs: overlay.editTimeMs,
     reactions: tallyReactions(overlay.rest, reader.slot),
   };
@@ -193,12 +194,15 @@ function toStandardFields(
   const peerMarks = peer === undefined ? undefined : view.member(peer, user);
   const { channel, topic, archived, messageTimerMs, membersCanPin, membersCanSetTopic } =
     view.properties;
+  const removedUserIds = view.groupDmRemovedUsers.map((member) => encodeId('usr', member));
   return {
     conversationId: encodeId('cnv', view.conversation),
     kind: view.kind,
     groupDm: view.isGroupDm,
     memberUserIds: view.groupDmUsers.map((member) => encodeId('usr', member)),
-    name: view.name,
+    removedUserIds,
+    // Erasing a member clears the name, which clients without group DMs show.
+    name: view.name || (removedUserIds.length > 0 ? 'Group DM' : ''),
     pictureMediaId: view.pictureMediaId,
     creatorUserId: encodeOptionalId('usr', view.creator),
     encryption: view.keys === undefined ? 'none' : 'mls',
@@ -299,6 +303,16 @@ function renderBaseFields(row: RowView, isForServer = false): Fields<Row> {
 
 function encodeOptionalId(prefix: IdPrefix, raw: Uint8Array): string {
   return raw.length === 0 || isZero(raw) ? '' : encodeId(prefix, raw);
+}
+
+/** A link preview that arrives after its message does not mark the message as edited. */
+function onlyAddsCard(body: Uint8Array, original: Uint8Array): boolean {
+  if (contentCodec.decode(body).edit?.message?.card === undefined) return false;
+  const { message } = contentCodec.decode(buildEditedContent(body, original));
+  return sameBytes(
+    contentCodec.encode({ message: { ...message, card: undefined } }),
+    contentCodec.encode(contentCodec.decode(original)),
+  );
 }
 
 /** Returns an edit's new text as a message. An edit does not change the message's reply target, thread or forwarding source. */

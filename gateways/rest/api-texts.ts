@@ -321,6 +321,7 @@ Conversation.groupDm: True if the group is a DM between three or more users. It 
 Conversation.membersCanPin: True if a channel's members can pin and unpin messages. On in a new channel. Guests never can, and neither can members while \`settings.send\` is \`admins\`.
 Conversation.membersCanSetTopic: True if a channel's members can set its topic, with the same default and exceptions as \`membersCanPin\`.
 Conversation.memberUserIds: In a group DM, up to nine current members. Build its title from their names, because \`name\` is never updated.
+Conversation.removedUserIds: In a group DM, up to nine users who were removed or whose accounts were deleted. Keep the deleted users in its title.
 Me.role: \`member\`, \`owner\`, \`admin\` or \`guest\`. Empty if the user is not a member.
 Me.historyFrom: The first sequence that the user can read.
 Me.notify: \`all\`, \`mentions\` or \`none\`.
@@ -337,6 +338,7 @@ Row: A sequenced record, as originally appended.
 Row.body: Absent if the row is redacted or is a stub on the sending connection.
 Message: The current state of a row after edits and deletes.
 Message.content: The content including edits. Absent if the message is deleted.
+Message.editCount: 0 if the only edit added a link preview and changed nothing else.
 Message.changeSequence: The sequence of the last row that changed the message, or its own sequence if it is unchanged.
 Message.thread: Set if the message has thread replies, or if the caller follows its thread.
 Message.threadRoot: Set on a deleted reply that appeared only in its thread, because the content that named the root is gone.

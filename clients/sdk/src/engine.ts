@@ -498,8 +498,9 @@ export class Engine implements ViewContext {
   }
 
   #listGroupDms(member: UserId): ConversationLog[] {
-    return [...this.#sync.machine.logs.values()].filter(({ resource }) =>
-      resource.memberUserIds?.includes(member),
+    return [...this.#sync.machine.logs.values()].filter(
+      ({ resource }) =>
+        resource.memberUserIds?.includes(member) || resource.removedUserIds?.includes(member),
     );
   }
 
@@ -669,6 +670,7 @@ export class Engine implements ViewContext {
       if (log !== undefined) this.#own.confirmRead(id, log.receipts.reported.read);
     }
     this.#views.onSynced(outcome, messages);
+    this.markedUnread.onSynced?.();
     this.connection.setUnavailable(this.#sync.machine.unavailable);
   }
 

@@ -90,3 +90,4 @@ export {
   type ChannelPage,
   type ChannelPreview,
 } from './workspace/channels.ts';
+export { attachLinkCard } from './workspace/attach-link-card.ts';

@@ -29,7 +29,8 @@ export const RESOURCES: Readonly<Record<string, Names | Omission>> = {
     readState: 'messageCount peerDeliveredThrough peerReadThrough',
     encryption: 'encryption mlsEpoch mlsCommit encryptedFrom',
     applications: 'custom key type lockedProperties',
-    recreated: 'memberCount memberUserIds membersMax epoch head lastMessage updateTimeMs etag',
+    recreated:
+      'memberCount memberUserIds removedUserIds membersMax epoch head lastMessage updateTimeMs etag',
   },
   ConversationSettings: { exported: 'history send add slowModeMs' },
   Me: {

@@ -4,13 +4,13 @@
  */
 import { useClient, useStore } from '@parley/sdk/react';
 import {
+  attachLinkCard,
   type Client,
   type Conversation,
   type Draft,
   type Info,
   isDraftKept,
   type OutgoingFile,
-  type LinkCard,
   type MessageRow,
   type Timeline,
 } from '@parley/sdk';
@@ -40,7 +40,6 @@ import { rememberWritten } from '../timeline/written-mentions.ts';
 import { lazyModule } from '../chat/lazy-module.ts';
 import { loadRareStrings, strings } from '../i18n/strings.ts';
 import type { OpenTask } from '../assistant/assistant-bar.tsx';
-import { CommandList } from './command-list.tsx';
 import { type Commands, isLocalCommand, trySendHidden, useCommands } from './commands.ts';
 import { ComposerNote } from './composer-note.tsx';
 import { ComposerRow, FieldButtons, SendButton } from './composer-row.tsx';
@@ -48,7 +47,7 @@ import { isSendKey } from './enter-key.ts';
 import { applyFormatKey } from './format-keys.ts';
 import { MentionList } from './mention-list.tsx';
 import { type Mentions, useMentions } from './mentions.ts';
-import { StagedPreviewNote, useStagedPreview } from './staged-preview.tsx';
+import { type StagedPreview, useStagedPreview } from './staged-preview.ts';
 import { parseDraft } from './parse-draft.ts';
 import { useQueuedSubmit } from './use-queued-submit.ts';
 import { useSelectionChange } from './use-selection-change.ts';
@@ -72,8 +71,12 @@ const NEARLY_FULL = 7_500;
 /** The maximum number of files that the server allows in a message. */
 const FILES_MAX = 10;
 
+const CommandList = lazyScreen(async () => (await import('./command-list.tsx')).CommandList);
 const CommandPrompt = lazyScreen(async () => (await import('./command-prompt.tsx')).CommandPrompt);
 const FormatToolbar = lazyScreen(async () => (await import('./format-toolbar.tsx')).FormatToolbar);
+const StagedPreviewNote = lazyScreen(
+  async () => (await import('./staged-preview-note.tsx')).StagedPreviewNote,
+);
 const useAssistant = lazyModule(
   async () => (await Promise.all([import('../assistant/assistant-bar.tsx'), loadRareStrings()]))[0],
 );
@@ -124,7 +127,7 @@ function MessageBox(props: ComposerProps & { onAssist: (open: OpenTask) => void 
     const refuse = (reason: string | undefined): void => setRejection({ draft, reason });
     const { staged } = staging;
     if (!trySendHidden(client, conversation, refuse))
-      setRejection(submitDraft(props, client, { draft, staged, edited, card: link.card }));
+      setRejection(submitDraft(props, client, { draft, staged, edited, link }));
     field.current?.focus();
   };
   const submit = (): void => {
@@ -138,7 +141,7 @@ function MessageBox(props: ComposerProps & { onAssist: (open: OpenTask) => void 
         {notices && <notices.ComposerNotices conversation={conversation} />}
         <ComposerNote {...props} closed={closed} draft={draft} />
         <StagedList staged={staging.staged} />
-        <StagedPreviewNote staged={link} />
+        {link.card && <StagedPreviewNote staged={link} />}
         <ComposerRow
           staging={staging}
           menu={!isReadOnly && !isEditing && { ...props, card: link.card }}
@@ -288,14 +291,14 @@ interface DraftContent {
   readonly draft: Draft;
   readonly staged: StagedFiles;
   readonly edited: MessageRow | undefined;
-  readonly card: LinkCard | undefined;
+  readonly link: StagedPreview;
 }
 
 /** If the draft is rejected immediately (because it edits a row that is not loaded), the text stays in the field. */
 function submitDraft(
   props: ComposerProps,
   client: Client,
-  { draft, staged, edited, card }: DraftContent,
+  { draft, staged, edited, link: { card, fetchMissing } }: DraftContent,
 ): DraftRejection | undefined {
   const { conversation } = props;
   const text = parseDraft(draft.text, client, conversation, edited?.content?.text);
@@ -307,8 +310,9 @@ function submitDraft(
     if (draft.editOf === undefined) {
       const files = staged.take();
       const options = replyTo === undefined ? {} : { replyTo };
-      const { key } = conversation.send(content, { ...options, files: files.slice(0, FILES_MAX) });
-      rememberWritten(key, text);
+      const sent = conversation.send(content, { ...options, files: files.slice(0, FILES_MAX) });
+      rememberWritten(sent.key, text);
+      if (fetchMissing) void attachLinkCard(client, sent, fetchMissing);
       for (let at = FILES_MAX; at < files.length; at += FILES_MAX)
         conversation.send(
           {},

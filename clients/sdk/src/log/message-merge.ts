@@ -108,6 +108,23 @@ export function applyReaction(
   return reactions.flatMap((each) => (each !== held ? [each] : count > 0 ? [next] : []));
 }
 
+/** Compares field by field, because the sender's own copy can differ in key order and default values. */
+export function onlySetsCard(before: Body['message'] = {}, after: Body['message'] = {}): boolean {
+  const describe = ({ text, attachments = [], custom, buttons, fallback }: typeof before): string =>
+    JSON.stringify([
+      [text?.body, custom, buttons, fallback],
+      (text?.entities ?? []).map(({ type, offset = 0, length, url, userId }) => [
+        type,
+        offset,
+        length,
+        url,
+        userId,
+      ]),
+      attachments.map(({ mediaId, name }) => [mediaId, name]),
+    ]);
+  return after.card !== undefined && describe(before) === describe(after);
+}
+
 function applyEdit(message: Message, row: LogRow, content: Body['message']): Message {
   if (content === undefined) return message;
   const { replyTo, forwardOf, expireAfterMs, origin } = message.content?.message ?? {};
@@ -120,6 +137,9 @@ function applyEdit(message: Message, row: LogRow, content: Body['message']): Mes
     threadBroadcast: _broadcast,
     ...rest
   } = content;
+  const before = message.content?.message;
+  // As on the server, a link preview that arrives after its message does not mark the message as edited.
+  const isLateCard = !message.editTimeMs && !before?.card && onlySetsCard(before, content);
   return {
     ...message,
     // An edit does not change the message's reply target or forwarding source.
@@ -134,7 +154,7 @@ function applyEdit(message: Message, row: LogRow, content: Body['message']): Mes
       },
     },
     editTimeMs: row.timeMs ?? 0,
-    editCount: (message.editCount ?? 0) + 1,
+    editCount: (message.editCount ?? 0) + Number(!isLateCard),
     changeSequence: row.sequence,
   };
 }

@@ -307,6 +307,7 @@ export interface ConversationResource {
   readonly kind?: 'direct' | 'group';
   readonly groupDm?: boolean;
   readonly memberUserIds?: readonly UserId[];
+  readonly removedUserIds?: readonly UserId[];
   readonly name?: string;
   readonly pictureMediaId?: string;
   readonly creatorUserId?: UserId;

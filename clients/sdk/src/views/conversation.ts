@@ -184,6 +184,11 @@ export class LiveConversation implements Conversation, TimelineOwner {
     return this.#enqueue({ is: 'edit', target: this.#toRowRef(key), content }, { draft });
   }
 
+  /** Unlike `edit`, this keeps the draft and needs no loaded row. */
+  amend(sequence: Sequence, content: Content): MessageRef {
+    return this.#enqueue({ is: 'edit', target: { sequence }, content }, {});
+  }
+
   remove(key: Key, scope: 'me' | 'all'): MessageRef {
     if (scope === 'me') return this.#hide(key);
     return this.#enqueue({ is: 'delete', target: this.#toRowRef(key) }, {});
@@ -530,6 +535,7 @@ export class LiveConversation implements Conversation, TimelineOwner {
   #getInfoContext(): InfoContext {
     return {
       me: this.#context.me(),
+      isDeleted: (id) => this.#context.people.known(id)?.kind === 'deleted',
       getName: (id) => {
         const user = this.#context.people.known(id);
         return user?.displayName || user?.username || '';

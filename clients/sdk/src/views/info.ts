@@ -33,6 +33,7 @@ export interface LocalGroup {
 export interface InfoContext {
   readonly me: UserId;
   getName(id: UserId): string;
+  isDeleted(id: UserId): boolean;
   /** Whether this user has blocked the given user. */
   isBlocked(id: UserId): boolean;
   readonly localGroup: LocalGroup | undefined;
@@ -122,7 +123,9 @@ function getGroupName(
   context: InfoContext,
 ): string {
   const others = resource?.memberUserIds?.filter((id) => id !== context.me) ?? [];
-  const names = others.map((id) => context.getName(id)).filter(Boolean);
+  // Without its deleted users, a group DM would look like the one between the remaining members.
+  const deleted = resource?.removedUserIds?.filter((id) => context.isDeleted(id)) ?? [];
+  const names = [...others, ...deleted].map((id) => context.getName(id)).filter(Boolean);
   return names.sort((a, b) => a.localeCompare(b)).join(', ') || (resource?.name ?? '');
 }
 

@@ -29,6 +29,8 @@ export class MarkedUnread {
   readonly marks: Cell<readonly UnreadMark[]> = new Cell<readonly UnreadMark[]>([]);
   /** Deletes a mark on all of the user's devices. */
   onClear: ((mark: UnreadMark) => void) | undefined;
+  /** Called after the client has applied changes to any conversation. */
+  onSynced: (() => void) | undefined;
 
   find(id: ConversationId, threadRoot?: Sequence): UnreadMark | undefined {
     return this.marks

@@ -21,7 +21,7 @@ import type {
   TextMessage,
   UserId,
 } from '../protocol/contract.ts';
-import { isControl, applyReaction } from '../log/message-merge.ts';
+import { isControl, applyReaction, onlySetsCard } from '../log/message-merge.ts';
 import type { OutboxEntry } from '../outbox/outbox-entry.ts';
 import type { Span } from '../log/ranges.ts';
 import { getThreadFields, pickThreadFields } from '../log/thread-summary.ts';
@@ -256,7 +256,12 @@ function applyChange(row: MessageRow, change: PendingChange): MessageRow {
   const withRef = { ...row, change: change.ref };
   const action = change.entry.action;
   if (change.entry.failed !== undefined) return withRef;
-  if (action.is === 'edit') return { ...withRef, content: action.content, edited: true };
+  if (action.is === 'edit')
+    return {
+      ...withRef,
+      content: action.content,
+      edited: row.edited || !onlySetsCard(row.content, action.content),
+    };
   if (action.is === 'delete') {
     const { content: _content, ...rest } = withRef;
     return { ...rest, deleted: true, reactions: [] };

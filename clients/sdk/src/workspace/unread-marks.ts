@@ -11,6 +11,7 @@ import { isId } from '../protocol/ids.ts';
 import { findMention } from '../protocol/notification-rules.ts';
 import type { ThreadSummary } from '../protocol/thread-contract.ts';
 import { type UnreadMark, withUnreadMark } from '../views/marked-unread.ts';
+import { MarkCounts } from './mark-counts.ts';
 import { type RecordSource, RecordView } from './record-view.ts';
 import type { Thread } from './threads.ts';
 import { parseFields, type UserRecord, type UserRecords } from './user-records.ts';
@@ -22,18 +23,21 @@ const CHECK_MS = 1_000;
 export class UnreadMarks extends RecordView<UnreadMark> {
   readonly #engine: Engine;
   readonly #onThreadChange: () => void;
+  readonly #counts: MarkCounts;
   readonly #checks = new Map<string, () => void>();
 
   constructor(source: RecordSource, engine: Engine, onThreadChange: () => void) {
     super(source);
     this.#engine = engine;
     this.#onThreadChange = onThreadChange;
+    this.#counts = new MarkCounts(engine, () => this.refresh());
+    engine.markedUnread.onSynced = () => this.#counts.schedule();
     engine.markedUnread.onClear = (mark) => source.write([toDeletion(mark)]);
   }
 
   /**
    * Marks `sequence` and the messages after it as unread until the next `markRead`. `timeline` must be an open timeline
-   * of `conversation`, and only the messages that it has loaded are counted. Marking a reply follows its thread.
+   * of `conversation`. The counts follow later edits and deletions. Marking a reply follows its thread.
    */
   set(conversation: Conversation, timeline: Timeline, sequence: Sequence): void {
     const { id, threadRoot } = conversation;
@@ -79,6 +83,7 @@ export class UnreadMarks extends RecordView<UnreadMark> {
     const marks = this.get();
     if (marks === before) return;
     this.#engine.markedUnread.marks.set(marks);
+    this.#counts.schedule();
     const getThreads = (all: readonly UnreadMark[]): string =>
       JSON.stringify(all.filter(({ threadRoot }) => threadRoot));
     if (getThreads(marks) !== getThreads(before)) this.#onThreadChange();
@@ -87,6 +92,8 @@ export class UnreadMarks extends RecordView<UnreadMark> {
   stop(): void {
     for (const cancel of this.#checks.values()) cancel();
     this.#engine.markedUnread.onClear = undefined;
+    this.#engine.markedUnread.onSynced = undefined;
+    this.#counts.stop();
     this.#engine.markedUnread.marks.set([]);
   }
 
@@ -123,6 +130,7 @@ export class UnreadMarks extends RecordView<UnreadMark> {
           timeMs: read('timeMs'),
         };
       })
+      .map((mark) => this.#counts.apply(mark))
       .sort((a, b) => b.timeMs - a.timeMs);
   }
 }

@@ -1,8 +1,7 @@
-/** Shows a preview of the first link in the draft above the text field, until the user dismisses it or sends the message. */
+/** Fetches a preview of the first link in the draft, unless the user dismisses it. */
 import type { Info, LinkCard, MessageRow } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
-import { type ReactNode, useEffect, useMemo, useState } from 'react';
-import { Icon } from '../art/icons.tsx';
+import { useCallback, useEffect, useMemo, useState } from 'react';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { isKnownPlaintext } from '../encryption/plaintext-status.ts';
 import { useEncryption } from '../encryption/use-encryption.ts';
@@ -10,11 +9,11 @@ import { findLinks, type LinkFinder } from '../markup/links.ts';
 import { useShortLinks } from '../timeline/use-short-links.ts';
 import { areLinkPreviewsOn } from '../media/link-preview-setting.ts';
 import { useFiles } from '../media/files.tsx';
-import { LinkPreviewText } from '../media/link-preview.tsx';
-import { strings } from '../i18n/strings.ts';
 
 export interface StagedPreview {
   readonly card: LinkCard | undefined;
+  /** Set while the draft's link still needs a preview. */
+  readonly fetchMissing: (() => Promise<LinkCard | undefined>) | undefined;
   readonly dismiss: () => void;
 }
 
@@ -45,12 +44,17 @@ export function useStagedPreview({ text, info, edited }: PreviewInput): StagedPr
   // In an encrypted conversation, a preview request would reveal the link to the server.
   const canFetch = isOffered && isKnownPlaintext(info, phase);
   const shouldFetch = url !== undefined && !isOld && canFetch && areLinkPreviewsOn();
+  // One of the account's other devices may already know that the conversation is encrypted.
+  const fetchCard = useCallback(
+    async () =>
+      url === undefined || (await encrypted?.isEncrypted(id)) === true
+        ? undefined
+        : files.card(url),
+    [files, encrypted, id, url],
+  );
   useEffect(() => {
     if (!shouldFetch) return undefined;
     let isOver = false;
-    // One of the account's other devices may already know that the conversation is encrypted.
-    const fetchCard = async (): Promise<LinkCard | undefined> =>
-      (await encrypted?.isEncrypted(id)) === true ? undefined : files.card(url);
     const pause = setTimeout(() => {
       fetchCard().then(
         (card) => !isOver && setFound(card),
@@ -62,64 +66,20 @@ export function useStagedPreview({ text, info, edited }: PreviewInput): StagedPr
       isOver = true;
       clearTimeout(pause);
     };
-  }, [files, encrypted, id, url, shouldFetch]);
+  }, [fetchCard, shouldFetch]);
+  // The message shows the preview before the server has linked the image to it, so the image must be cached.
+  const fetchWithImage = async (): Promise<LinkCard | undefined> => {
+    const late = await fetchCard();
+    if (late?.picture)
+      await files.open(late.picture, { conversationId: '', sequence: 0 }).catch(() => undefined);
+    return late;
+  };
   const card = isOld ? held : shouldFetch && found?.url === url ? found : undefined;
   return {
     card: url === leftOut ? undefined : card,
+    fetchMissing: shouldFetch && url !== leftOut && card === undefined ? fetchWithImage : undefined,
     dismiss: () => setLeftOut(url),
   };
-}
-
-export function StagedPreviewNote({ staged }: { staged: StagedPreview }): ReactNode {
-  const { card, dismiss } = staged;
-  if (card === undefined) return null;
-  const { preview } = card.picture ?? {};
-  return (
-    <div className="staged-card" role="group" aria-label={strings.linkCard}>
-      <StagedImage key={card.url} card={card} preview={preview} />
-      <LinkPreviewText card={card} />
-      <button
-        type="button"
-        className="icon-button"
-        aria-label={strings.noLinkCard}
-        onClick={dismiss}
-      >
-        <Icon name="close" size={18} />
-      </button>
-    </div>
-  );
-}
-
-interface StagedImageProps {
-  readonly card: LinkCard;
-  readonly preview: string | undefined;
-}
-
-function StagedImage({ card, preview }: StagedImageProps): ReactNode {
-  const files = useFiles();
-  const [url, setUrl] = useState<string | undefined>(undefined);
-  const { picture } = card;
-  useEffect(() => {
-    if (picture === undefined) return undefined;
-    let made = '';
-    let isOver = false;
-    files.open(picture, { conversationId: '', sequence: 0 }).then(
-      (file) => {
-        if (isOver) return;
-        made = URL.createObjectURL(file);
-        setUrl(made);
-      },
-      // On failure, keep the thumbnail.
-      () => undefined,
-    );
-    return () => {
-      isOver = true;
-      if (made !== '') URL.revokeObjectURL(made);
-    };
-  }, [files, picture]);
-  if (picture === undefined) return null;
-  const source = url ?? `data:image/webp;base64,${preview ?? ''}`;
-  return <img src={source} alt="" width={52} height={52} />;
 }
 
 /** Skips email addresses, because they do not link to a web page. */
