@@ -12,6 +12,7 @@ import { assertMapHasRoom, decodeClusterMap, encodeClusterMap } from './map-code
 import { encodeMapCommand } from './peers/map-replica.ts';
 import { COMMAND_BYTES_MAX } from './shard/shard.ts';
 import { TestCluster } from './testing/test-cluster.ts';
+import { TestNode } from './testing/test-node.ts';
 
 const ADD = { kind: 'add', id: 40_000, address: 'far:1', role: 'gateway' } as const;
 
@@ -168,5 +169,13 @@ describe('a store that holds few of the shards', () => {
       await cluster.settle(node.store.options.storage.state.get(journalKey(shard, 5))),
       undefined,
     );
+  });
+});
+
+describe('a store with 1,024 replicas', () => {
+  it('rejects a split, which would pause its shards for minutes', async () => {
+    const { splitter } = (await TestNode.create({ limits: { shards: 1024 } })).store;
+    await assert.rejects(splitter.begin(2048), /has 1024: add brokers/);
+    await assert.rejects(splitter.prepare(2048), /has 1024: add brokers/);
   });
 });

@@ -52,6 +52,8 @@ interface SplitterDependencies {
 const RETRY_MS = 50;
 /** How long one `prepare` call works. This is well below the timeout of calls between nodes. */
 const PREPARE_MS = 500;
+/** All shards pause together, and a store splits its replicas one at a time. With more, the pause would last minutes. */
+const REPLICAS_MAX = 512;
 
 export class Splitter {
   readonly #deps: SplitterDependencies;
@@ -226,6 +228,11 @@ export class Splitter {
       throw new ParleyError(
         'FEATURE_DISABLED',
         'shards cannot split while their logs are on a log engine: run parley log move --to own, split, and then move the logs back to the engine',
+      );
+    if (held.length > REPLICAS_MAX && shards > this.#deps.units.length)
+      throw new ParleyError(
+        'BAD_FIELD',
+        `a broker can split at most ${REPLICAS_MAX} replicas, and this one has ${held.length}: add brokers, wait for the rebalance, then try again`,
       );
     if (this.#deps.budget.isDiskLow)
       throw new ParleyError(
