@@ -68,8 +68,10 @@ class BlockWriter {
   readonly #out: TextWriter;
   readonly #names: NameResolver;
   readonly #text: DialectWriter;
+  readonly #isCell: boolean;
 
-  constructor(out: TextWriter, names: NameResolver) {
+  constructor(out: TextWriter, names: NameResolver, isCell = false) {
+    this.#isCell = isCell;
     this.#out = out;
     this.#names = names;
     this.#text = new DialectWriter(out, names);
@@ -195,6 +197,8 @@ class BlockWriter {
   }
 
   #writeTable(rows: readonly unknown[], settings: unknown, depth: number): void {
+    // A nested table keeps only its text. Otherwise, each level would escape and lengthen that text again.
+    if (this.#isCell) return this.blocks(rows.flat(), depth);
     const cells = rows.map((row) => asArray(row).map((cell) => this.#convertCell(cell, depth)));
     const align = asArray(settings).map((each) => (isObject(each) ? asString(each['align']) : ''));
     writeTable(this.#out, cells, align);
@@ -204,7 +208,7 @@ class BlockWriter {
     const out = new TextWriter();
     const block = isObject(cell) ? cell : { type: 'raw_text', text: cell };
     const parts = block['type'] === 'rich_text' ? block['elements'] : block;
-    new BlockWriter(out, this.#names).blocks(parts, depth);
+    new BlockWriter(out, this.#names, true).blocks(parts, depth);
     return out.build();
   }
 

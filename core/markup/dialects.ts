@@ -15,11 +15,10 @@ export interface NameResolver {
   /** Returns the label of a user, channel or user group for a reference that has none. */
   readonly getLabel?: (key: string) => string | undefined;
   readonly emoji: EmojiNames;
-  /**
-   * True if `<!here>`, `<!channel>`, `<!everyone>` and `<!subteam^ugr_…>` are mentions. Otherwise they are plain text.
-   * As in Mattermost's webhooks, Markdown then accepts Slack's references, `@here`, `@channel` and `@all`.
-   */
+  /** True if `<!here>`, `<!channel>`, `<!everyone>` and `<!subteam^ugr_…>` are mentions. Otherwise they are plain text. */
   readonly mentionsAll?: boolean;
+  /** True if Markdown accepts Slack's references, `@here`, `@channel`, `@all` and user group handles, as Mattermost's webhooks do. */
+  readonly isMarkdownHook?: boolean;
 }
 
 const URL_MAX = 2048;
@@ -225,7 +224,7 @@ export class DialectWriter {
         return escaped === undefined ? undefined : literal(2, escaped);
       }
       case '<': {
-        if (this.#names.mentionsAll === true) return this.#referenceAt(line, at);
+        if (this.#names.isMarkdownHook === true) return this.#referenceAt(line, at);
         const url = matchAt(AUTOLINK, line, at)?.[1];
         return url === undefined
           ? undefined
@@ -266,15 +265,19 @@ export class DialectWriter {
     const written = matchAt(AT_NAME, line, at)?.[1]?.toLowerCase();
     if (written === undefined) return undefined;
     const trimmed = written.replace(/[._-]+$/, '');
-    const length = trimmed.length + 1;
-    if (this.#names.mentionsAll === true && /^(?:here|channel|all)$/.test(trimmed))
-      return { length, write: () => this.broadcast(trimmed) };
-    const group = this.#names.findUserGroup?.(trimmed);
-    if (group !== undefined) return { length, write: () => this.userGroup(group.userGroupId) };
-    const user = [written, trimmed].find((name) => this.#names.getUserName(name) !== undefined);
-    return user === undefined
+    return this.#resolveMention(written) ?? this.#resolveMention(trimmed);
+  }
+
+  #resolveMention(name: string): Token | undefined {
+    const length = name.length + 1;
+    if (this.#names.isMarkdownHook === true) {
+      if (/^(?:here|channel|all)$/.test(name)) return { length, write: () => this.broadcast(name) };
+      const group = this.#names.findUserGroup?.(name);
+      if (group !== undefined) return { length, write: () => this.userGroup(group.userGroupId) };
+    }
+    return this.#names.getUserName(name) === undefined
       ? undefined
-      : { length: user.length + 1, write: () => this.user(user) };
+      : { length, write: () => this.user(name) };
   }
 
   /** Trailing punctuation is not part of the URL, except for a closing parenthesis that matches an opening one in the URL. */

@@ -4,6 +4,7 @@ import { describe, it } from 'mocha';
 import { encodeId, newRawId } from '../../../core/ids.ts';
 import { EmojiNames } from '../../../core/markup/emoji-names.ts';
 import { deriveSeed } from '../../../core/testing/test-seed.ts';
+import { MentionedNames } from './mentioned-names.ts';
 import { toMessages } from './slack-message.ts';
 import type { Payload } from './slack-payload.ts';
 
@@ -147,6 +148,35 @@ describe('a Slack payload', () => {
     assert.deepEqual(convert({ blocks: [{ type: 'table', rows }] }), [
       '| Host | Zone | Load |\n| --- | --- | --- |\n| db-1 |  | 9 |',
     ]);
+  });
+
+  it('escapes the text of nested tables only once', () => {
+    const table = (cell: object): object => ({ type: 'table', rows: [[cell]] });
+    assert.deepEqual(convert({ blocks: [table(table(table(plain('a|b'))))] }), [
+      '| a\\|b |\n| --- |',
+    ]);
+  });
+
+  it('mentions nobody in a Markdown block unless the webhook asks for Markdown', () => {
+    const body = 'Do not use @channel, @oncall or <!here>';
+    const payload = { blocks: [{ type: 'markdown', text: body }] };
+    const mentioned = new MentionedNames();
+    assert.deepEqual(toMessages(payload, EMOJI, { mentioned }), [{ body, entities: [] }]);
+    assert.equal(mentioned.needsLookup, false);
+    assert.equal(toMessages(payload, EMOJI, { syntax: 'markdown' })[0]?.entities.length, 2);
+  });
+
+  it('mentions a user whose name is a user group’s handle followed by punctuation', () => {
+    const [userId, userGroupId] = [encodeId('usr', newRawId(1)), encodeId('ugr', newRawId(1))];
+    const mentioned = new MentionedNames();
+    mentioned.findUserId = (name) => (name === 'ops_' ? userId : undefined);
+    mentioned.findUserGroup = (key) =>
+      key === 'ops' || key === userGroupId ? { userGroupId, handle: 'ops' } : undefined;
+    const [message] = toMessages({ text: '@ops_ @ops.' }, EMOJI, { syntax: 'markdown', mentioned });
+    assert.deepEqual(
+      message?.entities.map((entity) => entity.userId ?? entity.userGroupId),
+      [userId, userGroupId],
+    );
   });
 
   it('keeps the text of Markdown, video and unknown blocks', () => {

@@ -53,6 +53,7 @@ export function toMessages(
     getUserName: (key) => (findUserId(key) === undefined ? undefined : ''),
     findUserGroup: (key) => mentioned?.findUserGroup(key),
     mentionsAll: true,
+    isMarkdownHook: syntax === 'markdown',
   };
   const attachments = asObjects(payload['attachments']);
   if (attachments.length > ATTACHMENTS_MAX) throw new SlackError('too_many_attachments');
