@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { utf8 } from '../../core/bytes.ts';
-import { BODY_KIND, ROW_AT, ROW_FLAG, encodeRow } from '../../core/row.ts';
+import { BODY_KIND, ROW_AT, ROW_FLAG, RowView, encodeRow } from '../../core/row.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ScanAnswerSchema } from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
 import { ListMessagesResponseSchema } from '../../proto/gen/parley/client/v1/messages_pb.ts';
@@ -169,6 +169,24 @@ describe('a scan answer', () => {
         answers,
         (answer) => Buffer.compare(encodeScanAnswer(answer), codec.encode(answer)) === 0,
       ),
+    );
+  });
+});
+
+describe('an edit that adds a link preview', () => {
+  it('counts if it changes the text or comes a minute after the message', () => {
+    const current = createCurrentRow(1, 'yes');
+    const countEdits = (text: string, delayMs: number): unknown => {
+      const message = { text: { body: text }, card: { url: 'https://a.example/', title: 'A' } };
+      const body = contents.encode({ edit: { message } });
+      const editTimeMs = new RowView(current.row).timeMs + delayMs;
+      const edit = { editCount: 1, editSequences: [2], editTimeMs, body };
+      const overlay = encodeOverlay({ ...NO_OVERLAY, ...edit });
+      return renderMessage(READER, { ...current, overlay }).editCount;
+    };
+    assert.deepEqual(
+      [countEdits('yes', 59_999), countEdits('no', 1), countEdits('yes', 60_000)],
+      [0, 1, 1],
     );
   });
 });

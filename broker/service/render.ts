@@ -113,8 +113,7 @@ export function renderMessage(reader: Reader, current: CurrentRow): Fields<Messa
   const shared = {
     ...base,
     ...changes,
-    editCount:
-      overlay.editCount === 1 && onlyAddsCard(overlay.body, row.body) ? 0 : overlay.editCount,
+    editCount: onlyAddsCard(overlay, row) ? 0 : overlay.editCount,
     editTimeMs: overlay.editTimeMs,
     reactions: tallyReactions(overlay.rest, reader.slot),
   };
@@ -305,8 +304,13 @@ function encodeOptionalId(prefix: IdPrefix, raw: Uint8Array): string {
   return raw.length === 0 || isZero(raw) ? '' : encodeId(prefix, raw);
 }
 
-/** A link preview that arrives after its message does not mark the message as edited. */
-function onlyAddsCard(body: Uint8Array, original: Uint8Array): boolean {
+/** A preview can hold any text, so a sender must not add one to an old message unnoticed. The SDK has the same limit. */
+const LATE_CARD_MS = 60_000;
+
+/** A link preview that arrives just after its message does not mark the message as edited. */
+function onlyAddsCard({ body, editCount, editTimeMs }: Overlay, row: RowView): boolean {
+  if (editCount !== 1 || editTimeMs - row.timeMs >= LATE_CARD_MS) return false;
+  const original = row.body;
   if (contentCodec.decode(body).edit?.message?.card === undefined) return false;
   const { message } = contentCodec.decode(buildEditedContent(body, original));
   return sameBytes(

@@ -338,7 +338,7 @@ Row: A sequenced record, as originally appended.
 Row.body: Absent if the row is redacted or is a stub on the sending connection.
 Message: The current state of a row after edits and deletes.
 Message.content: The content including edits. Absent if the message is deleted.
-Message.editCount: 0 if the only edit added a link preview and changed nothing else.
+Message.editCount: 0 if the only edit added a link preview within a minute and changed nothing else.
 Message.changeSequence: The sequence of the last row that changed the message, or its own sequence if it is unchanged.
 Message.thread: Set if the message has thread replies, or if the caller follows its thread.
 Message.threadRoot: Set on a deleted reply that appeared only in its thread, because the content that named the root is gone.

@@ -129,3 +129,15 @@ describe('message merge', () => {
     });
   });
 });
+
+describe('an edit that only adds a link preview', () => {
+  it('counts if it comes a minute after the message', () => {
+    const message = { text: { body: 'text' }, card: { url: 'https://a.example/', title: 'A' } };
+    const edit = { ...first, sequence: 2, body: { edit: { target: { sequence: 1 }, message } } };
+    const sent = toMessage({ ...first, timeMs: 1_000 });
+    assert.deepEqual(
+      [60_999, 61_000].map((timeMs) => applyControl(sent, { ...edit, timeMs }, 'usr_b').editCount),
+      [0, 1],
+    );
+  });
+});

@@ -113,14 +113,14 @@ export function onlySetsCard(before: Body['message'] = {}, after: Body['message'
   const describe = ({ text, attachments = [], custom, buttons, fallback }: typeof before): string =>
     JSON.stringify([
       [text?.body, custom, buttons, fallback],
-      (text?.entities ?? []).map(({ type, offset = 0, length, url, userId }) => [
-        type,
-        offset,
-        length,
-        url,
-        userId,
+      (text?.entities ?? []).map((one) => [
+        one.type,
+        one.offset ?? 0,
+        one.length,
+        one.url,
+        one.userId,
       ]),
-      attachments.map(({ mediaId, name }) => [mediaId, name]),
+      attachments.map((one) => [one.mediaId, one.name]),
     ]);
   return after.card !== undefined && describe(before) === describe(after);
 }
@@ -138,8 +138,12 @@ function applyEdit(message: Message, row: LogRow, content: Body['message']): Mes
     ...rest
   } = content;
   const before = message.content?.message;
-  // As on the server, a link preview that arrives after its message does not mark the message as edited.
-  const isLateCard = !message.editTimeMs && !before?.card && onlySetsCard(before, content);
+  // As on the server, a link preview that arrives within a minute of its message does not mark the message as edited.
+  const isLateCard =
+    !message.editTimeMs &&
+    (row.timeMs ?? 0) - (message.timeMs ?? 0) < 60_000 &&
+    !before?.card &&
+    onlySetsCard(before, content);
   return {
     ...message,
     // An edit does not change the message's reply target or forwarding source.

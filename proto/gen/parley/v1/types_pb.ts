@@ -1143,7 +1143,7 @@ export type Message = Message$1<"parley.v1.Message"> & {
   editTimeMs: bigint;
 
   /**
-   * 0 if the only edit added a link preview and changed nothing else.
+   * 0 if the only edit added a link preview within a minute and changed nothing else.
    *
    * @generated from field: int32 edit_count = 10;
    */
