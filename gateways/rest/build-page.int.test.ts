@@ -15,6 +15,7 @@ it('a browser gets no file of the web client until its build has succeeded', asy
     writeFileSync(status, 'building');
     assert.match(JSON.stringify(await get('/')), /503.*no-store.*being built/);
     assert.equal((await get('/assets/main-a1b2c3d4.js'))?.status, 503);
+    assert.equal((await get('/v1/docs'))?.status, 503);
     assert.equal(await get('/messages'), undefined, 'the router reports errors in API paths');
     writeFileSync(status, 'failed');
     assert.match(JSON.stringify(await get('/')), /could not be built/);

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { getHeader, type HttpRequest, type HttpResponse } from '../http/exchange.ts';
-import type { HttpPages } from '../http/http-router.ts';
+import { API_PAGE, type HttpPages } from '../http/http-router.ts';
 
 const BUILDING = `<h1>Parley is almost ready</h1>
 <p>The web client is being built, and this page will open it automatically.
@@ -30,7 +30,8 @@ export class BuildPage implements HttpPages {
     const status = await readFile(this.#statusFile, 'utf8').catch(() => undefined);
     this.#isBuilt = status === undefined;
     if (this.#isBuilt) return this.#built.handle(request);
-    const isPage = request.path === '/' || getHeader(request, 'accept').includes('text/html');
+    const isPage =
+      ['/', API_PAGE].includes(request.path) || getHeader(request, 'accept').includes('text/html');
     if (!isPage && !/\.\w+$/.test(request.path)) return undefined;
     return {
       status: 503,
