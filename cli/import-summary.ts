@@ -61,7 +61,7 @@ export function printSummary(
     'ERROR: these items are not imported',
     leftOut.filter(({ expected }) => !expected),
   );
-  const all = `${pluralize(messages, 'message')} in ${pluralize(conversations, 'conversation')} from ${users} users`;
+  const all = `${pluralize(messages, 'message')} in ${pluralize(conversations, 'conversation')} from ${pluralize(users, 'user')}`;
   printOutput(dryRun ? `Would import ${all}. Nothing was changed.` : `Imported ${all}.`);
   const found = Object.entries(linked).filter(([, each]) => each.found > 0);
   const listed = found

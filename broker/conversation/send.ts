@@ -373,7 +373,8 @@ const VETOED: Partial<Record<Reason, string>> = {
   MESSAGE_UNKNOWN: 'the message to forward was not found',
   TARGET_DELETED: 'the message to forward was deleted',
   MEDIA_UNKNOWN: 'the attached file was not found',
-  MEDIA_NOT_READY: 'an attached file is not fully uploaded: complete the upload first',
+  MEDIA_NOT_READY:
+    'an attached file is still being uploaded or processed: finish the upload, or try again shortly',
   FEATURE_DISABLED: 'this type of content is disabled on this server',
   ENCRYPTION_MISMATCH: 'this content does not match the encryption mode of the conversation',
 };

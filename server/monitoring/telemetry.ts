@@ -50,7 +50,7 @@ export async function startTelemetry(
     ],
   });
   trace.setGlobalTracerProvider(provider);
-  log.info('exporting spans over OTLP', { thread });
+  log.info('exporting spans over OTLP');
   return async () => {
     const late = new Promise<void>((done) => setTimeout(done, FLUSH_MS).unref());
     // An unavailable receiver must not delay shutdown.
