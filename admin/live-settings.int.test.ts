@@ -81,6 +81,13 @@ describe('settings of a running node', () => {
     }
   });
 
+  it('can still be changed after saved email notifications have lost their mail server', () => {
+    const live = newSettings();
+    live.apply([createSetting('PARLEY_MAIL_NOTIFICATIONS', 'on')]);
+    assert.deepEqual([...live.planChanges(['signup=invite'], [])], [['signup', 'invite']]);
+    assert.throws(() => live.planChanges(['mail-notifications=on'], []), /needs a mail server/);
+  });
+
   it('accept names as users type them, and report all problems at once', () => {
     const typed = ['group-members-max=800', '--signup = invite', 'PARLEY_HISTORY_MS=0'];
     assert.deepEqual(

@@ -33,6 +33,8 @@ export class LiveSettings {
   readonly #options: LiveSettingsOptions;
   #current: Config;
   #overrides: readonly StoredSetting[] = [];
+  /** The overrides that are in effect on this node. */
+  #usable: SettingValues = new Map();
 
   constructor(options: LiveSettingsOptions) {
     this.#options = options;
@@ -81,6 +83,7 @@ export class LiveSettings {
         });
       } else this.#options.log.warn('ignoring a setting that this version cannot use', { cause });
     }
+    this.#usable = texts;
     this.#current = applyConfigChanges(this.#options.config, texts).config;
   }
 
@@ -102,7 +105,7 @@ export class LiveSettings {
    */
   planChanges(set: readonly string[], unset: readonly string[]): Changes {
     const { changes, problems } = parseChanges(set, unset);
-    const texts = new Map(toKnownValues(this.#overrides));
+    const texts = new Map(this.#usable);
     for (const [name, value] of changes)
       if (value === undefined) texts.delete(name);
       else texts.set(name, value);
