@@ -4,6 +4,7 @@ import { buildSignupLink } from '../services/accounts/identity/sign-in/redirects
 import { callServer, listAll, withPagination, printResult, withJson } from './command-support.ts';
 import type { JsonOption, ListOptions } from './command-support.ts';
 import { importedCommand } from './imported-invite-commands.ts';
+import { mailInvites } from './mail-invites.ts';
 import { pluralize, formatDate, printOutput, printMessage, printTable } from './output.ts';
 
 const INT32_MAX = 2 ** 31 - 1;
@@ -52,15 +53,7 @@ function mailCommand(): Command {
   return withJson(command).action(
     async (emails: string[], options: JsonOption & { language: string }) => {
       const { language } = options;
-      const invites = await callServer(command, async (admin) => {
-        const results = [];
-        for (let rest: readonly string[] = emails; rest.length > 0; ) {
-          const answer = await admin.mailInvites({ emails: rest, language, allowPartial: true });
-          results.push(...answer.invites);
-          rest = answer.remaining;
-        }
-        return results;
-      });
+      const invites = await callServer(command, (admin) => mailInvites(admin, emails, language));
       printResult(options, invites, () => {
         for (const { email, trouble: problem } of invites)
           printMessage(problem === '' ? `Sent to ${email}.` : `Not sent to ${email}: ${problem}.`);
