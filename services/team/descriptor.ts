@@ -10,7 +10,7 @@ export const TEAM = {
     calls: durable('discard', 'recreated', 'erasedByCode'),
     channel_name_claims: temporary('noUserIds'),
     custom_emoji: durable('custom', 'exported', 'cascade'),
-    notification_settings: durable('rewindPerUser', 'preferences', 'cascade'),
+    notification_settings: durable('custom', 'preferences', 'cascade'),
     scheduled_items: durable('custom', 'exported', 'cascade'),
     setup_codes: durable('keepNewest', 'credentials', 'noUserIds'),
     spam_counts: temporary('cascade'),

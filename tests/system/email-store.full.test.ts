@@ -6,6 +6,7 @@ import type { UserId } from '../../core/ids.ts';
 import { toUuid } from '../../platform/database/rows.ts';
 import type { DueEmail } from '../../services/push/email/contract.ts';
 import { PgEmailStore } from '../../services/push/email/pg-email-store.ts';
+import { MERGE_RULES } from '../../services/recovery/backup/restore-database-rules.ts';
 import { useFreshIdentity } from './identity-setup.ts';
 
 describe('missed messages in PostgreSQL', () => {
@@ -91,6 +92,23 @@ describe('missed messages in PostgreSQL', () => {
     await store.unsubscribe(await getToken());
     await add([2]);
     assert.deepEqual([await list(), (await store.findRecipient(user))?.isSubscribed], [[1], false]);
+  });
+
+  it('keeps an unsubscribe when a restore rewinds the other settings', async () => {
+    await fixture.stores.signIn.unsubscribeEmail(userId);
+    const statements = MERGE_RULES.notification_settings.build({
+      ...{ table: 'notification_settings', base: 'earlier', next: 'later' },
+      ...{ at: 'now()', wantedAt: 'now()', baseAt: 'now()', startAt: 'now()', endAt: 'now()' },
+      ...{ baseEpoch: 1, undoesEdits: true, eraseAgain: false },
+      same: (one, other) => `${one}.user_id = ${other}.user_id`,
+    });
+    await sql(`create temp table earlier (like notification_settings);
+      create temp table later (like notification_settings);
+      insert into earlier (user_id, layout) values ('${user}', 'workspace');
+      ${statements.join(';')}`);
+    assert.deepEqual(await sql('select layout, email_off from notification_settings'), [
+      { layout: 'workspace', email_off: true },
+    ]);
   });
 
   it('stores nothing for a suspended or erased account', async () => {

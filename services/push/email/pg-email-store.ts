@@ -16,6 +16,7 @@ import { PgSignIn } from '../../accounts/identity/adapters/pg-sign-in.ts';
 import { parseQuietDays, parseQuietHours } from '../../accounts/identity/quiet-hours.ts';
 import { readAccountSettings } from '../account-settings.ts';
 import { toRawId } from '../candidates.ts';
+import { toUserId } from '../push-runtime.ts';
 import type {
   DueEmail,
   EmailRecipient,
@@ -153,10 +154,7 @@ export class PgEmailStore implements EmailStore, EmailStatusLookup {
       : undefined;
     if (!recipient || !timingSafeEqual(Buffer.from(token), Buffer.from(recipient.unsubscribeToken)))
       throw new ParleyError('TOKEN_INVALID', 'this link is not valid: turn off email in Settings');
-    const text = `insert into notification_settings (user_id, email_off)
-      select user_id, true from users where user_id = $1 and ${IS_PERSON} for share
-      on conflict (user_id) do update set email_off = true`;
-    await this.#query('unsubscribe', text, [recipient.user]);
+    await new PgSignIn(this.#database, this.#cipher).unsubscribeEmail(toUserId(recipient.user));
     return recipient.user;
   }
 

@@ -150,6 +150,12 @@ const CUSTOM_RULES: Readonly<Record<CustomMergedTable, MergeRule>> = {
   ]),
 
   live_settings: merge(mergeSettings),
+  notification_settings: merge((merged) => [
+    ...combine(merged, 'true'),
+    // A later unsubscribe stays in effect.
+    `update ${merged.base} b set email_off = true from ${merged.table} t where ${merged.same('t', 'b')} and t.email_off`,
+    ...replaceRows(merged, HAS_ACCOUNT),
+  ]),
   custom_emoji: merge((merged) => [
     ...combine(merged, `n.created_at <= ${merged.at}`),
     ...replaceRows(merged, `${HAS_ACCOUNT} and b.created_at <= ${merged.endAt}`),

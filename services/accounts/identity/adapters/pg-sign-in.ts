@@ -82,6 +82,13 @@ const WITH_EMAIL: Statement = {
   text: 'select user_id from user_mails where address_hash = $1 order by user_id limit $2',
   isRead: true,
 };
+/** The row lock ensures that no write follows an erasure. */
+const UNSUBSCRIBE: Statement = {
+  name: 'email_unsubscribe',
+  text: `insert into notification_settings (user_id, email_off)
+    select user_id, true from users where user_id = $1 and kind = 'person' for share
+    on conflict (user_id) do update set email_off = true`,
+};
 
 export class PgSignIn {
   readonly imported: PgImportedLinks;
@@ -168,6 +175,11 @@ export class PgSignIn {
       const values = [id, hashEmail(this.#sealer, email), this.#sealer.seal(`email ${id}`, email)];
       await this.#database.query(SET_EMAIL, values);
     }
+  }
+
+  /** Turns off email about missed messages, until the user turns it on in Settings. */
+  async unsubscribeEmail(userId: UserId): Promise<void> {
+    await this.#database.query(UNSUBSCRIBE, [toUuid('usr', userId)]);
   }
 
   /** Several accounts can share an address. */
