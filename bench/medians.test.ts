@@ -17,7 +17,7 @@ describe('medians of runs', () => {
     });
   });
   it('show a failure of any run, and the variation between runs', () => {
-    const run = (lost, ratio) => ({
+    const run = (lost: number, ratio: number) => ({
       lost,
       sends: { ratio, low: ratio - 0.01, high: ratio + 0.01 },
     });

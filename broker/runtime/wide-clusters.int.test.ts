@@ -175,6 +175,7 @@ describe('a store that holds few of the shards', () => {
 describe('a store with 1,024 replicas', () => {
   it('rejects a split, which would pause its shards for minutes', async () => {
     const { splitter } = (await TestNode.create({ limits: { shards: 1024 } })).store;
+    assert.ok(splitter);
     await assert.rejects(splitter.begin(2048), /has 1024: add brokers/);
     await assert.rejects(splitter.prepare(2048), /has 1024: add brokers/);
   });

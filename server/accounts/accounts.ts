@@ -153,10 +153,8 @@ export async function startAccounts(
     if (isSealed) await opened.beginNameEncryption();
     migration = createMigrationJob(opened, { ...options, isSealed }, stopping.signal);
     migration.start();
-    passwords = createPasswordHasher(
-      config,
-      getPoolSizes().passwordThreads(config.passwordMemoryKib),
-    );
+    const hashThreads = getPoolSizes().passwordThreads(config.passwordMemoryKib);
+    passwords = createPasswordHasher(config, hashThreads);
     userGroups = await startUserGroups(options, opened);
     const mailer = await loadMailer(config, log);
     const provider = await loadOidcProvider(config, log, options.clock);
