@@ -2,6 +2,7 @@
 import { rmSync } from 'node:fs';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
+import type { Served } from '../system/nemesis-run.ts';
 import { waitForLeadership, waitForCatchUp } from './cluster-faults.ts';
 import type { Direction } from './machine-network.ts';
 import type { Machine, Machines } from './machines.ts';
@@ -29,6 +30,7 @@ interface FaultContext {
   readonly waitForTakeover: (down: readonly Machine[]) => Promise<void>;
   /** Resolves when `others` lead all shards and a send has been committed. */
   readonly goOn: () => Promise<void>;
+  readonly served: Served;
 }
 
 type Fault = (struck: FaultContext) => Promise<string>;
@@ -78,7 +80,8 @@ const ALL_FAULTS: readonly Fault[] = [
   async (struck) => {
     const { a } = struck;
     a.power.setDelay(Infinity);
-    await waitOutSingleOutage(struck);
+    // A shard notices the stall when it writes, so the node keeps leading its idle shards.
+    await waitOutSingleOutage({ ...struck, goOn: () => struck.served('everywhere') });
     a.power.setDelay(0);
     return `the disk of ${a.id} stalled`;
   },
@@ -125,7 +128,7 @@ export class MachineFaults {
    * Waits for all nodes to catch up before returning. Otherwise the next fault could take out a second disk, and with
    * it the majority.
    */
-  async inject(served: () => Promise<void>): Promise<string> {
+  async inject(served: Served): Promise<string> {
     const machines = this.#machines;
     const random = this.#random;
     if (this.#next.length === 0) this.#next = shuffle(listFaults(machines.nodes.length), random);
@@ -139,9 +142,18 @@ export class MachineFaults {
       );
       return waitForLeadership(up, available.length);
     };
-    const goOn = (): Promise<void> => waitForTakeover([a]).then(served);
+    const goOn = (): Promise<void> => waitForTakeover([a]).then(() => served());
     const fault = this.#next.pop() as Fault;
-    const what = await fault({ machines, random, a, b: others[0], others, waitForTakeover, goOn });
+    const what = await fault({
+      machines,
+      random,
+      a,
+      b: others[0],
+      others,
+      waitForTakeover,
+      goOn,
+      served,
+    });
     await waitForCatchUp(machines, (await machines.waitForPlacement()).flat().length);
     for (const { id, log } of machines.nodes) {
       const [line] = log.split('\n').filter((text) => FORBIDDEN_LOG.test(text));

@@ -25,7 +25,7 @@ export interface NemesisOptions {
   /** No further fault is injected once this signal has aborted. The history is still checked. */
   readonly signal?: AbortSignal | undefined;
   /** Injects a fault and then brings the server back up. `served` waits until a send has been committed. */
-  readonly injectFault: (served: () => Promise<void>) => Promise<void>;
+  readonly injectFault: (served: Served) => Promise<void>;
   readonly random: () => number;
   readonly users?: number;
   /** The interval between a device's sends. */
@@ -137,7 +137,11 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisReport
     await waitForResponse(events);
     await waitForCommits(events, (COMMITS_MIN * (faults + 1)) / options.faults);
     await deliberatePause(150 + random() * 700, 'the moment of the fault');
-    await options.injectFault(() => waitForResponse(events, SERVED_MS));
+    await options.injectFault((where) =>
+      where === 'everywhere'
+        ? waitForEveryConversation(events)
+        : waitForResponse(events, SERVED_MS),
+    );
     faults++;
     const seconds = Math.round((performance.now() - beganMs) / 1000);
     options.log?.(`fault ${faults} of ${options.faults}: ${events.length} events in ${seconds} s`);
@@ -208,6 +212,19 @@ export async function waitForResponse(
     'a send to be answered',
     { timeoutMs: withinMs, intervalMs: 10 },
   );
+}
+
+/** With `everywhere`, each conversation must commit a send that was made after the call. */
+export type Served = (where?: 'everywhere') => Promise<void>;
+
+async function waitForEveryConversation(events: readonly HistoryEvent[]): Promise<void> {
+  const seen = events.length;
+  const all = [...getCommittedHeads(events).keys()];
+  const isServed = (): boolean => {
+    const heads = getCommittedHeads(events.slice(seen));
+    return all.every((conversation) => heads.has(conversation));
+  };
+  await waitFor(isServed, 'a new send to commit in every conversation', { timeoutMs: SERVED_MS });
 }
 
 /** Waits until more than `count` sends have committed in total, so that a slow machine does as much work as a fast one. */

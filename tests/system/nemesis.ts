@@ -23,6 +23,7 @@ import {
   runNemesis,
   createRandom,
   type NemesisReport,
+  type Served,
 } from './nemesis-run.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
@@ -103,8 +104,7 @@ async function runMachineFaults(
   const servers = large === true ? new LargeClusterServers() : undefined;
   const random = createRandom(seed);
   const faults = new MachineFaults(machines, random);
-  const fault = async (served: () => Promise<void>): Promise<void> =>
-    print(await faults.inject(served));
+  const fault = async (served: Served): Promise<void> => print(await faults.inject(served));
   const saveLogs = (): void => {
     if (logs === undefined) return;
     mkdirSync(logs, { recursive: true });
