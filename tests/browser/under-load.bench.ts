@@ -5,7 +5,8 @@ import { createAuth } from '@parley/sdk/auth';
 import { after, before, describe, it } from 'mocha';
 import type { Browser, Page } from 'playwright-core';
 import { createUsers, type Account } from '../../bench/accounts.ts';
-import { runLoads } from '../../bench/fleet.ts';
+import { Fleet } from '../../bench/fleet.ts';
+import { now as readClock } from '../../bench/load.ts';
 import { startServer, type ServerUnderLoad } from '../../bench/server-process.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
 import { openBenchmarkBrowser } from './browser.ts';
@@ -22,7 +23,7 @@ import {
 
 const SENDS_A_SECOND = 1_000;
 const PAIRS = 50;
-const SECONDS = 45;
+const TIMEOUT_MS = 200_000;
 const PAUSE_MS = 250;
 const MESSAGES = 100;
 
@@ -32,48 +33,51 @@ interface Timings {
 }
 
 describe('latency under a load of 1,000 messages per second', function () {
-  this.timeout(200_000);
+  this.timeout(TIMEOUT_MS);
   let server: ServerUnderLoad;
   let browser: Browser;
   const devices: Device[] = [];
-  let load: Promise<unknown>;
+  let fleet: Fleet;
+  let loadError: unknown;
 
   before(async () => {
     server = await startServer({});
     const users = await createUsers(server.url, 'load', 2 * PAIRS);
     browser = await openBenchmarkBrowser();
     for (let i = 0; i < 2; i++) devices.push(await openDevice(browser, () => server.url));
-    load = runLoads(
-      server,
-      [
-        {
-          is: 'send',
-          url: server.url,
-          webSocketUrls: server.webSocketUrls,
-          users,
-          senders: Array.from({ length: PAIRS }, (_, i) => ({
-            user: 2 * i,
-            targets: [`direct:${users[2 * i + 1]?.userId}`],
-          })),
-          window: 0,
-          ratePerSecond: SENDS_A_SECOND,
-          bodyBytes: 1024,
-          marks: true,
-          transport: 'websocket',
-          focus: [],
-          sendsMax: 0,
-          deliveriesPerSend: 0,
-        },
-      ],
-      { warmSeconds: 2, seconds: 3 * SECONDS },
-    );
-    load.catch(() => undefined);
+    fleet = new Fleet([
+      {
+        is: 'send',
+        url: server.url,
+        webSocketUrls: server.webSocketUrls,
+        users,
+        senders: Array.from({ length: PAIRS }, (_, i) => ({
+          user: 2 * i,
+          targets: [`direct:${users[2 * i + 1]?.userId}`],
+        })),
+        window: 0,
+        ratePerSecond: SENDS_A_SECOND,
+        bodyBytes: 1024,
+        marks: true,
+        transport: 'websocket',
+        focus: [],
+        sendsMax: 0,
+        deliveriesPerSend: 0,
+      },
+    ]);
+    await fleet.connect();
+    // The load outlasts both measurements, and `after` stops it.
+    fleet
+      .run(readClock(), readClock() + 2 * TIMEOUT_MS)
+      .catch((error: unknown) => (loadError = error));
   });
   after(async () => {
+    const earlierError = loadError;
+    fleet?.stop();
     await browser?.close();
     await Promise.all(devices.map(({ proxy }) => proxy.stop()));
-    await load;
     await server?.stop();
+    assert.ifError(earlierError);
   });
 
   it('measures the time from a key press to its paint in the other browser (goal: P99 below 500 ms)', async () => {
