@@ -221,10 +221,10 @@ async function commit(
     await transaction.done.catch(() => undefined);
     throw new ClientError('FENCED', 'another client instance took over');
   }
-  await Promise.all([
-    ...puts.map((put) => write(transaction.objectStore(put.table), put)),
-    transaction.done,
-  ]);
+  const writes = puts.map((put) => write(transaction.objectStore(put.table), put));
+  // An automatic commit would wait until the page, which may be busy rendering, has received each write's result.
+  transaction.commit();
+  await Promise.all([...writes, transaction.done]);
 }
 
 async function write(
