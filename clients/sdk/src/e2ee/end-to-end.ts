@@ -117,11 +117,14 @@ class Encryption implements EndToEnd, EncryptionPort {
   seal(id: ConversationId, body: Body, sealing: EncryptOptions): Body | Promise<Body> {
     // Deletes are not encrypted, because the server must know which message to erase.
     if (body.delete !== undefined) return body;
+    if (this.isPlain(id) && sealing.refusal === undefined) return body;
+    return this.#encrypt(id, body, sealing);
+  }
+
+  isPlain(id: ConversationId): boolean {
     const known = this.#getClient().conversation(id);
     if (known?.encryption === 'mls') this.#encrypted.add(id);
-    const isPlain = known !== undefined && this.#isKnownPlain(id);
-    if (isPlain && sealing.refusal === undefined) return body;
-    return this.#encrypt(id, body, sealing);
+    return known !== undefined && this.#isKnownPlain(id);
   }
 
   async open(

@@ -211,6 +211,10 @@ class LiveEncryptedConversations implements EncryptedConversations {
       : withPlaintextFields(sealed, body);
   }
 
+  isPlain(id: ConversationId): boolean {
+    return !this.#isEncrypted(id) && this.#port?.isPlain?.(id) === true;
+  }
+
   resolveMentions(id: ConversationId, body: Body): Promise<Text> | undefined {
     const content = body.message ?? body.edit?.message;
     const text = content?.text;

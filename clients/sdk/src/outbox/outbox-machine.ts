@@ -13,6 +13,8 @@
  * - `failed`: it is waiting for the user to either retry it, which queues it again, or cancel it, which removes it.
  * - settled: it has left the outbox. Its message is written to the cache, and then its entry is removed.
  *
+ * A plaintext send that has nothing to wait for is saved and numbered in one transaction (`numberUnsaved`).
+ *
  * Three rules prevent duplicates. First, nothing is transmitted until its number is durable. Second, a number always
  * refers to the same content, so the server can recognize a retry. Third, if a send might already be on the server
  * under another number, it is checked against the conversation's rows before it is transmitted (doubtful-sends.ts).
@@ -24,10 +26,12 @@
 import type { Key, SendState } from '../message-interface.ts';
 import type { ConversationId } from '../protocol/contract.ts';
 import type { EventContext } from '../host.ts';
+import type { OwnTable, StorePut } from '../storage/store-port.ts';
 import { DoubtfulSends } from './doubtful-sends.ts';
 import { OutboxState } from './outbox-state.ts';
 import {
   type OutboxEntry,
+  toBody,
   toPut,
   toRemoval,
   getDependencies,
@@ -62,6 +66,24 @@ export class OutboxMachine {
     this.#handle(event, moment);
     if (contents.ready.size > 0) this.#runLanes(moment);
     return contents.effects;
+  }
+
+  /**
+   * Assigns a number to a plaintext send that was just added, unless the send has to wait. Returns the writes that
+   * store its entry and its number. Once they are durable, the driver reports `numbered` instead of `saved`.
+   */
+  numberUnsaved(key: Key, monotonicMs: number): StorePut<OwnTable>[] | undefined {
+    const send = this.#contents.sends.get(key);
+    if (send?.step !== 'saving' || !this.#isLive || this.size > IN_FLIGHT_MAX) return undefined;
+    const { entry } = send;
+    const lane = this.#contents.getLane(entry.conversationId);
+    if (lane.isHeld || lane.sends.length > 1 || getDependencies(entry).length > 0) return undefined;
+    send.step = 'queued';
+    send.entry = { ...entry, body: toBody(entry.action) };
+    if (lane.pick(1, monotonicMs).length > 0) return [toPut(send.entry), lane.put()];
+    send.step = 'saving';
+    send.entry = entry;
+    return undefined;
   }
 
   get size(): number {

@@ -39,7 +39,7 @@ import type { ResilientStore } from '../storage/resilient-store.ts';
 import { type RefActions, SendRef } from './send-ref.ts';
 import { type ClockRecord, ServerClock } from './server-clock.ts';
 import type { Cell } from '../store.ts';
-import { type OwnTable, type StorePut, under } from '../storage/store-port.ts';
+import { type OwnTable, type StorePut, under, VALUE_BYTES_MAX } from '../storage/store-port.ts';
 
 /**
  * How many recently accepted sends to keep the content of. This is needed because the server omits the content when it
@@ -201,9 +201,15 @@ export class Outbox {
     this.#step({ is: 'added', entry: whole });
     this.#hooks.changed(entry.conversationId);
     const others = alongside();
+    // A draft can be too large to store. The number of a send that was never stored would block later sends.
+    const fits = JSON.stringify(others).length < VALUE_BYTES_MAX;
+    const numbered =
+      fits && this.#content.isPlain?.(entry.conversationId)
+        ? this.machine.numberUnsaved(key, this.#host.monotonicMs())
+        : undefined;
     this.#write(
-      [toPut(whole), ...others],
-      () => this.#step({ is: 'saved', key }),
+      [...(numbered ?? [toPut(whole)]), ...others],
+      () => this.#step(numbered ? { is: 'numbered', keys: [key] } : { is: 'saved', key }),
       () => this.unsaved.push([whole, others]),
     );
     return ref;

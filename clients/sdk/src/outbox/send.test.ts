@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ClientError } from '../protocol/errors.ts';
 import { memoryStore } from '../storage/memory.ts';
-import { under } from '../storage/store-port.ts';
+import { under, VALUE_BYTES_MAX } from '../storage/store-port.ts';
 import {
   ANA,
   BO,
@@ -14,6 +14,39 @@ import {
 } from '../../test/client-fixture.ts';
 
 describe('sending', () => {
+  it('stores a message and its number in one transaction, and transmits only after it', async () => {
+    const fixture = new ClientFixture();
+    const { client, store } = await fixture.startDevice(ANA);
+    const chat = client.direct(BO);
+    await fixture.advance(100);
+    const events: string[] = [];
+    fixture.server.onRequest = ({ send }) => void (send && events.push('transmitted'));
+    const writeOwn = store.writeOwn.bind(store);
+    let finishWrite = (): void => undefined;
+    store.writeOwn = async (puts, fence) => {
+      await new Promise<void>((resolve) => (finishWrite = resolve));
+      await writeOwn(puts, fence);
+      events.push(puts.map(({ table }) => table).join());
+    };
+    chat.draft.set({ text: 'one' });
+    const ref = chat.send(textContent('one'));
+    await fixture.advance(100);
+    assert.deepEqual([events, ref.state.get()], [[], { is: 'SENDING', step: 'saving' }]);
+    finishWrite();
+    await fixture.advance(100);
+    assert.deepEqual(events, ['outbox,lanes,drafts', 'transmitted']);
+  });
+
+  it('sends a message after one whose remaining draft is too large to store', async () => {
+    const fixture = new ClientFixture();
+    const chat = (await fixture.startDevice(ANA)).client.direct(BO);
+    chat.draft.set({ text: 'one', aside: 'x'.repeat(VALUE_BYTES_MAX) });
+    chat.send(textContent('one'));
+    const ref = chat.send(textContent('two'));
+    await fixture.advance(300);
+    assert.equal(ref.state.get().is, 'SENT');
+  });
+
   it('gives a row the same key in the echo, commit, push and page, and after a reload (S1)', async () => {
     const fixture = new ClientFixture();
     const ana = await fixture.startDevice(ANA);

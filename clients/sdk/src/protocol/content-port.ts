@@ -21,6 +21,8 @@ export interface ContentPort {
    * ClientError, the send fails with that reason.
    */
   seal(conversationId: ConversationId, body: Body, sealing: EncryptOptions): Body | Promise<Body>;
+  /** Returns true if `seal` would return the body of a new send at once and unchanged. */
+  isPlain?(conversationId: ConversationId): boolean;
   /** Called before `seal`. Returns the text with its group mentions resolved, or undefined if it has none. */
   resolveMentions?(conversationId: ConversationId, body: Body): Promise<Text> | undefined;
   /** Returns true if the ciphertext was rejected because the keys have changed. In that case, the content is encrypted again. */
@@ -45,6 +47,7 @@ export function createPlaintextPort(
     );
   return {
     seal: (id, body) => (isEncrypted(id) && body.delete === undefined ? reject() : body),
+    isPlain: (id) => !isEncrypted(id),
     mustEncryptFiles: async (id) => isEncrypted(id),
     intercept: (method, request) => {
       const { conversationId = '', conversation: change } = request as {

@@ -107,7 +107,7 @@ export type FollowerOutbox = ReplaceAllBut<
 /** Only the leader transmits sends. */
 export type FollowerOutboxMachine = ReplaceAllBut<
   Outbox['machine'],
-  'step' | 'getState' | 'isRewritable' | 'conversations' | 'nextTickMs'
+  'step' | 'numberUnsaved' | 'getState' | 'isRewritable' | 'conversations' | 'nextTickMs'
 >;
 
 /** These need no stored keys. */
@@ -117,6 +117,7 @@ export type FollowerKeys = ReplaceAllBut<EndToEnd, 'connect' | 'conversations' |
 export type FollowerEncryption = ReplaceAllBut<
   EncryptedConversations,
   | 'seal'
+  | 'isPlain'
   | 'resolveMentions'
   | 'isVoid'
   | 'mustEncryptFiles'
