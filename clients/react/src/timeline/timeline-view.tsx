@@ -4,6 +4,7 @@ import { useClient, useStore } from '@parley/sdk/react';
 import {
   type CSSProperties,
   type KeyboardEvent,
+  memo,
   type ReactNode,
   type RefObject,
   useCallback,
@@ -28,7 +29,7 @@ import { strings } from '../i18n/strings.ts';
 import { getThreadOpener, useShowMessage } from '../threads/thread-navigation.ts';
 import { BrokenRow } from './broken-row.tsx';
 import { JumpButton, OlderEdge, TypingIndicator } from './edges.tsx';
-import { type Item, buildItems, type MarkedState } from './items.ts';
+import { type Item, buildItems, type MarkedState, type RunPosition } from './items.ts';
 import { DayDivider, HolePlaceholder, UnreadDivider, UnsentDivider } from './dividers.tsx';
 import { MessageArticle, type RowActions } from './message-row.tsx';
 import { Pins } from './pins.tsx';
@@ -244,6 +245,8 @@ interface ConversationProps {
   readonly pins: readonly number[];
 }
 
+const NO_PINS: readonly number[] = [];
+
 function getItemProps(info: Info, layout: Layout): ConversationProps {
   const isGroup = info.kind === 'group';
   return {
@@ -251,69 +254,65 @@ function getItemProps(info: Info, layout: Layout): ConversationProps {
     isChannel: info.channel,
     plaintextThrough: info.plaintextThrough ?? 0,
     showsReceipts: layout === 'messenger' || !isGroup || info.groupDm === true,
-    pins: layout === 'workspace' ? info.pins : [],
+    pins: layout === 'workspace' ? info.pins : NO_PINS,
   };
 }
 
-interface ItemsProps extends Omit<ItemProps, 'item' | 'isActive'> {
+interface ItemsProps extends Omit<RowProps, 'row' | 'run' | 'isActive'> {
   readonly items: readonly Item[];
   readonly rows: readonly Row[];
   readonly activeKey: string | undefined;
+  readonly newCount: number;
 }
 
-function Items({ items, rows, activeKey, setSize, ...rest }: ItemsProps): ReactNode {
-  return (
-    <DuplicateNamesProvider rows={rows}>
-      {items.map((item) => {
-        const isActive = item.key === activeKey;
+function Items({ items, rows, activeKey, setSize, newCount, ...rest }: ItemsProps): ReactNode {
+  const renderItem = (item: Item): ReactNode => {
+    const { key } = item;
+    switch (item.is) {
+      case 'day':
+        return <DayDivider key={key} timeMs={item.timeMs} />;
+      case 'new':
+        return <UnreadDivider key={key} count={newCount} />;
+      case 'unsent':
+        return <UnsentDivider key={key} count={item.count} />;
+      case 'row':
         return (
-          <ItemView
-            key={item.key}
-            item={item}
-            isActive={isActive}
+          <GuardedRow
+            key={key}
+            row={item.row}
+            run={item.run}
+            isActive={key === activeKey}
             // The total changes with every message, so only pass it to the row that is being announced. -1 means
             // unknown.
-            setSize={isActive ? setSize : -1}
+            setSize={key === activeKey ? setSize : -1}
             {...rest}
           />
         );
-      })}
-    </DuplicateNamesProvider>
-  );
+    }
+  };
+  return <DuplicateNamesProvider rows={rows}>{items.map(renderItem)}</DuplicateNamesProvider>;
 }
 
-interface ItemProps extends ConversationProps {
-  readonly item: Item;
+interface RowProps extends ConversationProps {
+  readonly row: Row;
+  readonly run: RunPosition;
   readonly isActive: boolean;
   readonly setSize: number;
   readonly actions: RowActions;
   readonly timeline: Timeline;
-  readonly newCount: number;
 }
 
-function ItemView(props: ItemProps): ReactNode {
-  const { item } = props;
-  switch (item.is) {
-    case 'day':
-      return <DayDivider timeMs={item.timeMs} />;
-    case 'new':
-      return <UnreadDivider count={props.newCount} />;
-    case 'unsent':
-      return <UnsentDivider count={item.count} />;
-    case 'row':
-      return (
-        <ErrorBoundary
-          resetKey={item.row}
-          fallback={<BrokenRow row={item.row} isActive={props.isActive} setSize={props.setSize} />}
-        >
-          <RowView {...props} item={item} />
-        </ErrorBoundary>
-      );
-  }
-}
+/** The timeline renders several times for each message, so unchanged rows skip even their error boundary. */
+const GuardedRow = memo(function GuardedRow(props: RowProps): ReactNode {
+  return (
+    <ErrorBoundary resetKey={props.row} fallback={<BrokenRow {...props} />}>
+      <RowView {...props} />
+    </ErrorBoundary>
+  );
+});
 
-function RowView(props: ItemProps & { item: Extract<Item, { is: 'row' }> }): ReactNode {
-  const { row, run } = props.item;
+function RowView(props: RowProps): ReactNode {
+  const { row, run } = props;
   const place = { isActive: props.isActive, setSize: props.setSize };
   switch (row.is) {
     case 'message':
