@@ -89,7 +89,8 @@ export function Chat(props: ChatProps): ReactNode {
                   </EncryptionSheets>
                 )}
               </CallProvider>
-              <Alerts client={props.client} />
+              <UnreadTitle client={props.client} />
+              <NotifierSlot />
             </ToastProvider>
           </TimesProvider>
         </LayoutProvider>
@@ -98,9 +99,10 @@ export function Chat(props: ChatProps): ReactNode {
   );
 }
 
-function Alerts({ client }: { readonly client: Client }): ReactNode {
+/** Has no children, because it renders whenever the unread count changes. */
+function UnreadTitle({ client }: { readonly client: Client }): null {
   useUnreadTitle(client);
-  return <NotifierSlot />;
+  return null;
 }
 
 function LayoutProvider({ children }: { readonly children: ReactNode }): ReactNode {

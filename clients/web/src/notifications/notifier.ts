@@ -78,12 +78,14 @@ async function handleAlert(
   alert: MessageAlert,
   watchers: Map<string, () => void>,
 ): Promise<void> {
-  const state = getNotificationState();
   const isSeen = isOnScreen(alert);
   // One tab handles each message. A tab that shows the message wins and stays silent.
   const priority = isSeen ? 2 : Number(canPlayAudio());
   const isElected = await electTab(client, `${alert.conversationId}/${alert.sequence}`, priority);
-  if (state === 'off' || isSeen || !isElected) return;
+  if (isSeen || !isElected) return;
+  // Reading the permission blocks the page until the browser responds.
+  const state = getNotificationState();
+  if (state === 'off') return;
   // The system's own sound plays only if the page cannot play the chosen one.
   const isSilent = alert.isQuiet || playAlertSound();
   if (state !== 'on') return;
