@@ -291,8 +291,11 @@ export interface RaftCore {
   readonly lastIndex: Index;
   readonly commitIndex: Index;
 
-  /** A `weight` below 1 lengthens the election timeout, but not the heartbeat interval. */
-  tick(weight?: number): void;
+  /**
+   * A `weight` below 1 lengthens the election timeout, but not the heartbeat interval. `isDiskBlocked` means that a write
+   * to the same disk, by any replica, has been pending since the previous tick.
+   */
+  tick(weight?: number, isDiskBlocked?: boolean): void;
   step(message: Message): void;
   /**
    * Atomically appends the payloads as consecutive entries. At least one payload is required, and the bytes must not be

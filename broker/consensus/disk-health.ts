@@ -11,6 +11,7 @@ export class DiskHealth {
    */
   readonly #ticksMax: number;
   #waitedTicks = 0;
+  #blockedTicks = 0;
   #healthyTicks = 0;
   #isStalled = false;
 
@@ -27,10 +28,13 @@ export class DiskHealth {
     this.#waitedTicks = 0;
   }
 
-  tick(isWaiting: boolean, weight: number): void {
+  tick(isWaiting: boolean, weight: number, isBlocked = false): void {
     this.#waitedTicks = isWaiting ? this.#waitedTicks + weight : 0;
     this.#healthyTicks = this.#waitedTicks <= 1 ? this.#healthyTicks + 1 : 0;
-    if (this.#waitedTicks >= this.#ticksMax) this.#isStalled = true;
+    // The writes of other replicas count only once they stall, so that a slow, busy disk does not prevent recovery.
+    this.#blockedTicks = isBlocked ? this.#blockedTicks + weight : 0;
+    if (this.#blockedTicks >= this.#ticksMax) this.#healthyTicks = 0;
+    if (Math.max(this.#waitedTicks, this.#blockedTicks) >= this.#ticksMax) this.#isStalled = true;
     else if (this.#healthyTicks >= this.#ticksMax) this.#isStalled = false;
   }
 }

@@ -270,8 +270,8 @@ export class Raft implements RaftCore {
 
   // ---- roles
 
-  tick(weight = 1): void {
-    this.#disk.tick(this.#tokensReturned < this.#tokensIssued, weight);
+  tick(weight = 1, isDiskBlocked = false): void {
+    this.#disk.tick(this.#tokensReturned < this.#tokensIssued, weight, isDiskBlocked);
     if (this.#leadership === undefined) {
       if (this.#election.tick(weight)) this.#onElectionTimeout();
     } else if (this.#disk.isStalled && !this.#isSoleVoter()) this.#stepDown('disk-stalled');

@@ -133,6 +133,21 @@ function copyDisk(disk: MemoryDisk): MemoryDisk {
 }
 
 describe('a leader that cannot write', () => {
+  it('hands over every shard when its disk stalls, also those without a pending write', async () => {
+    const cluster = await TestCluster.create(3, { limits: { shards: 8 } });
+    await cluster.advance(30_000);
+    const leader = cluster.getLeaders()[cluster.node(1).store.map.getShard(DIRECT)] ?? 0;
+    assert.ok(cluster.getLeaders().filter((one) => one === leader).length > 1);
+    const disk = cluster.node(leader).holdSyncs();
+    cluster.node(leader).connectGateway().command(buildMessage(1));
+    await cluster.until(
+      () => cluster.getLeaders().every((one) => one !== undefined && one !== leader),
+      5000,
+    );
+    disk.release();
+    await cluster.until(() => cluster.getLeaders().includes(leader), 60_000);
+  });
+
   it('hands over its shards when its disk is nearly full', async () => {
     const cluster = await TestCluster.create(3, { limits: LIMITS });
     await sendMessages(cluster, 1, 5);

@@ -60,6 +60,7 @@ export class StoreLoop implements WalListener {
   #isFlushArmed = false;
   #isStopped = false;
   #submittedMs = 0;
+  #framesAtTick = 0;
   // Exported as metrics. Sums and counts are cumulative since startup. The maximum is reset each time it is read.
   frames = 0;
   syncMs = 0;
@@ -247,9 +248,12 @@ export class StoreLoop implements WalListener {
     this.#pace.recordDelay(delayMs);
     if (this.#options.rounds?.isContended === true) this.#pace.markSlow();
     const { tickWeight } = this.#pace;
+    // Nothing is proposed behind a frame in flight, so a shard with no entry in it would never notice a stall.
+    const isDiskBlocked = this.#isInFlight && this.frames === this.#framesAtTick;
+    this.#framesAtTick = this.frames;
     let isAny = false;
     for (const { log } of this.#local.units) {
-      log.tick(tickWeight);
+      log.tick(tickWeight, isDiskBlocked);
       if (log.hasEffects()) isAny = true;
     }
     if (isAny) this.arm();

@@ -80,8 +80,8 @@ const ALL_FAULTS: readonly Fault[] = [
   async (struck) => {
     const { a } = struck;
     a.power.setDelay(Infinity);
-    // A shard notices the stall when it writes, so the node keeps leading its idle shards.
-    await waitOutSingleOutage({ ...struck, goOn: () => struck.served('everywhere') });
+    const goOn = (): Promise<void> => struck.goOn().then(() => struck.served('everywhere'));
+    await waitOutSingleOutage({ ...struck, goOn });
     a.power.setDelay(0);
     return `the disk of ${a.id} stalled`;
   },

@@ -137,10 +137,10 @@ export class EngineShardLog extends RaftShardLog {
     this.#endEngineReplica();
   }
 
-  override tick(weight = 1): void {
+  override tick(weight = 1, isDiskBlocked = false): void {
     this.#engineReplica?.tick();
     this.#syncBackend();
-    super.tick(weight);
+    super.tick(weight, isDiskBlocked);
   }
 
   override campaign(): void {

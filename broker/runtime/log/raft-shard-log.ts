@@ -266,8 +266,8 @@ export class RaftShardLog implements ShardLog {
     this.#raft.reportSnapshot(to, isWhole);
   }
 
-  tick(weight = 1): void {
-    if (!this.#isRetired) this.#raft.tick(weight);
+  tick(weight = 1, isDiskBlocked = false): void {
+    if (!this.#isRetired) this.#raft.tick(weight, isDiskBlocked);
   }
 
   campaign(): void {
