@@ -33,7 +33,6 @@ import { countCodePoints } from '../text/form-text.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
 import { useStaging } from '../media/add-files.tsx';
 import type { StagedFiles } from '../media/staged-files.ts';
-import { StagedList } from '../media/staged-list.tsx';
 import { cleanField, hasVisibleText } from '../text/clean-text.ts';
 import { useToast } from '../status/toasts.tsx';
 import { rememberWritten } from '../timeline/written-mentions.ts';
@@ -45,7 +44,6 @@ import { ComposerNote } from './composer-note.tsx';
 import { ComposerRow, FieldButtons, SendButton } from './composer-row.tsx';
 import { isSendKey } from './enter-key.ts';
 import { applyFormatKey } from './format-keys.ts';
-import { MentionList } from './mention-list.tsx';
 import { type Mentions, useMentions } from './mentions.ts';
 import { type StagedPreview, useStagedPreview } from './staged-preview.ts';
 import { parseDraft } from './parse-draft.ts';
@@ -74,6 +72,8 @@ const FILES_MAX = 10;
 const CommandList = lazyScreen(async () => (await import('./command-list.tsx')).CommandList);
 const CommandPrompt = lazyScreen(async () => (await import('./command-prompt.tsx')).CommandPrompt);
 const FormatToolbar = lazyScreen(async () => (await import('./format-toolbar.tsx')).FormatToolbar);
+const MentionList = lazyScreen(async () => (await import('./mention-list.tsx')).MentionList);
+const StagedList = lazyScreen(async () => (await import('../media/staged-list.tsx')).StagedList);
 const StagedPreviewNote = lazyScreen(
   async () => (await import('./staged-preview-note.tsx')).StagedPreviewNote,
 );
@@ -140,7 +140,7 @@ function MessageBox(props: ComposerProps & { onAssist: (open: OpenTask) => void 
       <div className="composer-inner">
         {notices && <notices.ComposerNotices conversation={conversation} />}
         <ComposerNote {...props} closed={closed} draft={draft} />
-        <StagedList staged={staging.staged} />
+        {staging.hasFiles && <StagedList staged={staging.staged} />}
         {link.card && <StagedPreviewNote staged={link} />}
         <ComposerRow
           staging={staging}
@@ -240,7 +240,7 @@ function Field(props: FieldProps): ReactNode {
       {hasCommands ? (
         <CommandList id={id} commands={commands} />
       ) : (
-        <MentionList id={id} mentions={mentions} />
+        mentions.options.length > 0 && <MentionList id={id} mentions={mentions} />
       )}
       {hasChannels && draft.text.includes('#') && (
         <ChannelSuggestions conversation={conversation} field={field} write={write} />

@@ -14,7 +14,6 @@ interface MentionListProps {
 }
 
 export function MentionList({ id, mentions }: MentionListProps): ReactNode {
-  if (mentions.options.length === 0) return null;
   return (
     <div className="mentions" role="listbox" id={id} aria-label={strings.mentionWhom}>
       {mentions.options.map((option, i) => (

@@ -8,7 +8,6 @@ import type { StagedFile, StagedFiles } from './staged-files.ts';
 
 export function StagedList({ staged }: { staged: StagedFiles }): ReactNode {
   const files = useStore(staged);
-  if (files.length === 0) return null;
   return (
     <>
       <ul className="staged" aria-label={strings.filesToSend}>
