@@ -292,9 +292,7 @@ async function saveCosts(command: Command, options: Options, file: string): Prom
     );
   const { calibrate } = await import('./capacity/calibration.ts');
   const runs = await withTrialDirectory(command, options, (place) => {
-    printMessage(
-      `Measuring for about six minutes, using temporary servers in ${place.directory}.`,
-    );
+    printMessage(`Measuring for about six minutes, using temporary servers in ${place.directory}.`);
     return calibrate(place, printMessage);
   });
   const saved = { ...fitCosts(runs), ...runs };
