@@ -233,6 +233,8 @@ export interface ClientOptions {
   readonly store?: StorePort;
   /** The maximum size of the cache, measured as serialized JSON. The oldest messages are evicted first. Default: 200 MB. */
   readonly cacheBytesMax?: number;
+  /** Conversations that lists omit because your UI shows them elsewhere. They still count as unread. */
+  readonly unlisted?: readonly string[];
   /**
    * Transport names or instances, in order of preference. If only one is given, there is no fallback. Default: all
    * transports, WebSocket first.

@@ -168,6 +168,8 @@ export interface ListQuery {
   readonly text?: string;
   /** Limits the list to these conversations, such as those of a folder. */
   readonly ids?: readonly ConversationId[] | undefined;
+  /** Also lists archived and `unlisted` conversations. The React hook ignores this field. */
+  readonly includeHidden?: boolean;
 }
 
 export interface ListWindow

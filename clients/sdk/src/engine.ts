@@ -528,7 +528,7 @@ export class Engine implements ViewContext {
       logs: () => this.#sync.machine.logs.values(),
       me: () => this.me(),
     });
-    return this.#views.list(source, query);
+    return this.#views.list({ ...source, unlisted: this.#options.unlisted }, query);
   }
 
   on<E extends keyof Events>(event: E, fn: (x: Events[E]) => void): () => void {

@@ -38,6 +38,7 @@ export {
   conversationSummaries,
   type ConversationSummary,
 } from './workspace/conversation-summaries.ts';
+export { type UnreadConversation, unreadConversations } from './workspace/unread-conversations.ts';
 export { readUnreadMessages } from './workspace/unread-messages.ts';
 export { watchHints } from './workspace/hints.ts';
 export { findVotedOption, type Poll } from './protocol/poll.ts';
@@ -67,7 +68,13 @@ export * from './workspace/emoji.ts';
 export * from './workspace/user-groups.ts';
 export { ClientError } from './protocol/errors.ts';
 export { type HostPort, type HostSignal, platformHost } from './host.ts';
-export { directConversationId, groupConversationId, isId, SYSTEM_USER_ID } from './protocol/ids.ts';
+export {
+  directConversationId,
+  groupConversationId,
+  isId,
+  remindersConversationId,
+  SYSTEM_USER_ID,
+} from './protocol/ids.ts';
 export type { Lease, LockPort } from './tabs/locks.ts';
 export { REASONS, type Reason } from './protocol/reasons.ts';
 export { memoryStore } from './storage/memory.ts';

@@ -84,6 +84,11 @@ export function keyedConversationId(member: UserId, key: string): ConversationId
   return deriveId('parley.group.v1\0', backend, hash.slice(0, ID_BYTES));
 }
 
+/** Returns the ID of the group that receives the user's reminders. It exists once the first reminder is due. */
+export function remindersConversationId(userId: UserId): ConversationId {
+  return keyedConversationId(userId, `parley:reminders:${userId}`);
+}
+
 /** Returns a message's global ID, built from its timestamp, its sequence number and the last part of its conversation ID. */
 export function buildMessageId(
   conversationId: ConversationId,

@@ -14,6 +14,7 @@ import { unreadCount } from '../log/unread.ts';
 
 /** The list's data source and refresh scheduling. */
 export interface ListSource {
+  readonly unlisted?: readonly ConversationId[] | undefined;
   logs(): Iterable<ConversationLog>;
   row(id: ConversationId): ConversationRow;
   /** Returns the names that a text filter matches against. */
@@ -39,6 +40,7 @@ export class LiveListWindow implements ListWindow {
   readonly #source: ListSource;
   readonly #filter: Filter;
   readonly #text: string;
+  readonly #includesHidden: boolean | undefined;
   readonly #ids: ReadonlySet<ConversationId> | undefined;
   readonly #state: Cell<State>;
   #start = 0;
@@ -49,6 +51,7 @@ export class LiveListWindow implements ListWindow {
   constructor(source: ListSource, query: ListQuery) {
     this.#source = source;
     this.#filter = query.filter;
+    this.#includesHidden = query.includeHidden;
     this.#text = query.text ?? '';
     this.#ids = query.ids && new Set(query.ids);
     this.logs.set(this.#computeOrder());
@@ -134,7 +137,10 @@ export class LiveListWindow implements ListWindow {
     const isArchived = log.resource.me?.archived === true;
     // Searching by name also finds archived conversations.
     const isSearch = this.#filter === 'all' && this.#text !== '';
-    if (!isSearch && isArchived !== (this.#filter === 'archived')) return false;
+    const isHidden =
+      (!isSearch && isArchived !== (this.#filter === 'archived')) ||
+      this.#source.unlisted?.includes(log.id);
+    if (isHidden && !this.#includesHidden) return false;
     if (this.#filter === 'groups' && log.resource.kind !== 'group') return false;
     if (this.#filter === 'unread' || this.#filter === 'mentions') {
       const unread = unreadCount(log.unread);

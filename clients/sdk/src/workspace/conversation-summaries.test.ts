@@ -3,6 +3,7 @@ import { describe, it } from 'mocha';
 import { ANA, BO, ClientFixture } from '../../test/client-fixture.ts';
 import type { FakeConversation } from '../../test/fake-conversation.ts';
 import { conversationSummaries } from './conversation-summaries.ts';
+import { unreadConversations } from './unread-conversations.ts';
 import { readUnreadMessages } from './unread-messages.ts';
 
 function createGroup({ server }: ClientFixture, name: string): FakeConversation {
@@ -35,6 +36,22 @@ describe('conversation summaries', () => {
     assert.equal(client.conversation(group.id).info.get().unread, 2);
     assert.equal(summaries.get(), before);
     stop();
+  });
+});
+
+describe('unread conversations', () => {
+  it('cover more than a list window', async () => {
+    const fixture = new ClientFixture();
+    for (let i = 0; i < 210; i++)
+      fixture.server.postMessage(createGroup(fixture, `Team ${i}`), BO, 'hi');
+    const { client } = await fixture.startDevice(ANA);
+    await fixture.advance(300);
+    assert.equal(
+      unreadConversations(client)
+        .get()
+        .filter(({ unread }) => unread === 1).length,
+      210,
+    );
   });
 });
 

@@ -1,6 +1,6 @@
 /** Applies the user's notification settings on this device: alerts, the badge count and the Activity list. */
 import type { Client, Events } from '../client-interface.ts';
-import type { Info, ListWindow } from '../conversation-interface.ts';
+import type { Info } from '../conversation-interface.ts';
 import { type HostPort, platformHost } from '../host.ts';
 import type { MessageRow } from '../message-interface.ts';
 import type { ConversationId, Sequence, UserId } from '../protocol/contract.ts';
@@ -20,6 +20,7 @@ import {
   type NotificationSettingsStore,
   SyncedSettings,
 } from './notification-settings.ts';
+import { type UnreadConversation, unreadConversations } from './unread-conversations.ts';
 
 export interface ActivityEntry extends ActivityItem {
   readonly key: string;
@@ -64,7 +65,6 @@ export interface NotificationsOptions {
 }
 
 const ITEMS_MAX = 200;
-const CONVERSATIONS_MAX = 200;
 const LIVE_KEYS_MAX = 1_000;
 
 export function openNotifications(
@@ -90,7 +90,6 @@ class LiveNotifications implements Notifications {
   readonly #loader: ActivityLoader;
   /** The items that arrived while this client was connected. Only these count for `@here`. */
   readonly #liveKeys = new Set<string>();
-  #unread: ListWindow | undefined;
   #stops: (() => void)[] = [];
   #loadedFor: string | undefined;
 
@@ -115,11 +114,9 @@ class LiveNotifications implements Notifications {
 
   start(): void {
     const client = this.#client;
-    this.#unread = client.conversations({ filter: 'unread' });
-    this.#unread.show(0, CONVERSATIONS_MAX);
     const stores = [
+      unreadConversations(client),
       this.settings,
-      this.#unread,
       client.unread,
       client.people.contacts,
       client.features,
@@ -146,7 +143,6 @@ class LiveNotifications implements Notifications {
   close(): void {
     for (const stop of this.#stops.splice(0)) stop();
     this.#loader.stop();
-    this.#unread?.close();
   }
 
   async markActivityRead(): Promise<void> {
@@ -206,24 +202,24 @@ class LiveNotifications implements Notifications {
         };
       });
     this.activity.set({ state: this.#loader.state, items });
-    this.count.set(this.#countUnread(items, (id) => this.#getLevel(id)));
-    this.addressedCount.set(
-      this.#countUnread(items, (id) => {
-        const level = this.#getLevel(id);
-        return level === 'all' && !isDirectMessage(this.#getInfo(id)) ? 'mentions' : level;
-      }),
-    );
+    this.count.set(this.#countUnread(items, 'all'));
+    this.addressedCount.set(this.#countUnread(items, 'mentions'));
   }
 
-  #countUnread(
-    items: readonly ActivityEntry[],
-    getLevel: (id: ConversationId) => NotifyLevel,
-  ): number {
+  /** `groupLevel` replaces the level `all` in groups and channels. */
+  #countUnread(items: readonly ActivityEntry[], groupLevel: NotifyLevel): number {
+    const accountLevel = this.#getSettings().level;
+    const nowMs = this.#host.nowMs();
+    const getLevel = (conversation: Info | UnreadConversation): NotifyLevel => {
+      const level = resolveNotifyLevel(conversation, accountLevel, nowMs);
+      return level === 'all' && !isDirectMessage(conversation) ? groupLevel : level;
+    };
     let count = items.filter(
-      (item) => item.isUnread && this.#addsToCount(item, getLevel(item.conversationId)),
+      (item) =>
+        item.isUnread && this.#addsToCount(item, getLevel(this.#getInfo(item.conversationId))),
     ).length;
-    for (const { id, unread, mentions } of this.#unread?.get().rows ?? [])
-      count += { all: unread, mentions, none: 0 }[getLevel(id)];
+    for (const each of unreadConversations(this.#client).get())
+      count += { all: each.unread, mentions: each.mentions, none: 0 }[getLevel(each)];
     return count;
   }
 
@@ -241,12 +237,8 @@ class LiveNotifications implements Notifications {
   }
 
   /** Whether the item notifies the user but is missing from its conversation's own counts. */
-  #addsToCount(
-    { conversationId, kind, threadRoot = 0 }: ActivityItem,
-    level: NotifyLevel,
-  ): boolean {
-    if (kind === 'reaction' || level === 'none' || this.#getInfo(conversationId).archived)
-      return false;
+  #addsToCount({ kind, threadRoot = 0 }: ActivityItem, level: NotifyLevel): boolean {
+    if (kind === 'reaction' || level === 'none') return false;
     return threadRoot > 0 || (level === 'mentions' && kind !== 'mention');
   }
 
