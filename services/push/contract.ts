@@ -37,6 +37,8 @@ export interface PushMessage {
   readonly lifeMs: number;
   /** Undefined if unknown, in which case the app keeps its current badge. */
   readonly badge: number | undefined;
+  /** The badge by the rule of the web client's title. Only Web Push sends it. */
+  readonly titleCount?: number | undefined;
   /** The number of messages that this notification represents. Only notifications about messages have it. */
   readonly count?: number;
   /** If empty, the app supplies its own text. */

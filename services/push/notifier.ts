@@ -25,9 +25,10 @@ import type { Outbox } from './outbox.ts';
 import { buildPushMessage, buildReadPush } from './push-content.ts';
 import { getDeliveryKey, SUPERSEDED, type Delivery, type Ledger } from './push-tables.ts';
 import { countNotifyingMessages } from './relevance.ts';
+import { isReminder, loadReminderText } from './reminders.ts';
 import { findRetractions } from './retractions.ts';
 import type { Round } from './round.ts';
-import { hasSameCount, toUnreadState, type UnreadCounts } from './unread-counts.ts';
+import { addsToTitle, hasSameCount, toUnreadState, type UnreadCounts } from './unread-counts.ts';
 import {
   getMemberKey,
   isEmptyState,
@@ -216,9 +217,10 @@ export class Notifier {
       getSenderUuid(message),
       ...listTitleUsers(found.notice),
     ]);
-    const [names, addIds] = await Promise.all([
+    const [names, addIds, reminders] = await Promise.all([
       people.getNames([...new Set(named)]),
       loadApplicationIds(ids, messages.map(toSubject)),
+      this.#loadReminders(messages),
     ]);
     // Sum last, so that another worker's newer badge is unlikely to be sent before this one.
     const badges = await counts.sumBadges(
@@ -227,19 +229,40 @@ export class Notifier {
     const nowMs = clock.nowMs();
     return sends.map((one) => {
       const { conversation, sequence, user } = one.delivery;
-      const badge = badges.get(user);
-      if (!('decision' in one)) return [one, buildReadPush(conversation, sequence, badge)];
+      const { badge, titleCount } = badges.get(user) ?? {};
+      if (!('decision' in one))
+        return [one, { ...buildReadPush(conversation, sequence, badge), titleCount }];
       const { found, message, member, person, target, isMention } = one;
       const context = {
         ...{ conversation, message, isMention, badge, nowMs },
         isGroup: found.notice.kind === 'group',
         name: getGroupTitle(found.notice, user, names),
         sender: names.get(getSenderUuid(message)) ?? '',
+        reminderText: reminders.get(message),
         isQuiet: isQuietTime(person, nowMs),
         count: countNotifyingMessages(found.notice, { member, settings: person.settings }, nowMs),
       };
-      return [one, addIds(buildPushMessage(context, target), toSubject(one), target)];
+      const push = {
+        ...buildPushMessage(context, target),
+        titleCount:
+          titleCount === undefined ? undefined : titleCount + Number(addsToTitle(one, nowMs)),
+      };
+      return [one, addIds(push, toSubject(one), target)];
     });
+  }
+
+  /** Returns the text of each message that is a reminder. All of a user's devices share one query. */
+  async #loadReminders(sends: readonly DecidedCandidate[]): Promise<ReadonlyMap<object, string>> {
+    const texts = new Map<object, Promise<readonly [object, string]>>();
+    for (const { found, member, message } of sends) {
+      const received = { conversation: found.notice.conversation, user: member.user, message };
+      if (isReminder(received) && !texts.has(message))
+        texts.set(
+          message,
+          loadReminderText(this.#deps.notices, received).then((text) => [message, text]),
+        );
+    }
+    return new Map(await Promise.all(texts.values()));
   }
 }
 

@@ -169,8 +169,10 @@ export class Outbox {
   send(delivery: Delivery, target: PushTarget, message: PushMessage): void {
     const own = this.#byDevice.get(target.device) ?? new Set();
     const earlier = [...own].filter(
-      ({ message: { badge, collapseId } }) =>
-        badge !== message.badge || collapseId === message.collapseId,
+      ({ message: { badge, titleCount, collapseId } }) =>
+        badge !== message.badge ||
+        titleCount !== message.titleCount ||
+        collapseId === message.collapseId,
     );
     const done = this.#waitFor(earlier.map((one) => one.done))
       .then(() => this.#deliver(delivery, target, message))

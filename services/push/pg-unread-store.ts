@@ -116,10 +116,11 @@ export class PgUnreadStore implements UnreadStore {
 
   async save(states: readonly UnreadState[]): Promise<void> {
     if (!this.#mayDelete()) {
-      // Older workers do not know this level.
-      const compatible = states.map((one) =>
-        one.notify === 'direct-mentions' ? { ...one, notify: 'mentions' } : one,
-      );
+      // Older workers do not know these levels.
+      const compatible = states.map((one) => ({
+        ...one,
+        notify: one.notify.replace('direct-', ''),
+      }));
       if (states.length > 0) await this.#query('save', SAVE, [toJson(compatible)]);
       return;
     }

@@ -13,6 +13,8 @@ export interface MessageContext {
   readonly name: string;
   readonly sender: string;
   readonly message: Plain<Message>;
+  /** Replaces the text and the sender of a reminder. */
+  readonly reminderText?: string | undefined;
   readonly isMention: boolean;
   readonly isQuiet: boolean;
   readonly badge: number | undefined;
@@ -29,12 +31,13 @@ export function buildPushMessage(
   { preview }: Pick<PushTarget, 'preview'>,
 ): PushMessage {
   const { conversation, isGroup, name, sender, message, isQuiet, badge, isMention } = context;
-  const text = preview === 'full' ? buildPreview(message) : '';
+  const text = preview === 'full' ? buildPreview(context) : '';
   const conversationId = toConversationId(conversation);
   // Do not reveal anything about end-to-end encrypted messages to push providers.
   const isSealed = message.content?.sealed !== undefined;
   const isNamed = preview !== 'none' && !isSealed;
-  const inGroup = text === '' ? sender : `${sender}: ${text}`;
+  const withSender = text === '' ? sender : `${sender}: ${text}`;
+  const inGroup = context.reminderText === undefined ? withSender : text;
   return {
     kind: 'message',
     collapseId: conversationId,
@@ -81,9 +84,13 @@ function computeTtl({ content, timeMs }: Plain<Message>, nowMs: number): number 
   return Math.max(0, Math.min(MESSAGE_LIFE_MS, timeMs + expireAfterMs - nowMs));
 }
 
-function buildPreview({ content }: Plain<Message>): string {
-  const written = content?.message;
-  const text = written?.text?.body || written?.fallback || (written?.attachments[0]?.name ?? '');
+function buildPreview({ message, reminderText }: MessageContext): string {
+  const written = message.content?.message;
+  const text =
+    reminderText ||
+    written?.text?.body ||
+    written?.fallback ||
+    (written?.attachments[0]?.name ?? '');
   // This runs for each recipient, so it stops after more words than can fit.
   const line = text.trim().split(/\s+/, PREVIEW_CODE_POINTS).join(' ');
   return truncate(line, PREVIEW_CODE_POINTS, '…');

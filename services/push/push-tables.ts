@@ -71,6 +71,7 @@ export interface Recipient {
   readonly quietHours: QuietHours | undefined;
   readonly quietDays?: readonly QuietDay[];
   readonly settings: AccountSettings;
+  readonly hasWorkspaceLayout?: boolean;
 }
 
 export interface TracedDelivery extends Delivery {
@@ -143,7 +144,7 @@ export class PushTables {
         isRead: true,
         allowsStandby: true,
         text: `select d.user_id, d.device_id, d.push_provider, d.push_token, d.push_sealed, d.push_preview,
-         u.quiet_hours, notify_level, keywords, snooze_until_ms
+         u.quiet_hours, notify_level, keywords, snooze_until_ms, layout
        from devices d join users u using (user_id) left join notification_settings using (user_id)
        where d.user_id = any($1::uuid[]) and ${REACHED}`,
       },
@@ -158,6 +159,7 @@ export class PushTables {
         quietHours: parseQuietHours(readText(row, 'quiet_hours')),
         quietDays: parseQuietDays(readText(row, 'quiet_hours')),
         settings: readAccountSettings(this.#sealer, row),
+        hasWorkspaceLayout: row['layout'] === 'workspace',
       };
       person.targets.push(readTarget(this.#sealer, row));
       found.set(user, person);

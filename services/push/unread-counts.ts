@@ -4,12 +4,18 @@
  */
 import { groupBy } from '../../core/chunks.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
-import { encodeUuid } from '../../core/ids.ts';
-import { isDirectMessage, resolveNotifyLevel } from '../../core/notification-rules.ts';
+import { encodeId, encodeUuid } from '../../core/ids.ts';
+import {
+  findMention,
+  isDirectMessage,
+  resolveNotifyLevel,
+  type NotifyLevel,
+} from '../../core/notification-rules.ts';
 import type { Conversations } from '../../platform/broker-client/broker-queries.ts';
-import { toRawId, type Candidate } from './candidates.ts';
+import { toRawId, type Candidate, type DecidedCandidate } from './candidates.ts';
 import { NO_ROWS, type FetchedNotice, type NoticeFetcher } from './notice-fetcher.ts';
 import type { Recipient } from './push-tables.ts';
+import { getThreadPosition, isThreadOnly } from './relevance.ts';
 import type { UnreadState, UnreadStore } from './unread-store.ts';
 
 interface UnreadCountsOptions {
@@ -18,6 +24,11 @@ interface UnreadCountsOptions {
   readonly notices: NoticeFetcher;
   readonly clock: Clock;
   readonly timers: Timers;
+}
+
+interface Badges {
+  readonly badge: number;
+  readonly titleCount: number;
 }
 
 const COUNTED_AT_ONCE = 64;
@@ -38,7 +49,7 @@ export class UnreadCounts {
   }
 
   /** Call this after saving the counts, so that the later of two workers sees both writes. Omits unknown badges. */
-  async sumBadges(people: ReadonlyMap<string, Recipient>): Promise<ReadonlyMap<string, number>> {
+  async sumBadges(people: ReadonlyMap<string, Recipient>): Promise<ReadonlyMap<string, Badges>> {
     const { unread, notices, clock, timers } = this.#options;
     let found = await unread.loadUsers([...people.keys()], notices.epoch);
     const uncounted = [...people.keys()].filter((user) => found.get(user)?.isCounted !== true);
@@ -50,14 +61,11 @@ export class UnreadCounts {
       });
       found = await unread.loadUsers([...people.keys()], notices.epoch);
     }
-    const badges = new Map<string, number>();
+    const badges = new Map<string, Badges>();
+    const nowMs = clock.nowMs();
     for (const [user, person] of people) {
       const { isCounted = false, states = [] } = found.get(user) ?? {};
-      if (isCounted)
-        badges.set(
-          user,
-          states.reduce((sum, state) => sum + countForBadge(state, person, clock.nowMs()), 0),
-        );
+      if (isCounted) badges.set(user, sumStates(states, person, nowMs));
     }
     return badges;
   }
@@ -166,7 +174,7 @@ function toStoredLevel(
   // When a timed level ends, the account's level applies, and that depends on the kind of conversation.
   if (isDirect && muteUntilMs > 0) return notify === 'mentions' ? 'direct-mentions' : 'direct';
   if (notify === 'mentions' || notify === 'none') return notify;
-  if (notifyOverride) return 'always';
+  if (notifyOverride) return isDirect ? 'direct-always' : 'always';
   return isDirect ? 'direct' : 'all';
 }
 
@@ -176,11 +184,35 @@ export function hasSameCount(stored: UnreadState | undefined, state: UnreadState
   return fields.every((field) => stored?.[field] === state[field]);
 }
 
-function countForBadge(state: UnreadState, { settings }: Recipient, nowMs: number): number {
-  const { muteUntilMs } = state;
-  const kind = state.notify.startsWith('direct') ? 'direct' : 'group';
-  const notify = state.notify.replace('direct-', '');
-  const preference = { kind, notify, notifyOverride: notify === 'always', muteUntilMs };
-  const level = resolveNotifyLevel(preference, settings.level, nowMs);
-  return level === 'all' ? state.unread : level === 'mentions' ? state.mentions : 0;
+function sumStates(states: readonly UnreadState[], person: Recipient, nowMs: number): Badges {
+  const sums = { badge: 0, titleCount: 0 };
+  for (const { muteUntilMs, unread, mentions, notify: stored } of states) {
+    const kind = stored.startsWith('direct') ? 'direct' : 'group';
+    const notify = stored.replace('direct-', '');
+    const preference = { kind, notify, notifyOverride: notify === 'always', muteUntilMs };
+    const level = resolveNotifyLevel(preference, person.settings.level, nowMs);
+    if (level === 'none') continue;
+    sums.badge += level === 'all' ? unread : mentions;
+    sums.titleCount += titleCountsAll(level, kind === 'direct', person) ? unread : mentions;
+  }
+  return sums;
+}
+
+/** In the workspace layout, the title omits the ordinary messages of groups and channels. */
+function titleCountsAll(level: NotifyLevel, isDirect: boolean, person: Recipient): boolean {
+  return level === 'all' && (isDirect || person.hasWorkspaceLayout !== true);
+}
+
+/** Whether the title counts a notified message that the stored counts omit: a thread reply, a keyword or `@here`. */
+export function addsToTitle(
+  { found: { notice }, message, member, person, isMention }: DecidedCandidate,
+  nowMs: number,
+): boolean {
+  if (isThreadOnly(message)) return true;
+  const { kind, groupDm } = notice;
+  const level = resolveNotifyLevel({ ...member, kind, groupDm }, person.settings.level, nowMs);
+  if (titleCountsAll(level, isDirectMessage(notice), person)) return false;
+  const text = message.content?.message?.text ?? {};
+  if (findMention(text, encodeId('usr', member.user), []) === 'mention') return false;
+  return isMention || getThreadPosition(notice, message, member.user).isFollowing;
 }

@@ -23,7 +23,7 @@ export const NOT_NOTIFIED: Notified = { through: 0, read: 0, shown: {} };
 export interface UnreadState extends Member {
   readonly unread: number;
   readonly mentions: number;
-  /** The conversation's level. An override of `all` is `always`, and a DM can also have `direct` or `direct-mentions`. */
+  /** The conversation's level. An override of `all` is `always`, and a DM can also have `direct`, `direct-always` or `direct-mentions`. */
   readonly notify: string;
   readonly muteUntilMs: number;
   /** The epoch and shard index at which the four fields above were read. */

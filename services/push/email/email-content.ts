@@ -32,11 +32,11 @@ export function buildEmail(sections: readonly EmailSection[], context: EmailCont
     isEncrypted ? strings.encryptedChat : toName(title),
   );
   const blocks = sections.map(({ conversationId, isEncrypted, messages }, i) => {
-    const entries = messages.map(({ sender, message }) => {
+    const entries = messages.map(({ sender, message, reminderText = '' }) => {
       const root =
         isThreadOnly(message) && (message.content?.message ?? message.content?.sealed)?.threadRoot;
       const link = `${url}/#/c/${conversationId}${root ? `/t/${root}` : ''}/${message.sequence}`;
-      const text = includesText ? buildExcerpt(message) : '';
+      const text = includesText ? toLine(reminderText, TEXT_MAX) || buildExcerpt(message) : '';
       return isEncrypted ? link : `> ${toName(sender)}${text && `: ${text}`}\n${link}`;
     });
     return [`${strings.unread(messages.length)}: ${titles[i]}`, ...entries].join('\n\n');

@@ -8,6 +8,7 @@ import { getSenderUuid, toRawId } from '../candidates.ts';
 import type { UserLookup } from '../contract.ts';
 import { getGroupTitle, listTitleUsers } from '../group-dm-title.ts';
 import type { NoticeFetcher } from '../notice-fetcher.ts';
+import { isReminder, loadReminderText } from '../reminders.ts';
 import type { EmailRecipient, MissedMessages } from './contract.ts';
 import { isMissed } from './email-rule.ts';
 
@@ -22,7 +23,11 @@ export interface EmailSection {
   readonly conversationId: string;
   readonly title: string;
   readonly isEncrypted: boolean;
-  readonly messages: readonly { readonly sender: string; readonly message: Plain<Message> }[];
+  readonly messages: readonly {
+    readonly sender: string;
+    readonly message: Plain<Message>;
+    readonly reminderText?: string;
+  }[];
 }
 
 /** Returns undefined if none of the messages is still missed. */
@@ -56,10 +61,14 @@ export async function fetchSection(
   const names = await people.getNames([
     ...new Set([...kept.map(getSenderUuid), ...listTitleUsers(notice)]),
   ]);
-  const messages = kept.map((message) => ({
-    message,
-    sender: names.get(getSenderUuid(message)) ?? '',
-  }));
+  const messages = await Promise.all(
+    kept.map(async (message) => {
+      const received = { conversation: raw, user: rawUser, message };
+      return isReminder(received)
+        ? { message, sender: notice.name, reminderText: await loadReminderText(notices, received) }
+        : { message, sender: names.get(getSenderUuid(message)) ?? '' };
+    }),
+  );
   const title = getGroupTitle(notice, user, names) || (messages[0]?.sender ?? '');
   return { conversationId, title, isEncrypted: view.encryption === 'mls', messages };
 }

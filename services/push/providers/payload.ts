@@ -9,11 +9,12 @@ export const CONTENT_BYTES_MAX = 3_800;
 
 /** Serializes the payload as a single string for Web Push. Push services must accept at least 4 KiB (RFC 8030 §7.2). */
 export function encodePayload(message: PushMessage): string {
-  const { kind, badge, title, body, isQuiet, data } = message;
+  const { kind, badge, titleCount, title, body, isQuiet, data } = message;
   return JSON.stringify({
     kind,
     ...data,
     ...(badge === undefined ? {} : { badge }),
+    ...(titleCount === undefined || titleCount === badge ? {} : { titleCount }),
     ...(title === '' ? {} : { title }),
     ...(body === '' ? {} : { body }),
     ...(isQuiet ? { quiet: true } : {}),

@@ -1,0 +1,47 @@
+/** A reminder is only a pointer, so its notification reads the message with the recipient's current access. */
+import { getApplication } from '../../core/application.ts';
+import { sameBytes } from '../../core/bytes.ts';
+import { REMINDER_KEY_PREFIX } from '../../core/conversation-owner.ts';
+import { encodeId, parseId } from '../../core/ids.ts';
+import { deriveKeyedGroup } from '../../core/system-user.ts';
+import type { Plain } from '../../proto/codec.ts';
+import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
+import type { NoticeFetcher } from './notice-fetcher.ts';
+
+interface ReceivedMessage {
+  readonly conversation: Uint8Array;
+  readonly user: Uint8Array;
+  readonly message: Plain<Message>;
+}
+
+export function isReminder({ conversation, user, message }: ReceivedMessage): boolean {
+  if (message.content?.message?.custom?.schema !== 'parley.reminder/1') return false;
+  const key = REMINDER_KEY_PREFIX + encodeId('usr', user);
+  return sameBytes(conversation, deriveKeyedGroup(key, getApplication(user)));
+}
+
+/** Never rejects. The text is generic if the message is unavailable, is encrypted or disappears. */
+export async function loadReminderText(
+  notices: Pick<NoticeFetcher, 'fetchMessage'>,
+  { user, message }: ReceivedMessage,
+): Promise<string> {
+  const pointer = new TextDecoder().decode(message.content?.message?.custom?.data);
+  if (pointer.endsWith('/0')) return 'A scheduled message wasn’t sent.';
+  const text = await readText(notices, user, pointer).catch(() => undefined);
+  return text || 'You asked to be reminded about a message.';
+}
+
+async function readText(
+  notices: Pick<NoticeFetcher, 'fetchMessage'>,
+  user: Uint8Array,
+  pointer: string,
+): Promise<string | undefined> {
+  const [id = '', position] = pointer.split('/');
+  const sequence = Number(position);
+  const found = await notices.fetchMessage(parseId('cnv', id, 'conversationId'), sequence, user);
+  const member = found?.notice.members.find((one) => sameBytes(one.user, user));
+  if (member === undefined || sequence < member.historyFrom) return undefined;
+  const body = found?.notice.messages.find((one) => one.sequence === sequence)?.content?.message;
+  if (body === undefined || body.expireAfterMs > 0) return undefined;
+  return body.text?.body || body.fallback || body.attachments[0]?.name;
+}
