@@ -14,16 +14,21 @@ export interface Caller {
 }
 
 interface AuthResponse {
-  readonly tokens: { readonly accessToken: string; readonly userId: string };
+  readonly tokens: {
+    readonly accessToken: string;
+    readonly deviceId: string;
+    readonly userId: string;
+  };
 }
 
-export async function logIn(url: string, username: string): Promise<Caller> {
+export async function logIn(url: string, username: string): Promise<Caller & { deviceId: string }> {
   const answer = (await call(`POST ${url}/v1/auth/login`, {
     username,
     password: PASSWORD,
     device: { name: 'a script' },
   })) as AuthResponse;
-  return { url, token: answer.tokens.accessToken, userId: answer.tokens.userId };
+  const { accessToken: token, userId, deviceId } = answer.tokens;
+  return { url, token, userId, deviceId };
 }
 
 export interface SignedUpClient {

@@ -53,6 +53,7 @@ describe('scheduling, polls and the message timer', () => {
     await press(page, 'Schedule');
     await page.getByRole('dialog').waitFor({ state: 'hidden' });
     assert.equal(await getComposer(page).inputValue(), '');
+    await page.locator('[data-view=more]').click();
     await press(page, 'Later');
     await press(page, 'Scheduled');
     await press(page, 'Edit');
@@ -147,12 +148,13 @@ describe('scheduling, polls and the message timer', () => {
     await chooseFromRow(page, 'Book a table', 'Remind me');
     await page.getByRole('button', { name: 'In 20 minutes' }).click();
     await press(page, 'Set reminder');
-    await page.locator('.list-row[data-unread=true]', { hasText: 'Reminders' }).click();
+    await page.locator('[data-view=later] .badge').click();
     const pointer = page.locator('.message-pointer', { hasText: 'Book a table' });
     await pointer.waitFor();
     await checkAccessibility(page, 'reminder');
     await pointer.click();
     await page.locator('.row.mine', { hasText: 'Book a table' }).waitFor();
+    await press(page, 'Chats');
     assert.deepEqual(pageErrors, []);
   });
 

@@ -111,6 +111,7 @@ describe('the web client in Firefox and WebKit', function () {
 
   it('creates and joins a channel, and replies in a thread', async () => {
     for (const { page } of [firefox, webkit]) await page.evaluate(recordErrors);
+    for (const { page } of [firefox, webkit]) await page.click('[data-view=more]');
     await firefox.page.click('[data-view=channels]');
     await firefox.page.click('.channel-tools button');
     await firefox.page.type('#channel-name', `releases${ENTER}`);

@@ -81,6 +81,7 @@ describe('spam protection in a browser', () => {
   });
 
   it('does not offer to create a channel', async () => {
+    await page.locator('[data-view=more]').click();
     await page.getByText('Channels', { exact: true }).first().click();
     await page.locator('.channel-list button', { hasText: 'general' }).waitFor();
     await page.getByRole('button', { name: 'New channel' }).waitFor({ state: 'hidden' });

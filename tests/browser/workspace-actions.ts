@@ -60,7 +60,11 @@ export async function openTab(page: Page, view: string): Promise<void> {
     }
     if (await getChat(page).isVisible()) await press(page, 'Back to conversations');
   }
-  await activate(page.locator(`.sidebar-tabs [data-view=${view}]`));
+  const tab = page.locator(`.sidebar-tabs:visible [data-view=${view}]`);
+  const more = page.locator('[data-view=more]');
+  await tab.or(more).first().waitFor();
+  if (!(await tab.isVisible())) await activate(more);
+  await activate(tab);
 }
 
 export async function openChat(page: Page, hasText: string): Promise<void> {

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { followedThreads, openNotifications, type Client, type Notifications } from '@parley/sdk';
 import { describe, it } from 'mocha';
+import { countActivity, getTitleCount } from '../../clients/web/src/unread/counts.ts';
 import { sameBytes } from '../../core/bytes.ts';
 import { NO_ID } from '../../core/command.ts';
 import { encodeId } from '../../core/ids.ts';
@@ -24,7 +25,8 @@ import { DEFAULT_SETTINGS } from '../../services/push/account-settings.ts';
 import { decide } from '../../services/push/decision.ts';
 import { getRelevance } from '../../services/push/relevance.ts';
 import { isInTimeline, OBSERVER } from './reference-model.ts';
-import { getRawId, KEYWORDS, Scenario, USERS } from './scenario.ts';
+import { getProbeDm, getRawId, KEYWORDS, Scenario, USERS } from './scenario.ts';
+import { checkScreenCounts } from './screen-counts.ts';
 
 const NOTICES = {
   method: 'Link.Notices',
@@ -53,6 +55,8 @@ const CLIENT_DELAY_MS = 1_700;
 const FLUSH_MS = 1_500;
 const BATCHES = 6;
 const WATCHED_ACTIONS = 24;
+/** Overrides the number of seeds, and gives every seed a client. */
+const SCREEN_SEEDS = Number(process.env['SCREEN_MODEL_SEEDS'] ?? 0);
 
 interface Device {
   readonly client: Client;
@@ -168,8 +172,12 @@ async function connectDevice(scenario: Scenario): Promise<Device> {
   };
   world.accounts.handlers = {
     'Notifications.GetSettings': () => Promise.resolve(settings),
-    'Notifications.ListActivity': (request: { ifChangedAfter?: number }) =>
-      model.getUser(OBSERVER).isMember
+    'Notifications.ListActivity': (request: {
+      conversationId?: string;
+      ifChangedAfter?: number;
+    }) =>
+      model.getUser(OBSERVER).isMember &&
+      request.conversationId !== encodeId('cnv', getProbeDm(getRawId(OBSERVER)))
         ? listActivity(scenario, OBSERVER, request.ifChangedAfter)
         : Promise.resolve({}),
   };
@@ -177,14 +185,18 @@ async function connectDevice(scenario: Scenario): Promise<Device> {
   const alerts: number[] = [];
   const notifications = openNotifications(client, {
     host,
-    onAlert: ({ sequence }) => alerts.push(sequence),
+    onAlert: ({ conversationId, sequence }) =>
+      conversationId === encodeId('cnv', scenario.id) && alerts.push(sequence),
   });
   followedThreads(client).subscribe(() => undefined);
   await scenario.settle(2 * CLIENT_DELAY_MS);
   return { client, notifications, alerts, liveHere: new Set() };
 }
 
-function checkDevice({ model, id }: Scenario, { client, notifications, liveHere }: Device): void {
+function checkDevice(
+  { model, id, probes }: Scenario,
+  { client, notifications, liveHere }: Device,
+): void {
   const counts = model.countUnread(OBSERVER, 'device');
   if (model.getUser(OBSERVER).isMember) {
     const { unread, mentions } = client.conversation(encodeId('cnv', id)).info.get();
@@ -208,16 +220,20 @@ function checkDevice({ model, id }: Scenario, { client, notifications, liveHere 
     mentions:
       counts.mentions +
       items.filter((item) => !isInTimeline(item) || item.reason !== 'mention').length,
-    none: 0,
   };
-  const level = model.getLevel(OBSERVER);
-  assert.equal(notifications.count.get(), totals[level], 'the client’s total');
-  const isGroup = model.type === 'group' || model.type === 'channel';
   assert.equal(
-    notifications.addressedCount.get(),
-    totals[isGroup && level === 'all' ? 'mentions' : level],
-    'the client’s total of DMs and mentions',
+    countActivity(notifications.activity.get().items.filter(({ kind }) => kind !== 'reaction')),
+    items.length,
+    'the Activity tab',
   );
+  const addressed = model.getLevel(OBSERVER) === 'none' ? 0 : totals.mentions;
+  const dms = model.getUser(OBSERVER).accountLevel === 'none' ? 0 : probes;
+  for (const isWorkspace of [true, false])
+    assert.equal(
+      getTitleCount(notifications, isWorkspace).get(),
+      (model.titleCountsAll(OBSERVER, isWorkspace) ? totals.all : addressed) + dms,
+      'the title and the icon’s badge',
+    );
   const unreadThreads = model.listThreads(OBSERVER).filter(([, unread]) => unread > 0).length;
   assert.equal(
     followedThreads(client).get().unreadThreads,
@@ -244,7 +260,14 @@ async function runScenario(scenario: Scenario): Promise<void> {
   await scenario.settle(20);
   scenario.history.push('connect');
   const device = await connectDevice(scenario);
+  const conversation = device.client.conversation(encodeId('cnv', scenario.id));
   for (let i = 0; i < WATCHED_ACTIONS; i++) {
+    if (scenario.chance(0.1)) scenario.sendProbes();
+    if (scenario.chance(0.1) && model.getUser(OBSERVER).isMember) {
+      scenario.history.push('toggle the archive');
+      conversation.arrange({ archived: !conversation.info.get().archived });
+      await scenario.settle(CLIENT_DELAY_MS);
+    }
     const sent = scenario.act();
     await scenario.settle(CLIENT_DELAY_MS);
     const incoming = model.listIncoming(OBSERVER).filter((each) => each === sent);
@@ -254,6 +277,7 @@ async function runScenario(scenario: Scenario): Promise<void> {
       if (model.getReason(OBSERVER, message, 'device') !== undefined)
         device.liveHere.add(message.sequence);
     checkDevice(scenario, device);
+    checkScreenCounts(scenario, device.client, conversation.info.get().archived);
     if (i % 8 === 7) await world.node.until(checkStore(scenario));
   }
 }
@@ -264,9 +288,9 @@ function toSequences(messages: readonly { readonly sequence: number }[]): number
 
 describe('counts, Threads, Activity, sounds and push', () => {
   // Any twenty consecutive seeds cover every type of conversation with and without a client.
-  for (const seed of deriveSeeds(IS_SOAK ? 1000 : 20))
+  for (const seed of deriveSeeds(SCREEN_SEEDS || (IS_SOAK ? 1000 : 20)))
     it(`match the reference model (seed ${seed})`, async () => {
-      const scenario = new Scenario(seed);
+      const scenario = SCREEN_SEEDS ? new Scenario(seed, true) : new Scenario(seed);
       await runScenario(scenario).catch((error: unknown) => {
         throw new Error(`${String(error)}\n${scenario.history.join('\n')}`, { cause: error });
       });

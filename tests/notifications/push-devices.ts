@@ -1,11 +1,13 @@
 /** Each user's phone and tablet. They compare what they receive with the reference model and docs/administer/push.md. */
+import { getPushBadge, type PushCounts } from '../../clients/web/src/worker/push-badge.ts';
 import type { Clock } from '../../core/clock.ts';
 import { encodeId, encodeUuid } from '../../core/ids.ts';
 import { testId } from '../../broker/conversation/test-kit.ts';
 import { DEFAULT_SETTINGS } from '../../services/push/account-settings.ts';
 import type { LiveDevice, PushMessage, PushTarget } from '../../services/push/contract.ts';
+import { encodePayload } from '../../services/push/providers/payload.ts';
 import type { Delivery, Recipient } from '../../services/push/push-tables.ts';
-import { OBSERVER, type ModelMessage } from './reference-model.ts';
+import { isInTimeline, OBSERVER, type ModelMessage } from './reference-model.ts';
 import { getRawId, KEYWORDS, USERS, type Scenario } from './scenario.ts';
 
 /** This user is connected on a computer. The observer's phone is connected too, but sends no receipts. */
@@ -21,6 +23,9 @@ interface Expectation {
   readonly atMs: number;
   readonly head: number;
   readonly badge: number;
+  /** The web app's badge after a push. A push for one of the `uncounted` sequence numbers adds one. */
+  readonly icon: number;
+  readonly uncounted: readonly number[];
   readonly messages: readonly ModelMessage[];
   /** The messages in threads that the user follows. */
   readonly followed: readonly ModelMessage[];
@@ -89,6 +94,7 @@ export class PushDevices {
           keywords: usesKeyword ? [...KEYWORDS] : [],
         },
         quietHours: undefined,
+        hasWorkspaceLayout: hasWorkspaceLayout(user),
       }),
     );
     return new Map(
@@ -116,6 +122,7 @@ export class PushDevices {
         atMs: this.#clock.nowMs(),
         head: this.#scenario.head,
         badge: this.#computeBadge(user),
+        ...this.#computeIcon(user),
         messages,
         followed: model.messages.filter(({ root }) => model.isFollowing(user, root)),
         isMember: model.getUser(user).isMember,
@@ -162,6 +169,7 @@ export class PushDevices {
     const expected = this.#listExpectations(device).map((one) => one.badge);
     const isExact = badge === undefined ? this.mayOmitBadge : expected.includes(badge);
     this.#expect(device, isExact, `${text} should have badge ${expected.join(' or ')}`);
+    this.#checkIcon(device, push, isProbe ? 0 : sequence);
     if (isProbe) device.lastProbe = sequence;
     else this.#display(device, sequence);
   }
@@ -264,6 +272,36 @@ export class PushDevices {
     return { all: unread, mentions, none: 0 }[model.getLevel(user)] + this.#countProbes(user);
   }
 
+  #computeIcon(user: number): Pick<Expectation, 'icon' | 'uncounted'> {
+    const { model } = this.#scenario;
+    const { unread, mentions } = model.countUnread(user, 'server');
+    const countsAll = model.titleCountsAll(user, hasWorkspaceLayout(user));
+    const addressed = model.getLevel(user) === 'none' ? 0 : mentions;
+    const uncounted = model.messages.filter((message) => {
+      const reason = model.getReason(user, message, 'server');
+      if (!isInTimeline(message)) return true;
+      if (countsAll || reason === undefined || reason === 'mention') return false;
+      return reason !== 'here' || model.online.has(user);
+    });
+    return {
+      icon: (countsAll ? unread : addressed) + this.#countProbes(user),
+      uncounted: uncounted.map(({ sequence }) => sequence),
+    };
+  }
+
+  #checkIcon(device: Device, push: PushMessage, sequence: number): void {
+    if (push.badge === undefined) return;
+    const found = getPushBadge(JSON.parse(encodePayload(push)) as PushCounts) ?? -1;
+    const expected = this.#listExpectations(device).map(
+      ({ icon, uncounted }) => icon + Number(uncounted.includes(sequence)),
+    );
+    this.#expect(
+      device,
+      expected.includes(found),
+      `the icon shows ${found} instead of ${expected.join(' or ')}`,
+    );
+  }
+
   #countProbes(user: number): number {
     const { model, probes } = this.#scenario;
     return model.getUser(user).accountLevel === 'none' ? 0 : probes;
@@ -273,4 +311,8 @@ export class PushDevices {
   #expect({ name }: Device, isTrue: boolean, problem: string): void {
     if (!isTrue) this.violations.push(`${name}: ${problem}`);
   }
+}
+
+function hasWorkspaceLayout(user: number): boolean {
+  return user % 2 === 0;
 }

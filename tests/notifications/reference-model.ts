@@ -186,6 +186,19 @@ export class NotificationModel {
     return { unread: unread.length, mentions: mentions.length };
   }
 
+  /** Whether the title counts every unread message in the main timeline, or only those that address the user. */
+  titleCountsAll(user: number, isWorkspace: boolean): boolean {
+    return this.getLevel(user) === 'all' && (this.isDm || !isWorkspace);
+  }
+
+  /** Returns what the conversation adds to Unread and Chats. Only the conversation's own level mutes its row. */
+  countRow(user: number, isWorkspace: boolean): number {
+    const { level = 'all', until } = this.getUser(user);
+    const isMuted = until === 'future' || (until === 'never' && level !== 'all');
+    const { unread, mentions } = this.countUnread(user, 'device');
+    return !isMuted && (this.isDm || !isWorkspace) ? unread : mentions;
+  }
+
   /** Returns the user's followed threads, as pairs of a root and its number of unread replies. */
   listThreads(user: number): [root: number, unread: number][] {
     const incoming = this.listIncoming(user);

@@ -3,6 +3,7 @@ import type { Client } from '@parley/sdk';
 import type { Auth } from '@parley/sdk/auth';
 import { SHARE_CACHE } from '@parley/react/internal/media/cache-names.ts';
 import { closeNotifications } from '../status/shown-notifications.ts';
+import { setIconBadge } from '../unread/icon-badge.ts';
 
 /**
  * Removes all local data and the tokens. Returns `WIPE_FAILED` if some data may have been left behind. The tokens are
@@ -19,6 +20,7 @@ export async function signOutAndWipe(
   await deleteShareCache();
   await auth.signOut();
   await closeNotifications();
+  setIconBadge(0);
   return problem;
 }
 
@@ -30,6 +32,7 @@ export async function cleanUpEndedSession(
   const wipes: { readonly scope: string; readonly isComplete: boolean }[] = [];
   client.on('wiped', (wipe) => wipes.push(wipe));
   await Promise.allSettled([closeNotifications(), client.stop()]);
+  setIconBadge(0);
   if (wipes.length > 0) await deleteShareCache();
   if (wipes.some(({ scope }) => scope === 'all')) onErased();
   return wipes.at(-1)?.isComplete === false ? 'WIPE_FAILED' : undefined;

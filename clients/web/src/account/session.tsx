@@ -1,5 +1,12 @@
 /** A signed-in session, which owns the client. It is loaded after sign-in to keep the sign-in page small. */
-import { type Client, createClient, type EndToEnd, sharedTabs, webLocks } from '@parley/sdk';
+import {
+  type Client,
+  createClient,
+  remindersConversationId,
+  type EndToEnd,
+  sharedTabs,
+  webLocks,
+} from '@parley/sdk';
 import type { Auth } from '@parley/sdk/auth';
 import { indexedDbStore } from '@parley/sdk/indexeddb';
 import { indexedDbFiles, type MediaFiles, mediaFiles } from '@parley/sdk/media';
@@ -125,6 +132,7 @@ function openClient(auth: Auth, userId: string, { media, endToEnd }: ClientDepen
     store: indexedDbStore(`parley-${userId}`),
     media,
     tabs: sharedTabs(),
+    unlisted: [remindersConversationId(userId)],
     ...(endToEnd === undefined ? {} : { e2ee: endToEnd }),
     ...(locks === undefined ? {} : { locks }),
   });

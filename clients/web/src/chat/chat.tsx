@@ -1,6 +1,6 @@
 /** The app shell for signed-in users. It has three side-by-side regions. On phones, only one region is shown at a time. */
 import type { Client, Conversation } from '@parley/sdk';
-import { ClientProvider, useStore } from '@parley/sdk/react';
+import { ClientProvider } from '@parley/sdk/react';
 import type { Auth } from '@parley/sdk/auth';
 import { type ReactNode, useCallback, useEffect, useRef, useState } from 'react';
 import { parseJoinCode, leaveJoinPage } from '../account/join-link.ts';
@@ -18,7 +18,8 @@ import { ErrorBoundary, RenderError } from '@parley/react/internal/status/error-
 import { LiveRegion } from '@parley/react/internal/status/live-region.tsx';
 import { NotificationPrompt } from '../status/notification-prompt.tsx';
 import { ToastProvider } from '@parley/react/internal/status/toasts.tsx';
-import { useNotifications } from '../notifications/current.ts';
+import { ReminderRoute } from '../later/reminder-route.ts';
+import { UnreadTitle } from '../unread/unread-title.tsx';
 import { NotifierSlot } from '../notifications/slots.tsx';
 import { ProbedStatusTab } from '../status/probed-status-tab.tsx';
 import { useIsLate } from '@parley/react/internal/status/status-tab.tsx';
@@ -26,7 +27,7 @@ import { strings } from '../i18n/strings.ts';
 import { LinkContext } from '@parley/react/internal/timeline/text-link.tsx';
 import { UserDataLoader } from '../user-data/loader.tsx';
 import { ConversationPane } from './conversation-pane.tsx';
-import { SETUP_KEY, useWorkspace } from '../account/workspace.ts';
+import { SETUP_KEY } from '../account/workspace.ts';
 import { GuestStart } from './guest-start.tsx';
 import { resolveInternalLink } from './internal-links.ts';
 import { LayoutContext, useLayout } from '@parley/react/internal/chat/layout.ts';
@@ -89,7 +90,8 @@ export function Chat(props: ChatProps): ReactNode {
                   </EncryptionSheets>
                 )}
               </CallProvider>
-              <UnreadTitle client={props.client} />
+              <UnreadTitle />
+              <ReminderRoute />
               <NotifierSlot />
             </ToastProvider>
           </TimesProvider>
@@ -97,12 +99,6 @@ export function Chat(props: ChatProps): ReactNode {
       </HostContext>
     </ClientProvider>
   );
-}
-
-/** Has no children, because it renders whenever the unread count changes. */
-function UnreadTitle({ client }: { readonly client: Client }): null {
-  useUnreadTitle(client);
-  return null;
 }
 
 function LayoutProvider({ children }: { readonly children: ReactNode }): ReactNode {
@@ -341,19 +337,6 @@ function ListRegion({ children }: { readonly children: ReactNode }): ReactNode {
       {children}
     </div>
   );
-}
-
-function useUnreadTitle(client: Client): void {
-  const name = useWorkspace().name || 'Parley';
-  const unread = useStore(client.unread);
-  const notifications = useNotifications();
-  const isWorkspace = useLayout() === 'workspace';
-  const messages =
-    useStore(isWorkspace ? notifications?.addressedCount : notifications?.count) ??
-    (isWorkspace ? unread.mentions : unread.messages);
-  useEffect(() => {
-    document.title = messages === 0 ? name : `(${messages}) ${name}`;
-  }, [messages, name]);
 }
 
 /** Gives the list the initial focus. If a conversation is open, it handles focus itself. */

@@ -10,10 +10,18 @@ import { hasMinWidth, TWO_REGIONS_PX } from './use-min-width.ts';
 
 const CONVERSATION = /^#\/c\/(cnv_[0-9a-z]{26})(?:\/t\/([1-9]\d{0,14}))?(?:\/(\d{1,15}))?$/;
 const PAGE =
-  /^#\/(?:(unread|threads|activity|later|channels|archive|search)|(search)\/(cnv_[0-9a-z]{26}))$/;
+  /^#\/(?:(unread|dms|threads|activity|later|channels|archive|search)|(search)\/(cnv_[0-9a-z]{26}))$/;
 const LIST = '#/';
 
-export type Page = 'unread' | 'threads' | 'activity' | 'later' | 'channels' | 'archive' | 'search';
+export type Page =
+  | 'unread'
+  | 'dms'
+  | 'threads'
+  | 'activity'
+  | 'later'
+  | 'channels'
+  | 'archive'
+  | 'search';
 
 function parsePage(hash: string): Page | undefined {
   const match = PAGE.exec(hash);

@@ -1,5 +1,13 @@
 /** German strings for notification settings and the Activity tab. */
 export const deNotifications = {
+  noDms: 'Noch keine Direktnachrichten. Suche nach einer Person, um ihr zu schreiben.',
+  dueReminders: {
+    due: 'Fällig',
+    upcoming: 'Anstehend',
+    done: 'Erledigt',
+    title: 'Erinnerung',
+    withoutText: 'Du wolltest an eine Nachricht erinnert werden.',
+  },
   unreadPage: {
     conversations: (count: number): string =>
       count === 1 ? '1 ungelesener Chat' : `${count} ungelesene Chats`,

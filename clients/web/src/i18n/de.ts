@@ -23,6 +23,11 @@ export const de: Strings = {
   ...deUserData,
   ...deSearch,
   profile: deProfiles,
+  views: { ...shared.views, dms: 'DMs', more: 'Mehr' },
+  unreadBeyond: {
+    above: (count) => `${count} ungelesen weiter oben`,
+    below: (count) => `${count} ungelesen weiter unten`,
+  },
   ...dePrivacy,
   ...deSettings,
   ...deSetup,

@@ -38,6 +38,11 @@ export const enChat = {
   write: 'Message',
 
   // Conversation list
+  views: { ...shared.views, dms: 'DMs', more: 'More' },
+  unreadBeyond: {
+    above: (count: string) => `${count} unread above`,
+    below: (count: string) => `${count} unread below`,
+  },
   newConversation: 'New conversation',
   browseChannels: 'Browse channels',
   find: 'Search',

@@ -1,5 +1,13 @@
 /** English strings for notification settings and the Activity tab. */
 export const enNotifications = {
+  noDms: 'No direct messages yet. Search for a person to start one.',
+  dueReminders: {
+    due: 'Due',
+    upcoming: 'Upcoming',
+    done: 'Done',
+    title: 'Reminder',
+    withoutText: 'You asked to be reminded about a message.',
+  },
   unreadPage: {
     conversations: (count: number): string =>
       count === 1 ? '1 unread conversation' : `${count} unread conversations`,

@@ -1,12 +1,16 @@
 /** The Later tab: the messages that the user wants to return to, with one section for each kind. */
-import { useClient } from '@parley/sdk/react';
-import { type ComponentType, type ReactNode, useState } from 'react';
+import { useClient, useStore } from '@parley/sdk/react';
+import { type ComponentType, type ReactNode, useLayoutEffect, useState } from 'react';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
 import { strings } from '../i18n/strings.ts';
-import { ReminderList, ScheduledList } from '@parley/react/internal/schedule/scheduled-list.tsx';
+import { ScheduledList } from '@parley/react/internal/schedule/scheduled-list.tsx';
+import { useUnreadCounts } from '../unread/use-counts.ts';
+import { Reminders } from './due-reminders.tsx';
+import { laterSection } from './reminder-route.ts';
 import { SavedList } from './saved-list.tsx';
 
 interface Section {
+  readonly id: ReturnType<typeof laterSection.get>;
   readonly getTitle: () => string;
   /** The section is hidden unless the server offers this feature. */
   readonly feature: string;
@@ -14,9 +18,19 @@ interface Section {
 }
 
 const SECTIONS: readonly Section[] = [
-  { getTitle: () => strings.savedTitle, feature: 'userData', Body: SavedList },
-  { getTitle: () => strings.schedule.reminders, feature: 'scheduling', Body: ReminderList },
-  { getTitle: () => strings.schedule.messages, feature: 'scheduling', Body: ScheduledList },
+  { id: 'saved', getTitle: () => strings.savedTitle, feature: 'userData', Body: SavedList },
+  {
+    id: 'reminders',
+    getTitle: () => strings.schedule.reminders,
+    feature: 'scheduling',
+    Body: Reminders,
+  },
+  {
+    id: 'scheduled',
+    getTitle: () => strings.schedule.messages,
+    feature: 'scheduling',
+    Body: ScheduledList,
+  },
 ];
 
 export function LaterView(): ReactNode {
@@ -25,19 +39,25 @@ export function LaterView(): ReactNode {
   const sections = SECTIONS.filter(
     ({ feature }) => hasFeature(feature) && !(isGuest && feature === 'scheduling'),
   );
-  const [chosen, setChosen] = useState<Section>();
-  const current = sections.find((section) => section === chosen) ?? sections[0];
+  const chosen = useStore(laterSection);
+  const { later } = useUnreadCounts();
+  const [opensReminders] = useState(later > 0);
+  useLayoutEffect(() => {
+    if (opensReminders) laterSection.set('reminders');
+  }, [opensReminders]);
+  const current = sections.find(({ id }) => id === chosen) ?? sections[0];
   return (
     <>
       <div className="filters" role="group" aria-label={strings.show}>
         {sections.map((section) => (
           <button
             type="button"
-            key={section.getTitle()}
+            key={section.id}
             aria-pressed={section === current}
-            onClick={() => setChosen(section)}
+            onClick={() => laterSection.set(section.id)}
           >
             {section.getTitle()}
+            {section.id === 'reminders' && later > 0 && <em> {later}</em>}
           </button>
         ))}
       </div>

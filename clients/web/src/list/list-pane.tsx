@@ -13,6 +13,9 @@ import { useBack } from '@parley/react/internal/chat/use-back.ts';
 import { hasMinWidth, TWO_REGIONS_PX } from '../chat/use-min-width.ts';
 import { getDisplayName } from '@parley/react/internal/text/names.ts';
 import { strings } from '../i18n/strings.ts';
+import { formatCount } from '../unread/counts.ts';
+import { BackCount } from '../unread/unread-title.tsx';
+import { useUnreadCounts } from '../unread/use-counts.ts';
 import { userDataStore } from '../user-data/loader.tsx';
 import { MessengerList } from './messenger-list.tsx';
 import { SearchField } from './search-field.tsx';
@@ -63,6 +66,7 @@ export function ListPane(props: ListPaneProps): ReactNode {
         ) : (
           <ListHeader {...props} finder={finder} />
         )}
+        {scope !== undefined && <BackCount />}
       </div>
       {text.trim() !== '' || scope?.conversationId !== undefined ? (
         <FindResults {...scope} text={text} onOpen={open} onMessage={message} />
@@ -182,7 +186,7 @@ interface FiltersProps {
 const FILTERS = ['all', 'unread', 'groups', 'mentions'] as const;
 
 function Filters({ filter, onFilter }: FiltersProps): ReactNode {
-  const { messages } = useStore(useClient().unread);
+  const { listed } = useUnreadCounts();
   if (filter === 'archived') {
     return (
       <div className="filters">
@@ -203,7 +207,7 @@ function Filters({ filter, onFilter }: FiltersProps): ReactNode {
           onClick={() => onFilter(choice)}
         >
           {strings.filters[choice]}
-          {choice === 'unread' && messages > 0 && <em> {messages > 999 ? '999+' : messages}</em>}
+          {choice === 'unread' && listed > 0 && <em> {formatCount(listed)}</em>}
         </button>
       ))}
     </div>

@@ -1,28 +1,36 @@
 /** The tab bar at the bottom of the sidebar. */
 import { useClient, useStore } from '@parley/sdk/react';
-import type { ComponentType, ReactNode } from 'react';
+import { type ComponentType, type MouseEvent, type ReactNode, useId, useState } from 'react';
+import { flushSync } from 'react-dom';
+import { useLayout } from '@parley/react/internal/chat/layout.ts';
+import { lazyModule } from '@parley/react/internal/chat/lazy-module.ts';
+import { useUserData } from '@parley/react/internal/user-data/slots.tsx';
 import { Icon, type IconName } from '@parley/react/internal/art/icons.tsx';
 import { lazyWebScreen } from '../chat/web-screens.tsx';
 import { strings } from '../i18n/strings.ts';
-import { ActivityBadge } from '../notifications/slots.tsx';
-import type { SidebarView } from './sidebar-view.ts';
+import { countActivity, formatCount } from '../unread/counts.ts';
+import { useActivityItems, useUnreadCounts } from '../unread/use-counts.ts';
+import { isRevealed, type SidebarView } from './sidebar-view.ts';
 
 interface Tab {
   readonly view: SidebarView;
   readonly icon: IconName;
-  /** The tab is hidden once the server is known not to offer this feature. */
-  readonly feature?: string;
+  /** The tab is hidden once the server is known to offer none of these features. */
+  readonly needsOneOf?: readonly string[];
   readonly Body?: ComponentType;
-  /** Renders a `.badge.tab-badge` with the number of unread items. Stays mounted while other views are shown. */
-  readonly Badge?: ComponentType;
 }
 
 const TABS: readonly Tab[] = [
   { view: 'chats', icon: 'chat' },
   {
+    view: 'dms',
+    icon: 'person',
+    Body: lazyWebScreen(async () => (await import('../pages/dms-page.tsx')).DmsPage),
+  },
+  {
     view: 'channels',
     icon: 'hash',
-    feature: 'channels',
+    needsOneOf: ['channels'],
     Body: lazyWebScreen(
       async () => (await import('../channels/channel-directory.tsx')).ChannelDirectory,
     ),
@@ -30,37 +38,62 @@ const TABS: readonly Tab[] = [
   {
     view: 'threads',
     icon: 'thread',
-    feature: 'threads',
+    needsOneOf: ['threads'],
     Body: lazyWebScreen(async () => (await import('../threads/threads-view.tsx')).ThreadsView),
-    Badge: lazyWebScreen(async () => (await import('../threads/threads-badge.tsx')).ThreadsBadge),
   },
   {
     view: 'activity',
     icon: 'bell',
-    feature: 'activity',
+    needsOneOf: ['activity'],
     Body: lazyWebScreen(
       async () => (await import('../notifications/activity-view.tsx')).ActivityView,
     ),
-    Badge: ActivityBadge,
   },
   {
     view: 'later',
     icon: 'bookmark',
-    feature: 'userData',
+    needsOneOf: ['userData', 'scheduling'],
     Body: lazyWebScreen(async () => (await import('../later/later-view.tsx')).LaterView),
   },
 ];
 
-/** Returns the tabs that this server offers to this user. */
-export function useTabs(): readonly Tab[] {
+const useThreadCounts = lazyModule(() => import('../threads/thread-counts.ts'));
+
+interface CountedTab extends Tab {
+  readonly count: number;
+  readonly hasContent: boolean;
+}
+
+/** Returns the tabs that this server offers to this user. The workspace layout browses channels from its sidebar. */
+export function useTabs(): readonly CountedTab[] {
   const client = useClient();
   const features = useStore(client.features);
   const isGuest = useStore(client.me).kind === 'guest';
+  const omitted = useLayout() === 'workspace' ? 'channels' : 'dms';
+  const hasThreads = features?.has('threads') === true;
+  const threadCounts = useThreadCounts(hasThreads);
+  const followed = useStore(hasThreads ? threadCounts?.followedThreads(client) : undefined);
+  const saved = useStore(useUserData()?.data.saved);
+  const counts = {
+    ...useUnreadCounts(),
+    channels: 0,
+    threads: followed?.unreadThreads ?? 0,
+    activity: countActivity(useActivityItems()),
+  };
+  const contents: Partial<Record<SidebarView, readonly unknown[] | undefined>> = {
+    threads: followed?.threads,
+    later: saved,
+  };
   return TABS.filter(
-    ({ view, feature }) =>
-      (feature === undefined || features?.has(feature) !== false) &&
+    ({ view, needsOneOf }) =>
+      (needsOneOf?.some((feature) => features?.has(feature) !== false) ?? true) &&
+      view !== omitted &&
       !(isGuest && view === 'channels'),
-  );
+  ).map((tab) => ({
+    ...tab,
+    count: counts[tab.view],
+    hasContent: Boolean(counts[tab.view] || contents[tab.view]?.length),
+  }));
 }
 
 interface SidebarTabsProps {
@@ -68,25 +101,61 @@ interface SidebarTabsProps {
   readonly onSelect: (view: SidebarView) => void;
 }
 
+/** The messenger layout keeps the tabs that a family rarely needs behind More. */
 export function SidebarTabs({ current, onSelect }: SidebarTabsProps): ReactNode {
-  const features = useStore(useClient().features);
+  const [showsAll, setShowsAll] = useState(useLayout() === 'workspace');
   const tabs = useTabs();
+  const shown = tabs.filter(({ view, hasContent }) => showsAll || hasContent || isRevealed(view));
+  const hiddenAt = tabs.findIndex((tab) => !shown.includes(tab));
+  const showAll = ({ currentTarget: { parentElement: bar } }: MouseEvent): void => {
+    flushSync(() => setShowsAll(true));
+    bar?.querySelectorAll('button')[hiddenAt]?.focus();
+  };
   return (
     <div className="sidebar-tabs">
-      {tabs.map(({ view, icon, Badge }) => (
-        <button
-          type="button"
-          key={view}
-          data-view={view}
-          aria-current={view === current ? 'page' : undefined}
-          onClick={() => onSelect(view)}
-        >
-          <Icon name={icon} />
-          {strings.views[view]}
-          {features && Badge && <Badge />}
-        </button>
+      {shown.map((tab) => (
+        <ViewButton
+          key={tab.view}
+          {...tab}
+          isCurrent={tab.view === current}
+          onClick={() => onSelect(tab.view)}
+        />
       ))}
+      {hiddenAt !== -1 && <ViewButton view="more" icon="more" count={0} onClick={showAll} />}
     </div>
+  );
+}
+
+interface ViewButtonProps extends Pick<CountedTab, 'icon' | 'count'> {
+  readonly view: keyof typeof strings.views;
+  readonly className?: string;
+  readonly isCurrent?: boolean;
+  /** Makes a row of the sidebar bold even without a count. */
+  readonly isUnread?: boolean;
+  readonly onClick: (e: MouseEvent) => void;
+}
+
+/** The count is the button's description, so that its name stays the same for voice control. */
+export function ViewButton({ view, icon, count, ...props }: ViewButtonProps): ReactNode {
+  const id = useId();
+  return (
+    <button
+      type="button"
+      className={props.className}
+      data-view={view}
+      data-unread={props.isUnread}
+      aria-current={props.isCurrent ? 'page' : undefined}
+      aria-describedby={count > 0 ? id : undefined}
+      onClick={props.onClick}
+    >
+      <Icon name={icon} />
+      {strings.views[view]}
+      {count > 0 && (
+        <span id={id} className="badge tab-badge" aria-hidden="true">
+          {formatCount(count)}
+        </span>
+      )}
+    </button>
   );
 }
 

@@ -45,7 +45,8 @@ export function useSnapshot(box: RefObject<HTMLElement | null>, isWanted: boolea
 function captureTopRows(box: HTMLElement, client: Client): readonly SerializedNode[] | undefined {
   const region = box.parentElement;
   const isAtTop = box.querySelector<HTMLElement>('.list-rows > li')?.dataset['index'] === '0';
-  if (region === null || !isAtTop || region.querySelector('.find') !== null) return undefined;
+  if (region === null || !isAtTop || region.querySelector('.find, [data-pinned]') !== null)
+    return undefined;
   const getCaptureMode = (element: Element): CaptureMode => {
     if (element.matches(FLEETING) || isBelowFold(element)) return 'none';
     return element.matches(TEXT_SELECTOR) && isEncrypted(element, client) ? 'empty' : 'whole';

@@ -11,6 +11,7 @@ import { EmojiText } from '@parley/react/internal/emoji/lazy-emoji.tsx';
 import { strings } from '../i18n/strings.ts';
 import { MessageItem, PlaceName, StoredContent } from '../pages/message-item.tsx';
 import { QuoteText } from '@parley/react/internal/timeline/inline-text.tsx';
+import { useActivityItems } from '../unread/use-counts.ts';
 import { useNotifications } from './current.ts';
 import { type ActivityGroup, groupActivity } from './group-activity.ts';
 
@@ -23,9 +24,10 @@ export function ActivityView(): ReactNode {
   const [filter, setFilter] = useState<(typeof FILTERS)[number]>('all');
   const [count, setCount] = useState(SHOWN_AT_ONCE);
   const [opened, setOpened] = useState('');
-  const fresh = useMarkRead(activity?.items, filter === 'all' && isLive);
+  const allItems = useActivityItems();
+  const fresh = useMarkRead(allItems, filter === 'all' && isLive);
   const state = activity?.state ?? 'loading';
-  const items = (activity?.items ?? []).filter(
+  const items = allItems.filter(
     ({ kind }) =>
       filter === 'all' || filter === (kind === 'here' || kind === 'keyword' ? 'mention' : kind),
   );
@@ -78,16 +80,11 @@ export function ActivityView(): ReactNode {
 }
 
 /** Marks the items as read while the user can see them. Returns their keys, so that they stay highlighted. */
-function useMarkRead(
-  items: readonly ActivityEntry[] | undefined,
-  isEnabled: boolean,
-): ReadonlySet<string> {
+function useMarkRead(items: readonly ActivityEntry[], isEnabled: boolean): ReadonlySet<string> {
   const notifications = useNotifications();
   const [fresh, setFresh] = useState<ReadonlySet<string>>(new Set());
   useEffect(() => {
-    const keys = (items ?? []).flatMap(({ isUnread, key }) =>
-      isUnread && !fresh.has(key) ? [key] : [],
-    );
+    const keys = items.flatMap(({ isUnread, key }) => (isUnread && !fresh.has(key) ? [key] : []));
     const mark = (): void => {
       // On a phone, an open conversation hides the sidebar.
       const isVisible = Boolean(document.querySelector('.activity')?.clientWidth);

@@ -10,6 +10,7 @@ import { closeNotifications, trackNotification } from '../status/shown-notificat
 import { getDisplayName } from '@parley/react/internal/text/names.ts';
 import { getSpokenText } from '@parley/react/internal/timeline/row-text.ts';
 import { setCurrentNotifications, useNotifications } from './current.ts';
+import { loadReminderText } from './reminder-text.ts';
 import { canPlayAudio, playAlertSound } from './sounds.ts';
 import { type AlertSource, watchAlert } from './watch-alert.ts';
 
@@ -131,12 +132,14 @@ async function showNotification(
   const { conversationId: id, row, threadRoot, sequence } = alert;
   const info = client.conversation(id).info.get();
   const sender = getDisplayName(client.people.get(alert.userId).get()) || strings.someone;
-  const title = info.kind === 'group' ? getTitle(info, client.me.get().userId) : sender;
+  const reminder = await loadReminderText(client, alert);
+  const name = info.kind === 'group' ? getTitle(info, client.me.get().userId) : sender;
+  const title = reminder ? strings.dueReminders.title : name;
   // The page can close before a disappearing message expires, which would leave its text on screen.
   const disappears = info.messageTimerMs > 0 || (row?.content?.expireAfterMs ?? 0) > 0;
   const text =
     row === undefined || disappears ? strings.alertWithoutText : getSpokenText(row, client);
-  const body = info.kind === 'group' ? `${sender}: ${text}` : text;
+  const body = reminder ?? (info.kind === 'group' ? `${sender}: ${text}` : text);
   const data = threadRoot ? `${id}/${sequence}` : id;
   // Use one notification per conversation. Each new message replaces it, and `renotify` is needed for the replacement
   // to alert the user again.

@@ -50,7 +50,7 @@ export function MessageItem(props: MessageItemProps): ReactNode {
   );
 }
 
-export function MessageContent({ message }: { readonly message: Message | undefined }): ReactNode {
+function MessageContent({ message }: { readonly message: Message | undefined }): ReactNode {
   if (message === undefined)
     return (
       <p className="gone" data-pending>

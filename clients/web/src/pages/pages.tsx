@@ -18,6 +18,7 @@ import { strings } from '../i18n/strings.ts';
 import { SearchField } from '../list/search-field.tsx';
 import { type SearchScope, useSearchRequests } from '../list/search-request.ts';
 import { SidebarBody, SidebarTabs } from '../list/sidebar-tabs.tsx';
+import { BackCount } from '../unread/unread-title.tsx';
 
 const UnreadPage = lazyWebScreen(async () => (await import('./unread-page.tsx')).UnreadPage);
 const ArchivePage = lazyWebScreen(async () => (await import('./archive-page.tsx')).ArchivePage);
@@ -50,7 +51,7 @@ function ListPage({ page }: { readonly page: Exclude<Page, 'search'> }): ReactNo
   return (
     <div className="main-page" data-page={page}>
       <header className="head">
-        {(page === 'unread' || page === 'archive') && (
+        {(page === 'unread' || page === 'archive' || page === 'channels') && (
           <button
             type="button"
             className="icon-button only-phone"
@@ -110,6 +111,7 @@ function SearchPage({ isOpen }: { readonly isOpen: boolean }): ReactNode {
       {isOpen && (
         <header className="head">
           <SearchField scope={scope} text={text} onChange={setText} onClose={exit} />
+          <BackCount />
         </header>
       )}
       <FindResults

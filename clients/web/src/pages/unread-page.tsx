@@ -1,39 +1,35 @@
-/** All unread messages, grouped by conversation. Viewing them here does not mark them as read. */
-import {
-  type Conversation,
-  conversationSummaries,
-  type Message,
-  readUnreadMessages,
-} from '@parley/sdk';
+/** All unread messages, grouped by conversation. Viewing them here does not mark them as read, but replying does. */
+import { unreadConversations } from '@parley/sdk';
 import { useClient, useConnection, useStore } from '@parley/sdk/react';
-import { type ReactNode, useEffect, useMemo, useRef, useState } from 'react';
+import { type ReactNode, useMemo, useRef, useState } from 'react';
 import { Icon } from '@parley/react/internal/art/icons.tsx';
 import { openConversation } from '../chat/route.ts';
 import { useRetainFocus } from '@parley/react/internal/chat/use-retain-focus.ts';
 import { strings } from '../i18n/strings.ts';
 import { needsAttention } from '../sidebar/sections.ts';
-import { MessageContent, MessageItem, PlaceName } from './message-item.tsx';
+import { isDm } from '../unread/counts.ts';
+import { useRemindersId, useUnreadCounts } from '../unread/use-counts.ts';
+import { Excerpt, markAsRead, type ReplyProps } from './excerpt.tsx';
+import { PlaceName } from './message-item.tsx';
 
 const SHOWN_AT_ONCE = 10;
-/** Limits how often a busy conversation is read. */
-const REREAD_AFTER_MS = 250;
 
 export function UnreadPage(): ReactNode {
   const client = useClient();
-  const summaries = useStore(useMemo(() => conversationSummaries(client, 'unread'), [client]));
+  const [replyingIn, setReplyingIn] = useState<string>();
+  const unread = useUnreadIds();
+  const listed = useStableOrder(unread, replyingIn);
   const isLive = useConnection().phase === 'live';
   const [count, setCount] = useState(SHOWN_AT_ONCE);
   const box = useRef<HTMLDivElement>(null);
   useRetainFocus(box);
-  const unread = summaries
-    .filter((summary) => !summary.archivedForAll && needsAttention(summary, Date.now()))
-    .toSorted((a, b) => Number(b.isDirect) - Number(a.isDirect));
   const markAll = (): void => {
-    for (const { id } of unread) markAsRead(client.conversation(id));
+    for (const id of unread) markAsRead(client.conversation(id));
+    setReplyingIn(undefined);
   };
   return (
     <div className="unread-page" ref={box} tabIndex={-1}>
-      {unread.length === 0 ? (
+      {listed.length === 0 ? (
         <div className="beginning" role="status">
           <Icon name="check" size={32} />
           <h2>{isLive ? strings.emptyLists.unread : strings.unreadPage.offline}</h2>
@@ -46,10 +42,15 @@ export function UnreadPage(): ReactNode {
           </button>
         </div>
       )}
-      {unread.slice(0, count).map(({ id }) => (
-        <UnreadGroup key={id} id={id} />
+      {listed.slice(0, count).map((id) => (
+        <UnreadGroup
+          key={id}
+          id={id}
+          isReplying={id === replyingIn}
+          setReplying={(isOn) => setReplyingIn(isOn ? id : undefined)}
+        />
       ))}
-      {count < unread.length && (
+      {count < listed.length && (
         <button
           type="button"
           className="link-button"
@@ -62,16 +63,42 @@ export function UnreadPage(): ReactNode {
   );
 }
 
-function markAsRead(conversation: Conversation): void {
-  conversation.markRead(conversation.info.get().head);
+/** Returns DMs first, and then mentions. An archived conversation is included only if it adds to the count. */
+function useUnreadIds(): readonly string[] {
+  const { rows } = useUnreadCounts();
+  const remindersId = useRemindersId();
+  return useStore(unreadConversations(useClient()))
+    .filter((each) => {
+      if (each.id === remindersId || each.archived || each.archivedForAll) return rows.has(each.id);
+      return needsAttention(
+        { ...each, hasUnread: each.unread > 0, hasMentions: each.mentions > 0 },
+        Date.now(),
+      );
+    })
+    .sort(
+      (a, b) =>
+        Number(isDm(b)) - Number(isDm(a)) || Number(rows.has(b.id)) - Number(rows.has(a.id)),
+    )
+    .map(({ id }) => id);
 }
 
-function UnreadGroup({ id }: { readonly id: string }): ReactNode {
+/** Adds new conversations at the end, so that nothing moves while the user reads. `kept` stays after it is read. */
+function useStableOrder(ids: readonly string[], kept: string | undefined): readonly string[] {
+  const [order, setOrder] = useState(ids);
+  const current = new Set(ids);
+  const next = [...new Set([...order.filter((id) => id === kept || current.has(id)), ...ids])];
+  if (next.length !== order.length || next.some((id, i) => id !== order[i])) setOrder(next);
+  return next;
+}
+
+function UnreadGroup({ id, ...reply }: ReplyProps & { readonly id: string }): ReactNode {
   const client = useClient();
   const conversation = useMemo(() => client.conversation(id), [client, id]);
-  const { unread } = useStore(conversation.info);
-  const messages = useUnreadMessages(conversation);
-  const rest = unread - (messages?.length ?? unread);
+  const { unread, markedUnread } = useStore(conversation.info);
+  const dismiss = (): void => {
+    markAsRead(conversation);
+    if (reply.isReplying) reply.setReplying(false);
+  };
   return (
     <div className="page-group" data-unread-in={id}>
       <div className="page-bar">
@@ -79,61 +106,16 @@ function UnreadGroup({ id }: { readonly id: string }): ReactNode {
           <button type="button" onClick={() => openConversation(id)}>
             <PlaceName conversation={conversation} />
           </button>
-          <small> {unread > 0 ? strings.newMessages(unread) : strings.markedUnread}</small>
+          <small>
+            {' '}
+            {unread > 0 ? strings.newMessages(unread) : markedUnread && strings.markedUnread}
+          </small>
         </h2>
-        <button type="button" className="link-button" onClick={() => markAsRead(conversation)}>
-          {strings.markRead}
+        <button type="button" className="link-button" onClick={dismiss}>
+          {unread > 0 || markedUnread ? strings.markRead : strings.close}
         </button>
       </div>
-      {messages?.map((message) => (
-        <MessageItem
-          key={message.sequence}
-          sender={message.senderUserId}
-          name={message.content?.message?.origin?.sender}
-          timeMs={message.timeMs}
-          onOpen={() => openConversation(id, message.sequence)}
-        >
-          <MessageContent message={message} />
-        </MessageItem>
-      ))}
-      {rest > 0 && (
-        <button type="button" className="link-button" onClick={() => openConversation(id)}>
-          {strings.unreadPage.rest(rest)}
-        </button>
-      )}
+      <Excerpt conversation={conversation} {...reply} />
     </div>
   );
-}
-
-/** Reads the messages again after each change. If a read fails, the group links to its conversation. */
-function useUnreadMessages(conversation: Conversation): readonly Message[] | undefined {
-  const client = useClient();
-  const isLive = useConnection().phase === 'live';
-  const { unreadFrom } = useStore(conversation.info);
-  const [messages, setMessages] = useState<readonly Message[]>();
-  useEffect(() => {
-    let isMounted = true;
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    let started = 0;
-    let shown = 0;
-    const read = async (): Promise<void> => {
-      timer = undefined;
-      const turn = ++started;
-      const next = await readUnreadMessages(conversation).catch(() => []);
-      if (!isMounted || turn < shown) return;
-      shown = turn;
-      setMessages(next);
-    };
-    void read();
-    const stop = client.on('changed', ({ conversationId }) => {
-      if (conversationId === conversation.id)
-        timer ??= setTimeout(() => void read(), REREAD_AFTER_MS);
-    });
-    return () => {
-      isMounted = false;
-      clearTimeout(timer);
-      stop();
-    };
-  }, [client, conversation, isLive, unreadFrom]);
-  return messages;
 }

@@ -30,7 +30,13 @@ interface SectionOptions {
 }
 
 /** In a muted conversation, only a mention or the user's own mark needs attention. */
-export function needsAttention(summary: ConversationSummary, nowMs: number): boolean {
+export function needsAttention(
+  summary: Pick<
+    ConversationSummary,
+    'hasUnread' | 'hasMentions' | 'markedUnread' | 'notify' | 'muteUntilMs'
+  >,
+  nowMs: number,
+): boolean {
   const { hasUnread, hasMentions, markedUnread } = summary;
   return hasMentions || markedUnread || (hasUnread && notifyLevel(summary, nowMs) === 'all');
 }

@@ -7,7 +7,6 @@ import {
   type KeyboardEvent,
   type ReactNode,
   type RefObject,
-  useCallback,
   useLayoutEffect,
   useState,
 } from 'react';
@@ -16,10 +15,12 @@ import { Icon } from '@parley/react/internal/art/icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import { getKeyName } from '@parley/react/internal/keys/keys.ts';
 import { useRowMenu } from '@parley/react/internal/list/use-row-menu.tsx';
+import { countBeyondEdges, type EdgeCount, formatCount } from '../unread/counts.ts';
+import { useUnreadCounts } from '../unread/use-counts.ts';
 import type { SectionItem, SidebarItem } from './sections.ts';
 import { SidebarRow } from './sidebar-row.tsx';
+import { useVisibleLines } from './use-visible-lines.ts';
 
-/** Also covers the error that the gaps between sections add to the estimated position. */
 const OVERSCAN = 12;
 
 interface SidebarListProps {
@@ -41,7 +42,11 @@ interface SectionAdder {
 
 export function SidebarList(props: SidebarListProps): ReactNode {
   const { box, items, selected } = props;
-  const [from, to, measure] = useVisibleRange(box, items.length);
+  const visible = useVisibleLines(box, items);
+  const { rows: counts } = useUnreadCounts();
+  const edges = countBeyondEdges(items, counts, visible);
+  const topSection = visible.isScrolled ? items[visible.first - 1]?.section : undefined;
+  const pinnedAt = items.findIndex(({ section }) => section === topSection);
   const [focused, setFocused] = useState<string>();
   const { menu, onContextMenu } = useRowMenu(box);
   const selectedAt = items.findIndex(({ id }) => id === selected);
@@ -53,31 +58,34 @@ export function SidebarList(props: SidebarListProps): ReactNode {
     box.current?.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest' });
   }, [box, selected, isListed]);
 
+  const focusLine = (index: number, block: ScrollLogicalPosition): void => {
+    flushSync(() => setFocused(items[index]?.id));
+    const button = box.current?.querySelector<HTMLElement>(`[data-index="${index}"] button`);
+    // A pinned heading is always in view, so it would not scroll.
+    if (index === 0) box.current?.scrollTo(0, 0);
+    else button?.scrollIntoView({ block });
+    button?.focus({ preventScroll: true });
+  };
   const onKeyDown = (e: KeyboardEvent): void => {
-    const page = Math.max(1, to - from - 2 * OVERSCAN);
     const last = items.length - 1;
-    const step = {
-      ArrowDown: 1,
-      ArrowUp: -1,
-      PageDown: page,
-      PageUp: -page,
-      Home: -last,
-      End: last,
-    }[getKeyName(e)];
+    const step = getStep(getKeyName(e), Math.max(1, visible.last - visible.first), last);
     if (step === undefined) return;
     e.preventDefault();
-    const next = Math.min(Math.max(0, active + step), last);
-    flushSync(() => setFocused(items[next]?.id));
-    const button = box.current?.querySelector<HTMLElement>(`[data-index="${next}"] button`);
-    button?.scrollIntoView({ block: 'nearest' });
-    button?.focus();
+    focusLine(Math.min(Math.max(0, active + step), last), 'nearest');
   };
   // The tab stop and the open conversation are always rendered, so that they can be focused and scrolled to.
-  const near = Array.from({ length: to - from }, (_, i) => from + i);
-  const shown = [...new Set([...near, active, selectedAt])].sort((a, b) => a - b);
+  const from = visible.first - OVERSCAN;
+  const near = Array.from({ length: visible.last + OVERSCAN - from }, (_, i) => from + i);
+  const shown = [...new Set([...near, active, selectedAt, pinnedAt])].sort((a, b) => a - b);
   return (
     <>
-      <div className="list-box" ref={box} onScroll={measure}>
+      <EdgeMarker edge="above" {...edges.above} onShow={focusLine} />
+      <div
+        className="list-box"
+        ref={box}
+        data-scrolled={visible.isScrolled}
+        onScroll={visible.measure}
+      >
         <ul
           className="list-rows"
           style={getOffset(items.length, items.at(-1)?.section ?? 0)}
@@ -95,6 +103,7 @@ export function SidebarList(props: SidebarListProps): ReactNode {
                   aria-posinset={index + 1}
                   aria-setsize={items.length}
                   data-index={index}
+                  data-pinned={index === pinnedAt || undefined}
                   onFocus={() => setFocused(item.id)}
                 >
                   {item.is === 'section' ? (
@@ -102,6 +111,7 @@ export function SidebarList(props: SidebarListProps): ReactNode {
                   ) : (
                     <SidebarRow
                       id={item.id}
+                      count={counts.get(item.id) ?? 0}
                       isUnread={item.isUnread}
                       isSelected={index === selectedAt}
                       isActive={index === active}
@@ -115,6 +125,7 @@ export function SidebarList(props: SidebarListProps): ReactNode {
           })}
         </ul>
       </div>
+      <EdgeMarker edge="below" {...edges.below} onShow={focusLine} />
       {menu}
     </>
   );
@@ -124,27 +135,26 @@ function getOffset(lines: number, gaps: number): CSSProperties {
   return { '--offset': `calc(${lines} * var(--row) + ${gaps} * var(--gap))` } as CSSProperties;
 }
 
-/** Returns the first line to render, the line after the last, and a function that updates both. */
-function useVisibleRange(
-  box: RefObject<HTMLElement | null>,
-  total: number,
-): [from: number, to: number, measure: () => void] {
-  const [from, setFrom] = useState(0);
-  const [to, setTo] = useState(3 * OVERSCAN);
-  const measure = useCallback(() => {
-    const node = box.current;
-    const linePx = (node?.firstElementChild?.clientHeight ?? 0) / total;
-    // On a phone, an open conversation hides the sidebar.
-    if (node === null || !linePx) return;
-    setFrom(Math.max(0, Math.floor(node.scrollTop / linePx) - OVERSCAN));
-    setTo(Math.ceil((node.scrollTop + node.clientHeight) / linePx) + OVERSCAN);
-  }, [box, total]);
-  useLayoutEffect(() => {
-    const observer = new ResizeObserver(measure);
-    if (box.current !== null) observer.observe(box.current);
-    return () => observer.disconnect();
-  }, [box, measure]);
-  return [from, to, measure];
+function getStep(key: string, page: number, last: number): number | undefined {
+  return { ArrowDown: 1, ArrowUp: -1, PageDown: page, PageUp: -page, Home: -last, End: last }[key];
+}
+
+interface EdgeMarkerProps extends EdgeCount {
+  readonly edge: 'above' | 'below';
+  readonly onShow: (index: number, block: ScrollLogicalPosition) => void;
+}
+
+/** Points to the DMs and mentions that are scrolled out of view. */
+function EdgeMarker({ edge, count, nearest, onShow }: EdgeMarkerProps): ReactNode {
+  if (count === 0) return null;
+  return (
+    <div className="side-edge" data-mark={edge}>
+      <button type="button" onClick={() => onShow(nearest, 'center')}>
+        <Icon name="down" size={14} />
+        {strings.unreadBeyond[edge](formatCount(count))}
+      </button>
+    </div>
+  );
 }
 
 interface SectionHeaderProps extends Pick<SidebarListProps, 'adders' | 'onToggle'> {

@@ -10,9 +10,11 @@ import { useTitle } from '@parley/react/internal/chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { StatusEmoji } from '@parley/react/internal/people/status-emoji.tsx';
 import { getHandle } from '@parley/react/internal/text/names.ts';
+import { formatCount } from '../unread/counts.ts';
 
 interface SidebarRowProps {
   readonly id: string;
+  readonly count: number;
   readonly isUnread: boolean;
   readonly isSelected: boolean;
   readonly isActive: boolean;
@@ -22,7 +24,7 @@ interface SidebarRowProps {
 }
 
 export const SidebarRow = memo(function SidebarRow(props: SidebarRowProps): ReactNode {
-  const { id, isUnread, isSelected } = props;
+  const { id, count, isUnread, isSelected } = props;
   const client = useClient();
   const conversation = useMemo(() => client.conversation(id), [client, id]);
   const info = useStore(conversation.info);
@@ -33,7 +35,6 @@ export const SidebarRow = memo(function SidebarRow(props: SidebarRowProps): Reac
   const draft = useStore(isSelected ? undefined : conversation.draft);
   const isMuted = notifyLevel(info, Date.now()) !== 'all';
   const countsAll = (info.kind === 'direct' || info.groupDm) && !isMuted;
-  const count = countsAll ? info.unread : info.mentions;
   return (
     <button
       type="button"
@@ -63,7 +64,7 @@ export const SidebarRow = memo(function SidebarRow(props: SidebarRowProps): Reac
       {draft?.text && <Mark icon="write" label={strings.sidebar.draft} />}
       {count > 0 && (
         <span className="badge">
-          {count > 999 ? '999+' : count}
+          {formatCount(count)}
           {!countsAll && <span className="sr-only"> {strings.calledYou}</span>}
         </span>
       )}

@@ -15,7 +15,7 @@ import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import { EmojiText } from '@parley/react/internal/emoji/lazy-emoji.tsx';
 import { strings } from '../i18n/strings.ts';
 import { requestSearch } from '../list/search-request.ts';
-import { useTabs } from '../list/sidebar-tabs.tsx';
+import { useTabs, ViewButton } from '../list/sidebar-tabs.tsx';
 import { useFirstRowMark } from '@parley/react/internal/list/use-first-row-mark.ts';
 import { useSnapshot } from '../list/use-snapshot.ts';
 import { PageTabs } from '../pages/pages.tsx';
@@ -63,7 +63,7 @@ export function ListPane(props: ListPaneProps): ReactNode {
   return (
     <>
       <Header {...props} isGuest={isGuest} />
-      <PageLinks />
+      <PageLinks hasUnread={items.some((item) => item.is === 'conversation' && item.isUnread)} />
       <SidebarList
         box={box}
         items={items}
@@ -115,12 +115,11 @@ function Header(props: ListPaneProps & { readonly isGuest: boolean }): ReactNode
   );
 }
 
-function PageLinks(): ReactNode {
+function PageLinks({ hasUnread }: { readonly hasUnread: boolean }): ReactNode {
   const current = usePageRoute();
-  const features = useStore(useClient().features);
-  // On a phone, these are in the tab bar.
+  // On a phone, all but Unread are in the tab bar.
   const isWide = useMinWidth(TWO_REGIONS_PX);
-  const tabs = useTabs().filter(({ view }) => isWide && view !== 'chats' && view !== 'channels');
+  const tabs = useTabs().filter(({ view }) => view === 'chats' || (isWide && view !== 'dms'));
   return (
     <div className="side-links">
       <button
@@ -135,22 +134,21 @@ function PageLinks(): ReactNode {
           {/Mac/.test(navigator.userAgent) ? '⌘' : strings.sidebar.ctrl} K
         </kbd>
       </button>
-      {[{ view: 'unread', icon: 'lines', Badge: undefined } as const, ...tabs].map(
-        ({ view, icon, Badge }) => (
-          <button
-            type="button"
-            key={view}
+      {tabs
+        .map((tab) =>
+          tab.view === 'chats'
+            ? ({ ...tab, view: 'unread', icon: 'lines', isUnread: hasUnread } as const)
+            : tab,
+        )
+        .map((link) => (
+          <ViewButton
+            key={link.view}
+            {...link}
             className="side-row"
-            data-view={view}
-            aria-current={view === current ? 'page' : undefined}
-            onClick={() => openPage(view)}
-          >
-            <Icon name={icon} size={17} />
-            {strings.views[view]}
-            {features && Badge && <Badge />}
-          </button>
-        ),
-      )}
+            isCurrent={link.view === current}
+            onClick={() => openPage(link.view)}
+          />
+        ))}
     </div>
   );
 }

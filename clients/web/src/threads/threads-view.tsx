@@ -1,7 +1,7 @@
 /** The Threads tab: the threads that the user follows, most recently active first. */
-import { type FollowedThread, followedThreads } from '@parley/sdk';
+import { type FollowedThread, followedThreads, openThread } from '@parley/sdk';
 import { useClient, useConnection, useStore } from '@parley/sdk/react';
-import { type ReactNode, useMemo } from 'react';
+import { type ReactNode, useMemo, useState } from 'react';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { Icon } from '@parley/react/internal/art/icons.tsx';
 import { useLayout } from '@parley/react/internal/chat/layout.ts';
@@ -9,24 +9,47 @@ import { openThreadPanel, useRoute, useThreadRoute } from '../chat/route.ts';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import { useName, useTitle } from '@parley/react/internal/chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
-import { PlaceName, StoredMessage } from '../pages/message-item.tsx';
+import { Excerpt, markAsRead, type ReplyProps } from '../pages/excerpt.tsx';
+import { PlaceName } from '../pages/message-item.tsx';
 import { getFirstName } from '@parley/react/internal/text/names.ts';
 import { describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { QuoteText } from '@parley/react/internal/timeline/inline-text.tsx';
+
+/** Each card loads its thread. */
+const CARDS_AT_ONCE = 10;
 
 export function ThreadsView(): ReactNode {
   const list = followedThreads(useClient());
   const { threads, hasMore, failed } = useStore(list);
   const isLive = useConnection().phase === 'live';
-  const Item = useLayout() === 'workspace' ? ThreadCard : ThreadRow;
+  const hasCards = useLayout() === 'workspace';
+  const [count, setCount] = useState(hasCards ? CARDS_AT_ONCE : Infinity);
+  const [replyingIn, setReplyingIn] = useState<string>();
+  const hasHidden = count < (threads?.length ?? 0);
+  const showMore = (): void => {
+    setCount(count + CARDS_AT_ONCE);
+    if (!hasHidden || failed) list.more();
+  };
   return (
     <div className="list-box thread-list">
       <ul>
-        {threads?.map((thread) => (
-          <li key={`${thread.conversationId}/${thread.root}`}>
-            <Item {...thread} />
-          </li>
-        ))}
+        {threads?.map((thread, i) => {
+          const key = `${thread.conversationId}/${thread.root}`;
+          if (i >= count && key !== replyingIn) return null;
+          return (
+            <li key={key}>
+              {hasCards ? (
+                <ThreadCard
+                  {...thread}
+                  isReplying={key === replyingIn}
+                  setReplying={(isOn) => setReplyingIn(isOn ? key : undefined)}
+                />
+              ) : (
+                <ThreadRow {...thread} />
+              )}
+            </li>
+          );
+        })}
       </ul>
       {threads?.length === 0 && (
         <div className="beginning">
@@ -40,9 +63,9 @@ export function ThreadsView(): ReactNode {
           {!isLive ? strings.threadsOffline : failed ? describeReason(failed) : strings.loading}
         </p>
       )}
-      {isLive && (hasMore || failed !== undefined) && (
+      {isLive && (hasHidden || hasMore || failed !== undefined) && (
         <div className="edge">
-          <button type="button" className="link-button" onClick={() => list.more()}>
+          <button type="button" className="link-button" onClick={showMore}>
             {failed ? strings.retry : strings.moreThreads}
           </button>
         </div>
@@ -51,10 +74,16 @@ export function ThreadsView(): ReactNode {
   );
 }
 
-/** The first message and the latest reply. */
-function ThreadCard({ conversationId, root, lastReply, summary }: FollowedThread): ReactNode {
+/** The first message and the unread or latest replies. */
+function ThreadCard({
+  conversationId,
+  root,
+  summary,
+  ...reply
+}: FollowedThread & ReplyProps): ReactNode {
   const client = useClient();
   const conversation = useMemo(() => client.conversation(conversationId), [client, conversationId]);
+  const thread = useMemo(() => openThread(conversation, root), [conversation, root]);
   const { replyCount = 0, unreadCount = 0 } = summary;
   const open = (): void => openThreadPanel(conversationId, root);
   return (
@@ -65,19 +94,22 @@ function ThreadCard({ conversationId, root, lastReply, summary }: FollowedThread
           <small> {strings.replies(replyCount)}</small>
         </h2>
         {unreadCount > 0 && <span className="badge">{strings.newReplies(unreadCount)}</span>}
+        {unreadCount > 0 && (
+          <button
+            type="button"
+            className="icon-button sea"
+            title={strings.markRead}
+            aria-label={strings.markRead}
+            onClick={() => markAsRead(thread)}
+          >
+            <Icon name="check" size={18} />
+          </button>
+        )}
         <button type="button" className="link-button" onClick={open}>
           {strings.viewThread}
         </button>
       </div>
-      <StoredMessage conversation={conversation} sequence={root} onOpen={open} />
-      {lastReply !== undefined && (
-        <StoredMessage
-          conversation={conversation}
-          sequence={lastReply}
-          isNew={unreadCount > 0}
-          onOpen={open}
-        />
-      )}
+      <Excerpt conversation={thread} {...reply} />
     </div>
   );
 }

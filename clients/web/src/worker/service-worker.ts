@@ -3,6 +3,7 @@
  * store. Pages are fetched from the network whenever it is available. The list of files is injected at build time.
  */
 import { findLocalName } from './local-name.ts';
+import { getPushBadge, type PushCounts } from './push-badge.ts';
 
 interface ExtendableEvent {
   waitUntil(work: Promise<unknown>): void;
@@ -18,13 +19,12 @@ interface PushEvent extends ExtendableEvent {
   readonly data: { json(): unknown } | null;
 }
 /** The push payload that the server sends (docs/administer/push.md). */
-interface PushPayload {
+interface PushPayload extends PushCounts {
   readonly kind?: 'message' | 'read' | 'notice' | 'test' | 'call';
   readonly conversationId?: string;
   readonly notificationId?: string;
   readonly title?: string;
   readonly body?: string;
-  readonly badge?: number;
   readonly quiet?: boolean;
   /** Set for an encrypted conversation if this device is allowed to show its name. */
   readonly sealed?: 1;
@@ -39,7 +39,10 @@ interface WindowClient {
 /** The service worker globals, which the DOM types do not include. */
 interface WorkerScope {
   readonly clients: {
-    matchAll(query: { type: 'window' }): Promise<readonly WindowClient[]>;
+    matchAll(query: {
+      type: 'window';
+      includeUncontrolled?: boolean;
+    }): Promise<readonly WindowClient[]>;
     openWindow(url: string): Promise<unknown>;
   };
   readonly navigator: {
@@ -88,9 +91,9 @@ worker.addEventListener('notificationclick', (e) => {
 
 /** Shows one notification per conversation. The next message replaces it, and reading the conversation elsewhere dismisses it. */
 async function handlePush(payload: PushPayload): Promise<void> {
-  const { kind, conversationId, notificationId, title, body, badge, quiet } = payload;
+  const { kind, conversationId, notificationId, title, body, quiet } = payload;
   const tag = conversationId ?? notificationId ?? 'parley';
-  if (badge !== undefined) await worker.navigator.setAppBadge?.(badge).catch(() => undefined);
+  await updateBadge(getPushBadge(payload)).catch(() => undefined);
   if (kind === 'read') {
     for (const shown of await worker.registration.getNotifications({ tag })) shown.close();
     return;
@@ -112,6 +115,14 @@ async function handlePush(payload: PushPayload): Promise<void> {
     ...(kind === 'call' &&
       quiet !== true && { requireInteraction: true, vibrate: [800, 400, 800, 400, 800] }),
   });
+}
+
+/** A connected page then replaces the badge with its own count, which is newer and more complete. */
+async function updateBadge(count: number | undefined): Promise<void> {
+  if (count === undefined) return;
+  await worker.navigator.setAppBadge?.(count);
+  for (const page of await worker.clients.matchAll({ type: 'window', includeUncontrolled: true }))
+    page.postMessage({ badge: count });
 }
 
 /** Hard-coded because the client's string tables are too large to load in a worker that starts up for every notification. */
