@@ -44,6 +44,7 @@ export const QUERY = {
   'Link.Scan': 46,
   'Link.Quarantine': 60,
   'Link.Shared': 61,
+  'Link.Roster': 62,
 } as const;
 
 /**

@@ -47,6 +47,8 @@ export interface ClientMethods {
   'Conversations.Update': { request: client_conversations.UpdateConversationRequest; response: types.Conversation };
   'Conversations.Close': { request: client_conversations.CloseConversationRequest; response: types.Conversation };
   'Conversations.ListMembers': { request: client_conversations.ListMembersRequest; response: client_conversations.ListMembersResponse };
+  'Conversations.SearchMembers': { request: client_conversations.SearchMembersRequest; response: client_conversations.SearchMembersResponse };
+  'Conversations.ResolveMentions': { request: client_conversations.ResolveMentionsRequest; response: client_conversations.ResolveMentionsResponse };
   'Conversations.AddMembers': { request: client_conversations.AddMembersRequest; response: client_conversations.MembersChanged };
   'Conversations.UpdateMember': { request: client_conversations.UpdateMemberRequest; response: client_conversations.MembersChanged };
   'Conversations.RemoveMember': { request: client_conversations.RemoveMemberRequest; response: client_conversations.MembersChanged };

@@ -49,6 +49,7 @@ export interface Queries {
   'Link.Scan': { request: broker_search_link.ScanQuery; response: broker_search_link.ScanAnswer };
   'Link.Quarantine': { request: broker_quarantine_link.QuarantineQuery; response: broker_quarantine_link.QuarantineAnswer };
   'Link.Shared': { request: broker_link.SharedQuery; response: broker_link.SharedAnswer };
+  'Link.Roster': { request: broker_link.RosterQuery; response: broker_link.RosterAnswer };
 }
 
 export const QUERY_SCHEMAS: {
@@ -93,4 +94,5 @@ export const QUERY_SCHEMAS: {
   'Link.Scan': { input: broker_search_link.ScanQuerySchema, output: broker_search_link.ScanAnswerSchema },
   'Link.Quarantine': { input: broker_quarantine_link.QuarantineQuerySchema, output: broker_quarantine_link.QuarantineAnswerSchema },
   'Link.Shared': { input: broker_link.SharedQuerySchema, output: broker_link.SharedAnswerSchema },
+  'Link.Roster': { input: broker_link.RosterQuerySchema, output: broker_link.RosterAnswerSchema },
 };

@@ -10,6 +10,7 @@ import {
   type MethodsWith,
   type RoutineMethod,
 } from '../methods/method-table.ts';
+import { MEMBER_SEARCH_HANDLERS } from '../conversations/member-search.ts';
 import { searchUsers } from '../roles/guests.ts';
 import { HOOK_HANDLERS } from '../bots/hook-calls.ts';
 import { createGuest, INVITE_HANDLERS, previewInvite } from '../conversations/invite-calls.ts';
@@ -67,6 +68,7 @@ const HANDLERS: Handlers<UserMethod> = {
   ...HOOK_HANDLERS,
   ...INVITE_HANDLERS,
   ...MEDIA_HANDLERS,
+  ...MEMBER_SEARCH_HANDLERS,
   ...MESSAGE_HANDLERS,
   ...PRESENCE_HANDLERS,
   ...THREAD_HANDLERS,

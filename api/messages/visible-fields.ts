@@ -18,7 +18,7 @@ type UncheckedMethod =
   | 'Messages.Send' | `Schedule.${'Create' | 'Update' | 'Cancel'}` | 'Media.MakeLinkCard'
   // The caller is not a signed-in user, or other users cannot read the data.
   | `${'Auth' | 'SignIn' | 'Devices' | 'Keys' | 'UserData' | 'Notifications' | 'Sync' | 'Topics' | 'Notify' | 'Reports'}.${string}`
-  | `Bots.${'SetCommands' | 'Press' | 'Run'}`
+  | `Bots.${'SetCommands' | 'Press' | 'Run'}` | 'Conversations.ResolveMentions'
   // The request has no text that clients display.
   | `Users.${'DeleteMe' | 'SetContact'}`
   | `Conversations.${'OpenGroupDm' | 'Close' | 'AddMembers' | 'UpdateMember' | 'RemoveMember' | 'SetMyState'}`

@@ -164,6 +164,8 @@ const TABLE = {
   'Conversations.Get': { handler: 'store', callers: 'signed-in', feature: 'none', outage: 'grace', guests: true, applications: 'allowed' },
   'Conversations.Update': { handler: 'gateway', callers: 'signed-in', feature: 'none', outage: 'grace', applications: 'change_settings' },
   'Conversations.Close': { handler: 'gateway', callers: 'signed-in', feature: 'none', outage: 'grace', applications: 'change_settings' },
+  'Conversations.SearchMembers': { handler: 'gateway', callers: 'signed-in', feature: 'none', outage: 'grace', guests: true, applications: 'allowed' },
+  'Conversations.ResolveMentions': { handler: 'gateway', callers: 'signed-in', feature: 'none', outage: 'grace', guests: true, applications: 'allowed' },
   'Conversations.ListMembers': { handler: 'store', callers: 'signed-in', feature: 'none', outage: 'grace', guests: true, applications: 'allowed' },
   'Conversations.AddMembers': { handler: 'gateway', callers: 'signed-in', feature: 'none', outage: 'grace', applications: 'add_members' },
   'Conversations.UpdateMember': { handler: 'gateway', callers: 'signed-in', feature: 'none', outage: 'grace', applications: 'manage_members' },

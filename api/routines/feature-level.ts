@@ -21,6 +21,7 @@ export const LEVEL = {
   /** The rights of a channel's members. */
   channelRules: 9,
   groupDms: 9,
+  memberSearch: 10,
   accountsOnlyInvites: 10,
 } as const;
 

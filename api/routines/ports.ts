@@ -2,6 +2,8 @@
  * The service interfaces that gateways depend on, implemented by server/. Gateways do not import any services, so the
  * same gateway code can run in a single process or across many.
  */
+import type { UserId } from '../../core/ids.ts';
+import type { IndexedName } from '../../core/indexed-name.ts';
 import type { Fields } from '../../proto/codec.ts';
 import type { PresenceReport } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { IdentityMethod } from '../methods/method-table.ts';
@@ -254,6 +256,8 @@ export interface IdentityPort extends SpamLedger {
   findDisabledUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]>;
   /** Returns the users whose accounts an application manages. */
   findAppUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]>;
+  /** Returns one item for each user, in order, without checking who can see the user. */
+  getNames(userIds: readonly UserId[]): Promise<readonly (IndexedName | undefined)[]>;
   callChannels(call: keyof ChannelOperations, argument: unknown): Promise<unknown>;
   findAppRole(user: Uint8Array): Promise<string | undefined>;
   /** Ends all sessions of any guests among the given users, because they have left the only group they belong to. */

@@ -3,6 +3,8 @@
  * their results. It does not need promises: `RoutineRunner` executes the requests, and a test can supply the results
  * manually. A failed request is thrown into the routine as a ParleyError.
  */
+import type { UserId } from '../../core/ids.ts';
+import type { IndexedName } from '../../core/indexed-name.ts';
 import type { QueryMethod } from '../../core/query.ts';
 import type { Fields, Plain, Shallow } from '../../proto/codec.ts';
 import type { Candidates, IndexQuery } from './search-parts.ts';
@@ -44,6 +46,8 @@ export type RoutineRequest =
   | { readonly ask: 'disabled-users'; readonly users: readonly Uint8Array[] }
   /** Returns the subset of `users` whose accounts an application manages. */
   | { readonly ask: 'app-users'; readonly users: readonly Uint8Array[] }
+  /** Returns each user's names, including those that the caller must not see. */
+  | { readonly ask: 'names'; readonly userIds: readonly UserId[] }
   /** Returns the user's current role in their application. */
   | { readonly ask: 'app-role'; readonly user: Uint8Array }
   | { readonly ask: 'unknown-users'; readonly users: readonly Uint8Array[] }
@@ -168,6 +172,7 @@ interface Results {
   'unknown-users': readonly Uint8Array[];
   friends: readonly Uint8Array[];
   'app-users': readonly Uint8Array[];
+  names: readonly (IndexedName | undefined)[];
   'app-role': string | undefined;
   presence: readonly VisiblePresence[];
   'set-status': Fields<ResponseOf<'Presence.Set'>>;

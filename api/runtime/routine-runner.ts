@@ -262,6 +262,8 @@ export class RoutineRunner {
           (error: unknown) => done(this.#toError(error)),
         );
         return;
+      case 'names':
+        return this.#settle(identity.getNames(request.userIds), done);
       case 'app-users':
         return this.#settle(identity.findAppUsers(request.users), done);
       case 'channels':

@@ -23,7 +23,9 @@ type CheckedRequest =
   | 'ListUserGroupsRequest'
   | 'UpdateThreadRequest'
   | 'MakeLinkCardRequest'
+  | 'ResolveMentionsRequest'
   | 'RunRequest'
+  | 'SearchMembersRequest'
   | 'ServerListConversationsRequest'
   | 'ServerSearchMessagesRequest'
   | 'SearchMessagesRequest';
@@ -87,6 +89,8 @@ export const REQUEST_RULES: Readonly<Record<CheckedRequest, MessageRules>> = {
   GetThreadRequest: { root: POSITIVE, before: COUNT, after: COUNT, around: COUNT },
   UpdateThreadRequest: { root: POSITIVE, readThrough: COUNT },
   MakeLinkCardRequest: { url: PAGE_URL },
+  ResolveMentionsRequest: { texts: { maxLength: 128, maxItems: limits.MENTIONS_MAX } },
+  SearchMembersRequest: { query: PROFILE_TEXT, pageSize: QUERY_PAGE },
   RunRequest: { text: { required: true, maxText: 4000 } },
   SearchMessagesRequest: {
     query: { maxLength: 400 },

@@ -50,6 +50,8 @@ export const FEATURE_LEVEL = {
   wideClusters: 10,
   /** In a large cluster, a join is acknowledged after its delivery to the user's directory. */
   heldCommits: 10,
+  /** Member search and mention resolution, which need a query that older stores do not know. */
+  memberSearch: 10,
   /** Queued invitations and confirmed addresses, which an older node would not end when it revokes an invitation. */
   claimQueue: 10,
   /** A group DM lists its removed members, in a field that older gateways do not know. */

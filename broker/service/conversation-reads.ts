@@ -3,13 +3,15 @@ import { ParleyError } from '../../core/errors.ts';
 import { USER_IDS_MAX } from '../../core/field-limits.ts';
 import { ROLE } from '../../core/facts.ts';
 import { encodeId, ID_BYTES, parseId } from '../../core/ids.ts';
-import { compareBytes, hex } from '../../core/bytes.ts';
+import { ByteWriter, compareBytes, hex } from '../../core/bytes.ts';
 import type { Plain, Sparse } from '../../proto/codec.ts';
 import type {
   FitsAnswer,
   FitsQuery,
   MembersAnswer,
   MembersQuery,
+  RosterAnswer,
+  RosterQuery,
   ViewMessages,
   ViewsAnswer,
   ViewsQuery,
@@ -53,6 +55,7 @@ export const CONVERSATION_READS = {
   'Conversations.ListMembers': listMembers,
   'Link.Views': readViews,
   'Link.Members': readMembers,
+  'Link.Roster': readRoster,
   'Link.Fits': checkCapacity,
 } satisfies Partial<Reads>;
 
@@ -146,6 +149,23 @@ async function readMembers(
   const wanted = new Set(request.userIds.map((id) => hex(parseId('usr', id, 'userIds'))));
   const present = listMemberIds(readable.view).filter((user) => wanted.has(hex(user)));
   return { response: { members: renderMembers(readable.view, present) }, index: readable.index };
+}
+
+async function readRoster(
+  context: ReadContext,
+  request: Plain<RosterQuery>,
+): Promise<ReadResult<RosterAnswer>> {
+  const readable = await openReadable(context, request.conversationId);
+  if (readable === undefined) return { response: {}, index: 0 };
+  const { view, index } = readable;
+  const users = new ByteWriter(view.memberCount * ID_BYTES);
+  const roles = new ByteWriter(view.memberCount);
+  view.forEachMember((user, role) => {
+    users.raw(user);
+    roles.u8(role);
+    return true;
+  });
+  return { response: { users: users.finish(), roles: roles.finish() }, index };
 }
 
 /**

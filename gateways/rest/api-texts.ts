@@ -94,6 +94,8 @@ Conversations.Get: Returns a conversation and your own state in it. An applicati
 Conversations.Update: Updates a group's \`name\`, \`description\` or \`settings\`. You must be an owner or admin. An update to \`settings\` replaces all of the following: \`history\` (\`from_join\` or \`all\`), \`send\` (\`all\` or \`admins\`), \`add\` (\`admins\` or \`all\`) and \`slowModeMs\`, the minimum interval between a member's messages. Owners can also set \`keepMs\`, the retention period after which messages are deleted for everyone. Set it to 0 to use the server's retention period. If \`keptByOperator\` is true, only the operator can change the retention period.
 Conversations.Close: Permanently closes a group. You must be an owner. The group's messages remain readable.
 Conversations.ListMembers: Lists the members of a conversation.
+Conversations.SearchMembers: Finds the members whose names match \`query\` as in \`Users.Search\`, ordered by name after an exact username. Without a query, lists the members by role and then by name. Members whose profiles you cannot read are omitted.
+Conversations.ResolveMentions: Finds the member whom each \`@\` in a draft names: the longest username or display name that the text starts with, ignoring case. Access and errors are those of \`Conversations.SearchMembers\`. Never pass the text of an encrypted message.
 Conversations.AddMembers: Adds users to a group. \`role\` is optional. Adding an existing member is not an error. You can add up to about 7,500 users in one request.
 Conversations.UpdateMember: Sets a member's role to \`member\`, \`admin\` or \`owner\`. You must be an owner. To transfer ownership, make the other user an owner and then make yourself an admin. A guest's role cannot be changed.
 Conversations.RemoveMember: Removes a member from a group. To leave the group, pass \`me\` as the user ID.
@@ -648,6 +650,13 @@ UpdateConversationRequest.updateMask: The names of the fields to update. If empt
 UpdateConversationRequest.ifMatch: If set, the call succeeds only if the conversation's etag still matches.
 CloseConversationRequest.ifMatch: If set, the call succeeds only if the conversation's etag still matches.
 ListMembersRequest.userIds: If set, lists only those of these users who are members. At most 200 IDs.
+SearchMembersRequest.pageSize: Defaults to 50. At most 100.
+SearchMembersRequest.botsOnly: If true, returns only bots.
+MemberProfile.role: One of: owner, admin, member, guest.
+ResolveMentionsRequest.texts: The text after each \`@\`. At most 500 texts of 128 characters.
+ResolveMentionsResponse.mentions: One item for each text, in order.
+ResolvedMention.userId: Empty if no member has the name, or if several do.
+ResolvedMention.length: The length of the name in UTF-16 code units, or 0 if no member has the name.
 AddMembersRequest.role: One of: member, admin, owner. Defaults to member.
 AddMembersRequest.ifMatch: If set, the call succeeds only if the conversation's etag still matches.
 UpdateMemberRequest.ifMatch: If set, the call succeeds only if the conversation's etag still matches.

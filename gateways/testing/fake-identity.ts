@@ -258,6 +258,10 @@ export class FakeIdentity implements IdentityPort, TokenVerifier, HookVerifier {
     return Promise.resolve(undefined);
   }
 
+  getNames(): Promise<readonly undefined[]> {
+    return Promise.resolve([]);
+  }
+
   findAppUsers(): Promise<readonly Uint8Array[]> {
     return Promise.resolve([]);
   }

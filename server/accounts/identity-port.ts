@@ -47,6 +47,8 @@ import {
   requireCaller,
   toApiUser,
 } from '../../services/accounts/access/identity-conversions.ts';
+import type { IndexedName } from '../../core/indexed-name.ts';
+import { NameCache } from '../../services/accounts/access/name-cache.ts';
 import { RecentUsers } from '../../services/accounts/access/recent-users.ts';
 import { Relations } from '../../services/accounts/access/relations.ts';
 import { createSignInHandlers } from '../../services/accounts/access/sign-in-port.ts';
@@ -76,6 +78,7 @@ export class IdentityGateway implements IdentityPort {
   readonly #identity: IdentityService;
   readonly #extraServices: ExtraServices | undefined;
   readonly #recentUsers: RecentUsers;
+  readonly #names: NameCache;
   readonly #relations: Relations;
   readonly #handlers: IdentityHandlers;
   readonly #publish: PublishWrite | undefined;
@@ -91,6 +94,7 @@ export class IdentityGateway implements IdentityPort {
     this.#identity = identity;
     this.#relations = new Relations(identity, clock);
     this.#recentUsers = new RecentUsers(identity, clock, this.#relations);
+    this.#names = new NameCache(identity, clock);
     this.#extraServices = more;
     this.#handlers = this.#createHandlers();
   }
@@ -119,6 +123,10 @@ export class IdentityGateway implements IdentityPort {
 
   async findAppUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
     return toRawIds(await this.#identity.findAppUsers(toUserIds(users)));
+  }
+
+  getNames(userIds: readonly UserId[]): Promise<readonly (IndexedName | undefined)[]> {
+    return this.#names.get(userIds);
   }
 
   callChannels(call: keyof ChannelOperations, argument: unknown): Promise<unknown> {
@@ -172,12 +180,17 @@ export class IdentityGateway implements IdentityPort {
   /** Invalidates cached contacts and profiles that changed on any node, so that they are fetched again. */
   invalidate({ contacts, profiles }: UserEvents): void {
     for (const contact of contacts) this.#relations.invalidate(contact);
-    for (const profile of profiles) this.#recentUsers.invalidate(profile);
+    for (const profile of profiles) this.#invalidateProfile(profile.userId);
   }
 
   invalidateWrite({ userId, contactId }: UserWrite): void {
-    if (contactId === undefined) this.#recentUsers.invalidate({ userId });
+    if (contactId === undefined) this.#invalidateProfile(userId);
     else this.#relations.invalidate({ ownerId: userId, userId: contactId });
+  }
+
+  #invalidateProfile(userId: UserId): void {
+    this.#recentUsers.invalidate({ userId });
+    this.#names.invalidate(userId);
   }
 
   webPushKey(): Promise<string> {

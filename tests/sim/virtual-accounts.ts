@@ -130,6 +130,10 @@ class ScopedAccounts implements IdentityPort, TokenVerifier {
     return Promise.resolve(undefined);
   }
 
+  getNames(): Promise<readonly undefined[]> {
+    return Promise.resolve([]);
+  }
+
   findAppUsers(): Promise<readonly Uint8Array[]> {
     return this.#later(() => []);
   }

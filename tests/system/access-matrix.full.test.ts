@@ -210,6 +210,8 @@ const ACCESS: Readonly<Record<string, Access>> = {
     request: ({ conversationId }) => ({ conversationId, conversation: { name: 'mine' } }),
   },
   'Conversations.Close': { serves: MEMBERS, request: conversationRequest },
+  'Conversations.SearchMembers': { serves: MEMBERS, request: conversationRequest },
+  'Conversations.ResolveMentions': { serves: MEMBERS, request: conversationRequest },
   'Conversations.ListMembers': { serves: MEMBERS, request: conversationRequest },
   'Conversations.AddMembers': {
     serves: MEMBERS,

@@ -1,5 +1,6 @@
 /** The identity service. Wires together its components. It is stateless except for caches. */
 import { getApplicationOfId } from '../../../core/application.ts';
+import type { UserNames } from '../../../core/indexed-name.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { isOrWasAppUser } from '../../../core/conversation-owner.ts';
 import { ParleyError } from '../../../core/errors.ts';
@@ -488,6 +489,11 @@ export class Identity {
   async findAppUsers(userIds: readonly UserId[]): Promise<readonly UserId[]> {
     const accounts = await this.#options.stores.accounts.findAccounts(userIds);
     return accounts.filter(isOrWasAppUser).map(({ userId }) => userId);
+  }
+
+  /** Does not check who can see the users. */
+  findNames(userIds: readonly UserId[]): Promise<readonly UserNames[]> {
+    return this.#options.stores.accounts.findNames(userIds);
   }
 
   /** Like `findAppUsers`, with the role that the application gave each user. */

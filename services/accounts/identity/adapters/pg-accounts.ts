@@ -1,5 +1,6 @@
 /** Stores accounts in PostgreSQL. See name-encryption.ts for how names are stored. */
 import type { UserId } from '../../../../core/ids.ts';
+import type { UserNames } from '../../../../core/indexed-name.ts';
 import type { DisabledFilter, Seen } from '../contract.ts';
 import type { AccountRow, InsertOutcome, ProfileWrite } from '../ports.ts';
 import {
@@ -101,6 +102,12 @@ const BY_USERNAME: Statement = {
 const FIND_HANDLE: Statement = {
   name: 'users_find_handle',
   text: 'select 1 from user_groups where handle_key = $1',
+  isRead: true,
+};
+const NAMES_BY_ID: Statement = {
+  name: 'users_names_by_id',
+  text: `select user_id, kind, sealed, username, display_name, profile_pic_url, status_text
+    from users where user_id = any($1::uuid[])`,
   isRead: true,
 };
 const BY_ID: Statement = {
@@ -311,6 +318,15 @@ export class PgAccounts {
     return this.#toAccounts(
       await this.#database.query(allowsStandby ? BY_ID_ON_STANDBY : BY_ID, [ids]),
     );
+  }
+
+  async findNames(userIds: readonly UserId[]): Promise<readonly UserNames[]> {
+    const rows = await this.#database.query(NAMES_BY_ID, [userIds.map((id) => toUuid('usr', id))]);
+    return rows.map((row) => {
+      const { username, displayName } =
+        row['kind'] === 'deleted' ? DELETED_USER : readNames(this.#encryption.sealer, row);
+      return { userId: readUserId(row), username, displayName, isBot: row['kind'] === 'bot' };
+    });
   }
 
   /**

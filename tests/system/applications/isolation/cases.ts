@@ -170,6 +170,8 @@ export function listCases(target: Ids, own: Own): Cases {
       { ...ownGroup, conversation: { pictureMediaId: mediaId } },
     ],
     'Conversations.ListMembers': chats,
+    'Conversations.SearchMembers': chats,
+    'Conversations.ResolveMentions': chats.map((chat) => ({ ...chat, texts: ['classified'] })),
     'Conversations.AddMembers': [{ ...group, userIds: [own.userId] }, { ...ownGroup, userIds: [userId] }],
     'Conversations.UpdateMember': members.map((member) => ({ ...member, role: 'admin' })),
     'Conversations.SetMyState': chats.map((chat) => ({ ...chat, me: { pinned: true } })),

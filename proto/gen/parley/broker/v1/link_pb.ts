@@ -15,7 +15,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/broker/v1/link.proto.
  */
 export const file_parley_broker_v1_link: GenFile = /*@__PURE__*/
-  fileDesc("ChtwYXJsZXkvYnJva2VyL3YxL2xpbmsucHJvdG8SEHBhcmxleS5icm9rZXIudjEikwEKDkRpcmVjdG9yeVF1ZXJ5Eh4KFnNpbmNlX2FjY291bnRfc2VxdWVuY2UYASABKAMSFQoNYWxsb3dfcGFydGlhbBgCIAEoCBITCgtza2lwX3NoYXJkcxgDIAMoBRIaChJza2lwX2RlbGl2ZXJ5X3dhaXQYBCABKAgSGQoRYWxsb3dfcXVhcmFudGluZWQYBSABKAginAEKD0RpcmVjdG9yeUFuc3dlchIMCgRvcGVuGAEgASgMEgwKBGxlZnQYAiABKAwSDgoGam9pbmVkGAMgASgMEhgKEGFjY291bnRfc2VxdWVuY2UYBCABKAMSDQoFZXBvY2gYBSABKAMSGAoQcmV2b2tlZF9zZXNzaW9ucxgGIAEoDBIaChJ1bmNvbmZpcm1lZF9zaGFyZHMYByADKAUiPwoMQ2hhbmdlZFF1ZXJ5Ei8KBnNoYXJkcxgBIAMoCzIfLnBhcmxleS5icm9rZXIudjEuU2hhcmRRdWVzdGlvbiJKCg1TaGFyZFF1ZXN0aW9uEg0KBXNoYXJkGAEgASgFEhMKC3NpbmNlX2luZGV4GAIgASgDEhUKDWNvbnZlcnNhdGlvbnMYAyABKAwiPgoNQ2hhbmdlZEFuc3dlchItCgZzaGFyZHMYASADKAsyHS5wYXJsZXkuYnJva2VyLnYxLlNoYXJkQW5zd2VyIl0KC1NoYXJkQW5zd2VyEg0KBXNoYXJkGAEgASgFEhYKDmFza2VkX2F0X2luZGV4GAIgASgDEg8KB2NoYW5nZWQYAyABKAwSFgoOY2hhbmdlX3RpbWVfbXMYBCADKAMiSgoKVmlld3NRdWVyeRIVCg1jb252ZXJzYXRpb25zGAEgASgMEhAKCG1lc3NhZ2VzGAIgASgFEhMKC21lc3NhZ2VzX29mGAMgASgFIqYBCgtWaWV3c0Fuc3dlchIuCg1jb252ZXJzYXRpb25zGAEgAygLMhcucGFybGV5LnYxLkNvbnZlcnNhdGlvbhIuCgZyZWNlbnQYAiADKAsyHi5wYXJsZXkuYnJva2VyLnYxLlZpZXdNZXNzYWdlcxIQCghhbnN3ZXJlZBgDIAEoBRIOCgZwbGFjZXMYBCADKAUSFQoNcmVjZW50X3BsYWNlcxgFIAMoBSJNCgxWaWV3TWVzc2FnZXMSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEiQKCG1lc3NhZ2VzGAIgAygLMhIucGFybGV5LnYxLk1lc3NhZ2UibwoMQ2F0Y2hVcFF1ZXJ5EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIhCgZjdXJzb3IYAiABKAsyES5wYXJsZXkudjEuQ3Vyc29yEhAKCHJvd3NfbWF4GAMgASgFEhEKCWJ5dGVzX21heBgEIAEoBSJyCg1DYXRjaFVwQW5zd2VyEhwKBHJvd3MYASADKAsyDi5wYXJsZXkudjEuUm93EgwKBGhlYWQYAiABKAMSDQoFZXBvY2gYAyABKAMSEAoIZ2FwX2Zyb20YBCABKAMSFAoMbm90X3JlYWRhYmxlGAUgASgIInQKDFRocmVhZHNRdWVyeRINCgVzaGFyZBgBIAEoBRIVCg1jb252ZXJzYXRpb25zGAIgASgMEi8KBWFmdGVyGAMgASgLMiAucGFybGV5LmJyb2tlci52MS5UaHJlYWRQb3NpdGlvbhINCgVsaW1pdBgEIAEoBSJaCg1UaHJlYWRzQW5zd2VyEjEKB3RocmVhZHMYASADKAsyIC5wYXJsZXkuYnJva2VyLnYxLlRocmVhZFBvc2l0aW9uEhYKDnVucmVhZF90aHJlYWRzGAIgASgFIkUKDlRocmVhZFBvc2l0aW9uEhQKDGNvbnZlcnNhdGlvbhgBIAEoDBIMCgRyb290GAIgASgDEg8KB3RpbWVfbXMYAyABKAMiOQoMTWVtYmVyc1F1ZXJ5EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIQCgh1c2VyX2lkcxgCIAMoCSIzCg1NZW1iZXJzQW5zd2VyEiIKB21lbWJlcnMYASADKAsyES5wYXJsZXkudjEuTWVtYmVyIkIKC1NoYXJlZFF1ZXJ5Eg0KBXNoYXJkGAEgASgFEhUKDWNvbnZlcnNhdGlvbnMYAiABKAwSDQoFdXNlcnMYAyABKAwiRAoMU2hhcmVkQW5zd2VyEjQKBnNoYXJlZBgBIAMoCzIkLnBhcmxleS5icm9rZXIudjEuU2hhcmVkQ29udmVyc2F0aW9uIjgKElNoYXJlZENvbnZlcnNhdGlvbhIMCgR1c2VyGAEgASgMEhQKDGNvbnZlcnNhdGlvbhgCIAEoDCJYCglGaXRzUXVlcnkSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEg0KBXVzZXJzGAIgASgMEg8KB2NyZWF0ZXMYAyABKAgSEgoKaWZfdmVyc2lvbhgEIAEoAyIMCgpGaXRzQW5zd2VyIjQKCkxldmVsUXVlcnkSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEg0KBWxldmVsGAIgASgFIg0KC0xldmVsQW5zd2VyImcKC0ludml0ZVF1ZXJ5EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIOCgZzZWNyZXQYAiABKAwSDgoGaW52aXRlGAMgASgMEh8KF2NyZWF0b3JfaXNfc2VydmVyX2FkbWluGAQgASgIIoYCCgxJbnZpdGVBbnN3ZXISDAoEbmFtZRgBIAEoCRIYChBwaWN0dXJlX21lZGlhX2lkGAIgASgJEhQKDG1lbWJlcl9jb3VudBgDIAEoBRIPCgd1c2VkX3VwGAQgASgIEg4KBmNsb3NlZBgFIAEoCBIWCg5leHBpcmVfdGltZV9tcxgGIAEoAxIOCgZndWVzdHMYByADKAwSEQoJZW5jcnlwdGVkGAggASgIEg8KB2NyZWF0b3IYCSABKAwSDgoGdGFyZ2V0GAogASgMEhMKC2FwcGxpY2F0aW9uGAsgASgFEg8KB2NoYW5uZWwYDCABKAgSFQoNYWNjb3VudHNfb25seRgNIAEoCCJFCg1BcnJpdmFsc1F1ZXJ5EjQKC2Nvbm5lY3Rpb25zGAEgAygLMh8ucGFybGV5LmJyb2tlci52MS5EZXZpY2VBcnJpdmFsIksKDURldmljZUFycml2YWwSDAoEdXNlchgBIAEoDBIOCgZkZXZpY2UYAiABKAwSDQoFaW5kZXgYAyABKAMSDQoFY291bnQYBCABKAMiQAoOQXJyaXZhbHNBbnN3ZXISLgoGcGxhY2VzGAEgAygLMh4ucGFybGV5LmJyb2tlci52MS5BcnJpdmFsUGxhY2UiPAoMQXJyaXZhbFBsYWNlEg0KBWluZGV4GAEgASgDEg0KBWNvdW50GAIgASgDEg4KBnNoYXJlZBgDIAEoCCKPAQoNUHJlc2VuY2VRdWVyeRIOCgZzZXJ2ZXIYASABKAkSMQoHcmVwb3J0cxgCIAMoCzIgLnBhcmxleS5icm9rZXIudjEuUHJlc2VuY2VSZXBvcnQSDQoFdXNlcnMYAyABKAwSDQoFc2luY2UYBCABKAMSDQoFa25vd24YBSABKAgSDgoGc2NvcGVkGAYgASgIIl4KDlByZXNlbmNlUmVwb3J0EgwKBHVzZXIYASABKAwSDgoGc3RhdHVzGAIgASgJEg8KB3ZlcnNpb24YAyABKAMSDAoEaGVyZRgEIAEoCBIPCgd0aW1lX21zGAUgASgDImAKDlByZXNlbmNlQW5zd2VyEi8KBnN0YXRlcxgBIAMoCzIfLnBhcmxleS5icm9rZXIudjEuUHJlc2VuY2VTdGF0ZRIPCgd0aHJvdWdoGAIgASgDEgwKBGFuZXcYAyABKAgiXwoNUHJlc2VuY2VTdGF0ZRIMCgR1c2VyGAEgASgMEg4KBnN0YXR1cxgCIAEoCRIPCgd2ZXJzaW9uGAMgASgDEg8KB3RpbWVfbXMYBCABKAMSDgoGc2VydmVyGAUgASgJIlMKDEpvdXJuYWxRdWVyeRINCgVzaGFyZBgBIAEoBRINCgVhZnRlchgCIAEoAxIRCgl3aXRoX3Jvd3MYAyABKAgSEgoKd2l0aF9oZWFkcxgEIAEoCCKgAQoNSm91cm5hbEFuc3dlchIVCg1jb252ZXJzYXRpb25zGAEgASgMEg8KB3Rocm91Z2gYAiABKAMSDwoHdHJpbW1lZBgDIAEoCBINCgVlcG9jaBgEIAEoAxIQCghoYXNfbW9yZRgFIAEoCBISCgpmaXJzdF9yb3dzGAYgAygDEg0KBWhlYWRzGAcgAygDEhIKCmZpcnN0X2tlcHQYCCADKAMiKwoLU3RvcmVkUXVlcnkSDQoFc2hhcmQYASABKAUSDQoFYWZ0ZXIYAiABKAwiRQoMU3RvcmVkQW5zd2VyEhUKDWNvbnZlcnNhdGlvbnMYASABKAwSDwoHdGhyb3VnaBgCIAEoAxINCgVlcG9jaBgDIAEoAyJPCg1TdGFuZGluZ1F1ZXJ5EhQKDGNvbnZlcnNhdGlvbhgBIAEoDBIPCgd0aHJvdWdoGAIgASgDEhcKD2NoYW5nZXNfdGhyb3VnaBgDIAEoAyLdAgoOU3RhbmRpbmdBbnN3ZXISJAoIbWVzc2FnZXMYASADKAsyEi5wYXJsZXkudjEuTWVzc2FnZRIPCgd0aHJvdWdoGAIgASgDEhcKD2NoYW5nZXNfdGhyb3VnaBgDIAEoAxIQCghoYXNfbW9yZRgEIAEoCBItCgxjb252ZXJzYXRpb24YBSABKAsyFy5wYXJsZXkudjEuQ29udmVyc2F0aW9uEjEKB21lbWJlcnMYBiADKAsyIC5wYXJsZXkuYnJva2VyLnYxLlN0YW5kaW5nTWVtYmVyEi8KCWRlbGl2ZXJlZBgHIAEoCzIcLnBhcmxleS5icm9rZXIudjEuTG93ZXN0TWFyaxIqCgRyZWFkGAggASgLMhwucGFybGV5LmJyb2tlci52MS5Mb3dlc3RNYXJrEg0KBXBlZXJzGAkgAygJEg0KBWZpcnN0GAogASgDEgwKBGhlbGQYCyABKAgiMAoJSGVsZFF1ZXJ5EhQKDGNvbnZlcnNhdGlvbhgBIAEoDBINCgVhYm92ZRgCIAEoAyIqCgpIZWxkQW5zd2VyEhwKBHJvd3MYASADKAsyDi5wYXJsZXkudjEuUm93IlgKDlN0YW5kaW5nTWVtYmVyEgwKBHVzZXIYASABKAwSDAoEcm9sZRgCIAEoCRIUCgxqb2luX3RpbWVfbXMYAyABKAMSFAoMaGlzdG9yeV9mcm9tGAQgASgDIjcKCkxvd2VzdE1hcmsSCwoDYWxsGAEgASgDEgwKBGxhc3QYAiABKAwSDgoGb3RoZXJzGAMgASgDIlUKDE5vdGljZXNRdWVyeRI3Cg1jb252ZXJzYXRpb25zGAEgAygLMiAucGFybGV5LmJyb2tlci52MS5Ob3RpY2VRdWVzdGlvbhIMCgR1c2VyGAIgASgMIlsKDk5vdGljZVF1ZXN0aW9uEhQKDGNvbnZlcnNhdGlvbhgBIAEoDBINCgVhZnRlchgCIAEoAxITCgtzaW5jZV9pbmRleBgDIAEoAxIPCgd0aHJvdWdoGAQgASgDImoKDU5vdGljZXNBbnN3ZXISKQoHbm90aWNlcxgBIAMoCzIYLnBhcmxleS5icm9rZXIudjEuTm90aWNlEhAKCGFuc3dlcmVkGAIgASgFEg0KBWluZGV4GAMgASgDEg0KBWVwb2NoGAQgASgDIqgCCgZOb3RpY2USFAoMY29udmVyc2F0aW9uGAEgASgMEgwKBGtpbmQYAiABKAkSDAoEbmFtZRgDIAEoCRIMCgRoZWFkGAQgASgDEiQKCG1lc3NhZ2VzGAUgAygLMhIucGFybGV5LnYxLk1lc3NhZ2USLwoHbWVtYmVycxgGIAMoCzIeLnBhcmxleS5icm9rZXIudjEuTm90aWNlTWVtYmVyEg0KBXdob2xlGAcgASgIEg8KB2RlbGV0ZWQYCCADKAMSLwoHdGhyZWFkcxgQIAMoCzIeLnBhcmxleS5icm9rZXIudjEuTm90aWNlVGhyZWFkEhAKCGdyb3VwX2RtGBEgASgIEhYKDmdyb3VwX2RtX3VzZXJzGBggAygMEgwKBGxlZnQYGSADKAwiiwEKDE5vdGljZVRocmVhZBITCgt0aHJlYWRfcm9vdBgBIAEoAxIzCglmb2xsb3dlcnMYAiADKAsyIC5wYXJsZXkuYnJva2VyLnYxLk5vdGljZUZvbGxvd2VyEjEKB3JlYWRlcnMYAyADKAsyIC5wYXJsZXkuYnJva2VyLnYxLk5vdGljZUZvbGxvd2VyIjQKDk5vdGljZUZvbGxvd2VyEgwKBHVzZXIYASABKAwSFAoMcmVhZF90aHJvdWdoGAIgASgDIoECCgxOb3RpY2VNZW1iZXISDAoEdXNlchgBIAEoDBIUCgxyZWFkX3Rocm91Z2gYAiABKAMSGQoRZGVsaXZlcmVkX3Rocm91Z2gYAyABKAMSFAoMdW5yZWFkX2NvdW50GAQgASgDEhUKDW1lbnRpb25fY291bnQYBSABKAMSDgoGbm90aWZ5GAYgASgJEhUKDW11dGVfdW50aWxfbXMYByABKAMSFwoPbm90aWZ5X292ZXJyaWRlGAggASgIEhQKDGhpc3RvcnlfZnJvbRgJIAEoAxIcChRtYXlfaGF2ZV9yZWFkX3RocmVhZBgKIAEoCBIRCgloYXNfcm91dGUYCyABKAgidQoNQWN0aXZpdHlRdWVyeRIXCg9jb252ZXJzYXRpb25faWQYASABKAkSGAoQaWZfY2hhbmdlZF9hZnRlchgCIAEoAxIQCghzaW5jZV9tcxgDIAEoAxIQCghrZXl3b3JkcxgEIAMoCRINCgVsaW1pdBgFIAEoBSJYCgtMb2dnZWRRdWVyeRINCgVzaGFyZBgBIAEoBRINCgVhZnRlchgCIAEoAxINCgVlcG9jaBgDIAEoAxINCgVraW5kcxgEIAEoBRINCgVtYXJrcxgFIAEoCCLIAQoMTG9nZ2VkQW5zd2VyEjsKDWNvbnZlcnNhdGlvbnMYASADKAsyJC5wYXJsZXkuYnJva2VyLnYxLkxvZ2dlZENvbnZlcnNhdGlvbhIMCgRyb3dzGAIgASgMEg4KBnBsYWNlcxgDIAMoBRIrCgVtYXJrcxgEIAMoCzIcLnBhcmxleS5icm9rZXIudjEuTG9nZ2VkTWFyaxIPCgd0aHJvdWdoGAUgASgDEg0KBWVwb2NoGAYgASgDEhAKCGhhc19tb3JlGAcgASgIIokBChJMb2dnZWRDb252ZXJzYXRpb24SFAoMY29udmVyc2F0aW9uGAEgASgMEg0KBWdyb3VwGAIgASgIEg0KBXBlZXJzGAMgASgMEhMKC2FwcGxpY2F0aW9uGAQgASgFEgsKA2tleRgFIAEoCRIMCgR0eXBlGAYgASgJEg8KB2NyZWF0b3IYByABKAwiiwEKCkxvZ2dlZE1hcmsSDQoFcGxhY2UYASABKAUSDAoEdXNlchgCIAEoDBIZChFkZWxpdmVyZWRfdGhyb3VnaBgDIAEoAxIZChFkZWxpdmVyZWRfdGltZV9tcxgEIAEoAxIUCgxyZWFkX3Rocm91Z2gYBSABKAMSFAoMcmVhZF90aW1lX21zGAYgASgDImsKDERldGFpbHNRdWVyeRIUCgxjb252ZXJzYXRpb24YASABKAwSGQoRd2l0aF9yZXN0cmljdGlvbnMYAiABKAgSFAoMd2l0aF9yZW1vdmVkGAMgASgIEhQKDHRocmVhZF9yb290cxgEIAMoAyKUAgoNRGV0YWlsc0Fuc3dlchItCgxjb252ZXJzYXRpb24YASABKAsyFy5wYXJsZXkudjEuQ29udmVyc2F0aW9uEgsKA2tleRgCIAEoCRI5CgxyZXN0cmljdGlvbnMYAyADKAsyIy5wYXJsZXkuYnJva2VyLnYxLlN0b3JlZFJlc3RyaWN0aW9uEhMKC2FwcGxpY2F0aW9uGAQgASgFEhgKEGZvdW5kZXJfdXNlcl9pZHMYBSADKAkSDwoHZGVsZXRlZBgGIAEoCBIYChByZW1vdmVkX3VzZXJfaWRzGAcgAygJEjIKB3RocmVhZHMYCCADKAsyIS5wYXJsZXkuYnJva2VyLnYxLlRocmVhZEZvbGxvd2VycyJJCg9UaHJlYWRGb2xsb3dlcnMSGQoRZm9sbG93ZXJfdXNlcl9pZHMYASADKAkSGwoTdW5mb2xsb3dlcl91c2VyX2lkcxgCIAMoCSJMChFTdG9yZWRSZXN0cmljdGlvbhIMCgR1c2VyGAEgASgMEhEKCWlzX2Jhbm5lZBgCIAEoCBIWCg5tdXRlZF91bnRpbF9tcxgDIAEoAyJBCgtVbnJlYWRRdWVyeRINCgVzaGFyZBgBIAEoBRIVCg1jb252ZXJzYXRpb25zGAIgASgMEgwKBHVzZXIYAyABKAwiSwoMVW5yZWFkQW5zd2VyEjsKDWNvbnZlcnNhdGlvbnMYASADKAsyJC5wYXJsZXkuYnJva2VyLnYxLlVucmVhZENvbnZlcnNhdGlvbiJ8ChJVbnJlYWRDb252ZXJzYXRpb24SFAoMY29udmVyc2F0aW9uGAEgASgMEgsKA2tleRgCIAEoCRIUCgx1bnJlYWRfY291bnQYAyABKAMSFQoNbWVudGlvbl9jb3VudBgEIAEoAxIWCg51cGRhdGVfdGltZV9tcxgFIAEoA2IGcHJvdG8z", [file_parley_v1_types]);
+  fileDesc("ChtwYXJsZXkvYnJva2VyL3YxL2xpbmsucHJvdG8SEHBhcmxleS5icm9rZXIudjEikwEKDkRpcmVjdG9yeVF1ZXJ5Eh4KFnNpbmNlX2FjY291bnRfc2VxdWVuY2UYASABKAMSFQoNYWxsb3dfcGFydGlhbBgCIAEoCBITCgtza2lwX3NoYXJkcxgDIAMoBRIaChJza2lwX2RlbGl2ZXJ5X3dhaXQYBCABKAgSGQoRYWxsb3dfcXVhcmFudGluZWQYBSABKAginAEKD0RpcmVjdG9yeUFuc3dlchIMCgRvcGVuGAEgASgMEgwKBGxlZnQYAiABKAwSDgoGam9pbmVkGAMgASgMEhgKEGFjY291bnRfc2VxdWVuY2UYBCABKAMSDQoFZXBvY2gYBSABKAMSGAoQcmV2b2tlZF9zZXNzaW9ucxgGIAEoDBIaChJ1bmNvbmZpcm1lZF9zaGFyZHMYByADKAUiPwoMQ2hhbmdlZFF1ZXJ5Ei8KBnNoYXJkcxgBIAMoCzIfLnBhcmxleS5icm9rZXIudjEuU2hhcmRRdWVzdGlvbiJKCg1TaGFyZFF1ZXN0aW9uEg0KBXNoYXJkGAEgASgFEhMKC3NpbmNlX2luZGV4GAIgASgDEhUKDWNvbnZlcnNhdGlvbnMYAyABKAwiPgoNQ2hhbmdlZEFuc3dlchItCgZzaGFyZHMYASADKAsyHS5wYXJsZXkuYnJva2VyLnYxLlNoYXJkQW5zd2VyIl0KC1NoYXJkQW5zd2VyEg0KBXNoYXJkGAEgASgFEhYKDmFza2VkX2F0X2luZGV4GAIgASgDEg8KB2NoYW5nZWQYAyABKAwSFgoOY2hhbmdlX3RpbWVfbXMYBCADKAMiSgoKVmlld3NRdWVyeRIVCg1jb252ZXJzYXRpb25zGAEgASgMEhAKCG1lc3NhZ2VzGAIgASgFEhMKC21lc3NhZ2VzX29mGAMgASgFIqYBCgtWaWV3c0Fuc3dlchIuCg1jb252ZXJzYXRpb25zGAEgAygLMhcucGFybGV5LnYxLkNvbnZlcnNhdGlvbhIuCgZyZWNlbnQYAiADKAsyHi5wYXJsZXkuYnJva2VyLnYxLlZpZXdNZXNzYWdlcxIQCghhbnN3ZXJlZBgDIAEoBRIOCgZwbGFjZXMYBCADKAUSFQoNcmVjZW50X3BsYWNlcxgFIAMoBSJNCgxWaWV3TWVzc2FnZXMSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEiQKCG1lc3NhZ2VzGAIgAygLMhIucGFybGV5LnYxLk1lc3NhZ2UibwoMQ2F0Y2hVcFF1ZXJ5EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIhCgZjdXJzb3IYAiABKAsyES5wYXJsZXkudjEuQ3Vyc29yEhAKCHJvd3NfbWF4GAMgASgFEhEKCWJ5dGVzX21heBgEIAEoBSJyCg1DYXRjaFVwQW5zd2VyEhwKBHJvd3MYASADKAsyDi5wYXJsZXkudjEuUm93EgwKBGhlYWQYAiABKAMSDQoFZXBvY2gYAyABKAMSEAoIZ2FwX2Zyb20YBCABKAMSFAoMbm90X3JlYWRhYmxlGAUgASgIInQKDFRocmVhZHNRdWVyeRINCgVzaGFyZBgBIAEoBRIVCg1jb252ZXJzYXRpb25zGAIgASgMEi8KBWFmdGVyGAMgASgLMiAucGFybGV5LmJyb2tlci52MS5UaHJlYWRQb3NpdGlvbhINCgVsaW1pdBgEIAEoBSJaCg1UaHJlYWRzQW5zd2VyEjEKB3RocmVhZHMYASADKAsyIC5wYXJsZXkuYnJva2VyLnYxLlRocmVhZFBvc2l0aW9uEhYKDnVucmVhZF90aHJlYWRzGAIgASgFIkUKDlRocmVhZFBvc2l0aW9uEhQKDGNvbnZlcnNhdGlvbhgBIAEoDBIMCgRyb290GAIgASgDEg8KB3RpbWVfbXMYAyABKAMiOQoMTWVtYmVyc1F1ZXJ5EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIQCgh1c2VyX2lkcxgCIAMoCSIzCg1NZW1iZXJzQW5zd2VyEiIKB21lbWJlcnMYASADKAsyES5wYXJsZXkudjEuTWVtYmVyIiYKC1Jvc3RlclF1ZXJ5EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCSIsCgxSb3N0ZXJBbnN3ZXISDQoFdXNlcnMYASABKAwSDQoFcm9sZXMYAiABKAwiQgoLU2hhcmVkUXVlcnkSDQoFc2hhcmQYASABKAUSFQoNY29udmVyc2F0aW9ucxgCIAEoDBINCgV1c2VycxgDIAEoDCJECgxTaGFyZWRBbnN3ZXISNAoGc2hhcmVkGAEgAygLMiQucGFybGV5LmJyb2tlci52MS5TaGFyZWRDb252ZXJzYXRpb24iOAoSU2hhcmVkQ29udmVyc2F0aW9uEgwKBHVzZXIYASABKAwSFAoMY29udmVyc2F0aW9uGAIgASgMIlgKCUZpdHNRdWVyeRIXCg9jb252ZXJzYXRpb25faWQYASABKAkSDQoFdXNlcnMYAiABKAwSDwoHY3JlYXRlcxgDIAEoCBISCgppZl92ZXJzaW9uGAQgASgDIgwKCkZpdHNBbnN3ZXIiNAoKTGV2ZWxRdWVyeRIXCg9jb252ZXJzYXRpb25faWQYASABKAkSDQoFbGV2ZWwYAiABKAUiDQoLTGV2ZWxBbnN3ZXIiZwoLSW52aXRlUXVlcnkSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEg4KBnNlY3JldBgCIAEoDBIOCgZpbnZpdGUYAyABKAwSHwoXY3JlYXRvcl9pc19zZXJ2ZXJfYWRtaW4YBCABKAgihgIKDEludml0ZUFuc3dlchIMCgRuYW1lGAEgASgJEhgKEHBpY3R1cmVfbWVkaWFfaWQYAiABKAkSFAoMbWVtYmVyX2NvdW50GAMgASgFEg8KB3VzZWRfdXAYBCABKAgSDgoGY2xvc2VkGAUgASgIEhYKDmV4cGlyZV90aW1lX21zGAYgASgDEg4KBmd1ZXN0cxgHIAMoDBIRCgllbmNyeXB0ZWQYCCABKAgSDwoHY3JlYXRvchgJIAEoDBIOCgZ0YXJnZXQYCiABKAwSEwoLYXBwbGljYXRpb24YCyABKAUSDwoHY2hhbm5lbBgMIAEoCBIVCg1hY2NvdW50c19vbmx5GA0gASgIIkUKDUFycml2YWxzUXVlcnkSNAoLY29ubmVjdGlvbnMYASADKAsyHy5wYXJsZXkuYnJva2VyLnYxLkRldmljZUFycml2YWwiSwoNRGV2aWNlQXJyaXZhbBIMCgR1c2VyGAEgASgMEg4KBmRldmljZRgCIAEoDBINCgVpbmRleBgDIAEoAxINCgVjb3VudBgEIAEoAyJACg5BcnJpdmFsc0Fuc3dlchIuCgZwbGFjZXMYASADKAsyHi5wYXJsZXkuYnJva2VyLnYxLkFycml2YWxQbGFjZSI8CgxBcnJpdmFsUGxhY2USDQoFaW5kZXgYASABKAMSDQoFY291bnQYAiABKAMSDgoGc2hhcmVkGAMgASgIIo8BCg1QcmVzZW5jZVF1ZXJ5Eg4KBnNlcnZlchgBIAEoCRIxCgdyZXBvcnRzGAIgAygLMiAucGFybGV5LmJyb2tlci52MS5QcmVzZW5jZVJlcG9ydBINCgV1c2VycxgDIAEoDBINCgVzaW5jZRgEIAEoAxINCgVrbm93bhgFIAEoCBIOCgZzY29wZWQYBiABKAgiXgoOUHJlc2VuY2VSZXBvcnQSDAoEdXNlchgBIAEoDBIOCgZzdGF0dXMYAiABKAkSDwoHdmVyc2lvbhgDIAEoAxIMCgRoZXJlGAQgASgIEg8KB3RpbWVfbXMYBSABKAMiYAoOUHJlc2VuY2VBbnN3ZXISLwoGc3RhdGVzGAEgAygLMh8ucGFybGV5LmJyb2tlci52MS5QcmVzZW5jZVN0YXRlEg8KB3Rocm91Z2gYAiABKAMSDAoEYW5ldxgDIAEoCCJfCg1QcmVzZW5jZVN0YXRlEgwKBHVzZXIYASABKAwSDgoGc3RhdHVzGAIgASgJEg8KB3ZlcnNpb24YAyABKAMSDwoHdGltZV9tcxgEIAEoAxIOCgZzZXJ2ZXIYBSABKAkiUwoMSm91cm5hbFF1ZXJ5Eg0KBXNoYXJkGAEgASgFEg0KBWFmdGVyGAIgASgDEhEKCXdpdGhfcm93cxgDIAEoCBISCgp3aXRoX2hlYWRzGAQgASgIIqABCg1Kb3VybmFsQW5zd2VyEhUKDWNvbnZlcnNhdGlvbnMYASABKAwSDwoHdGhyb3VnaBgCIAEoAxIPCgd0cmltbWVkGAMgASgIEg0KBWVwb2NoGAQgASgDEhAKCGhhc19tb3JlGAUgASgIEhIKCmZpcnN0X3Jvd3MYBiADKAMSDQoFaGVhZHMYByADKAMSEgoKZmlyc3Rfa2VwdBgIIAMoAyIrCgtTdG9yZWRRdWVyeRINCgVzaGFyZBgBIAEoBRINCgVhZnRlchgCIAEoDCJFCgxTdG9yZWRBbnN3ZXISFQoNY29udmVyc2F0aW9ucxgBIAEoDBIPCgd0aHJvdWdoGAIgASgDEg0KBWVwb2NoGAMgASgDIk8KDVN0YW5kaW5nUXVlcnkSFAoMY29udmVyc2F0aW9uGAEgASgMEg8KB3Rocm91Z2gYAiABKAMSFwoPY2hhbmdlc190aHJvdWdoGAMgASgDIt0CCg5TdGFuZGluZ0Fuc3dlchIkCghtZXNzYWdlcxgBIAMoCzISLnBhcmxleS52MS5NZXNzYWdlEg8KB3Rocm91Z2gYAiABKAMSFwoPY2hhbmdlc190aHJvdWdoGAMgASgDEhAKCGhhc19tb3JlGAQgASgIEi0KDGNvbnZlcnNhdGlvbhgFIAEoCzIXLnBhcmxleS52MS5Db252ZXJzYXRpb24SMQoHbWVtYmVycxgGIAMoCzIgLnBhcmxleS5icm9rZXIudjEuU3RhbmRpbmdNZW1iZXISLwoJZGVsaXZlcmVkGAcgASgLMhwucGFybGV5LmJyb2tlci52MS5Mb3dlc3RNYXJrEioKBHJlYWQYCCABKAsyHC5wYXJsZXkuYnJva2VyLnYxLkxvd2VzdE1hcmsSDQoFcGVlcnMYCSADKAkSDQoFZmlyc3QYCiABKAMSDAoEaGVsZBgLIAEoCCIwCglIZWxkUXVlcnkSFAoMY29udmVyc2F0aW9uGAEgASgMEg0KBWFib3ZlGAIgASgDIioKCkhlbGRBbnN3ZXISHAoEcm93cxgBIAMoCzIOLnBhcmxleS52MS5Sb3ciWAoOU3RhbmRpbmdNZW1iZXISDAoEdXNlchgBIAEoDBIMCgRyb2xlGAIgASgJEhQKDGpvaW5fdGltZV9tcxgDIAEoAxIUCgxoaXN0b3J5X2Zyb20YBCABKAMiNwoKTG93ZXN0TWFyaxILCgNhbGwYASABKAMSDAoEbGFzdBgCIAEoDBIOCgZvdGhlcnMYAyABKAMiVQoMTm90aWNlc1F1ZXJ5EjcKDWNvbnZlcnNhdGlvbnMYASADKAsyIC5wYXJsZXkuYnJva2VyLnYxLk5vdGljZVF1ZXN0aW9uEgwKBHVzZXIYAiABKAwiWwoOTm90aWNlUXVlc3Rpb24SFAoMY29udmVyc2F0aW9uGAEgASgMEg0KBWFmdGVyGAIgASgDEhMKC3NpbmNlX2luZGV4GAMgASgDEg8KB3Rocm91Z2gYBCABKAMiagoNTm90aWNlc0Fuc3dlchIpCgdub3RpY2VzGAEgAygLMhgucGFybGV5LmJyb2tlci52MS5Ob3RpY2USEAoIYW5zd2VyZWQYAiABKAUSDQoFaW5kZXgYAyABKAMSDQoFZXBvY2gYBCABKAMiqAIKBk5vdGljZRIUCgxjb252ZXJzYXRpb24YASABKAwSDAoEa2luZBgCIAEoCRIMCgRuYW1lGAMgASgJEgwKBGhlYWQYBCABKAMSJAoIbWVzc2FnZXMYBSADKAsyEi5wYXJsZXkudjEuTWVzc2FnZRIvCgdtZW1iZXJzGAYgAygLMh4ucGFybGV5LmJyb2tlci52MS5Ob3RpY2VNZW1iZXISDQoFd2hvbGUYByABKAgSDwoHZGVsZXRlZBgIIAMoAxIvCgd0aHJlYWRzGBAgAygLMh4ucGFybGV5LmJyb2tlci52MS5Ob3RpY2VUaHJlYWQSEAoIZ3JvdXBfZG0YESABKAgSFgoOZ3JvdXBfZG1fdXNlcnMYGCADKAwSDAoEbGVmdBgZIAMoDCKLAQoMTm90aWNlVGhyZWFkEhMKC3RocmVhZF9yb290GAEgASgDEjMKCWZvbGxvd2VycxgCIAMoCzIgLnBhcmxleS5icm9rZXIudjEuTm90aWNlRm9sbG93ZXISMQoHcmVhZGVycxgDIAMoCzIgLnBhcmxleS5icm9rZXIudjEuTm90aWNlRm9sbG93ZXIiNAoOTm90aWNlRm9sbG93ZXISDAoEdXNlchgBIAEoDBIUCgxyZWFkX3Rocm91Z2gYAiABKAMigQIKDE5vdGljZU1lbWJlchIMCgR1c2VyGAEgASgMEhQKDHJlYWRfdGhyb3VnaBgCIAEoAxIZChFkZWxpdmVyZWRfdGhyb3VnaBgDIAEoAxIUCgx1bnJlYWRfY291bnQYBCABKAMSFQoNbWVudGlvbl9jb3VudBgFIAEoAxIOCgZub3RpZnkYBiABKAkSFQoNbXV0ZV91bnRpbF9tcxgHIAEoAxIXCg9ub3RpZnlfb3ZlcnJpZGUYCCABKAgSFAoMaGlzdG9yeV9mcm9tGAkgASgDEhwKFG1heV9oYXZlX3JlYWRfdGhyZWFkGAogASgIEhEKCWhhc19yb3V0ZRgLIAEoCCJ1Cg1BY3Rpdml0eVF1ZXJ5EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIYChBpZl9jaGFuZ2VkX2FmdGVyGAIgASgDEhAKCHNpbmNlX21zGAMgASgDEhAKCGtleXdvcmRzGAQgAygJEg0KBWxpbWl0GAUgASgFIlgKC0xvZ2dlZFF1ZXJ5Eg0KBXNoYXJkGAEgASgFEg0KBWFmdGVyGAIgASgDEg0KBWVwb2NoGAMgASgDEg0KBWtpbmRzGAQgASgFEg0KBW1hcmtzGAUgASgIIsgBCgxMb2dnZWRBbnN3ZXISOwoNY29udmVyc2F0aW9ucxgBIAMoCzIkLnBhcmxleS5icm9rZXIudjEuTG9nZ2VkQ29udmVyc2F0aW9uEgwKBHJvd3MYAiABKAwSDgoGcGxhY2VzGAMgAygFEisKBW1hcmtzGAQgAygLMhwucGFybGV5LmJyb2tlci52MS5Mb2dnZWRNYXJrEg8KB3Rocm91Z2gYBSABKAMSDQoFZXBvY2gYBiABKAMSEAoIaGFzX21vcmUYByABKAgiiQEKEkxvZ2dlZENvbnZlcnNhdGlvbhIUCgxjb252ZXJzYXRpb24YASABKAwSDQoFZ3JvdXAYAiABKAgSDQoFcGVlcnMYAyABKAwSEwoLYXBwbGljYXRpb24YBCABKAUSCwoDa2V5GAUgASgJEgwKBHR5cGUYBiABKAkSDwoHY3JlYXRvchgHIAEoDCKLAQoKTG9nZ2VkTWFyaxINCgVwbGFjZRgBIAEoBRIMCgR1c2VyGAIgASgMEhkKEWRlbGl2ZXJlZF90aHJvdWdoGAMgASgDEhkKEWRlbGl2ZXJlZF90aW1lX21zGAQgASgDEhQKDHJlYWRfdGhyb3VnaBgFIAEoAxIUCgxyZWFkX3RpbWVfbXMYBiABKAMiawoMRGV0YWlsc1F1ZXJ5EhQKDGNvbnZlcnNhdGlvbhgBIAEoDBIZChF3aXRoX3Jlc3RyaWN0aW9ucxgCIAEoCBIUCgx3aXRoX3JlbW92ZWQYAyABKAgSFAoMdGhyZWFkX3Jvb3RzGAQgAygDIpQCCg1EZXRhaWxzQW5zd2VyEi0KDGNvbnZlcnNhdGlvbhgBIAEoCzIXLnBhcmxleS52MS5Db252ZXJzYXRpb24SCwoDa2V5GAIgASgJEjkKDHJlc3RyaWN0aW9ucxgDIAMoCzIjLnBhcmxleS5icm9rZXIudjEuU3RvcmVkUmVzdHJpY3Rpb24SEwoLYXBwbGljYXRpb24YBCABKAUSGAoQZm91bmRlcl91c2VyX2lkcxgFIAMoCRIPCgdkZWxldGVkGAYgASgIEhgKEHJlbW92ZWRfdXNlcl9pZHMYByADKAkSMgoHdGhyZWFkcxgIIAMoCzIhLnBhcmxleS5icm9rZXIudjEuVGhyZWFkRm9sbG93ZXJzIkkKD1RocmVhZEZvbGxvd2VycxIZChFmb2xsb3dlcl91c2VyX2lkcxgBIAMoCRIbChN1bmZvbGxvd2VyX3VzZXJfaWRzGAIgAygJIkwKEVN0b3JlZFJlc3RyaWN0aW9uEgwKBHVzZXIYASABKAwSEQoJaXNfYmFubmVkGAIgASgIEhYKDm11dGVkX3VudGlsX21zGAMgASgDIkEKC1VucmVhZFF1ZXJ5Eg0KBXNoYXJkGAEgASgFEhUKDWNvbnZlcnNhdGlvbnMYAiABKAwSDAoEdXNlchgDIAEoDCJLCgxVbnJlYWRBbnN3ZXISOwoNY29udmVyc2F0aW9ucxgBIAMoCzIkLnBhcmxleS5icm9rZXIudjEuVW5yZWFkQ29udmVyc2F0aW9uInwKElVucmVhZENvbnZlcnNhdGlvbhIUCgxjb252ZXJzYXRpb24YASABKAwSCwoDa2V5GAIgASgJEhQKDHVucmVhZF9jb3VudBgDIAEoAxIVCg1tZW50aW9uX2NvdW50GAQgASgDEhYKDnVwZGF0ZV90aW1lX21zGAUgASgDYgZwcm90bzM", [file_parley_v1_types]);
 
 /**
  * Returns the state built from the user's account log. Sent to the shard that owns the user's slot.
@@ -538,6 +538,51 @@ export const MembersAnswerSchema: GenMessage<MembersAnswer> = /*@__PURE__*/
   messageDesc(file_parley_broker_v1_link, 15);
 
 /**
+ * Lists all members of a conversation in a compact form.
+ *
+ * @generated from message parley.broker.v1.RosterQuery
+ */
+export type RosterQuery = Message<"parley.broker.v1.RosterQuery"> & {
+  /**
+   * @generated from field: string conversation_id = 1;
+   */
+  conversationId: string;
+};
+
+/**
+ * Describes the message parley.broker.v1.RosterQuery.
+ * Use `create(RosterQuerySchema)` to create a new message.
+ */
+export const RosterQuerySchema: GenMessage<RosterQuery> = /*@__PURE__*/
+  messageDesc(file_parley_broker_v1_link, 16);
+
+/**
+ * @generated from message parley.broker.v1.RosterAnswer
+ */
+export type RosterAnswer = Message<"parley.broker.v1.RosterAnswer"> & {
+  /**
+   * Concatenated raw 16-byte IDs.
+   *
+   * @generated from field: bytes users = 1;
+   */
+  users: Uint8Array;
+
+  /**
+   * One byte for each user: 0 for a member, 1 for an owner, 2 for an admin and 3 for a guest.
+   *
+   * @generated from field: bytes roles = 2;
+   */
+  roles: Uint8Array;
+};
+
+/**
+ * Describes the message parley.broker.v1.RosterAnswer.
+ * Use `create(RosterAnswerSchema)` to create a new message.
+ */
+export const RosterAnswerSchema: GenMessage<RosterAnswer> = /*@__PURE__*/
+  messageDesc(file_parley_broker_v1_link, 17);
+
+/**
  * Finds the given users among the current and former members of the caller's conversations in one shard.
  *
  * @generated from message parley.broker.v1.SharedQuery
@@ -566,7 +611,7 @@ export type SharedQuery = Message<"parley.broker.v1.SharedQuery"> & {
  * Use `create(SharedQuerySchema)` to create a new message.
  */
 export const SharedQuerySchema: GenMessage<SharedQuery> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 16);
+  messageDesc(file_parley_broker_v1_link, 18);
 
 /**
  * @generated from message parley.broker.v1.SharedAnswer
@@ -585,7 +630,7 @@ export type SharedAnswer = Message<"parley.broker.v1.SharedAnswer"> & {
  * Use `create(SharedAnswerSchema)` to create a new message.
  */
 export const SharedAnswerSchema: GenMessage<SharedAnswer> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 17);
+  messageDesc(file_parley_broker_v1_link, 19);
 
 /**
  * @generated from message parley.broker.v1.SharedConversation
@@ -607,7 +652,7 @@ export type SharedConversation = Message<"parley.broker.v1.SharedConversation"> 
  * Use `create(SharedConversationSchema)` to create a new message.
  */
 export const SharedConversationSchema: GenMessage<SharedConversation> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 18);
+  messageDesc(file_parley_broker_v1_link, 20);
 
 /**
  * Checks whether these users fit in a group that exists or that the caller is about to create. Used before looking up
@@ -646,7 +691,7 @@ export type FitsQuery = Message<"parley.broker.v1.FitsQuery"> & {
  * Use `create(FitsQuerySchema)` to create a new message.
  */
 export const FitsQuerySchema: GenMessage<FitsQuery> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 19);
+  messageDesc(file_parley_broker_v1_link, 21);
 
 /**
  * @generated from message parley.broker.v1.FitsAnswer
@@ -659,7 +704,7 @@ export type FitsAnswer = Message<"parley.broker.v1.FitsAnswer"> & {
  * Use `create(FitsAnswerSchema)` to create a new message.
  */
 export const FitsAnswerSchema: GenMessage<FitsAnswer> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 20);
+  messageDesc(file_parley_broker_v1_link, 22);
 
 /**
  * Checks whether all replicas of a conversation's shard support a feature level. Used before sending commands that
@@ -684,7 +729,7 @@ export type LevelQuery = Message<"parley.broker.v1.LevelQuery"> & {
  * Use `create(LevelQuerySchema)` to create a new message.
  */
 export const LevelQuerySchema: GenMessage<LevelQuery> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 21);
+  messageDesc(file_parley_broker_v1_link, 23);
 
 /**
  * @generated from message parley.broker.v1.LevelAnswer
@@ -697,7 +742,7 @@ export type LevelAnswer = Message<"parley.broker.v1.LevelAnswer"> & {
  * Use `create(LevelAnswerSchema)` to create a new message.
  */
 export const LevelAnswerSchema: GenMessage<LevelAnswer> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 22);
+  messageDesc(file_parley_broker_v1_link, 24);
 
 /**
  * Looks up an invitation by the secret in its code, or by its ID. Fails with INVITE_UNKNOWN.
@@ -735,7 +780,7 @@ export type InviteQuery = Message<"parley.broker.v1.InviteQuery"> & {
  * Use `create(InviteQuerySchema)` to create a new message.
  */
 export const InviteQuerySchema: GenMessage<InviteQuery> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 23);
+  messageDesc(file_parley_broker_v1_link, 25);
 
 /**
  * @generated from message parley.broker.v1.InviteAnswer
@@ -820,7 +865,7 @@ export type InviteAnswer = Message<"parley.broker.v1.InviteAnswer"> & {
  * Use `create(InviteAnswerSchema)` to create a new message.
  */
 export const InviteAnswerSchema: GenMessage<InviteAnswer> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 24);
+  messageDesc(file_parley_broker_v1_link, 26);
 
 /**
  * Determines a device's newest connection when it is connected to several gateways. Sent to the shard that owns the
@@ -840,7 +885,7 @@ export type ArrivalsQuery = Message<"parley.broker.v1.ArrivalsQuery"> & {
  * Use `create(ArrivalsQuerySchema)` to create a new message.
  */
 export const ArrivalsQuerySchema: GenMessage<ArrivalsQuery> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 25);
+  messageDesc(file_parley_broker_v1_link, 27);
 
 /**
  * A connection's position in arrival order, sorted by `index` and then by `count`.
@@ -879,7 +924,7 @@ export type DeviceArrival = Message<"parley.broker.v1.DeviceArrival"> & {
  * Use `create(DeviceArrivalSchema)` to create a new message.
  */
 export const DeviceArrivalSchema: GenMessage<DeviceArrival> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 26);
+  messageDesc(file_parley_broker_v1_link, 28);
 
 /**
  * @generated from message parley.broker.v1.ArrivalsAnswer
@@ -898,7 +943,7 @@ export type ArrivalsAnswer = Message<"parley.broker.v1.ArrivalsAnswer"> & {
  * Use `create(ArrivalsAnswerSchema)` to create a new message.
  */
 export const ArrivalsAnswerSchema: GenMessage<ArrivalsAnswer> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 27);
+  messageDesc(file_parley_broker_v1_link, 29);
 
 /**
  * @generated from message parley.broker.v1.ArrivalPlace
@@ -927,7 +972,7 @@ export type ArrivalPlace = Message<"parley.broker.v1.ArrivalPlace"> & {
  * Use `create(ArrivalPlaceSchema)` to create a new message.
  */
 export const ArrivalPlaceSchema: GenMessage<ArrivalPlace> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 28);
+  messageDesc(file_parley_broker_v1_link, 30);
 
 /**
  * Exchanges presence with a store, for users whose shards that store leads. A gateway reports its connected users and
@@ -985,7 +1030,7 @@ export type PresenceQuery = Message<"parley.broker.v1.PresenceQuery"> & {
  * Use `create(PresenceQuerySchema)` to create a new message.
  */
 export const PresenceQuerySchema: GenMessage<PresenceQuery> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 29);
+  messageDesc(file_parley_broker_v1_link, 31);
 
 /**
  * @generated from message parley.broker.v1.PresenceReport
@@ -1033,7 +1078,7 @@ export type PresenceReport = Message<"parley.broker.v1.PresenceReport"> & {
  * Use `create(PresenceReportSchema)` to create a new message.
  */
 export const PresenceReportSchema: GenMessage<PresenceReport> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 30);
+  messageDesc(file_parley_broker_v1_link, 32);
 
 /**
  * @generated from message parley.broker.v1.PresenceAnswer
@@ -1065,7 +1110,7 @@ export type PresenceAnswer = Message<"parley.broker.v1.PresenceAnswer"> & {
  * Use `create(PresenceAnswerSchema)` to create a new message.
  */
 export const PresenceAnswerSchema: GenMessage<PresenceAnswer> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 31);
+  messageDesc(file_parley_broker_v1_link, 33);
 
 /**
  * @generated from message parley.broker.v1.PresenceState
@@ -1108,7 +1153,7 @@ export type PresenceState = Message<"parley.broker.v1.PresenceState"> & {
  * Use `create(PresenceStateSchema)` to create a new message.
  */
 export const PresenceStateSchema: GenMessage<PresenceState> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 32);
+  messageDesc(file_parley_broker_v1_link, 34);
 
 /**
  * Returns the conversations in a shard that changed after an index.
@@ -1146,7 +1191,7 @@ export type JournalQuery = Message<"parley.broker.v1.JournalQuery"> & {
  * Use `create(JournalQuerySchema)` to create a new message.
  */
 export const JournalQuerySchema: GenMessage<JournalQuery> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 33);
+  messageDesc(file_parley_broker_v1_link, 35);
 
 /**
  * @generated from message parley.broker.v1.JournalAnswer
@@ -1211,7 +1256,7 @@ export type JournalAnswer = Message<"parley.broker.v1.JournalAnswer"> & {
  * Use `create(JournalAnswerSchema)` to create a new message.
  */
 export const JournalAnswerSchema: GenMessage<JournalAnswer> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 34);
+  messageDesc(file_parley_broker_v1_link, 36);
 
 /**
  * Lists all conversations in a shard, one page at a time.
@@ -1237,7 +1282,7 @@ export type StoredQuery = Message<"parley.broker.v1.StoredQuery"> & {
  * Use `create(StoredQuerySchema)` to create a new message.
  */
 export const StoredQuerySchema: GenMessage<StoredQuery> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 35);
+  messageDesc(file_parley_broker_v1_link, 37);
 
 /**
  * @generated from message parley.broker.v1.StoredAnswer
@@ -1268,7 +1313,7 @@ export type StoredAnswer = Message<"parley.broker.v1.StoredAnswer"> & {
  * Use `create(StoredAnswerSchema)` to create a new message.
  */
 export const StoredAnswerSchema: GenMessage<StoredAnswer> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 36);
+  messageDesc(file_parley_broker_v1_link, 38);
 
 /**
  * Returns a conversation's updates for a reader that already has its rows through a given sequence.
@@ -1299,7 +1344,7 @@ export type StandingQuery = Message<"parley.broker.v1.StandingQuery"> & {
  * Use `create(StandingQuerySchema)` to create a new message.
  */
 export const StandingQuerySchema: GenMessage<StandingQuery> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 37);
+  messageDesc(file_parley_broker_v1_link, 39);
 
 /**
  * @generated from message parley.broker.v1.StandingAnswer
@@ -1376,7 +1421,7 @@ export type StandingAnswer = Message<"parley.broker.v1.StandingAnswer"> & {
  * Use `create(StandingAnswerSchema)` to create a new message.
  */
 export const StandingAnswerSchema: GenMessage<StandingAnswer> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 38);
+  messageDesc(file_parley_broker_v1_link, 40);
 
 /**
  * Returns the original content of rows that were erased while on hold. Only the server itself may send this query.
@@ -1402,7 +1447,7 @@ export type HeldQuery = Message<"parley.broker.v1.HeldQuery"> & {
  * Use `create(HeldQuerySchema)` to create a new message.
  */
 export const HeldQuerySchema: GenMessage<HeldQuery> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 39);
+  messageDesc(file_parley_broker_v1_link, 41);
 
 /**
  * @generated from message parley.broker.v1.HeldAnswer
@@ -1421,7 +1466,7 @@ export type HeldAnswer = Message<"parley.broker.v1.HeldAnswer"> & {
  * Use `create(HeldAnswerSchema)` to create a new message.
  */
 export const HeldAnswerSchema: GenMessage<HeldAnswer> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 40);
+  messageDesc(file_parley_broker_v1_link, 42);
 
 /**
  * @generated from message parley.broker.v1.StandingMember
@@ -1455,7 +1500,7 @@ export type StandingMember = Message<"parley.broker.v1.StandingMember"> & {
  * Use `create(StandingMemberSchema)` to create a new message.
  */
 export const StandingMemberSchema: GenMessage<StandingMember> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 41);
+  messageDesc(file_parley_broker_v1_link, 43);
 
 /**
  * The lowest marker among the members. All members have reached `all`, and all members except `last` have reached
@@ -1487,7 +1532,7 @@ export type LowestMark = Message<"parley.broker.v1.LowestMark"> & {
  * Use `create(LowestMarkSchema)` to create a new message.
  */
 export const LowestMarkSchema: GenMessage<LowestMark> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 42);
+  messageDesc(file_parley_broker_v1_link, 44);
 
 /**
  * Returns the data needed to notify inactive users: new messages and each member's read position. Like the three
@@ -1514,7 +1559,7 @@ export type NoticesQuery = Message<"parley.broker.v1.NoticesQuery"> & {
  * Use `create(NoticesQuerySchema)` to create a new message.
  */
 export const NoticesQuerySchema: GenMessage<NoticesQuery> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 43);
+  messageDesc(file_parley_broker_v1_link, 45);
 
 /**
  * @generated from message parley.broker.v1.NoticeQuestion
@@ -1552,7 +1597,7 @@ export type NoticeQuestion = Message<"parley.broker.v1.NoticeQuestion"> & {
  * Use `create(NoticeQuestionSchema)` to create a new message.
  */
 export const NoticeQuestionSchema: GenMessage<NoticeQuestion> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 44);
+  messageDesc(file_parley_broker_v1_link, 46);
 
 /**
  * @generated from message parley.broker.v1.NoticesAnswer
@@ -1590,7 +1635,7 @@ export type NoticesAnswer = Message<"parley.broker.v1.NoticesAnswer"> & {
  * Use `create(NoticesAnswerSchema)` to create a new message.
  */
 export const NoticesAnswerSchema: GenMessage<NoticesAnswer> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 45);
+  messageDesc(file_parley_broker_v1_link, 47);
 
 /**
  * @generated from message parley.broker.v1.Notice
@@ -1678,7 +1723,7 @@ export type Notice = Message<"parley.broker.v1.Notice"> & {
  * Use `create(NoticeSchema)` to create a new message.
  */
 export const NoticeSchema: GenMessage<Notice> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 46);
+  messageDesc(file_parley_broker_v1_link, 48);
 
 /**
  * @generated from message parley.broker.v1.NoticeThread
@@ -1709,7 +1754,7 @@ export type NoticeThread = Message<"parley.broker.v1.NoticeThread"> & {
  * Use `create(NoticeThreadSchema)` to create a new message.
  */
 export const NoticeThreadSchema: GenMessage<NoticeThread> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 47);
+  messageDesc(file_parley_broker_v1_link, 49);
 
 /**
  * @generated from message parley.broker.v1.NoticeFollower
@@ -1735,7 +1780,7 @@ export type NoticeFollower = Message<"parley.broker.v1.NoticeFollower"> & {
  * Use `create(NoticeFollowerSchema)` to create a new message.
  */
 export const NoticeFollowerSchema: GenMessage<NoticeFollower> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 48);
+  messageDesc(file_parley_broker_v1_link, 50);
 
 /**
  * @generated from message parley.broker.v1.NoticeMember
@@ -1812,7 +1857,7 @@ export type NoticeMember = Message<"parley.broker.v1.NoticeMember"> & {
  * Use `create(NoticeMemberSchema)` to create a new message.
  */
 export const NoticeMemberSchema: GenMessage<NoticeMember> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 49);
+  messageDesc(file_parley_broker_v1_link, 51);
 
 /**
  * Returns the caller's activity in one conversation, as a parley.client.v1.ListActivityResponse.
@@ -1853,7 +1898,7 @@ export type ActivityQuery = Message<"parley.broker.v1.ActivityQuery"> & {
  * Use `create(ActivityQuerySchema)` to create a new message.
  */
 export const ActivityQuerySchema: GenMessage<ActivityQuery> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 50);
+  messageDesc(file_parley_broker_v1_link, 52);
 
 /**
  * Returns the entries that a shard appended, in log order. Topics for other services are built from these entries. Like
@@ -1901,7 +1946,7 @@ export type LoggedQuery = Message<"parley.broker.v1.LoggedQuery"> & {
  * Use `create(LoggedQuerySchema)` to create a new message.
  */
 export const LoggedQuerySchema: GenMessage<LoggedQuery> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 51);
+  messageDesc(file_parley_broker_v1_link, 53);
 
 /**
  * @generated from message parley.broker.v1.LoggedAnswer
@@ -1956,7 +2001,7 @@ export type LoggedAnswer = Message<"parley.broker.v1.LoggedAnswer"> & {
  * Use `create(LoggedAnswerSchema)` to create a new message.
  */
 export const LoggedAnswerSchema: GenMessage<LoggedAnswer> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 52);
+  messageDesc(file_parley_broker_v1_link, 54);
 
 /**
  * @generated from message parley.broker.v1.LoggedConversation
@@ -2011,7 +2056,7 @@ export type LoggedConversation = Message<"parley.broker.v1.LoggedConversation"> 
  * Use `create(LoggedConversationSchema)` to create a new message.
  */
 export const LoggedConversationSchema: GenMessage<LoggedConversation> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 53);
+  messageDesc(file_parley_broker_v1_link, 55);
 
 /**
  * A member's markers, as visible to other users.
@@ -2057,7 +2102,7 @@ export type LoggedMark = Message<"parley.broker.v1.LoggedMark"> & {
  * Use `create(LoggedMarkSchema)` to create a new message.
  */
 export const LoggedMarkSchema: GenMessage<LoggedMark> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 54);
+  messageDesc(file_parley_broker_v1_link, 56);
 
 /**
  * Returns a conversation for the server-side API. Only the server itself may send this query.
@@ -2095,7 +2140,7 @@ export type DetailsQuery = Message<"parley.broker.v1.DetailsQuery"> & {
  * Use `create(DetailsQuerySchema)` to create a new message.
  */
 export const DetailsQuerySchema: GenMessage<DetailsQuery> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 55);
+  messageDesc(file_parley_broker_v1_link, 57);
 
 /**
  * @generated from message parley.broker.v1.DetailsAnswer
@@ -2159,7 +2204,7 @@ export type DetailsAnswer = Message<"parley.broker.v1.DetailsAnswer"> & {
  * Use `create(DetailsAnswerSchema)` to create a new message.
  */
 export const DetailsAnswerSchema: GenMessage<DetailsAnswer> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 56);
+  messageDesc(file_parley_broker_v1_link, 58);
 
 /**
  * @generated from message parley.broker.v1.ThreadFollowers
@@ -2183,7 +2228,7 @@ export type ThreadFollowers = Message<"parley.broker.v1.ThreadFollowers"> & {
  * Use `create(ThreadFollowersSchema)` to create a new message.
  */
 export const ThreadFollowersSchema: GenMessage<ThreadFollowers> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 57);
+  messageDesc(file_parley_broker_v1_link, 59);
 
 /**
  * @generated from message parley.broker.v1.StoredRestriction
@@ -2212,7 +2257,7 @@ export type StoredRestriction = Message<"parley.broker.v1.StoredRestriction"> & 
  * Use `create(StoredRestrictionSchema)` to create a new message.
  */
 export const StoredRestrictionSchema: GenMessage<StoredRestriction> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 58);
+  messageDesc(file_parley_broker_v1_link, 60);
 
 /**
  * Returns the conversations in which a user has unread messages. Only the server itself may send this query.
@@ -2243,7 +2288,7 @@ export type UnreadQuery = Message<"parley.broker.v1.UnreadQuery"> & {
  * Use `create(UnreadQuerySchema)` to create a new message.
  */
 export const UnreadQuerySchema: GenMessage<UnreadQuery> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 59);
+  messageDesc(file_parley_broker_v1_link, 61);
 
 /**
  * @generated from message parley.broker.v1.UnreadAnswer
@@ -2260,7 +2305,7 @@ export type UnreadAnswer = Message<"parley.broker.v1.UnreadAnswer"> & {
  * Use `create(UnreadAnswerSchema)` to create a new message.
  */
 export const UnreadAnswerSchema: GenMessage<UnreadAnswer> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 60);
+  messageDesc(file_parley_broker_v1_link, 62);
 
 /**
  * @generated from message parley.broker.v1.UnreadConversation
@@ -2297,5 +2342,5 @@ export type UnreadConversation = Message<"parley.broker.v1.UnreadConversation"> 
  * Use `create(UnreadConversationSchema)` to create a new message.
  */
 export const UnreadConversationSchema: GenMessage<UnreadConversation> = /*@__PURE__*/
-  messageDesc(file_parley_broker_v1_link, 61);
+  messageDesc(file_parley_broker_v1_link, 63);
 

@@ -7,7 +7,7 @@
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
 import { file_parley_v1_options } from "../../v1/options_pb.ts";
-import type { Conversation, ConversationSchema, ConversationSettings, Invite, InviteSchema, Me, Member } from "../../v1/types_pb.ts";
+import type { Conversation, ConversationSchema, ConversationSettings, Invite, InviteSchema, Me, Member, User } from "../../v1/types_pb.ts";
 import { file_parley_v1_types } from "../../v1/types_pb.ts";
 import type { Message } from "@bufbuild/protobuf";
 
@@ -15,7 +15,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/client/v1/conversations.proto.
  */
 export const file_parley_client_v1_conversations: GenFile = /*@__PURE__*/
-  fileDesc("CiRwYXJsZXkvY2xpZW50L3YxL2NvbnZlcnNhdGlvbnMucHJvdG8SEHBhcmxleS5jbGllbnQudjEizwEKGUNyZWF0ZUNvbnZlcnNhdGlvblJlcXVlc3QSEgoKcmVxdWVzdF9pZBgBIAEoCRIMCgRuYW1lGAIgASgJEg8KB21lbWJlcnMYAyADKAkSMQoIc2V0dGluZ3MYBCABKAsyHy5wYXJsZXkudjEuQ29udmVyc2F0aW9uU2V0dGluZ3MSEgoKZW5jcnlwdGlvbhgFIAEoCRIPCgdjaGFubmVsGAYgASgIEg0KBXRvcGljGAcgASgJEhgKEG1lc3NhZ2VfdGltZXJfbXMYCCABKAMiJgoST3Blbkdyb3VwRG1SZXF1ZXN0EhAKCHVzZXJfaWRzGAEgAygJIjEKFkdldENvbnZlcnNhdGlvblJlcXVlc3QSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJIooBChlVcGRhdGVDb252ZXJzYXRpb25SZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRItCgxjb252ZXJzYXRpb24YAiABKAsyFy5wYXJsZXkudjEuQ29udmVyc2F0aW9uEhMKC3VwZGF0ZV9tYXNrGAMgAygJEhAKCGlmX21hdGNoGAQgASgJIkUKGENsb3NlQ29udmVyc2F0aW9uUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSEAoIaWZfbWF0Y2gYAiABKAkiZgoSTGlzdE1lbWJlcnNSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIRCglwYWdlX3NpemUYAiABKAUSEgoKcGFnZV90b2tlbhgDIAEoCRIQCgh1c2VyX2lkcxgEIAMoCSJSChNMaXN0TWVtYmVyc1Jlc3BvbnNlEiIKB21lbWJlcnMYASADKAsyES5wYXJsZXkudjEuTWVtYmVyEhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSJeChFBZGRNZW1iZXJzUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSEAoIdXNlcl9pZHMYAiADKAkSDAoEcm9sZRgDIAEoCRIQCghpZl9tYXRjaBgEIAEoCSJfChNVcGRhdGVNZW1iZXJSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIPCgd1c2VyX2lkGAIgASgJEgwKBHJvbGUYAyABKAkSEAoIaWZfbWF0Y2gYBCABKAkiUQoTUmVtb3ZlTWVtYmVyUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSDwoHdXNlcl9pZBgCIAEoCRIQCghpZl9tYXRjaBgDIAEoCSJGCg5NZW1iZXJzQ2hhbmdlZBIiCgdtZW1iZXJzGAEgAygLMhEucGFybGV5LnYxLk1lbWJlchIQCghzZXF1ZW5jZRgCIAEoAyJqChFTZXRNeVN0YXRlUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSGQoCbWUYAiABKAsyDS5wYXJsZXkudjEuTWUSEwoLdXBkYXRlX21hc2sYAyADKAkSDAoEaGlkZRgEIAMoAyKbAQoTQ3JlYXRlSW52aXRlUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSEgoKcmVxdWVzdF9pZBgCIAEoCRIQCgh1c2VzX21heBgDIAEoBRIWCg5leHBpcmVfdGltZV9tcxgEIAEoAxIWCg50YXJnZXRfdXNlcl9pZBgFIAEoCRIVCg1hY2NvdW50c19vbmx5GAYgASgIIi0KEkxpc3RJbnZpdGVzUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkiOQoTTGlzdEludml0ZXNSZXNwb25zZRIiCgdpbnZpdGVzGAEgAygLMhEucGFybGV5LnYxLkludml0ZSJBChNSZXZva2VJbnZpdGVSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIRCglpbnZpdGVfaWQYAiABKAkiFgoUUmV2b2tlSW52aXRlUmVzcG9uc2UiIAoQR2V0SW52aXRlUmVxdWVzdBIMCgRjb2RlGAEgASgJInIKDUludml0ZVByZXZpZXcSDAoEbmFtZRgBIAEoCRITCgtwaWN0dXJlX3VybBgCIAEoCRIUCgxtZW1iZXJfY291bnQYAyABKAUSEQoJZW5jcnlwdGVkGAQgASgIEhUKDWFjY291bnRzX29ubHkYBSABKAgiIwoTQWNjZXB0SW52aXRlUmVxdWVzdBIMCgRjb2RlGAEgASgJMosQChRDb252ZXJzYXRpb25zU2VydmljZRJwCgZDcmVhdGUSKy5wYXJsZXkuY2xpZW50LnYxLkNyZWF0ZUNvbnZlcnNhdGlvblJlcXVlc3QaFy5wYXJsZXkudjEuQ29udmVyc2F0aW9uIiCStRgcCgRQT1NUEhEvdjEvY29udmVyc2F0aW9ucxjJARJnCgtPcGVuR3JvdXBEbRIkLnBhcmxleS5jbGllbnQudjEuT3Blbkdyb3VwRG1SZXF1ZXN0GhcucGFybGV5LnYxLkNvbnZlcnNhdGlvbiIZkrUYFQoEUE9TVBINL3YxL2dyb3VwLWRtcxJ7CgNHZXQSKC5wYXJsZXkuY2xpZW50LnYxLkdldENvbnZlcnNhdGlvblJlcXVlc3QaFy5wYXJsZXkudjEuQ29udmVyc2F0aW9uIjGQAgGStRgqCgNHRVQSIy92MS9jb252ZXJzYXRpb25zL3tjb252ZXJzYXRpb25faWR9EoABCgZVcGRhdGUSKy5wYXJsZXkuY2xpZW50LnYxLlVwZGF0ZUNvbnZlcnNhdGlvblJlcXVlc3QaFy5wYXJsZXkudjEuQ29udmVyc2F0aW9uIjCStRgsCgVQQVRDSBIjL3YxL2NvbnZlcnNhdGlvbnMve2NvbnZlcnNhdGlvbl9pZH0SfwoFQ2xvc2USKi5wYXJsZXkuY2xpZW50LnYxLkNsb3NlQ29udmVyc2F0aW9uUmVxdWVzdBoXLnBhcmxleS52MS5Db252ZXJzYXRpb24iMZK1GC0KBkRFTEVURRIjL3YxL2NvbnZlcnNhdGlvbnMve2NvbnZlcnNhdGlvbl9pZH0SlQEKC0xpc3RNZW1iZXJzEiQucGFybGV5LmNsaWVudC52MS5MaXN0TWVtYmVyc1JlcXVlc3QaJS5wYXJsZXkuY2xpZW50LnYxLkxpc3RNZW1iZXJzUmVzcG9uc2UiOZACAZK1GDIKA0dFVBIrL3YxL2NvbnZlcnNhdGlvbnMve2NvbnZlcnNhdGlvbl9pZH0vbWVtYmVycxKMAQoKQWRkTWVtYmVycxIjLnBhcmxleS5jbGllbnQudjEuQWRkTWVtYmVyc1JlcXVlc3QaIC5wYXJsZXkuY2xpZW50LnYxLk1lbWJlcnNDaGFuZ2VkIjeStRgzCgRQT1NUEisvdjEvY29udmVyc2F0aW9ucy97Y29udmVyc2F0aW9uX2lkfS9tZW1iZXJzEpsBCgxVcGRhdGVNZW1iZXISJS5wYXJsZXkuY2xpZW50LnYxLlVwZGF0ZU1lbWJlclJlcXVlc3QaIC5wYXJsZXkuY2xpZW50LnYxLk1lbWJlcnNDaGFuZ2VkIkKStRg+CgVQQVRDSBI1L3YxL2NvbnZlcnNhdGlvbnMve2NvbnZlcnNhdGlvbl9pZH0vbWVtYmVycy97dXNlcl9pZH0SnAEKDFJlbW92ZU1lbWJlchIlLnBhcmxleS5jbGllbnQudjEuUmVtb3ZlTWVtYmVyUmVxdWVzdBogLnBhcmxleS5jbGllbnQudjEuTWVtYmVyc0NoYW5nZWQiQ5K1GD8KBkRFTEVURRI1L3YxL2NvbnZlcnNhdGlvbnMve2NvbnZlcnNhdGlvbl9pZH0vbWVtYmVycy97dXNlcl9pZH0SfwoKU2V0TXlTdGF0ZRIjLnBhcmxleS5jbGllbnQudjEuU2V0TXlTdGF0ZVJlcXVlc3QaFy5wYXJsZXkudjEuQ29udmVyc2F0aW9uIjOStRgvCgVQQVRDSBImL3YxL2NvbnZlcnNhdGlvbnMve2NvbnZlcnNhdGlvbl9pZH0vbWUShAEKDENyZWF0ZUludml0ZRIlLnBhcmxleS5jbGllbnQudjEuQ3JlYXRlSW52aXRlUmVxdWVzdBoRLnBhcmxleS52MS5JbnZpdGUiOpK1GDYKBFBPU1QSKy92MS9jb252ZXJzYXRpb25zL3tjb252ZXJzYXRpb25faWR9L2ludml0ZXMYyQESlQEKC0xpc3RJbnZpdGVzEiQucGFybGV5LmNsaWVudC52MS5MaXN0SW52aXRlc1JlcXVlc3QaJS5wYXJsZXkuY2xpZW50LnYxLkxpc3RJbnZpdGVzUmVzcG9uc2UiOZACAZK1GDIKA0dFVBIrL3YxL2NvbnZlcnNhdGlvbnMve2NvbnZlcnNhdGlvbl9pZH0vaW52aXRlcxKnAQoMUmV2b2tlSW52aXRlEiUucGFybGV5LmNsaWVudC52MS5SZXZva2VJbnZpdGVSZXF1ZXN0GiYucGFybGV5LmNsaWVudC52MS5SZXZva2VJbnZpdGVSZXNwb25zZSJIkrUYRAoGREVMRVRFEjcvdjEvY29udmVyc2F0aW9ucy97Y29udmVyc2F0aW9uX2lkfS9pbnZpdGVzL3tpbnZpdGVfaWR9GMwBEnIKCUdldEludml0ZRIiLnBhcmxleS5jbGllbnQudjEuR2V0SW52aXRlUmVxdWVzdBofLnBhcmxleS5jbGllbnQudjEuSW52aXRlUHJldmlldyIgkAIBkrUYGQoDR0VUEhIvdjEvaW52aXRlcy97Y29kZX0SdQoMQWNjZXB0SW52aXRlEiUucGFybGV5LmNsaWVudC52MS5BY2NlcHRJbnZpdGVSZXF1ZXN0GhcucGFybGV5LnYxLkNvbnZlcnNhdGlvbiIlkrUYIQoEUE9TVBIZL3YxL2ludml0ZXMve2NvZGV9OmFjY2VwdGIGcHJvdG8z", [file_parley_v1_options, file_parley_v1_types]);
+  fileDesc("CiRwYXJsZXkvY2xpZW50L3YxL2NvbnZlcnNhdGlvbnMucHJvdG8SEHBhcmxleS5jbGllbnQudjEizwEKGUNyZWF0ZUNvbnZlcnNhdGlvblJlcXVlc3QSEgoKcmVxdWVzdF9pZBgBIAEoCRIMCgRuYW1lGAIgASgJEg8KB21lbWJlcnMYAyADKAkSMQoIc2V0dGluZ3MYBCABKAsyHy5wYXJsZXkudjEuQ29udmVyc2F0aW9uU2V0dGluZ3MSEgoKZW5jcnlwdGlvbhgFIAEoCRIPCgdjaGFubmVsGAYgASgIEg0KBXRvcGljGAcgASgJEhgKEG1lc3NhZ2VfdGltZXJfbXMYCCABKAMiJgoST3Blbkdyb3VwRG1SZXF1ZXN0EhAKCHVzZXJfaWRzGAEgAygJIjEKFkdldENvbnZlcnNhdGlvblJlcXVlc3QSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJIooBChlVcGRhdGVDb252ZXJzYXRpb25SZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRItCgxjb252ZXJzYXRpb24YAiABKAsyFy5wYXJsZXkudjEuQ29udmVyc2F0aW9uEhMKC3VwZGF0ZV9tYXNrGAMgAygJEhAKCGlmX21hdGNoGAQgASgJIkUKGENsb3NlQ29udmVyc2F0aW9uUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSEAoIaWZfbWF0Y2gYAiABKAkiZgoSTGlzdE1lbWJlcnNSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIRCglwYWdlX3NpemUYAiABKAUSEgoKcGFnZV90b2tlbhgDIAEoCRIQCgh1c2VyX2lkcxgEIAMoCSJSChNMaXN0TWVtYmVyc1Jlc3BvbnNlEiIKB21lbWJlcnMYASADKAsyES5wYXJsZXkudjEuTWVtYmVyEhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSJ4ChRTZWFyY2hNZW1iZXJzUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSDQoFcXVlcnkYAiABKAkSEQoJcGFnZV9zaXplGAMgASgFEhIKCnBhZ2VfdG9rZW4YBCABKAkSEQoJYm90c19vbmx5GAUgASgIImIKFVNlYXJjaE1lbWJlcnNSZXNwb25zZRIwCgdtZW1iZXJzGAEgAygLMh8ucGFybGV5LmNsaWVudC52MS5NZW1iZXJQcm9maWxlEhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSI8Cg1NZW1iZXJQcm9maWxlEh0KBHVzZXIYASABKAsyDy5wYXJsZXkudjEuVXNlchIMCgRyb2xlGAIgASgJIkAKFlJlc29sdmVNZW50aW9uc1JlcXVlc3QSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEg0KBXRleHRzGAIgAygJIk4KF1Jlc29sdmVNZW50aW9uc1Jlc3BvbnNlEjMKCG1lbnRpb25zGAEgAygLMiEucGFybGV5LmNsaWVudC52MS5SZXNvbHZlZE1lbnRpb24iMgoPUmVzb2x2ZWRNZW50aW9uEg8KB3VzZXJfaWQYASABKAkSDgoGbGVuZ3RoGAIgASgFIl4KEUFkZE1lbWJlcnNSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIQCgh1c2VyX2lkcxgCIAMoCRIMCgRyb2xlGAMgASgJEhAKCGlmX21hdGNoGAQgASgJIl8KE1VwZGF0ZU1lbWJlclJlcXVlc3QSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEg8KB3VzZXJfaWQYAiABKAkSDAoEcm9sZRgDIAEoCRIQCghpZl9tYXRjaBgEIAEoCSJRChNSZW1vdmVNZW1iZXJSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIPCgd1c2VyX2lkGAIgASgJEhAKCGlmX21hdGNoGAMgASgJIkYKDk1lbWJlcnNDaGFuZ2VkEiIKB21lbWJlcnMYASADKAsyES5wYXJsZXkudjEuTWVtYmVyEhAKCHNlcXVlbmNlGAIgASgDImoKEVNldE15U3RhdGVSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRIZCgJtZRgCIAEoCzINLnBhcmxleS52MS5NZRITCgt1cGRhdGVfbWFzaxgDIAMoCRIMCgRoaWRlGAQgAygDIpsBChNDcmVhdGVJbnZpdGVSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCRISCgpyZXF1ZXN0X2lkGAIgASgJEhAKCHVzZXNfbWF4GAMgASgFEhYKDmV4cGlyZV90aW1lX21zGAQgASgDEhYKDnRhcmdldF91c2VyX2lkGAUgASgJEhUKDWFjY291bnRzX29ubHkYBiABKAgiLQoSTGlzdEludml0ZXNSZXF1ZXN0EhcKD2NvbnZlcnNhdGlvbl9pZBgBIAEoCSI5ChNMaXN0SW52aXRlc1Jlc3BvbnNlEiIKB2ludml0ZXMYASADKAsyES5wYXJsZXkudjEuSW52aXRlIkEKE1Jldm9rZUludml0ZVJlcXVlc3QSFwoPY29udmVyc2F0aW9uX2lkGAEgASgJEhEKCWludml0ZV9pZBgCIAEoCSIWChRSZXZva2VJbnZpdGVSZXNwb25zZSIgChBHZXRJbnZpdGVSZXF1ZXN0EgwKBGNvZGUYASABKAkicgoNSW52aXRlUHJldmlldxIMCgRuYW1lGAEgASgJEhMKC3BpY3R1cmVfdXJsGAIgASgJEhQKDG1lbWJlcl9jb3VudBgDIAEoBRIRCgllbmNyeXB0ZWQYBCABKAgSFQoNYWNjb3VudHNfb25seRgFIAEoCCIjChNBY2NlcHRJbnZpdGVSZXF1ZXN0EgwKBGNvZGUYASABKAky2xIKFENvbnZlcnNhdGlvbnNTZXJ2aWNlEnAKBkNyZWF0ZRIrLnBhcmxleS5jbGllbnQudjEuQ3JlYXRlQ29udmVyc2F0aW9uUmVxdWVzdBoXLnBhcmxleS52MS5Db252ZXJzYXRpb24iIJK1GBwKBFBPU1QSES92MS9jb252ZXJzYXRpb25zGMkBEmcKC09wZW5Hcm91cERtEiQucGFybGV5LmNsaWVudC52MS5PcGVuR3JvdXBEbVJlcXVlc3QaFy5wYXJsZXkudjEuQ29udmVyc2F0aW9uIhmStRgVCgRQT1NUEg0vdjEvZ3JvdXAtZG1zEnsKA0dldBIoLnBhcmxleS5jbGllbnQudjEuR2V0Q29udmVyc2F0aW9uUmVxdWVzdBoXLnBhcmxleS52MS5Db252ZXJzYXRpb24iMZACAZK1GCoKA0dFVBIjL3YxL2NvbnZlcnNhdGlvbnMve2NvbnZlcnNhdGlvbl9pZH0SgAEKBlVwZGF0ZRIrLnBhcmxleS5jbGllbnQudjEuVXBkYXRlQ29udmVyc2F0aW9uUmVxdWVzdBoXLnBhcmxleS52MS5Db252ZXJzYXRpb24iMJK1GCwKBVBBVENIEiMvdjEvY29udmVyc2F0aW9ucy97Y29udmVyc2F0aW9uX2lkfRJ/CgVDbG9zZRIqLnBhcmxleS5jbGllbnQudjEuQ2xvc2VDb252ZXJzYXRpb25SZXF1ZXN0GhcucGFybGV5LnYxLkNvbnZlcnNhdGlvbiIxkrUYLQoGREVMRVRFEiMvdjEvY29udmVyc2F0aW9ucy97Y29udmVyc2F0aW9uX2lkfRKVAQoLTGlzdE1lbWJlcnMSJC5wYXJsZXkuY2xpZW50LnYxLkxpc3RNZW1iZXJzUmVxdWVzdBolLnBhcmxleS5jbGllbnQudjEuTGlzdE1lbWJlcnNSZXNwb25zZSI5kAIBkrUYMgoDR0VUEisvdjEvY29udmVyc2F0aW9ucy97Y29udmVyc2F0aW9uX2lkfS9tZW1iZXJzEqIBCg1TZWFyY2hNZW1iZXJzEiYucGFybGV5LmNsaWVudC52MS5TZWFyY2hNZW1iZXJzUmVxdWVzdBonLnBhcmxleS5jbGllbnQudjEuU2VhcmNoTWVtYmVyc1Jlc3BvbnNlIkCQAgGStRg5CgNHRVQSMi92MS9jb252ZXJzYXRpb25zL3tjb252ZXJzYXRpb25faWR9L21lbWJlcnM6c2VhcmNoEqgBCg9SZXNvbHZlTWVudGlvbnMSKC5wYXJsZXkuY2xpZW50LnYxLlJlc29sdmVNZW50aW9uc1JlcXVlc3QaKS5wYXJsZXkuY2xpZW50LnYxLlJlc29sdmVNZW50aW9uc1Jlc3BvbnNlIkCStRg8CgRQT1NUEjQvdjEvY29udmVyc2F0aW9ucy97Y29udmVyc2F0aW9uX2lkfS9tZW50aW9uczpyZXNvbHZlEowBCgpBZGRNZW1iZXJzEiMucGFybGV5LmNsaWVudC52MS5BZGRNZW1iZXJzUmVxdWVzdBogLnBhcmxleS5jbGllbnQudjEuTWVtYmVyc0NoYW5nZWQiN5K1GDMKBFBPU1QSKy92MS9jb252ZXJzYXRpb25zL3tjb252ZXJzYXRpb25faWR9L21lbWJlcnMSmwEKDFVwZGF0ZU1lbWJlchIlLnBhcmxleS5jbGllbnQudjEuVXBkYXRlTWVtYmVyUmVxdWVzdBogLnBhcmxleS5jbGllbnQudjEuTWVtYmVyc0NoYW5nZWQiQpK1GD4KBVBBVENIEjUvdjEvY29udmVyc2F0aW9ucy97Y29udmVyc2F0aW9uX2lkfS9tZW1iZXJzL3t1c2VyX2lkfRKcAQoMUmVtb3ZlTWVtYmVyEiUucGFybGV5LmNsaWVudC52MS5SZW1vdmVNZW1iZXJSZXF1ZXN0GiAucGFybGV5LmNsaWVudC52MS5NZW1iZXJzQ2hhbmdlZCJDkrUYPwoGREVMRVRFEjUvdjEvY29udmVyc2F0aW9ucy97Y29udmVyc2F0aW9uX2lkfS9tZW1iZXJzL3t1c2VyX2lkfRJ/CgpTZXRNeVN0YXRlEiMucGFybGV5LmNsaWVudC52MS5TZXRNeVN0YXRlUmVxdWVzdBoXLnBhcmxleS52MS5Db252ZXJzYXRpb24iM5K1GC8KBVBBVENIEiYvdjEvY29udmVyc2F0aW9ucy97Y29udmVyc2F0aW9uX2lkfS9tZRKEAQoMQ3JlYXRlSW52aXRlEiUucGFybGV5LmNsaWVudC52MS5DcmVhdGVJbnZpdGVSZXF1ZXN0GhEucGFybGV5LnYxLkludml0ZSI6krUYNgoEUE9TVBIrL3YxL2NvbnZlcnNhdGlvbnMve2NvbnZlcnNhdGlvbl9pZH0vaW52aXRlcxjJARKVAQoLTGlzdEludml0ZXMSJC5wYXJsZXkuY2xpZW50LnYxLkxpc3RJbnZpdGVzUmVxdWVzdBolLnBhcmxleS5jbGllbnQudjEuTGlzdEludml0ZXNSZXNwb25zZSI5kAIBkrUYMgoDR0VUEisvdjEvY29udmVyc2F0aW9ucy97Y29udmVyc2F0aW9uX2lkfS9pbnZpdGVzEqcBCgxSZXZva2VJbnZpdGUSJS5wYXJsZXkuY2xpZW50LnYxLlJldm9rZUludml0ZVJlcXVlc3QaJi5wYXJsZXkuY2xpZW50LnYxLlJldm9rZUludml0ZVJlc3BvbnNlIkiStRhECgZERUxFVEUSNy92MS9jb252ZXJzYXRpb25zL3tjb252ZXJzYXRpb25faWR9L2ludml0ZXMve2ludml0ZV9pZH0YzAEScgoJR2V0SW52aXRlEiIucGFybGV5LmNsaWVudC52MS5HZXRJbnZpdGVSZXF1ZXN0Gh8ucGFybGV5LmNsaWVudC52MS5JbnZpdGVQcmV2aWV3IiCQAgGStRgZCgNHRVQSEi92MS9pbnZpdGVzL3tjb2RlfRJ1CgxBY2NlcHRJbnZpdGUSJS5wYXJsZXkuY2xpZW50LnYxLkFjY2VwdEludml0ZVJlcXVlc3QaFy5wYXJsZXkudjEuQ29udmVyc2F0aW9uIiWStRghCgRQT1NUEhkvdjEvaW52aXRlcy97Y29kZX06YWNjZXB0YgZwcm90bzM", [file_parley_v1_options, file_parley_v1_types]);
 
 /**
  * @generated from message parley.client.v1.CreateConversationRequest
@@ -234,6 +234,162 @@ export const ListMembersResponseSchema: GenMessage<ListMembersResponse> = /*@__P
   messageDesc(file_parley_client_v1_conversations, 6);
 
 /**
+ * @generated from message parley.client.v1.SearchMembersRequest
+ */
+export type SearchMembersRequest = Message<"parley.client.v1.SearchMembersRequest"> & {
+  /**
+   * @generated from field: string conversation_id = 1;
+   */
+  conversationId: string;
+
+  /**
+   * @generated from field: string query = 2;
+   */
+  query: string;
+
+  /**
+   * Defaults to 50. At most 100.
+   *
+   * @generated from field: int32 page_size = 3;
+   */
+  pageSize: number;
+
+  /**
+   * @generated from field: string page_token = 4;
+   */
+  pageToken: string;
+
+  /**
+   * If true, returns only bots.
+   *
+   * @generated from field: bool bots_only = 5;
+   */
+  botsOnly: boolean;
+};
+
+/**
+ * Describes the message parley.client.v1.SearchMembersRequest.
+ * Use `create(SearchMembersRequestSchema)` to create a new message.
+ */
+export const SearchMembersRequestSchema: GenMessage<SearchMembersRequest> = /*@__PURE__*/
+  messageDesc(file_parley_client_v1_conversations, 7);
+
+/**
+ * @generated from message parley.client.v1.SearchMembersResponse
+ */
+export type SearchMembersResponse = Message<"parley.client.v1.SearchMembersResponse"> & {
+  /**
+   * @generated from field: repeated parley.client.v1.MemberProfile members = 1;
+   */
+  members: MemberProfile[];
+
+  /**
+   * @generated from field: string next_page_token = 2;
+   */
+  nextPageToken: string;
+};
+
+/**
+ * Describes the message parley.client.v1.SearchMembersResponse.
+ * Use `create(SearchMembersResponseSchema)` to create a new message.
+ */
+export const SearchMembersResponseSchema: GenMessage<SearchMembersResponse> = /*@__PURE__*/
+  messageDesc(file_parley_client_v1_conversations, 8);
+
+/**
+ * @generated from message parley.client.v1.MemberProfile
+ */
+export type MemberProfile = Message<"parley.client.v1.MemberProfile"> & {
+  /**
+   * @generated from field: parley.v1.User user = 1;
+   */
+  user?: User | undefined;
+
+  /**
+   * One of: owner, admin, member, guest.
+   *
+   * @generated from field: string role = 2;
+   */
+  role: string;
+};
+
+/**
+ * Describes the message parley.client.v1.MemberProfile.
+ * Use `create(MemberProfileSchema)` to create a new message.
+ */
+export const MemberProfileSchema: GenMessage<MemberProfile> = /*@__PURE__*/
+  messageDesc(file_parley_client_v1_conversations, 9);
+
+/**
+ * @generated from message parley.client.v1.ResolveMentionsRequest
+ */
+export type ResolveMentionsRequest = Message<"parley.client.v1.ResolveMentionsRequest"> & {
+  /**
+   * @generated from field: string conversation_id = 1;
+   */
+  conversationId: string;
+
+  /**
+   * The text after each `@`. At most 500 texts of 128 characters.
+   *
+   * @generated from field: repeated string texts = 2;
+   */
+  texts: string[];
+};
+
+/**
+ * Describes the message parley.client.v1.ResolveMentionsRequest.
+ * Use `create(ResolveMentionsRequestSchema)` to create a new message.
+ */
+export const ResolveMentionsRequestSchema: GenMessage<ResolveMentionsRequest> = /*@__PURE__*/
+  messageDesc(file_parley_client_v1_conversations, 10);
+
+/**
+ * @generated from message parley.client.v1.ResolveMentionsResponse
+ */
+export type ResolveMentionsResponse = Message<"parley.client.v1.ResolveMentionsResponse"> & {
+  /**
+   * One item for each text, in order.
+   *
+   * @generated from field: repeated parley.client.v1.ResolvedMention mentions = 1;
+   */
+  mentions: ResolvedMention[];
+};
+
+/**
+ * Describes the message parley.client.v1.ResolveMentionsResponse.
+ * Use `create(ResolveMentionsResponseSchema)` to create a new message.
+ */
+export const ResolveMentionsResponseSchema: GenMessage<ResolveMentionsResponse> = /*@__PURE__*/
+  messageDesc(file_parley_client_v1_conversations, 11);
+
+/**
+ * @generated from message parley.client.v1.ResolvedMention
+ */
+export type ResolvedMention = Message<"parley.client.v1.ResolvedMention"> & {
+  /**
+   * Empty if no member has the name, or if several do.
+   *
+   * @generated from field: string user_id = 1;
+   */
+  userId: string;
+
+  /**
+   * The length of the name in UTF-16 code units, or 0 if no member has the name.
+   *
+   * @generated from field: int32 length = 2;
+   */
+  length: number;
+};
+
+/**
+ * Describes the message parley.client.v1.ResolvedMention.
+ * Use `create(ResolvedMentionSchema)` to create a new message.
+ */
+export const ResolvedMentionSchema: GenMessage<ResolvedMention> = /*@__PURE__*/
+  messageDesc(file_parley_client_v1_conversations, 12);
+
+/**
  * @generated from message parley.client.v1.AddMembersRequest
  */
 export type AddMembersRequest = Message<"parley.client.v1.AddMembersRequest"> & {
@@ -267,7 +423,7 @@ export type AddMembersRequest = Message<"parley.client.v1.AddMembersRequest"> & 
  * Use `create(AddMembersRequestSchema)` to create a new message.
  */
 export const AddMembersRequestSchema: GenMessage<AddMembersRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 7);
+  messageDesc(file_parley_client_v1_conversations, 13);
 
 /**
  * @generated from message parley.client.v1.UpdateMemberRequest
@@ -301,7 +457,7 @@ export type UpdateMemberRequest = Message<"parley.client.v1.UpdateMemberRequest"
  * Use `create(UpdateMemberRequestSchema)` to create a new message.
  */
 export const UpdateMemberRequestSchema: GenMessage<UpdateMemberRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 8);
+  messageDesc(file_parley_client_v1_conversations, 14);
 
 /**
  * @generated from message parley.client.v1.RemoveMemberRequest
@@ -330,7 +486,7 @@ export type RemoveMemberRequest = Message<"parley.client.v1.RemoveMemberRequest"
  * Use `create(RemoveMemberRequestSchema)` to create a new message.
  */
 export const RemoveMemberRequestSchema: GenMessage<RemoveMemberRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 9);
+  messageDesc(file_parley_client_v1_conversations, 15);
 
 /**
  * @generated from message parley.client.v1.MembersChanged
@@ -354,7 +510,7 @@ export type MembersChanged = Message<"parley.client.v1.MembersChanged"> & {
  * Use `create(MembersChangedSchema)` to create a new message.
  */
 export const MembersChangedSchema: GenMessage<MembersChanged> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 10);
+  messageDesc(file_parley_client_v1_conversations, 16);
 
 /**
  * @generated from message parley.client.v1.SetMyStateRequest
@@ -391,7 +547,7 @@ export type SetMyStateRequest = Message<"parley.client.v1.SetMyStateRequest"> & 
  * Use `create(SetMyStateRequestSchema)` to create a new message.
  */
 export const SetMyStateRequestSchema: GenMessage<SetMyStateRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 11);
+  messageDesc(file_parley_client_v1_conversations, 17);
 
 /**
  * @generated from message parley.client.v1.CreateInviteRequest
@@ -444,7 +600,7 @@ export type CreateInviteRequest = Message<"parley.client.v1.CreateInviteRequest"
  * Use `create(CreateInviteRequestSchema)` to create a new message.
  */
 export const CreateInviteRequestSchema: GenMessage<CreateInviteRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 12);
+  messageDesc(file_parley_client_v1_conversations, 18);
 
 /**
  * @generated from message parley.client.v1.ListInvitesRequest
@@ -461,7 +617,7 @@ export type ListInvitesRequest = Message<"parley.client.v1.ListInvitesRequest"> 
  * Use `create(ListInvitesRequestSchema)` to create a new message.
  */
 export const ListInvitesRequestSchema: GenMessage<ListInvitesRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 13);
+  messageDesc(file_parley_client_v1_conversations, 19);
 
 /**
  * @generated from message parley.client.v1.ListInvitesResponse
@@ -480,7 +636,7 @@ export type ListInvitesResponse = Message<"parley.client.v1.ListInvitesResponse"
  * Use `create(ListInvitesResponseSchema)` to create a new message.
  */
 export const ListInvitesResponseSchema: GenMessage<ListInvitesResponse> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 14);
+  messageDesc(file_parley_client_v1_conversations, 20);
 
 /**
  * @generated from message parley.client.v1.RevokeInviteRequest
@@ -502,7 +658,7 @@ export type RevokeInviteRequest = Message<"parley.client.v1.RevokeInviteRequest"
  * Use `create(RevokeInviteRequestSchema)` to create a new message.
  */
 export const RevokeInviteRequestSchema: GenMessage<RevokeInviteRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 15);
+  messageDesc(file_parley_client_v1_conversations, 21);
 
 /**
  * @generated from message parley.client.v1.RevokeInviteResponse
@@ -515,7 +671,7 @@ export type RevokeInviteResponse = Message<"parley.client.v1.RevokeInviteRespons
  * Use `create(RevokeInviteResponseSchema)` to create a new message.
  */
 export const RevokeInviteResponseSchema: GenMessage<RevokeInviteResponse> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 16);
+  messageDesc(file_parley_client_v1_conversations, 22);
 
 /**
  * @generated from message parley.client.v1.GetInviteRequest
@@ -532,7 +688,7 @@ export type GetInviteRequest = Message<"parley.client.v1.GetInviteRequest"> & {
  * Use `create(GetInviteRequestSchema)` to create a new message.
  */
 export const GetInviteRequestSchema: GenMessage<GetInviteRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 17);
+  messageDesc(file_parley_client_v1_conversations, 23);
 
 /**
  * @generated from message parley.client.v1.InvitePreview
@@ -577,7 +733,7 @@ export type InvitePreview = Message<"parley.client.v1.InvitePreview"> & {
  * Use `create(InvitePreviewSchema)` to create a new message.
  */
 export const InvitePreviewSchema: GenMessage<InvitePreview> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 18);
+  messageDesc(file_parley_client_v1_conversations, 24);
 
 /**
  * @generated from message parley.client.v1.AcceptInviteRequest
@@ -594,7 +750,7 @@ export type AcceptInviteRequest = Message<"parley.client.v1.AcceptInviteRequest"
  * Use `create(AcceptInviteRequestSchema)` to create a new message.
  */
 export const AcceptInviteRequestSchema: GenMessage<AcceptInviteRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_conversations, 19);
+  messageDesc(file_parley_client_v1_conversations, 25);
 
 /**
  * Manages groups, their members and invitations, and your own settings for each conversation.
@@ -764,6 +920,45 @@ export const ConversationsService: GenService<{
     methodKind: "unary";
     input: typeof ListMembersRequestSchema;
     output: typeof ListMembersResponseSchema;
+  },
+  /**
+   * Finds the members whose names match `query` as in `Users.Search`, ordered by name after an exact username. Without a
+   * query, lists the members by role and then by name. Members whose profiles you cannot read are omitted.
+   *
+   * ```http
+   * GET /v1/conversations/cnv_crew/members:search?query=bo
+   *
+   * 200
+   * { "members": [{ "user": { "userId": "usr_bob", "username": "bob", … }, "role": "admin" }] }
+   * ```
+   *
+   * Errors: `RATE_LIMITED` (shares the budget of message search), `FEATURE_DISABLED` (an upgrade has not finished).
+   *
+   * @generated from rpc parley.client.v1.ConversationsService.SearchMembers
+   */
+  searchMembers: {
+    methodKind: "unary";
+    input: typeof SearchMembersRequestSchema;
+    output: typeof SearchMembersResponseSchema;
+  },
+  /**
+   * Finds the member whom each `@` in a draft names: the longest username or display name that the text starts with,
+   * ignoring case. Access and errors are those of `Conversations.SearchMembers`. Never pass the text of an encrypted message.
+   *
+   * ```http
+   * POST /v1/conversations/cnv_crew/mentions:resolve
+   * { "texts": ["bob, can you look?", "nobody"] }
+   *
+   * 200
+   * { "mentions": [{ "userId": "usr_bob", "length": 3 }, {}] }
+   * ```
+   *
+   * @generated from rpc parley.client.v1.ConversationsService.ResolveMentions
+   */
+  resolveMentions: {
+    methodKind: "unary";
+    input: typeof ResolveMentionsRequestSchema;
+    output: typeof ResolveMentionsResponseSchema;
   },
   /**
    * Adds users to a group. `role` is optional. Adding an existing member is not an error. You can add up to about 7,500

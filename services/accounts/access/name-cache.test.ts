@@ -1,0 +1,26 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { encodeId } from '../../../core/ids.ts';
+import { NameCache } from './name-cache.ts';
+
+const userId = encodeId('usr', new Uint8Array(16).fill(1));
+
+describe('the name cache', () => {
+  it('shares a query, and keeps neither a failure nor a name that changed during its query', async () => {
+    const stored = [undefined, 'old', 'new'];
+    const cache = new NameCache(
+      {
+        findNames: async () => [
+          { userId, username: stored.shift() ?? assert.fail(), displayName: '', isBot: false },
+        ],
+      },
+      { monotonicMs: () => 0 },
+    );
+    const read = async (): Promise<unknown> => (await cache.get([userId]))[0]?.username;
+    await assert.rejects(read());
+    const early = [read(), read()];
+    cache.invalidate(userId);
+    assert.deepEqual(await Promise.all(early), ['old', 'old']);
+    assert.deepEqual([await read(), await read()], ['new', 'new']);
+  });
+});
