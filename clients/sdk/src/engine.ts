@@ -705,6 +705,7 @@ export class Engine implements ViewContext {
       content: this.sealed ?? this.#plain,
       files: this.#options.media?.connect(this),
       hooks: {
+        server: this.connection,
         request: createTransmitter(this.connection, this.#directs),
         me: () => ({ userId: this.me(), deviceId: this.account.deviceId }),
         committed: (settled, message, done) =>

@@ -66,6 +66,7 @@ export { isQuietTime, type QuietDay } from './protocol/quiet-time.ts';
 export * from './workspace/assistant.ts';
 export * from './workspace/emoji.ts';
 export * from './workspace/user-groups.ts';
+export * from './workspace/member-search.ts';
 export { ClientError } from './protocol/errors.ts';
 export { type HostPort, type HostSignal, platformHost } from './host.ts';
 export {

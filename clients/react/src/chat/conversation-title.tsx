@@ -102,7 +102,11 @@ function Subtitle({ conversation, presence }: SubtitleProps): ReactNode {
   return (
     <p className="under clip">
       {strings.people(info.memberCount)}
-      {info.onServer ? <OnlineCount conversation={conversation} /> : ` · ${strings.notOnServer}`}
+      {info.onServer
+        ? info.memberCount <= PRESENCE_MEMBERS_MAX + 1 && (
+            <OnlineCount conversation={conversation} />
+          )
+        : ` · ${strings.notOnServer}`}
       {info.topic && ' · '}
       <Topic text={info.topic} />
     </p>

@@ -4,7 +4,7 @@
  */
 import { type Client, clientPermissions, type Conversation } from '@parley/sdk';
 import { useClient, usePerson, useStore } from '@parley/sdk/react';
-import { type RefObject, useMemo, useState } from 'react';
+import { type RefObject, useState } from 'react';
 import { getReason } from '../text/reason-text.ts';
 import {
   getCommandName,
@@ -14,6 +14,8 @@ import {
   type CommandSuggestion,
   completeCommand,
 } from './command-text.ts';
+import { getKnownMembers } from './known-members.ts';
+import { useSuggestions } from './use-suggestions.ts';
 
 const DM = { type: 'direct' };
 
@@ -33,22 +35,16 @@ export function useCommands(
   write: (text: string) => void,
 ): Commands {
   const client = useClient();
-  const { items } = useStore(conversation.members);
-  const peer = usePerson(conversation.info.get().peer);
   const [begun, setBegun] = useState<string | undefined>(undefined);
   const [active, setActive] = useState(0);
-  const offered = useMemo(
-    () => (begun === undefined ? [] : filterCommands(listCommands(client, conversation), begun)),
-    // oxlint-disable-next-line react-hooks/exhaustive-deps -- listCommands reads `items` and `peer`
-    [client, conversation, begun, items, peer],
-  );
+  // `listCommands` reads the users whom these hooks load.
+  usePerson(conversation.info.get().peer);
+  useSuggestions(conversation, useStore(conversation.draft).text[0] === '/' ? '' : undefined, true);
+  const offered =
+    begun === undefined ? [] : filterCommands(listCommands(client, conversation), begun);
   const update = (): void => {
     const { value = '', selectionStart = 0 } = field.current ?? {};
-    const next = getCommandPrefix(value.slice(0, selectionStart));
-    // While the members are loading or the device is offline, suggestions come from the cached members.
-    if (next !== undefined && begun === undefined && conversation.info.get().kind === 'group')
-      conversation.members.load().catch(() => undefined);
-    setBegun(next);
+    setBegun(getCommandPrefix(value.slice(0, selectionStart)));
     setActive(0);
   };
   const choose = (chosen: CommandSuggestion): void => {
@@ -105,11 +101,7 @@ export function isLocalCommand(client: Client, conversation: Conversation, text:
 
 function listCommands(client: Client, conversation: Conversation): CommandSuggestion[] {
   if (clientPermissions(client).get().confined) return [];
-  const { kind, peer } = conversation.info.get();
-  const members = conversation.members.get().items.map(({ userId }) => userId);
-  const users = kind === 'group' ? members : peer === undefined ? [] : [peer];
-  return users.flatMap((userId) => {
-    const bot = client.people.get(userId).get();
-    return bot?.commands?.map((command) => ({ bot, command })) ?? [];
-  });
+  return getKnownMembers(client, conversation).flatMap(
+    (bot) => bot.commands?.map((command) => ({ bot, command })) ?? [],
+  );
 }

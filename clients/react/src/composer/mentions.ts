@@ -1,17 +1,23 @@
 /** Mentions in the composer. Suggests users who match the text after an `@`, and resolves names in the text to users. */
 import type { Client, Conversation, User, UserGroup } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
-import { type RefObject, useEffect, useMemo, useState } from 'react';
+import { type RefObject, useEffect, useState } from 'react';
 import { type MentionResolver, foldName, MENTION_START, parseMarkup } from '../markup/markup.ts';
-import { lookUpUsers, getOutsiders } from './outsiders.ts';
-import { matchUserGroups, useUserGroups } from './user-groups.ts';
+import {
+  getGroupNames,
+  getKnownMembers,
+  getMemberIds,
+  GROUP_NAMES,
+  useKnownMembers,
+} from './known-members.ts';
+import { getOutsiders } from './outsiders.ts';
+import { useSuggestions } from './use-suggestions.ts';
+import { useUserGroups } from './user-groups.ts';
 import { getDisplayName, hasGeneratedUsername } from '../text/names.ts';
 import { useRestrictions } from '../channels/use-restrictions.ts';
 
 /** Matches a word that starts with `@` and ends at the caret. */
 const BEGUN = new RegExp(`(?<!/)${MENTION_START.source}([\\p{L}\\p{M}\\p{N}._-]*)$`, 'u');
-const SHOWN_MAX = 6;
-const GROUP_NAMES = ['channel', 'here', 'everyone', 'all'];
 
 /** A user, a user group, or one of GROUP_NAMES. */
 type MentionOption = User | UserGroup | string;
@@ -33,7 +39,7 @@ export function createMentionResolver(client: Client, conversation: Conversation
   let find: MentionResolver | undefined;
   return (name) =>
     (find ??= createMemberResolver(
-      getMembers(client, conversation),
+      getKnownMembers(client, conversation),
       getOutsiders(client),
       getGroupNames(conversation),
     ))(name);
@@ -57,7 +63,7 @@ export function createMemberResolver(
   for (const name of GROUP_NAMES) byName.delete(name);
   for (const user of members) byName.set(user.username, user);
   return (name) => {
-    const user = byName.get(name);
+    const user = name === '' ? undefined : byName.get(name);
     if (user !== undefined)
       return { type: 'mention', userId: user.userId, name: getDisplayName(user) };
     if (!groupNames.includes(name)) return undefined;
@@ -78,29 +84,21 @@ export function useMentions(
   write: (text: string) => void,
 ): Mentions {
   const client = useClient();
-  const { items, complete } = useStore(conversation.members);
-  const { kind, encrypted, onServer } = useStore(conversation.info);
+  const { items, complete } = useKnownMembers(conversation);
+  const { kind, encrypted } = useStore(conversation.info);
   const [begun, setBegun] = useState<string | undefined>(undefined);
   const [active, setActive] = useState(0);
-  const [lookups, setLookups] = useState(0);
   const isSuggesting = begun !== undefined;
+  const suggestions = useSuggestions(conversation, begun);
   useEffect(() => {
-    // Cached members are suggested until this finishes loading, or if the device is offline.
-    if (isSuggesting && kind === 'group') conversation.members.load().catch(() => undefined);
-  }, [conversation, isSuggesting, kind]);
-  // The server must not see any text of an encrypted message. A new DM may turn out to be encrypted.
-  const query = encrypted || !onServer ? '' : (begun ?? '');
-  useEffect(() => lookUpUsers(client, query, () => setLookups((n) => n + 1)), [client, query]);
+    // The server cannot resolve the names in an encrypted message, so the profiles must be here before it is sent.
+    if (encrypted) for (const { userId } of items) client.people.get(userId);
+  }, [client, encrypted, items]);
   const userGroups = useUserGroups(kind === 'group', isSuggesting);
   const canMentionAll = useCanMentionAll(conversation, isSuggesting);
-  const options = useMemo(
-    () =>
-      (isSuggesting ? suggest(client, conversation, begun, userGroups) : []).filter(
-        (option) => canMentionAll || typeof option !== 'string',
-      ),
-    // oxlint-disable-next-line react-hooks/exhaustive-deps -- `items` and `lookups` track the users that are read inside
-    [client, conversation, begun, isSuggesting, items, lookups, userGroups, canMentionAll],
-  );
+  const options = (
+    isSuggesting && suggestions ? suggestions.suggest(client, conversation, begun, userGroups) : []
+  ).filter((option) => canMentionAll || typeof option !== 'string');
   const isOutsider = ({ userId }: User): boolean =>
     (complete || kind === 'direct') && !getMemberIds(client, conversation).includes(userId);
   const update = (): void => {
@@ -155,52 +153,4 @@ export function insertText(
   // Let the suggestion popup close first.
   requestAnimationFrame(() => area.focus());
   return area.value;
-}
-
-/** A DM's members are known even before the DM exists on the server. */
-function getMemberIds(client: Client, conversation: Conversation): string[] {
-  const { peer } = conversation.info.get();
-  return peer === undefined
-    ? conversation.members.get().items.map(({ userId }) => userId)
-    : [...new Set([client.me.get().userId, peer])];
-}
-
-function getMembers(client: Client, conversation: Conversation): User[] {
-  return getMemberIds(client, conversation)
-    .map((userId) => client.people.get(userId).get())
-    .filter((user) => user !== undefined);
-}
-
-function getGroupNames(conversation: Conversation): readonly string[] {
-  return conversation.info.get().kind === 'group' ? GROUP_NAMES : [];
-}
-
-/** Lists the users and groups that a mention would notify first, so that Enter selects them. */
-function suggest(
-  client: Client,
-  conversation: Conversation,
-  begun: string,
-  userGroups: readonly UserGroup[],
-): MentionOption[] {
-  const wanted = foldName(begun);
-  const fits = (text: string): boolean => foldName(text).startsWith(wanted);
-  const match = (users: readonly User[]): User[] =>
-    users
-      .filter(({ userId, username }) => userId !== client.me.get().userId && username !== undefined)
-      .filter(
-        (user) =>
-          (!hasGeneratedUsername(user) && fits(user.username ?? '')) ||
-          getDisplayName(user).split(/\s+/).some(fits),
-      );
-  const all = getMembers(client, conversation);
-  const members = match(all).slice(0, SHOWN_MAX);
-  // The synonyms of `channel` appear only when the user starts to type them.
-  const groups = getGroupNames(conversation)
-    .filter(fits)
-    .slice(0, 2)
-    .filter((name) => !all.some(({ username }) => username === name));
-  const others = match(wanted === '' ? [] : getOutsiders(client))
-    .filter((user) => !all.some(({ userId }) => userId === user.userId))
-    .slice(0, SHOWN_MAX - members.length);
-  return [...members, ...matchUserGroups(userGroups, fits), ...groups, ...others];
 }

@@ -6,7 +6,6 @@ import { foldName, type MentionResolver } from '../markup/markup.ts';
 
 const MAX_AGE_MS = 300_000;
 const SUGGESTING_MAX_AGE_MS = 5_000;
-const SHOWN_MAX = 3;
 const NONE: readonly UserGroup[] = [];
 
 const known = new WeakMap<Client, { groups: readonly UserGroup[]; timeMs: number }>();
@@ -34,16 +33,6 @@ export function useUserGroups(isGroup: boolean, isSuggesting: boolean): readonly
     );
   }, [client, isWanted, isSuggesting]);
   return isWanted ? getUserGroups(client) : NONE;
-}
-
-export function matchUserGroups(
-  groups: readonly UserGroup[],
-  fits: (word: string) => boolean,
-): readonly UserGroup[] {
-  const matching = groups.filter(({ handle, name = '' }) =>
-    [handle, ...name.split(' ')].some(fits),
-  );
-  return matching.slice(0, SHOWN_MAX);
 }
 
 /** The mentions of an `edited` message are kept, even if their groups have been renamed or deleted. */

@@ -23,7 +23,10 @@ export interface ParsedMarkup {
   readonly entities: readonly Entity[];
 }
 
-/** Looks up a member by lowercase username or display name. Returns undefined if there is no match. */
+/**
+ * Looks up a member by lowercase username or display name. Returns undefined if there is no match. An `@` without
+ * a match is then looked up as the empty name.
+ */
 export type MentionResolver = (name: string) => MentionTarget | undefined;
 
 interface MentionTarget extends Pick<Entity, 'type' | 'userId' | 'userGroupId'> {
@@ -191,7 +194,10 @@ class EntityWriter implements Output {
       const source = line.slice(at, isFullName ? Math.max(end, nameEnd) : end);
       return { length: source.length, write: () => this.within(entity, () => this.write(source)) };
     }
-    return undefined;
+    const unknown = line[at + 1]?.trim() ? this.#find('') : undefined;
+    return (
+      unknown && { length: 1, write: () => this.within(unknown, () => this.write(line.charAt(at))) }
+    );
   }
 }
 

@@ -8,11 +8,13 @@ import {
   type Thread,
   createRequestId,
   createScheduled,
+  resolveMentions,
   updateScheduled,
 } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useId, useMemo, useRef, useState } from 'react';
 import { Sheet } from '../chat/sheet.tsx';
+import { useKnownMembers } from '../composer/known-members.ts';
 import { parseDraft } from '../composer/parse-draft.ts';
 import { strings } from '../i18n/strings.ts';
 import { toMarkup } from '../markup/markup.ts';
@@ -69,7 +71,14 @@ export function ScheduleSheet({
     const { broadcast } = conversation as Partial<Thread>;
     const quoted = timeline.get().rows.find(({ key }) => key === draft.replyTo);
     const message: TextMessage = {
-      ...(hasText && { text: parseDraft(draft.text, client, conversation), ...(card && { card }) }),
+      ...(hasText && {
+        text: await resolveMentions(
+          client,
+          conversationId,
+          parseDraft(draft.text, client, conversation),
+        ),
+        ...(card && { card }),
+      }),
       ...(threadRoot !== undefined && { threadRoot, threadBroadcast: broadcast?.get() === true }),
       replyTo: (quoted?.is === 'message' ? quoted.sequence : threadRoot) ?? 0,
       attachments: await Promise.all(staged.peek().map((file) => media.upload(file))),
@@ -130,14 +139,15 @@ export function EditSheet({
   const [markup, setMarkup] = useState(original);
   const conversation = useMemo(() => client.conversation(item.conversationId), [client, item]);
   // Mentions resolve against the members, which load only while they are watched.
-  useStore(conversation.members);
+  useKnownMembers(conversation);
   const fileCount = message?.attachments?.length ?? 0;
-  const submit = (dueTimeMs: number): Promise<unknown> => {
+  const submit = async (dueTimeMs: number): Promise<unknown> => {
+    const parsed = parseDraft(markup, client, conversation, message?.text);
     const { card, ...rest } = message ?? {};
     const edited = {
       ...rest,
       ...(card && markup.includes(card.url) && { card }),
-      text: parseDraft(markup, client, conversation, message?.text),
+      text: await resolveMentions(client, conversation.id, parsed),
     };
     return updateScheduled(client, item, {
       dueTimeMs,

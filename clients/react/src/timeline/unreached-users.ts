@@ -7,7 +7,7 @@ export interface Unreached {
   readonly users: readonly User[];
   /** User groups that are empty, or have too many members outside the conversation to list them. */
   readonly groups: readonly { handle: string; absent: number; total: number }[];
-  /** Names in an encrypted message that the composer did not recognize. */
+  /** Names that were sent as plain text, and that belong to a member or could not be checked. */
   readonly names: readonly string[];
 }
 
@@ -34,10 +34,16 @@ export async function findUnreached(
   const names = findUnresolvedNames(text)
     .filter((name) => !BROADCAST.test(name))
     .slice(0, LOOKUPS_MAX);
+  const named = new Map<string, string>();
   // The server must not see any text of an encrypted message.
-  for (const name of encrypted ? [] : names)
-    for (const user of await client.people.search(name))
-      if (user.username === name) ids.add(user.userId);
+  for (const name of encrypted ? [] : names) {
+    const found = await client.people.search(name).catch(() => undefined);
+    // The lookup before sending has probably failed too.
+    if (found === undefined) return { users: [], groups: [], names };
+    for (const { userId, username } of found)
+      if (username === name && !ids.has(userId)) named.set(userId, name);
+  }
+  for (const userId of named.keys()) ids.add(userId);
 
   const groupIds = [...new Set(entities.flatMap(({ userGroupId }) => userGroupId ?? []))];
   const mentionedGroups = groupIds.length === 0 ? [] : await listUserGroups(client, groupIds);
@@ -53,10 +59,13 @@ export async function findUnreached(
   const { users = [] } =
     ids.size === 0 ? {} : await client.call<{ users?: User[] }>('Users.Search', { ids: [...ids] });
   const nonMembers = await findNonMembers(client, conversation, [...ids]);
+  const isAbsent = ({ userId, disabled }: User): boolean => disabled || nonMembers.includes(userId);
   return {
-    users: users.filter(({ userId, disabled }) => disabled || nonMembers.includes(userId)),
+    users: users.filter(isAbsent),
     groups,
-    names: encrypted ? names : [],
+    names: encrypted
+      ? names
+      : users.flatMap((user) => (isAbsent(user) ? [] : (named.get(user.userId) ?? []))),
   };
 }
 

@@ -110,7 +110,8 @@ export type ComparisonEvent =
 
 export interface EncryptResult {
   readonly entry: OutboxEntry;
-  readonly sealed: Body | Failure;
+  /** If omitted, the entry is offered for encryption again while the client is connected. */
+  readonly sealed?: Body | Failure;
   /** Replaces the entry's action, so that the sender's copy matches the encrypted content. */
   readonly action?: OutboxEntry['action'];
 }

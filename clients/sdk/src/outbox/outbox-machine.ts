@@ -86,6 +86,10 @@ export class OutboxMachine {
     return undefined;
   }
 
+  get isLive(): boolean {
+    return this.#isLive;
+  }
+
   get size(): number {
     return this.#contents.sends.size;
   }
@@ -236,7 +240,8 @@ export class OutboxMachine {
       this.#contents.ready.add(this.#contents.getLane(entry.conversationId));
       // Skip the send if it failed in the meantime, since its content may have been changed.
       if (send.step !== 'queued' || send.entry.action !== entry.action) continue;
-      if ('reason' in sealed) this.#contents.fail(send, sealed);
+      if (sealed === undefined) send.entry = { ...send.entry, action };
+      else if ('reason' in sealed) this.#contents.fail(send, sealed);
       else send.entry = { ...send.entry, action, body: sealed };
     }
   }

@@ -2,6 +2,7 @@
  * Drives the outbox state machine. This class applies the machine's effects to the store, the connection and the cache
  * in order, and feeds the results back. It also manages the message refs that are returned to callers.
  */
+import type { ServerCalls } from '../connection/connection.ts';
 import type { Content, Key, MessageRef, SendState } from '../message-interface.ts';
 import type { ContentPort } from '../protocol/content-port.ts';
 import type {
@@ -24,6 +25,7 @@ import {
 import { type HostPort, createEventContext } from '../host.ts';
 import { newUuid } from '../protocol/uuid.ts';
 import {
+  type Action,
   toBody,
   type Failure,
   toFailure,
@@ -33,6 +35,7 @@ import {
   getDependencies,
 } from './outbox-entry.ts';
 import type { OutboxEffect, OutboxEvent, EncryptResult, SettledSend } from './outbox-events.ts';
+import { applyMatches, fetchMatches, listLookups } from './member-lookups.ts';
 import { ENTRIES_MAX, OutboxMachine } from './outbox-machine.ts';
 import type { MediaTransfers, OutgoingFile } from '../media/media-interface.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
@@ -46,6 +49,9 @@ import { type OwnTable, type StorePut, under, VALUE_BYTES_MAX } from '../storage
  * pushes their rows back to us.
  */
 const RECENT_MAX = 512;
+const LOOKUP_RETRY_MS = 1_000;
+/** A failed member lookup is retried for this long. Chat must continue while the accounts database is unavailable. */
+const LOOKUP_MS_MAX = 3_000;
 
 /** An accepted send and the state shown to the sender, which is updated as receipts arrive. */
 export interface SettledRef extends SettledSend {
@@ -56,6 +62,7 @@ export interface SettledRef extends SettledSend {
 }
 
 export interface OutboxHooks {
+  readonly server: Pick<ServerCalls, 'call'>;
   readonly request: (
     entries: readonly OutboxEntry[],
     answered: (entry: OutboxEntry, frame: ServerFrame | undefined) => void,
@@ -204,7 +211,7 @@ export class Outbox {
     // A draft can be too large to store. The number of a send that was never stored would block later sends.
     const fits = JSON.stringify(others).length < VALUE_BYTES_MAX;
     const numbered =
-      fits && this.#content.isPlain?.(entry.conversationId)
+      fits && !hasLookups(entry) && this.#content.isPlain?.(entry.conversationId)
         ? this.machine.numberUnsaved(key, this.#host.monotonicMs())
         : undefined;
     this.#write(
@@ -347,7 +354,11 @@ export class Outbox {
     const ended = (results: readonly EncryptResult[]): void => {
       if (!this.#isStopped) this.#step({ is: 'sealed', results });
     };
-    const results = entries.map((entry) => {
+    // Only later sends in the same conversation wait for a lookup.
+    for (const entry of entries.filter(hasLookups))
+      void this.#resolveLookups(entry).then((action) => ended([{ entry, action }]));
+    const resolved = entries.filter((entry) => !hasLookups(entry));
+    const results = resolved.map((entry) => {
       const resolving = this.#content.resolveMentions?.(entry.conversationId, toBody(entry.action));
       if (resolving !== undefined) return this.#encryptResolved(entry, resolving);
       const sealing = { key: entry.key };
@@ -361,6 +372,26 @@ export class Outbox {
     // If all results are already available, continue synchronously.
     if (results.every((result) => 'entry' in result)) ended(results);
     else void Promise.all(results.map(async (result) => result)).then(ended);
+  }
+
+  /** Returns the action unchanged after a disconnect, so that the lookup is repeated on the next connection. */
+  async #resolveLookups({ conversationId: id, action }: OutboxEntry): Promise<Action> {
+    if (!('content' in action && action.content.text)) return action;
+    const { text } = action.content;
+    const endMs = this.#host.monotonicMs() + LOOKUP_MS_MAX;
+    let matches: Awaited<ReturnType<typeof fetchMatches>>;
+    for (;;)
+      try {
+        // As with files, the server must not see the text if the conversation may turn out to be encrypted.
+        if (!(await this.#content.mustEncryptFiles?.(id)))
+          matches = await fetchMatches(this.#hooks.server, id, text);
+        break;
+      } catch (error) {
+        if (this.#isStopped || !this.machine.isLive) return action;
+        if (isPermanentError(error) || this.#host.monotonicMs() >= endMs) break;
+        await new Promise<void>((resolve) => void this.#host.after(LOOKUP_RETRY_MS, resolve));
+      }
+    return { ...action, content: { ...action.content, text: applyMatches(text, matches) } };
   }
 
   async #encryptResolved(entry: OutboxEntry, resolving: Promise<Text>): Promise<EncryptResult> {
@@ -511,4 +542,8 @@ export class Outbox {
       },
     };
   }
+}
+
+function hasLookups({ action }: Pick<OutboxEntry, 'action'>): boolean {
+  return 'content' in action && listLookups(action.content.text).length > 0;
 }

@@ -30,6 +30,8 @@ export interface Entity {
     | 'mention_group'
     | 'mention_all'
     | 'mention_here'
+    // Covers an `@`. Before sending, the SDK replaces it with a mention of the member whose name follows.
+    | 'member_lookup'
     | 'quote'
     | 'bullet'
     | 'number'

@@ -63,8 +63,7 @@ export class LiveMembers implements Members {
 
   /** Called when a row or the conversation resource indicates a membership change. */
   changed(): void {
-    if (this.#isLoaded || this.#loading || this.#state.isWatched)
-      this.#reload().catch(() => undefined);
+    if (this.#isUsed) this.#reload().catch(() => undefined);
   }
 
   erase(): void {
@@ -112,8 +111,15 @@ export class LiveMembers implements Members {
     else await this.remove(this.#context.me());
   }
 
+  get #isUsed(): boolean {
+    return this.#isLoaded || this.#loading !== undefined || this.#state.isWatched;
+  }
+
   /** A load in flight may predate the change. All changes during that load share the next one. */
-  #reload(): Promise<void> {
+  async #reload(): Promise<void> {
+    const { memberCount = 0 } = this.#context.getLog(this.#id)?.resource ?? {};
+    // A change does not start loading a list that nobody uses and that would be incomplete.
+    if (memberCount > PAGE_SIZE * PAGES_MAX && !this.#isUsed) return;
     const load = (): Promise<void> => this.load();
     return this.#loading?.then(load, load) ?? load();
   }
