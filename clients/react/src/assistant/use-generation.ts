@@ -8,7 +8,8 @@ import {
   summarize,
 } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
-import { useEffect, useEffectEvent, useRef, useState } from 'react';
+import { useEffect, useRef, useState } from 'react';
+import { useEffectEvent } from '../chat/use-effect-event.ts';
 
 export type Task = 'summary' | 'replies';
 

@@ -1,7 +1,7 @@
 /** A call's start or end in the timeline. */
 import type { MessageRow } from '@parley/sdk';
 import { formatCallDuration, parseCallMessage } from '@parley/sdk/calls';
-import { type ReactNode, use, useEffect } from 'react';
+import { type ReactNode, useContext, useEffect } from 'react';
 import { Icon } from '../art/icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import { CallContext } from './call-context.ts';
@@ -32,7 +32,7 @@ export function renderCallCard({ content = {}, mine }: MessageRow): ReactNode {
 
 /** In a very large channel, the start message is the only sign of a call. */
 function CallCheck(): null {
-  const check = use(CallContext)?.check;
+  const check = useContext(CallContext)?.check;
   useEffect(() => {
     const { min, spread } = CHECK_AFTER_MS;
     const timer = setTimeout(() => check?.(), min + Math.random() * spread);

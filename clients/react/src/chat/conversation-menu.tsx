@@ -1,7 +1,7 @@
 /** The menu of conversation actions: mute, pin, archive, and mark as unread. */
 import type { Conversation } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
-import { type ReactNode, type Ref, useImperativeHandle, useRef, useState } from 'react';
+import { forwardRef, type ReactNode, type Ref, useImperativeHandle, useRef, useState } from 'react';
 import { flushSync } from 'react-dom';
 import { Icon, type IconName } from '../art/icons.tsx';
 import { strings } from '../i18n/strings.ts';
@@ -15,7 +15,7 @@ export interface ConversationMenuHandle {
   readonly open: (id: string, from: HTMLElement, near?: MenuAnchor) => void;
 }
 
-export function ConversationMenu({ ref }: { ref: Ref<ConversationMenuHandle> }): ReactNode {
+export const ConversationMenu = forwardRef(function ConversationMenu(_: object, ref: Ref<ConversationMenuHandle>): ReactNode {
   const client = useClient();
   const menu = useRef<HTMLDivElement>(null);
   const origin = useRef<HTMLElement | null>(null);
@@ -44,7 +44,7 @@ export function ConversationMenu({ ref }: { ref: Ref<ConversationMenuHandle> }):
       {id !== undefined && <FolderMenuSlot conversationId={id} close={close} />}
     </div>
   );
-}
+});
 
 interface MenuItem {
   readonly label: string;

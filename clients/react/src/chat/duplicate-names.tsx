@@ -30,7 +30,7 @@ export function DuplicateNamesProvider(props: {
 }): ReactNode {
   const ids = useMemo(() => collectUserIds(props.rows), [props.rows]);
   return (
-    <DuplicateNamesContext value={useDuplicateNames(ids)}>{props.children}</DuplicateNamesContext>
+    <DuplicateNamesContext.Provider value={useDuplicateNames(ids)}>{props.children}</DuplicateNamesContext.Provider>
   );
 }
 

@@ -6,5 +6,5 @@ export function HostOverride({
   children,
   ...changes
 }: Host & { readonly children: ReactNode }): ReactNode {
-  return <HostContext value={{ ...useHost(), ...changes }}>{children}</HostContext>;
+  return <HostContext.Provider value={{ ...useHost(), ...changes }}>{children}</HostContext.Provider>;
 }

@@ -1,5 +1,6 @@
-import { useEffectEvent, useLayoutEffect } from 'react';
+import { useLayoutEffect } from 'react';
 import { useHost } from './host.ts';
+import { useEffectEvent } from './use-effect-event.ts';
 
 /** If the host supports it, Back calls `close` while this is the top screen. Pass undefined while the screen is closed. */
 export function useBack(close: (() => void) | undefined): void {

@@ -31,5 +31,5 @@ export function TimesProvider({ children }: { children: ReactNode }): ReactNode 
       document.removeEventListener('visibilitychange', check);
     };
   }, [calendar]);
-  return <TimesContext value={useStore(calendar)}>{children}</TimesContext>;
+  return <TimesContext.Provider value={useStore(calendar)}>{children}</TimesContext.Provider>;
 }

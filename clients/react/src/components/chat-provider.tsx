@@ -2,10 +2,11 @@
 import { type Client, connectionProblem, type ConnectUserOptions, sharedTabs } from '@parley/sdk';
 import { indexedDbFiles, mediaFiles } from '@parley/sdk/media';
 import { ClientProvider, useConnectUser, type UserConnection, useStore } from '@parley/sdk/react';
-import { createContext, type ReactNode, use, useEffect, useEffectEvent, useMemo } from 'react';
+import { createContext, type ReactNode, useContext, useEffect, useMemo } from 'react';
 import type { Host } from '../chat/host.ts';
 import { isOffline, logMissingPermission, logProblem } from './log-problem.ts';
 import { type LanguageOptions, useLanguage } from './use-language.ts';
+import { useEffectEvent } from '../chat/use-effect-event.ts';
 
 interface SharedProps extends LanguageOptions, Pick<Host, 'renderContent' | 'messageActions'> {
   /** Default: `light`. `auto` follows the system. */
@@ -66,9 +67,9 @@ export function ChatProvider(props: ChatProviderProps): ReactNode {
     [connection, hasUser, retry, theme, stringsKey, url, renderContent, messageActions],
   );
   return (
-    <ChatContext value={state}>
+    <ChatContext.Provider value={state}>
       <ClientProvider value={connection.client}>{props.children}</ClientProvider>
-    </ChatContext>
+    </ChatContext.Provider>
   );
 }
 
@@ -103,7 +104,7 @@ function createFiles(userId: string): ReturnType<typeof mediaFiles> {
 }
 
 export function useChatState(): ChatState {
-  const state = use(ChatContext);
+  const state = useContext(ChatContext);
   if (state === undefined) throw new TypeError('Parley components must be inside a ChatProvider');
   return state;
 }

@@ -79,13 +79,13 @@ function Providers({ isQuiet, children }: { isQuiet: boolean; children: ReactNod
   return (
     <div className="frame" ref={setRoot}>
       {host && (
-        <HostContext value={host}>
+        <HostContext.Provider value={host}>
           <TimesProvider>
             <ToastProvider>
               <ErrorBoundary fallback={<RenderError />}>{children}</ErrorBoundary>
             </ToastProvider>
           </TimesProvider>
-        </HostContext>
+        </HostContext.Provider>
       )}
     </div>
   );

@@ -1,17 +1,17 @@
-import { type RefCallback, useCallback, useState } from 'react';
+import { type RefObject, useLayoutEffect, useRef, useState } from 'react';
 
 /** Returns whether the element with the returned ref is narrower than `px`. */
-export function useIsNarrow(px: number): [boolean, RefCallback<HTMLElement>] {
+export function useIsNarrow(px: number): [boolean, RefObject<HTMLDivElement | null>] {
   const [isNarrow, setNarrow] = useState(false);
-  const measure = useCallback(
-    (node: HTMLElement) => {
-      const check = (): void => setNarrow(node.offsetWidth < px);
-      const observer = new ResizeObserver(check);
-      observer.observe(node);
-      check();
-      return () => observer.disconnect();
-    },
-    [px],
-  );
-  return [isNarrow, measure];
+  const box = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    const node = box.current;
+    if (node === null) return undefined;
+    const check = (): void => setNarrow(node.offsetWidth < px);
+    const observer = new ResizeObserver(check);
+    observer.observe(node);
+    check();
+    return () => observer.disconnect();
+  }, [px]);
+  return [isNarrow, box];
 }

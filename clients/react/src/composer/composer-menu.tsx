@@ -7,6 +7,7 @@ import type { OpenTask } from '../assistant/assistant-bar.tsx';
 import { useAssistantTasks } from '../assistant/use-assistant-tasks.ts';
 import { handleMenuKey, openMenuAt } from '../chat/menu.ts';
 import { useBack } from '../chat/use-back.ts';
+import { useToggle } from '../chat/use-toggle.ts';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { strings } from '../i18n/strings.ts';
 import type { Staging } from '../media/add-files.tsx';
@@ -72,6 +73,7 @@ export function ComposerMenu(props: ComposerMenuProps): ReactNode {
 function Menu({ anchor, items, onClose }: ComposerMenuProps & { items: MenuItem[] }): ReactNode {
   const menu = useRef<HTMLDivElement>(null);
   useBack(onClose);
+  useToggle(menu, (isOpen) => isOpen || onClose());
   useLayoutEffect(() => {
     const node = menu.current;
     if (node !== null) openMenuAt(node, anchor);
@@ -88,7 +90,6 @@ function Menu({ anchor, items, onClose }: ComposerMenuProps & { items: MenuItem[
       popover="manual"
       role="menu"
       aria-label={strings.composerMenu}
-      onToggle={(e) => e.newState === 'closed' && e.currentTarget.isConnected && onClose()}
       onKeyDown={(e) => handleMenuKey(e, () => leave(onClose))}
     >
       {items.map(({ label, icon, run }) => (

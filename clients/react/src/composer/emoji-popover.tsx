@@ -1,8 +1,9 @@
 /** A popover that shows the emoji picker next to its anchor. */
-import { type ReactNode, type Ref, useImperativeHandle, useRef, useState } from 'react';
+import { forwardRef, type ReactNode, type Ref, useImperativeHandle, useRef, useState } from 'react';
 import { EmojiPanel, EmojiSheet } from '../chat/lazy-screens.tsx';
 import { openMenuAt } from '../chat/menu.ts';
 import { useBack } from '../chat/use-back.ts';
+import { useToggle } from '../chat/use-toggle.ts';
 import { strings } from '../i18n/strings.ts';
 import { getFocused } from '../chat/focus.ts';
 
@@ -11,12 +12,11 @@ export interface EmojiPopoverHandle {
 }
 
 interface EmojiPopoverProps {
-  readonly ref: Ref<EmojiPopoverHandle>;
   readonly onSelect: (emoji: string) => void;
   readonly onToggle?: (isOpen: boolean) => void;
 }
 
-export function EmojiPopover({ ref, onSelect, onToggle }: EmojiPopoverProps): ReactNode {
+export const EmojiPopover = forwardRef(function EmojiPopover({ onSelect, onToggle }: EmojiPopoverProps, ref: Ref<EmojiPopoverHandle>): ReactNode {
   const panel = useRef<HTMLDivElement>(null);
   const origin = useRef<Element | null>(null);
   const [isOpen, setOpen] = useState(false);
@@ -31,6 +31,10 @@ export function EmojiPopover({ ref, onSelect, onToggle }: EmojiPopoverProps): Re
     panel.current?.hidePopover();
     if (origin.current instanceof HTMLElement) origin.current.focus({ preventScroll: true });
   };
+  useToggle(panel, (isShown) => {
+    setOpen(isShown);
+    onToggle?.(isShown);
+  });
   useBack(isOpen ? close : undefined);
   return (
     <>
@@ -40,10 +44,6 @@ export function EmojiPopover({ ref, onSelect, onToggle }: EmojiPopoverProps): Re
         popover="manual"
         role="dialog"
         aria-label={strings.emoji}
-        onToggle={(e) => {
-          setOpen(e.newState === 'open');
-          onToggle?.(e.newState === 'open');
-        }}
         onKeyDown={(e) => {
           e.stopPropagation();
           if (e.key === 'Escape') close();
@@ -65,4 +65,4 @@ export function EmojiPopover({ ref, onSelect, onToggle }: EmojiPopoverProps): Re
       {isManaging && <EmojiSheet onClose={() => setManaging(false)} />}
     </>
   );
-}
+});

@@ -1,19 +1,12 @@
 /** Suggests emoji for the `:name` before the caret. Focus stays in the text field. */
-import {
-  type ReactNode,
-  type RefObject,
-  useEffect,
-  useEffectEvent,
-  useId,
-  useLayoutEffect,
-  useState,
-} from 'react';
+import { type ReactNode, type RefObject, useEffect, useId, useLayoutEffect, useState } from 'react';
 import { insertText } from '../composer/mentions.ts';
 import { strings } from '../i18n/strings.ts';
 import { useCustomEmoji } from './catalog.ts';
 import { renderEmojiNames } from './named-emoji.tsx';
 import { type NamedEmoji, searchNames } from './short-names.ts';
 import { getFocused } from '../chat/focus.ts';
+import { useEffectEvent } from '../chat/use-effect-event.ts';
 
 export interface CompletionProps {
   readonly field: RefObject<HTMLTextAreaElement | null>;

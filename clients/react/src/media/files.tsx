@@ -28,7 +28,7 @@ export function ConversationScopeProvider(
 ): ReactNode {
   const { conversationId, timeline, children } = props;
   const scope = useMemo(() => ({ conversationId, timeline }), [conversationId, timeline]);
-  return <ScopeContext value={scope}>{children}</ScopeContext>;
+  return <ScopeContext.Provider value={scope}>{children}</ScopeContext.Provider>;
 }
 
 export function useConversationScope(): ConversationScope {

@@ -43,7 +43,7 @@ export function ToastProvider({ children }: { children: ReactNode }): ReactNode 
     timer.current = setTimeout(() => setText(''), SHOWN_MS);
   }, []);
   return (
-    <ToastContext value={showToast}>
+    <ToastContext.Provider value={showToast}>
       {children}
       <div className="notice" role="status">
         {text !== '' && (
@@ -53,6 +53,6 @@ export function ToastProvider({ children }: { children: ReactNode }): ReactNode 
           </span>
         )}
       </div>
-    </ToastContext>
+    </ToastContext.Provider>
   );
 }

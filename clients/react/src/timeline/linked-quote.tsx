@@ -4,7 +4,7 @@
  */
 import { type Conversation, previewChannel, type Quote, type Text } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
-import { type ReactNode, type RefObject, use, useEffect, useMemo, useRef, useState } from 'react';
+import { type ReactNode, type RefObject, useContext, useEffect, useMemo, useRef, useState } from 'react';
 import { useName, useTitle } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { toBlocks } from '../markup/blocks.ts';
@@ -18,7 +18,7 @@ import './linked-quote.css';
 type Target = NonNullable<InternalLink['message']>;
 
 export function LinkedQuote({ text, isActive }: { text: Text; isActive: boolean }): ReactNode {
-  const resolve = use(LinkContext);
+  const resolve = useContext(LinkContext);
   const link = useMemo(() => {
     for (const { href = '' } of toBlocks(text).flatMap(({ pieces }) => pieces)) {
       const message = resolve(href)?.message;

@@ -11,7 +11,7 @@ import {
   SYSTEM_USER_ID,
 } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
-import { memo, type MouseEvent, type ReactNode, use, useState } from 'react';
+import { memo, type MouseEvent, type ReactNode, useContext, useState } from 'react';
 import { Icon, Tick } from '../art/icons.tsx';
 import type { MenuAnchor } from '../chat/menu.ts';
 import { useLayout } from '../chat/layout.ts';
@@ -210,7 +210,7 @@ interface ContentProps extends MessageProps {
 /** A bubble ends with its text, so that the time can follow it. The workspace layout starts with the text. */
 function MessageContent({ row, state, isActive, children }: ContentProps): ReactNode {
   const { text, card } = row.content ?? {};
-  const resolve = use(LinkContext);
+  const resolve = useContext(LinkContext);
   const mayLinkMessage =
     text?.body.includes('/#/') === true || text?.entities?.some(({ url }) => url?.includes('/#/'));
   const linked = useLinkedQuote(mayLinkMessage === true);

@@ -4,6 +4,7 @@
  */
 import type { Conversation, MessageRow, Row } from '@parley/sdk';
 import {
+  forwardRef,
   type ReactNode,
   type Ref,
   type RefObject,
@@ -24,6 +25,7 @@ import {
   ReportSheet,
 } from '../chat/lazy-screens.tsx';
 import { useBack } from '../chat/use-back.ts';
+import { useToggle } from '../chat/use-toggle.ts';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { useIsReadOnly } from '../chat/use-title.ts';
 import { EmojiPopover, type EmojiPopoverHandle } from '../composer/emoji-popover.tsx';
@@ -43,7 +45,6 @@ export interface RowMenuHandle {
 }
 
 interface RowMenuProps {
-  readonly ref: Ref<RowMenuHandle>;
   readonly conversation: Conversation;
   readonly rows: readonly Row[];
   readonly edit: (key: string) => void;
@@ -55,16 +56,16 @@ const useShortcuts = lazyModule(
   async () => (await Promise.all([import('./row-shortcuts.tsx'), loadRareStrings()]))[0],
 );
 
-export function RowMenu(props: RowMenuProps): ReactNode {
+export const RowMenu = forwardRef(function RowMenu(props: RowMenuProps, ref: Ref<RowMenuHandle>): ReactNode {
   const { conversation } = props;
   const popover = useRef<HTMLDivElement>(null);
   const picker = useRef<EmojiPopoverHandle>(null);
-  const { key, setKey, open, close, setOpen } = useMenuState(popover);
+  const { key, setKey, open, close } = useMenuState(popover);
   const [sheet, setSheet] = useState<SheetName | undefined>(undefined);
   const row = props.rows.find(
     (candidate): candidate is MessageRow => candidate.is === 'message' && candidate.key === key,
   );
-  useImperativeHandle(props.ref, () => ({ open }));
+  useImperativeHandle(ref, () => ({ open }));
   const listActions = useActions(props, setSheet);
   const shortcuts = useShortcuts(true);
   const react = (emoji: string): void => toggleReaction(conversation, row, emoji);
@@ -80,7 +81,6 @@ export function RowMenu(props: RowMenuProps): ReactNode {
         ref={popover}
         role="menu"
         aria-label={strings.messageActions}
-        onToggle={(e) => setOpen(e.newState === 'open')}
         onKeyDown={(e) => handleMenuKey(e, close)}
       >
         {row !== undefined && (
@@ -114,13 +114,12 @@ export function RowMenu(props: RowMenuProps): ReactNode {
       )}
     </>
   );
-}
+});
 
 interface MenuState extends RowMenuHandle {
   /** The key of the row that the menu, the emoji picker and the sheets apply to. */
   readonly key: string;
   readonly setKey: (key: string) => void;
-  readonly setOpen: (isOpen: boolean) => void;
   readonly close: () => void;
 }
 
@@ -135,13 +134,14 @@ function useMenuState(popover: RefObject<HTMLElement | null>): MenuState {
     popover.current?.hidePopover();
     findRowNode(popover, key)?.focus({ preventScroll: true });
   };
+  useToggle(popover, setOpen);
   useBack(isOpen ? close : undefined);
   useEffect(() => {
     const node = findRowNode(popover, key);
     node?.toggleAttribute('data-pressed', isOpen);
     return () => node?.removeAttribute('data-pressed');
   }, [popover, key, isOpen]);
-  return { key, setKey, setOpen, open, close };
+  return { key, setKey, open, close };
 }
 
 /** Searches only the menu's own timeline, because a thread can show the same message. */

@@ -1,5 +1,5 @@
 /** Links in messages and topics. The application decides which of them it opens itself. */
-import { createContext, type MouseEvent, type ReactNode, use } from 'react';
+import { createContext, type MouseEvent, type ReactNode, useContext } from 'react';
 
 export interface InternalLink {
   readonly open: () => void;
@@ -20,7 +20,7 @@ interface TextLinkProps {
 }
 
 export function TextLink(props: TextLinkProps): ReactNode {
-  const resolve = use(LinkContext);
+  const resolve = useContext(LinkContext);
   const onClick = (e: MouseEvent): void => {
     const link = resolve(props.href);
     if (link === undefined || e.ctrlKey || e.metaKey || e.shiftKey || e.altKey) return;
