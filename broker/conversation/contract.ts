@@ -240,6 +240,8 @@ export interface ConversationView {
   readonly groupDmUsers: readonly Uint8Array[];
   /** Like `groupDmUsers`, for the removed and erased members. */
   readonly groupDmRemovedUsers: readonly Uint8Array[];
+  /** The members from whose names clients build the title, in a group DM or a nameless group of two. */
+  readonly titleUsers: readonly Uint8Array[];
   readonly name: string;
   readonly description: string;
   readonly pictureMediaId: string;

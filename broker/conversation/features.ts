@@ -56,6 +56,8 @@ export const FEATURE_LEVEL = {
   claimQueue: 10,
   /** A group DM lists its removed members, in a field that older gateways do not know. */
   groupDmRemovedUsers: 10,
+  /** A nameless group of two lists its members. An older leader would not announce their changes. */
+  unnamedPairs: 10,
   /** Invitations that admit no guests. Older replicas cannot enforce this, so the proposer checks the level. */
   accountsOnlyInvites: 10,
   /** Push deletes an unread count when it reaches zero. An older worker would use its cached count instead. */

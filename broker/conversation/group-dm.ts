@@ -36,6 +36,7 @@ import { setProperties } from './properties.ts';
 import { isBanned } from './restrictions.ts';
 import { hasGroupFields } from './system-upsert.ts';
 import { readName, setSettings } from './update-conversation.ts';
+import { isUnnamedPair } from './unnamed-pair.ts';
 
 const SETTINGS = { historyAll: false, sendAdminsOnly: false, addMembersToo: false, slowModeMs: 0 };
 
@@ -83,9 +84,10 @@ export function checkGroupDm(context: ApplyContext, command: Command): Rejection
   );
 }
 
-/** The conversation resource of a group DM lists its members. */
-export function announceMembers({ live }: ApplyContext, applied: ApplyResult): ApplyResult {
-  return applied.members !== undefined && live.header.isGroupDm && live.header.head > 1
+/** The conversation resource of a group DM or an unnamed pair lists its members. */
+export function announceMembers({ live, settings }: ApplyContext, applied: ApplyResult): ApplyResult {
+  if (applied.members === undefined || live.header.head <= 1) return applied;
+  return live.header.isGroupDm || isUnnamedPair(live, settings.featureLevel, applied.members.length)
     ? { ...applied, resourceChanged: true }
     : applied;
 }

@@ -33,6 +33,7 @@ import { getMembersMax } from './encrypted-rows.ts';
 import type { ShardSettings } from './shard-settings.ts';
 import { readApplicationData, readType } from './application-data.ts';
 import { readRestrictions } from './restrictions.ts';
+import { isUnnamedPair } from './unnamed-pair.ts';
 
 const DIRECT_MEMBERS_MAX = 2;
 
@@ -63,10 +64,17 @@ export class ResidentView implements ConversationView {
     if (this.#settings.featureLevel < FEATURE_LEVEL.groupDmRemovedUsers) return [];
     return this.#listGroupDmUsers((member) => !member.isPresent && member.has(MEMBER_FLAG.removed));
   }
+  get titleUsers(): readonly Uint8Array[] {
+    return isUnnamedPair(this.#live, this.#settings.featureLevel)
+      ? this.#listUsers((member) => member.isPresent)
+      : this.groupDmUsers;
+  }
   #listGroupDmUsers(isListed: (member: MemberCursor) => boolean): readonly Uint8Array[] {
+    return this.isGroupDm ? this.#listUsers(isListed) : [];
+  }
+  #listUsers(isListed: (member: MemberCursor) => boolean): readonly Uint8Array[] {
     const live = this.#live;
     const users: Uint8Array[] = [];
-    if (!live.header.isGroupDm) return users;
     for (let slot = 0; slot < live.header.slotCount; slot++) {
       live.seekMember(slot);
       if (isListed(live.member)) users.push(live.member.user.slice());

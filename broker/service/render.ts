@@ -198,7 +198,7 @@ function toStandardFields(
     conversationId: encodeId('cnv', view.conversation),
     kind: view.kind,
     groupDm: view.isGroupDm,
-    memberUserIds: view.groupDmUsers.map((member) => encodeId('usr', member)),
+    memberUserIds: view.titleUsers.map((member) => encodeId('usr', member)),
     removedUserIds,
     // Erasing a member clears the name, which clients without group DMs show.
     name: view.name || (removedUserIds.length > 0 ? 'Group DM' : ''),

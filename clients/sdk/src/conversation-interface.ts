@@ -27,9 +27,9 @@ export interface Info {
   readonly kind: 'direct' | 'group';
   /** True for a DM between three or more users. Its `kind` is `group`. */
   readonly groupDm?: boolean;
-  /** The members of a group DM, including this user. */
+  /** The members of a group DM or of a backend's nameless group of two, including this user. */
   readonly memberUserIds?: readonly UserId[];
-  /** The group's name, or the display names of the other users in a DM or group DM. Empty until known. */
+  /** The group's name, or the display names of the other users in a DM or in `memberUserIds`. Empty until known. */
   readonly name: string;
   /** The group's description, or '' if it has none. */
   readonly description: string;

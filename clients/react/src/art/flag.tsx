@@ -2,6 +2,7 @@
 import { useClient, useStore } from '@parley/sdk/react';
 import { type CSSProperties, type ReactNode, useEffect, useState } from 'react';
 import { useHost } from '../chat/host.ts';
+import { getPartner } from '../chat/use-title.ts';
 import { getDisplayName, getInitials } from '../text/names.ts';
 import { deriveFlag, type Pattern } from './flag-pattern.ts';
 
@@ -35,6 +36,8 @@ export function FlagAvatar({ picture, ...flag }: FlagProps): ReactNode {
         ))}
       </span>
     );
+  const partner = getPartner(info, client.me.get().userId);
+  if (partner !== undefined && !picture) return <FlagAvatar {...flag} id={partner} group={false} />;
   const shown = picture ?? user?.pictureMediaId;
   // The web client, which has no root, makes no requests to other sites.
   const external = root && user?.pictureUrl;

@@ -19,7 +19,7 @@ import {
   useUserPresence,
 } from './use-presence.ts';
 import { useTimes } from './use-times.tsx';
-import { useName, useTitle } from './use-title.ts';
+import { getPartner, useName, useTitle } from './use-title.ts';
 
 interface ConversationTitleProps {
   readonly conversation: Conversation;
@@ -32,9 +32,10 @@ export function ConversationTitle(props: ConversationTitleProps): ReactNode {
   const title = useTitle(props.conversation);
   const info = useStore(props.conversation.info);
   const isGroup = info.kind === 'group';
-  const { people: users } = useClient();
+  const { people: users, me } = useClient();
+  const partner = getPartner(info, me.get().userId);
   const peer = useStore(info.peer === undefined ? undefined : users.get(info.peer));
-  const presence = useUserPresence(isGroup || peer?.disabled ? undefined : info.peer);
+  const presence = useUserPresence(peer?.disabled ? undefined : (info.peer ?? partner));
   const hasHash = useLayout() === 'workspace' && info.channel;
   return (
     <div
@@ -89,7 +90,8 @@ function Subtitle({ conversation, presence }: SubtitleProps): ReactNode {
       </p>
     );
   }
-  if (info.kind === 'direct') {
+  const isPair = info.memberUserIds !== undefined && !info.groupDm;
+  if (info.kind === 'direct' || (isPair && !info.topic)) {
     const text = formatPresence(presence, (timeMs) => times.formatShort(timeMs));
     return text === '' ? null : <p className="under clip">{text}</p>;
   }

@@ -1,5 +1,5 @@
 /** Hooks that return user and conversation names, and whether this tab is read-only. */
-import type { Conversation } from '@parley/sdk';
+import type { Conversation, Info } from '@parley/sdk';
 import { useConnection, useInfo, useMe, usePerson } from '@parley/sdk/react';
 import { getDisplayName } from '../text/names.ts';
 import { strings } from '../i18n/strings.ts';
@@ -20,6 +20,11 @@ export function useTitle(conversation: Conversation): string {
   const me = useMe();
   const peer = useName(info.kind === 'direct' ? info.peer : undefined);
   return getTitle({ ...info, name: peer || info.name }, me.userId);
+}
+
+/** Returns the other member of a nameless group of two, which looks like a DM. */
+export function getPartner(info: Info | undefined, myUserId: string): string | undefined {
+  return info?.groupDm ? undefined : info?.memberUserIds?.find((id) => id !== myUserId);
 }
 
 interface TitleSource {

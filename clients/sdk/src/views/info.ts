@@ -69,7 +69,8 @@ export function buildInfo(
   return {
     id,
     kind,
-    ...(resource?.groupDm && { groupDm: true, memberUserIds: resource.memberUserIds ?? NO_USERS }),
+    ...(resource?.groupDm && { groupDm: true, memberUserIds: NO_USERS }),
+    ...(resource?.memberUserIds?.length ? { memberUserIds: resource.memberUserIds } : {}),
     name: peer === undefined ? getGroupName(resource, context) : context.getName(peer),
     description: resource?.description ?? '',
     ...(resource && pickBackendFields(resource)),
