@@ -36,6 +36,7 @@ import type { MessageRef, MessageRow, SendState } from './message-interface.ts';
 import { ManagedStore } from './managed-store.ts';
 import type { Presence } from './local/presence.ts';
 import type { Sequence, User, UserId } from './protocol/contract.ts';
+import { keyedConversationId } from './protocol/ids.ts';
 import type { Store } from './store.ts';
 
 const ClientContext = createContext<Client | undefined>(undefined);
@@ -182,7 +183,7 @@ export function useConversations(
 
 /**
  * Runs `client.openConversation`. Neither field is set while it is loading, or if `key` is empty. After a failure, it
- * runs again when the client reconnects.
+ * runs again when the client reconnects, and when the user becomes a member.
  */
 export function useConversationByKey(key: string | undefined): {
   readonly conversation?: Conversation;
@@ -195,6 +196,11 @@ export function useConversationByKey(key: string | undefined): {
     key: string;
     result: ReturnType<typeof useConversationByKey>;
   }>();
+  const result = state?.client === client && state.key === key ? state.result : {};
+  const userId = useMe().userId;
+  const awaited = key && userId && result.error && keyedConversationId(userId, key);
+  const info = useStore(awaited ? client.conversation(awaited).info : undefined);
+  const hasJoined = info?.onServer === true && info.role !== undefined;
   useEffect(() => {
     if (!key) return undefined;
     let isCurrent = true;
@@ -205,8 +211,8 @@ export function useConversationByKey(key: string | undefined): {
     return () => {
       isCurrent = false;
     };
-  }, [client, key, isLive]);
-  return state?.client === client && state.key === key ? state.result : {};
+  }, [client, key, isLive, hasJoined]);
+  return result;
 }
 
 export function useInfo(conversation: Conversation): Info {
