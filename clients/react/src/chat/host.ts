@@ -2,7 +2,7 @@
  * What the surrounding page does for the components, which never touch the URL or the history themselves. A control is
  * hidden if the host lacks what it needs.
  */
-import type { Conversation, MessageRow, Store } from '@parley/sdk';
+import type { Conversation, ConversationRow, MessageRow, ServiceRow, Store } from '@parley/sdk';
 import { type ComponentType, createContext, type ReactNode, useContext } from 'react';
 import type { LoadedUserData } from '../user-data/loaded.ts';
 
@@ -41,6 +41,10 @@ export interface Host {
   /** Starts again after a rendering error, without the open conversation. */
   readonly restart?: () => void;
   readonly renderContent?: ((row: MessageRow, conversation: Conversation) => ReactNode) | undefined;
+  /** Replaces the content of an inbox row. Return undefined for the default. */
+  readonly renderInboxRow?: ((row: ConversationRow) => ReactNode) | undefined;
+  /** Replaces a line such as "This chat was closed". Return undefined for the default, or null to hide the line. */
+  readonly renderServiceRow?: ((row: ServiceRow, conversation: Conversation) => ReactNode) | undefined;
   readonly messageActions?:
     | ((row: MessageRow, conversation: Conversation) => readonly MessageAction[])
     | undefined;

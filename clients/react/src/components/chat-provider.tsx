@@ -8,7 +8,9 @@ import { isOffline, logMissingPermission, logProblem } from './log-problem.ts';
 import { type LanguageOptions, useLanguage } from './use-language.ts';
 import { useEffectEvent } from '../chat/use-effect-event.ts';
 
-interface SharedProps extends LanguageOptions, Pick<Host, 'renderContent' | 'messageActions'> {
+type Renderers = Pick<Host, 'renderContent' | 'renderInboxRow' | 'renderServiceRow' | 'messageActions'>;
+
+interface SharedProps extends LanguageOptions, Renderers {
   /** Default: `light`. `auto` follows the system. */
   readonly theme?: 'auto' | 'light' | 'dark' | undefined;
   /** Called with each new value of `useChat().error`. */
@@ -45,7 +47,7 @@ interface ChatState {
 const ChatContext = createContext<ChatState | undefined>(undefined);
 
 export function ChatProvider(props: ChatProviderProps): ReactNode {
-  const { url, theme = 'light', renderContent, messageActions } = props;
+  const { url, theme = 'light', renderContent, renderInboxRow, renderServiceRow, messageActions } = props;
   const connection = useConnection(props);
   const hasUser = props.client !== undefined || props.user !== undefined;
   const retry = props.client === undefined ? connection.retry : undefined;
@@ -55,16 +57,13 @@ export function ChatProvider(props: ChatProviderProps): ReactNode {
     props.onError?.(error);
   });
   useEffect(() => connection.error && report(connection.error), [connection.error]);
+  const host = useMemo(
+    () => ({ serverUrl: url, renderContent, renderInboxRow, renderServiceRow, messageActions }),
+    [url, renderContent, renderInboxRow, renderServiceRow, messageActions],
+  );
   const state = useMemo(
-    () => ({
-      connection,
-      hasUser,
-      retry,
-      theme,
-      stringsKey,
-      host: { serverUrl: url, renderContent, messageActions },
-    }),
-    [connection, hasUser, retry, theme, stringsKey, url, renderContent, messageActions],
+    () => ({ connection, hasUser, retry, theme, stringsKey, host }),
+    [connection, hasUser, retry, theme, stringsKey, host],
   );
   return (
     <ChatContext.Provider value={state}>

@@ -67,13 +67,16 @@ export function Surface({ size, className, style, children }: SurfaceProps): Rea
 function Providers({ isQuiet, children }: { isQuiet: boolean; children: ReactNode }): ReactNode {
   const { host: options } = useChatState();
   const [root, setRoot] = useState<HTMLElement | null>(null);
-  const host = useMemo((): Host | null => {
-    const renderContent: Host['renderContent'] = (row, conversation) => {
-      const content = options.renderContent?.(row, conversation);
-      return content ? <Slotted>{content}</Slotted> : undefined;
-    };
-    return root && { ...options, root, renderContent };
-  }, [options, root]);
+  const host = useMemo(
+    (): Host | null => root && {
+      ...options,
+      root,
+      renderContent: withSlot(options.renderContent),
+      renderInboxRow: withSlot(options.renderInboxRow),
+      renderServiceRow: withSlot(options.renderServiceRow),
+    },
+    [options, root],
+  );
   useEffect(() => (isQuiet ? undefined : preloadForOffline()), [isQuiet]);
   if (isQuiet) return <ErrorBoundary fallback={null}>{children}</ErrorBoundary>;
   return (
@@ -89,6 +92,16 @@ function Providers({ isQuiet, children }: { isQuiet: boolean; children: ReactNod
       )}
     </div>
   );
+}
+
+/** The returned renderer keeps null, and turns other empty results into undefined. */
+function withSlot<Args extends unknown[]>(render: ((...args: Args) => ReactNode) | undefined): typeof render {
+  if (render === undefined) return undefined;
+  return (...args) => {
+    const content = render(...args);
+    if (content === null) return null;
+    return content ? <Slotted>{content}</Slotted> : undefined;
+  };
 }
 
 /** Shows the host's content in place, but keeps it in the host's DOM, where the host's styles apply. */

@@ -100,6 +100,7 @@ export const deChat: typeof enChat = {
     'Dieser Browser kann nicht verschlüsseln. Öffne Parley über HTTPS in einem aktuellen Browser.',
   unlock: 'Gerät verknüpfen',
   lockedHere: 'Dieses Gerät kann diese Nachrichten noch nicht lesen.',
+  systemSender: 'System',
   deletedUser: 'Gelöschtes Konto',
   accountDeleted: 'Dieses Konto wurde gelöscht.',
   writeTo: (name) => `${name} schreiben`,
@@ -307,7 +308,7 @@ export const deChat: typeof enChat = {
   groupNotMade: 'Die Gruppe konnte nicht erstellt werden.',
   notAMember: 'Du bist nicht mehr Mitglied dieses Chats.',
   conversationDeleted: 'Dieser Chat wurde gelöscht.',
-  groupClosed: 'Diese Gruppe ist geschlossen.',
+  groupClosed: 'Du kannst hier keine Nachrichten mehr senden.',
   onlyAdminsWrite: 'Nur Admins können Nachrichten senden.',
 
   addFiles: 'Dateien anhängen',

@@ -46,7 +46,7 @@ export const de: Strings = {
     CORRUPT_ENTRY: 'Die Datei ist beschädigt.',
     NOT_A_MEMBER: 'Du bist nicht mehr Mitglied dieses Chats.',
     CONVERSATION_UNKNOWN: 'Chat nicht gefunden.',
-    CONVERSATION_CLOSED: 'Diese Gruppe ist geschlossen.',
+    CONVERSATION_CLOSED: 'Dieser Chat ist geschlossen.',
     ROLE_REQUIRED: 'Dazu fehlt dir die Berechtigung.',
     BLOCKED: 'Nachrichten zwischen dir und dieser Person sind blockiert.',
     GROUP_FULL: 'Diese Gruppe ist voll.',

@@ -16,8 +16,10 @@ import {
   useState,
 } from 'react';
 import { Icon } from '../art/icons.tsx';
+import { useHost } from '../chat/host.ts';
 import { getKeyName } from '../keys/keys.ts';
 import { strings } from '../i18n/strings.ts';
+import { HostRow } from './host-row.tsx';
 import { ListRow, findDuplicateTitles } from './list-row.tsx';
 import { useRowMenu } from './use-row-menu.tsx';
 import { useFirstRowMark } from './use-first-row-mark.ts';
@@ -53,6 +55,7 @@ export function ConversationList(props: ConversationListProps): ReactNode {
   const isWholeList = props.filter === 'all' && props.ids === undefined;
   const doubtful = useMemo(() => findDuplicateTitles(rows), [rows]);
   const { menu, onContextMenu } = useRowMenu(box);
+  const Row = useHost().renderInboxRow ? HostRow : ListRow;
 
   if (total === 0) {
     return (
@@ -84,7 +87,7 @@ export function ConversationList(props: ConversationListProps): ReactNode {
             data-index={start + i}
             onFocus={() => setActive(start + i)}
           >
-            <ListRow
+            <Row
               row={row}
               isSelected={row.id === props.selected}
               isActive={start + i === active}

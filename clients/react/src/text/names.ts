@@ -1,10 +1,11 @@
 /** Formats user names for display and detects names that look alike. */
-import type { User } from '@parley/sdk';
+import { SYSTEM_USER_ID, type User } from '@parley/sdk';
 import { strings } from '../i18n/strings.ts';
 
 /** Returns the display name, falling back to the username, or '' if neither is known yet. */
 export function getDisplayName(user: User | undefined): string {
   if (user?.kind === 'deleted') return strings.deletedUser;
+  if (user?.userId === SYSTEM_USER_ID) return strings.systemSender;
   return user?.displayName || user?.username || '';
 }
 

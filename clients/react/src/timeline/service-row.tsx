@@ -4,6 +4,7 @@ import { useClient } from '@parley/sdk/react';
 import { memo, type ReactNode } from 'react';
 import { Icon } from '../art/icons.tsx';
 import { useDistinctName } from '../chat/duplicate-names.tsx';
+import { useHost } from '../chat/host.ts';
 import { ReaderNames } from '../encryption/reader-names.tsx';
 import { useEncryptionSheet } from '../encryption/use-encryption-sheet.ts';
 import { strings } from '../i18n/strings.ts';
@@ -13,24 +14,30 @@ import { NAMES_MAX as NAMED_MAX, formatServiceRow, getNamedUsers } from './servi
 interface ServiceProps extends FeedItemProps {
   readonly row: ServiceRow;
   readonly isChannel: boolean;
+  readonly conversationId?: string;
 }
 
 export const ServiceArticle = memo(function ServiceArticle(props: ServiceProps): ReactNode {
   const { row } = props;
   const text = formatServiceRow(row, useNames(getNamedUsers(row)), props.isChannel);
   const { changed = [], added = [] } = row.secured ?? {};
+  const client = useClient();
+  const { renderServiceRow } = useHost();
+  // The host cannot replace a notice about who can decrypt the conversation.
+  const isSecurity = (row.secured ?? row.encryptedBy) !== undefined;
+  const custom = isSecurity || !props.conversationId ? undefined : renderServiceRow?.(row, client.conversation(props.conversationId));
   return (
     <article
       className={changed.length > 0 ? 'service noticed' : 'service'}
       data-key={row.key}
       data-sequence={row.sequence}
       tabIndex={props.isActive ? 0 : -1}
-      aria-label={text}
+      aria-label={custom ? undefined : text}
       aria-posinset={row.sequence}
       aria-setsize={props.setSize}
     >
-      {(row.secured ?? row.encryptedBy) !== undefined && <Icon name="lock" size={14} />}
-      <bdi>{text}</bdi>
+      {isSecurity && <Icon name="lock" size={14} />}
+      {custom === undefined ? <bdi>{text}</bdi> : custom}
       {added.length > NAMED_MAX && (
         <ReaderNames
           summary={strings.showAllReaders}
