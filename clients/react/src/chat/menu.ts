@@ -21,9 +21,15 @@ export function openMenuAt(menu: HTMLElement, near: MenuAnchor): void {
   const from = near instanceof Element ? near.getBoundingClientRect() : new DOMRect(near.x, near.y);
   const { width, height } = menu.getBoundingClientRect();
   const below = from.bottom + GAP_PX;
-  const top = below + height + EDGE_PX < innerHeight ? below : from.top - height - GAP_PX;
-  const isAtEnd = from.left + from.right > innerWidth && from.width > 0;
-  const left = isAtEnd ? from.right - width : from.left;
+  const above = from.top - height - GAP_PX;
+  // An embedded component keeps its menus inside its own box where they fit.
+  const { host } = menu.getRootNode() as Partial<ShadowRoot>;
+  const box = host?.getBoundingClientRect() ?? new DOMRect(0, 0, innerWidth, innerHeight);
+  const bottom = above < Math.max(0, box.top) ? innerHeight : Math.min(box.bottom, innerHeight);
+  const top = below + height + EDGE_PX < bottom ? below : above;
+  const isAtEnd = from.left + from.right > box.left + box.right && from.width > 0;
+  const aligned = isAtEnd ? from.right - width : from.left;
+  const left = host && !menu.closest('dialog') ? box.left + clampToViewport(aligned - box.left, box.width - width) : aligned;
   menu.style.top = `${clampToViewport(top, innerHeight - height)}px`;
   menu.style.left = `${clampToViewport(left, innerWidth - width)}px`;
   menu.querySelector<HTMLElement>(':scope > [role="menuitem"]')?.focus();

@@ -1,7 +1,7 @@
 /** A conversation with its header and its open thread. */
 import type { Conversation } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
-import { type ReactNode, useCallback, useRef, useState } from 'react';
+import { createContext, type ReactNode, useCallback, useContext, useLayoutEffect, useRef, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
 import { ConversationBody } from '../chat/conversation-body.tsx';
 import { ConversationMenu, type ConversationMenuHandle } from '../chat/conversation-menu.tsx';
@@ -31,12 +31,20 @@ type ViewProps = ViewOptions & { readonly conversation: Conversation };
 
 const THREAD_BESIDE_PX = 760;
 
+/** Notifies the bubble whether a conversation's header is shown, which then replaces the bubble's title bar. */
+export const BubbleContext = createContext<((hasHeader: boolean) => void) | undefined>(undefined);
+
 export function ConversationView(props: ViewProps): ReactNode {
   const { conversation } = props;
   const [root, setRoot] = useState<number>();
   const [link, setLink] = useState<{ sequence?: number | undefined }>({});
   const [isNarrow, measure] = useIsNarrow(THREAD_BESIDE_PX);
   const isCovered = isNarrow && root !== undefined;
+  const onHeader = useContext(BubbleContext);
+  useLayoutEffect(() => {
+    onHeader?.(true);
+    return () => onHeader?.(false);
+  }, [onHeader]);
   const openThread = useCallback((_: string, next: number, sequence?: number) => {
     setRoot(next);
     setLink({ sequence });
@@ -51,7 +59,7 @@ export function ConversationView(props: ViewProps): ReactNode {
   );
   return (
     <HostOverride openThread={openThread} watchLinks={watchLinks}>
-      <div className="conversation" data-covered={isCovered} ref={measure}>
+      <div className="conversation" data-covered={isCovered} data-framed={onHeader !== undefined} ref={measure}>
         <div className="region region-main">
           <Header {...props} />
           <ConversationBody

@@ -4,6 +4,7 @@ import styles from './frame.css?inline';
 const EN = {
   chat: 'Chat',
   close: 'Close',
+  unread: 'unread',
   loading: 'Loading…',
   chatNotLoaded: 'Couldn’t load the chat. Check your connection.',
   tryAgain: 'Try again',
@@ -13,6 +14,7 @@ const EN = {
 const DE: typeof EN = {
   chat: 'Chat',
   close: 'Schließen',
+  unread: 'ungelesen',
   loading: 'Wird geladen…',
   chatNotLoaded: 'Der Chat konnte nicht geladen werden. Prüfe deine Verbindung.',
   tryAgain: 'Erneut versuchen',
@@ -43,11 +45,13 @@ export class Frame {
   );
   readonly #name = create('span', { className: 'name' });
   readonly #badge = create('slot');
+  readonly #count = create('span', { className: 'count' });
   readonly #launcher = create(
     'button',
     { className: 'launcher' },
     createIcon(CHAT_ICON),
     this.#name,
+    this.#count,
     this.#badge,
   );
   readonly #root = create('div', { className: 'frame' });
@@ -102,6 +106,17 @@ export class Frame {
     }
     this.#host.dispatchEvent(new CustomEvent('parley-toggle', { detail: isOpen }));
   }
+
+  /** Shows the page's count, until the chat connects and renders its own badge. */
+  showUnread(count: number): void {
+    const unit = create('span', { className: 'name', textContent: ` ${this.#strings.unread}` });
+    this.#count.hidden = count <= 0;
+    this.#count.replaceChildren(count > 999 ? '999+' : String(count), unit);
+  }
+
+  readonly onHeader = (hasHeader: boolean): void => {
+    this.#panel.classList.toggle('has-header', hasHeader);
+  };
 
   showStatus(status: Status): void {
     this.#status = status;

@@ -1,11 +1,12 @@
 /**
  * Defines `<parley-chat>`, which the server serves as /parley-chat.js. Every page view loads this file, so it imports
- * neither React nor the SDK's client until the chat opens. docs/build/chat-element.md describes the API.
+ * neither React nor the SDK's client until the chat opens or connects. docs/build/chat-element.md describes the API.
  */
 import { type Client, signOutBrowser } from '@parley/sdk';
+import type { ChatProperties, ParleyChatElement } from '@parley/sdk/element';
 import { Frame } from './frame.ts';
 import { loadChat, OutdatedError } from './load-chat.ts';
-import type { ChatProperties, MountedChat } from './mount-chat.tsx';
+import type { MountedChat } from './mount-chat.tsx';
 
 const CHAT_ATTRIBUTES = [
   'url',
@@ -16,13 +17,15 @@ const CHAT_ATTRIBUTES = [
   'language',
   'locale',
 ] as const;
-const ATTRIBUTES = [...CHAT_ATTRIBUTES, 'mode', 'label'] as const;
+const ATTRIBUTES = [...CHAT_ATTRIBUTES, 'mode', 'label', 'connect', 'unread'] as const satisfies (keyof ParleyChatElement)[];
 const PROPERTIES = [
   'tokenProvider',
   'options',
   'strings',
   'renderContent',
   'renderHeader',
+  'renderInboxRow',
+  'renderServiceRow',
   'messageActions',
 ] as const;
 /** The directory of this script, which includes a reverse proxy's path prefix. */
@@ -37,6 +40,8 @@ class ParleyChat extends HTMLElement {
   readonly #frame = new Frame(this, () => void this.#load());
   #chat: MountedChat | undefined;
   #client: Client | undefined;
+  /** The page's count. A connection or a sign-out makes it obsolete. */
+  #unread = 0;
   #isLoading = false;
   #isScheduled = false;
 
@@ -79,6 +84,7 @@ class ParleyChat extends HTMLElement {
 
   /** Signs out every tab and deletes the chat's data from this browser, even offline or before the chat has opened. */
   signOut(): Promise<void> {
+    this.#setUnread(0);
     return signOutBrowser();
   }
 
@@ -97,7 +103,13 @@ class ParleyChat extends HTMLElement {
     this.#schedule();
   }
 
-  attributeChangedCallback(): void {
+  attributeChangedCallback(name: string, _previous: unknown, value: string | null): void {
+    if (name === 'unread' && this.#client === undefined) this.#setUnread(Number(value));
+    else this.#schedule();
+  }
+
+  #setUnread(count: number): void {
+    this.#unread = Number.isInteger(count) ? count : 0;
     this.#schedule();
   }
 
@@ -115,6 +127,7 @@ class ParleyChat extends HTMLElement {
     const isBubble = this.getAttribute('mode') === 'bubble';
     const isVisible = this.isConnected && (this.open || !isBubble);
     this.#frame.update(isBubble, isVisible, this.#properties.strings);
+    this.#frame.showUnread(isVisible ? 0 : this.#unread);
     if (!this.isConnected) {
       this.#chat?.unmount();
       this.#chat = undefined;
@@ -125,8 +138,9 @@ class ParleyChat extends HTMLElement {
           return value ? [[name, value]] : [];
         }),
       );
-      this.#chat.render({ url: SERVER_URL, ...attributes, ...this.#properties, isVisible });
-    } else if (isVisible) void this.#load();
+      const onHeader = isBubble ? this.#frame.onHeader : undefined;
+      this.#chat.render({ url: SERVER_URL, ...attributes, ...this.#properties, isVisible, onHeader });
+    } else if (isVisible || this.getAttribute('connect') === 'load') void this.#load();
   }
 
   async #load(): Promise<void> {
@@ -135,7 +149,10 @@ class ParleyChat extends HTMLElement {
     this.#frame.showStatus('loading');
     try {
       const { mountChat } = await loadChat(SERVER_URL);
-      this.#chat = mountChat(this, (client) => (this.#client = client));
+      this.#chat = mountChat(this, (client) => {
+ this.#client = client;
+ if (client !== undefined) this.#setUnread(0);
+});
       this.#frame.showStatus(undefined);
       this.#update();
     } catch (error) {

@@ -1,33 +1,17 @@
 /** Renders the React components inside `<parley-chat>`, and adapts the page's callbacks, which return DOM nodes. */
-import type {
-  Client,
-  ConnectUserOptions,
-  MessageRow,
-  Conversation as SdkConversation,
-  TokenProvider,
-} from '@parley/sdk';
+import type { Client, Conversation as SdkConversation } from '@parley/sdk';
+import type { ChatContent, ChatProperties } from '@parley/sdk/element';
 import { type ReactNode, useEffect, useMemo, useState } from 'react';
 import { flushSync } from 'react-dom';
 import { createRoot } from 'react-dom/client';
+import { BubbleContext } from '../components/conversation-view.tsx';
 import {
   Chat,
   ChatProvider,
-  type ChatProviderProps,
   Conversation,
   UnreadBadge,
   useChat,
 } from '../index.ts';
-
-type Content = Node | string | null | undefined;
-
-export interface ChatProperties {
-  readonly tokenProvider?: TokenProvider;
-  readonly options?: Partial<ConnectUserOptions>;
-  readonly strings?: ChatProviderProps['strings'];
-  readonly renderContent?: (row: MessageRow, conversation: SdkConversation) => Content;
-  readonly renderHeader?: (conversation: SdkConversation) => Content;
-  readonly messageActions?: ChatProviderProps['messageActions'];
-}
 
 interface ChatState extends ChatProperties {
   readonly url: string;
@@ -38,6 +22,8 @@ interface ChatState extends ChatProperties {
   readonly language?: string;
   readonly locale?: string;
   readonly isVisible: boolean;
+  /** Set in a bubble. */
+  readonly onHeader: ((hasHeader: boolean) => void) | undefined;
 }
 
 export interface MountedChat {
@@ -63,7 +49,9 @@ type AppProps = ChatState & { readonly host: HTMLElement; readonly onClient: OnC
 
 function App(props: AppProps): ReactNode {
   const { host, url, user = '', application, tokenProvider, theme, language } = props;
-  const renderContent = useMemo(() => adapt(props.renderContent), [props.renderContent]);
+  const renderContent = useRenderer(props.renderContent);
+  const renderInboxRow = useRenderer(props.renderInboxRow);
+  const renderServiceRow = useRenderer(props.renderServiceRow);
   const hasProvider = typeof tokenProvider === 'function';
   useEffect(() => {
     if (hasProvider) return undefined;
@@ -84,11 +72,13 @@ function App(props: AppProps): ReactNode {
       language={/^de\b/i.test(language ?? '') ? 'de' : 'en'}
       locale={props.locale}
       strings={props.strings}
-      renderContent={renderContent}
+      renderContent={renderContent} renderInboxRow={renderInboxRow} renderServiceRow={renderServiceRow}
       messageActions={props.messageActions}
       onError={(detail) => host.dispatchEvent(new CustomEvent('parley-error', { detail }))}
     >
-      <Screen key={`${url} ${application} ${user}`} {...props} />
+<BubbleContext.Provider value={props.onHeader}>
+<Screen key={`${url} ${application} ${user}`} {...props} />
+</BubbleContext.Provider>
     </ChatProvider>
   );
 }
@@ -97,7 +87,7 @@ function App(props: AppProps): ReactNode {
 function Screen({ host, onClient, conversation, isVisible, ...props }: AppProps): ReactNode {
   const { client } = useChat();
   const [selected, setSelected] = useState<SdkConversation>();
-  const renderHeader = useMemo(() => adapt(props.renderHeader), [props.renderHeader]);
+  const renderHeader = useRenderer(props.renderHeader, getHeaderVersion);
   useEffect(() => {
     onClient(client);
     if (client !== undefined)
@@ -110,20 +100,31 @@ function Screen({ host, onClient, conversation, isVisible, ...props }: AppProps)
   return <Chat conversation={selected} onSelect={setSelected} renderHeader={renderHeader} />;
 }
 
-/** Calls `render` once for each row or conversation, so that its nodes keep their state when React renders again. */
-function adapt<Args extends [object, ...unknown[]]>(
-  render: ((...args: Args) => Content) | undefined,
+/** Omits the fields that every message changes, so that a message does not reset a form in the header. */
+function getHeaderVersion({ info }: SdkConversation): string {
+  return JSON.stringify({ ...info.get(), head: 0, first: 0, readThrough: 0, unread: 0, mentions: 0 });
+}
+
+/** Calls `render` once for each version of a row or conversation, so that its nodes keep their state when React renders again. */
+function useRenderer<Args extends [object, ...unknown[]]>(
+  render: ((...args: Args) => ChatContent) | undefined,
+  getVersion?: (subject: Args[0]) => string,
 ): ((...args: Args) => ReactNode) | undefined {
-  if (render === undefined) return undefined;
-  const rendered = new WeakMap<object, ReactNode>();
-  return (...args) => {
-    if (!rendered.has(args[0])) {
-      const content = render(...args) ?? undefined;
-      // Inserting a fragment empties it, and a row can mount more than once.
-      const nodes = content instanceof DocumentFragment ? [...content.childNodes] : [content ?? ''];
-      const attach = (parent: HTMLElement | null): void => parent?.replaceChildren(...nodes);
-      rendered.set(args[0], content === undefined ? undefined : <div ref={attach} />);
-    }
-    return rendered.get(args[0]);
-  };
+  return useMemo(() => {
+    if (render === undefined) return undefined;
+    const rendered = new WeakMap<object, { version: string; node: ReactNode }>();
+    return (...args: Args): ReactNode => {
+      const version = getVersion?.(args[0]) ?? '';
+      if (rendered.get(args[0])?.version !== version)
+        rendered.set(args[0], { version, node: toReactNode(render(...args)) });
+      return rendered.get(args[0])?.node;
+    };
+  }, [render, getVersion]);
+}
+
+function toReactNode(content: ChatContent): ReactNode {
+  if (content === undefined || content === null) return content;
+  // Inserting a fragment empties it, and a row can mount more than once.
+  const nodes = content instanceof DocumentFragment ? [...content.childNodes] : [content];
+  return <div ref={(parent) => parent?.replaceChildren(...nodes)} />;
 }
