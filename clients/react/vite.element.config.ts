@@ -15,6 +15,8 @@ const OPTIONS = { emptyOutDir: false, target: 'es2023', cssMinify: true };
 export default defineConfig({
   ...base,
   plugins: [base.plugins, buildLoader()],
+  // React 18 is much smaller than React 19, and the page never sees the element's copy.
+  resolve: { alias: { react: 'react-18', 'react-dom': 'react-dom-18' } },
   define: { 'process.env.NODE_ENV': '"production"' },
   build: {
     ...OPTIONS,
