@@ -85,7 +85,10 @@ export function checkGroupDm(context: ApplyContext, command: Command): Rejection
 }
 
 /** The conversation resource of a group DM or an unnamed pair lists its members. */
-export function announceMembers({ live, settings }: ApplyContext, applied: ApplyResult): ApplyResult {
+export function announceMembers(
+  { live, settings }: ApplyContext,
+  applied: ApplyResult,
+): ApplyResult {
   if (applied.members === undefined || live.header.head <= 1) return applied;
   return live.header.isGroupDm || isUnnamedPair(live, settings.featureLevel, applied.members.length)
     ? { ...applied, resourceChanged: true }

@@ -4,7 +4,11 @@ import { FEATURE_LEVEL } from './features.ts';
 import type { LiveConversation } from './live-conversation.ts';
 
 /** With `changedMembers`, it is also true if the group could have been a pair before that many members changed. */
-export function isUnnamedPair({ header }: LiveConversation, featureLevel: number, changedMembers = 0): boolean {
+export function isUnnamedPair(
+  { header }: LiveConversation,
+  featureLevel: number,
+  changedMembers = 0,
+): boolean {
   return (
     header.nameBytes === 0 &&
     !header.isDirect &&

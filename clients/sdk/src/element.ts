@@ -20,7 +20,10 @@ export interface ChatProperties {
   /** Return null to hide the line. */
   renderServiceRow?: ((row: ServiceRow, conversation: Conversation) => ChatContent) | undefined;
   messageActions?:
-    | ((row: MessageRow, conversation: Conversation) => readonly { label: string; run: () => void }[])
+    | ((
+        row: MessageRow,
+        conversation: Conversation,
+      ) => readonly { label: string; run: () => void }[])
     | undefined;
 }
 

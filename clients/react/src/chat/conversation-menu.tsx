@@ -15,7 +15,10 @@ export interface ConversationMenuHandle {
   readonly open: (id: string, from: HTMLElement, near?: MenuAnchor) => void;
 }
 
-export const ConversationMenu = forwardRef(function ConversationMenu(_: object, ref: Ref<ConversationMenuHandle>): ReactNode {
+export const ConversationMenu = forwardRef(function ConversationMenu(
+  _: object,
+  ref: Ref<ConversationMenuHandle>,
+): ReactNode {
   const client = useClient();
   const menu = useRef<HTMLDivElement>(null);
   const origin = useRef<HTMLElement | null>(null);

@@ -30,7 +30,9 @@ export function DuplicateNamesProvider(props: {
 }): ReactNode {
   const ids = useMemo(() => collectUserIds(props.rows), [props.rows]);
   return (
-    <DuplicateNamesContext.Provider value={useDuplicateNames(ids)}>{props.children}</DuplicateNamesContext.Provider>
+    <DuplicateNamesContext.Provider value={useDuplicateNames(ids)}>
+      {props.children}
+    </DuplicateNamesContext.Provider>
   );
 }
 

@@ -6,5 +6,7 @@ export function HostOverride({
   children,
   ...changes
 }: Host & { readonly children: ReactNode }): ReactNode {
-  return <HostContext.Provider value={{ ...useHost(), ...changes }}>{children}</HostContext.Provider>;
+  return (
+    <HostContext.Provider value={{ ...useHost(), ...changes }}>{children}</HostContext.Provider>
+  );
 }

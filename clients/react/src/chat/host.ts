@@ -44,7 +44,9 @@ export interface Host {
   /** Replaces the content of an inbox row. Return undefined for the default. */
   readonly renderInboxRow?: ((row: ConversationRow) => ReactNode) | undefined;
   /** Replaces a line such as "This chat was closed". Return undefined for the default, or null to hide the line. */
-  readonly renderServiceRow?: ((row: ServiceRow, conversation: Conversation) => ReactNode) | undefined;
+  readonly renderServiceRow?:
+    | ((row: ServiceRow, conversation: Conversation) => ReactNode)
+    | undefined;
   readonly messageActions?:
     | ((row: MessageRow, conversation: Conversation) => readonly MessageAction[])
     | undefined;

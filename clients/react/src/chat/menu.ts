@@ -29,7 +29,10 @@ export function openMenuAt(menu: HTMLElement, near: MenuAnchor): void {
   const top = below + height + EDGE_PX < bottom ? below : above;
   const isAtEnd = from.left + from.right > box.left + box.right && from.width > 0;
   const aligned = isAtEnd ? from.right - width : from.left;
-  const left = host && !menu.closest('dialog') ? box.left + clampToViewport(aligned - box.left, box.width - width) : aligned;
+  const left =
+    host && !menu.closest('dialog')
+      ? box.left + clampToViewport(aligned - box.left, box.width - width)
+      : aligned;
   menu.style.top = `${clampToViewport(top, innerHeight - height)}px`;
   menu.style.left = `${clampToViewport(left, innerWidth - width)}px`;
   menu.querySelector<HTMLElement>(':scope > [role="menuitem"]')?.focus();

@@ -8,7 +8,10 @@ import { isOffline, logMissingPermission, logProblem } from './log-problem.ts';
 import { type LanguageOptions, useLanguage } from './use-language.ts';
 import { useEffectEvent } from '../chat/use-effect-event.ts';
 
-type Renderers = Pick<Host, 'renderContent' | 'renderInboxRow' | 'renderServiceRow' | 'messageActions'>;
+type Renderers = Pick<
+  Host,
+  'renderContent' | 'renderInboxRow' | 'renderServiceRow' | 'messageActions'
+>;
 
 interface SharedProps extends LanguageOptions, Renderers {
   /** Default: `light`. `auto` follows the system. */
@@ -47,7 +50,14 @@ interface ChatState {
 const ChatContext = createContext<ChatState | undefined>(undefined);
 
 export function ChatProvider(props: ChatProviderProps): ReactNode {
-  const { url, theme = 'light', renderContent, renderInboxRow, renderServiceRow, messageActions } = props;
+  const {
+    url,
+    theme = 'light',
+    renderContent,
+    renderInboxRow,
+    renderServiceRow,
+    messageActions,
+  } = props;
   const connection = useConnection(props);
   const hasUser = props.client !== undefined || props.user !== undefined;
   const retry = props.client === undefined ? connection.retry : undefined;

@@ -1,7 +1,15 @@
 /** A conversation with its header and its open thread. */
 import type { Conversation } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
-import { createContext, type ReactNode, useCallback, useContext, useLayoutEffect, useRef, useState } from 'react';
+import {
+  createContext,
+  type ReactNode,
+  useCallback,
+  useContext,
+  useLayoutEffect,
+  useRef,
+  useState,
+} from 'react';
 import { Icon } from '../art/icons.tsx';
 import { ConversationBody } from '../chat/conversation-body.tsx';
 import { ConversationMenu, type ConversationMenuHandle } from '../chat/conversation-menu.tsx';
@@ -59,7 +67,12 @@ export function ConversationView(props: ViewProps): ReactNode {
   );
   return (
     <HostOverride openThread={openThread} watchLinks={watchLinks}>
-      <div className="conversation" data-covered={isCovered} data-framed={onHeader !== undefined} ref={measure}>
+      <div
+        className="conversation"
+        data-covered={isCovered}
+        data-framed={onHeader !== undefined}
+        ref={measure}
+      >
         <div className="region region-main">
           <Header {...props} />
           <ConversationBody

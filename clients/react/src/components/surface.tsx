@@ -68,13 +68,14 @@ function Providers({ isQuiet, children }: { isQuiet: boolean; children: ReactNod
   const { host: options } = useChatState();
   const [root, setRoot] = useState<HTMLElement | null>(null);
   const host = useMemo(
-    (): Host | null => root && {
-      ...options,
-      root,
-      renderContent: withSlot(options.renderContent),
-      renderInboxRow: withSlot(options.renderInboxRow),
-      renderServiceRow: withSlot(options.renderServiceRow),
-    },
+    (): Host | null =>
+      root && {
+        ...options,
+        root,
+        renderContent: withSlot(options.renderContent),
+        renderInboxRow: withSlot(options.renderInboxRow),
+        renderServiceRow: withSlot(options.renderServiceRow),
+      },
     [options, root],
   );
   useEffect(() => (isQuiet ? undefined : preloadForOffline()), [isQuiet]);
@@ -95,7 +96,9 @@ function Providers({ isQuiet, children }: { isQuiet: boolean; children: ReactNod
 }
 
 /** The returned renderer keeps null, and turns other empty results into undefined. */
-function withSlot<Args extends unknown[]>(render: ((...args: Args) => ReactNode) | undefined): typeof render {
+function withSlot<Args extends unknown[]>(
+  render: ((...args: Args) => ReactNode) | undefined,
+): typeof render {
   if (render === undefined) return undefined;
   return (...args) => {
     const content = render(...args);

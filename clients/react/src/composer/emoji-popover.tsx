@@ -16,7 +16,10 @@ interface EmojiPopoverProps {
   readonly onToggle?: (isOpen: boolean) => void;
 }
 
-export const EmojiPopover = forwardRef(function EmojiPopover({ onSelect, onToggle }: EmojiPopoverProps, ref: Ref<EmojiPopoverHandle>): ReactNode {
+export const EmojiPopover = forwardRef(function EmojiPopover(
+  { onSelect, onToggle }: EmojiPopoverProps,
+  ref: Ref<EmojiPopoverHandle>,
+): ReactNode {
   const panel = useRef<HTMLDivElement>(null);
   const origin = useRef<Element | null>(null);
   const [isOpen, setOpen] = useState(false);

@@ -17,7 +17,13 @@ const CHAT_ATTRIBUTES = [
   'language',
   'locale',
 ] as const;
-const ATTRIBUTES = [...CHAT_ATTRIBUTES, 'mode', 'label', 'connect', 'unread'] as const satisfies (keyof ParleyChatElement)[];
+const ATTRIBUTES = [
+  ...CHAT_ATTRIBUTES,
+  'mode',
+  'label',
+  'connect',
+  'unread',
+] as const satisfies (keyof ParleyChatElement)[];
 const PROPERTIES = [
   'tokenProvider',
   'options',
@@ -139,7 +145,13 @@ class ParleyChat extends HTMLElement {
         }),
       );
       const onHeader = isBubble ? this.#frame.onHeader : undefined;
-      this.#chat.render({ url: SERVER_URL, ...attributes, ...this.#properties, isVisible, onHeader });
+      this.#chat.render({
+        url: SERVER_URL,
+        ...attributes,
+        ...this.#properties,
+        isVisible,
+        onHeader,
+      });
     } else if (isVisible || this.getAttribute('connect') === 'load') void this.#load();
   }
 
@@ -150,9 +162,9 @@ class ParleyChat extends HTMLElement {
     try {
       const { mountChat } = await loadChat(SERVER_URL);
       this.#chat = mountChat(this, (client) => {
- this.#client = client;
- if (client !== undefined) this.#setUnread(0);
-});
+        this.#client = client;
+        if (client !== undefined) this.#setUnread(0);
+      });
       this.#frame.showStatus(undefined);
       this.#update();
     } catch (error) {

@@ -5,13 +5,7 @@ import { type ReactNode, useEffect, useMemo, useState } from 'react';
 import { flushSync } from 'react-dom';
 import { createRoot } from 'react-dom/client';
 import { BubbleContext } from '../components/conversation-view.tsx';
-import {
-  Chat,
-  ChatProvider,
-  Conversation,
-  UnreadBadge,
-  useChat,
-} from '../index.ts';
+import { Chat, ChatProvider, Conversation, UnreadBadge, useChat } from '../index.ts';
 
 interface ChatState extends ChatProperties {
   readonly url: string;
@@ -72,13 +66,15 @@ function App(props: AppProps): ReactNode {
       language={/^de\b/i.test(language ?? '') ? 'de' : 'en'}
       locale={props.locale}
       strings={props.strings}
-      renderContent={renderContent} renderInboxRow={renderInboxRow} renderServiceRow={renderServiceRow}
+      renderContent={renderContent}
+      renderInboxRow={renderInboxRow}
+      renderServiceRow={renderServiceRow}
       messageActions={props.messageActions}
       onError={(detail) => host.dispatchEvent(new CustomEvent('parley-error', { detail }))}
     >
-<BubbleContext.Provider value={props.onHeader}>
-<Screen key={`${url} ${application} ${user}`} {...props} />
-</BubbleContext.Provider>
+      <BubbleContext.Provider value={props.onHeader}>
+        <Screen key={`${url} ${application} ${user}`} {...props} />
+      </BubbleContext.Provider>
     </ChatProvider>
   );
 }
@@ -102,7 +98,14 @@ function Screen({ host, onClient, conversation, isVisible, ...props }: AppProps)
 
 /** Omits the fields that every message changes, so that a message does not reset a form in the header. */
 function getHeaderVersion({ info }: SdkConversation): string {
-  return JSON.stringify({ ...info.get(), head: 0, first: 0, readThrough: 0, unread: 0, mentions: 0 });
+  return JSON.stringify({
+    ...info.get(),
+    head: 0,
+    first: 0,
+    readThrough: 0,
+    unread: 0,
+    mentions: 0,
+  });
 }
 
 /** Calls `render` once for each version of a row or conversation, so that its nodes keep their state when React renders again. */

@@ -4,7 +4,15 @@
  */
 import { type Conversation, previewChannel, type Quote, type Text } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
-import { type ReactNode, type RefObject, useContext, useEffect, useMemo, useRef, useState } from 'react';
+import {
+  type ReactNode,
+  type RefObject,
+  useContext,
+  useEffect,
+  useMemo,
+  useRef,
+  useState,
+} from 'react';
 import { useName, useTitle } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { toBlocks } from '../markup/blocks.ts';

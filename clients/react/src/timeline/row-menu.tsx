@@ -56,7 +56,10 @@ const useShortcuts = lazyModule(
   async () => (await Promise.all([import('./row-shortcuts.tsx'), loadRareStrings()]))[0],
 );
 
-export const RowMenu = forwardRef(function RowMenu(props: RowMenuProps, ref: Ref<RowMenuHandle>): ReactNode {
+export const RowMenu = forwardRef(function RowMenu(
+  props: RowMenuProps,
+  ref: Ref<RowMenuHandle>,
+): ReactNode {
   const { conversation } = props;
   const popover = useRef<HTMLDivElement>(null);
   const picker = useRef<EmojiPopoverHandle>(null);

@@ -14,7 +14,7 @@ import { NAMES_MAX as NAMED_MAX, formatServiceRow, getNamedUsers } from './servi
 interface ServiceProps extends FeedItemProps {
   readonly row: ServiceRow;
   readonly isChannel: boolean;
-  readonly conversationId?: string;
+  readonly conversationId: string;
 }
 
 export const ServiceArticle = memo(function ServiceArticle(props: ServiceProps): ReactNode {
@@ -25,7 +25,9 @@ export const ServiceArticle = memo(function ServiceArticle(props: ServiceProps):
   const { renderServiceRow } = useHost();
   // The host cannot replace a notice about who can decrypt the conversation.
   const isSecurity = (row.secured ?? row.encryptedBy) !== undefined;
-  const custom = isSecurity || !props.conversationId ? undefined : renderServiceRow?.(row, client.conversation(props.conversationId));
+  const custom = isSecurity
+    ? undefined
+    : renderServiceRow?.(row, client.conversation(props.conversationId));
   return (
     <article
       className={changed.length > 0 ? 'service noticed' : 'service'}

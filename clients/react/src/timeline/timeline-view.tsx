@@ -329,7 +329,14 @@ function RowView(props: RowProps): ReactNode {
         />
       );
     case 'service':
-      return <ServiceArticle row={row} conversationId={props.actions.conversationId} isChannel={props.isChannel} {...place} />;
+      return (
+        <ServiceArticle
+          row={row}
+          conversationId={props.actions.conversationId}
+          isChannel={props.isChannel}
+          {...place}
+        />
+      );
     case 'hole':
       return <HolePlaceholder row={row} timeline={props.timeline} {...place} />;
     case 'waiting':
