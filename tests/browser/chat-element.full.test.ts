@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
-import { text } from 'node:stream/consumers';
+import { json } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import type { Client } from '@parley/sdk';
 import { after, afterEach, before, beforeEach, describe, it } from 'mocha';
@@ -53,8 +53,8 @@ async function startHost(): Promise<void> {
       return;
     }
     tokenRequests++;
-    void text(request)
-      .then((device) => backend.call(`POST users/${user}/tokens`, { device }))
+    void json(request)
+      .then((body) => backend.call(`POST users/${user}/tokens`, body as object))
       .then((tokens) => response.end(JSON.stringify(tokens)));
   });
   await once(host.listen(Number(new URL(guide.origin).port), '127.0.0.1'), 'listening');
@@ -91,6 +91,11 @@ const setProperties = (properties: object): Promise<void> =>
   page
     .locator('parley-chat')
     .evaluate((chat, values) => void Object.assign(chat, values), properties);
+
+async function screenshot(name: string): Promise<void> {
+  const folder = process.env['SCREENSHOTS'];
+  if (folder) await page.screenshot({ path: `${folder}/element-${name}.png` });
+}
 
 async function openBubble(): Promise<void> {
   await getLauncher().click();
@@ -157,7 +162,7 @@ describe('<parley-chat>', () => {
   });
   after(() => Promise.all([browser.close(), guide.stop(), once(host.close(), 'close')]));
 
-  it('transfers under 10 kB until it opens, and under 220 kB with Brotli after a conversation', async () => {
+  it('transfers under 10 kB until it opens, and under 220 kB with its background files', async () => {
     const files = await openAndMeasure();
     const closed = sum(files.values());
     assert.deepEqual([files.size, tokenRequests], [1, 0]);
@@ -176,6 +181,7 @@ describe('<parley-chat>', () => {
       `NOTE <parley-chat>, bytes: ${closed} closed, ${total} open, ${Buffer.concat(gzipped).length} open with gzip\n`,
     );
     assert.ok(closed > 0 && closed < 10_000, `${closed} bytes`);
+    assert.ok(Buffer.concat(gzipped).length < 220_000);
     assert.ok(total < 220_000, JSON.stringify([...files]));
   });
 
@@ -271,6 +277,93 @@ describe('<parley-chat>', () => {
     await send(page, 'It fits');
     await page.getByRole('button', { name: 'Close' }).tap();
     await getPanel().waitFor({ state: 'hidden' });
+  });
+
+  it('shows the page’s count before it connects, and a live count with connect="load"', async () => {
+    await open('mode="bubble" label="Support" conversation="order-42" unread="7"');
+    await page.getByRole('button', { name: 'Support 7 unread' }).waitFor();
+    await screenshot('closed');
+    assert.equal(tokenRequests, 0);
+    await setProperties({ connect: 'load' });
+    await post({ text: 'Are you there?' });
+    await page.getByRole('button', { name: 'Support 2 unread', exact: true }).waitFor();
+  });
+
+  it('opens a conversation that is created late, with the other member in its only header', async () => {
+    key += 'late';
+    await open();
+    await getLauncher().click();
+    await page.getByText('Conversation not found').waitFor();
+    assert.ok(await getPanel().getByText('Support').isVisible());
+    const update = (change: object): Promise<unknown> =>
+      backend.call(`PUT conversations/${key}`, change);
+    const waitForTitle = (name: string): Promise<void> =>
+      page.locator('.head').getByRole('heading', { name }).waitFor();
+    await update({ members: [{ user }, { user: 'agent' }] });
+    await waitForTitle('Maya Lind');
+    await page.locator('.head .flag:not(.tail)', { hasText: 'ML' }).waitFor();
+    assert.ok(await getPanel().getByText('Support').isHidden());
+    assert.equal(await page.getByText('2 people').count(), 0);
+
+    await backend.call('PUT users/nurse', { name: 'Omar Diaz' });
+    await update({ members: [{ user: 'nurse' }] });
+    await waitForTitle('Group');
+    await backend.call(`POST conversations/${key}/members:remove`, { users: ['agent'] });
+    await waitForTitle('Omar Diaz');
+    await page.locator('.composer [aria-haspopup=menu]').click();
+    const [menu, panel] = [
+      await page.getByRole('menu').boundingBox(),
+      await getPanel().boundingBox(),
+    ];
+    await screenshot('pair');
+    assert.ok(menu && panel && menu.x >= panel.x && menu.y + menu.height <= panel.y + panel.height);
+    await update({ name: 'Check-up' });
+    await waitForTitle('Check-up');
+  });
+
+  it('shows the page’s inbox rows, service rows, system name and live header', async () => {
+    await open('mode="bubble" label="Support" open');
+    await page.evaluate(`void Object.assign(document.querySelector('parley-chat'), {
+      strings: { systemSender: 'Northside Clinic' },
+      renderInboxRow: (row) => row.name + ' has ' + row.unread,
+      renderServiceRow: (row) => (row.created ? 'Welcome' : null),
+      renderHeader: ({ info }) => Object.assign(document.createElement('b'), { textContent: info.get().custom?.status ?? 'Waiting' }),
+    })`);
+    await page.getByText('Order 42 has 1').waitFor();
+    await post({ sender: '', text: 'Your visit is at ten.' });
+    await page.getByRole('button', { name: 'Order 42 has 2' }).click();
+    await page.getByText('Welcome').waitFor();
+    await page.locator('.speaker', { hasText: 'Northside Clinic' }).waitFor();
+    await backend.call(`PUT conversations/${key}`, {
+      name: 'Renamed',
+      custom: { status: 'Solved' },
+    });
+    const header = await page.getByText('Solved').elementHandle();
+    await post({ text: 'Goodbye' });
+    await locateRow('Goodbye').waitFor();
+    assert.ok(await header?.isVisible(), 'a message keeps the header’s nodes');
+    await page.locator('.service:empty[aria-label*=Renamed]').waitFor({ state: 'attached' });
+  });
+
+  it('does not scroll the page when its header is dragged on a phone', async () => {
+    await open(undefined, PHONE);
+    await page.evaluate(`document.body.style.setProperty('height', '4000px', 'important')`);
+    const devtools = await page.context().newCDPSession(page);
+    const drag = async (): Promise<number> => {
+      await page.evaluate(`scrollTo({ top: 1000, behavior: 'instant' })`);
+      for (let y = 30; y < 200; y += 30) {
+        const type = y === 30 ? 'touchStart' : 'touchMove';
+        await devtools.send('Input.dispatchTouchEvent', { type, touchPoints: [{ x: 150, y }] });
+        await page.evaluate('new Promise(requestAnimationFrame)');
+      }
+      await devtools.send('Input.dispatchTouchEvent', { type: 'touchEnd', touchPoints: [] });
+      return page.evaluate('scrollY');
+    };
+    await openBubble();
+    await screenshot('phone');
+    assert.equal(await drag(), 1000);
+    await setProperties({ open: false });
+    assert.notEqual(await drag(), 1000);
   });
 
   it('follows its attributes and strings', async () => {

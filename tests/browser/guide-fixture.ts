@@ -28,8 +28,9 @@ export function readBlocks(page: string, heading?: string): string[] {
 export class GuideFixture {
   readonly server: RunningServer;
   /** Replaces the reader's home folder. */
-  readonly #home = mkdtempSync(join(tmpdir(), 'parley-guide-'));
+  readonly home = mkdtempSync(join(tmpdir(), 'parley-guide-'));
   #port = 0;
+  #vitePort = 0;
   #token = '';
   #stopHost: (() => Promise<unknown>) | undefined;
 
@@ -48,6 +49,7 @@ export class GuideFixture {
 
   async start(): Promise<Backend> {
     this.#port = await findFreePort();
+    this.#vitePort = await findFreePort();
     await this.server.start();
     const [, setup = ''] = this.readCode(GUIDE);
     // The npm script could rebuild the web client while other tests are using it.
@@ -59,22 +61,22 @@ export class GuideFixture {
 
   async stop(): Promise<void> {
     await Promise.all([this.#stopHost?.(), this.server.stop()]);
-    rmSync(this.#home, { recursive: true, force: true });
+    rmSync(this.home, { recursive: true, force: true });
   }
 
   /** Like `readBlocks`, but with this test's ports and home folder. */
   readCode(page: string, heading?: string): string[] {
     return readBlocks(page, heading).map((code) =>
       code
-        .replaceAll('3000', String(this.#port))
+        .replaceAll(/3000|5173/g, (port) => String(port === '3000' ? this.#port : this.#vitePort))
         .replaceAll('http://127.0.0.1:8080', () => this.server.url)
-        .replaceAll(/(?<=^| )~(?=\/|$)/gm, () => this.#home),
+        .replaceAll(/(?<=^| )~(?=\/|$)/gm, () => this.home),
     );
   }
 
   write(path: string, code: string): void {
-    mkdirSync(dirname(join(this.#home, path)), { recursive: true });
-    writeFileSync(join(this.#home, path), code);
+    mkdirSync(dirname(join(this.home, path)), { recursive: true });
+    writeFileSync(join(this.home, path), code);
   }
 
   /** Starts in the checkout, like the reader's terminal. */
@@ -89,7 +91,7 @@ export class GuideFixture {
   /** Replaces the running app, and waits until the new one responds. */
   async serve(folder: string, script: string): Promise<void> {
     await this.#stopHost?.();
-    const options = { cwd: join(this.#home, folder), env: this.#getEnv(), detached: true };
+    const options = { cwd: join(this.home, folder), env: this.#getEnv(), detached: true };
     const app = spawn('sh', ['-ec', script], options);
     const closed = once(app, 'close');
     this.#stopHost = () => {

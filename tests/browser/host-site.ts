@@ -9,6 +9,8 @@ import { ApplicationsFixture, type TestApplication } from '../system/application
 const PAGE = `<!doctype html><html lang="en"><title>Shop</title><meta name="viewport" content="width=device-width">
 <body style="margin:0"><main id="root"></main><script type="module" src="/host-page.js"></script>`;
 
+export const REACT_18: Record<string, string> = { react: 'react-18', 'react-dom': 'react-dom-18' };
+
 export class HostSite {
   parley!: ApplicationsFixture;
   shop!: TestApplication;
@@ -78,6 +80,8 @@ export class HostSite {
       publicDir: false,
       logLevel: 'error',
       define: { 'process.env.NODE_ENV': '"development"' },
+      // REACT_18=1 runs the components' tests on that version.
+      resolve: { alias: process.env['REACT_18'] ? REACT_18 : {} },
       plugins: [
         {
           name: 'host-page',

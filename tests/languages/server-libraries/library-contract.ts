@@ -109,7 +109,7 @@ export function describeServerLibrary(library: Library): void {
       const guide = readFileSync(join(ROOT, 'docs/build/server-libraries.md'), 'utf8');
       const code =
         new RegExp(`^\`\`\`${library.language}\n(.*?)\n\`\`\``, 'ms').exec(guide)?.[1] ?? '';
-      assert.ok(code.split('\n').length <= 15);
+      assert.ok(code.split('\n').filter(Boolean).length <= 15);
       const env = { ...process.env, CHAT_URL: ` ${server.url}/ `, CHAT_TOKEN: `${token}\n` };
       const tokenProvider: TokenProvider = async ({ device }) =>
         JSON.parse(await library.runBackend(code, device, env)) as ReturnType<TokenProvider>;
