@@ -156,6 +156,7 @@ const RULES: Rules = {
   replayWebhook: writeRule('webhookId', ['eventId']),
 
   tracePush: readRule('message'),
+  testApplicationPush: writeRule('name'),
   traceMessage: readRule('message', ['user']),
 
   createImportJob: { ...writeRule('', ['sizeBytes']), makes: 'jobId' },

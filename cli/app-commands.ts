@@ -98,11 +98,13 @@ function showCommand(): Command {
 
 function updateCommand(): Command {
   const command = new Command('update')
-    .description('change an application’s policy, JWT settings, send hook or limits')
+    .description(
+      'change an application’s policy, JWT settings, send hook, push credentials or limits',
+    )
     .argument('<name>', NAME)
     .option(
       '--settings <file>',
-      'JSON file with any of policy, jwt and sendHook, or - for standard input; see docs/build/applications.md',
+      'JSON file with any of policy, disabledFeatures, jwt, sendHook, apns and fcm, or - for standard input; see docs/build/applications.md',
     )
     .option(
       '--requests-per-minute <count>',
@@ -224,7 +226,7 @@ async function readSettings(path: string): Promise<Plain<UpdateApplicationReques
     const problem = text.includes('"application" is unknown')
       ? 'the output of "app show" has them under "application"'
       : text.replace(/^cannot decode message \S+ from JSON: /, '');
-    const message = `cannot use the settings (${problem}): pass a JSON object with any of policy, jwt and sendHook`;
+    const message = `cannot use the settings (${problem}): pass a JSON object with any of policy, disabledFeatures, jwt, sendHook, apns and fcm`;
     throw new ParleyError('BAD_FIELD', message, {}, { cause });
   }
 }
@@ -236,10 +238,14 @@ function printApplication(response: Plain<ApplicationResponse>): void {
   const grants = (policy?.grants ?? []).map(
     (one) => `role ${one.role}, type ${one.conversationType}: ${one.permissions.join(', ')}`,
   );
+  const { disabledFeatures, apns, fcm } = application;
   const fields = {
     Name: [name],
     State: [confined ? 'confined' : 'unconfined; its policy applies after "parley app tighten"'],
     Grants: grants,
+    Disabled: (disabledFeatures?.rules ?? []).map(
+      (one) => `role ${one.role}, type ${one.conversationType}: ${one.features.join(', ')}`,
+    ),
     Staff: staff.map(({ userId, username }) => `${username || '(erased)'} (${userId})`),
     JWT: jwt
       ? [
@@ -249,6 +255,8 @@ function printApplication(response: Plain<ApplicationResponse>): void {
         ]
       : [],
     'Send hook': hook ? [`${hook.url} (${hook.timeoutMs} ms, ${hook.onFailure} on failure)`] : [],
+    APNs: apns ? [`${apns.topic} (key ${apns.keyId}${apns.sandbox ? ', sandbox' : ''})`] : [],
+    FCM: fcm ? [`${fcm.projectId} (${fcm.clientEmail})`] : [],
     'Rate limit': requestsPerMinute === 0 ? [] : [`${requestsPerMinute} requests per minute`],
     Files: [formatStorage(response)],
   };

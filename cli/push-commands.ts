@@ -1,4 +1,4 @@
-/** `parley push …`: shows the outcome of push notifications. */
+/** `parley push …`: traces and tests push notifications. */
 import { Command } from 'commander';
 import type { Plain } from '../proto/codec.ts';
 import type { PushDelivery } from '../proto/gen/parley/admin/v1/admin_pb.ts';
@@ -7,8 +7,29 @@ import { formatUtcTime, printOutput, printMessage } from './output.ts';
 
 export function pushCommand(): Command {
   const push = new Command('push').description('troubleshoot push notifications');
-  push.addCommand(traceCommand());
+  push.addCommand(traceCommand()).addCommand(testCommand());
   return push;
+}
+
+function testCommand(): Command {
+  const command = new Command('test')
+    .description('test an application’s own APNs and FCM credentials; exits with 1 if a test fails')
+    .argument('<application>', 'application name')
+    .option('--user <id>', 'notify the devices of the user with this ID in the application');
+  return withJson(command).action(
+    async (name: string, options: JsonOption & { readonly user?: string }) => {
+      const answer = await callServer(command, (admin) =>
+        admin.testApplicationPush({ name, user: options.user }),
+      );
+      printResult(options, answer, () => {
+        for (const { provider, deviceId, accepted, response, problem } of answer.results)
+          printOutput(
+            `${provider} ${deviceId || 'key'}: ${accepted ? 'accepted' : `${response}; ${problem}`}`,
+          );
+      });
+      if (answer.results.some(({ accepted }) => !accepted)) process.exitCode = 1;
+    },
+  );
 }
 
 function traceCommand(): Command {

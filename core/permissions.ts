@@ -29,10 +29,32 @@ export interface Grant {
   readonly permissions: readonly Permission[];
 }
 
+export const CHAT_FEATURES = [
+  'edit',
+  'delete',
+  'reactions',
+  'threads',
+  'polls',
+  'pins',
+  'voice',
+] as const;
+
+export type ChatFeature = (typeof CHAT_FEATURES)[number];
+
+/** Turns off features that need no grant. */
+export interface FeatureRule extends Omit<Grant, 'permissions'> {
+  readonly features: readonly ChatFeature[];
+}
+
+export function matchesSelector(selector: string, name: string): boolean {
+  return selector === ANY || selector === name;
+}
+
 /** The part of an application that gateways enforce. It contains no secrets. */
 export interface ApplicationPolicy {
   readonly isConfined: boolean;
   readonly grants: readonly Grant[];
+  readonly disabledFeatures?: readonly FeatureRule[] | undefined;
   readonly staff: readonly string[];
   readonly requestsPerMinute: number;
   readonly hasSendHook: boolean;

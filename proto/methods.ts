@@ -139,6 +139,7 @@ export interface ClientMethods {
 export interface ServerMethods {
   'Server.GetApplication': { request: server_server.GetApplicationRequest; response: server_server.Application; scope: 'application:read' };
   'Server.UpdateApplication': { request: server_server.UpdateApplicationRequest; response: server_server.Application; scope: 'application:write' };
+  'Server.TestPushCredentials': { request: server_server.TestPushCredentialsRequest; response: server_server.TestPushCredentialsResponse; scope: 'application:write' };
   'Server.UpsertUser': { request: server_server.UpsertUserRequest; response: server_server.User; scope: 'users:write' };
   'Server.BatchUpsertUsers': { request: server_server.BatchUpsertUsersRequest; response: server_server.BatchUsersResponse; scope: 'users:write' };
   'Server.GetUser': { request: server_server.GetUserRequest; response: server_server.User; scope: 'users:read' };

@@ -40,6 +40,7 @@ import type { NameReservations } from '../api/conversations/channel-names.ts';
 import { ApplicationWork } from '../api/admission/application-work.ts';
 import { toRawIds, toUserIds } from '../api/methods/address.ts';
 import { runRoutine } from '../platform/broker-client/routine-runner.ts';
+import type { GetPushTester } from '../services/backend/server-api/application-handlers.ts';
 
 interface GrpcFrontendOptions extends MainStoresOptions {
   readonly config: Config;
@@ -47,6 +48,7 @@ interface GrpcFrontendOptions extends MainStoresOptions {
   readonly backends: BackendGrace;
   readonly audit: AuditLog;
   readonly getWebhooks: GetWebhooks;
+  readonly getPush: GetPushTester;
   readonly index: ConversationFinder;
   readonly search: SearchPort;
   readonly channelNames: NameReservations;

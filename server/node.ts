@@ -562,6 +562,7 @@ export class ParleyNode {
       backends,
       media,
       getWebhooks: () => workers.running.webhooks,
+      getPush: () => workers.running.push,
       topics: workers.gatewayCalls,
       search: workers.gatewayCalls,
       channelNames: createChannelNames(workers),

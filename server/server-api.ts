@@ -3,7 +3,10 @@ import type { SearchPort, ServerApiPort } from '../api/routines/ports.ts';
 import type { Stores } from '../api/store-client/stores.ts';
 import type { ConversationFinder } from '../services/indexes/queries/contract.ts';
 import type { AuditLog } from '../services/accounts/audit/contract.ts';
-import { createApplicationHandlers } from '../services/backend/server-api/application-handlers.ts';
+import {
+  createApplicationHandlers,
+  type GetPushTester,
+} from '../services/backend/server-api/application-handlers.ts';
 import { BrokerAccess } from '../services/backend/server-api/broker-access.ts';
 import { ServerApiDispatcher } from '../services/backend/server-api/dispatcher.ts';
 import {
@@ -46,6 +49,7 @@ interface ServerApiOptions {
   readonly backends: BackendGrace;
   readonly audit: AuditLog;
   readonly getWebhooks: GetWebhooks;
+  readonly getPush: GetPushTester;
   readonly index: ConversationFinder;
   readonly search: SearchPort;
   readonly channelNames: NameReservations;
@@ -104,7 +108,7 @@ export function createServerApi(options: ServerApiOptions): ServerApiPort {
   };
   const handlers = {
     ...createWebhookHandlers(options.getWebhooks),
-    ...createApplicationHandlers(() => accounts.requireOpen().registry),
+    ...createApplicationHandlers(() => accounts.requireOpen().registry, options.getPush),
     ...createQueryHandlers({ ...options, store, access, users }),
     ...createSearchHandlers({ ...options, store, access, users }),
     ...createUserHandlers(accounts.appUsers, users, REAL_CLOCK),

@@ -8,6 +8,7 @@ import type { Config } from '../../platform/config/config-table.ts';
 import { readBuiltInJwt } from '../../platform/config/sign-in-settings.ts';
 import type { ConversationStore } from '../../services/backend/server-api/conversation-store.ts';
 import { listRemainingAccess } from './remaining-access.ts';
+import { listCredentialAdvice } from '../../services/push/credential-advice.ts';
 
 /** The IDs of a named application's users start with a0 (core/application.ts). */
 const FIND_BUILT_IN_USE: Statement = {
@@ -35,6 +36,7 @@ export async function listApplicationAdvice(
   const notes = warnings.toSorted().slice(0, WARNINGS_MAX);
   if (warnings.length > WARNINGS_MAX)
     notes.push(`${warnings.length - WARNINGS_MAX} more JWT warnings are not shown.`);
+  notes.push(...(await listCredentialAdvice(database, applications)));
   if (applications.every(({ isConfined }) => isConfined))
     notes.push(...(await listRemainingAccess(database, config, store)));
   else if ((await database.query(FIND_BUILT_IN_USE, [])).length > 0)

@@ -48,6 +48,8 @@ const ITEMS_MAX: Readonly<Record<string, number>> = {
   'CreateReportRequest.shown': 10,
   'ServerPolicy.grants': NAMES_MAX,
   'ServerGrant.permissions': NAMES_MAX,
+  'ServerDisabledFeatures.rules': NAMES_MAX,
+  'ServerFeatureRule.features': NAMES_MAX,
   'ServerCreateWebhookRequest.topics': NAMES_MAX,
   'ServerUpsertConversationRequest.lock': NAMES_MAX,
   'ServerUpsertConversationRequest.unlock': NAMES_MAX,

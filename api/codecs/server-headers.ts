@@ -44,6 +44,7 @@ const VERSIONED_WRITE = { key: 'stored', condition: 'request' } as const;
 const HEADER_RULES: Readonly<Record<string, HeaderRule>> = {
   getApplication: VERSIONED_READ,
   updateApplication: VERSIONED_WRITE,
+  testPushCredentials: WRITE,
   upsertUser: VERSIONED_WRITE,
   batchUpsertUsers: { key: 'stored', condition: 'items' },
   getUser: VERSIONED_READ,

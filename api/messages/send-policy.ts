@@ -1,4 +1,4 @@
-/** Applies an application's policy to the sends that create a DM or contain files, and then the spam limits. */
+/** Applies an application's policy to a send, and then the spam limits. */
 import { ParleyError } from '../../core/errors.ts';
 import type { Caller } from '../methods/caller.ts';
 import type { GatewayContext } from '../methods/contract.ts';
@@ -11,6 +11,7 @@ import { requirePermission } from '../policy/grants.ts';
 import { applySendLimits } from './send-limits.ts';
 import { SEND_PATHS } from './send-paths.ts';
 import { isUserTraffic } from '../roles/bots.ts';
+import { authorizeFeatures } from './send-features.ts';
 
 const DENIALS: ReadonlySet<string> = new Set([
   'MESSAGE_REFUSED',
@@ -36,6 +37,7 @@ export function* authorizeSend(
       if (!(yield* canReachPeer(peer, caller, context))) return { veto: 'USER_UNKNOWN' };
     }
     if (send.mediaIds.length > 0) yield* authorizeFiles(send, caller, context, isNew);
+    yield* authorizeFeatures(send, caller, context, isNew);
   } catch (error) {
     return toDenial(error);
   }

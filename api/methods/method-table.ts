@@ -238,6 +238,7 @@ const TABLE = {
 
   'Server.GetApplication': { handler: 'server-api', callers: 'backends', feature: 'none', scopes: ['application:read'] },
   'Server.UpdateApplication': { handler: 'server-api', callers: 'backends', feature: 'none', scopes: ['application:write'] },
+  'Server.TestPushCredentials': { handler: 'server-api', callers: 'backends', feature: 'none', scopes: ['application:write'] },
   'Server.UpsertUser': { handler: 'server-api', callers: 'backends', feature: 'none', scopes: ['users:write'] },
   'Server.BatchUpsertUsers': { handler: 'server-api', callers: 'backends', feature: 'none', scopes: ['users:write'] },
   'Server.GetUser': { handler: 'server-api', callers: 'backends', feature: 'none', scopes: ['users:read'] },

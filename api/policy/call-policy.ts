@@ -12,12 +12,15 @@ import { canReachPeer, isExistingDirect, isRestrictedPeer } from './direct-acces
 import { filterOwnApplication, requirePermission } from './grants.ts';
 import { filterVisibleUsers, requireVisibleUser } from './visible-users.ts';
 import { requireWorkspaceGroup, requireWorkspaceUsers } from './built-in-boundary.ts';
+import { requireChatFeature } from './disabled-features.ts';
 
 /** Returns the request to run, or undefined for an empty response. */
 type Guard<R> = (request: R, caller: Caller, context: GatewayContext) => Routine<R | undefined>;
 
 /** A client needs a stranger's keys before it can start an encrypted conversation with them. */
 const KEY_PERMISSIONS: readonly Permission[] = ['view_profiles', 'encrypt', 'add_members'];
+
+const SETTING_EXPIRY = 'setting a message timer or a retention period';
 
 /** These run for workspace accounts too, which must not see an application's users. */
 const GUARDS: { readonly [M in MethodName]?: Guard<RequestOf<M>> } = {
@@ -50,12 +53,23 @@ const GUARDS: { readonly [M in MethodName]?: Guard<RequestOf<M>> } = {
     if (yield* canReachPeer(peer, caller, context)) return request;
     throw unknownUserError(encodeId('usr', peer));
   },
+  *'Users.DeleteMe'(request, caller, context) {
+    if (request.messages === 'delete')
+      yield* requireChatFeature('delete', undefined, caller, context, 'erasing your messages');
+    return request;
+  },
+  *'Media.Delete'(request, caller, context) {
+    yield* requireChatFeature('delete', undefined, caller, context, 'deleting files');
+    return request;
+  },
   'Keys.Get': filterKeyOwners,
   'Keys.Claim': filterKeyOwners,
   'Conversations.CreateInvite': requireWorkspaceGroup,
   'Bots.CreateHook': requireWorkspaceGroup,
   *'Conversations.Create'(request, caller, context) {
     if (request.encryption === 'mls') yield* requirePermission('encrypt', 'group', caller, context);
+    if (request.messageTimerMs > 0)
+      yield* requireChatFeature('delete', 'group', caller, context, SETTING_EXPIRY);
     yield* requireWorkspaceUsers(request.members, 'members', caller, context);
     if (isConfined(caller, context))
       yield* requireOwnUsers(parseUsers(request.members, 'members'), caller);
@@ -85,6 +99,10 @@ const GUARDS: { readonly [M in MethodName]?: Guard<RequestOf<M>> } = {
     const address = parseAddress(request.conversationId, caller.user, 'conversationId');
     if (request.updateMask.includes('encryption'))
       yield* requirePermission('encrypt', address, caller, context);
+    if (isConfined(caller, context) && setsExpiry(request)) {
+      const target = yield* findTarget(request, caller, context);
+      yield* requireChatFeature('delete', target, caller, context, SETTING_EXPIRY);
+    }
     const { conversationId, peer } = address;
     if (!isRestrictedPeer(peer, caller, context)) return request;
     if (yield* isExistingDirect(address, caller, context)) return { ...request, conversationId };
@@ -123,6 +141,13 @@ export function* applyPolicy<M extends MethodName>(
   }
   const guard: Guard<RequestOf<M>> | undefined = GUARDS[method];
   return guard === undefined ? request : yield* guard(request, caller, context);
+}
+
+/** A retention period of 0 selects the server's default, which can be shorter than the current period. */
+function setsExpiry({ conversation, updateMask }: RequestOf<'Conversations.Update'>): boolean {
+  const hasTimer = Boolean(conversation?.messageTimerMs);
+  if (updateMask.length === 0) return hasTimer || Boolean(conversation?.keepMs);
+  return updateMask.includes('keepMs') || (hasTimer && updateMask.includes('messageTimerMs'));
 }
 
 function isLeaving(method: MethodName, request: object, caller: Caller): boolean {

@@ -7,7 +7,13 @@ import type { Address } from '../methods/address.ts';
 import type { Caller } from '../methods/caller.ts';
 import type { Reply } from '../routines/handler.ts';
 import { perform, type Routine } from '../routines/routine.ts';
-import { getGrants, isConfined, isForeign, type PolicyContext } from '../roles/confinement.ts';
+import {
+  getFeatureRules,
+  getGrants,
+  isConfined,
+  isForeign,
+  type PolicyContext,
+} from '../roles/confinement.ts';
 import { listRestrictions } from '../spam/channel-restrictions.ts';
 import type { SpamContext } from '../spam/outreach.ts';
 import { readConversation } from '../routines/read-conversation.ts';
@@ -37,18 +43,22 @@ export function* requirePermission(
   );
 }
 
-/** Returns the grants that match the caller's role. The names of other roles are not revealed. */
+/** Returns the grants and feature rules that match the caller's role. The names of other roles are not revealed. */
 export function* listGrants(
   caller: Caller,
   context: SpamContext,
 ): Routine<Reply<'Users.GetPermissions'>['response']> {
   if (!isConfined(caller, context)) return yield* listRestrictions(caller, context);
   const all = getGrants(caller, context);
-  const own = all.every(({ role }) => role === ANY) ? ANY : yield* readRole(caller);
+  const rules = getFeatureRules(caller, context);
+  const own = [...all, ...rules].every(({ role }) => role === ANY) ? ANY : yield* readRole(caller);
   const grants = all
     .filter(({ role }) => role === ANY || role === own)
     .map(({ conversationType, permissions }) => ({ conversationType, permissions }));
-  return { confined: true, grants };
+  const disabledFeatures = rules
+    .filter(({ role }) => role === ANY || role === own)
+    .map(({ conversationType, features }) => ({ conversationType, features }));
+  return { confined: true, grants, disabledFeatures };
 }
 
 /** Returns the users of the caller's application if the caller has any of the permissions, and otherwise nobody. */
@@ -78,11 +88,11 @@ export function* filterOwnApplication(
   return own.filter((user) => found.has(hex(user)));
 }
 
-function* readRole({ user }: Caller): Routine<string> {
+export function* readRole({ user }: Caller): Routine<string> {
   return (yield* perform({ ask: 'app-role', user })) ?? DEFAULT_ROLE;
 }
 
-function* readType(conversation: Uint8Array, caller: Caller): Routine<string> {
+export function* readType(conversation: Uint8Array, caller: Caller): Routine<string> {
   const { type, kind } = yield* readConversation(conversation, caller);
   return type || kind;
 }

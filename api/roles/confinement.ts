@@ -4,7 +4,7 @@ import { ParleyError } from '../../core/errors.ts';
 import type { Caller } from '../methods/caller.ts';
 import type { GatewayContext } from '../methods/contract.ts';
 import type { Feature } from '../methods/features.ts';
-import { DEFAULT_ROLE, isGranted, type Grant } from '../../core/permissions.ts';
+import { DEFAULT_ROLE, isGranted, type FeatureRule, type Grant } from '../../core/permissions.ts';
 
 export type PolicyContext = Pick<GatewayContext, 'getPolicy'>;
 
@@ -16,6 +16,8 @@ const WORKSPACE_FEATURES: ReadonlySet<string> = new Set<Feature>([
   'assistant',
   'userGroups',
 ]);
+
+const NO_RULES: readonly FeatureRule[] = [];
 
 /** Returns undefined for a workspace account. */
 export function getCallerApplication({ user, appRole }: Caller): ApplicationId | undefined {
@@ -30,6 +32,11 @@ export function isConfined(caller: Caller, context: PolicyContext): boolean {
 
 export function getGrants(caller: Caller, context: PolicyContext): readonly Grant[] {
   return context.getPolicy(getApplication(caller.user))?.grants ?? [];
+}
+
+export function getFeatureRules(caller: Caller, context: PolicyContext): readonly FeatureRule[] {
+  if (!isConfined(caller, context)) return NO_RULES;
+  return context.getPolicy(getApplication(caller.user))?.disabledFeatures ?? NO_RULES;
 }
 
 /** Compares only the IDs, which do not distinguish the built-in application from the workspace. */

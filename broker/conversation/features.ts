@@ -66,6 +66,8 @@ export const FEATURE_LEVEL = {
   emailNotifications: 10,
   /** An erasure can delete the groups that its user created, a step that older workers would skip. */
   spammerRemoval: 10,
+  /** An application's disabled features and push credentials, which older gateways and workers would ignore. */
+  applicationFeatures: 10,
 } as const;
 
 /** The highest level that this version supports. */

@@ -10,6 +10,7 @@ Messages.ListReactions: Lists the users who reacted to a message, in the order i
 Messages.Search: Searches the messages that you can read. A message must match every word, partial word and quoted phrase in \`query\`. Filter with \`conversationId\`, \`senderUserId\`, \`kind\` (\`file\`, \`link\` or \`media\`), \`fromTimeMs\` and \`untilTimeMs\`, and set \`order\` to \`newest\` or \`best\`. New messages are searchable immediately, unless the response is marked incomplete. \`highlights\` are ranges in \`snippet\`, in UTF-16 code units. A page may be short or even empty, so keep requesting pages until \`nextPageToken\` is absent.
 Server.GetApplication: Returns the token's application.
 Server.UpdateApplication: Changes the settings that the request sets. Every node applies them within two seconds. \`jwt\` also requires the \`users:tokens\` and \`users:write\` scopes, and \`sendHook\` requires \`messages:read\` and \`moderate\`.
+Server.TestPushCredentials: Tests your application's own APNs and FCM credentials, at most 10 times per minute.
 Server.UpsertUser: Creates the user with this ID, or updates the fields that the request sets.
 Server.BatchUpsertUsers: Creates or updates up to 1,000 users. The results omit \`custom\`.
 Server.GetUser: Returns a user.
@@ -426,10 +427,30 @@ ServerJwtSettings.existingUsersOnly: Rejects users whom your backend has not cre
 ServerSendHookSettings.secret: The signing secret: \`whsec_\` and at least 24 random bytes in base64. It is never returned. If you omit it and do not change \`url\`, the stored secret is kept.
 ServerSendHookSettings.timeoutMs: From 50 to 5,000. The default is 1,000.
 ServerSendHookSettings.onFailure: \`reject\` (the default) or \`allow\`. Applies if the hook fails or does not respond in time.
+ServerDisabledFeatures: A feature is on unless a rule turns it off.
+ServerDisabledFeatures.rules: At most 100.
+ServerFeatureRule.role: A user's role, or \`*\` for every role. Required.
+ServerFeatureRule.conversationType: \`direct\`, \`group\`, one of your own types, or \`*\` for every type. Required.
+ServerFeatureRule.features: Any of \`edit\`, \`delete\`, \`reactions\`, \`threads\`, \`polls\`, \`pins\` and \`voice\`.
+ServerApnsSettings.topic: The app's bundle ID.
+ServerApnsSettings.key: The text of the .p8 file, which is never returned. If you omit it and do not change \`keyId\`, the stored key is kept.
+ServerApnsSettings.sandbox: Sends to development builds instead of TestFlight and App Store builds.
+ServerFcmSettings.serviceAccount: The text of a service account's JSON key file, which is never returned. If you omit it and send the current \`projectId\`, the stored key is kept.
+ServerFcmSettings.projectId: The server reads this field from the file.
+ServerFcmSettings.clientEmail: The server reads this field from the file.
+ServerTestPushCredentialsRequest.user: Sends a visible notification to this user's devices. If empty, the test notifies nobody, and cannot detect credentials for the wrong app or environment.
+ServerTestPushCredentialsResponse.results: One for each device or, without \`user\`, for each provider.
+ServerPushTestResult.provider: \`apns\` or \`fcm\`.
+ServerPushTestResult.accepted: True if the push service accepted the notification or, without \`user\`, rejected only the placeholder device.
+ServerPushTestResult.response: The push service's status and reason, or the reason there was no response.
+ServerPushTestResult.problem: The cause of a failure, and how to fix it.
 ServerUpdateApplicationRequest.policy: Replaces all grants.
 ServerUpdateApplicationRequest.jwt: Replaces the JWT settings. An empty object removes them.
 ServerUpdateApplicationRequest.sendHook: Replaces the send hook. An empty object removes it.
 ServerUpdateApplicationRequest.ifMatch: Fails with \`VERSION_CONFLICT\` unless the application has this \`etag\`.
+ServerUpdateApplicationRequest.disabledFeatures: Replaces the rules that turn chat features off. An empty object removes them.
+ServerUpdateApplicationRequest.apns: Replaces the credentials for iOS notifications. An empty object returns to the server's credentials.
+ServerUpdateApplicationRequest.fcm: Replaces the credentials for Android notifications. An empty object returns to the server's credentials.
 ServerUpsertUserRequest.id: Any string of 1 to 255 characters. IDs are compared exactly. To update a user by Parley's ID, write \`parley:usr_…\`.
 ServerUpsertUserRequest.name: The display name, of at most 100 characters.
 ServerUpsertUserRequest.avatarUrl: The http or https URL of the user's photo. An empty string removes it. Your clients receive it as \`pictureUrl\`, but Parley's own web client shows initials instead.
@@ -806,6 +827,9 @@ GetPermissionsResponse.confined: True if a policy applies to you. You then have 
 GetPermissionsResponse.grants: The grants that match your role.
 GetPermissionsResponse.denied: What the server's settings deny you: \`create_channels\`, or \`mention_all\` for \`@channel\` and \`@here\` in unencrypted groups and channels that you do not manage. Ignore unknown names.
 GetPermissionsResponse.mentionAllMembersMax: If not 0, \`mention_all\` is also denied in conversations with more members than this.
+GetPermissionsResponse.disabledFeatures: The features that your application has turned off for your role.
+DisabledFeatureRule.conversationType: A conversation type, or \`*\` for every type.
+DisabledFeatureRule.features: Names such as \`edit\`. Ignore unknown names.
 PermissionGrant.conversationType: \`direct\`, \`group\`, a type that the backend gave a group, or \`*\` for every type.
 PermissionGrant.permissions: Names such as \`upload\`. Ignore unknown names.
 SetContactRequest.state: \`none\`, \`friend\` or \`blocked\`.

@@ -231,7 +231,7 @@ function createRegistry(options: AccountsOptions, stores: PgStores): Application
     configuredJwt: readBuiltInJwt(options.config),
     checkJwt: (changed, others) => checkApplicationJwt(changed, others, options.log),
     allowsPrivateUrls: options.config.webhookPrivate === 'on',
-    areNodesUpgraded: () => options.areNodesUpgraded(FEATURE_LEVEL.applications),
+    areNodesUpgraded: options.areNodesUpgraded,
     onTokenRevoked: options.onTokenRevoked,
     clock: options.clock,
   });

@@ -40,7 +40,7 @@ export interface PushReport {
   readonly failures: number;
 }
 
-export interface HostCalls extends StandbyReader, Pick<PushNode, 'getNames'> {
+export interface HostCalls extends StandbyReader, Pick<PushNode, 'getNames' | 'getCredentials'> {
   /** Also returns the shard count, which must change before any response that depends on a split. */
   query(header: Query[0], request: Uint8Array): Promise<readonly [Parameters<Query[2]>[0], number]>;
   /** Returns the shard count, for a worker that holds no shard and therefore sends no query. */
@@ -85,6 +85,7 @@ const runtime = new PushRuntime(
     ids: host,
     live: host,
     getNames: host.getNames,
+    getCredentials: host.getCredentials,
     // The main thread runs the probe, and sends the `due` signal.
     whenDue: () => ({ cancel: () => undefined }),
   },

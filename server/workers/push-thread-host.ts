@@ -130,9 +130,10 @@ export class PushThreadHost {
 
   #createCalls(): HostCalls {
     const { stores, accounts } = this.#options;
-    const { shards, getNames } = this.#node;
+    const { shards, getNames, getCredentials } = this.#node;
     return {
       getNames,
+      getCredentials,
       read: async (statement, values) => accounts.standbys?.read(statement, values),
       query: (header, request) =>
         new Promise((resolve, reject) =>

@@ -2,6 +2,7 @@
 import type { Metered } from '../../core/observe.ts';
 import type { Caller, PushPreview, PushProvider } from '../accounts/identity/contract.ts';
 import type { JobKind } from '../../platform/jobs/job.ts';
+import type { ApplicationId } from '../../core/application.ts';
 
 /**
  * `message`: a new message. `read`: the message was read on another device, so its notification is removed. `notice`:
@@ -47,12 +48,19 @@ export interface PushMessage {
   readonly data: Readonly<Record<string, string | number>>;
 }
 
+export type MobileProvider = 'apns' | 'fcm';
+
+/** Ends the recorded response to a request that used an application's own credentials. */
+export const OWN_CREDENTIALS = ' (application credentials)';
+
 export interface PushTarget {
   /** A UUID, like all IDs in this file. */
   readonly device: string;
   readonly provider: PushProvider;
   readonly token: string;
   readonly preview: PushPreview;
+  /** The named application of the device's user, whose credentials apply. */
+  readonly application?: ApplicationId;
 }
 
 /**
@@ -67,6 +75,8 @@ export interface PushResult {
   readonly retryAfterMs?: number;
   /** True if the provider itself is unavailable, not just this device. */
   readonly isAway?: boolean;
+  /** True if the application's own credentials apply. */
+  readonly isOwn?: boolean;
 }
 
 export interface Provider {

@@ -19,7 +19,7 @@ export const PUSH = {
   jobs: [PUSH_JOB],
   pool: { poolMax: 3 },
   gatewayCalls: ['webPushKey', 'testPush', 'notify'],
-  adminCalls: ['tracePush'],
+  adminCalls: ['tracePush', 'testApplicationPush'],
   stopMs: 2000,
   feature: 'push',
   disabledMessage: 'this server does not send notifications',

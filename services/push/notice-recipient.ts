@@ -18,7 +18,7 @@ export interface RecipientLookup {
 }
 
 export async function resolveRecipient(
-  { user = '', userId }: NoticeRequest,
+  { user = '', userId }: Pick<NoticeRequest, 'user' | 'userId'>,
   applicationId: ApplicationId,
   { applications, appUsers }: RecipientLookup,
 ): Promise<string> {

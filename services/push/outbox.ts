@@ -9,7 +9,13 @@ import type { Clock, Random, Timer, Timers } from '../../core/clock.ts';
 import { encodeUuid, newRawId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import { Job } from '../../platform/jobs/job.ts';
-import { PUSH_JOB, type PushMessage, type PushResult, type PushTarget } from './contract.ts';
+import {
+  OWN_CREDENTIALS,
+  PUSH_JOB,
+  type PushMessage,
+  type PushResult,
+  type PushTarget,
+} from './contract.ts';
 import { PushDelays } from './push-delays.ts';
 import {
   getDeliveryKey,
@@ -222,7 +228,8 @@ export class Outbox {
         this.undelivered.set(delivery, { isRetried: state === 'waiting' });
       if (state === 'taken' && !delivery.tries) this.delays.add(clock.nowMs() - delivery.timeMs);
     }
-    const outcome = this.#toOutcome(delivery, state, `${target.provider}: ${answer.text}`, dueMs);
+    const what = `${target.provider}: ${answer.text}${answer.isOwn ? OWN_CREDENTIALS : ''}`;
+    const outcome = this.#toOutcome(delivery, state, what, dueMs);
     this.#outcomes.set(delivery, {
       ...outcome,
       tried: answer.is !== 'later' || answer.isAway === true,
@@ -236,7 +243,11 @@ export class Outbox {
     const { clock, random } = this.#options;
     if (answer.is !== 'later' || clock.nowMs() - timeMs > GIVEN_UP_MS) return undefined;
     const backoffMs = computeBackoffMs(tries, RETRY_MS, RETRY_MS_MAX) * (0.5 + random.unit() / 2);
-    return clock.nowMs() + Math.max(answer.retryAfterMs ?? 0, answer.isAway ? backoffMs : 0);
+    // An application's key can stay wrong for good, and its retries must not crowd out other notifications.
+    const agedMs = answer.isOwn ? (clock.nowMs() - timeMs) / 2 : 0;
+    return (
+      clock.nowMs() + Math.max(answer.retryAfterMs ?? 0, agedMs, answer.isAway ? backoffMs : 0)
+    );
   }
 
   #scheduleFlush(): void {

@@ -30,6 +30,10 @@ import type { Config } from '../../platform/config/config-table.ts';
 import type { WorkTrigger } from '../../platform/database/work-probe.ts';
 import type { NodeContext } from '../../platform/service/descriptor.ts';
 import { toRawId } from './candidates.ts';
+import type { ApplicationId } from '../../core/application.ts';
+import type { PushCredentials } from '../accounts/applications/contract.ts';
+import { ApplicationProviders } from './application-providers.ts';
+import { createOwnProvider } from './providers/own-provider.ts';
 
 const SETTINGS = [
   ...['publicUrl', 'pushContact', 'pushPrivate', 'pushTrace', 'pushCanary'],
@@ -50,6 +54,7 @@ export interface PushNode extends Pick<NodeContext, 'shards' | 'worker' | 'isHel
   readonly ids: PushIds;
   readonly live: LiveUsers;
   readonly getNames: UserLookup['getNames'];
+  readonly getCredentials: (application: ApplicationId) => Promise<PushCredentials>;
   readonly whenDue: WorkTrigger;
 }
 
@@ -154,7 +159,12 @@ export class PushRuntime {
   async #startWorker(job: Job): Promise<void> {
     const providers = await this.#loadProviders(await this.open());
     if (job.isStopped) return;
-    this.sender = new Sender({ ...REAL, providers });
+    const applications = new ApplicationProviders({
+      ...REAL,
+      getCredentials: this.#node.getCredentials,
+      create: (name, own) => createOwnProvider(name, own, this.#node.settings),
+    });
+    this.sender = new Sender({ ...REAL, providers, applications });
     this.#worker = this.#createWorker(this.sender);
     if (!this.#hasHandedOver) this.#worker.start();
   }

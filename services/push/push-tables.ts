@@ -3,7 +3,7 @@
  * wait for a long time. For a message and device, a row records the decisions, the attempts and when the next one is due.
  */
 import { splitIntoChunks } from '../../core/chunks.ts';
-import { SLOT_COUNT } from '../../core/ids.ts';
+import { decodeUuid, SLOT_COUNT } from '../../core/ids.ts';
 import type { Database, DatabaseSession, Row, Value } from '../../platform/database/database.ts';
 import { migrate } from '../../platform/database/migrate.ts';
 import {
@@ -22,6 +22,7 @@ import { readAccountSettings, type AccountSettings } from './account-settings.ts
 import type { PushKind, PushTarget } from './contract.ts';
 import { KEYS, MIGRATIONS, NOT_ERASED, SCHEMA } from './push-schema.ts';
 import { RECOVER_ROUNDS, SAVE_ROUND, TRACE_ROUNDS } from './round-tables.ts';
+import { BUILT_IN, getApplication } from '../../core/application.ts';
 
 /** The operations that the worker needs. */
 export type Ledger = Omit<PushTables, 'prepare' | 'stop' | 'trace' | 'outcome' | 'addNotice'>;
@@ -509,10 +510,12 @@ function readDelivery(row: Row): Delivery {
 }
 
 function readTarget(sealer: FieldCipher, row: Row): PushTarget {
-  return {
+  const application = getApplication(decodeUuid(readText(row, 'user_id')) ?? new Uint8Array());
+  const target = {
     device: readText(row, 'device_id'),
     provider: readText(row, 'push_provider') as PushProvider,
     token: readPushToken(sealer, row),
     preview: readText(row, 'push_preview') as PushPreview,
   };
+  return application === BUILT_IN ? target : { ...target, application };
 }

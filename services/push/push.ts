@@ -18,7 +18,7 @@ import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import type { AdminHandlers } from '../../platform/service/admin-calls.ts';
 import { SCHEMA } from './push-schema.ts';
 import { toUuid } from '../../platform/database/rows.ts';
-import { BUILT_IN } from '../../core/application.ts';
+import { BUILT_IN, type ApplicationId } from '../../core/application.ts';
 import { loadApplicationIds, type PushIds } from './application-ids.ts';
 import { resolveRecipient, type RecipientLookup } from './notice-recipient.ts';
 import { buildCallPush } from './call-push.ts';
@@ -26,6 +26,11 @@ import { supportsSilentPush, toRawId } from './candidates.ts';
 import { buildReadPush } from './push-content.ts';
 import type { ServiceOptions } from '../../platform/service/descriptor.ts';
 import { PushRuntime, toPushSettings, toUserId, type PushNode } from './push-runtime.ts';
+import type { Application } from '../accounts/applications/contract.ts';
+import { unknownApplicationError } from '../accounts/applications/settings.ts';
+import { CredentialTester } from './credential-tester.ts';
+import type { Plain } from '../../proto/codec.ts';
+import type { TestPushCredentialsResponse } from '../../proto/gen/parley/server/v1/server_pb.ts';
 
 interface PushOptions extends ServiceOptions, RecipientLookup {
   readonly keyWrap: KeyWrap;
@@ -47,15 +52,21 @@ export class Push implements PushCalls {
   readonly #runtime: PushRuntime;
   readonly #threads: PushThreads;
   readonly #service: PushRequestHandler;
+  readonly #tester: CredentialTester;
 
   constructor(options: PushOptions) {
     const { config, keyWrap, probe } = options;
     this.#options = options;
+    this.#tester = new CredentialTester(config, REAL_CLOCK);
     const node: PushNode = {
       ...options,
       settings: toPushSettings(config),
       whenDue: probe.whenTime(NEXT_DUE, Number.isFinite),
       getNames: (users) => this.#fetchNames(users),
+      getCredentials: async (id) => {
+        const { apns, fcm } = await this.#findApplication(id);
+        return { apns, fcm };
+      },
     };
     this.#runtime = new PushRuntime(node, options.database);
     this.#threads = options.createPushThreads(node, this.#runtime);
@@ -172,6 +183,26 @@ export class Push implements PushCalls {
       })),
     };
   };
+
+  readonly testApplicationPush: AdminHandlers['testApplicationPush'] = async ({ name, user }) =>
+    this.testCredentials(await this.#findApplication(name), user);
+
+  async testCredentials(
+    application: Application,
+    user: string,
+  ): Promise<Plain<TestPushCredentialsResponse>> {
+    if (user === '') return { results: await this.#tester.test(application) };
+    const userId = await resolveRecipient({ user, userId: '' }, application.id, this.#options);
+    await this.#runtime.open();
+    const [recipient] = (await this.#runtime.tables.people([toUuid('usr', userId)])).values();
+    return { results: await this.#tester.test(application, recipient?.targets ?? []) };
+  }
+
+  async #findApplication(idOrName: ApplicationId | string): Promise<Application> {
+    const application = await this.#options.applications.find(idOrName);
+    if (application === undefined) throw unknownApplicationError(String(idOrName));
+    return application;
+  }
 
   async #fetchMessage(message: string): Promise<FetchedNotice | undefined> {
     const { broker, shards } = this.#options;

@@ -4,10 +4,12 @@ import { counter, gauge, type Metered, type MetricSample } from '../../core/obse
 import type { PushProvider } from '../accounts/identity/contract.ts';
 import type { Provider, PushResult, PushMessage, PushTarget } from './contract.ts';
 import { PushWindow } from './push-window.ts';
+import type { ApplicationProviders } from './application-providers.ts';
 
 interface SenderOptions {
   /** The configured providers. */
   readonly providers: Readonly<Partial<Record<PushProvider, Provider>>>;
+  readonly applications?: ApplicationProviders;
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -34,6 +36,8 @@ export class Sender implements Metered {
   count = 0;
   readonly #options: SenderOptions;
   readonly #destinations = new Map<string, Destination>();
+  /** These have no shared limit, and new credentials start without a backoff. Stopping a provider fails its queue. */
+  readonly #ownDestinations = new WeakMap<Provider, Destination>();
   readonly #responseCounts = new Map<string, number>();
 
   constructor(options: SenderOptions) {
@@ -47,6 +51,27 @@ export class Sender implements Metered {
   /** Never rejects. A result of `later` can also mean that the provider was never contacted. */
   send(target: PushTarget, message: PushMessage): Promise<PushResult> {
     this.count++;
+    const { applications } = this.#options;
+    const { application, provider: name } = target;
+    if (!applications || application === undefined || (name !== 'apns' && name !== 'fcm'))
+      return this.#sendShared(target, message);
+    return applications.find(application, name).then(
+      (own) => (own ? this.#sendOwn(own, target, message) : this.#sendShared(target, message)),
+      () => this.#buildRetryResult("the application's settings are unavailable", SPREAD_MS),
+    );
+  }
+
+  async #sendOwn(
+    provider: Provider,
+    target: PushTarget,
+    message: PushMessage,
+  ): Promise<PushResult> {
+    const place = this.#ownDestinations.get(provider) ?? { window: new PushWindow(), queue: [] };
+    this.#ownDestinations.set(provider, place);
+    return { ...(await this.#enqueue(provider, place, target, message)), isOwn: true };
+  }
+
+  #sendShared(target: PushTarget, message: PushMessage): Promise<PushResult> {
     const provider = this.#options.providers[target.provider];
     if (provider === undefined)
       return Promise.resolve({
@@ -54,6 +79,15 @@ export class Sender implements Metered {
         text: `this server has no credentials for ${target.provider}`,
       });
     const place = this.#getDestination(`${target.provider} ${provider.getFailureDomain(target)}`);
+    return this.#enqueue(provider, place, target, message);
+  }
+
+  #enqueue(
+    provider: Provider,
+    place: Destination | undefined,
+    target: PushTarget,
+    message: PushMessage,
+  ): Promise<PushResult> {
     if (place === undefined || place.queue.length >= QUEUE_MAX)
       return Promise.resolve(this.#buildRetryResult('too many requests in flight', 0));
     return new Promise((done) => {
@@ -68,6 +102,7 @@ export class Sender implements Metered {
       for (const { done } of queue.splice(0))
         done(this.#buildRetryResult('the server is stopping', 0));
     await Promise.all(Object.values(providers).map((provider) => provider.stop()));
+    await this.#options.applications?.stop();
   }
 
   metrics(): readonly MetricSample[] {

@@ -20,6 +20,7 @@ const FOLDER = import.meta.dirname;
 const EXCLUDED: Readonly<Record<string, string>> = {
   'Devices.TestPush': 'calls a push service',
   'Notify.Send': 'calls a push service',
+  'Server.TestPushCredentials': 'calls a push service',
   'Plain.post-send-notification': 'calls a push service',
   'Media.MakeLinkCard': 'fetches the URL in the request',
   'Server.CreateWebhook': 'sends events to the URL in the request',

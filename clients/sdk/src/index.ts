@@ -4,6 +4,7 @@ export { signOutBrowser } from './erasure/browser-data.ts';
 export type { TokenProvider } from './app-login/token-provider.ts';
 export {
   clientPermissions,
+  type ChatFeature,
   type Permission,
   type Permissions,
 } from './app-login/permissions.ts';

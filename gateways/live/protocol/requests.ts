@@ -32,6 +32,7 @@ import { parseReport } from '../../../api/messages/message-calls.ts';
 import { isRestrictedPeer, toSendAddress } from '../../../api/policy/direct-access.ts';
 import { authorizeSend } from '../../../api/messages/send-policy.ts';
 import { needsSendLimits } from '../../../api/messages/send-limits.ts';
+import { needsFeatureCheck } from '../../../api/messages/send-features.ts';
 
 type CallFrame = NonNullable<ClientFrame['call']>;
 type ReceiptFrame = NonNullable<ClientFrame['receipt']>;
@@ -217,6 +218,7 @@ export class Requests {
     const { peer } = send;
     const needsCheck =
       needsContentCheck(send) ||
+      needsFeatureCheck(send, this.#caller(), this.#context) ||
       isRestrictedPeer(send.peer, this.#caller(), this.#context) ||
       needsSendLimits(send, this.#caller(), this.#context) ||
       isModerated(this.#caller(), this.#context);

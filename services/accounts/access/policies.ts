@@ -38,6 +38,13 @@ export async function copyPolicies(
 
 function toPolicy(application: Application | undefined): ApplicationPolicy | undefined {
   if (application === undefined) return undefined;
-  const { isConfined, grants, staff, requestsPerMinute, sendHook } = application;
-  return { isConfined, grants, staff, requestsPerMinute, hasSendHook: sendHook !== undefined };
+  const { isConfined, grants, disabledFeatures, staff, requestsPerMinute, sendHook } = application;
+  return {
+    isConfined,
+    grants,
+    disabledFeatures,
+    staff,
+    requestsPerMinute,
+    hasSendHook: sendHook !== undefined,
+  };
 }

@@ -1,7 +1,7 @@
 /** The view of applications that other services use. */
 import type { ApplicationId } from '../../../core/application.ts';
 import type { UserId } from '../../../core/ids.ts';
-import type { Grant } from '../../../core/permissions.ts';
+import type { FeatureRule, Grant } from '../../../core/permissions.ts';
 import type { ApplicationJwt } from '../../../platform/config/jwt/jwt-settings.ts';
 import type { JobKind } from '../../../platform/jobs/job.ts';
 
@@ -12,12 +12,35 @@ export interface ApplicationSendHook {
   readonly onFailure: 'allow' | 'reject';
 }
 
-export interface Application {
+export interface ApplicationApns {
+  readonly topic: string;
+  readonly teamId: string;
+  readonly keyId: string;
+  readonly key: string;
+  readonly sandbox: boolean;
+}
+
+export interface ApplicationFcm {
+  readonly projectId: string;
+  readonly clientEmail: string;
+  readonly keyId: string;
+  readonly key: string;
+}
+
+/** A provider without credentials uses the server's. */
+export interface PushCredentials {
+  readonly apns?: ApplicationApns | undefined;
+  readonly fcm?: ApplicationFcm | undefined;
+}
+
+export interface Application extends PushCredentials {
   readonly id: ApplicationId;
   readonly name: string;
   /** Whether the policy and the boundary apply. False only for the built-in application, until it is tightened. */
   readonly isConfined: boolean;
   readonly grants: readonly Grant[];
+  /** Absent if there are no rules. */
+  readonly disabledFeatures?: readonly FeatureRule[];
   /** The workspace accounts that an operator admitted, which the backend can add to its conversations. */
   readonly staff: readonly UserId[];
   readonly jwt?: ApplicationJwt;

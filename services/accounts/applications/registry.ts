@@ -27,6 +27,7 @@ import {
   type SettingsChange,
 } from './settings.ts';
 import type { ApplicationJwt, NamedJwt } from '../../../platform/config/jwt/jwt-settings.ts';
+import { FEATURE_LEVEL } from '../../../broker/conversation/features.ts';
 
 interface RegistryOptions {
   readonly table: ApplicationTable;
@@ -36,7 +37,7 @@ interface RegistryOptions {
   /** Throws if the settings are invalid or overlap those of another application. */
   readonly checkJwt: (changed: NamedJwt, others: readonly NamedJwt[]) => void;
   readonly allowsPrivateUrls: boolean;
-  readonly areNodesUpgraded: () => Promise<boolean>;
+  readonly areNodesUpgraded: (level: number) => Promise<boolean>;
   readonly onTokenRevoked: ((tokenId: string) => void) | undefined;
   readonly clock: Clock;
 }
@@ -111,6 +112,8 @@ export class ApplicationRegistry {
     storageBytesMax?: number,
   ): Promise<ChangeResult> {
     checkCount(requestsPerMinute ?? 0, 'requestsPerMinute');
+    if (change.disabledFeatures?.rules.length || change.apns?.key || change.fcm?.serviceAccount)
+      await this.#requireFeatureUpgrade();
     return this.#change(idOrName, async ({ application: current }, table) => {
       if (change.ifMatch && !matchesEtag(change.ifMatch, getEtag(current)))
         throw new ParleyError(
@@ -176,7 +179,7 @@ export class ApplicationRegistry {
     const revoked = await this.#write(async (table) => {
       const found = await table.find(name);
       if (found === undefined) return undefined;
-      const { jwt: _jwt, sendHook: _sendHook, ...kept } = found.application;
+      const { jwt: _jwt, sendHook: _sendHook, apns: _apns, fcm: _fcm, ...kept } = found.application;
       const requestTimeMs = this.#options.clock.nowMs();
       await table.save({
         ...found,
@@ -229,10 +232,25 @@ export class ApplicationRegistry {
     return result;
   }
 
+  /** As in `#requireUpgrade`, a stored setting proves that the upgrade has finished. */
+  async #requireFeatureUpgrade(): Promise<void> {
+    const { directory, areNodesUpgraded } = this.#options;
+    if (directory.list().some((one) => one.disabledFeatures ?? one.apns ?? one.fcm)) return;
+    if (await areNodesUpgraded(FEATURE_LEVEL.applicationFeatures)) return;
+    throw new ParleyError(
+      'FEATURE_DISABLED',
+      'disabledFeatures, apns and fcm require every node to be running this version: finish the upgrade, and check "parley node list"',
+    );
+  }
+
   /** A stored application proves that the upgrade has finished, so a stopped node does not block later changes. */
   async #requireUpgrade(): Promise<void> {
     const { directory, areNodesUpgraded } = this.#options;
-    if (directory.list().some(({ version }) => version > 0) || (await areNodesUpgraded())) return;
+    if (
+      directory.list().some(({ version }) => version > 0) ||
+      (await areNodesUpgraded(FEATURE_LEVEL.applications))
+    )
+      return;
     throw new ParleyError(
       'FEATURE_DISABLED',
       'applications require every node to be running this version: finish the upgrade, and check "parley node list"',

@@ -1,6 +1,14 @@
 /** Validates an application's settings. */
 import { badField, oneOf } from '../../../api/validation/field-errors.ts';
-import { ANY, PERMISSIONS, type Grant, type Permission } from '../../../core/permissions.ts';
+import {
+  ANY,
+  CHAT_FEATURES,
+  matchesSelector,
+  PERMISSIONS,
+  type FeatureRule,
+  type Grant,
+  type Permission,
+} from '../../../core/permissions.ts';
 import { truncate } from '../../../core/text-cleanup.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/server/v1/server_pb.ts';
@@ -8,6 +16,8 @@ import { validateUrl } from '../../../platform/outbound/public-address.ts';
 import { formatSecret, parseSecret } from '../../../platform/outbound/signature.ts';
 import type { Application, ApplicationSendHook } from './contract.ts';
 import type { ApplicationJwt } from '../../../platform/config/jwt/jwt-settings.ts';
+import { BUILT_IN } from '../../../core/application.ts';
+import { parseApns, parseFcm } from './push-settings.ts';
 
 export type SettingsChange = Partial<Plain<pb.UpdateApplicationRequest>>;
 
@@ -41,7 +51,24 @@ export function applySettings(
   change: SettingsChange,
   allowsPrivate: boolean,
 ): Application {
-  const { jwt: storedJwt, sendHook: storedHook, ...rest } = current;
+  const {
+    jwt: storedJwt,
+    sendHook: storedHook,
+    apns: storedApns,
+    fcm: storedFcm,
+    disabledFeatures = [],
+    ...rest
+  } = current;
+  const rules = change.disabledFeatures
+    ? parseFeatureRules(change.disabledFeatures)
+    : disabledFeatures;
+  const apns = change.apns ? parseApns(change.apns, storedApns) : storedApns;
+  const fcm = change.fcm ? parseFcm(change.fcm, storedFcm) : storedFcm;
+  if (current.id === BUILT_IN && (apns ?? fcm))
+    throw badField(
+      apns ? 'apns' : 'fcm',
+      "is not available for the built-in application: use the server's push settings, or a named application",
+    );
   const jwt = change.jwt ? parseJwt(change.jwt, storedJwt) : storedJwt;
   const sendHook = change.sendHook ? parseSendHook(change.sendHook, storedHook) : storedHook;
   if (change.jwt?.jwksUrl) checkUrl(change.jwt.jwksUrl, 'jwt.jwksUrl', allowsPrivate);
@@ -49,6 +76,9 @@ export function applySettings(
   return {
     ...rest,
     ...(change.policy && { grants: parseGrants(change.policy) }),
+    ...(rules.length > 0 && { disabledFeatures: rules }),
+    ...(apns && { apns }),
+    ...(fcm && { fcm }),
     ...(jwt && { jwt }),
     ...(sendHook && { sendHook }),
   };
@@ -69,6 +99,47 @@ export function getGrantWarnings(grants: readonly Grant[]): string[] {
   );
 }
 
+/** Describes the ways around an application's feature rules. */
+export function getFeatureWarnings({
+  disabledFeatures: rules = [],
+  grants,
+  isConfined,
+}: Application): string[] {
+  if (rules.length === 0) return [];
+  if (!isConfined) return ['disabledFeatures has no effect yet: run "parley app tighten"'];
+  const warnings = rules.flatMap(({ role, conversationType: type, features }, i) => {
+    const stopsEdits = (one: FeatureRule): boolean =>
+      one.features.includes('edit') &&
+      matchesSelector(one.role, role) &&
+      matchesSelector(one.conversationType, type);
+    if (!features.includes('delete') || rules.some(stopsEdits)) return [];
+    return `disabledFeatures.rules[${i}] turns off delete, but an edit can still replace a message: also turn off edit`;
+  });
+  if (grants.some(({ permissions }) => permissions.includes('encrypt')))
+    warnings.push(
+      'the server cannot enforce all disabledFeatures in end-to-end encrypted conversations: do not grant encrypt where you rely on them',
+    );
+  return warnings;
+}
+
+function parseFeatureRules({ rules }: Plain<pb.DisabledFeatures>): readonly FeatureRule[] {
+  if (rules.length > GRANTS_MAX)
+    throw badField(
+      'disabledFeatures.rules',
+      `has more than ${GRANTS_MAX} items: combine rules with "*"`,
+    );
+  return rules.map(({ role, conversationType, features }, i) => {
+    const field = `disabledFeatures.rules[${i}]`;
+    return {
+      role: checkSelector(role, `${field}.role`),
+      conversationType: checkSelector(conversationType, `${field}.conversationType`),
+      features: [...new Set(features)].map((name) =>
+        parseName(name, CHAT_FEATURES, 'feature', `${field}.features`),
+      ),
+    };
+  });
+}
+
 function parseGrants({ grants }: Plain<pb.Policy>): readonly Grant[] {
   if (grants.length > GRANTS_MAX)
     throw badField('policy.grants', `has more than ${GRANTS_MAX} items: combine grants with "*"`);
@@ -78,7 +149,7 @@ function parseGrants({ grants }: Plain<pb.Policy>): readonly Grant[] {
       role: checkSelector(role, `${field}.role`),
       conversationType: checkSelector(conversationType, `${field}.conversationType`),
       permissions: [...new Set(permissions)].map((name) =>
-        parsePermission(name, `${field}.permissions`),
+        parseName(name, PERMISSIONS, 'permission', `${field}.permissions`),
       ),
     };
   });
@@ -89,11 +160,16 @@ function checkSelector(text: string, field: string): string {
   throw badField(field, `must be "*" or have ${NAME_RULE}`);
 }
 
-function parsePermission(name: string, field: string): Permission {
-  const permission = PERMISSIONS.find((known) => known === name);
-  if (permission !== undefined) return permission;
+function parseName<T extends string>(
+  name: string,
+  names: readonly T[],
+  kind: string,
+  field: string,
+): T {
+  const found = names.find((known) => known === name);
+  if (found !== undefined) return found;
   const quoted = JSON.stringify(truncate(name, 64));
-  throw badField(field, `has the unknown permission ${quoted}: use ${PERMISSIONS.join(', ')}`);
+  throw badField(field, `has the unknown ${kind} ${quoted}: use ${names.join(', ')}`);
 }
 
 function parseJwt(

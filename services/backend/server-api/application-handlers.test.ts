@@ -7,7 +7,10 @@ import { createApplicationHandlers } from './application-handlers.ts';
 
 const codec = getCodec(pb.UpdateApplicationRequestSchema);
 const load = async () => ({ application: UNCHANGED_BUILT_IN, isDeleted: false, changed: true });
-const handlers = createApplicationHandlers(() => ({ get: load, update: load }));
+const handlers = createApplicationHandlers(
+  () => ({ get: load, update: load }),
+  () => undefined,
+);
 
 /** Returns the additional scopes that the change required. */
 async function update(

@@ -6,9 +6,23 @@ import type { Fields } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/server/v1/server_pb.ts';
 import type { Application } from '../../accounts/applications/contract.ts';
 import type { ApplicationRegistry } from '../../accounts/applications/registry.ts';
-import { getEtag, getGrantWarnings } from '../../accounts/applications/settings.ts';
+import {
+  getEtag,
+  getFeatureWarnings,
+  getGrantWarnings,
+} from '../../accounts/applications/settings.ts';
 import { getJwtWarnings } from '../../accounts/identity/app-users/jwt-warnings.ts';
 import type { ServerHandlers } from './contract.ts';
+
+/** Returns undefined if the node does not run the push service. */
+export type GetPushTester = () =>
+  | {
+      testCredentials(
+        application: Application,
+        user: string,
+      ): Promise<Fields<pb.TestPushCredentialsResponse>>;
+    }
+  | undefined;
 
 /** Half of the registry's queue. The rest is reserved for operators. */
 const UPDATES_MAX = 128;
@@ -16,12 +30,23 @@ const UPDATES_MAX = 128;
 /** `getRegistry` throws while the accounts database is unavailable. */
 export function createApplicationHandlers(
   getRegistry: () => Pick<ApplicationRegistry, 'get' | 'update'>,
-): Pick<ServerHandlers, 'getApplication' | 'updateApplication'> {
+  getPush: GetPushTester,
+): Pick<ServerHandlers, 'getApplication' | 'updateApplication' | 'testPushCredentials'> {
   const updates = new SharedCapacity<ApplicationId>(UPDATES_MAX);
   return {
     // The node's copy can lack a change that the caller just made on another node.
     getApplication: async (_, call) =>
       formatApplication((await getRegistry().get(call.application.id)).application),
+    testPushCredentials: async ({ user }, call) => {
+      call.addTarget(call.application.name);
+      const { application } = await getRegistry().get(call.application.id);
+      const push = getPush();
+      if (push !== undefined) return push.testCredentials(application, user);
+      throw new ParleyError(
+        'FEATURE_DISABLED',
+        'this server does not send notifications: ask the operator to check PARLEY_FEATURES_OFF',
+      );
+    },
     updateApplication: async (request, call) => {
       const { id, name } = call.application;
       call.addTarget(name);
@@ -51,16 +76,24 @@ export function createApplicationHandlers(
 /** Omits the secrets. */
 export function formatApplication(application: Application): Fields<pb.Application> {
   const { name, grants, jwt, sendHook, requestsPerMinute, createTimeMs } = application;
+  const { disabledFeatures: rules, apns, fcm } = application;
   return {
     name,
     number: application.id,
     confined: application.isConfined,
     policy: { grants },
+    disabledFeatures: rules && { rules },
+    apns: apns && { ...apns, key: '' },
+    fcm: fcm && { projectId: fcm.projectId, clientEmail: fcm.clientEmail },
     jwt: jwt && { ...jwt, secret: '' },
     sendHook: sendHook && { ...sendHook, secret: '' },
     staff: application.staff.map((userId) => `parley:${userId}`),
     requestsPerMinute,
-    warnings: [...(jwt ? getJwtWarnings(jwt) : []), ...getGrantWarnings(grants)],
+    warnings: [
+      ...(jwt ? getJwtWarnings(jwt) : []),
+      ...getGrantWarnings(grants),
+      ...getFeatureWarnings(application),
+    ],
     etag: getEtag(application),
     createTimeMs,
   };

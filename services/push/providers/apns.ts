@@ -34,7 +34,8 @@ const MAY_BE_GONE: ReadonlySet<string> = new Set(['BadDeviceToken', 'DeviceToken
 
 export class Apns implements Provider {
   readonly #client: PooledClient;
-  #hasAccepted = false;
+  /** The applications with an accepted token, which shows that these credentials belong to their app. */
+  readonly #accepted = new Set<PushTarget['application']>();
 
   constructor(keys: ApnsKeys) {
     this.#client = new PooledClient(keys);
@@ -44,15 +45,16 @@ export class Apns implements Provider {
     return '';
   }
 
-  async send({ token }: PushTarget, message: PushMessage): Promise<PushResult> {
+  async send({ token, application }: PushTarget, message: PushMessage): Promise<PushResult> {
     try {
       await this.#client.send(toNotification(token, message));
-      this.#hasAccepted = true;
+      this.#accepted.add(application);
       if (message.kind === 'read' && message.badge !== undefined)
         await this.#client.send(createBadgeUpdate(token, message.badge, message.lifeMs));
       return { is: 'taken', text: '200' };
     } catch (thrown) {
-      if (thrown instanceof ApnsError) return this.#toResult(thrown);
+      if (thrown instanceof ApnsError)
+        return this.#toResult(thrown, this.#accepted.has(application));
       const name = thrown instanceof Error ? thrown.name : 'failed';
       return { is: 'later', isAway: true, text: diagnoseNetworkError(thrown)?.cause ?? name };
     }
@@ -62,9 +64,9 @@ export class Apns implements Provider {
     await this.#client.destroy();
   }
 
-  #toResult({ statusCode, reason }: ApnsError): PushResult {
+  #toResult({ statusCode, reason }: ApnsError, hasAccepted: boolean): PushResult {
     const text = `${statusCode} ${reason}`;
-    const isGone = GONE.has(reason) || (MAY_BE_GONE.has(reason) && this.#hasAccepted);
+    const isGone = GONE.has(reason) || (MAY_BE_GONE.has(reason) && hasAccepted);
     if (isGone) return { is: 'gone', text };
     // This device received too many notifications. Other devices are not affected.
     if (reason === 'TooManyRequests') return { is: 'later', text };

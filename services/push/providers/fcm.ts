@@ -44,7 +44,8 @@ class AccessTokenError extends Error {}
 export class Fcm implements Provider {
   readonly #options: FcmOptions;
   #token: Promise<AccessToken> | undefined;
-  #hasAccepted = false;
+  /** The applications with an accepted token, which shows that these credentials belong to their app. */
+  readonly #accepted = new Set<PushTarget['application']>();
   readonly #stopping = new AbortController();
 
   constructor(options: FcmOptions) {
@@ -55,7 +56,7 @@ export class Fcm implements Provider {
     return '';
   }
 
-  async send({ token }: PushTarget, message: PushMessage): Promise<PushResult> {
+  async send({ token, application }: PushTarget, message: PushMessage): Promise<PushResult> {
     const { url, account } = this.#options;
     try {
       const access = await this.#getAccessToken();
@@ -70,8 +71,8 @@ export class Fcm implements Provider {
       );
       const answer = await response.text();
       if (response.status === 401) this.#token = undefined;
-      if (response.ok) this.#hasAccepted = true;
-      return this.#toResult(response, answer);
+      if (response.ok) this.#accepted.add(application);
+      return this.#toResult(response, answer, this.#accepted.has(application));
     } catch (thrown) {
       this.#token = undefined;
       const text = thrown instanceof AccessTokenError ? thrown.message : describeError(thrown);
@@ -85,14 +86,14 @@ export class Fcm implements Provider {
   }
 
   /** Converts the response to a result, based on Google's documentation for the FCM `ErrorCode`. */
-  #toResult({ status, headers }: Response, answer: string): PushResult {
+  #toResult({ status, headers }: Response, answer: string, hasAccepted: boolean): PushResult {
     if (status === 200) return { is: 'taken', text: '200' };
     const { code, isAboutToken } = parseError(answer);
     const text = `${status} ${code}`;
     if (code === 'UNREGISTERED') return { is: 'gone', text };
     // These errors can also mean that this server is configured with another project's account.
     const isBadToken = code === 'SENDER_ID_MISMATCH' || (status === 400 && isAboutToken);
-    if (isBadToken) return { is: this.#hasAccepted ? 'gone' : 'refused', text };
+    if (isBadToken) return { is: hasAccepted ? 'gone' : 'refused', text };
     if (status === 401 || status === 403 || status === 429 || status >= 500)
       return {
         is: 'later',

@@ -45,6 +45,7 @@ import {
   runRoutine,
 } from '../../../platform/broker-client/routine-runner.ts';
 import { SEND_PATHS } from '../../../api/messages/send-paths.ts';
+import { authorizeFeatures } from '../../../api/messages/send-features.ts';
 
 export interface SenderDependencies extends RoutineDependencies, SpamContext {
   readonly store: ConversationStore;
@@ -189,4 +190,5 @@ function* checkPolicy(send: PreparedSend, sender: Caller, context: PolicyContext
   }
   yield* requirePermission('schedule', isNewDirect ? 'direct' : send, caller, context);
   yield* authorizeFiles(send, caller, context, isNewDirect);
+  yield* authorizeFeatures(send, caller, context, isNewDirect);
 }

@@ -28,6 +28,7 @@ import { createScheduleJobs, type WorkerDependencies } from './schedule-worker.t
 import { authorizeFiles } from '../../../api/messages/send-policy.ts';
 import { applySendLimits } from '../../../api/messages/send-limits.ts';
 import { runRoutine } from '../../../platform/broker-client/routine-runner.ts';
+import { authorizeFeatures } from '../../../api/messages/send-features.ts';
 
 interface ScheduleDependencies extends WorkerDependencies {
   readonly database: Database;
@@ -159,7 +160,10 @@ export class ScheduleService implements WorkspaceService {
         throw new ParleyError('MESSAGE_UNKNOWN', 'the message that you reply to was not found');
     yield* authorizeFiles(send, caller, this.#deps, isNewDirect);
     // An import has no session.
-    if (caller.sessionId !== '') yield* applySendLimits(send, caller, this.#deps);
+    if (caller.sessionId !== '') {
+      yield* authorizeFeatures(send, caller, this.#deps, isNewDirect);
+      yield* applySendLimits(send, caller, this.#deps);
+    }
     const veto = send.mediaIds.length > 0 ? yield* retainMedia(send, caller) : undefined;
     if (veto !== undefined)
       throw new ParleyError(veto, 'an attached file is not available: upload it again');

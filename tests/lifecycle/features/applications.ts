@@ -1,6 +1,6 @@
 /** Named applications. They use the same user IDs, keys and consumer group as the built-in one in `backends.ts`. */
 import assert from 'node:assert/strict';
-import { randomUUID } from 'node:crypto';
+import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { createJwtSettings, signAppJwt } from '../../system/server-api/app-jwt.ts';
 import type { EventPage } from '../../system/topic-reader.ts';
@@ -41,6 +41,19 @@ export const applications: Feature<Market> = {
     await world.call(backend, 'PATCH /v1/server/application', {
       policy: {
         grants: [{ role: 'customer', conversationType: 'order', permissions: ['change_settings'] }],
+      },
+      disabledFeatures: {
+        rules: [{ role: 'customer', conversationType: '*', features: ['pins'] }],
+      },
+      // No device is registered, so the key is only stored.
+      apns: {
+        topic: 'org.example.market',
+        teamId: 'TEAM123456',
+        keyId: 'KEY1234567',
+        key: generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({
+          type: 'pkcs8',
+          format: 'pem',
+        }),
       },
       jwt: createJwtSettings(NAME),
       sendHook: { url, secret: HOOK_SECRET, timeoutMs: 5000 },

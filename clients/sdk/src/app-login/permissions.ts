@@ -18,6 +18,8 @@ export type Permission =
   | 'schedule'
   | 'view_profiles';
 
+export type ChatFeature = 'edit' | 'delete' | 'reactions' | 'threads' | 'polls' | 'pins' | 'voice';
+
 export interface Permissions {
   /** True if a policy applies. The user then has no workspace features, such as channels, custom emoji and bot commands. */
   readonly confined: boolean;
@@ -26,10 +28,19 @@ export interface Permissions {
     permission: Permission,
     conversation?: { readonly type?: string; readonly kind?: string },
   ) => boolean;
+  /** False if the application has turned the feature off for this user. Pass the conversation's `info`. */
+  readonly isEnabled: (
+    feature: ChatFeature,
+    conversation: { readonly type?: string; readonly kind?: string },
+  ) => boolean;
 }
 
 interface Policy {
   readonly confined?: boolean;
+  readonly disabledFeatures?: readonly {
+    conversationType?: string;
+    features?: readonly string[];
+  }[];
   readonly grants?: readonly { conversationType?: string; permissions?: readonly string[] }[];
 }
 
@@ -92,9 +103,19 @@ function trackPermissions(client: Client): Store<Permissions> {
   return store;
 }
 
-function toPermissions({ confined = false, grants = [] }: Policy): Permissions {
+function toPermissions({
+  confined = false,
+  grants = [],
+  disabledFeatures = [],
+}: Policy): Permissions {
   return {
     confined,
+    isEnabled: (feature, conversation) =>
+      !disabledFeatures.some(
+        ({ conversationType: type, features = [] }) =>
+          features.includes(feature) &&
+          (type === '*' || type === (conversation.type ?? conversation.kind)),
+      ),
     allows: (permission, conversation) =>
       !confined ||
       grants.some(

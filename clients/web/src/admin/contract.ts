@@ -72,6 +72,7 @@ export interface AdminResponses {
   readonly ListWebhookDeliveries: ListWebhookDeliveriesResponse;
   readonly ReplayWebhook: ReplayWebhookResponse;
   readonly TracePush: TracePushResponse;
+  readonly TestApplicationPush: TestApplicationPushResponse;
   readonly FindDevices: FindDevicesResponse;
   readonly TraceMessage: TraceMessageResponse;
   readonly FindHops: FindHopsResponse;
@@ -511,6 +512,10 @@ export type ReplayWebhookResponse = {
 
 export type TracePushResponse = {
   readonly deliveries?: readonly PushDelivery[];
+};
+
+export type TestApplicationPushResponse = {
+  readonly results?: readonly PushTestResult[];
 };
 
 export type FindDevicesResponse = {
@@ -1002,6 +1007,9 @@ export type Application = {
   readonly warnings?: readonly string[];
   readonly etag: string;
   readonly createTimeMs?: number;
+  readonly disabledFeatures?: DisabledFeatures;
+  readonly apns?: ApnsSettings;
+  readonly fcm?: FcmSettings;
 };
 
 export type StaffMember = {
@@ -1069,6 +1077,14 @@ export type PushDelivery = {
   readonly messageTimeMs?: number;
   readonly dueTimeMs?: number;
   readonly lines?: readonly PushLine[];
+};
+
+export type PushTestResult = {
+  readonly provider?: string;
+  readonly deviceId?: string;
+  readonly accepted?: boolean;
+  readonly response?: string;
+  readonly problem?: string;
 };
 
 export type ConnectedDevice = {
@@ -1364,6 +1380,24 @@ export type SendHookSettings = {
   readonly onFailure?: string;
 };
 
+export type DisabledFeatures = {
+  readonly rules?: readonly FeatureRule[];
+};
+
+export type ApnsSettings = {
+  readonly topic?: string;
+  readonly teamId?: string;
+  readonly keyId?: string;
+  readonly key?: string;
+  readonly sandbox?: boolean;
+};
+
+export type FcmSettings = {
+  readonly serviceAccount?: string;
+  readonly projectId?: string;
+  readonly clientEmail?: string;
+};
+
 export type PushLine = {
   readonly timeMs?: number;
   readonly text?: string;
@@ -1406,4 +1440,10 @@ export type Grant = {
   readonly role: string;
   readonly conversationType: string;
   readonly permissions?: readonly string[];
+};
+
+export type FeatureRule = {
+  readonly role?: string;
+  readonly conversationType?: string;
+  readonly features?: readonly string[];
 };

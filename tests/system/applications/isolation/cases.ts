@@ -31,6 +31,8 @@ export const RUN_ONCE: ReadonlySet<AnyMethodName> = new Set([
 
 /** The methods and single requests that the method table allows, but that fail even with the caller's own IDs. */
 export const CONTROL_ERRORS: Readonly<Record<string, string>> = {
+  // The application has no push credentials.
+  'Server.TestPushCredentials': 'BAD_FIELD',
   // A confined token cannot publish files as staff. The request tests a token without an application.
   'Broker.Publish[0]': 'MEDIA_UNKNOWN',
   // These methods name no resource.
@@ -222,6 +224,7 @@ export function listCases(target: Ids, own: Own): Cases {
 
     'Server.GetApplication': [{}],
     'Server.UpdateApplication': [{ sendHook: {} }],
+    'Server.TestPushCredentials': [{ user }, { user: target.externalId }],
     'Server.UpsertUser': [{ id: user, name }, { id: 'peer', customPatch: { name } }],
     'Server.BatchUpsertUsers': [{ users: [{ id: user, name }] }],
     'Server.GetUser': [{ user }, { user: target.externalId }],

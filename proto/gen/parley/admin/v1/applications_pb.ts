@@ -6,7 +6,7 @@
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
-import type { Application, UpdateApplicationRequest as UpdateApplicationRequest$1 } from "../../server/v1/server_pb.ts";
+import type { Application, PushTestResult, UpdateApplicationRequest as UpdateApplicationRequest$1 } from "../../server/v1/server_pb.ts";
 import { file_parley_server_v1_server } from "../../server/v1/server_pb.ts";
 import type { Message } from "@bufbuild/protobuf";
 
@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/admin/v1/applications.proto.
  */
 export const file_parley_admin_v1_applications: GenFile = /*@__PURE__*/
-  fileDesc("CiJwYXJsZXkvYWRtaW4vdjEvYXBwbGljYXRpb25zLnByb3RvEg9wYXJsZXkuYWRtaW4udjEiIgoSQXBwbGljYXRpb25SZXF1ZXN0EgwKBG5hbWUYASABKAki1gEKE0FwcGxpY2F0aW9uUmVzcG9uc2USMgoLYXBwbGljYXRpb24YASABKAsyHS5wYXJsZXkuc2VydmVyLnYxLkFwcGxpY2F0aW9uEg8KB2NoYW5nZWQYAiABKAgSKwoFc3RhZmYYAyADKAsyHC5wYXJsZXkuYWRtaW4udjEuU3RhZmZNZW1iZXISFgoOcmVtb3Zpbmdfc3RhZmYYBCABKAgSGgoSc3RvcmFnZV91c2VkX2J5dGVzGAUgASgDEhkKEXN0b3JhZ2VfYnl0ZXNfbWF4GAYgASgDIjAKC1N0YWZmTWVtYmVyEg8KB3VzZXJfaWQYASABKAkSEAoIdXNlcm5hbWUYAiABKAkiRwoXTGlzdEFwcGxpY2F0aW9uc1JlcXVlc3QSDQoFYWZ0ZXIYASABKAkSDQoFbGltaXQYAiABKAUSDgoGc2VhcmNoGAMgASgJImsKEkFwcGxpY2F0aW9uU3VtbWFyeRILCgNrZXkYASABKAkSDAoEbmFtZRgCIAEoCRINCgVzdGF0ZRgDIAEoCRITCgtzdGFmZl9jb3VudBgEIAEoBRIWCg5jcmVhdGVfdGltZV9tcxgFIAEoAyJnChhMaXN0QXBwbGljYXRpb25zUmVzcG9uc2USOQoMYXBwbGljYXRpb25zGAEgAygLMiMucGFybGV5LmFkbWluLnYxLkFwcGxpY2F0aW9uU3VtbWFyeRIQCghoYXNfbW9yZRgCIAEoCCLCAQoYVXBkYXRlQXBwbGljYXRpb25SZXF1ZXN0EgwKBG5hbWUYASABKAkSPAoIc2V0dGluZ3MYAiABKAsyKi5wYXJsZXkuc2VydmVyLnYxLlVwZGF0ZUFwcGxpY2F0aW9uUmVxdWVzdBIgChNyZXF1ZXN0c19wZXJfbWludXRlGAMgASgFSACIAQESFAoHc3RvcmFnZRgEIAEoCUgBiAEBQhYKFF9yZXF1ZXN0c19wZXJfbWludXRlQgoKCF9zdG9yYWdlIioKDFN0YWZmUmVxdWVzdBIMCgRuYW1lGAEgASgJEgwKBHVzZXIYAiABKAkiGwoZVGlnaHRlbkFwcGxpY2F0aW9uUmVxdWVzdCIsChlEZWxldGVBcHBsaWNhdGlvblJlc3BvbnNlEg8KB2NoYW5nZWQYASABKAhiBnByb3RvMw", [file_parley_server_v1_server]);
+  fileDesc("CiJwYXJsZXkvYWRtaW4vdjEvYXBwbGljYXRpb25zLnByb3RvEg9wYXJsZXkuYWRtaW4udjEiIgoSQXBwbGljYXRpb25SZXF1ZXN0EgwKBG5hbWUYASABKAki1gEKE0FwcGxpY2F0aW9uUmVzcG9uc2USMgoLYXBwbGljYXRpb24YASABKAsyHS5wYXJsZXkuc2VydmVyLnYxLkFwcGxpY2F0aW9uEg8KB2NoYW5nZWQYAiABKAgSKwoFc3RhZmYYAyADKAsyHC5wYXJsZXkuYWRtaW4udjEuU3RhZmZNZW1iZXISFgoOcmVtb3Zpbmdfc3RhZmYYBCABKAgSGgoSc3RvcmFnZV91c2VkX2J5dGVzGAUgASgDEhkKEXN0b3JhZ2VfYnl0ZXNfbWF4GAYgASgDIjAKC1N0YWZmTWVtYmVyEg8KB3VzZXJfaWQYASABKAkSEAoIdXNlcm5hbWUYAiABKAkiRwoXTGlzdEFwcGxpY2F0aW9uc1JlcXVlc3QSDQoFYWZ0ZXIYASABKAkSDQoFbGltaXQYAiABKAUSDgoGc2VhcmNoGAMgASgJImsKEkFwcGxpY2F0aW9uU3VtbWFyeRILCgNrZXkYASABKAkSDAoEbmFtZRgCIAEoCRINCgVzdGF0ZRgDIAEoCRITCgtzdGFmZl9jb3VudBgEIAEoBRIWCg5jcmVhdGVfdGltZV9tcxgFIAEoAyJnChhMaXN0QXBwbGljYXRpb25zUmVzcG9uc2USOQoMYXBwbGljYXRpb25zGAEgAygLMiMucGFybGV5LmFkbWluLnYxLkFwcGxpY2F0aW9uU3VtbWFyeRIQCghoYXNfbW9yZRgCIAEoCCLCAQoYVXBkYXRlQXBwbGljYXRpb25SZXF1ZXN0EgwKBG5hbWUYASABKAkSPAoIc2V0dGluZ3MYAiABKAsyKi5wYXJsZXkuc2VydmVyLnYxLlVwZGF0ZUFwcGxpY2F0aW9uUmVxdWVzdBIgChNyZXF1ZXN0c19wZXJfbWludXRlGAMgASgFSACIAQESFAoHc3RvcmFnZRgEIAEoCUgBiAEBQhYKFF9yZXF1ZXN0c19wZXJfbWludXRlQgoKCF9zdG9yYWdlIioKDFN0YWZmUmVxdWVzdBIMCgRuYW1lGAEgASgJEgwKBHVzZXIYAiABKAkiGwoZVGlnaHRlbkFwcGxpY2F0aW9uUmVxdWVzdCIsChlEZWxldGVBcHBsaWNhdGlvblJlc3BvbnNlEg8KB2NoYW5nZWQYASABKAgiOAoaVGVzdEFwcGxpY2F0aW9uUHVzaFJlcXVlc3QSDAoEbmFtZRgBIAEoCRIMCgR1c2VyGAIgASgJIlAKG1Rlc3RBcHBsaWNhdGlvblB1c2hSZXNwb25zZRIxCgdyZXN1bHRzGAEgAygLMiAucGFybGV5LnNlcnZlci52MS5QdXNoVGVzdFJlc3VsdGIGcHJvdG8z", [file_parley_server_v1_server]);
 
 /**
  * @generated from message parley.admin.v1.ApplicationRequest
@@ -296,4 +296,45 @@ export type DeleteApplicationResponse = Message<"parley.admin.v1.DeleteApplicati
  */
 export const DeleteApplicationResponseSchema: GenMessage<DeleteApplicationResponse> = /*@__PURE__*/
   messageDesc(file_parley_admin_v1_applications, 9);
+
+/**
+ * @generated from message parley.admin.v1.TestApplicationPushRequest
+ */
+export type TestApplicationPushRequest = Message<"parley.admin.v1.TestApplicationPushRequest"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * The application's ID for the user to notify. If empty, the test notifies nobody.
+   *
+   * @generated from field: string user = 2;
+   */
+  user: string;
+};
+
+/**
+ * Describes the message parley.admin.v1.TestApplicationPushRequest.
+ * Use `create(TestApplicationPushRequestSchema)` to create a new message.
+ */
+export const TestApplicationPushRequestSchema: GenMessage<TestApplicationPushRequest> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_applications, 10);
+
+/**
+ * @generated from message parley.admin.v1.TestApplicationPushResponse
+ */
+export type TestApplicationPushResponse = Message<"parley.admin.v1.TestApplicationPushResponse"> & {
+  /**
+   * @generated from field: repeated parley.server.v1.PushTestResult results = 1;
+   */
+  results: PushTestResult[];
+};
+
+/**
+ * Describes the message parley.admin.v1.TestApplicationPushResponse.
+ * Use `create(TestApplicationPushResponseSchema)` to create a new message.
+ */
+export const TestApplicationPushResponseSchema: GenMessage<TestApplicationPushResponse> = /*@__PURE__*/
+  messageDesc(file_parley_admin_v1_applications, 11);
 
