@@ -1,6 +1,6 @@
 /** The timeline and composer of a conversation or a thread. */
 import type { Conversation } from '@parley/sdk';
-import { useStore } from '@parley/sdk/react';
+import { usePermissions, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect } from 'react';
 import { Composer } from '../composer/composer.tsx';
 import { LockedBanner } from '../encryption/locked-banner.tsx';
@@ -28,7 +28,9 @@ function Parts(props: ConversationBodyProps & { readonly open: OpenConversation 
   const { conversation, title, only, autoFocus, isCovered = false } = props;
   const { timeline, field, sends } = props.open;
   const sendCount = useStore(sends);
-  const edits = useEdits(conversation, timeline);
+  const info = useStore(conversation.info);
+  const { isEnabled } = usePermissions();
+  const edits = useEdits(conversation, timeline, isEnabled('edit', info));
   useEffect(() => {
     // Do not autofocus on touch devices, because the on-screen keyboard would cover the messages.
     if (autoFocus && !matchMedia('(pointer: coarse)').matches) field.current?.focus();

@@ -13,16 +13,20 @@ interface EditActions {
  * Editing reuses the composer. Any text that the user was composing is saved in the draft, so it can be restored even
  * after a reload or after switching to another conversation.
  */
-export function useEdits(conversation: Conversation, timeline: Timeline): EditActions {
+export function useEdits(
+  conversation: Conversation,
+  timeline: Timeline,
+  canEdit: boolean,
+): EditActions {
   const begin = useCallback(
     (row: MessageRow | undefined) => {
-      if (row === undefined || !isEditable(row)) return;
+      if (row === undefined || !isEditable(row) || !(canEdit || row.pending)) return;
       const draft = conversation.draft.get();
       const aside = draft.editOf === undefined ? draft.text : (draft.aside ?? '');
       const text = toMarkup(row.content?.text ?? { body: '' });
       conversation.draft.set({ text, editOf: row.key, aside });
     },
-    [conversation],
+    [conversation, canEdit],
   );
   const start = useCallback(
     (key: string) => begin(getMessageRows(timeline).find((row) => row.key === key)),

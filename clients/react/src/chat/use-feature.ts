@@ -1,8 +1,8 @@
 /** Hides features that the server's operator has disabled, or that an application's policy forbids. */
-import type { Info, Permission } from '@parley/sdk';
+import type { ChatFeature, Info, Permission } from '@parley/sdk';
 import { useClient, usePermissions, useStore } from '@parley/sdk/react';
 
-/** Without a conversation, a grant for any conversation is enough. */
+/** Without a conversation, a grant for any conversation is enough, and the application's disabled features are ignored. */
 export type HasFeature = (feature: string, conversation?: Info) => boolean;
 
 const GRANTS: Readonly<Record<string, Permission>> = {
@@ -19,6 +19,7 @@ export function useHasFeature(): HasFeature {
   return (feature, conversation) => {
     const permission = GRANTS[feature];
     if (permission !== undefined && !permissions.allows(permission, conversation)) return false;
+    if (conversation && !permissions.isEnabled(feature as ChatFeature, conversation)) return false;
     if (permissions.confined && WORKSPACE_ONLY.test(feature)) return false;
     return features === undefined || features.has(feature);
   };

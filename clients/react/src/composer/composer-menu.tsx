@@ -1,6 +1,6 @@
 /** The composer's "+" menu, and the dialogs that it opens. */
 import type { Conversation, LinkCard, Timeline } from '@parley/sdk';
-import { useClient } from '@parley/sdk/react';
+import { useClient, usePermissions } from '@parley/sdk/react';
 import { type ReactNode, useLayoutEffect, useRef, useState } from 'react';
 import { Icon, type IconName } from '../art/icons.tsx';
 import type { OpenTask } from '../assistant/assistant-bar.tsx';
@@ -40,6 +40,7 @@ export function ComposerMenu(props: ComposerMenuProps): ReactNode {
   const { staging, onClose } = props;
   const [sheet, setSheet] = useState<'camera' | 'poll' | 'schedule'>();
   const hasFeature = useHasFeature();
+  const { isEnabled } = usePermissions();
   const isGuest = useClient().me.get().kind === 'guest';
   const tasks = useAssistantTasks(props.conversation, props.timeline);
   if (sheet === 'poll') return <PollSheet {...props} />;
@@ -56,7 +57,11 @@ export function ComposerMenu(props: ComposerMenuProps): ReactNode {
     items.push({ label: strings.takePhoto, icon: 'camera', run: () => setSheet('camera') });
   const info = props.conversation.info.get();
   // Members could not vote in an encrypted announcement-only group.
-  if (hasFeature('reactions') && !(info.encrypted && info.settings.send === 'admins'))
+  if (
+    hasFeature('reactions') &&
+    isEnabled('polls', info) &&
+    !(info.encrypted && info.settings.send === 'admins')
+  )
     items.push({ label: strings.poll.create, icon: 'poll', run: () => setSheet('poll') });
   if (hasFeature('scheduling', info) && !isGuest)
     items.push({ label: strings.schedule.title, icon: 'clock', run: () => setSheet('schedule') });

@@ -2,7 +2,7 @@
  * The message composer. It does not store any text itself. The draft lives in the SDK's store, so it survives a reload,
  * and sending clears it in the same transaction that writes to the outbox.
  */
-import { useClient, useStore } from '@parley/sdk/react';
+import { useClient, usePermissions, useStore } from '@parley/sdk/react';
 import {
   attachLinkCard,
   type Client,
@@ -111,10 +111,13 @@ function MessageBox(props: ComposerProps & { onAssist: (open: OpenTask) => void 
   const edited = findRow(props.timeline, draft.editOf);
   const link = useStagedPreview({ text: draft.text, info, edited });
   const notices = useNotices(true);
+  const { allows, isEnabled } = usePermissions();
+  const hasMenu = staging.canAdd || isEnabled('polls', info) || allows('schedule', info);
   useEffect(() => {
     if (isEditing) field.current?.focus();
   }, [isEditing, field]);
 
+  if (conversation.threadRoot && !isEditing && !isEnabled('threads', info)) return null;
   const closed = getDisabledReason(info);
   if (closed !== undefined && draft.text === '')
     return <ClosedComposer closed={closed} info={info} />;
@@ -144,9 +147,9 @@ function MessageBox(props: ComposerProps & { onAssist: (open: OpenTask) => void 
         {link.card && <StagedPreviewNote staged={link} />}
         <ComposerRow
           staging={staging}
-          menu={!isReadOnly && !isEditing && { ...props, card: link.card }}
+          menu={hasMenu && !isReadOnly && !isEditing && { ...props, card: link.card }}
           toolbar={!isReadOnly && (isWorkspace || isToolbarOpen) && <FormatToolbar {...props} />}
-          maySpeak={draft.text === ''}
+          maySpeak={draft.text === '' && isEnabled('voice', info)}
           send={
             closed === undefined && (
               <SendButton isEditing={isEditing} isSendable={isSendable} onSubmit={submit} />

@@ -16,10 +16,11 @@ export function getThreadOpener(
   row: Row | undefined,
   { conversation, offers, host: { openThread } }: ThreadContext,
 ): (() => void) | undefined {
-  if (row?.is !== 'message' || row.deleted || conversation.threadRoot || !offers('threads'))
+  const info = conversation.info.get();
+  if (row?.is !== 'message' || row.deleted || conversation.threadRoot || !offers('threads', info))
     return undefined;
   const root = row.threadRoot ?? row.sequence ?? 0;
-  if (root < conversation.info.get().first) return undefined;
+  if (root < info.first) return undefined;
   return openThread && (() => openThread(conversation.id, root));
 }
 

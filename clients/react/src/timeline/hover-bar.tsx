@@ -32,7 +32,10 @@ const BAR_ACTIONS: ReadonlySet<string> = new Set(['reply', 'thread']);
 export function HoverBar({ row, bubble, hasFocus, ...props }: HoverBarProps): ReactNode {
   const bar = useRef<HTMLDivElement>(null);
   const isReadOnly = useIsReadOnly();
-  const canReact = useHasFeature()('reactions') && !isReadOnly && row.sequence !== undefined;
+  const canReact =
+    useHasFeature()('reactions', props.conversation.info.get()) &&
+    !isReadOnly &&
+    row.sequence !== undefined;
   const isWorkspace = useLayout() === 'workspace';
   const quickReactions = useQuickReactions();
   const tabIndex = hasFocus ? 0 : -1;

@@ -135,7 +135,7 @@ export const MessageArticle = memo(function MessageArticle(props: MessageProps):
         />
       </div>
       {getChips(row).length > 0 && (
-        <Reactions row={row} isActive={props.isActive} react={actions.react} />
+        <Reactions row={row} isActive={props.isActive} actions={actions} />
       )}
       <ThreadLink row={row} isActive={props.isActive} />
       {hints && hasHint && <hints.SenderHints row={row} isActive={props.isActive} />}
@@ -337,13 +337,14 @@ function ReplyQuote({ quote, isActive, open }: ReplyQuoteProps): ReactNode {
 interface ReactionsProps {
   readonly row: MessageRow;
   readonly isActive: boolean;
-  readonly react: RowActions['react'];
+  readonly actions: RowActions;
 }
 
 /** Clicking a reaction toggles it for this user. The message's menu shows who reacted. */
-function Reactions({ row, isActive, react }: ReactionsProps): ReactNode {
+function Reactions({ row, isActive, actions }: ReactionsProps): ReactNode {
   const isReadOnly = useIsReadOnly();
-  const isOffered = useHasFeature()('reactions');
+  const info = useClient().conversation(actions.conversationId).info.get();
+  const isOffered = useHasFeature()('reactions', info);
   const countMin = useLayout() === 'workspace' ? 1 : 2;
   return (
     <div className="reactions" role="group" aria-label={strings.reactions}>
@@ -356,7 +357,7 @@ function Reactions({ row, isActive, react }: ReactionsProps): ReactNode {
           aria-label={`${emoji} ${count}`}
           tabIndex={isActive ? 0 : -1}
           disabled={isReadOnly || !isOffered}
-          onClick={() => react(row.key, emoji, !me)}
+          onClick={() => actions.react(row.key, emoji, !me)}
         >
           <EmojiText text={emoji} />
           {count >= countMin && <span>{count}</span>}

@@ -115,12 +115,14 @@ function getModifyActions(row: MessageRow, context: ActionContext): Action[] {
   const { key } = row;
   const actions: Action[] = [];
   const { offers } = context;
-  if (isEditable(row) && offers('edit')) {
+  const info = context.conversation.info.get();
+  // Correcting a rejected message sends no edit.
+  if (isEditable(row) && offers('edit', row.pending ? undefined : info)) {
     const run = (): void => context.edit(key);
     actions.push({ does: 'edit', label: strings.edit, icon: 'edit', keys: 'E', run });
   }
-  if (canPin(row, context) && offers('pins')) {
-    const isPinned = context.conversation.info.get().pins.includes(row.sequence ?? 0);
+  if (canPin(row, context) && offers('pins', info)) {
+    const isPinned = info.pins.includes(row.sequence ?? 0);
     actions.push({
       does: 'pin',
       label: isPinned ? strings.unpinMessage : strings.pinMessage,
@@ -162,7 +164,9 @@ export function getDeleteScopes(
   if (row.sequence === undefined) return [];
   return [
     ...(offers('hide') ? (['me'] as const) : []),
-    ...(offers('delete') && canDelete(row, conversation) ? (['all'] as const) : []),
+    ...(offers('delete', conversation.info.get()) && canDelete(row, conversation)
+      ? (['all'] as const)
+      : []),
   ];
 }
 

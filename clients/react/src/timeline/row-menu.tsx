@@ -271,7 +271,7 @@ function Items(props: ItemsProps): ReactNode {
   return (
     <>
       <FailureNote row={row} />
-      {isOnServer && !isReadOnly && offers('reactions') && (
+      {isOnServer && !isReadOnly && offers('reactions', props.conversation.info.get()) && (
         <QuickReactions
           row={row}
           react={(emoji) => after(() => props.react(emoji))()}
