@@ -17,21 +17,26 @@ export interface StatusTabProps {
   readonly isLate: boolean;
   readonly takeOver?: () => void;
   readonly line?: NetworkState;
+  /** Shown if storage has failed and no message is unsent. */
+  readonly storageAction?: ReactNode;
 }
 
 export function StatusTab({
   isLate,
   takeOver,
+  storageAction,
   line = { isBlocked: false },
 }: StatusTabProps): ReactNode {
   const client = useClient();
   const connection = useStore(client.connection);
-  const status = computeStatus(connection, { waiting: useUnsentCount(), isLate, line });
+  const waiting = useUnsentCount();
+  const status = computeStatus(connection, { waiting, isLate, line });
   return (
     <div className="status" role="status">
       {status !== undefined && (
         <div className="status-tab" data-status={status.is}>
           <StatusMessage status={status} />
+          {status.is === 'not-saved' && waiting === 0 && storageAction}
           {status.is === 'passive' && takeOver && (
             <button type="button" className="link-button" onClick={takeOver}>
               {strings.useHere}

@@ -7,17 +7,21 @@ const TABLE = 'files';
 /** Use one `name` per account, for example `parley-files-usr_…`. */
 export function indexedDbFiles(name: string): FileShelf {
   let opening: Promise<IDBPDatabase> | undefined;
-  const database = (): Promise<IDBPDatabase> =>
-    (opening ??= openDB(name, 1, {
-      upgrade: (fresh) => void fresh.createObjectStore(TABLE),
-      terminated: () => {
-        opening = undefined;
-      },
-    }));
+  const open = (): Promise<IDBPDatabase> =>
+    openDB(name, 1, { upgrade: (fresh) => void fresh.createObjectStore(TABLE) });
+  /** Reconnects once, because iOS closes the connections of a background page without an event. */
+  const run = <T>(fn: (database: IDBPDatabase) => Promise<T>): Promise<T> => {
+    const used = (opening ??= open());
+    return used.then(fn).catch(() => {
+      used.then((database) => database.close()).catch(() => undefined);
+      if (opening === used) opening = undefined;
+      return (opening ??= open()).then(fn);
+    });
+  };
   return {
-    put: async (key, files) => void (await (await database()).put(TABLE, files, key)),
-    get: async (key) => (await (await database()).get(TABLE, key)) as StoredFile[] | undefined,
-    remove: async (key) => (await database()).delete(TABLE, key),
-    clear: async () => (await database()).clear(TABLE),
+    put: async (key, files) => void (await run((database) => database.put(TABLE, files, key))),
+    get: (key) => run<StoredFile[] | undefined>((database) => database.get(TABLE, key)),
+    remove: (key) => run((database) => database.delete(TABLE, key)),
+    clear: () => run((database) => database.clear(TABLE)),
   };
 }

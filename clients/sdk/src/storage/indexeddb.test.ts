@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { describe, it } from 'mocha';
 import { testStoreContract } from '../../test/store-contract.ts';
+import { indexedDbFiles } from '../media/indexeddb-files.ts';
 import { indexedDbStore } from './indexeddb.ts';
 import { under } from './store-port.ts';
 
@@ -53,6 +54,21 @@ describe('IndexedDB store', () => {
       kept.map(({ value }) => value),
       [2, 4],
     );
+    await store.close();
+  });
+
+  it('replaces connections that were closed without an event', async () => {
+    const [store, files] = [indexedDbStore('dead'), indexedDbFiles('dead-files')];
+    await store.open();
+    const used = mock.method(IDBDatabase.prototype, 'transaction');
+    const fence = await store.claim();
+    await files.put('key', []);
+    for (const call of used.mock.calls) (call.this as IDBDatabase).close();
+    used.mock.restore();
+    await assert.rejects(store.readOwn('outbox', under()));
+    await store.open();
+    await store.writeOwn([{ table: 'outbox', key: [1], value: 'text' }], fence);
+    assert.deepEqual(await files.get('key'), []);
     await store.close();
   });
 

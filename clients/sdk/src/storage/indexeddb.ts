@@ -22,6 +22,8 @@ import {
   VALUE_BYTES_MAX,
 } from './store-port.ts';
 
+export { keepUnsent } from './keep-unsent.ts';
+
 /**
  * The cache starts empty after a version change, because its data can be refetched from the server. The data in `own`
  * must be preserved.
@@ -53,21 +55,37 @@ class IdbStore implements StorePort {
   /** Reads of the same table that start in the same event loop iteration share a transaction. Rendering the first screen takes 50 reads. */
   readonly #reading = new Map<string, ReadTable>();
   #batch: WriteBatch | undefined;
+  #opening: Promise<void> | undefined;
 
   constructor(name: string) {
     this.#name = name;
   }
 
-  async open(): Promise<void> {
-    const each = (['own', 'cache'] as const).map(async (database) => {
-      if (!this.#open.has(database)) this.#open.set(database, await this.#openDatabase(database));
-    });
-    await Promise.all(each);
+  /** Always reconnects, because iOS closes the connections of a background page without an event. */
+  open(): Promise<void> {
+    return (this.#opening ??= this.#reconnect().finally(() => (this.#opening = undefined)));
   }
 
   async close(): Promise<void> {
+    await this.#opening?.catch(() => undefined);
+    this.#disconnect();
+  }
+
+  async #reconnect(): Promise<void> {
+    this.#disconnect();
+    // Both become usable together, so that a new write cannot overtake one that waits to be retried.
+    const [own, cache] = await Promise.all([
+      this.#openDatabase('own'),
+      this.#openDatabase('cache'),
+    ]);
+    this.#open.set('own', own).set('cache', cache);
+  }
+
+  /** Transactions that have started still finish. */
+  #disconnect(): void {
     for (const database of this.#open.values()) database.close();
     this.#open.clear();
+    this.#batch = undefined;
   }
 
   async claim(): Promise<number> {
@@ -186,15 +204,9 @@ class IdbStore implements StorePort {
       },
       // Another tab has opened a newer version, or storage was cleared. The database is reopened the next time it is
       // used.
-      blocking: () => this.#closeDatabase(database),
-      terminated: () => this.#closeDatabase(database),
+      blocking: () => opened.close(),
     });
     return opened;
-  }
-
-  #closeDatabase(database: DatabaseName): void {
-    this.#open.get(database)?.close();
-    this.#open.delete(database);
   }
 
   #getDatabase(database: DatabaseName): Database {

@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { describe, it } from 'mocha';
+import { type HostSignal, platformHost } from '../host.ts';
+import { keepUnsent } from './keep-unsent.ts';
 import { memoryStore } from './memory.ts';
 import { type StorePort, under } from './store-port.ts';
 import { ANA, BO, textContent, getTexts, ClientFixture } from '../../test/client-fixture.ts';
@@ -74,6 +77,48 @@ describe('saved store', () => {
     await timeline.moveTo('latest');
     await fixture.advance(500);
     assert.deepEqual(getTexts(timeline).sort(), ['after', 'before', 'theirs']);
+  });
+
+  it('stores the messages of an outage when the page wakes, and never overwrites an outbox that it could not read', async () => {
+    const fixture = new ClientFixture();
+    const flaky = new FlakyBackend();
+    const listeners = new Set<(signal: HostSignal) => void>();
+    const onSignal = (fn: (signal: HostSignal) => void): (() => void) => {
+      listeners.add(fn);
+      return () => listeners.delete(fn);
+    };
+    const start = (): ReturnType<ClientFixture['startDevice']> =>
+      fixture.startDevice(ANA, {
+        store: keepUnsent(flaky.port(), { ...platformHost(), onSignal }),
+      });
+    const ana = await start();
+    flaky.refusesOpen = flaky.isClosed = true;
+    ana.client.direct(BO).send(textContent('online'));
+    await fixture.advance(300);
+    fixture.server.isUp = false;
+    fixture.server.cut();
+    ana.client.direct(BO).send(textContent('offline'));
+    await fixture.advance(300);
+    flaky.refusesOpen = false;
+    for (const fn of listeners) fn('wake');
+    await fixture.advance(100);
+    ana.crash();
+
+    const read = mock.method(flaky.inner, 'readOwn');
+    read.mock.mockImplementation(async (table) =>
+      table === 'outbox' ? assert.fail('unreadable') : [],
+    );
+    const blind = await start();
+    read.mock.restore();
+    for (const text of ['one', 'two']) blind.client.direct(BO).send(textContent(text));
+    await fixture.advance(300);
+    blind.crash();
+
+    fixture.server.isUp = true;
+    const timeline = (await start()).client.direct(BO).timeline();
+    await fixture.advance(2_000);
+    assert.deepEqual(getTexts(timeline), ['online', 'offline']);
+    assert.equal(fixture.server.direct(ANA, BO).head, 2);
   });
 
   it('also falls back to memory when storage fails from the start (web case 50)', async () => {

@@ -121,8 +121,9 @@ export class ResilientStore {
   #fallBackToMemory(): Promise<void> {
     this.#fallback ??= (async () => {
       const memory = memoryStore();
-      this.#fence = await memory.claim();
-      this.#port = memory;
+      const fence = await memory.claim();
+      this.#port = this.#persistent.fallBack?.(memory, this.#fence) ?? memory;
+      this.#fence = fence;
       this.#isSaved = false;
       this.#events.onLost();
     })();

@@ -52,6 +52,8 @@ export interface StorePort {
   writeCache(puts: readonly StorePut<CacheTable>[], fence: number): Promise<void>;
   /** Removes everything except the fence. */
   wipe(database: DatabaseName): Promise<void>;
+  /** Called when the client gives up on this store, which it claimed with `fence`. Returns the store to continue with. */
+  fallBack?(memory: StorePort, fence: number): StorePort;
 }
 
 /**

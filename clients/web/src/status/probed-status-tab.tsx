@@ -1,5 +1,6 @@
 import { useConnection } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
+import { strings } from '../i18n/strings.ts';
 import { useNetworkProbe } from './network-probe.ts';
 import { isOffline } from '@parley/react/internal/status/status.ts';
 import { StatusTab, type StatusTabProps } from '@parley/react/internal/status/status-tab.tsx';
@@ -7,5 +8,16 @@ import { StatusTab, type StatusTabProps } from '@parley/react/internal/status/st
 /** Also finds out whether the network blocks WebSocket connections. */
 export function ProbedStatusTab(props: StatusTabProps): ReactNode {
   const connection = useConnection();
-  return <StatusTab {...props} line={useNetworkProbe(props.isLate && isOffline(connection))} />;
+  const reload = (
+    <button type="button" className="link-button" onClick={() => location.reload()}>
+      {strings.reloadPage}
+    </button>
+  );
+  return (
+    <StatusTab
+      {...props}
+      storageAction={reload}
+      line={useNetworkProbe(props.isLate && isOffline(connection))}
+    />
+  );
 }
