@@ -6,9 +6,11 @@ import { HttpError, jsonResponse } from '../../gateways/http/http-error.ts';
 import { readBody } from '../../gateways/rest/request-input.ts';
 import type { SetupCalls } from '../../services/team/setup/contract.ts';
 import { toPeer } from '../../gateways/http/peer.ts';
+import { buildWebManifest } from './web-manifest.ts';
 
 const PROFILE = '/v1/workspace';
 const LOGO = '/v1/workspace/logo';
+const MANIFEST = '/manifest.webmanifest';
 const CHECK = '/v1/setup/check';
 const COMPLETE = '/v1/setup';
 const BODY_BYTES_MAX = 256 * 1024;
@@ -23,7 +25,7 @@ export class SetupRoutes implements HttpService {
   }
 
   getMethods(path: string): readonly string[] {
-    if (path === PROFILE || path === LOGO) return ['GET'];
+    if (path === PROFILE || path === LOGO || path === MANIFEST) return ['GET'];
     return path === CHECK || path === COMPLETE ? ['POST'] : [];
   }
 
@@ -34,9 +36,23 @@ export class SetupRoutes implements HttpService {
   async handle(exchange: HttpExchange): Promise<HttpResponse> {
     const { path, query } = exchange.request;
     if (path === LOGO) return this.#serveLogo(query.get('v'));
+    if (path === MANIFEST) return this.#serveManifest();
     if (path !== PROFILE) return jsonResponse(200, await this.#handleSetup(exchange));
     const { name, logoVersion } = await this.#calls.getWorkspaceProfile();
     return jsonResponse(200, { name, logoUrl: logoVersion && `${LOGO}?v=${logoVersion}` });
+  }
+
+  async #serveManifest(): Promise<HttpResponse> {
+    const { name } = await this.#calls.getWorkspaceProfile();
+    const { logo, logoVersion } = await this.#calls.getWorkspaceLogo();
+    return {
+      status: 200,
+      headers: {
+        'content-type': 'application/manifest+json; charset=utf-8',
+        'cache-control': 'no-cache',
+      },
+      body: Buffer.from(JSON.stringify(buildWebManifest(name, logo, `${LOGO}?v=${logoVersion}`))),
+    };
   }
 
   async #serveLogo(version: string | null): Promise<HttpResponse> {

@@ -58,7 +58,14 @@ export function App(): ReactNode {
     setAuthState({ is: 'out', notice: reason === undefined ? undefined : describeReason(reason) });
   }, []);
   useProviderRedirect(auth, authState, setAuthState);
-  const name = useWorkspace().name || 'Parley';
+  const workspace = useWorkspace();
+  const name = workspace.name || 'Parley';
+  // iOS prefers this icon to the manifest's.
+  useEffect(() => {
+    document
+      .querySelector('[rel=apple-touch-icon]')
+      ?.setAttribute('href', workspace.logoUrl || '/apple-touch-icon.png');
+  }, [workspace.logoUrl]);
   // This runs before the chat's effect, which adds the unread count.
   useLayoutEffect(() => {
     document.title = name;

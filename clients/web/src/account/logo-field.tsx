@@ -8,8 +8,10 @@ interface LogoFieldProps {
   readonly onChange: (url: string) => void;
 }
 
-/** Even without compression, an image of this size is within the server's limit. */
-const PIXELS = 144;
+/** The logo is also the app icon, so the largest size that fits is used. The last fits even without compression. */
+const SIZES = [512, 192, 144];
+/** The server's limit of 96 KiB, in base64. */
+const URL_LENGTH_MAX = 128 * 1024;
 
 export function LogoField({ url, onChange }: LogoFieldProps): ReactNode {
   const input = useRef<HTMLInputElement>(null);
@@ -53,12 +55,18 @@ async function convertLogo(file: File): Promise<string> {
   const image = new Image();
   image.src = URL.createObjectURL(file);
   await image.decode().finally(() => URL.revokeObjectURL(image.src));
-  const canvas = Object.assign(document.createElement('canvas'), { width: PIXELS, height: PIXELS });
+  return (
+    SIZES.map((pixels) => drawLogo(image, pixels)).find((url) => url.length <= URL_LENGTH_MAX) ?? ''
+  );
+}
+
+function drawLogo(image: HTMLImageElement, pixels: number): string {
+  const canvas = Object.assign(document.createElement('canvas'), { width: pixels, height: pixels });
   const context = canvas.getContext('2d');
   if (context === null) throw new TypeError('this browser cannot draw images');
-  const scale = PIXELS / Math.max(image.width, image.height);
+  const scale = pixels / Math.max(image.width, image.height);
   const [width, height] = [image.width * scale, image.height * scale];
   context.imageSmoothingQuality = 'high';
-  context.drawImage(image, (PIXELS - width) / 2, (PIXELS - height) / 2, width, height);
+  context.drawImage(image, (pixels - width) / 2, (pixels - height) / 2, width, height);
   return canvas.toDataURL('image/png');
 }
