@@ -22,6 +22,7 @@ export const LEVEL = {
   channelRules: 9,
   groupDms: 9,
   memberSearch: 10,
+  unusedKeys: 10,
   accountsOnlyInvites: 10,
 } as const;
 

@@ -271,6 +271,7 @@ const PARSED_RULES: RuleTable = {
       maxItems: bounds.KEY_PACKAGES_MAX,
     },
     lastPackage: { maxBytes: bounds.KEY_PACKAGE_BYTES_MAX },
+    replaceUnusedKey: { maxBytes: bounds.ACCOUNT_KEY_BYTES },
   },
   GetKeysRequest: { userIds: USERS },
   ClaimKeysRequest: { userIds: USERS },

@@ -54,6 +54,8 @@ export const FEATURE_LEVEL = {
   memberSearch: 10,
   /** Queued invitations and confirmed addresses, which an older node would not end when it revokes an invitation. */
   claimQueue: 10,
+  /** Replacing unused encryption keys. An older node could hand out a package of the old key meanwhile. */
+  unusedKeys: 10,
   /** A group DM lists its removed members, in a field that older gateways do not know. */
   groupDmRemovedUsers: 10,
   /** A nameless group of two lists its members. An older leader would not announce their changes. */

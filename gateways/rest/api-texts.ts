@@ -699,12 +699,14 @@ PutKeysRequest.accountKey: The account's 32-byte Ed25519 public key.
 PutKeysRequest.packages: Key packages to add. Each is valid for one conversation and is at most 4 KiB. The newest 100 are kept. If \`replace\` is set, they overwrite the existing packages.
 PutKeysRequest.lastPackage: The last-resort package, which is returned as often as needed when no other packages are left. If empty, the existing one is kept.
 PutKeysRequest.replace: Resets or rotates the account's keys. A different accountKey is accepted, and the previous packages are deleted. Devices that have not uploaded keys since then are treated as unable to read encrypted conversations.
+PutKeysRequest.replaceUnusedKey: The account's current key. Like \`replace\`, but only if the vault entry \`unused\` contains this key and none of the account's packages was claimed recently. The entry then contains the new key. Otherwise, the call fails with \`VERSION_CONFLICT\` and changes nothing.
 PutKeysResponse.packages: The number of remaining packages, excluding the last-resort package.
 GetKeysRequest.userIds: At most 200 IDs. Defaults to the caller.
 GetKeysResponse.accounts: Accounts that have no keys are omitted.
 AccountKeys.ready: True if every device that has used the account in the last 30 days can read encrypted conversations. Always false for bots.
 AccountKeys.sinceTimeMs: When accountKey was first uploaded.
 AccountKeys.packages: The number of remaining packages. Set only for the caller's own account.
+AccountKeys.stranded: True if no signed-in device has the keys and there is no recovery key, so the user may be unable to read a new encrypted conversation. Always false for bots.
 ClaimKeysRequest.userIds: At most 200 IDs.
 ClaimKeysResponse.packages: In request order.
 VaultEntry.name: At most 100 characters from a-z, A-Z, 0-9 and \`._/-\`. If the name starts with \`device/\` or \`keys/\`, the prefix must be followed by the ID of one of the account's devices, and the entry is deleted when that device is removed.

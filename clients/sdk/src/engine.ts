@@ -166,6 +166,7 @@ export class Engine implements ViewContext {
       client: this,
       store: this.#store,
       sync: () => this.#sync,
+      refreshViews: () => this.#views.refreshAll(),
       arrived: (arrived) => {
         this.tabs?.leader?.onArrived(arrived);
         announce(this, this.#events, arrived);

@@ -12,6 +12,8 @@ export interface PutKeysRequest {
    * devices must upload their keys again.
    */
   readonly replace: boolean;
+  /** If not empty, this account key is replaced, but only if it was never used. */
+  readonly replaceUnusedKey?: Uint8Array | undefined;
 }
 
 /** The public information about an account that has keys. */
@@ -20,6 +22,8 @@ export interface AccountKeys {
   readonly accountKey: Uint8Array;
   /** True if every recently active device has uploaded keys. */
   readonly ready: boolean;
+  /** Set if neither a signed-in device nor a recovery key has the keys. */
+  readonly stranded?: true;
   /** When the account key was first uploaded. */
   readonly sinceTimeMs: number;
   /** The number of remaining packages. Only reported to the account's owner. Everyone else sees 0. */

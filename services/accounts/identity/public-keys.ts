@@ -58,6 +58,7 @@ export class PublicKeys {
       packages,
       lastPackage,
       replace,
+      replaceUnusedKey: request.replaceUnusedKey,
       timeMs,
       packagesMax: KEY_PACKAGES_MAX,
       claimsKeptSinceMs: timeMs - CLAIMS_KEPT_MS,

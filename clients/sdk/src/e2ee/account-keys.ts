@@ -2,7 +2,7 @@
  * Manages the keys of this user's account. The account's first device creates the keys, which are then passed from
  * device to device. This device either has the keys (`ready`) or is waiting to be linked (`locked`).
  */
-import { toBase64 } from '../media/bytes.ts';
+import { fromBase64, toBase64 } from '../media/bytes.ts';
 import type { UserId } from '../protocol/contract.ts';
 import { ClientError, shouldRetryLater, getReason } from '../protocol/errors.ts';
 import type { Cell } from '../store.ts';
@@ -36,6 +36,7 @@ import type { E2eeClient, EncryptionState } from './e2ee-interface.ts';
 import type { EncryptedSet } from './encrypted-set.ts';
 import type { Account, Groups } from './group.ts';
 import { type OwnPackage, OwnPackages, PACKAGES, RENEW_MS } from './own-packages.ts';
+import { listEncrypted } from './renewals.ts';
 import { type Bytes, randomBytes, type Suite } from './suite.ts';
 import { SerialQueue } from './serial-queue.ts';
 import { readKeyNumber, decryptEntry, encryptEntry, Vault, type VaultEntry } from './vault.ts';
@@ -58,6 +59,8 @@ interface DeviceRecord {
   readonly revoked?: readonly string[];
   /** The devices that this device sent the newest vault key to. They are tracked locally in case the server hides them. */
   readonly recipients?: readonly string[];
+  /** True while another device may replace the keys, and false once they are in use. Undefined if not decided yet. */
+  readonly isUnused?: boolean;
 }
 
 interface AccountKeysOptions {
@@ -67,6 +70,7 @@ interface AccountKeysOptions {
   readonly state: Cell<EncryptionState>;
   readonly packagesMax: number;
   readonly encrypted: EncryptedSet;
+  readonly replaceUnusedKeys?: boolean | undefined;
 }
 
 interface PublishedKey {
@@ -75,12 +79,17 @@ interface PublishedKey {
   readonly accountKey: string;
   readonly ready?: boolean;
   readonly packages?: number;
+  readonly sinceTimeMs?: number;
 }
 
 const RECORD = ['account'] as const;
 const RECOVERY = 'recovery';
 /** The server writes this entry when devices are removed as a result of a password change or reset. */
 const ROTATE = 'rotate';
+/** Contains the account key for as long as another device may replace it. */
+const UNUSED = 'unused';
+/** Keeps two devices from replacing each other's unused keys at every start. */
+const UNUSED_KEPT_MS = 86_400_000;
 const REVOKED_MAX = 1_000;
 const KEY_BYTES = 32;
 const TRIES_MAX = 5;
@@ -196,6 +205,10 @@ export class AccountKeys {
     name: string,
     withPackages: boolean,
   ): Promise<{ readonly version: number; readonly bytes?: Bytes }> {
+    if (this.#mayBeReplaced) {
+      await this.beginUse();
+      this.#requireUnlocked();
+    }
     const own = this.#entryName('keys');
     const found = await this.#vault.read(name, own, ...(withPackages ? [PACKAGES] : []));
     // Notify the server that this device has the keys.
@@ -220,6 +233,7 @@ export class AccountKeys {
 
   async newRecoveryCode(): Promise<string> {
     await this.check();
+    await this.beginUse();
     const secrets = this.#requireUnlocked();
     const code = createRecoveryCode();
     const key = toBase64(deriveRecoveryKey(code, this.#options.client.me()));
@@ -238,7 +252,11 @@ export class AccountKeys {
     const entry = (await this.#vault.read(RECOVERY)).get(RECOVERY);
     const open = entry === undefined ? undefined : await decryptEntry(entry, [{ number: 0, key }]);
     if (open === undefined) throw badCodeError('is incorrect');
-    await this.#save({ secrets: await this.#receive(decodeHandover(open)), code: undefined });
+    await this.#save({
+      secrets: await this.#receive(decodeHandover(open)),
+      code: undefined,
+      isUnused: false,
+    });
     await this.check();
   }
 
@@ -259,6 +277,7 @@ export class AccountKeys {
     const code = parseLinkCode(typed);
     // Check first, so that the new device receives the latest keys if another device has rotated them in the meantime.
     await this.check();
+    await this.beginUse();
     const secrets = this.#requireUnlocked();
     for (const entry of await this.#vault.list('device/')) {
       const device = { ...this.#getDevice(), deviceId: parseDeviceId(entry), code };
@@ -280,6 +299,86 @@ export class AccountKeys {
       await this.#finishRotation();
       await this.#check();
     });
+  }
+
+  /** Lets the account's other devices replace the keys, if the keys protect nothing and only this device has them. */
+  offerUnused(): Promise<void> {
+    return this.#queue.run(async () => {
+      const { account } = this;
+      if (account === undefined || !this.#mayBeReplaced) return;
+      const entry = (await this.#vault.read(UNUSED)).get(UNUSED);
+      const { publicKey } = this.#getSecrets();
+      if (entry !== undefined && toBase64(entry.sealed) === publicKey) return;
+      if ((await this.#isShared(account)) || (await this.#hasHistory())) return this.#beginUse();
+      await this.#save({ isUnused: true });
+      await this.#vault.put(UNUSED, fromBase64(publicKey), entry?.version ?? 0);
+    });
+  }
+
+  /** Unlocks this device by replacing keys that another device offered. The vault changes only after the server agrees. */
+  replaceUnused(when: 'always' | 'if-due'): Promise<void> {
+    return this.#queue.run(async () => {
+      const { client } = this.#options;
+      const { secrets: former, isUnused } = this.#getRecord();
+      if (!this.#isLocked || isUnused === false) return;
+      const own = (await this.fetchPublished([])).get(client.me());
+      const isRecent = client.host.nowMs() - (own?.sinceTimeMs ?? 0) < UNUSED_KEPT_MS;
+      const isDue = former === undefined || !(isRecent || client.host.isHidden?.());
+      if (own === undefined || (when === 'if-due' && !isDue)) return;
+      const found = await this.#vault.read(UNUSED, PACKAGES);
+      const [offered, packages] = [found.get(UNUSED), found.get(PACKAGES)];
+      if (!offered || toBase64(offered.sealed) !== own.accountKey || (await this.#hasHistory()))
+        return;
+      const secrets = await this.#createSecrets(
+        (packages ? readKeyNumber(packages.sealed) : 1) + 1,
+      );
+      await this.#save({ secrets, isUnused: true, isChanging: false, recipients: [] });
+      await client
+        .call('Keys.Put', { accountKey: secrets.publicKey, replaceUnusedKey: own.accountKey })
+        .catch(ignoreConflict);
+      await this.#check();
+    });
+  }
+
+  /** Call this before anything depends on the keys. Afterwards, either no device can replace them or this one is locked. */
+  async beginUse(): Promise<void> {
+    if (this.#mayBeReplaced) await this.#queue.run(() => this.#beginUse());
+  }
+
+  get #mayBeReplaced(): boolean {
+    return (
+      this.vaultKey !== undefined &&
+      (this.#record?.isUnused ?? this.#options.replaceUnusedKeys === true)
+    );
+  }
+
+  async #beginUse(): Promise<void> {
+    if (this.#record?.isUnused === true) {
+      const entry = (await this.#vault.read(UNUSED)).get(UNUSED);
+      if (entry !== undefined && toBase64(entry.sealed) === this.#getSecrets().publicKey)
+        await this.#vault.put(UNUSED, undefined, entry.version).catch(ignoreConflict);
+      await this.#check();
+    }
+    if (!this.#isLocked) await this.#save({ isUnused: false });
+  }
+
+  async #hasHistory(): Promise<boolean> {
+    const { client, encrypted, state } = this.#options;
+    // The server's list may be incomplete, so the account's own records count too.
+    await encrypted.share();
+    if (state.get().hasRecovery || encrypted.recent.length > 0) return true;
+    return (await listEncrypted((method, request) => client.call(method, request))).length > 0;
+  }
+
+  /** Whether another device was linked with these keys. */
+  async #isShared(account: Account): Promise<boolean> {
+    const { userId, deviceId } = this.#getDevice();
+    for (const entry of await this.#vault.list('device/')) {
+      const device = { userId, deviceId: parseDeviceId(entry) };
+      if (device.deviceId === deviceId) continue;
+      if (await verifySignedEntry(device, entry.sealed, account, this.#suite)) return true;
+    }
+    return this.recipients.some((id) => id !== deviceId);
   }
 
   /** Creates new key packages and a new vault key for the remaining devices. `alone` means that this is the only device left. */
@@ -329,11 +428,9 @@ export class AccountKeys {
     const { client } = this.#options;
     if (this.#record?.secrets === undefined)
       await this.#save({ secrets: await this.#createSecrets(1) });
-    try {
-      await client.call('Keys.Put', { accountKey: this.#getSecrets().publicKey });
-    } catch (error) {
-      if (getReason(error) !== 'VERSION_CONFLICT') throw error;
-    }
+    await client
+      .call('Keys.Put', { accountKey: this.#getSecrets().publicKey })
+      .catch(ignoreConflict);
     const own = (await this.fetchPublished([])).get(client.me());
     if (own === undefined)
       throw new ClientError('BACKEND_UNAVAILABLE', 'the keys are not published yet');
@@ -359,7 +456,7 @@ export class AccountKeys {
     }
     const given = code === undefined ? undefined : await open({ ...this.#getDevice(), code });
     if (given === undefined) return false;
-    await this.#save({ secrets: await this.#receive(given), code: undefined });
+    await this.#save({ secrets: await this.#receive(given), code: undefined, isUnused: false });
     return true;
   }
 
@@ -513,6 +610,10 @@ export class AccountKeys {
     const next = { ...before, ...change };
     if (next.phase !== before.phase || next.hasRecovery !== before.hasRecovery) state.set(next);
   }
+}
+
+function ignoreConflict(error: unknown): void {
+  if (getReason(error) !== 'VERSION_CONFLICT') throw error;
 }
 
 function parseDeviceId({ name }: VaultEntry): string {

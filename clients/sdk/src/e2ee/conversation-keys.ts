@@ -225,6 +225,7 @@ export class ConversationKeys {
   async #commit(known: ConversationResource | undefined): Promise<CommitSecret> {
     const { client, groups, account, id } = this.#options;
     const { mlsEpoch = 0, mlsCommit = 0 } = known ?? {};
+    await account.beginUse();
     const { keyNumber } = account;
     const newest = (await this.chain.getLatest())?.sequence ?? 0;
     const change = await this.#buildCommit({

@@ -58,6 +58,11 @@ export interface EndToEnd extends E2eePort {
    */
   enable(conversation: ConversationId): Promise<void>;
   /**
+   * With `replaceUnusedKeys`, updates `state`, and unlocks this device if the account has never used its keys. Call it
+   * before you offer to create an encrypted group or a recovery key. It does nothing while offline.
+   */
+  unlockIfUnused(): Promise<void>;
+  /**
    * Returns the safety number for the user's key in `conversation`, which defaults to your direct conversation with
    * that user. To show the number for a group member, pass the group's ID. Returns undefined if the user does not have
    * any keys.

@@ -53,6 +53,11 @@ interface CryptoContext {
 export interface EndToEndOptions {
   /** The number of key packages to keep on the server so that other users can add this account to groups. Defaults to 100. */
   readonly packagesMax?: number;
+  /**
+   * If encryption is optional, an account's devices need no linking until its keys are first used: a new device replaces
+   * the keys, which locks the previous one. Both devices need this option.
+   */
+  readonly replaceUnusedKeys?: boolean;
 }
 
 /** The maximum number of conversations whose keys are cached. */
@@ -193,7 +198,15 @@ class Encryption implements EndToEnd, EncryptionPort {
     this.#cancelCheck();
   }
 
+  async unlockIfUnused(): Promise<void> {
+    if (!this.#replacesUnusedKeys || !this.#getClient().isReady()) return;
+    const { account } = await this.#requireOpen();
+    await account.check();
+    await account.replaceUnused('always');
+  }
+
   async enable(id: ConversationId): Promise<void> {
+    await this.unlockIfUnused();
     const opened = await this.#requireOpen();
     const keys = this.#getKeys(id, opened);
     await enableEncryption({ client: this.#getClient(), account: opened.account, keys });
@@ -201,7 +214,10 @@ class Encryption implements EndToEnd, EncryptionPort {
   }
 
   async waitingDevices(code?: string): Promise<readonly string[]> {
-    return listWaitingDevices(this.#getClient(), (await this.#requireOpen()).groups.suite, code);
+    const { account, groups } = await this.#requireOpen();
+    // The device that is about to be linked must not replace the keys when it signs in.
+    if (code !== undefined) await account.beginUse();
+    return listWaitingDevices(this.#getClient(), groups.suite, code);
   }
 
   async safetyNumber(user: UserId, id?: ConversationId): Promise<SafetyNumber | undefined> {
@@ -243,6 +259,7 @@ class Encryption implements EndToEnd, EncryptionPort {
   }
 
   async changeKeys(removed: readonly DeviceId[] = []): Promise<void> {
+    await this.unlockIfUnused();
     const opened = await this.#requireOpen();
     await opened.account.revoke(removed);
     await rotateKeys(opened, 'always');
@@ -253,9 +270,14 @@ class Encryption implements EndToEnd, EncryptionPort {
   }
 
   async removeOtherDevices(): Promise<void> {
+    await this.unlockIfUnused();
     const opened = await this.#requireOpen();
     await removeOtherKeyHolders(this.#getClient(), opened.account);
     await rotateKeys(opened, 'alone');
+  }
+
+  get #replacesUnusedKeys(): boolean {
+    return this.#options.replaceUnusedKeys === true && this.#getClient().isOptional();
   }
 
   #isKnownPlain(id: ConversationId): boolean {
@@ -344,9 +366,7 @@ class Encryption implements EndToEnd, EncryptionPort {
     let nextMs = CHECK_MS;
     try {
       const wasLocked = this.#state.get().phase === 'locked';
-      await opened.account.check();
-      if (await areKeysAbandoned(this.#getClient(), this.#state.get(), this.#encrypted))
-        await opened.account.beginAnew();
+      await this.#checkAccount(opened.account);
       if (opened.account.isRotationDue) {
         await opened.renewals.scheduleAll();
         await opened.account.changeKeys('if-due');
@@ -365,6 +385,18 @@ class Encryption implements EndToEnd, EncryptionPort {
     this.#cancelCheck();
     this.#scheduleCheck(nextMs);
     this.#notifyWaiting();
+  }
+
+  async #checkAccount(account: AccountKeys): Promise<void> {
+    await account.check();
+    if (this.#replacesUnusedKeys)
+      await account.replaceUnused('if-due').catch((error: unknown) => {
+        // A cluster rejects the replacement until all of its nodes are upgraded.
+        if (!isPermanentError(error)) throw error;
+      });
+    if (await areKeysAbandoned(this.#getClient(), this.#state.get(), this.#encrypted))
+      await account.beginAnew();
+    if (this.#replacesUnusedKeys) await account.offerUnused();
   }
 
   /** Schedules a check, unless one is already due earlier. */
@@ -415,6 +447,7 @@ class Encryption implements EndToEnd, EncryptionPort {
 
   async #safetySources(user: UserId, id: ConversationId | undefined): Promise<SafetySources> {
     const opened = await this.#requireOpen();
+    await opened.account.beginUse();
     const { chain } = this.#getKeys(
       id ?? directConversationId(this.#getClient().me(), user),
       opened,
@@ -424,6 +457,7 @@ class Encryption implements EndToEnd, EncryptionPort {
 
   /** Waits until this device has been approved. Its outgoing messages are held until then. */
   async #waitForKeys(account: AccountKeys): Promise<void> {
+    await account.beginUse();
     while (account.account === undefined) {
       if (this.#state.get().phase === 'off') throw lockedError();
       let end: () => void = () => undefined;
@@ -499,6 +533,7 @@ class Encryption implements EndToEnd, EncryptionPort {
       state,
       packagesMax,
       encrypted: sealed,
+      replaceUnusedKeys: this.#options.replaceUnusedKeys,
     });
     const known = new KnownKeys(store);
     await account.load();

@@ -30,6 +30,7 @@ export async function enableEncryption({ client, account, keys }: EnableOptions)
   if (!client.isReady())
     throw new ClientError('BACKEND_UNAVAILABLE', 'encryption cannot be turned on while offline');
   await account.ensureChecked();
+  await account.beginUse();
   if (account.account === undefined) throw lockedError();
   // An empty direct conversation does not exist on the server yet. Its first commit creates it as an encrypted
   // conversation.

@@ -93,7 +93,7 @@ export class OwnPackages {
     const made: { open: Bytes; keys: PackageKeys }[] = [];
     for (let i = 0; i <= count; i++) made.push(await groups.createPackage(account, endTimeMs));
     const own = made.map((each) => ({ ...each.keys, keyNumber: newest.number }));
-    await this.#save(own, keys);
+    await this.#save(own, keys, which === 'reset' ? undefined : toBase64(account.publicKey));
     const [last, ...packages] = made.map(({ open }) => toBase64(open));
     await call('Keys.Put', {
       accountKey: toBase64(account.publicKey),
@@ -103,11 +103,18 @@ export class OwnPackages {
     });
   }
 
-  async #save(made: readonly OwnPackage[], keys: readonly VaultKey[]): Promise<void> {
-    const { vault } = this.#options;
+  /** If `accountKey` is given, overwrites the packages of another key only while `accountKey` is the published one. */
+  async #save(
+    made: readonly OwnPackage[],
+    keys: readonly VaultKey[],
+    accountKey: string | undefined,
+  ): Promise<void> {
+    const { vault, call } = this.#options;
     for (let tries = 1; ; tries++) {
       const entry = (await vault.read(PACKAGES)).get(PACKAGES);
       await this.take(entry, keys);
+      const isForeign = entry !== undefined && entry.version !== this.#version;
+      if (isForeign && accountKey !== undefined) await call('Keys.Put', { accountKey });
       const held = [...this.#packages, ...made].slice(-KEPT_MAX);
       const kept = held.map(({ ref, initKey, leafKey, keyNumber }): StoredPackage => {
         return [toBase64(ref), toBase64(initKey), toBase64(leafKey), keyNumber];

@@ -35,6 +35,7 @@ import {
   listPlaintextReactors,
   getPlaintextThrough,
 } from './plaintext-history.ts';
+import { INTERCEPTED } from './method-names.ts';
 import { ReadGate } from './read-gate.ts';
 import { mergeReaders } from './readers.ts';
 import { EncryptionClient } from './encryption-client.ts';
@@ -280,6 +281,7 @@ class LiveEncryptedConversations implements EncryptedConversations {
   }
 
   intercept<T>(method: string, request: unknown): Promise<T> | undefined {
+    if (!INTERCEPTED.test(method)) return undefined;
     const { client } = this.#context;
     const { conversationId = '' } = request as { readonly conversationId?: ConversationId };
     const isHere = this.#isEncrypted(conversationId);

@@ -124,6 +124,7 @@ export interface EncryptionContext {
     push(event: SyncEvent): void;
     settled(): Promise<void>;
   };
+  refreshViews(): void;
   /** Called when a newly arrived message from another user has been decrypted. */
   arrived(arrived: { readonly conversationId: ConversationId; readonly message: Message }): void;
 }

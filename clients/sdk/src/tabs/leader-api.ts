@@ -1,6 +1,7 @@
 /** The operations that the leader performs for its followers. Only the leader has a connection and keys. */
 import type { EndToEnd } from '../e2ee/e2ee-interface.ts';
 import type { EncryptedConversations } from '../encrypted/encryption-interface.ts';
+import type { KEY_METHODS } from '../encrypted/method-names.ts';
 import type { ClientFrame, ConversationId, ListMessagesAnswer } from '../protocol/contract.ts';
 import { featureDisabledError } from '../protocol/errors.ts';
 import type { SyncEvent } from '../sync/sync-machine.ts';
@@ -8,20 +9,6 @@ import type { EngineInternals } from '../engine.ts';
 
 type Methods<T> = Record<keyof T, (...args: unknown[]) => unknown>;
 type PageEvent = Omit<Extract<SyncEvent, { is: 'page' }>, 'done'>;
-
-export const KEY_METHODS = [
-  'enable',
-  'safetyNumber',
-  'setVerified',
-  'newRecoveryCode',
-  'recover',
-  'waitingDevices',
-  'approve',
-  'beginAnew',
-  'changeKeys',
-  'keyHolders',
-  'removeOtherDevices',
-] as const;
 
 type ConversationMethod = 'info' | 'isEncrypted' | 'checkRead' | 'withReaders' | 'prepareSearch';
 

@@ -1,11 +1,12 @@
 /** Encryption in a follower. The follower never loads keys: the leader performs every operation that needs them. */
 import type { EncryptionState, EndToEnd } from '../e2ee/e2ee-interface.ts';
 import type { EncryptedConversations, EncryptionInfo } from '../encrypted/encryption-interface.ts';
+import { KEY_METHODS } from '../encrypted/method-names.ts';
 import type { ConversationId } from '../protocol/contract.ts';
 import { type Cell, isShallowEqual } from '../store.ts';
 import type { EngineInternals } from '../engine.ts';
 import type { FollowerEncryption, FollowerKeys } from './follower-methods.ts';
-import { KEY_METHODS, type LeaderApi } from './leader-api.ts';
+import type { LeaderApi } from './leader-api.ts';
 import type { LeaderLink } from './leader-link.ts';
 import type { Overrides } from './overrides.ts';
 import type { LeaderState } from './tab-messages.ts';

@@ -47,6 +47,13 @@ const PUT_KEY = `insert into account_keys as known (user_id, account_key, last_p
       when $5 and known.account_key <> excluded.account_key
       then excluded.since_at else known.since_at end
   returning account_key = $2 as is_same`;
+/** Waits for the claims in progress, and blocks new ones. */
+const LOCK_KEY = 'select 1 from account_keys where user_id = $1 and account_key = $2 for update';
+/** The device that has the keys deletes this entry before it first uses them. */
+const MOVE_UNUSED = `update vault_entries set sealed = $3, version = version + 1
+  where user_id = $1 and name = 'unused' and sealed = $2
+    and not exists (select 1 from key_packages where user_id = $1 and package is null)
+  returning 1`;
 /** Keep the rows for claimed packages, so that a retried call cannot make them available again. */
 const DROP_PACKAGES = 'delete from key_packages where user_id = $1 and package is not null';
 const DROP_DEVICES = 'delete from keyed_devices where user_id = $1';
@@ -76,17 +83,24 @@ const FIND: Statement = {
           and s.refresh_expires_at > $3 and s.expires_at > $3
           and greatest(s.last_seen_at, d.last_seen_at) > $4
           and not exists (select 1 from keyed_devices m where m.device_id = d.device_id)) as is_ready,
+      not exists (select 1 from users u where u.user_id = k.user_id and u.kind = 'bot')
+      and not exists (select 1 from sessions s join keyed_devices m on m.device_id = s.device_id
+        where s.user_id = k.user_id and s.revoked_at is null
+          and s.refresh_expires_at > $3 and s.expires_at > $3)
+      and not exists (select 1 from vault_entries v
+        where v.user_id = k.user_id and v.name = 'recovery' and v.sealed <> '') as is_stranded,
       case when k.user_id = $2 then (select count(*) from key_packages p
         where p.user_id = k.user_id and p.package is not null) else 0 end as packages
     from account_keys k where k.user_id = any($1::uuid[])`,
   isRead: true,
 };
-/** Concurrent claims skip each other's packages instead of blocking. */
+/** Concurrent claims skip each other's packages instead of blocking. They wait for a change of the account key. */
 const CLAIM: Statement = {
   name: 'key_packages_claim',
   text: `with asked as (select k.user_id, k.last_package from account_keys k
       where k.user_id = any($1::uuid[]) and (k.last_package <> '' or exists (
-        select 1 from key_packages p where p.user_id = k.user_id and p.package is not null))),
+        select 1 from key_packages p where p.user_id = k.user_id and p.package is not null))
+      for share of k),
     oldest as (select a.user_id, p.package_hash, p.package from asked a
       cross join lateral (select package_hash, package from key_packages
         where user_id = a.user_id and package is not null
@@ -122,6 +136,7 @@ export class PgPublicKeys {
       userId: readUserId(row),
       accountKey: new Uint8Array(readBytes(row, 'account_key')),
       ready: row['is_ready'] === true,
+      ...(row['is_stranded'] === true && { stranded: true as const }),
       sinceTimeMs: readTime(row, 'since_at'),
       packages: readNumber(row, 'packages'),
     }));
@@ -151,15 +166,12 @@ async function putInSession(
 ): Promise<number | 'other-key'> {
   const user = toUuid('usr', put.userId);
   const time = new Date(put.timeMs);
-  const [key] = await session.run(PUT_KEY, [
-    user,
-    put.accountKey,
-    put.lastPackage,
-    time,
-    put.replace,
-  ]);
+  const isConditional = (put.replaceUnusedKey?.length ?? 0) > 0;
+  if (isConditional && !(await moveUnusedEntry(session, put))) return 'other-key';
+  const replace = put.replace || isConditional;
+  const [key] = await session.run(PUT_KEY, [user, put.accountKey, put.lastPackage, time, replace]);
   if (key?.['is_same'] !== true) return 'other-key';
-  if (put.replace) {
+  if (replace) {
     await session.run(DROP_PACKAGES, [user]);
     await session.run(DROP_DEVICES, [user]);
   }
@@ -168,4 +180,11 @@ async function putInSession(
   await session.run(PUT_DEVICE, [toUuid('dev', put.deviceId), user]);
   const [left] = await session.run(LEFT, [user]);
   return left === undefined ? 0 : readNumber(left, 'packages');
+}
+
+/** Returns false if the key has been used or replaced. The second statement sees the claims that the first waited for. */
+async function moveUnusedEntry(session: DatabaseSession, put: KeysWrite): Promise<boolean> {
+  const former = [toUuid('usr', put.userId), put.replaceUnusedKey ?? new Uint8Array()];
+  if ((await session.run(LOCK_KEY, former)).length === 0) return false;
+  return (await session.run(MOVE_UNUSED, [...former, put.accountKey])).length > 0;
 }

@@ -1,0 +1,187 @@
+// @no-rerun
+// @covers clients/sdk/src/e2ee clients/sdk/src/lazy-e2ee services/accounts/identity/adapters/pg-public-keys
+/** A new device replaces an account's keys only while nothing depends on them. */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { type Client, createClient } from '@parley/sdk';
+import { createAuth } from '@parley/sdk/auth';
+import { type EndToEnd, endToEnd } from '@parley/sdk/e2ee';
+import { lazyEndToEnd } from '@parley/sdk/lazy-e2ee';
+import { nodeWebSocket } from '@parley/sdk/node';
+import { after, afterEach, before, describe, it } from 'mocha';
+import { waitFor } from '../../core/testing/wait-for.ts';
+import { ServerUnderTest } from './server-under-test.ts';
+
+interface Device {
+  readonly client: Client;
+  readonly e2ee: EndToEnd;
+  readonly userId: string;
+}
+
+const RACES = 25;
+const server = new ServerUnderTest({
+  env: { PARLEY_ENCRYPTION: 'optional', PARLEY_RATE_LIMITS: 'off' },
+});
+const usernames = new Set<string>();
+const clients: Client[] = [];
+
+describe('unused encryption keys', () => {
+  before(() => server.start());
+  afterEach(() => Promise.all(clients.splice(0).map((client) => client.stop())));
+  after(() => server.remove());
+
+  it('move to a new device, and the former device waits to be linked instead of using its old keys', async () => {
+    const [ana, laptop] = [await startHolder('ana'), await startHolder('bob')];
+    const phone = await startHolder('bob');
+    await sendSecret(ana, phone);
+    await waitForText(phone, ana, 'secret');
+    await waitForPhase(laptop, 'locked');
+    const reply = laptop.client.direct(ana.userId).send({ text: { body: 'reply' } });
+    await assertStaysLocked(laptop);
+    await assertStaysLocked(await connect('bob'));
+    await phone.e2ee.approve((await laptop.e2ee.link()).code);
+    await reply.accepted;
+    await waitForText(laptop, ana, 'secret');
+    await waitForText(ana, laptop, 'reply');
+  });
+
+  it('move back to the device that turns on encryption', async () => {
+    const [cyd, laptop] = [await startHolder('cyd'), await startHolder('dan')];
+    await startHolder('dan');
+    await sendSecret(laptop, cyd);
+    await waitForText(cyd, laptop, 'secret');
+  });
+
+  it('stay with an offline device that has been sent an encrypted message', async () => {
+    const [eve, laptop] = [await startHolder('eve'), await startHolder('fay')];
+    await laptop.client.stop();
+    await sendSecret(eve, laptop);
+    await assertStaysLocked(await connect('fay'));
+    await laptop.client.start();
+    await waitForText(laptop, eve, 'secret');
+  });
+
+  it('stay if there is a recovery key, or if their device does not offer them', async () => {
+    await (await startHolder('gus')).e2ee.newRecoveryCode();
+    await assertStaysLocked(await connect('gus'));
+    const older = await connect('hal', endToEnd({ packagesMax: 9 }));
+    await waitForPhase(older, 'ready');
+    const newer = await connect('hal');
+    await assertStaysLocked(newer);
+    assert.equal((await getKeys(newer)).stranded, undefined);
+    await connect('hal');
+    await older.client.signOut(true);
+    assert.equal((await getKeys(newer)).stranded, true);
+  });
+
+  it('end up on one device when several sign in at once', async () => {
+    const ida = await startHolder('ida');
+    await startHolder('jon');
+    const devices = await Promise.all([connect('jon'), connect('jon'), connect('jon')]);
+    await Promise.allSettled(devices.map(({ e2ee }) => e2ee.unlockIfUnused()));
+    await waitFor(async () => (await getKeys(devices[0])).packages, 'the key packages');
+    await sendSecret(ida, devices[0]);
+    const readers = devices.map((device) => watchText(device, ida, 'secret'));
+    await waitFor(() => readers.some((hasText) => hasText()), 'a device that reads the message');
+  });
+
+  it('are never both claimed and replaced', async () => {
+    const withoutKeys = (): EndToEnd => lazyEndToEnd(() => new Promise(() => undefined));
+    const sender = await connect('kim', withoutKeys());
+    for (let i = 0; i < RACES; i++) {
+      const { client, userId } = await connect(`racer${i}`, withoutKeys());
+      const [former, accountKey] = [0, 1].map(() => randomBytes(32).toString('base64'));
+      await client.call('Keys.Put', {
+        accountKey: former,
+        packages: ['AAAA'],
+        lastPackage: 'BBBB',
+      });
+      await client.call('Keys.PutVault', { name: 'unused', sealed: former });
+      const claim = async (): Promise<unknown> => {
+        // Varies the moment at which the claim arrives.
+        for (let trips = 0; trips < i % 5; trips++) await getKeys(sender);
+        return sender.client.call('Keys.Claim', { userIds: [userId] });
+      };
+      const results = await Promise.allSettled([
+        client.call('Keys.Put', { accountKey, replaceUnusedKey: former }),
+        claim(),
+      ]);
+      const outcomes = results.map((each) =>
+        each.status === 'fulfilled' ? 'done' : (each.reason as { reason: string }).reason,
+      );
+      assert.match(outcomes.join(), /^(done,KEYS_EXHAUSTED|VERSION_CONFLICT,done)$/);
+    }
+  });
+
+  it('a lazy client syncs plaintext without the code, and loads it for the first encrypted row', async () => {
+    const lee = await startHolder('lee');
+    const holder = await startHolder('max');
+    const code = await holder.e2ee.newRecoveryCode();
+    let loads = 0;
+    const lazy = await connect(
+      'max',
+      lazyEndToEnd(async () => (loads++, endToEnd())),
+    );
+    await lee.client.direct(lazy.userId).send({ text: { body: 'plain' } }).accepted;
+    await waitForText(lazy, lee, 'plain');
+    assert.equal(loads, 0);
+    await sendSecret(lee, lazy);
+    await waitForPhase(lazy, 'locked');
+    await lazy.e2ee.recover(code);
+    await waitForText(lazy, lee, 'secret');
+  });
+});
+
+async function connect(
+  username: string,
+  e2ee = endToEnd({ replaceUnusedKeys: true, packagesMax: 9 }),
+): Promise<Device> {
+  const { url } = server;
+  const auth = createAuth({ url });
+  const account = { username, password: 'correct horse battery' };
+  const { userId } = await (usernames.has(username) ? auth.logIn(account) : auth.signUp(account));
+  usernames.add(username);
+  const transports = [await nodeWebSocket()];
+  const client = createClient({ url, credential: (why) => auth.credential(why), transports, e2ee });
+  clients.push(client);
+  await client.start();
+  await waitFor(() => client.connection.get().phase === 'live', 'the connection');
+  return { client, e2ee, userId };
+}
+
+async function startHolder(username: string): Promise<Device> {
+  const device = await connect(username);
+  await waitForPhase(device, 'ready');
+  const read = (): Promise<{ entries?: object[] }> =>
+    device.client.call('Keys.GetVault', { names: ['unused'] });
+  await waitFor(async () => (await read()).entries?.length === 1, 'the offer of the keys');
+  return device;
+}
+
+function waitForPhase({ e2ee }: Device, phase: string): Promise<unknown> {
+  return waitFor(() => e2ee.state.get().phase === phase, `the phase ${phase}`);
+}
+
+async function assertStaysLocked({ e2ee }: Device): Promise<void> {
+  await e2ee.unlockIfUnused();
+  assert.equal(e2ee.state.get().phase, 'locked');
+}
+
+async function getKeys({ client }: Device): Promise<{ packages?: number; stranded?: boolean }> {
+  return (await client.call<{ accounts?: object[] }>('Keys.Get', {})).accounts?.[0] ?? {};
+}
+
+async function sendSecret(from: Device, to: Device): Promise<void> {
+  const chat = from.client.direct(to.userId);
+  await from.e2ee.enable(chat.id);
+  await chat.send({ text: { body: 'secret' } }).accepted;
+}
+
+function watchText(reader: Device, peer: Device, text: string): () => boolean {
+  const timeline = reader.client.direct(peer.userId).timeline();
+  return () => JSON.stringify(timeline.get().rows).includes(`"body":"${text}"`);
+}
+
+function waitForText(reader: Device, peer: Device, text: string): Promise<unknown> {
+  return waitFor(watchText(reader, peer, text), `the message "${text}"`);
+}
