@@ -7,6 +7,7 @@ import { openBrowser } from './browser.ts';
 import {
   closeDevice,
   type Device,
+  type DeviceOptions,
   LIGHT_DEVICE,
   uniqueUsername,
   openDevice,
@@ -60,10 +61,7 @@ export class BrowserFixture {
   }
 
   /** Creates a device that is not signed in. Pass `at` to use a server other than the shared one. */
-  async newDevice(
-    options: BrowserContextOptions = {},
-    at: RunningServer = this.server,
-  ): Promise<Device> {
+  async newDevice(options: DeviceOptions = {}, at: RunningServer = this.server): Promise<Device> {
     const browser = await shared.browser;
     if (browser === undefined) throw new Error('the company is not there yet');
     const device = await openDevice(browser, () => at.url, { ...this.#options, ...options });

@@ -43,18 +43,20 @@ describe('optional encryption in browsers', () => {
     await openDirect(alice.page, bob.username);
     await send(alice.page, 'before');
     await openEncryptionSettings(bob.page);
+    await bob.page.getByRole('button', { name: 'Link a device' }).waitFor();
     await bob.page.keyboard.press('Escape');
     const phone = await newPhone(bob.username);
-    // The settings page shows that the locked device has noticed that its keys are missing. Even so, it must not open a
-    // dialog.
-    await phone.getByRole('button', { name: 'Settings' }).click();
-    await phone.getByRole('button', { name: 'Encryption', exact: true }).waitFor();
-    assert.equal(await phone.getByRole('dialog').count(), 1);
-    await phone.keyboard.press('Escape');
+    // Without encrypted history, neither device needs linking. The keys stay on the device that needed them last.
+    for (const page of [phone, bob.page]) {
+      await openEncryptionSettings(page);
+      await page.getByRole('button', { name: 'Link a device' }).waitFor();
+      await page.keyboard.press('Escape');
+    }
     await openFromList(phone, 'Alice Ray');
 
     await alice.page.getByRole('button', { name: 'Details', exact: true }).click();
     await alice.page.getByRole('button', { name: 'Turn on encryption' }).click();
+    await alice.page.getByText('Bob Lind uses a device that isn’t linked.').waitFor();
     await checkAccessibility(alice.page, 'confirming encryption');
     const question = alice.page.getByRole('group', { name: 'Turn on end-to-end encryption?' });
     await question.getByRole('button', { name: 'Turn on' }).click();

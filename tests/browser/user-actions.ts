@@ -38,10 +38,15 @@ export const pageErrors: string[] = [];
 const NETWORK_NOTE =
   /^Failed to load resource|^WebSocket connection to|does not support the Push API in incognito|^Service Worker registration blocked by Playwright/;
 
+export interface DeviceOptions extends BrowserContextOptions {
+  /** Lets a new tab open the last conversation or the default channel. Otherwise, it starts in the list. */
+  readonly lands?: boolean;
+}
+
 export async function openDevice(
   browser: Browser,
   target: () => string,
-  options: BrowserContextOptions = {},
+  { lands = false, ...options }: DeviceOptions = {},
 ): Promise<Device> {
   const proxy = new FaultyProxy(target);
   await proxy.start();
@@ -53,6 +58,10 @@ export async function openDevice(
     ...options,
   });
   context.setDefaultTimeout(WAIT_MS);
+  if (!lands)
+    await context.addInitScript(() => {
+      if (origin !== 'null') sessionStorage.setItem('parley.landed', 'yes');
+    });
   context.on('request', (request) => {
     const { protocol, host } = new URL(request.url());
     if (protocol !== 'data:' && protocol !== 'blob:' && host !== new URL(proxy.url).host)

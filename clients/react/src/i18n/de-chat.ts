@@ -99,8 +99,9 @@ export const deChat: typeof enChat = {
   browserCannotEncrypt:
     'Dieser Browser kann nicht verschlüsseln. Öffne Parley über HTTPS in einem aktuellen Browser.',
   unlock: 'Gerät verknüpfen',
-  lockedHere: 'Dieses Gerät kann diese Nachrichten noch nicht lesen.',
   systemSender: 'System',
+  lockedHere:
+    'Dieses Gerät kann diese Nachrichten noch nicht lesen. Deine Antworten warten, bis du es verknüpfst.',
   deletedUser: 'Gelöschtes Konto',
   accountDeleted: 'Dieses Konto wurde gelöscht.',
   writeTo: (name) => `${name} schreiben`,

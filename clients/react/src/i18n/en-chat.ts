@@ -76,7 +76,7 @@ export const enChat = {
   browserCannotEncrypt:
     'Encryption isn’t available in this browser. Open Parley over HTTPS in an up-to-date browser.',
   unlock: 'Link this device',
-  lockedHere: 'This device can’t read these messages yet.',
+  lockedHere: 'This device can’t read these messages yet. Your replies wait until you link it.',
   close: 'Close',
   back: 'Back',
   renderFailed: 'Parley couldn’t display this page.',

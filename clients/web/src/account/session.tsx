@@ -8,12 +8,13 @@ import {
   webLocks,
 } from '@parley/sdk';
 import type { Auth } from '@parley/sdk/auth';
-import { indexedDbStore } from '@parley/sdk/indexeddb';
+import { indexedDbStore, keepUnsent } from '@parley/sdk/indexeddb';
 import { indexedDbFiles, type MediaFiles, mediaFiles } from '@parley/sdk/media';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { Chat } from '../chat/chat.tsx';
+import { LAST_CONVERSATION_KEY } from '../chat/landing.tsx';
 import { loadListModule } from '../chat/list-modules.ts';
-import { loadEncryption, onceSupported } from '../encryption/load-encryption.ts';
+import { loadEncryption, watchEncryption } from '../encryption/load-encryption.ts';
 import { clearDismissals } from '../encryption/dismissed-prompts.ts';
 import { EncryptionContext } from '@parley/react/internal/encryption/use-encryption.ts';
 import { showSidebarView } from '../list/sidebar-view.ts';
@@ -77,16 +78,15 @@ export function Session({ auth, userId, onOpen, onEnd }: SessionProps): ReactNod
         void closeNotifications(conversationId);
       });
       const restart = (): void => setTurn((now) => now + 1);
-      const noLonger = endToEnd === undefined ? onceSupported(client, restart) : undefined;
       over.signal.addEventListener('abort', () => {
         off();
-        noLonger?.();
         void client.stop();
       });
       await Promise.all([client.start(), list]);
       if (over.signal.aborted) return;
       setOpen({ client, endToEnd, turn });
       onOpen();
+      over.signal.addEventListener('abort', watchEncryption(client, endToEnd, restart));
     };
     begin().catch((error: unknown) => {
       // Even the in-memory store failed to open, or the first credential was rejected.
@@ -102,6 +102,7 @@ export function Session({ auth, userId, onOpen, onEnd }: SessionProps): ReactNod
     const problem = await signOutAndWipe(client, auth);
     // Earlier versions stored disappearing message timers here.
     localStorage.removeItem('parley.vanishing');
+    localStorage.removeItem(LAST_CONVERSATION_KEY);
     clearDismissals();
     onEnd(problem);
   };
@@ -129,7 +130,7 @@ function openClient(auth: Auth, userId: string, { media, endToEnd }: ClientDepen
   return createClient({
     url: location.origin,
     credential: (why, url) => auth.credential(why, url),
-    store: indexedDbStore(`parley-${userId}`),
+    store: keepUnsent(indexedDbStore(`parley-${userId}`)),
     media,
     tabs: sharedTabs(),
     unlisted: [remindersConversationId(userId)],

@@ -16,7 +16,7 @@ import { ProfileProvider } from '../people/profile-provider.tsx';
 import { useLayoutChoice } from '../settings/layout-choice.ts';
 import { ErrorBoundary, RenderError } from '@parley/react/internal/status/error-boundary.tsx';
 import { LiveRegion } from '@parley/react/internal/status/live-region.tsx';
-import { NotificationPrompt } from '../status/notification-prompt.tsx';
+import { NotificationPrompt, PhonePrompt } from '../status/notification-prompt.tsx';
 import { ToastProvider } from '@parley/react/internal/status/toasts.tsx';
 import { ReminderRoute } from '../later/reminder-route.ts';
 import { UnreadTitle } from '../unread/unread-title.tsx';
@@ -29,6 +29,7 @@ import { UserDataLoader } from '../user-data/loader.tsx';
 import { ConversationPane } from './conversation-pane.tsx';
 import { SETUP_KEY } from '../account/workspace.ts';
 import { GuestStart } from './guest-start.tsx';
+import { Landing } from './landing.tsx';
 import { resolveInternalLink } from './internal-links.ts';
 import { LayoutContext, useLayout } from '@parley/react/internal/chat/layout.ts';
 import {
@@ -86,6 +87,7 @@ export function Chat(props: ChatProps): ReactNode {
                       <Shell {...props} />
                     </ProfileProvider>
                     <GuestStart />
+                    {!isSettingUp && <Landing />}
                     {isSettingUp && <FinishSetup />}
                   </EncryptionSheets>
                 )}
@@ -182,6 +184,7 @@ function Shell({ client, auth, signOut, takeOver }: ChatProps): ReactNode {
             </ErrorBoundary>
           )}
           {Pages && <Pages />}
+          {conversation && <PhonePrompt />}
           {(!isAtList || hasTwoRegions) && <ProbedStatusTab isLate={isLate} takeOver={takeOver} />}
         </main>
         {conversation && <SideRegion {...panel} conversation={conversation} />}

@@ -13,6 +13,7 @@ import { getMetadata, getReason, describeReason } from '@parley/react/internal/t
 import { strings } from '../i18n/strings.ts';
 import { useEncryption, useEndToEnd } from '@parley/react/internal/encryption/use-encryption.ts';
 import { useEncryptionSheet } from '@parley/react/internal/encryption/use-encryption-sheet.ts';
+import { useLockoutWarning } from './lockout-warning.tsx';
 
 export function EnableEncryption({ conversation }: { conversation: Conversation }): ReactNode {
   const info = useInfo(conversation);
@@ -45,25 +46,16 @@ function EnableButton(props: { conversation: Conversation; isGroup: boolean }): 
     );
   };
   const requestConfirmation = (): void => {
-    setStep('asking');
-    // The confirmation appears once this device is linked.
-    if (phase === 'locked') show('unlock');
+    setStep('busy');
+    const confirm = (): void => {
+      setStep('asking');
+      // The confirmation appears once this device is linked.
+      if (endToEnd.state.get().phase === 'locked') show('unlock');
+    };
+    endToEnd.unlockIfUnused().then(confirm, confirm);
   };
   if (step === 'asking' && phase !== 'locked')
-    return (
-      <InlineConfirm
-        question={strings.askEncrypt}
-        follows={
-          props.isGroup
-            ? `${strings.askEncryptMore} ${strings.askEncryptGroup}`
-            : strings.askEncryptMore
-        }
-        yes={strings.turnOn}
-        isHarmless
-        onCancel={() => setStep('idle')}
-        onConfirm={enable}
-      />
-    );
+    return <Confirmation {...props} onCancel={() => setStep('idle')} onConfirm={enable} />;
   return (
     <>
       {typeof step === 'object' && (
@@ -78,6 +70,32 @@ function EnableButton(props: { conversation: Conversation; isGroup: boolean }): 
         {step === 'busy' ? strings.oneMoment : strings.turnOnEncryption}
       </button>
     </>
+  );
+}
+
+interface ConfirmationProps {
+  readonly conversation: Conversation;
+  readonly isGroup: boolean;
+  readonly onCancel: () => void;
+  readonly onConfirm: () => void;
+}
+
+function Confirmation({ conversation, isGroup, ...actions }: ConfirmationProps): ReactNode {
+  const { peer } = useInfo(conversation);
+  const warning = useLockoutWarning(peer ? [peer] : conversation.id);
+  if (warning === undefined) return <p className="note">{strings.oneMoment}</p>;
+  return (
+    <InlineConfirm
+      question={strings.askEncrypt}
+      follows={
+        isGroup ? `${strings.askEncryptMore} ${strings.askEncryptGroup}` : strings.askEncryptMore
+      }
+      yes={strings.turnOn}
+      isHarmless={!warning}
+      {...actions}
+    >
+      {warning}
+    </InlineConfirm>
   );
 }
 

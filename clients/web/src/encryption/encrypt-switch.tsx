@@ -3,8 +3,13 @@ import type { User } from '@parley/sdk';
 import { type ReactNode, useState } from 'react';
 import { SettingSwitch } from '../chat/setting-switch.tsx';
 import { strings } from '../i18n/strings.ts';
-import { useEncryption } from '@parley/react/internal/encryption/use-encryption.ts';
+import {
+  useEncryption,
+  useHasEncryptedChats,
+} from '@parley/react/internal/encryption/use-encryption.ts';
 import { useMissingKeys } from './use-missing-keys.ts';
+import { useLockoutWarning } from './lockout-warning.tsx';
+import { useUnlockIfUnused } from './use-unused-keys.ts';
 
 interface EncryptChoice {
   readonly encrypted: boolean;
@@ -15,17 +20,27 @@ interface EncryptChoice {
 
 /** The choice is offered only if `isGroup` is true. */
 export function useEncryptChoice(picked: readonly User[], isGroup: boolean): EncryptChoice {
-  const mayChoose = useEncryption().phase === 'ready' && isGroup;
+  const { phase } = useEncryption();
+  const hasChats = useHasEncryptedChats();
   const [isOn, setOn] = useState(false);
+  // The choice never disappears while it is on, which would create an unencrypted group.
+  const mayChoose = isGroup && (isOn || phase === 'ready' || (phase === 'locked' && !hasChats));
   const encrypted = mayChoose && isOn;
-  const inTheWay = useMissingKeys(picked, encrypted);
+  const isUnlocking = useUnlockIfUnused(encrypted);
+  const missing = useMissingKeys(picked, encrypted);
+  const warning = useLockoutWarning(encrypted ? picked.map(({ userId }) => userId) : []);
+  const locked = isUnlocking ? strings.oneMoment : strings.linkToEncrypt;
+  const inTheWay = encrypted && phase === 'locked' ? locked : missing;
   const field = mayChoose ? (
-    <SettingSwitch
-      label={strings.encrypted}
-      note={strings.encryptGroupNote}
-      isOn={isOn}
-      onChange={setOn}
-    />
+    <>
+      <SettingSwitch
+        label={strings.encrypted}
+        note={strings.encryptGroupNote}
+        isOn={isOn}
+        onChange={setOn}
+      />
+      {warning}
+    </>
   ) : null;
   return { encrypted, inTheWay, field };
 }

@@ -7,10 +7,12 @@ import { strings } from '../i18n/strings.ts';
 import { LinkDevice } from './approve-device.tsx';
 import { NewRecoveryCode } from './recovery-code.tsx';
 import { Unlock } from './unlock.tsx';
+import { useUnlockIfUnused } from './use-unused-keys.ts';
 import { useEncryption } from '@parley/react/internal/encryption/use-encryption.ts';
 
 export function EncryptionPage(): ReactNode {
   const { phase } = useEncryption();
+  if (useUnlockIfUnused(true)) return <p className="note">{strings.oneMoment}</p>;
   if (phase === 'locked') return <Unlock />;
   return (
     <>

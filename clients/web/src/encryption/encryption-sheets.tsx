@@ -61,20 +61,25 @@ function DetailSheet({
 /** Opens the sheet for a scanned QR code as soon as we know whether this device has the keys. */
 function useDeviceLink(setOpen: (open: OpenSheet) => void): void {
   const { phase } = useEncryption();
+  const endToEnd = useContext(EncryptionContext);
   const notify = useToast();
   useEffect(() => {
     if (phase !== 'ready' && phase !== 'locked') return undefined;
     const openLink = (): void => {
       const link = takeDeviceLink();
       if (link === undefined) return;
-      if (link.action === 'approve') setOpen({ approve: { code: link.code } });
-      else if (phase === 'locked') setOpen({ linkWith: link.code });
-      else notify(strings.alreadyLinked);
+      if (link.action === 'approve') return setOpen({ approve: { code: link.code } });
+      const show = (): void => {
+        if (endToEnd?.state.get().phase === 'locked') setOpen({ linkWith: link.code });
+        else notify(strings.alreadyLinked);
+      };
+      // The device that shows the code may just have replaced this device's unused keys.
+      endToEnd?.unlockIfUnused().then(show, show);
     };
     openLink();
     addEventListener('hashchange', openLink);
     return () => removeEventListener('hashchange', openLink);
-  }, [phase, setOpen, notify]);
+  }, [phase, endToEnd, setOpen, notify]);
 }
 
 /** Closes the sheet and shows a notice when the device is unlocked, regardless of how it was unlocked. */

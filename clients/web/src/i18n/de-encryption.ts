@@ -15,6 +15,16 @@ export const deEncryption: typeof enEncryption = {
   askEncrypt: 'Ende-zu-Ende-Verschlüsselung aktivieren?',
   askEncryptMore:
     'Neue Nachrichten sind dann nur auf verknüpften Geräten der Mitglieder lesbar und haben keine Linkvorschau. Frühere Nachrichten bleiben, wie sie sind. Das lässt sich nicht rückgängig machen.',
+  linkToEncrypt: 'Verknüpfe zuerst dieses Gerät unter Einstellungen → Verschlüsselung.',
+  lockoutUnlinked: (name: string) =>
+    `${name} nutzt ein nicht verknüpftes Gerät. Lesen und Antworten geht dort erst nach dem Verknüpfen oder dem Zurücksetzen der Verschlüsselung.`,
+  lockoutStranded: (name: string) =>
+    `${name} könnte ausgesperrt werden, weil kein angemeldetes Gerät die Schlüssel hat. Bitte die Person, zuerst Einstellungen → Verschlüsselung zu öffnen.`,
+  lockoutOthers: (count: number) =>
+    count === 1
+      ? 'Ein weiteres Mitglied kann betroffen sein.'
+      : `${count} weitere Mitglieder können betroffen sein.`,
+  lockoutUnknown: 'Es ließ sich nicht prüfen, ob alle verschlüsselte Nachrichten lesen können.',
   askEncryptGroup: 'Gäste und Webhooks werden nicht unterstützt.',
   adminsCanEncrypt: 'Gruppenadmins können die Verschlüsselung aktivieren.',
   memberHasNoKeys: (name) =>

@@ -40,11 +40,38 @@ export const deSettings: typeof enSettings = {
     'Das Layout wurde nicht gespeichert. Prüfe deine Verbindung und versuche es erneut.',
   language: 'Sprache',
   browserLanguage: 'Automatisch',
-  notifyingNotes: {
-    ask: 'Bei neuen Nachrichten, wenn Parley im Hintergrund ist.',
-    on: 'Bei neuen Nachrichten, wenn Parley im Hintergrund ist.',
-    off: 'Bei neuen Nachrichten, wenn Parley im Hintergrund ist.',
-    no: 'Benachrichtigungen sind in diesem Browser blockiert oder nicht verfügbar.',
+  deviceNotificationsNote: 'Bei neuen Nachrichten, wenn Parley im Hintergrund ist.',
+  deviceSetup: {
+    open: 'Einrichten',
+    title: 'Benachrichtigungen einrichten',
+    install: (name: string) => `${name} installieren`,
+    installNow: 'Installieren',
+    installIos:
+      'Tippe in Safari auf „Teilen“ (eventuell im Menü •••) und dann auf „Zum Home-Bildschirm“. Öffne die App von dort und melde dich erneut an.',
+    installAndroid:
+      'Öffne das Menü ⋮ deines Browsers und tippe auf „App installieren“ oder „Zum Startbildschirm hinzufügen“.',
+    allow: 'Benachrichtigungen erlauben',
+    allowNow: 'Erlauben',
+    installFirst:
+      'Mach in der installierten App weiter. Auf iPhone und iPad erhalten nur Apps auf dem Home-Bildschirm Benachrichtigungen.',
+    blocked:
+      'Benachrichtigungen sind blockiert. Erlaube sie in den Website-Einstellungen deines Browsers.',
+    blockedIos:
+      'Benachrichtigungen sind blockiert. Erlaube sie für diese App unter Einstellungen → Mitteilungen.',
+    unsupported:
+      'Dieser Browser kann keine Benachrichtigungen anzeigen. Öffne die Seite in Chrome oder Firefox.',
+    unsupportedIos: 'Benachrichtigungen erfordern iOS 16.4 oder neuer. Aktualisiere dein Gerät.',
+    needsHttps:
+      'Benachrichtigungen erfordern eine sichere Verbindung. Bitte deinen Admin, HTTPS einzurichten.',
+    test: 'Prüfen, ob es funktioniert',
+    testNow: 'Test senden',
+    sent: 'Test gesendet. Falls nichts erscheint, prüfe „Nicht stören“ und die Benachrichtigungseinstellungen deines Geräts.',
+    noPush:
+      'Dieser Server sendet keine Push-Benachrichtigungen. Du wirst nur benachrichtigt, solange die App geöffnet ist.',
+    notSubscribed:
+      'Die Registrierung für Push ist fehlgeschlagen. Prüfe deine Verbindung, beende den privaten Modus und versuche es erneut.',
+    rejected: (answer: string) =>
+      `Der Push-Dienst hat den Test abgelehnt (${answer}). Versuche es erneut oder wende dich an deinen Admin.`,
   },
   oldPassword: 'Aktuelles Passwort',
   newPassword: 'Neues Passwort',

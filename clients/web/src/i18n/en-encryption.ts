@@ -15,6 +15,14 @@ export const enEncryption = {
   askEncrypt: 'Turn on end-to-end encryption?',
   askEncryptMore:
     'New messages will only be readable on members’ linked devices and won’t have link previews. Earlier messages won’t be encrypted. This can’t be undone.',
+  linkToEncrypt: 'Link this device first, in Settings → Encryption.',
+  lockoutUnlinked: (name: string) =>
+    `${name} uses a device that isn’t linked. They can’t read or reply on it until they link it or reset encryption.`,
+  lockoutStranded: (name: string) =>
+    `${name} may be locked out, because none of their signed-in devices has their keys. Ask them to open Settings → Encryption first.`,
+  lockoutOthers: (count: number) =>
+    count === 1 ? 'One other member may be affected.' : `${count} other members may be affected.`,
+  lockoutUnknown: 'Couldn’t check whether everyone can read encrypted messages.',
   askEncryptGroup: 'Guests and webhooks aren’t supported.',
   adminsCanEncrypt: 'Group admins can turn on encryption.',
   memberHasNoKeys: (name: string) =>

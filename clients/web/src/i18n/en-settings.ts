@@ -33,11 +33,34 @@ export const enSettings = {
   layoutNotSaved: 'Couldn’t save the layout. Check your connection and try again.',
   language: 'Language',
   browserLanguage: 'Automatic',
-  notifyingNotes: {
-    ask: 'Get alerts for new messages when Parley is in the background.',
-    on: 'Get alerts for new messages when Parley is in the background.',
-    off: 'Get alerts for new messages when Parley is in the background.',
-    no: 'Notifications are blocked or unavailable in this browser.',
+  deviceNotificationsNote: 'Get alerts for new messages when Parley is in the background.',
+  deviceSetup: {
+    open: 'Set up',
+    title: 'Set up notifications',
+    install: (name: string) => `Install ${name}`,
+    installNow: 'Install',
+    installIos:
+      'In Safari, tap Share (it may be in the ••• menu), then Add to Home Screen. Open the app from your Home Screen and sign in again.',
+    installAndroid: 'Open your browser’s ⋮ menu, then tap Install app or Add to Home screen.',
+    allow: 'Allow notifications',
+    allowNow: 'Allow',
+    installFirst:
+      'Continue in the installed app. On iPhone and iPad, only Home Screen apps get notifications.',
+    blocked: 'Notifications are blocked. Allow them in your browser’s settings for this site.',
+    blockedIos:
+      'Notifications are blocked. Allow them for this app in Settings → Notifications on your device.',
+    unsupported: 'This browser can’t show notifications. Open this page in Chrome or Firefox.',
+    unsupportedIos: 'Notifications need iOS 16.4 or later. Update your device.',
+    needsHttps: 'Notifications need a secure connection. Ask your admin to set up HTTPS.',
+    test: 'Check that it works',
+    testNow: 'Send a test',
+    sent: 'Test sent. If nothing appears, check Do Not Disturb and your device’s notification settings.',
+    noPush:
+      'This server doesn’t send push notifications, so you’re notified only while the app is open.',
+    notSubscribed:
+      'Couldn’t register for push notifications. Check your connection, leave private browsing and try again.',
+    rejected: (answer: string) =>
+      `The push service didn’t accept the test (${answer}). Try again, or contact your admin.`,
   },
   oldPassword: 'Current password',
   newPassword: 'New password',

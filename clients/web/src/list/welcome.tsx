@@ -3,7 +3,7 @@
  * appears in the conversation list while the list is empty.
  */
 import type { User } from '@parley/sdk';
-import { useClient, useStore } from '@parley/sdk/react';
+import { useClient, useConversations, useStore } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
 import { ServerInvite } from '../account/server-invite.tsx';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
@@ -27,7 +27,17 @@ const POLL_INTERVAL_MS = 5_000;
 /** IDs that produce flags with different patterns and colors. */
 const HOIST = ['0602', '0503', '0706'];
 
-export function Welcome({ onNewChat, onMessage }: WelcomeProps): ReactNode {
+export function Welcome(props: WelcomeProps): ReactNode {
+  const [{ total, freshness }] = useConversations({ filter: 'all' }, 1);
+  if (total > 0 || freshness === 'live') return <Suggestions {...props} />;
+  return (
+    <p className="welcome" role="status">
+      {strings.loading}
+    </p>
+  );
+}
+
+function Suggestions({ onNewChat, onMessage }: WelcomeProps): ReactNode {
   const me = useStore(useClient().me);
   const rows = useConversationSearch('');
   const canBrowse = useHasFeature()('channels') && me.kind !== 'guest';

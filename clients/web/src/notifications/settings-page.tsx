@@ -5,6 +5,7 @@ import { type ReactNode, useEffect, useState } from 'react';
 import { Icon } from '@parley/react/internal/art/icons.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import { strings } from '../i18n/strings.ts';
+import { DeviceSetup } from '../status/device-setup.tsx';
 import { setNotificationsEnabled, useNotificationState } from '../status/notifications.ts';
 import { describeReason, getReason } from '@parley/react/internal/text/reason-text.ts';
 import { useNotifications } from './current.ts';
@@ -39,11 +40,12 @@ export function NotificationsPage(): ReactNode {
     <>
       <Switch
         label={strings.deviceNotifications}
-        note={strings.notifyingNotes[state]}
+        note={strings.deviceNotificationsNote}
         isOn={state === 'on'}
         isDisabled={state === 'no'}
         onChange={(isOn) => void setNotificationsEnabled(isOn)}
       />
+      {state !== 'off' && <DeviceSetup />}
       <SoundChoice />
       {errorText !== '' && (
         <p className="error" role="alert">

@@ -4,7 +4,8 @@ import { readSession } from '../account/session-store.ts';
 import type { Layout } from '@parley/react/internal/chat/layout.ts';
 
 const KEY = 'parley.layout';
-const DEADLINE_MS = 3_000;
+/** The splash screen stays until then. A new device has nothing else to show before the server responds. */
+const DEADLINE_MS = 30_000;
 
 export function readLayout(): Layout {
   return localStorage.getItem(KEY) === 'workspace' ? 'workspace' : 'messenger';

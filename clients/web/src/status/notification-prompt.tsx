@@ -1,33 +1,19 @@
-/** Offers to turn on notifications once the user has a conversation with messages. */
+/** Mount points for the offers to turn on notifications, which load after the first sync. */
+import { useConnection } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
-import { useConversationSearch } from '../list/user-search.ts';
-import { strings } from '../i18n/strings.ts';
-import { setNotificationsEnabled, useNotificationState } from './notifications.ts';
+import { lazyModule } from '@parley/react/internal/chat/lazy-module.ts';
+import { loadRareStrings } from '../i18n/strings.ts';
+
+const useCards = lazyModule(
+  async () => (await Promise.all([import('./first-run-card.tsx'), loadRareStrings()]))[0],
+);
 
 export function NotificationPrompt(): ReactNode {
-  return useNotificationState() === 'ask' ? <PromptBanner /> : null;
+  const cards = useCards(useConnection().phase === 'live');
+  return cards && <cards.ListCard />;
 }
 
-function PromptBanner(): ReactNode {
-  const hasTalked = useConversationSearch('').some((row) => row.last !== undefined);
-  if (!hasTalked) return null;
-  return (
-    <div className="ask" role="group" aria-label={strings.notifications}>
-      <p>{strings.askNotifications}</p>
-      <button
-        type="button"
-        className="link-button"
-        onClick={() => void setNotificationsEnabled(false)}
-      >
-        {strings.notNow}
-      </button>
-      <button
-        type="button"
-        className="button pill"
-        onClick={() => void setNotificationsEnabled(true)}
-      >
-        {strings.turnOn}
-      </button>
-    </div>
-  );
+export function PhonePrompt(): ReactNode {
+  const cards = useCards(useConnection().phase === 'live');
+  return cards && <cards.ConversationCard />;
 }

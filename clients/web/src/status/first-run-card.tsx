@@ -1,0 +1,83 @@
+/** Offers notifications. A phone gets its setup steps at once, and a desktop a single question after the first message. */
+import { type ReactNode, useState, useSyncExternalStore } from 'react';
+import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { TWO_REGIONS_PX, useMinWidth } from '../chat/use-min-width.ts';
+import { strings } from '../i18n/strings.ts';
+import { useConversationSearch } from '../list/user-search.ts';
+import { DeviceSetup, getPlatform } from './device-setup.tsx';
+import { setNotificationsEnabled, useNotificationState } from './notifications.ts';
+
+const KEY = 'parley.ask-setup';
+
+export function ListCard(): ReactNode {
+  const state = useNotificationState();
+  if (getPlatform() !== 'desktop') return <PhoneCard />;
+  return state === 'ask' && <DesktopCard />;
+}
+
+/** A phone starts in a conversation, which hides the list. */
+export function ConversationCard(): ReactNode {
+  return !useMinWidth(TWO_REGIONS_PX) && getPlatform() !== 'desktop' && <PhoneCard />;
+}
+
+function DesktopCard(): ReactNode {
+  const hasTalked = useConversationSearch('').some((row) => row.last !== undefined);
+  return (
+    hasTalked && (
+      <Card action={strings.turnOn} onAnswer={(isOn) => void setNotificationsEnabled(isOn)} />
+    )
+  );
+}
+
+function PhoneCard(): ReactNode {
+  const state = useNotificationState();
+  const isDismissed = useSyncExternalStore(subscribe, () => localStorage.getItem(KEY) !== null);
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <>
+      {!isDismissed && (state === 'ask' || state === 'no') && (
+        <Card
+          action={strings.deviceSetup.open}
+          onAnswer={(isYes) => (isYes ? setOpen(true) : dismiss())}
+        />
+      )}
+      {isOpen && (
+        <Sheet title={strings.deviceSetup.title} close={() => setOpen(false)}>
+          <div className="sheet-body" data-focus tabIndex={-1}>
+            <DeviceSetup />
+          </div>
+        </Sheet>
+      )}
+    </>
+  );
+}
+
+function Card({
+  action,
+  onAnswer,
+}: {
+  action: string;
+  onAnswer: (isYes: boolean) => void;
+}): ReactNode {
+  return (
+    <div className="ask" role="group" aria-label={strings.notifications}>
+      <p>{strings.askNotifications}</p>
+      <button type="button" className="link-button" onClick={() => onAnswer(false)}>
+        {strings.notNow}
+      </button>
+      <button type="button" className="button pill" onClick={() => onAnswer(true)}>
+        {action}
+      </button>
+    </div>
+  );
+}
+
+function dismiss(): void {
+  localStorage.setItem(KEY, 'off');
+  dispatchEvent(new Event(KEY));
+}
+
+function subscribe(fn: () => void): () => void {
+  addEventListener(KEY, fn);
+  return () => removeEventListener(KEY, fn);
+}
