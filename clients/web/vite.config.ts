@@ -86,7 +86,9 @@ function groupFirstLoad(): Plugin {
       const inBoth = messenger.filter((id) => workspace.includes(id));
       const groups = {
         start: collect(getImports(find('/src/main.tsx')[0] ?? '')),
-        client: collect(find('/sdk/dist/client.js')),
+        client: collect(
+          find('/sdk/dist/client.js', '/sdk/dist/lazy-e2ee.js', '/sdk/dist/storage/indexeddb.js'),
+        ),
         common: [...chat, ...inBoth].filter((id) => outside.has(id) && !id.endsWith(SESSION)),
         chat: [...chat, ...inBoth].filter((id) => !outside.has(id)),
       };

@@ -9,14 +9,12 @@ import { Icon } from '@parley/react/internal/art/icons.tsx';
 import { CallProvider } from '../calls/slots.tsx';
 import { useOpenConversation } from '../channels/use-open-conversation.tsx';
 import { EncryptionSheets } from '../encryption/encryption-sheets.tsx';
-import { LinkPrompt } from '../encryption/link-prompt.tsx';
-import { RecoveryPrompt } from '../encryption/recovery-prompt.tsx';
 import { Welcome } from '../list/welcome.tsx';
 import { ProfileProvider } from '../people/profile-provider.tsx';
 import { useLayoutChoice } from '../settings/layout-choice.ts';
 import { ErrorBoundary, RenderError } from '@parley/react/internal/status/error-boundary.tsx';
 import { LiveRegion } from '@parley/react/internal/status/live-region.tsx';
-import { NotificationPrompt, PhonePrompt } from '../status/notification-prompt.tsx';
+import { ListPrompt, PhonePrompt } from '../status/prompt-slots.tsx';
 import { ToastProvider } from '@parley/react/internal/status/toasts.tsx';
 import { ReminderRoute } from '../later/reminder-route.ts';
 import { UnreadTitle } from '../unread/unread-title.tsx';
@@ -107,13 +105,7 @@ function LayoutProvider({ children }: { readonly children: ReactNode }): ReactNo
   return <LayoutContext value={useLayoutChoice()}>{children}</LayoutContext>;
 }
 
-const PROMPTS = (
-  <LinkPrompt>
-    <RecoveryPrompt>
-      <NotificationPrompt />
-    </RecoveryPrompt>
-  </LinkPrompt>
-);
+const PROMPTS = <ListPrompt />;
 
 function Shell({ client, auth, signOut, takeOver }: ChatProps): ReactNode {
   const selected = useRoute();

@@ -64,6 +64,7 @@ export function ListPane(props: ListPaneProps): ReactNode {
     <>
       <Header {...props} isGuest={isGuest} />
       <PageLinks hasUnread={items.some((item) => item.is === 'conversation' && item.isUnread)} />
+      {summaries.length === 0 && <LoadingNote />}
       <SidebarList
         box={box}
         items={items}
@@ -77,6 +78,17 @@ export function ListPane(props: ListPaneProps): ReactNode {
       <OwnRow />
       <PageTabs />
     </>
+  );
+}
+
+function LoadingNote(): ReactNode {
+  const isSynced = useStore(useClient().connection).phase === 'live';
+  return (
+    !isSynced && (
+      <p className="list-note" role="status">
+        {strings.loading}
+      </p>
+    )
   );
 }
 

@@ -2,6 +2,8 @@
 import { type ReactNode, useState, useSyncExternalStore } from 'react';
 import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
 import { TWO_REGIONS_PX, useMinWidth } from '../chat/use-min-width.ts';
+import { LinkPrompt } from '../encryption/link-prompt.tsx';
+import { RecoveryPrompt } from '../encryption/recovery-prompt.tsx';
 import { strings } from '../i18n/strings.ts';
 import { useConversationSearch } from '../list/user-search.ts';
 import { DeviceSetup, getPlatform } from './device-setup.tsx';
@@ -9,7 +11,18 @@ import { setNotificationsEnabled, useNotificationState } from './notifications.t
 
 const KEY = 'parley.ask-setup';
 
+/** The prompts about encryption take precedence. */
 export function ListCard(): ReactNode {
+  return (
+    <LinkPrompt>
+      <RecoveryPrompt>
+        <NotificationCard />
+      </RecoveryPrompt>
+    </LinkPrompt>
+  );
+}
+
+function NotificationCard(): ReactNode {
   const state = useNotificationState();
   if (getPlatform() !== 'desktop') return <PhoneCard />;
   return state === 'ask' && <DesktopCard />;

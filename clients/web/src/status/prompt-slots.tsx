@@ -1,4 +1,4 @@
-/** Mount points for the offers to turn on notifications, which load after the first sync. */
+/** Mount points for the offers to link a device, create a recovery key and turn on notifications, which load after the first sync. */
 import { useConnection } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
 import { lazyModule } from '@parley/react/internal/chat/lazy-module.ts';
@@ -8,7 +8,7 @@ const useCards = lazyModule(
   async () => (await Promise.all([import('./first-run-card.tsx'), loadRareStrings()]))[0],
 );
 
-export function NotificationPrompt(): ReactNode {
+export function ListPrompt(): ReactNode {
   const cards = useCards(useConnection().phase === 'live');
   return cards && <cards.ListCard />;
 }
