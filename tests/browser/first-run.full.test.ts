@@ -155,7 +155,7 @@ async function setUpWorkspace(server: RunningServer): Promise<void> {
     new URL('../../clients/web/public/icon-192.png', import.meta.url),
     'base64',
   );
-  await call(`${url}/v1/setup`, {
+  await call(`POST ${url}/v1/setup`, {
     code,
     username: 'kim',
     password: PASSWORD,
