@@ -9,6 +9,21 @@ import { recordLicenses, writeLicenses } from './licenses/plugin.ts';
 const WORKER = 'service-worker';
 const SESSION = '/src/account/session.tsx';
 const LISTS = ['/src/list/list-pane.tsx', '/src/sidebar/workspace-pane.tsx'];
+/** The SDK's modules in the first load that lazy screens also import. */
+const SDK_MODULES = [
+  'client',
+  'lazy-e2ee',
+  'storage/indexeddb',
+  'tabs/shared-tabs',
+  'media/aes-gcm',
+  'media/bytes',
+  'media/client-files',
+  'media/put-part',
+  'protocol/poll',
+  'workspace/attach-link-card',
+  'workspace/conversation-summaries',
+  'workspace/unread-conversations',
+];
 /** The name of the chunk that each module of the first load belongs to. */
 const chunks = new Map<string, string>();
 
@@ -86,9 +101,7 @@ function groupFirstLoad(): Plugin {
       const inBoth = messenger.filter((id) => workspace.includes(id));
       const groups = {
         start: collect(getImports(find('/src/main.tsx')[0] ?? '')),
-        client: collect(
-          find('/sdk/dist/client.js', '/sdk/dist/lazy-e2ee.js', '/sdk/dist/storage/indexeddb.js'),
-        ),
+        client: collect(find(...SDK_MODULES.map((name) => `/sdk/dist/${name}.js`))),
         common: [...chat, ...inBoth].filter((id) => outside.has(id) && !id.endsWith(SESSION)),
         chat: [...chat, ...inBoth].filter((id) => !outside.has(id)),
       };
