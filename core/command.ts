@@ -97,6 +97,8 @@ export const SEND_FLAG = {
   /** `mentions` and `mentionAll` describe an edit's new text. Edits from older gateways do not describe it. */
   replacesMentions: 8,
   outbox: 16,
+  /** Rejects an edit if its target already has one. */
+  ifUnedited: 32,
   /** `peer` is set. The send was addressed to `direct:usr_x` and may create the conversation. */
   direct: 64,
   /** `target` is a clientSeq from the sender's outbox rather than a row sequence number. */

@@ -14,7 +14,9 @@ export function normalizeContent(content: Content): Content {
   }
   if (edit?.message === undefined) return content;
   const kept = normalizeMessage(edit.message);
-  return kept === edit.message ? content : { ...content, edit: { ...edit, message: kept } };
+  if (kept === edit.message && !edit.ifUnedited) return content;
+  // The condition becomes a flag of the command, because older readers reject a row with an unknown field.
+  return { ...content, edit: { ...edit, message: kept, ifUnedited: false } };
 }
 
 function normalizeMessage(message: TextMessage): TextMessage {

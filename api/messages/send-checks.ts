@@ -11,6 +11,7 @@ import type { Content, GatewayContext } from '../methods/contract.ts';
 import { requireKeyUpdate } from '../encryption/encryption-rules.ts';
 import { FEATURES } from '../methods/features.ts';
 import { findPollProblem, readPollShape } from './poll.ts';
+import { LEVEL, requireFeatureLevel } from '../routines/feature-level.ts';
 import { readMessageAt } from '../routines/read-message.ts';
 import { findStoredReaction } from './reaction-forms.ts';
 import { runCommand, type Routine } from '../routines/routine.ts';
@@ -64,6 +65,7 @@ export function needsContentCheck(send: PreparedSend): boolean {
     send.commit !== undefined ||
     send.isVariantReaction ||
     send.mentionsGroups ||
+    send.isConditional ||
     send.pollTarget > 0 ||
     send.content?.pin !== undefined ||
     isMissedCall(send.content)
@@ -76,6 +78,7 @@ export function* checkSend(
   caller: Caller,
   source: SendSource,
 ): Routine<SendDecision> {
+  if (send.isConditional) yield* requireFeatureLevel(send.conversation, caller, LEVEL.conditionalEdits);
   let decision = yield* applyRules(send, caller, source);
   if (send.mentionsGroups && decision.veto === undefined)
     decision = yield* checkGroupMentions(send, caller, decision);
@@ -200,7 +203,7 @@ export function* notifySender(
   const body = {
     ...content,
     message: undefined,
-    edit: { target, message: toEditMessage(message) },
+    edit: { target, message: toEditMessage(message), ifUnedited: false },
   };
   const request = { to: conversationId, outboxId: '', clientSeq: 0, after: 0, body };
   const edit = prepareSend({ ...request, clientMessageId: '' }, caller, {

@@ -45,6 +45,8 @@ export interface PreparedSend {
   readonly mediaIds: readonly string[];
   /** The sequence number of the message being edited or deleted, or 0 for any other kind of send. */
   readonly changes: number;
+  /** True for an edit with `ifUnedited`. All replicas of the conversation must support it. */
+  readonly isConditional: boolean;
   readonly clientMessageId: Uint8Array;
   /** The content in its stored form. */
   readonly content: Content | undefined;
@@ -108,6 +110,7 @@ export function prepareSend(
     : unattributed;
   // A forward must not notify the groups that its source mentions.
   const mentionsGroups = claimsGroups && facts.forwardOf === undefined;
+  const isConditional = request.body?.edit?.ifUnedited === true;
   return {
     conversation,
     conversationId,
@@ -115,6 +118,7 @@ export function prepareSend(
     forwardOf: facts.forwardOf,
     mediaIds: facts.mediaIds ?? [],
     changes: getChangedSequence(facts),
+    isConditional,
     clientMessageId,
     content: (mentionsGroups ? unattributed : unresolved) ?? content,
     outbox,
@@ -135,7 +139,7 @@ export function prepareSend(
         timeMs: 0,
         key: conversation,
         caller: caller.user,
-        flags: computeFlags(finalFacts, outbox !== undefined, peer !== undefined, isVeto),
+        flags: computeFlags(finalFacts, outbox !== undefined, peer !== undefined, isVeto) | (isConditional ? SEND_FLAG.ifUnedited : 0),
         bodyKind: finalFacts.bodyKind,
         clientSeq: request.clientSeq,
         after: request.after,

@@ -23,6 +23,7 @@ export const LEVEL = {
   groupDms: 9,
   memberSearch: 10,
   unusedKeys: 10,
+  conditionalEdits: 10,
   accountsOnlyInvites: 10,
 } as const;
 

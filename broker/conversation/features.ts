@@ -56,6 +56,8 @@ export const FEATURE_LEVEL = {
   claimQueue: 10,
   /** Replacing unused encryption keys. An older node could hand out a package of the old key meanwhile. */
   unusedKeys: 10,
+  /** An edit that must be its message's first. Older replicas ignore the condition, so the proposer checks the level. */
+  conditionalEdits: 10,
   /** A group DM lists its removed members, in a field that older gateways do not know. */
   groupDmRemovedUsers: 10,
   /** A nameless group of two lists its members. An older leader would not announce their changes. */

@@ -182,7 +182,9 @@ describe('an edit that adds a link preview', () => {
       const editTimeMs = new RowView(current.row).timeMs + delayMs;
       const edit = { editCount: 1, editSequences: [2], editTimeMs, body };
       const overlay = encodeOverlay({ ...NO_OVERLAY, ...edit });
-      return renderMessage(READER, { ...current, overlay }).editCount;
+      const rendered = renderMessage(READER, { ...current, overlay });
+      assert.equal(rendered.editTimeMs, rendered.editCount === 0 ? 0 : editTimeMs);
+      return rendered.editCount;
     };
     assert.deepEqual(
       [countEdits('yes', 59_999), countEdits('no', 1), countEdits('yes', 60_000)],

@@ -110,11 +110,12 @@ export function renderMessage(reader: Reader, current: CurrentRow): Fields<Messa
   }
   const overlay = decodeOverlay(current.overlay);
   const changes = renderThread(reader, overlay);
+  const isLateCard = onlyAddsCard(overlay, row);
   const shared = {
     ...base,
     ...changes,
-    editCount: onlyAddsCard(overlay, row) ? 0 : overlay.editCount,
-    editTimeMs: overlay.editTimeMs,
+    editCount: isLateCard ? 0 : overlay.editCount,
+    editTimeMs: isLateCard ? 0 : overlay.editTimeMs,
     reactions: tallyReactions(overlay.rest, reader.slot),
   };
   if (overlay.deleted)

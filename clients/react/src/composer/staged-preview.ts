@@ -12,7 +12,7 @@ import { useFiles } from '../media/files.tsx';
 
 export interface StagedPreview {
   readonly card: LinkCard | undefined;
-  /** Set while the draft's link still needs a preview. */
+  /** Set while the draft's link still needs a preview, if an edit can add it. */
   readonly fetchMissing: (() => Promise<LinkCard | undefined>) | undefined;
   readonly dismiss: () => void;
 }
@@ -31,7 +31,8 @@ export function useStagedPreview({ text, info, edited }: PreviewInput): StagedPr
   const files = useFiles();
   const { encrypted } = useClient();
   const { id } = info;
-  const isOffered = useHasFeature()('cards', info);
+  const hasFeature = useHasFeature();
+  const isOffered = hasFeature('cards', info);
   const findShort = useShortLinks(text);
   const url = useMemo(() => findFirstWebLink(text, findShort), [text, findShort]);
   const [found, setFound] = useState<LinkCard | undefined>(undefined);
@@ -77,7 +78,7 @@ export function useStagedPreview({ text, info, edited }: PreviewInput): StagedPr
   const card = isOld ? held : shouldFetch && found?.url === url ? found : undefined;
   return {
     card: url === leftOut ? undefined : card,
-    fetchMissing: shouldFetch && url !== leftOut && card === undefined ? fetchWithImage : undefined,
+    fetchMissing: shouldFetch && url !== leftOut && card === undefined && hasFeature('edit', info) ? fetchWithImage : undefined,
     dismiss: () => setLeftOut(url),
   };
 }

@@ -157,7 +157,7 @@ function applyEdit(message: Message, row: LogRow, content: Body['message']): Mes
         ...(origin === undefined ? {} : { origin, silent: true }),
       },
     },
-    editTimeMs: row.timeMs ?? 0,
+    ...(isLateCard ? {} : { editTimeMs: row.timeMs ?? 0 }),
     editCount: (message.editCount ?? 0) + Number(!isLateCard),
     changeSequence: row.sequence,
   };

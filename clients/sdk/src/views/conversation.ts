@@ -184,9 +184,9 @@ export class LiveConversation implements Conversation, TimelineOwner {
     return this.#enqueue({ is: 'edit', target: this.#toRowRef(key), content }, { draft });
   }
 
-  /** Unlike `edit`, this keeps the draft and needs no loaded row. */
+  /** Unlike `edit`, this keeps the draft, needs no loaded row, and fails if the message already has an edit. */
   amend(sequence: Sequence, content: Content): MessageRef {
-    return this.#enqueue({ is: 'edit', target: { sequence }, content }, {});
+    return this.#enqueue({ is: 'edit', target: { sequence }, content, ifUnedited: true }, {});
   }
 
   remove(key: Key, scope: 'me' | 'all'): MessageRef {
