@@ -27,6 +27,7 @@ import {
 } from './database-probes.ts';
 import { withDeadline } from './deadline.ts';
 import { FileProbe } from './file-probe.ts';
+import { listMailAdvice } from './mail-advice.ts';
 import { listScaleAdvice } from './scale-advice.ts';
 import { SharedResult } from './shared-result.ts';
 import { listSignupAdvice } from './signup-advice.ts';
@@ -140,11 +141,11 @@ export class NodeProbes {
     };
   }
 
-  #listAdvice(): Promise<string[]> {
+  async #listAdvice(): Promise<string[]> {
     const { database, applications, stores } = this.#requireData();
     const { config } = this.#sources;
     const store = stores && new ConversationStore(stores);
-    return listApplicationAdvice(database, applications.list(), config, store);
+    return [...(await listApplicationAdvice(database, applications.list(), config, store)), ...(await listMailAdvice(database, config))];
   }
 
   async #probeDestination(): Promise<ProbeResult> {

@@ -71,19 +71,22 @@ describe('an email that fails for one of five users', () => {
   });
   afterEach(() => worker.stop());
 
-  for (const [failure, days, isKept] of [
+  for (const [failure, days, isStalled] of [
     ['rejected', 1, false],
     ['deferred', 5, true],
-    ['deferred', 6, false],
+    ['deferred', 8, false],
     ['unavailable', 8, true],
   ] as const)
-    it(`is ${isKept ? 'kept and reported' : 'dropped'} on day ${days} of "${failure}"`, async () => {
+    it(`is still sent after day ${days} of "${failure}"`, async () => {
       answer = () => failure;
       await passDays(days);
       assert.deepEqual(
         [sent.length, (await store.list(FIRST)).length > 0, worker.isFailing],
-        [4, isKept, isKept],
+        [4, true, isStalled],
       );
+      answer = () => undefined;
+      await passDays(1);
+      assert.deepEqual(sent.slice(4), [FIRST]);
     });
 
   it('collects every message of a burst during an outage', async () => {

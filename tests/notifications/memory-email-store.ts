@@ -55,7 +55,7 @@ export function createMemoryStore(clock: Clock): Omit<EmailStore, 'findRecipient
           item: {
             user,
             deferrals,
-            postpone: (waitMs) => schedule(user, waitMs),
+            postpone: (waitMs, count) => schedule(user, waitMs, count),
             retry: (waitMs, count) => schedule(user, waitMs, count, true),
             finish: async () =>
               list(user).length > 0 ? schedule(user, 0) : void queue.delete(user),

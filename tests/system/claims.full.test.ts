@@ -2,6 +2,7 @@
 // @no-rerun
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
+import { listMailAdvice } from '../../admin/health/mail-advice.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { UserId } from '../../core/ids.ts';
 import { Administration } from '../../services/accounts/identity/administration.ts';
@@ -180,12 +181,16 @@ describe('the invitations of imported accounts on PostgreSQL', () => {
         assert.match(sent[0]?.subject ?? '', /Konto bei Nord/);
       });
 
-    it('gives up on a deferred email after four retries', async () => {
+    it('reports a deferred email to doctor, and sends it a day after the fourth retry', async () => {
       await queue(userId);
       let tries = 0;
       while ((await sendNext('deferred')) !== undefined && ++tries < 9)
         await query(`update account_claims set mail_due_at = mail_due_at - interval '15 minutes'`);
       assert.equal(tries, 5);
+      const listNotes = () => listMailAdvice(fixture.stores.database, { mailNotifications: 'on' });
+      assert.match((await listNotes()).join(), new RegExp(`invitations for 1 user .${userId}`));
+      await query(`update account_claims set mail_due_at = mail_due_at - interval '1 day'`);
+      assert.deepEqual([await sendNext(), await listNotes()], ['sent', []]);
     });
 
     it('drops the email after a revocation, a new address or the arrival', async () => {

@@ -40,9 +40,9 @@ export interface EmailRecipient extends Omit<Recipient, 'targets'> {
 /** A user whose email is due. Each method ends the claim. */
 export interface DueEmail {
   readonly user: string;
-  /** How many times in a row the mail server has deferred this email. */
+  /** How many times in a row the mail server has deferred or rejected this email. */
   readonly deferrals: number;
-  postpone(waitMs: number): Promise<void>;
+  postpone(waitMs: number, deferrals?: number): Promise<void>;
   /** Like `postpone`, but the queue still lists the email as pending, so `doctor` reports its failure. */
   retry(waitMs: number, deferrals: number): Promise<void>;
   /** Removes the user from the queue, unless messages were added after the claim. */

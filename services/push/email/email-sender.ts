@@ -1,4 +1,4 @@
-/** Sends each due user one email. Messages leave the store only after the mail server has answered. */
+/** Sends each due user one email. Messages leave the store only after the mail server has accepted them. */
 import { computeBackoffMs } from '../../../core/backoff.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
@@ -34,7 +34,7 @@ interface SenderOptions extends SectionSources {
 const CONCURRENCY = 2;
 /** A filter may object to one message's text, which must not hold back the others. */
 const DEFERRALS_WITH_TEXT = 3;
-/** The time after which mail servers give up too (RFC 5321 §4.5.4.1). */
+/** Mail servers give up after this time (RFC 5321 §4.5.4.1). An outage can look the same, so attempts continue daily. */
 const DEFERRED_MS_MAX = 5 * DAY;
 
 export class EmailSender {
@@ -79,7 +79,7 @@ export class EmailSender {
     const recipient = await store.findRecipient(due.user);
     if (recipient?.isSubscribed !== true) return store.remove(missed).then(() => due.postpone(0));
     if (isQuietTime(recipient, clock.nowMs()) || clock.nowMs() < recipient.settings.snoozeUntilMs)
-      return due.postpone(delayMs);
+      return due.postpone(delayMs, due.deferrals);
     const [sections, fetched, errors]: [EmailSection[], MissedMessages[], unknown[]] = [[], [], []];
     for (const one of missed)
       try {
@@ -96,23 +96,22 @@ export class EmailSender {
       const includesText = config.mailNotifications === 'on' && due.deferrals < DEFERRALS_WITH_TEXT;
       const { publicUrl } = config;
       checkpoint();
-      await this.#send(
-        due,
-        buildEmail(sections, { recipient, publicUrl, workspaceName, includesText }),
-      );
+      const email = buildEmail(sections, { recipient, publicUrl, workspaceName, includesText });
+      if (!(await this.#send(due, email))) return due.postpone(DAY, due.deferrals + 1);
     }
     await store.remove(fetched);
     await due.postpone(sections.length > 0 ? delayMs : 0);
   }
 
-  /** Returns if the email was accepted or never will be. Otherwise, schedules a retry and throws. */
-  async #send(due: DueEmail, email: Email): Promise<void> {
+  /** Returns false if the address seems to be dead. After any other failure, schedules a retry and throws. */
+  async #send(due: DueEmail, email: Email): Promise<boolean> {
     const { mailer, config, clock, log } = this.#options;
     const delayMs = config.mailNotificationDelayMs;
     try {
       await mailer.send(email);
       this.#outcomes.sent++;
       this.#pauses = 0;
+      return true;
     } catch (error) {
       if (!(error instanceof MailError)) throw error;
       const { failure, explanation } = error;
@@ -120,11 +119,13 @@ export class EmailSender {
       if (
         failure === 'rejected' ||
         (failure === 'deferred' && due.deferrals * delayMs >= DEFERRED_MS_MAX)
-      )
-        return log.warn('dropped an email notification: check the user’s address', {
+      ) {
+        log.warn('cannot deliver an email notification: check the user’s address', {
           user: due.user,
           cause: explanation,
         });
+        return false;
+      }
       if (failure === 'deferred') await due.retry(delayMs, due.deferrals + 1);
       else {
         const pauseMs =

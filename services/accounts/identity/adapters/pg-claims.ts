@@ -53,6 +53,7 @@ export const IS_UNCLAIMED: string = `(${HAS_IMPORTED_ID} and ${CAN_SIGN_IN} and 
 /** Accounts that older versions imported have no row in `account_claims`. */
 const INVITEES = `users left join account_claims c using (user_id) where ${CAN_SIGN_IN} and user_id in
   (select user_id from users where ${HAS_IMPORTED_ID} union select user_id from account_claims)`;
+export const FAILED_INVITEES: string = `${INVITEES} and mail_error <> '' and not ${HAS_ARRIVED}`;
 const COLUMNS = `user_id, username, display_name, profile_pic_url, status_text, sealed,
   encrypted_email, mailed_at, mail_error, revoked_at, ${HAS_ARRIVED} as has_arrived,
   mail_explanation, mail_due_at, is_confirmed,
@@ -62,7 +63,7 @@ const COLUMNS = `user_id, username, display_name, profile_pic_url, status_text, 
 const CODES_MAX = 10;
 /** Longer than an SMTP session can take. */
 const SENDING_MS = 30_000;
-/** An email that the mail server defers is retried this often, 15 minutes apart. */
+/** An email that the mail server defers is retried this often, 15 minutes apart, and then daily. */
 const DEFERRALS_MAX = 4;
 export const DUE_INVITATIONS = 'account_claims where mail_due_at <= now()';
 /** A condition on `account_claims c`. */
@@ -127,7 +128,8 @@ const END_MAIL: Statement = {
     update account_claims set sending_until = null, mail_error = $4, mail_explanation = $6,
       mail_deferrals = mail_deferrals + ($5::text = 'deferred')::integer,
       mail_due_at = case when mail_due_at is null then null when $4 = 'unavailable' then now()
-        when $5 = 'deferred' and mail_deferrals < ${DEFERRALS_MAX} then now() + interval '15 minutes' end,
+        when $5 = 'deferred' and mail_deferrals < ${DEFERRALS_MAX} then now() + interval '15 minutes'
+        when $5 = 'deferred' then now() + interval '1 day' end,
       mailed_at = case when $4 = '' then $3 else mailed_at end
     where user_id = $1 and exists (select from signup_codes where code_hash = $2)`,
 };

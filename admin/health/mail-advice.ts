@@ -1,0 +1,30 @@
+/** Names the users whom email does not reach. One person's mailbox never fails a check. */
+import type { Config } from '../../platform/config/config-table.ts';
+import type { Database } from '../../platform/database/database.ts';
+import { readNumber, readUserId } from '../../platform/database/rows.ts';
+import { FAILED_INVITEES } from '../../services/accounts/identity/adapters/pg-claims.ts';
+import { formatCount } from './wording.ts';
+
+const NAMED_MAX = 5;
+
+export async function listMailAdvice(
+  database: Pick<Database, 'query'>,
+  { mailNotifications }: Pick<Config, 'mailNotifications'>,
+): Promise<string[]> {
+  const describe = async (what: string, source: string, advice: string): Promise<string[]> => {
+    const text = `select user_id, count(*) over () as total from ${source} order by user_id limit ${NAMED_MAX}`;
+    const rows = await database.query({ name: `health_mail_${what}`, text, isRead: true }, []);
+    if (rows[0] === undefined) return [];
+    const total = readNumber(rows[0], 'total');
+    const users = rows.map((row) => readUserId(row)).join(', ') + (total > NAMED_MAX ? ', …' : '');
+    return [`The mail server has not accepted the ${what} for ${formatCount(total, 'user')} (${users}). ${advice}`];
+  };
+  const invitations = await describe('invitations', FAILED_INVITEES, 'Run "parley invite imported list" to see its replies.');
+  if (mailNotifications === 'off') return invitations;
+  const notifications = await describe(
+    'notifications',
+    'email_queue where deferrals > 0',
+    'Parley retries at least daily, and logs the replies. Ask them to check their address and mailbox, or run "parley user disable" for those who have left.',
+  );
+  return [...invitations, ...notifications];
+}
