@@ -136,7 +136,7 @@ export function createAdminHandlers(options: AdminServiceOptions): AdminHandlers
     releaseQuarantine: async (request) => tools().quarantine.release(request),
     updateWorkspace: async (request) => requireGateway(options.workspace).updateWorkspace(request),
     ...settingsHandlers(options.settings),
-    ...signInHandlers(options.administration),
+    ...signInHandlers(options.administration, options.workspace),
     ...auditHandlers({ administration: options.administration, log: options.audit }),
     traceMessage: async ({ message, user: named }) => {
       const trace = requireTrace(options);

@@ -1,9 +1,11 @@
 /** The admin.v1 handlers for sign-in methods. */
 import type { Administration } from '../services/accounts/identity/administration.ts';
 import type { AdminHandlers } from '../platform/service/admin-calls.ts';
+import type { SetupCalls } from '../services/team/setup/contract.ts';
 
 export function signInHandlers(
   administration: () => Promise<Administration>,
+  workspace: Pick<SetupCalls, 'getWorkspaceProfile'> | undefined,
 ): Pick<
   AdminHandlers,
   | 'getSignIn'
@@ -35,6 +37,9 @@ export function signInHandlers(
     rejectSignups: async ({ requestIds }) => ({
       rejected: await (await administration()).signups.reject(requestIds),
     }),
-    mailInvites: async (request) => (await administration()).signIn.mailInvites(request),
+    mailInvites: async (request) => {
+const workspaceName = (await workspace?.getWorkspaceProfile())?.name ?? '';
+return (await administration()).signIn.mailInvites({ ...request, workspaceName });
+},
   };
 }

@@ -229,12 +229,9 @@ describe('signing in', () => {
     const link = await inbox.waitForMail(cy, /(http:\S+invite=\S+)/);
     const invited = async (username: string): Promise<Page> => {
       const page = await newPage(link);
-      await page.getByLabel('Email address').fill(cy);
       await page.getByLabel('Username').fill(username);
       await page.getByLabel('Password').fill(PASSWORD);
       await press(page, 'Create account');
-      await page.getByLabel('Code', { exact: true }).fill(await inbox.waitForMail(cy, CODE));
-      await press(page, 'Continue');
       return page;
     };
     await waitForReady(await invited('cyd'));

@@ -16,6 +16,7 @@ import {
   type Email,
   type MailFailure,
 } from '../../services/accounts/identity/sign-in/email.ts';
+import { bindCodeToEmail } from '../../services/accounts/identity/sign-in/mailed-codes.ts';
 import { CLIENT_ORIGIN, PASSWORD, useFreshIdentity } from './identity-setup.ts';
 import { toCaller } from './identity-fixture.ts';
 
@@ -143,6 +144,18 @@ describe('the invitations of imported accounts on PostgreSQL', () => {
       sent.map(({ to }) => to),
       ['zoe@example.org'],
     );
+  });
+
+  it('verifies a newcomer’s address with the link that was emailed there, once', async () => {
+    const zoe = 'zoe@example.org';
+    await administration.signIn.mailInvites({ emails: [zoe], language: '', allowPartial: false });
+    const signUp = (username: string, email: string, inviteCode = readCode(0)) =>
+      fixture.node.identity.signUp({ username, email, inviteCode, password: PASSWORD }, CLIENT_ORIGIN);
+    await assert.rejects(signUp('eve', EMAIL));
+    await assert.rejects(signUp('eve', EMAIL, bindCodeToEmail(readCode(0).slice(0, 16), EMAIL)), { reason: 'SIGNUP_CLOSED' });
+    const { tokens } = await signUp('zoe', zoe);
+    assert.equal(await fixture.stores.signIn.findEmail(tokens.userId), zoe);
+    await assert.rejects(signUp('eve', zoe), { reason: 'SIGNUP_CLOSED' });
   });
 
   describe('the queue', () => {

@@ -7,6 +7,7 @@ import { CallBatcher } from '../../../platform/database/call-batcher.ts';
 import type { UserId } from '../../../core/ids.ts';
 import type { AccountAudit } from './account-audit.ts';
 import { getAppRole, isAppUser, rejectAppUser } from './app-users/app-user-rules.ts';
+import { bindCodeToEmail, findInvitedEmail } from './sign-in/mailed-codes.ts';
 import { readClaimedUser } from './claim-codes.ts';
 import { rejectCommonPassword } from './common-passwords.ts';
 import type {
@@ -51,6 +52,7 @@ interface AccountsOptions {
   readonly acts: Pick<AccountAudit, 'recordSignUp'>;
   /** Called after the code with this hash has set an imported account's first password. */
   readonly onClaimed?: (userId: UserId, codeHash: Uint8Array) => Promise<void>;
+  readonly onEmailVerified?: (userId: UserId, email: string) => Promise<void>;
   /**
    * A dummy password hash with the current cost parameters. We verify against it when the username is unknown, so that
    * the response time does not reveal whether the account exists.
@@ -112,7 +114,9 @@ export class Accounts {
     // Do this after the retry check, so that a retried sign-up can sign in to the existing account even if its password
     // is a common one.
     rejectCommonPassword(password, { username });
-    const code = needs === 'invitation' ? requireInviteHash(request.inviteCode) : undefined;
+    const invitedEmail = findInvitedEmail(request);
+    const usesCode = needs === 'invitation' || invitedEmail !== undefined;
+    const code = usesCode ? requireInviteHash(request.inviteCode) : undefined;
     const passwordHash = await this.#options.passwords.hash(password);
     const given = { username, displayName, passwordHash };
     await this.#options.newcomers.admit(given, request, origin);
@@ -127,7 +131,10 @@ export class Accounts {
     }
     const row = this.#buildSelfRegistered(given);
     const outcome = await store.insertAccount(row, code);
-    if (outcome === 'made') return this.#finishSignUp(row, request, origin);
+    if (outcome === 'made') {
+      if (invitedEmail !== undefined) await this.#options.onEmailVerified?.(row.userId, invitedEmail);
+      return this.#finishSignUp(row, request, origin);
+    }
     // A concurrent call for the same sign-up may have won the race and used up the code.
     const winner = await store.findByUsername(username);
     if (winner === undefined) throw outcome === 'taken' ? usernameTaken() : inviteCodeRequired();
@@ -472,11 +479,13 @@ export async function createSignupCode(
   store: PgAccounts,
   clock: Clock,
   uses: number,
+  email?: string,
 ): Promise<string> {
   if (!Number.isInteger(uses) || uses < 1 || uses > SIGNUP_CODE_USES_MAX)
     throw fieldError('uses', `uses must be an integer from 1 to ${SIGNUP_CODE_USES_MAX}`);
   // Avoid a leading dash, which an operator command would parse as an option.
-  const code = randomBytes(12).toString('base64url').replace(/^-/, '_');
+  const secret = randomBytes(12).toString('base64url').replace(/^-/, '_');
+  const code = email === undefined ? secret : bindCodeToEmail(secret, email);
   await store.insertSignupCode(hashInviteCode(code), uses, clock.nowMs());
   return code;
 }

@@ -203,6 +203,7 @@ export class Identity {
       approvals: this.#tools.approvals,
       factors: this.#tools.factors,
       acts: this.#actions,
+      onEmailVerified: (userId, email) => stores.signIn.setEmail(userId, email),
       onClaimed: async (userId, codeHash) => {
         // Using an emailed link proves that the user can read that mailbox.
         const email = await stores.claims.finish(userId, codeHash);

@@ -14,7 +14,7 @@ import {
   toFormError,
 } from './form-validation.ts';
 import { Field } from '@parley/react/internal/account/field.tsx';
-import { extractInviteCode, type SignupPolicy } from './signup-policy.ts';
+import { extractInviteCode, readEmailParam, type SignupPolicy } from './signup-policy.ts';
 import { useWorkspace } from './workspace.ts';
 
 /**
@@ -213,6 +213,7 @@ function Heading(props: SignInProps & { readonly isNew: boolean }): ReactNode {
 /** An invitation replaces the sign-up check, but not the rule about domains. */
 function getEmailNote(terms: SignupPolicy, isInvited: boolean): string | undefined {
   if (terms.signupDomains.length > 0) return strings.emailOf(terms.signupDomains);
+  if (readEmailParam(location.search) !== undefined) return strings.emailNotes.invited;
   return isInvited || !terms.emails ? undefined : terms.check && strings.emailNotes[terms.check];
 }
 
@@ -292,6 +293,7 @@ function Fields(props: FieldsProps): ReactNode {
           name="email"
           type="email"
           autoComplete="email"
+          defaultValue={readEmailParam(location.search)}
           note={emailNote}
           error={getError('email')}
         />

@@ -74,6 +74,11 @@ export function readUsernameParam(search: string): string | undefined {
   return new URLSearchParams(search).get('username')?.trim() || undefined;
 }
 
+/** Reads the address that an invitation was emailed to. */
+export function readEmailParam(search: string): string | undefined {
+  return new URLSearchParams(search).get('email') || undefined;
+}
+
 /** `?signup` opens the sign-up form. It is the invite link of a server that anyone can join. */
 export function hasSignupParam(search: string): boolean {
   return new URLSearchParams(search).has('signup');

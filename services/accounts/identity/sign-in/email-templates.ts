@@ -13,7 +13,7 @@ interface EmailTemplates {
   code(code: string, host: string): EmailContent;
   reset(links: readonly ResetLink[], host: string): EmailContent;
   addressChanged(username: string, host: string): EmailContent;
-  invitation(url: string, host: string): EmailContent;
+  invitation(url: string, host: string, workspace: string): EmailContent;
   approved(link: ResetLink, host: string): EmailContent;
   /** `workspace` is empty if the workspace has no name. */
   claim(link: ResetLink, host: string, workspace: string): EmailContent;
@@ -32,9 +32,9 @@ const en: EmailTemplates = {
     subject: `This email address was removed from your account at ${host}`,
     text: `The account ${username} at ${host} no longer uses this email address.\n\nIf you did not make this change, change your password and sign out all other devices in Settings,\nor contact your admin.\n`,
   }),
-  invitation: (url, host) => ({
-    subject: `You are invited to ${host}`,
-    text: `You have been invited to chat at ${host}. Create your account here:\n\n    ${url}\n\nThe link can be used to create one account.\n`,
+  invitation: (url, host, workspace) => ({
+    subject: `You are invited to ${workspace || host}`,
+    text: `You have been invited to chat at ${host}. Create your account here:\n\n    ${url}\n\nThe link can be used to create one account. It also verifies your address, so do not forward it.\n`,
   }),
   approved: ({ username, url }, host) => ({
     subject: `Your account at ${host} was approved`,
@@ -59,9 +59,9 @@ const de: EmailTemplates = {
     subject: `Diese E-Mail-Adresse wurde aus deinem Konto bei ${host} entfernt`,
     text: `Das Konto ${username} bei ${host} verwendet diese E-Mail-Adresse nicht mehr.\n\nWenn du das nicht warst, ändere dein Passwort und melde in den Einstellungen alle anderen Geräte ab,\noder wende dich an deinen Admin.\n`,
   }),
-  invitation: (url, host) => ({
-    subject: `Einladung zu ${host}`,
-    text: `Du wurdest zum Chat bei ${host} eingeladen. Erstelle hier dein Konto:\n\n    ${url}\n\nDer Link gilt für ein Konto.\n`,
+  invitation: (url, host, workspace) => ({
+    subject: `Einladung zu ${workspace || host}`,
+    text: `Du wurdest zum Chat bei ${host} eingeladen. Erstelle hier dein Konto:\n\n    ${url}\n\nDer Link gilt für ein Konto. Er bestätigt auch deine Adresse, also leite ihn nicht weiter.\n`,
   }),
   approved: ({ username, url }, host) => ({
     subject: `Dein Konto bei ${host} wurde freigegeben`,

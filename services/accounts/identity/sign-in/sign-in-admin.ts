@@ -5,6 +5,7 @@ import { ParleyError, fieldError } from '../../../../core/errors.ts';
 import type { UserId } from '../../../../core/ids.ts';
 import { createSignupCode, hashInviteCode } from '../accounts.ts';
 import type { PgAccounts } from '../adapters/pg-accounts.ts';
+import type { MailWording } from '../adapters/pg-claims.ts';
 import type { PgFactors, FactorKind } from '../adapters/pg-factors.ts';
 import type { PgSignIn } from '../adapters/pg-sign-in.ts';
 import { parseAddressList } from './address-list.ts';
@@ -82,6 +83,7 @@ export class SignInAdminService {
     readonly emails: readonly string[];
     readonly language: string;
     readonly allowPartial: boolean;
+    readonly workspaceName?: string;
   }): Promise<{
     readonly invites: readonly MailedInvite[];
     readonly remaining: readonly string[];
@@ -99,18 +101,18 @@ export class SignInAdminService {
         invites.push({ email, trouble: ALREADY_IMPORTED });
         continue;
       }
-      const error = await this.#mailInvite(mailer, email, request.language);
+      const error = await this.#mailInvite(mailer, email, request);
       invites.push({ email, trouble: error ? `${error.message} (${error.explanation})` : '' });
       if (clock.monotonicMs() > untilMs) break;
     }
     return { invites, remaining: addresses.slice(invites.length) };
   }
 
-  async #mailInvite(mailer: Mailer, to: string, language: string): Promise<MailError | undefined> {
+  async #mailInvite(mailer: Mailer, to: string, { language = '', workspaceName = '' }: Partial<MailWording>): Promise<MailError | undefined> {
     const { accounts, clock, publicUrl } = this.#options;
-    const code = await createSignupCode(accounts, clock, 1);
-    const url = buildSignupLink(code, publicUrl);
-    const email = { to, ...getEmailTemplates(language).invitation(url, new URL(publicUrl).host) };
+    const code = await createSignupCode(accounts, clock, 1, to);
+    const url = `${buildSignupLink(code, publicUrl)}&email=${encodeURIComponent(to)}`;
+    const email = { to, ...getEmailTemplates(language).invitation(url, new URL(publicUrl).host, workspaceName) };
     let error = await trySend(mailer, email);
     for (const waitMs of THROTTLE_WAITS_MS) {
       if (error?.failure !== 'throttled') break;
