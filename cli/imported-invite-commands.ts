@@ -5,7 +5,7 @@ import { fieldError } from '../core/errors.ts';
 import type { AdminCalls } from '../platform/service/admin-calls.ts';
 import { callServer, listAll, printResult, withJson, withPagination } from './command-support.ts';
 import type { JsonOption, ListOptions } from './command-support.ts';
-import { pluralize, printMessage, printTable } from './output.ts';
+import { escapeControls, pluralize, printMessage, printTable } from './output.ts';
 
 const USERS_AT_ONCE = 200;
 
@@ -20,8 +20,8 @@ export function importedCommand(): Command {
 function listCommand(): Command {
   const command = new Command('list').description('list imported users and their invitations');
   return withPagination(command, 'user').action(async (options: ListOptions) => {
-    const claims = await callServer(command, (admin) =>
-      listAll(options, admin.listClaims, 'claims', ({ userId }) => userId),
+    const [claims, { newcomers }] = await callServer(command, (admin) =>
+      Promise.all([listAll(options, admin.listClaims, 'claims', ({ userId }) => userId), admin.listClaims({ limit: 1 })]),
     );
     printResult(options, claims, () => {
       if (claims.length === 0) return printMessage('No imported users found.');
@@ -33,6 +33,8 @@ function listCommand(): Command {
         mailExplanation,
       ]);
       printTable(['USERNAME', 'ADDRESS', 'CONFIRMED', 'STATE', 'ERROR'], rows);
+      if (newcomers.length > 0)
+        printMessage(`New accounts since the import: ${escapeControls(newcomers.join(', '))}. If one belongs to an imported user, erase it and send them their link.`);
     });
   });
 }

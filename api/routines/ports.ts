@@ -198,6 +198,8 @@ export interface SignInMethods {
   readonly emails: boolean;
   /** New accounts need an email address in one of these domains. If empty, no address is required. */
   readonly signupDomains: readonly string[];
+  /** Set while imported accounts wait for their users, so a new account can be a mistake. */
+  readonly hasUnclaimed?: boolean;
 }
 
 /** A file as it appears in the uploader's file list. */

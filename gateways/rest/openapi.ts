@@ -380,7 +380,7 @@ function buildDiscoveryOperations(schemas: SchemaRegistry): Operation[] {
       signup: toObject({ mode: STRING, isFirst: BOOLEAN }, { check: STRING }),
       signIn: toObject(
         { passwords: BOOLEAN, emails: BOOLEAN, signupDomains: STRINGS },
-        { provider: toObject({ name: STRING }) },
+        { provider: toObject({ name: STRING }), hasUnclaimed: BOOLEAN },
       ),
       push: toObject({ webPushKey: STRING }),
     },

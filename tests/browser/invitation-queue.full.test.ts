@@ -113,6 +113,22 @@ describe('the Invitations page', () => {
     await waitForReady(visitor);
   });
 
+  it('warns an unrecognized user and the admin about a second account', async () => {
+    provider.people.set('jb', { name: 'J. Berg', email: 'jberg@harbour.example' });
+    const stranger = await (await browser.newContext({ baseURL: server.url, viewport: { width: 390, height: 844 } })).newPage();
+    await stranger.goto('/?signup');
+    await stranger.getByText('Then you already have an account').waitFor();
+    await press('Sign in with Harbour & Sons', stranger);
+    await signInAtProvider(stranger, 'jb');
+    await stranger.getByText('You have a new account').waitFor();
+    await checkAccessibility(stranger, 'second account');
+    await page.getByText(/New accounts since the import: J\. Berg/).waitFor();
+    await stranger.goto(await inbox.waitForMail('jon@example.org', LINK));
+    await stranger.getByText('This invitation is for another account').waitFor();
+    await press('Continue with this account', stranger);
+    await stranger.locator('.gate').waitFor({ state: 'detached' });
+  });
+
   it('has the same actions as the command line', async () => {
     const run = (...args: string[]) => parley('invite', 'imported', ...args);
     const [list, mail, confirm] = await Promise.all([

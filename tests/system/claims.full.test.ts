@@ -329,6 +329,19 @@ describe('the invitations of imported accounts on PostgreSQL', () => {
       assert.equal(await signIn(VERIFIED, code), 'refused');
     });
 
+    it('reports a possible second account, whose erasure lets the link open the right one', async () => {
+      const stranger = { ...GOOGLE, email: 'lee@new.example', name: 'A. Lee' };
+      const { claims } = administration;
+      assert.equal(await signIn(stranger), 'new');
+      assert.equal((await fixture.node.identity.signIn.getSignInMethods()).hasUnclaimed, true);
+      assert.deepEqual((await claims.summarize()).newcomers, ['A. Lee (lee)']);
+      const second = await administration.user('lee');
+      await fixture.stores.erasures.eraseAccount(second.userId, { keepsName: false });
+      assert.equal(await signIn(stranger, await createCode()), 'imported');
+      await fixture.signUp('zoe');
+      assert.deepEqual([(await claims.summarize()).newcomers, await fixture.stores.claims.hasAwaited()], [[], false]);
+    });
+
     it('admits newcomers, but a namesake only with a single-use sign-up link', async () => {
       const { identity } = fixture.node;
       const namesake = { ...VERIFIED, email: 'ann@other.example' };

@@ -16,6 +16,8 @@ import { describeApproval } from './account/form-validation.ts';
 import { AuthGate } from './account/auth-gate.tsx';
 import { saveUsername, createSessionStore, readSession } from './account/session-store.ts';
 import { isProviderRedirect } from './account/provider-return.ts';
+import type { AccountWarning } from './account/second-account.tsx';
+import { invitesOtherAccount, readInviteParam } from './account/signup-policy.ts';
 import { SignedIn } from './account/signed-in.tsx';
 import { useWorkspace } from './account/workspace.ts';
 import { Splash } from './art/splash.tsx';
@@ -40,8 +42,13 @@ const AdminConsole = lazy(async () => {
   return { default: screen.AdminConsole };
 });
 
+const SecondAccount = lazy(async () => {
+  const [screen] = await Promise.all([import('./account/second-account.tsx'), loadRareStrings()]);
+  return { default: screen.SecondAccount };
+});
+
 type AuthState =
-  | { readonly is: 'in'; readonly userId: string }
+  | { readonly is: 'in'; readonly userId: string; readonly warning?: AccountWarning | undefined }
   /** The user is returning from the identity provider. */
   | { readonly is: 'coming-back' }
   | { readonly is: 'out'; readonly notice: string | undefined };
@@ -82,6 +89,12 @@ export function App(): ReactNode {
         }}
       />
     );
+  if (authState.warning !== undefined)
+    return (
+      <Suspense fallback={<Splash />}>
+        <SecondAccount warning={authState.warning} onContinue={() => setAuthState({ is: 'in', userId: authState.userId })} />
+      </Suspense>
+    );
   // The console does not wait for the session, so it also opens while chat is unavailable.
   return (
     <>
@@ -105,7 +118,7 @@ function useProviderRedirect(
     if (!isBack) return;
     const back = import('./account/provider.ts').then(({ completeSignIn }) => completeSignIn(auth));
     back.then(
-      ({ userId }) => setAuthState({ is: 'in', userId }),
+      (result) => setAuthState({ is: 'in', ...result }),
       (error: unknown) => {
         const session = readSession();
         if (session !== undefined) setAuthState({ is: 'in', userId: session.userId });
@@ -127,9 +140,10 @@ function getErrorText(error: unknown): string {
 function getInitialAuthState(): AuthState {
   const session = readSession();
   if (isProviderRedirect(session !== undefined)) return { is: 'coming-back' };
-  return session === undefined || location.pathname === '/setup'
-    ? { is: 'out', notice: undefined }
-    : { is: 'in', userId: session.userId };
+  if (session === undefined || location.pathname === '/setup') return { is: 'out', notice: undefined };
+  const { userId } = session;
+  const isOther = invitesOtherAccount(readInviteParam(location.search), userId);
+  return { is: 'in', userId, warning: isOther ? 'other' : undefined };
 }
 
 function openAuth(): Auth {

@@ -31,6 +31,7 @@ export interface ClaimsOptions {
 
 /** See `ListClaimsResponse` in claims.proto. */
 interface ClaimSummary extends ClaimCounts {
+  readonly newcomers: readonly string[];
   readonly ssoLink: string;
   readonly canMail: boolean;
   readonly passwordsOff: boolean;
@@ -72,6 +73,7 @@ export class Claims {
     const { store, mailer, publicUrl, passwordsOff = false, ssoLink = '' } = this.#options;
     return {
       ...(await store.count()),
+      newcomers: await store.listNewcomers(),
       canMail: mailer !== undefined,
       passwordsOff,
       publicUrl,

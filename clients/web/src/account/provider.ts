@@ -3,6 +3,13 @@ import type { Auth } from '@parley/sdk/auth';
 import type { User } from '@parley/sdk';
 import { saveUsername } from './session-store.ts';
 import { PENDING_SIGN_IN_KEY, RETURN_PATH } from './provider-return.ts';
+import type { AccountWarning } from './second-account.tsx';
+import { fetchSignupPolicy, invitesOtherAccount } from './signup-policy.ts';
+
+/** A day allows for a wrong clock, and for the wait between an approval and the first sign-in. */
+const NEW_ACCOUNT_MS = 86_400_000;
+/** The ID of an imported account has the timestamp 0. */
+const IMPORTED_PREFIX = 'usr_00000000';
 
 /**
  * The state needed to finish a sign-in after the provider redirects back. In a home screen app, the redirect may open
@@ -31,7 +38,7 @@ export async function redirectToProvider(
 }
 
 /** Completes the sign-in with the provider's response, which is removed from the URL regardless of the outcome. */
-export async function completeSignIn(auth: Auth): Promise<User> {
+export async function completeSignIn(auth: Auth): Promise<{ readonly userId: string; readonly warning: AccountWarning | undefined }> {
   const returnedUrl = location.href;
   const begun = takePendingSignIn();
   history.replaceState(null, '', begun?.from ?? '/');
@@ -43,7 +50,13 @@ export async function completeSignIn(auth: Auth): Promise<User> {
   });
   // Clear the stored username. Otherwise the admin console would prompt this user for the previous user's password.
   saveUsername(undefined);
-  return user;
+  return { userId: user.userId, warning: await findWarning(user, inviteCode) };
+}
+
+async function findWarning({ userId, createTimeMs = 0 }: User, inviteCode: string | undefined): Promise<AccountWarning | undefined> {
+  if (invitesOtherAccount(inviteCode, userId)) return 'other';
+  const isNew = Date.now() - createTimeMs < NEW_ACCOUNT_MS && !userId.startsWith(IMPORTED_PREFIX);
+  return isNew && (await fetchSignupPolicy()).hasUnclaimed ? 'new' : undefined;
 }
 
 function takePendingSignIn(): PendingSignIn | undefined {

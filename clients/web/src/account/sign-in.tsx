@@ -202,6 +202,9 @@ function Heading(props: SignInProps & { readonly isNew: boolean }): ReactNode {
         )}
         {notice !== undefined && <p role="status">{notice}</p>}
       </div>
+      {isNew && terms.hasUnclaimed && props.isAwaited !== true && (
+        <p className="gate-notice">{strings.importNotice}</p>
+      )}
       {lacksCode && <p className="gate-notice">{strings.inviteOnlyNotice}</p>}
       {isNew && terms.check === 'approval' && props.invite === undefined && (
         <p className="gate-notice">{strings.approvalNotice}</p>

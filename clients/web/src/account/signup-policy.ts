@@ -16,6 +16,8 @@ export interface SignupPolicy {
   readonly emails: boolean;
   /** New accounts must have an email address in one of these domains. If the list is empty, an address is not required. */
   readonly signupDomains: readonly string[];
+  /** Set while imported accounts wait for their users. */
+  readonly hasUnclaimed?: true;
 }
 
 /**
@@ -60,6 +62,7 @@ export function parsePolicy(meta: unknown): SignupPolicy {
     provider,
     emails: signIn?.emails === true,
     signupDomains: signIn?.signupDomains ?? [],
+    ...(signIn?.hasUnclaimed && { hasUnclaimed: true }),
   };
 }
 
@@ -72,6 +75,11 @@ export function extractInviteCode(text: string): string {
 /** Reads the accompanying `&username=NAME` parameter, which identifies the imported account reserved for this user. */
 export function readUsernameParam(search: string): string | undefined {
   return new URLSearchParams(search).get('username')?.trim() || undefined;
+}
+
+/** The code in an imported user's invitation starts with that user's ID. */
+export function invitesOtherAccount(code: string | undefined, userId: string): boolean {
+  return code?.startsWith('usr_') === true && !code.startsWith(userId);
 }
 
 /** Reads the address that an invitation was emailed to. */

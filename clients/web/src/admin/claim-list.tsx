@@ -49,6 +49,9 @@ function ImportedPeople({ summary }: { summary: ListClaimsResponse }): ReactNode
         <progress value={arrived} max={total} aria-label={adminStrings.claimStates.arrived} />
         {arrived < total && <p className="note">{note}</p>}
         {arrived < total && ssoNote !== undefined && <p className="note">{ssoNote}</p>}
+        {summary.newcomers !== undefined && (
+          <p className="note">{adminStrings.claimsNewcomers(summary.newcomers.join(', '))}</p>
+        )}
         {claims !== undefined && (
           <BulkActions
             {...{ summary, selected, reload }}

@@ -1,6 +1,13 @@
 /** English strings for sign-in methods, used in the settings and in the screens after the sign-in form. */
 
 export const enAccount = {
+  secondAccount: {
+    new: 'You have a new account',
+    other: 'This invitation is for another account',
+    why: 'If you were in this team’s previous chat, your messages are in a separate, imported account.',
+    how: 'To reach it, sign out and open your invitation link, which your admin can send again. If you use single sign-on, first ask your admin to erase or unlink this account.',
+    stay: 'Continue with this account',
+  },
   checkMail: 'Check your email',
   codeSent: (email: string) => `We sent a code to ${email}.`,
   linkSent: 'If that account exists and has an email address, we’ve sent a reset link.',

@@ -79,6 +79,17 @@ const COUNT: Statement = {
     from ${INVITEES}`,
   isRead: true,
 };
+const AWAITED = `users left join account_claims using (user_id) where ${IS_UNCLAIMED} and revoked_at is null`;
+const HAS_AWAITED: Statement = { name: 'claims_has_awaited', text: `select 1 from ${AWAITED} limit 1`, isRead: true };
+/** User IDs sort by creation time, below the IDs of applications' users. */
+const LIST_NEWCOMERS: Statement = {
+  name: 'claims_newcomers',
+  text: `select * from (select user_id, username, display_name, profile_pic_url, status_text, sealed, created_at from users
+      where ${CAN_SIGN_IN} and not ${HAS_IMPORTED_ID} and user_id < 'a0000000-0000-0000-0000-000000000000'
+      order by user_id desc limit 20) newest
+    where created_at >= (select min(created_at) from ${AWAITED}) order by user_id desc`,
+  isRead: true,
+};
 const LIST: Statement = {
   name: 'claims_list',
   text: `select ${COLUMNS} from ${INVITEES} and ($1::uuid is null or user_id > $1)
@@ -191,6 +202,19 @@ export class PgClaims {
       queued: readNumber(row, 'queued'),
       failed: readNumber(row, 'failed'),
     };
+  }
+
+  /** Whether an imported account is unclaimed, and its invitation has not been revoked. */
+  async hasAwaited(): Promise<boolean> {
+    return (await this.#database.query(HAS_AWAITED, [])).length > 0;
+  }
+
+  /** See `ListClaimsResponse.newcomers` in claims.proto. */
+  async listNewcomers(): Promise<readonly string[]> {
+    return (await this.#database.query(LIST_NEWCOMERS, [])).map((row) => {
+      const { username, displayName } = readNames(this.#cipher, row);
+      return displayName === '' ? username : `${displayName} (${username})`;
+    });
   }
 
   async list(after: UserId | undefined, limit: number): Promise<readonly ClaimRecord[]> {

@@ -3,6 +3,7 @@
  * creates the session.
  */
 import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { SignInMethods } from '../../../../api/routines/ports.ts';
 import { ParleyError } from '../../../../core/errors.ts';
 import { decodeUuid } from '../../../../core/ids.ts';
@@ -61,6 +62,7 @@ export class SignIn {
   readonly #providerAccounts: ProviderAccounts;
   readonly #accountEmail: AccountEmail;
   readonly #passwordReset: PasswordResetService;
+  readonly #unclaimed = { exists: false, untilMs: -Infinity };
 
   constructor(options: SignInOptions) {
     const { stores, acts, clock, rules } = options;
@@ -91,7 +93,23 @@ export class SignIn {
       ...(provider === undefined ? {} : { provider: { name: rules.oidcName } }),
       emails: codes.isOffered,
       signupDomains: rules.signupDomains,
+      ...((await this.#hasUnclaimed()) && { hasUnclaimed: true }),
     };
+  }
+
+  /** Anyone can request the sign-in methods, even during a database outage, so the query is rare and the wait is short. */
+  async #hasUnclaimed(): Promise<boolean> {
+    const { stores, clock } = this.#options;
+    const cached = this.#unclaimed;
+    if (clock.monotonicMs() >= cached.untilMs) {
+      cached.untilMs = Infinity;
+      const refresh = async (): Promise<void> => {
+        cached.exists = await stores.claims.hasAwaited().catch(() => cached.exists);
+        cached.untilMs = clock.monotonicMs() + 1000;
+      };
+      await Promise.race([refresh(), sleep(500, undefined, { ref: false })]);
+    }
+    return cached.exists;
   }
 
   /** Rejects with BAD_FIELD if the return URL is a third-party page, or BACKEND_UNAVAILABLE if the provider is unavailable. */
