@@ -7,13 +7,17 @@ import { isUtf8 } from 'node:buffer';
  * a pair such as `ß“` that happens to be valid UTF-8.
  */
 export function decodeUtf8OrWindows1252(bytes: Uint8Array): string {
+  return new TextDecoder(isMostlyUtf8(bytes) ? 'utf-8' : 'windows-1252').decode(bytes);
+}
+
+export function isMostlyUtf8(bytes: Uint8Array): boolean {
+  if (isUtf8(bytes)) return true;
   const text = new TextDecoder().decode(bytes);
-  if (isUtf8(bytes)) return text;
   let lead = 0;
   for (let i = 0; i < text.length; i++) {
     const unit = text.charCodeAt(i);
     if (unit > 0x7f) lead += unit === 0xff_fd ? -1 : 1;
   }
   const hasEncodedReplacement = Buffer.from(bytes).includes('\ufffd');
-  return lead >= 0 || hasEncodedReplacement ? text : new TextDecoder('windows-1252').decode(bytes);
+  return lead >= 0 || hasEncodedReplacement;
 }

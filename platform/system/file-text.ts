@@ -1,6 +1,6 @@
 /**
  * Decodes text files in the most common encodings, with any line endings. If there is a byte order mark, it selects
- * UTF-8 or UTF-16. Otherwise, UTF-8 is tried first, then Windows-1252.
+ * UTF-8 or UTF-16. Otherwise, UTF-8 is tried first, then Windows-1252, unless the caller has its own decoder.
  */
 import { decodeUtf8OrWindows1252 } from '../../core/lenient-utf8.ts';
 
@@ -15,6 +15,8 @@ export const LINE_BYTES_MAX: number = 16 * 1024 * 1024;
 /** Limitation: the maximum size of a file that must be read in full, such as one day of a channel in a Slack export. */
 export const WHOLE_BYTES_MAX: number = 128 * 1024 * 1024;
 
+type Decode = (bytes: Uint8Array) => string | Promise<string>;
+
 const LF = 10;
 const CR = 13;
 
@@ -25,7 +27,7 @@ export function decodeText(bytes: Uint8Array): string {
 }
 
 /** Returns undefined if the file is too large. */
-export async function readText(chunks: AsyncIterable<Uint8Array>): Promise<string | undefined> {
+export async function readText(chunks: AsyncIterable<Uint8Array>, decode: Decode = decodeText): Promise<string | undefined> {
   const all: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of chunks) {
@@ -33,19 +35,19 @@ export async function readText(chunks: AsyncIterable<Uint8Array>): Promise<strin
     if (bytes > WHOLE_BYTES_MAX) return undefined;
     all.push(chunk);
   }
-  return decodeText(Buffer.concat(all));
+  return decode(Buffer.concat(all));
 }
 
-export async function* readLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<FileLine> {
+export async function* readLines(chunks: AsyncIterable<Uint8Array>, decode: Decode = decodeText): AsyncGenerator<FileLine> {
   let number = 0;
   let held: Uint8Array[] = [];
   let heldBytes = 0;
-  const end = (last: Uint8Array): FileLine => {
+  const end = async (last: Uint8Array): Promise<FileLine> => {
     const isTooLong = heldBytes + last.length > LINE_BYTES_MAX;
     const line = held.length === 0 ? last : Buffer.concat([...held, last]);
     [held, heldBytes] = [[], 0];
     number += 1;
-    return { number, text: isTooLong ? undefined : decodeText(line) };
+    return { number, text: isTooLong ? undefined : await decode(line) };
   };
   for await (const chunk of normalizeNewlines(toUtf8(chunks))) {
     let from = 0;
@@ -85,7 +87,7 @@ async function* toUtf8(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8A
   }
 }
 
-function detectBomEncoding(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' | undefined {
+export function detectBomEncoding(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' | undefined {
   const [a, b, c] = bytes;
   if (a === 0xff && b === 0xfe) return 'utf-16le';
   if (a === 0xfe && b === 0xff) return 'utf-16be';

@@ -21,6 +21,7 @@ import {
   type SourceText,
 } from './contract.ts';
 import { salvageEntries } from './damaged-list.ts';
+import { ExportDecoder } from './export-decoder.ts';
 import { readText } from '../../platform/system/file-text.ts';
 import {
   isObject,
@@ -74,6 +75,7 @@ export async function readSlack(archive: Archive, sink: HistorySink): Promise<vo
 class SlackReader {
   readonly #archive: Archive;
   readonly #sink: HistorySink;
+  readonly #decoder: ExportDecoder;
   readonly #users = new Map<string, SourceUser>();
   /** Maps the bot IDs used in messages to the corresponding bot users. */
   readonly #bots = new Map<string, string>();
@@ -92,6 +94,8 @@ class SlackReader {
   constructor(archive: Archive, sink: HistorySink) {
     this.#archive = archive;
     this.#sink = sink;
+    const sampled = [...archive.files.keys()].filter((path) => DAY.test(path) || [...USERS_FILES, 'channels.json'].includes(path));
+    this.#decoder = new ExportDecoder(archive, sampled, sink);
   }
 
   async read(): Promise<void> {
@@ -174,7 +178,7 @@ class SlackReader {
   async #readJson(path: string): Promise<unknown> {
     let text: string | undefined;
     try {
-      text = await readText(await this.#archive.open(path));
+      text = await readText(await this.#archive.open(path), (bytes) => this.#decoder.decode(path, bytes));
       if (text !== undefined) return JSON.parse(text) as unknown;
       this.#sink.reportSkipped('files that are too large', path);
     } catch (thrown) {
