@@ -5,7 +5,7 @@ import { fieldError } from '../core/errors.ts';
 import type { AdminCalls } from '../platform/service/admin-calls.ts';
 import { callServer, listAll, printResult, withJson, withPagination } from './command-support.ts';
 import type { JsonOption, ListOptions } from './command-support.ts';
-import { escapeControls, pluralize, printMessage, printTable } from './output.ts';
+import { pluralize, printMessage, printTable } from './output.ts';
 
 const USERS_AT_ONCE = 200;
 
@@ -34,7 +34,7 @@ function listCommand(): Command {
       ]);
       printTable(['USERNAME', 'ADDRESS', 'CONFIRMED', 'STATE', 'ERROR'], rows);
       if (newcomers.length > 0)
-        printMessage(`New accounts since the import: ${escapeControls(newcomers.join(', '))}. If one belongs to an imported user, erase it and send them their link.`);
+        printMessage(`New accounts since the import: ${newcomers.join(', ')}. If one belongs to an imported user, erase it and send them their link.`);
     });
   });
 }

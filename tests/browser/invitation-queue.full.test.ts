@@ -25,6 +25,7 @@ describe('the Invitations page', () => {
   let browser: Browser;
   let page: Page;
   let visitor: Page;
+  let jonsLink: string;
 
   const parley = (...args: string[]) =>
     promisify(execFile)(process.execPath, [PARLEY, '--data-dir', server.dataDir, ...args]);
@@ -87,7 +88,7 @@ describe('the Invitations page', () => {
     await page.getByText('454 Throttling failure').first().waitFor();
     await page.goto('about:blank');
     inbox.senderError = undefined;
-    await inbox.waitForMail('jon@example.org', LINK);
+    jonsLink = await inbox.waitForMail('jon@example.org', LINK);
     await page.setViewportSize({ width: 390, height: 844 });
     await page.goto('/#/admin/invitations');
     await page.getByText('550 no such mailbox').waitFor();
@@ -115,7 +116,8 @@ describe('the Invitations page', () => {
 
   it('warns an unrecognized user and the admin about a second account', async () => {
     provider.people.set('jb', { name: 'J. Berg', email: 'jberg@harbour.example' });
-    const stranger = await (await browser.newContext({ baseURL: server.url, viewport: { width: 390, height: 844 } })).newPage();
+    const stranger = await browser.newPage({ ...LIGHT_DEVICE, baseURL: new URL(jonsLink).origin, locale: 'en-GB' });
+stranger.setDefaultTimeout(WAIT_MS);
     await stranger.goto('/?signup');
     await stranger.getByText('Then you already have an account').waitFor();
     await press('Sign in with Harbour & Sons', stranger);
@@ -123,7 +125,7 @@ describe('the Invitations page', () => {
     await stranger.getByText('You have a new account').waitFor();
     await checkAccessibility(stranger, 'second account');
     await page.getByText(/New accounts since the import: J\. Berg/).waitFor();
-    await stranger.goto(await inbox.waitForMail('jon@example.org', LINK));
+    await stranger.goto(jonsLink);
     await stranger.getByText('This invitation is for another account').waitFor();
     await press('Continue with this account', stranger);
     await stranger.locator('.gate').waitFor({ state: 'detached' });
@@ -137,6 +139,7 @@ describe('the Invitations page', () => {
       run('confirm', 'jon'),
     ]);
     assert.match(list.stdout, /ida .*arrived/);
+assert.match(list.stderr, /since the import: J\. Berg/);
     assert.match(mail.stderr, /Queued 1 email\./);
     assert.match(confirm.stderr, /of 1 user\./);
   });

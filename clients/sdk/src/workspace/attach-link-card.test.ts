@@ -29,9 +29,9 @@ describe('a late link preview', () => {
       chat.draft.set({ text: 'next' });
       (respond ?? assert.fail())(CARD);
       await fixture.advance(1_000);
-      const { content, edited } = messages(timeline)[0] ?? assert.fail();
+      const { content, edited, editTimeMs } = messages(timeline)[0] ?? assert.fail();
       assert.equal(chat.draft.get().text, 'next');
-      if (edit === 'none') assert.deepEqual([content?.card, edited], [CARD, false]);
+      if (edit === 'none') assert.deepEqual([content?.card, edited, editTimeMs], [CARD, false, undefined]);
       else assert.deepEqual(content, textContent('changed'));
     });
 });
