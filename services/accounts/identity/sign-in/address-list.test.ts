@@ -14,6 +14,9 @@ const FORMS = [
   'mailto:%',
   '"%",',
   '% <%>',
+  '\n- %',
+  '\n12. %',
+  '\nCc: %',
   '\u202a%\u202c',
   '\nAna Ruiz\t%\tSales\n',
 ];
@@ -34,6 +37,18 @@ describe('a pasted address list', () => {
         .join('');
       assert.deepEqual(parseAddressList(text), addresses, text);
     }
+  });
+
+  it('yields only the Email column of a table with a header', () => {
+    const random = seededRandom(TEST_SEED);
+    const others = ['', 'Ana Ruiz', '"Lind, ""B"";\nSales"', 'boss@example.org'];
+    const pick = (): string => others[Math.floor(random.unit() * others.length)] ?? '';
+    const addresses = Array.from({ length: 30 }, (_, i) => `u${i}@example.org`);
+    for (const separator of ['\t', ';', ',']) {
+      const rows = [['Team'], ['Name', 'E-Mail-Adresse', 'Manager'], ['', '', ''], ...addresses.map((one) => [pick(), one, pick()])];
+      assert.deepEqual(parseAddressList(rows.map((row) => row.join(separator)).join('\r\n')), addresses);
+    }
+    assert.throws(() => parseAddressList('Name,Email,Manager\nBob,bob.example.org,boss@example.org'), /"Bob"/);
   });
 
   it('drops duplicates, and names a bad entry instead of guessing', () => {

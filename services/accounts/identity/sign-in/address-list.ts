@@ -7,13 +7,15 @@ const TEXT_MAX = 20_000;
 /** A quoted display name can contain separators, and even another address. */
 const QUOTED_NAME = /"(?:[^"\\\n]|\\.){0,200}"( *<)?/g;
 const COMMENT = /\([^()@\n]*\)/g;
+const LIST_MARKER = /^ *(?:[-*•–] |\d+[.)] |(?:to|cc|bcc|an):)/gim;
+const ADDRESS_HEADER = /^(?:e-?)?mail(?:[ _-]?ad{1,2}resse?)?s?:?$/i;
 
 /** Returns each address once. Throws an error that names the first entry that is neither an address nor its name. */
 export function parseAddressList(text: string): readonly string[] {
   if (text.length > TEXT_MAX)
     throw fieldError('emails', `the list has more than ${TEXT_MAX} characters: split it`);
-  const lines = text
-    .replaceAll(/\p{Cf}/gu, '')
+  const lines = selectAddressColumn(text.replaceAll(/\p{Cf}/gu, ''))
+    .replaceAll(LIST_MARKER, '')
     .replaceAll(QUOTED_NAME, (quoted, bracket?: string) => bracket ?? quoted)
     .replaceAll(COMMENT, ' ')
     .split(/[\r\n;；]/);
@@ -28,6 +30,30 @@ export function parseAddressList(text: string): readonly string[] {
     if (!addresses.has(normalizeEmail(address))) addresses.set(normalizeEmail(address), address);
   }
   return [...addresses.values()];
+}
+
+/** Returns the cells below a heading such as `Email`, or the whole text if no heading precedes the first address. */
+function selectAddressColumn(text: string): string {
+  const tables = ['\t', ';', ',', '|'].map((separator) => parseTable(text, separator));
+  for (const rows of tables)
+    for (const [i, cells] of rows.entries()) {
+      if (cells.join().includes('@')) break;
+      const column = cells.findIndex((cell) => ADDRESS_HEADER.test(cell));
+      // A row without an address in that column stays whole, so that it is either read or named as malformed.
+      if (column >= 0)
+        return rows.slice(i + 1).map((row) => (row[column]?.includes('@') ? row[column] : row.join(' '))).join('\n');
+    }
+  return text;
+}
+
+function parseTable(text: string, separator: string): string[][] {
+  const pattern = new RegExp(`(?: *"((?:[^"]|""){0,500})" *|([^${separator}\\r\\n]*))([${separator}\\r\\n]|$)`, 'g');
+  const rows: string[][] = [[]];
+  for (const [, quoted, plain = '', end] of text.matchAll(pattern)) {
+    rows.at(-1)?.push((quoted ?? plain).trim());
+    if (end !== separator) rows.push([]);
+  }
+  return rows;
 }
 
 /** Ignores the other columns of a spreadsheet row that has an address. */
