@@ -38,8 +38,8 @@ export function signInHandlers(
       rejected: await (await administration()).signups.reject(requestIds),
     }),
     mailInvites: async (request) => {
-const workspaceName = (await workspace?.getWorkspaceProfile())?.name ?? '';
-return (await administration()).signIn.mailInvites({ ...request, workspaceName });
-},
+      const workspaceName = (await workspace?.getWorkspaceProfile())?.name ?? '';
+      return (await administration()).signIn.mailInvites({ ...request, workspaceName });
+    },
   };
 }

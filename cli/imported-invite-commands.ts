@@ -21,7 +21,10 @@ function listCommand(): Command {
   const command = new Command('list').description('list imported users and their invitations');
   return withPagination(command, 'user').action(async (options: ListOptions) => {
     const [claims, { newcomers }] = await callServer(command, (admin) =>
-      Promise.all([listAll(options, admin.listClaims, 'claims', ({ userId }) => userId), admin.listClaims({ limit: 1 })]),
+      Promise.all([
+        listAll(options, admin.listClaims, 'claims', ({ userId }) => userId),
+        admin.listClaims({ limit: 1 }),
+      ]),
     );
     printResult(options, claims, () => {
       if (claims.length === 0) return printMessage('No imported users found.');
@@ -34,7 +37,9 @@ function listCommand(): Command {
       ]);
       printTable(['USERNAME', 'ADDRESS', 'CONFIRMED', 'STATE', 'ERROR'], rows);
       if (newcomers.length > 0)
-        printMessage(`New accounts since the import: ${newcomers.join(', ')}. If one belongs to an imported user, erase it and send them their link.`);
+        printMessage(
+          `New accounts since the import: ${newcomers.join(', ')}. If one belongs to an imported user, erase it and send them their link.`,
+        );
     });
   });
 }

@@ -17,9 +17,15 @@ export async function listMailAdvice(
     if (rows[0] === undefined) return [];
     const total = readNumber(rows[0], 'total');
     const users = rows.map((row) => readUserId(row)).join(', ') + (total > NAMED_MAX ? ', …' : '');
-    return [`The mail server has not accepted the ${what} for ${formatCount(total, 'user')} (${users}). ${advice}`];
+    return [
+      `The mail server has not accepted the ${what} for ${formatCount(total, 'user')} (${users}). ${advice}`,
+    ];
   };
-  const invitations = await describe('invitations', FAILED_INVITEES, 'Run "parley invite imported list" to see its replies.');
+  const invitations = await describe(
+    'invitations',
+    FAILED_INVITEES,
+    'Run "parley invite imported list" to see its replies.',
+  );
   if (mailNotifications === 'off') return invitations;
   const notifications = await describe(
     'notifications',

@@ -145,7 +145,10 @@ export class NodeProbes {
     const { database, applications, stores } = this.#requireData();
     const { config } = this.#sources;
     const store = stores && new ConversationStore(stores);
-    return [...(await listApplicationAdvice(database, applications.list(), config, store)), ...(await listMailAdvice(database, config))];
+    return [
+      ...(await listApplicationAdvice(database, applications.list(), config, store)),
+      ...(await listMailAdvice(database, config)),
+    ];
   }
 
   async #probeDestination(): Promise<ProbeResult> {

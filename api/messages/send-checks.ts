@@ -78,7 +78,8 @@ export function* checkSend(
   caller: Caller,
   source: SendSource,
 ): Routine<SendDecision> {
-  if (send.isConditional) yield* requireFeatureLevel(send.conversation, caller, LEVEL.conditionalEdits);
+  if (send.isConditional)
+    yield* requireFeatureLevel(send.conversation, caller, LEVEL.conditionalEdits);
   let decision = yield* applyRules(send, caller, source);
   if (send.mentionsGroups && decision.veto === undefined)
     decision = yield* checkGroupMentions(send, caller, decision);

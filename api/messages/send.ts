@@ -139,7 +139,9 @@ export function prepareSend(
         timeMs: 0,
         key: conversation,
         caller: caller.user,
-        flags: computeFlags(finalFacts, outbox !== undefined, peer !== undefined, isVeto) | (isConditional ? SEND_FLAG.ifUnedited : 0),
+        flags:
+          computeFlags(finalFacts, outbox !== undefined, peer !== undefined, isVeto) |
+          (isConditional ? SEND_FLAG.ifUnedited : 0),
         bodyKind: finalFacts.bodyKind,
         clientSeq: request.clientSeq,
         after: request.after,

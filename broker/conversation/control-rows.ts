@@ -74,7 +74,8 @@ export function findControlHandler(
 function applyEdit(context: ApplyContext, sending: SendContext): ApplyResult {
   const target = resolveTarget(context, sending);
   if ('is' in target) return reject(context, target);
-  const forbidden = checkEdit(context, sending, target) ?? checkPollEdit(context, sending.send, target.row);
+  const forbidden =
+    checkEdit(context, sending, target) ?? checkPollEdit(context, sending.send, target.row);
   if (forbidden !== undefined) return reject(context, forbidden);
   const { row, sequence } = appendSent(context, sending, target.sequence);
   const edit = { sequence, timeMs: context.nowMs, body: sending.send.body };
@@ -310,7 +311,11 @@ function isTargetSend(row: Uint8Array | undefined, send: SendContext['send']): b
   );
 }
 
-function checkEdit(context: ApplyContext, { send }: SendContext, target: Target): Rejection | undefined {
+function checkEdit(
+  context: ApplyContext,
+  { send }: SendContext,
+  target: Target,
+): Rejection | undefined {
   const { editWindowMs, editsMax } = context.settings;
   if (!target.isOwn) return createRejection('ROLE_REQUIRED', 'only the sender can edit a message');
   if (target.overlay.deleted) return targetDeletedError();
@@ -318,7 +323,9 @@ function checkEdit(context: ApplyContext, { send }: SendContext, target: Target)
     return createRejection('EDIT_WINDOW_PASSED', 'the message is too old to be edited', {
       editWindowMs,
     });
-  const isConditional = send.has(SEND_FLAG.ifUnedited) && context.settings.featureLevel >= FEATURE_LEVEL.conditionalEdits;
+  const isConditional =
+    send.has(SEND_FLAG.ifUnedited) &&
+    context.settings.featureLevel >= FEATURE_LEVEL.conditionalEdits;
   if (isConditional && target.overlay.editCount > 0)
     return createRejection('EDIT_WINDOW_PASSED', 'the message has already been edited');
   if (target.overlay.editCount >= editsMax)

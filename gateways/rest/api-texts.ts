@@ -231,6 +231,7 @@ Custom.schema: A reverse DNS name and version, such as com.example.poll/1.
 Custom.data: At most 16 KiB. The server does not interpret it.
 Target: Identifies a message by its sequence or, if it is still unsent, by its number in the caller's outbox. Exactly one field is set.
 Edit.message: The complete replacement message.
+Edit.ifUnedited: Fails with EDIT_WINDOW_PASSED if the message already has an edit. Readers never receive this field.
 Reaction.op: \`add\` or \`remove\`.
 Pin.op: \`add\` or \`remove\`.
 Sealed: End-to-end encrypted data that the server cannot read: either a Content as JSON or an update to the group's keys. See clients/sdk/src/e2ee/README.md for the formats.
@@ -341,6 +342,7 @@ Row: A sequenced record, as originally appended.
 Row.body: Absent if the row is redacted or is a stub on the sending connection.
 Message: The current state of a row after edits and deletes.
 Message.content: The content including edits. Absent if the message is deleted.
+Message.editTimeMs: 0 whenever \`editCount\` is 0.
 Message.editCount: 0 if the only edit added a link preview within a minute and changed nothing else.
 Message.changeSequence: The sequence of the last row that changed the message, or its own sequence if it is unchanged.
 Message.thread: Set if the message has thread replies, or if the caller follows its thread.

@@ -27,7 +27,10 @@ export function decodeText(bytes: Uint8Array): string {
 }
 
 /** Returns undefined if the file is too large. */
-export async function readText(chunks: AsyncIterable<Uint8Array>, decode: Decode = decodeText): Promise<string | undefined> {
+export async function readText(
+  chunks: AsyncIterable<Uint8Array>,
+  decode: Decode = decodeText,
+): Promise<string | undefined> {
   const all: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of chunks) {
@@ -38,7 +41,10 @@ export async function readText(chunks: AsyncIterable<Uint8Array>, decode: Decode
   return decode(Buffer.concat(all));
 }
 
-export async function* readLines(chunks: AsyncIterable<Uint8Array>, decode: Decode = decodeText): AsyncGenerator<FileLine> {
+export async function* readLines(
+  chunks: AsyncIterable<Uint8Array>,
+  decode: Decode = decodeText,
+): AsyncGenerator<FileLine> {
   let number = 0;
   let held: Uint8Array[] = [];
   let heldBytes = 0;
@@ -87,7 +93,9 @@ async function* toUtf8(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8A
   }
 }
 
-export function detectBomEncoding(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' | undefined {
+export function detectBomEncoding(
+  bytes: Uint8Array,
+): 'utf-8' | 'utf-16le' | 'utf-16be' | undefined {
   const [a, b, c] = bytes;
   if (a === 0xff && b === 0xfe) return 'utf-16le';
   if (a === 0xfe && b === 0xff) return 'utf-16be';

@@ -21,7 +21,11 @@ export class ExportDecoder {
   #encoding: string | undefined;
 
   /** `paths` are sampled when the first text that is not Unicode appears. */
-  constructor(archive: Archive, paths: readonly string[], sink: Pick<HistorySink, 'reportSkipped'>) {
+  constructor(
+    archive: Archive,
+    paths: readonly string[],
+    sink: Pick<HistorySink, 'reportSkipped'>,
+  ) {
     this.#archive = archive;
     this.#paths = paths;
     this.#sink = sink;
@@ -29,12 +33,18 @@ export class ExportDecoder {
 
   async decode(path: string, bytes: Uint8Array): Promise<string> {
     const isLegacyFile = this.#reported.has(path) && this.#isMultibyte;
-    if (detectBomEncoding(bytes) !== undefined || (isUtf8(bytes) && !isLegacyFile)) return decodeText(bytes);
+    if (detectBomEncoding(bytes) !== undefined || (isUtf8(bytes) && !isLegacyFile))
+      return decodeText(bytes);
     const encoding = (this.#encoding ??= await detectEncoding(await this.#readSample()));
     // A short line of East Asian text can pass for UTF-8.
-    if (encoding === 'utf-8' || (!this.#isMultibyte && isMostlyUtf8(bytes))) return decodeText(bytes);
+    if (encoding === 'utf-8' || (!this.#isMultibyte && isMostlyUtf8(bytes)))
+      return decodeText(bytes);
     if (!this.#reported.has(path))
-      this.#sink.reportSkipped(`files that are read as ${encoding} (if that is wrong, convert them to UTF-8)`, path, { isExpected: true });
+      this.#sink.reportSkipped(
+        `files that are read as ${encoding} (if that is wrong, convert them to UTF-8)`,
+        path,
+        { isExpected: true },
+      );
     this.#reported.add(path);
     return new TextDecoder(encoding).decode(bytes);
   }
@@ -45,12 +55,14 @@ export class ExportDecoder {
 
   /** Returns the JSON strings that are not ASCII, from the lines that are not UTF-8. Field names would suggest English. */
   async #readSample(): Promise<Buffer> {
-    const select = (line: Uint8Array): string => isUtf8(line) ? '' : Buffer.from(line).toString('latin1');
+    const select = (line: Uint8Array): string =>
+      isUtf8(line) ? '' : Buffer.from(line).toString('latin1');
     let sample = '';
     for (const path of this.#paths)
       try {
         for await (const { text = '' } of readLines(await this.#archive.open(path), select)) {
-          for (const part of text.split('"')) if (!isAscii(Buffer.from(part))) sample += `${part}\n`;
+          for (const part of text.split('"'))
+            if (!isAscii(Buffer.from(part))) sample += `${part}\n`;
           if (sample.length >= SAMPLE_BYTES) return Buffer.from(sample, 'latin1');
         }
       } catch {

@@ -30,20 +30,28 @@ async function read(files: Record<string, unknown>): Promise<readonly [string, n
 
 describe('a history file', () => {
   it('may use a regional encoding, which the report names', async () => {
- for (const [encoding, name, hex] of [
-['shift_jis','山田さんの予定表','8e52936382b382f182cc975c92e8955c'],
-['gb18030','王小明，星期一开会','cdf5d0a1c3f7a3acd0c7c6dad2bbbfaabbe1'],
-['windows-1251','Иван Петров','c8e2e0ed20cfe5f2f0eee2'],
-['windows-1250','Jiří Dvořák','4a69f8ed2044766ff8e16b'],
-['windows-1252','Zoë Müller','5a6feb204dfc6c6c6572'],
-] as const)
+    for (const [encoding, name, hex] of [
+      ['shift_jis', '山田さんの予定表', '8e52936382b382f182cc975c92e8955c'],
+      ['gb18030', '王小明，星期一开会', 'cdf5d0a1c3f7a3acd0c7c6dad2bbbfaabbe1'],
+      ['windows-1251', 'Иван Петров', 'c8e2e0ed20cfe5f2f0eee2'],
+      ['windows-1250', 'Jiří Dvořák', '4a69f8ed2044766ff8e16b'],
+      ['windows-1252', 'Zoë Müller', '5a6feb204dfc6c6c6572'],
+    ] as const)
       for (const [path, start, end] of [
         ['a.jsonl', '{"type":"person","id":"U1","name":"', '"}'],
         ['users.json', '[{"id":"U1","name":"u1","real_name":"', '"}]'],
       ] as const) {
-        const bytes = Buffer.concat([Buffer.from(start), Buffer.from(hex, 'hex'), Buffer.from(end)]);
+        const bytes = Buffer.concat([
+          Buffer.from(start),
+          Buffer.from(hex, 'hex'),
+          Buffer.from(end),
+        ]);
         const report = new ImportReport();
-        const { history } = await readHistory(createMemoryArchive({ [path]: bytes }), undefined, report);
+        const { history } = await readHistory(
+          createMemoryArchive({ [path]: bytes }),
+          undefined,
+          report,
+        );
         history.spool.close();
         assert.equal(history.people.get('U1')?.displayName, name);
         assert.ok(report.entries.some(({ what }) => what.includes(encoding)));

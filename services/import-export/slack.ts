@@ -94,7 +94,9 @@ class SlackReader {
   constructor(archive: Archive, sink: HistorySink) {
     this.#archive = archive;
     this.#sink = sink;
-    const sampled = [...archive.files.keys()].filter((path) => DAY.test(path) || [...USERS_FILES, 'channels.json'].includes(path));
+    const sampled = [...archive.files.keys()].filter(
+      (path) => DAY.test(path) || [...USERS_FILES, 'channels.json'].includes(path),
+    );
     this.#decoder = new ExportDecoder(archive, sampled, sink);
   }
 
@@ -178,7 +180,9 @@ class SlackReader {
   async #readJson(path: string): Promise<unknown> {
     let text: string | undefined;
     try {
-      text = await readText(await this.#archive.open(path), (bytes) => this.#decoder.decode(path, bytes));
+      text = await readText(await this.#archive.open(path), (bytes) =>
+        this.#decoder.decode(path, bytes),
+      );
       if (text !== undefined) return JSON.parse(text) as unknown;
       this.#sink.reportSkipped('files that are too large', path);
     } catch (thrown) {

@@ -116,8 +116,12 @@ describe('the Invitations page', () => {
 
   it('warns an unrecognized user and the admin about a second account', async () => {
     provider.people.set('jb', { name: 'J. Berg', email: 'jberg@harbour.example' });
-    const stranger = await browser.newPage({ ...LIGHT_DEVICE, baseURL: new URL(jonsLink).origin, locale: 'en-GB' });
-stranger.setDefaultTimeout(WAIT_MS);
+    const stranger = await browser.newPage({
+      ...LIGHT_DEVICE,
+      baseURL: new URL(jonsLink).origin,
+      locale: 'en-GB',
+    });
+    stranger.setDefaultTimeout(WAIT_MS);
     await stranger.goto('/?signup');
     await stranger.getByText('Then you already have an account').waitFor();
     await press('Sign in with Harbour & Sons', stranger);
@@ -139,7 +143,7 @@ stranger.setDefaultTimeout(WAIT_MS);
       run('confirm', 'jon'),
     ]);
     assert.match(list.stdout, /ida .*arrived/);
-assert.match(list.stderr, /since the import: J\. Berg/);
+    assert.match(list.stderr, /since the import: J\. Berg/);
     assert.match(mail.stderr, /Queued 1 email\./);
     assert.match(confirm.stderr, /of 1 user\./);
   });

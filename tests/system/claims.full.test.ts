@@ -150,9 +150,14 @@ describe('the invitations of imported accounts on PostgreSQL', () => {
     const zoe = 'zoe@example.org';
     await administration.signIn.mailInvites({ emails: [zoe], language: '', allowPartial: false });
     const signUp = (username: string, email: string, inviteCode = readCode(0)) =>
-      fixture.node.identity.signUp({ username, email, inviteCode, password: PASSWORD }, CLIENT_ORIGIN);
+      fixture.node.identity.signUp(
+        { username, email, inviteCode, password: PASSWORD },
+        CLIENT_ORIGIN,
+      );
     await assert.rejects(signUp('eve', EMAIL));
-    await assert.rejects(signUp('eve', EMAIL, bindCodeToEmail(readCode(0).slice(0, 16), EMAIL)), { reason: 'SIGNUP_CLOSED' });
+    await assert.rejects(signUp('eve', EMAIL, bindCodeToEmail(readCode(0).slice(0, 16), EMAIL)), {
+      reason: 'SIGNUP_CLOSED',
+    });
     const { tokens } = await signUp('zoe', zoe);
     assert.equal(await fixture.stores.signIn.findEmail(tokens.userId), zoe);
     await assert.rejects(signUp('eve', zoe), { reason: 'SIGNUP_CLOSED' });
@@ -339,7 +344,10 @@ describe('the invitations of imported accounts on PostgreSQL', () => {
       await fixture.stores.erasures.eraseAccount(second.userId, { keepsName: false });
       assert.equal(await signIn(stranger, await createCode()), 'imported');
       await fixture.signUp('zoe');
-      assert.deepEqual([(await claims.summarize()).newcomers, await fixture.stores.claims.hasAwaited()], [[], false]);
+      assert.deepEqual(
+        [(await claims.summarize()).newcomers, await fixture.stores.claims.hasAwaited()],
+        [[], false],
+      );
     });
 
     it('admits newcomers, but a namesake only with a single-use sign-up link', async () => {

@@ -102,9 +102,14 @@ describe('searching messages', () => {
 
   it('keeps the first edit if a second one requires an unedited message', async () => {
     const path = `/v1/conversations/direct:${ann?.user_id}/messages`;
-    const post = (body: object) => call<{ sequence: number }>(`POST ${path}`, bob, { clientMessageId: crypto.randomUUID(), body });
+    const post = (body: object) =>
+      call<{ sequence: number }>(`POST ${path}`, bob, {
+        clientMessageId: crypto.randomUUID(),
+        body,
+      });
     const { sequence } = await post({ message: { text: { body: 'draft' } } });
-    const edit = (body: string) => post({ edit: { target: { sequence }, message: { text: { body } }, ifUnedited: true } });
+    const edit = (body: string) =>
+      post({ edit: { target: { sequence }, message: { text: { body } }, ifUnedited: true } });
     await edit('regatta');
     await assert.rejects(edit('draft'), /EDIT_WINDOW_PASSED/);
     await isFound('regatta', 1);

@@ -92,7 +92,10 @@ export function App(): ReactNode {
   if (authState.warning !== undefined)
     return (
       <Suspense fallback={<Splash />}>
-        <SecondAccount warning={authState.warning} onContinue={() => setAuthState({ is: 'in', userId: authState.userId })} />
+        <SecondAccount
+          warning={authState.warning}
+          onContinue={() => setAuthState({ is: 'in', userId: authState.userId })}
+        />
       </Suspense>
     );
   // The console does not wait for the session, so it also opens while chat is unavailable.
@@ -140,7 +143,8 @@ function getErrorText(error: unknown): string {
 function getInitialAuthState(): AuthState {
   const session = readSession();
   if (isProviderRedirect(session !== undefined)) return { is: 'coming-back' };
-  if (session === undefined || location.pathname === '/setup') return { is: 'out', notice: undefined };
+  if (session === undefined || location.pathname === '/setup')
+    return { is: 'out', notice: undefined };
   const { userId } = session;
   const isOther = invitesOtherAccount(readInviteParam(location.search), userId);
   return { is: 'in', userId, warning: isOther ? 'other' : undefined };

@@ -132,7 +132,8 @@ export class Accounts {
     const row = this.#buildSelfRegistered(given);
     const outcome = await store.insertAccount(row, code);
     if (outcome === 'made') {
-      if (invitedEmail !== undefined) await this.#options.onEmailVerified?.(row.userId, invitedEmail);
+      if (invitedEmail !== undefined)
+        await this.#options.onEmailVerified?.(row.userId, invitedEmail);
       return this.#finishSignUp(row, request, origin);
     }
     // A concurrent call for the same sign-up may have won the race and used up the code.

@@ -161,7 +161,10 @@ export class PgEmailStore implements EmailStore, EmailStatusLookup {
   #toDueEmail(row: Row, lease: RowLease): DueEmail {
     const user = readText(row, 'user_id');
     const postpone = (waitMs: number, deferrals = 0): Promise<void> =>
-      lease.release(`due_at = ${AFTER_WAIT}, deferrals = $2, is_attempted = false`, [waitMs, deferrals]);
+      lease.release(`due_at = ${AFTER_WAIT}, deferrals = $2, is_attempted = false`, [
+        waitMs,
+        deferrals,
+      ]);
     return {
       user,
       deferrals: Number(row['deferrals']),

@@ -78,7 +78,10 @@ export function useStagedPreview({ text, info, edited }: PreviewInput): StagedPr
   const card = isOld ? held : shouldFetch && found?.url === url ? found : undefined;
   return {
     card: url === leftOut ? undefined : card,
-    fetchMissing: shouldFetch && url !== leftOut && card === undefined && hasFeature('edit', info) ? fetchWithImage : undefined,
+    fetchMissing:
+      shouldFetch && url !== leftOut && card === undefined && hasFeature('edit', info)
+        ? fetchWithImage
+        : undefined,
     dismiss: () => setLeftOut(url),
   };
 }

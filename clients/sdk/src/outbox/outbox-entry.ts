@@ -17,7 +17,12 @@ export type RowRef = { readonly sequence: Sequence } | { readonly key: Key };
 
 export type Action =
   | { readonly is: 'message'; readonly content: Content; readonly replyTo?: RowRef }
-  | { readonly is: 'edit'; readonly target: RowRef; readonly content: Content; readonly ifUnedited?: true }
+  | {
+      readonly is: 'edit';
+      readonly target: RowRef;
+      readonly content: Content;
+      readonly ifUnedited?: true;
+    }
   | { readonly is: 'delete'; readonly target: RowRef }
   | {
       readonly is: 'reaction';
@@ -166,7 +171,10 @@ export function toBody(action: Action): Body {
   }
   if (action.is === 'update') return { update: action.update };
   const target = { sequence: getSequence(action.target) };
-  if (action.is === 'edit') return { edit: { target, message: action.content, ...(action.ifUnedited && { ifUnedited: true }) } };
+  if (action.is === 'edit')
+    return {
+      edit: { target, message: action.content, ...(action.ifUnedited && { ifUnedited: true }) },
+    };
   if (action.is === 'delete') return { delete: { target } };
   if (action.is === 'pin') return { pin: { target, op: action.op } };
   return { reaction: { target, emoji: action.emoji, op: action.op } };

@@ -141,7 +141,11 @@ export interface Target {
 /** A row's body has exactly one key. If the client does not recognize the kind, it shows the message's `fallback`. */
 export interface Body {
   readonly message?: TextMessage;
-  readonly edit?: { readonly target: Target; readonly message: TextMessage; readonly ifUnedited?: boolean };
+  readonly edit?: {
+    readonly target: Target;
+    readonly message: TextMessage;
+    readonly ifUnedited?: boolean;
+  };
   readonly delete?: { readonly target: Target };
   readonly reaction?: {
     readonly target: Target;

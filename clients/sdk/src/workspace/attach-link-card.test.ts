@@ -31,7 +31,8 @@ describe('a late link preview', () => {
       await fixture.advance(1_000);
       const { content, edited, editTimeMs } = messages(timeline)[0] ?? assert.fail();
       assert.equal(chat.draft.get().text, 'next');
-      if (edit === 'none') assert.deepEqual([content?.card, edited, editTimeMs], [CARD, false, undefined]);
+      if (edit === 'none')
+        assert.deepEqual([content?.card, edited, editTimeMs], [CARD, false, undefined]);
       else assert.deepEqual(content, textContent('changed'));
     });
 });

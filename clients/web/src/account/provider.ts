@@ -38,7 +38,9 @@ export async function redirectToProvider(
 }
 
 /** Completes the sign-in with the provider's response, which is removed from the URL regardless of the outcome. */
-export async function completeSignIn(auth: Auth): Promise<{ readonly userId: string; readonly warning: AccountWarning | undefined }> {
+export async function completeSignIn(
+  auth: Auth,
+): Promise<{ readonly userId: string; readonly warning: AccountWarning | undefined }> {
   const returnedUrl = location.href;
   const begun = takePendingSignIn();
   history.replaceState(null, '', begun?.from ?? '/');
@@ -53,7 +55,10 @@ export async function completeSignIn(auth: Auth): Promise<{ readonly userId: str
   return { userId: user.userId, warning: await findWarning(user, inviteCode) };
 }
 
-async function findWarning({ userId, createTimeMs = 0 }: User, inviteCode: string | undefined): Promise<AccountWarning | undefined> {
+async function findWarning(
+  { userId, createTimeMs = 0 }: User,
+  inviteCode: string | undefined,
+): Promise<AccountWarning | undefined> {
   if (invitesOtherAccount(inviteCode, userId)) return 'other';
   const isNew = Date.now() - createTimeMs < NEW_ACCOUNT_MS && !userId.startsWith(IMPORTED_PREFIX);
   return isNew && (await fetchSignupPolicy()).hasUnclaimed ? 'new' : undefined;

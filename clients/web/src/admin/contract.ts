@@ -613,6 +613,7 @@ export type ListClaimsResponse = {
   readonly queued?: number;
   readonly failed?: number;
   readonly ssoLink?: string;
+  readonly newcomers?: readonly string[];
 };
 
 export type MailClaimsResponse = {

@@ -8,7 +8,8 @@ export const deClaims: typeof enClaims = {
   importedPeople: 'Importierte Personen',
   arrivedOf: (arrived, total) =>
     `${arrived.toLocaleString()} von ${total.toLocaleString()} angekommen`,
-  claimsNewcomers: (names: string): string => `Neue Konten seit dem Import: ${names}. Gehört eines davon einer Person unten, lösche es unter „Personen“ und sende ihr ihren Link.`,
+  claimsNewcomers: (names: string): string =>
+    `Neue Konten seit dem Import: ${names}. Gehört eines davon einer Person unten, lösche es unter „Personen“ und sende ihr ihren Link.`,
   claimsWhy: 'Jede Person erhält ihren eigenen Link, um ihr Konto zu öffnen.',
   claimsNoMail:
     'Um die Einladungen per E-Mail zu senden, setze PARLEY_SMTP_URL, PARLEY_MAIL_FROM und PARLEY_PUBLIC_URL und starte den Server neu. Du kannst die Links auch herunterladen und selbst senden.',

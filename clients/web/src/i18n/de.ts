@@ -47,7 +47,8 @@ export const de: Strings = {
   signInTitle: (name) => `Bei ${name} anmelden`,
   youAreFirst: 'Du bist die erste Person hier.',
   makeAccount: 'Erstelle ein Konto, um loszulegen.',
-  importNotice: 'Warst du im bisherigen Chat dieses Teams? Dann hast du schon ein Konto. Bitte deinen Admin um den Link dazu.',
+  importNotice:
+    'Warst du im bisherigen Chat dieses Teams? Dann hast du schon ein Konto. Bitte deinen Admin um den Link dazu.',
   importUnlinked:
     'Du hast anscheinend ein importiertes Konto. Nutze deinen Einladungslink oder dein Passwort, oder bitte deinen Admin um einen neuen Link.',
   awaited: 'Deine Nachrichten sind schon hier. Wähle ein Passwort.',

@@ -7,7 +7,8 @@ export const enClaims = {
   importedPeople: 'Imported people',
   arrivedOf: (arrived: number, total: number) =>
     `${arrived.toLocaleString()} of ${total.toLocaleString()} arrived`,
-  claimsNewcomers: (names: string): string => `New accounts since the import: ${names}. If one belongs to a person below, erase it under People and send them their link.`,
+  claimsNewcomers: (names: string): string =>
+    `New accounts since the import: ${names}. If one belongs to a person below, erase it under People and send them their link.`,
   claimsWhy: 'Each person gets their own link to open their account.',
   claimsNoMail:
     'To email the invitations, set PARLEY_SMTP_URL, PARLEY_MAIL_FROM and PARLEY_PUBLIC_URL, and restart the server. You can also download the links and send them yourself.',

@@ -12,7 +12,8 @@ export const en = {
   signInTitle: (name: string) => `Sign in to ${name}`,
   youAreFirst: 'You’re the first person here.',
   makeAccount: 'Create your account to start chatting.',
-  importNotice: 'Were you in this team’s previous chat? Then you already have an account. Ask your admin for its link.',
+  importNotice:
+    'Were you in this team’s previous chat? Then you already have an account. Ask your admin for its link.',
   importUnlinked:
     'You seem to have an imported account. Use your invitation link or password, or ask your admin for a new link.',
   awaited: 'Choose a password to access your messages.',

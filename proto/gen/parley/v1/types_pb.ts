@@ -1138,6 +1138,8 @@ export type Message = Message$1<"parley.v1.Message"> & {
   content?: Content | undefined;
 
   /**
+   * 0 whenever `edit_count` is 0.
+   *
    * @generated from field: int64 edit_time_ms = 9;
    */
   editTimeMs: bigint;

@@ -80,7 +80,11 @@ const COUNT: Statement = {
   isRead: true,
 };
 const AWAITED = `users left join account_claims using (user_id) where ${IS_UNCLAIMED} and revoked_at is null`;
-const HAS_AWAITED: Statement = { name: 'claims_has_awaited', text: `select 1 from ${AWAITED} limit 1`, isRead: true };
+const HAS_AWAITED: Statement = {
+  name: 'claims_has_awaited',
+  text: `select 1 from ${AWAITED} limit 1`,
+  isRead: true,
+};
 /** User IDs sort by creation time, below the IDs of applications' users. */
 const LIST_NEWCOMERS: Statement = {
   name: 'claims_newcomers',

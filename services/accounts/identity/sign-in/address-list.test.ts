@@ -45,10 +45,21 @@ describe('a pasted address list', () => {
     const pick = (): string => others[Math.floor(random.unit() * others.length)] ?? '';
     const addresses = Array.from({ length: 30 }, (_, i) => `u${i}@example.org`);
     for (const separator of ['\t', ';', ',']) {
-      const rows = [['Team'], ['Name', 'E-Mail-Adresse', 'Manager'], ['', '', ''], ...addresses.map((one) => [pick(), one, pick()])];
-      assert.deepEqual(parseAddressList(rows.map((row) => row.join(separator)).join('\r\n')), addresses);
+      const rows = [
+        ['Team'],
+        ['Name', 'E-Mail-Adresse', 'Manager'],
+        ['', '', ''],
+        ...addresses.map((one) => [pick(), one, pick()]),
+      ];
+      assert.deepEqual(
+        parseAddressList(rows.map((row) => row.join(separator)).join('\r\n')),
+        addresses,
+      );
     }
-    assert.throws(() => parseAddressList('Name,Email,Manager\nBob,bob.example.org,boss@example.org'), /"Bob"/);
+    assert.throws(
+      () => parseAddressList('Name,Email,Manager\nBob,bob.example.org,boss@example.org'),
+      /"Bob"/,
+    );
   });
 
   it('drops duplicates, and names a bad entry instead of guessing', () => {

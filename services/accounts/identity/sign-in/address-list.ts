@@ -41,13 +41,19 @@ function selectAddressColumn(text: string): string {
       const column = cells.findIndex((cell) => ADDRESS_HEADER.test(cell));
       // A row without an address in that column stays whole, so that it is either read or named as malformed.
       if (column >= 0)
-        return rows.slice(i + 1).map((row) => (row[column]?.includes('@') ? row[column] : row.join(' '))).join('\n');
+        return rows
+          .slice(i + 1)
+          .map((row) => (row[column]?.includes('@') ? row[column] : row.join(' ')))
+          .join('\n');
     }
   return text;
 }
 
 function parseTable(text: string, separator: string): string[][] {
-  const pattern = new RegExp(`(?: *"((?:[^"]|""){0,500})" *|([^${separator}\\r\\n]*))([${separator}\\r\\n]|$)`, 'g');
+  const pattern = new RegExp(
+    `(?: *"((?:[^"]|""){0,500})" *|([^${separator}\\r\\n]*))([${separator}\\r\\n]|$)`,
+    'g',
+  );
   const rows: string[][] = [[]];
   for (const [, quoted, plain = '', end] of text.matchAll(pattern)) {
     rows.at(-1)?.push((quoted ?? plain).trim());

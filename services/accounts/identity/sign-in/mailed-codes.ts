@@ -12,6 +12,11 @@ export function bindCodeToEmail(code: string, email: string): string {
 }
 
 /** Returns the request's address if its code is bound to that address. */
-export function findInvitedEmail({ inviteCode = '', email = '' }: SignUpRequest): string | undefined {
-  return bindCodeToEmail(inviteCode.slice(0, -DIGEST_CHARS), email) === inviteCode ? email : undefined;
+export function findInvitedEmail({
+  inviteCode = '',
+  email = '',
+}: SignUpRequest): string | undefined {
+  return bindCodeToEmail(inviteCode.slice(0, -DIGEST_CHARS), email) === inviteCode
+    ? email
+    : undefined;
 }

@@ -108,11 +108,18 @@ export class SignInAdminService {
     return { invites, remaining: addresses.slice(invites.length) };
   }
 
-  async #mailInvite(mailer: Mailer, to: string, { language = '', workspaceName = '' }: Partial<MailWording>): Promise<MailError | undefined> {
+  async #mailInvite(
+    mailer: Mailer,
+    to: string,
+    { language = '', workspaceName = '' }: Partial<MailWording>,
+  ): Promise<MailError | undefined> {
     const { accounts, clock, publicUrl } = this.#options;
     const code = await createSignupCode(accounts, clock, 1, to);
     const url = `${buildSignupLink(code, publicUrl)}&email=${encodeURIComponent(to)}`;
-    const email = { to, ...getEmailTemplates(language).invitation(url, new URL(publicUrl).host, workspaceName) };
+    const email = {
+      to,
+      ...getEmailTemplates(language).invitation(url, new URL(publicUrl).host, workspaceName),
+    };
     let error = await trySend(mailer, email);
     for (const waitMs of THROTTLE_WAITS_MS) {
       if (error?.failure !== 'throttled') break;
