@@ -1,17 +1,33 @@
 /** Decodes an export that a Windows tool has saved in a regional encoding. One line is too short for a guess. */
 import { isAscii, isUtf8 } from 'node:buffer';
 import { isMostlyUtf8 } from '../../core/lenient-utf8.ts';
-import { decodeText, detectBomEncoding, readLines } from '../../platform/system/file-text.ts';
+import { chooseEncoding } from '../../core/likely-encoding.ts';
+import {
+  type FileLine,
+  decodeText,
+  detectBomEncoding,
+  readLines,
+} from '../../platform/system/file-text.ts';
 import type { Archive } from './archive.ts';
 import type { HistorySink } from './contract.ts';
 
-/** Maps the detector's names of Windows code pages to those of TextDecoder. */
+/** Maps the detector's names of Windows code pages to their WHATWG labels. */
 const MULTIBYTE = { cp932: 'shift_jis', cp949: 'euc-kr', gb18030: 'gb18030', big5: 'big5' };
 const ENCODINGS = new Map<string, string>([
   ...Object.entries({ ...MULTIBYTE, cp874: 'windows-874' }),
   ...Array.from({ length: 9 }, (_, i) => [`windows-125${i}`, `windows-125${i}`] as const),
 ]);
 const SAMPLE_BYTES = 64 * 1024;
+
+/** Every pass over a file must decode it alike, because half of an East Asian character can look like a backslash. */
+export async function readExportLines(
+  archive: Archive,
+  path: string,
+  sink: Pick<HistorySink, 'reportSkipped'> = { reportSkipped: () => undefined },
+): Promise<AsyncIterable<FileLine>> {
+  const decoder = new ExportDecoder(archive, [path], sink);
+  return readLines(await archive.open(path), (line) => decoder.decode(path, line));
+}
 
 export class ExportDecoder {
   readonly #archive: Archive;
@@ -46,7 +62,9 @@ export class ExportDecoder {
         { isExpected: true },
       );
     this.#reported.add(path);
-    return new TextDecoder(encoding).decode(bytes);
+    // Node's TextDecoder lacks the Korean syllables that Windows added.
+    const { decodeBuffer } = await import('encoding-sniffer');
+    return decodeBuffer(Buffer.from(bytes), { transportLayerEncodingLabel: encoding });
   }
 
   get #isMultibyte(): boolean {
@@ -74,7 +92,10 @@ export class ExportDecoder {
 
 async function detectEncoding(sample: Buffer): Promise<string> {
   if (isMostlyUtf8(sample)) return 'utf-8';
-  const { detect } = await import('jschardet');
-  const { encoding } = detect(sample, { detectEncodings: [...ENCODINGS.keys()] });
-  return ENCODINGS.get(encoding?.toLowerCase() ?? '') ?? 'windows-1252';
+  const { detectAll } = await import('jschardet');
+  const guesses = detectAll(sample, {
+    minimumThreshold: 0,
+    detectEncodings: [...ENCODINGS.keys()],
+  });
+  return ENCODINGS.get(chooseEncoding(sample, guesses)) ?? 'windows-1252';
 }

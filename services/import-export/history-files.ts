@@ -3,7 +3,7 @@
  * such a file, so treating one as history would let them forge other users' messages.
  */
 import { findFile, type Archive } from './archive.ts';
-import { readLines } from '../../platform/system/file-text.ts';
+import { readExportLines } from './export-decoder.ts';
 import { isObject, getObjects, getString, parseObject } from './json-fields.ts';
 
 const JSON_LINES = /\.(jsonl|ndjson)$/i;
@@ -31,7 +31,7 @@ export async function findHistoryFiles(archive: Archive): Promise<readonly strin
   for (const depth of [...new Set(candidates.map(getDepth))].sort((a, b) => a - b)) {
     const level = candidates.filter((path) => getDepth(path) === depth && !attached.has(path));
     for (const path of level)
-      for await (const { text = '' } of readLines(await archive.open(path)))
+      for await (const { text = '' } of await readExportLines(archive, path))
         for (const named of findAttachedFiles(archive, text).filter((each) => each !== path))
           attached.add(named);
     found.push(...level.filter((path) => !attached.has(path)));
@@ -41,7 +41,7 @@ export async function findHistoryFiles(archive: Archive): Promise<readonly strin
 
 /** Returns the first `type` found in the file's first lines, or ''. The readers report damaged lines later. */
 export async function readFirstLineType(archive: Archive, path: string): Promise<string> {
-  for await (const { number, text = '' } of readLines(await archive.open(path))) {
+  for await (const { number, text = '' } of await readExportLines(archive, path)) {
     const type = getString(parseObject(text), 'type').trim().toLowerCase();
     if (type !== '' || number >= FIRST_LINES_MAX) return type;
   }

@@ -34,7 +34,9 @@ describe('a history file', () => {
       ['shift_jis', '山田さんの予定表', '8e52936382b382f182cc975c92e8955c'],
       ['gb18030', '王小明，星期一开会', 'cdf5d0a1c3f7a3acd0c7c6dad2bbbfaabbe1'],
       ['windows-1251', 'Иван Петров', 'c8e2e0ed20cfe5f2f0eee2'],
-      ['windows-1250', 'Jiří Dvořák', '4a69f8ed2044766ff8e16b'],
+      ['windows-1250', 'Łukasz Żółć', 'a3756b61737a20aff3b3e6'],
+      ['euc-kr', '똠방각하 안녕하세요', '8c63b9e6b0a2c7cf20bec8b3e7c7cfbcbcbfe4'],
+      ['windows-1252', '£5', 'a335'],
       ['windows-1252', 'Zoë Müller', '5a6feb204dfc6c6c6572'],
     ] as const)
       for (const [path, start, end] of [

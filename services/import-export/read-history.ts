@@ -13,7 +13,6 @@ import {
   type SourceUserGroup,
   type HistorySink,
 } from './contract.ts';
-import { readLines } from '../../platform/system/file-text.ts';
 import { getDepth, findHistoryFiles, readFirstLineType } from './history-files.ts';
 import type { ImportReport } from './import-report.ts';
 import { readMattermost } from './mattermost.ts';
@@ -23,7 +22,7 @@ import { parseReminder, References } from './references.ts';
 import { TIME_US_MAX } from './row-names.ts';
 import { hasSlackLists, hasSlackUsers, isSlack, readSlack } from './slack.ts';
 import { Spool } from './spool.ts';
-import { ExportDecoder } from './export-decoder.ts';
+import { readExportLines } from './export-decoder.ts';
 import { UnusedFiles } from './unused-files.ts';
 
 export const HISTORY_KINDS = ['slack', 'mattermost', 'parley'] as const;
@@ -216,9 +215,8 @@ export async function readHistory(
         'BAD_FIELD',
         `it contains no .jsonl file, which ${kind} exports require`,
       );
-    const decoder = new ExportDecoder(archive, lines, history);
     for (const path of kind === 'slack' ? [] : lines) {
-      const read = readLines(await unused.archive.open(path), (line) => decoder.decode(path, line));
+      const read = await readExportLines(unused.archive, path, history);
       if (kind === 'mattermost') await readMattermost(read, { archive, path }, history);
       else await readNativeLines(read, path, history);
     }

@@ -48,6 +48,9 @@ describe('the text of a file', () => {
   it('is readable in regional encodings', async () => {
     for (const [text, hex] of [
       ['名前,日付\n山田さん,月曜日', '96bc914f2c93fa95740a8e52936382b382f12c8c8e976a93fa'],
+      ['it’s', '69749273'],
+      ['5 €', '352080'],
+      ['à demain', 'e02064656d61696e'],
       ['名前,日付', '1b24424c3e41301b28422c1b2442467c49551b2842'],
       ['姓名,日期\n王小明,星期一', 'd0d5c3fb2cc8d5c6da0acdf5d0a1c3f72cd0c7c6dad2bb'],
       ['姓名,日期\n王小明,星期一', 'a96da6572ca4e9b4c10aa4fda470a9fa2cac50b4c1a440'],

@@ -1,4 +1,5 @@
 /** Decodes the start of a file that may have been saved by any tool. */
+import { chooseEncoding } from './likely-encoding.ts';
 
 const BYTE_ORDER_MARKS: readonly (readonly [string, ...number[]])[] = [
   ['utf-8', 0xef, 0xbb, 0xbf],
@@ -42,10 +43,10 @@ export async function guessEncoding(
   if (damaged < nonAscii && damaged <= Math.max(1, nonAscii / 4)) return 'UTF-8';
   // The detector is large. If it cannot be loaded, the user can still choose the encoding.
   const detector = await import('jschardet').catch(() => undefined);
-  const found = detector?.detect(bytes, { detectEncodings: [...REGIONAL.values()] }).encoding;
+  const options = { detectEncodings: [...REGIONAL.values()], minimumThreshold: 0 };
+  const found = chooseEncoding(bytes, detector?.detectAll(bytes, options) ?? []);
   return (
-    ENCODINGS.find((name) => (REGIONAL.get(name) ?? name).toLowerCase() === found?.toLowerCase()) ??
-    'Windows-1252'
+    ENCODINGS.find((name) => (REGIONAL.get(name) ?? name).toLowerCase() === found) ?? 'Windows-1252'
   );
 }
 
