@@ -6,7 +6,7 @@ export const deAccount: typeof enAccount = {
     new: 'Du hast ein neues Konto',
     other: 'Diese Einladung gilt für ein anderes Konto',
     why: 'Wenn du im bisherigen Chat dieses Teams warst, sind deine Nachrichten in einem eigenen, importierten Konto.',
-    how: 'Melde dich dafür ab und öffne deinen Einladungslink, den dein Admin erneut senden kann. Bei Single Sign-on muss dein Admin zuerst dieses Konto löschen oder vom Anbieter trennen.',
+    how: 'Melde dich dafür ab und öffne deinen Einladungslink, den dein Admin erneut senden kann. Bei Single Sign-on muss dein Admin zuerst dieses Konto löschen.',
     stay: 'Mit diesem Konto fortfahren',
   },
   checkMail: 'Prüfe dein Postfach',

@@ -5,7 +5,7 @@ export const enAccount = {
     new: 'You have a new account',
     other: 'This invitation is for another account',
     why: 'If you were in this team’s previous chat, your messages are in a separate, imported account.',
-    how: 'To reach it, sign out and open your invitation link, which your admin can send again. If you use single sign-on, first ask your admin to erase or unlink this account.',
+    how: 'To reach it, sign out and open your invitation link, which your admin can send again. If you use single sign-on, first ask your admin to erase this account.',
     stay: 'Continue with this account',
   },
   checkMail: 'Check your email',
