@@ -79,6 +79,7 @@ export class ConnectService implements HttpService {
   readonly #standard: StandardServices;
   readonly #methods = new Map<string, ServedMethod>();
   readonly #handlers = new Map<string, PathHandlers>();
+  readonly #stopping = new AbortController();
 
   constructor(options: ConnectOptions) {
     this.#options = options;
@@ -86,7 +87,7 @@ export class ConnectService implements HttpService {
     const methods = [
       ...createUnaryMethods(calls),
       ...createSessionMethods(options.sessions),
-      ...createTopicMethods(calls),
+      ...createTopicMethods(calls, this.#stopping.signal),
       ...createOperatorMethods(options.operators),
       ...createServerApiMethods(options.admission),
     ];
@@ -95,6 +96,12 @@ export class ConnectService implements HttpService {
     const standard = createStandardMethods(this.#standard);
     for (const method of [...methods, ...standard])
       this.#methods.set(`/${method.descriptor.parent.typeName}/${method.descriptor.name}`, method);
+  }
+
+  /** Ends the streams that no session owns. A session's stream ends with its `close` frame. */
+  stop(): void {
+    this.#standard.health.stop();
+    this.#stopping.abort(new ParleyError('DRAINING', 'the server is stopping: open a new stream'));
   }
 
   getMethods(path: string): readonly string[] {

@@ -1,4 +1,5 @@
 /** Streams topics over Connect. */
+import { setMaxListeners } from 'node:events';
 import type { Message } from '@bufbuild/protobuf';
 import { getCodec, type Plain } from '../../proto/codec.ts';
 import {
@@ -16,12 +17,16 @@ import type { ServedCall, ServedMethod } from './served-method.ts';
 const requestCodec = getCodec(SubscribeTopicRequestSchema);
 const responseCodec = getCodec(SubscribeTopicResponseSchema);
 
-export function createTopicMethods(calls: UnaryCalls): readonly ServedMethod[] {
+export function createTopicMethods(
+  calls: UnaryCalls,
+  stopping: AbortSignal,
+): readonly ServedMethod[] {
+  setMaxListeners(0, stopping);
   return [
     {
       kind: 'server_streaming',
       descriptor: TopicsService.method.subscribe,
-      handle: (request, call) => subscribe(calls, request, call),
+      handle: (request, call) => subscribe(calls, request, call, stopping),
     },
   ];
 }
@@ -30,6 +35,7 @@ async function* subscribe(
   calls: UnaryCalls,
   wrapped: Message,
   { encoding, passage: state, signal }: ServedCall,
+  stopping: AbortSignal,
 ): AsyncIterable<Message> {
   let subscribeRequest: Plain<SubscribeTopicRequest>;
   try {
@@ -38,12 +44,18 @@ async function* subscribe(
     throw toDecodeError(error);
   }
   const pages = streamTopic(async (from) => {
-    const { response } = await calls.run(
-      'Topics.Read',
-      { ...subscribeRequest, ...from },
-      state.context,
-    );
+    const read = calls.run('Topics.Read', { ...subscribeRequest, ...from }, state.context);
+    const { response } = await unlessAborted(read, stopping);
     return response as Plain<ReadTopicResponse>;
   }, signal);
   for await (const page of pages) yield encoding.write(responseCodec, page);
+}
+
+function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const abort = (): void => reject(signal.reason as Error);
+    if (signal.aborted) abort();
+    signal.addEventListener('abort', abort);
+    void work.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
+  });
 }

@@ -10,6 +10,7 @@ import {
 import type { Admission } from '../../api/admission/admission.ts';
 import { createAdmissionInterceptor } from './call-admission.ts';
 import { toBuffer, type GrpcService } from './grpc-calls.ts';
+import { OpenStreams } from './open-streams.ts';
 import { createStandardHandlers } from './standard-handlers.ts';
 import { createTuningInterceptor } from './stream-tuning.ts';
 
@@ -31,6 +32,8 @@ interface GrpcPortOptions {
 
 const KEEPALIVE_TIMEOUT_MS = 10_000;
 const TLS_HANDSHAKE_MS = 10_000;
+/** How long a stream may finish its work in progress. The rest of the shutdown is for delivering its status. */
+const FINISH_MS = 1500;
 const SHUTDOWN_MS = 2000;
 const LISTENER = { what: 'gRPC', hostSetting: 'PARLEY_GRPC_HOST', portSetting: 'PARLEY_GRPC_PORT' };
 
@@ -38,12 +41,16 @@ export class GrpcPort {
   readonly #options: GrpcPortOptions;
   readonly #server: Server;
   readonly #standard: StandardServices;
+  readonly #streams = new OpenStreams();
 
   constructor(options: GrpcPortOptions) {
     this.#options = options;
     const services = options.services.map(({ descriptor }) => descriptor);
     this.#standard = createStandardServices({ ...options, services });
-    const served = [...options.services, ...createStandardHandlers(this.#standard)];
+    const served = [
+      ...options.services.map((service) => this.#streams.track(service)),
+      ...createStandardHandlers(this.#standard),
+    ];
     const methods = served.flatMap(({ descriptor }) => descriptor.methods);
     const gate = { methods, admission: options.admission, standard: this.#standard };
     this.#server = new Server({
@@ -72,14 +79,17 @@ export class GrpcPort {
     });
   }
 
-  /** Rejects new calls and gives running calls a short time to finish. */
+  /** Rejects new calls, ends streams with DRAINING, and gives running calls a short time to finish. */
   async stop(): Promise<void> {
     this.#standard.health.stop();
+    this.#streams.drain();
+    const unfinished = setTimeout(() => this.#streams.drain(), FINISH_MS);
     await new Promise<void>((resolve) => {
       // Do not wait any longer after this, because the library does not close sockets that are in a TLS handshake.
       const deadline = setTimeout(() => resolve(this.#server.forceShutdown()), SHUTDOWN_MS);
       this.#server.tryShutdown(() => resolve(clearTimeout(deadline)));
     });
+    clearTimeout(unfinished);
   }
 }
 

@@ -13,6 +13,7 @@ import { type Caller, type Commit, resolveCaller } from '../../api/methods/calle
 import { startSpan, endSpan } from '../http/spans.ts';
 import {
   readTraceparent,
+  rejectStream,
   toPublishError,
   toRejection,
   RPC_ATTRIBUTES,
@@ -20,6 +21,7 @@ import {
 } from './grpc-calls.ts';
 import type { TokenAccess } from '../../api/roles/authorize.ts';
 import type { BackendAccess, SendNames } from '../../api/runtime/backend-access.ts';
+import { onDraining } from './open-streams.ts';
 import { getPublishCost, type PublishResult } from './publish-codec.ts';
 import { buildCommand, type PublishDependencies } from '../../api/runtime/service-send.ts';
 import { BUILT_IN, type ApplicationId } from '../../core/application.ts';
@@ -85,6 +87,8 @@ class PublishCall {
   readonly #routes = new Map<string, Route>();
   /** Set while the stream is paused for the application's work budget. */
   #cancelWait: (() => void) | undefined;
+  /** Set when the server stops. The stream ends with it once every accepted send has its response. */
+  #drainError: ParleyError | undefined;
   #hasEnded = false;
   #hasFailed = false;
 
@@ -101,7 +105,7 @@ class PublishCall {
     const stream = this.#stream;
     const traceparent = readTraceparent(stream.metadata);
     stream.on('data', (request: Received<PublishRequest>) => {
-      if (this.#hasFailed) return;
+      if (this.#hasFailed || this.#drainError !== undefined) return;
       this.#accept(request, new PendingSend(startSpan(SPAN_NAME, traceparent, RPC_ATTRIBUTES)));
       if (this.#token.application !== BUILT_IN) this.#charge(request);
       if (this.#isFull()) stream.pause();
@@ -110,6 +114,10 @@ class PublishCall {
     stream.on('drain', () => this.#writeResponses());
     stream.on('end', () => {
       this.#hasEnded = true;
+      this.#writeResponses();
+    });
+    onDraining(stream, (error) => {
+      this.#drainError = error;
       this.#writeResponses();
     });
     // The caller has disconnected or its token was revoked. In-flight sends may still commit.
@@ -248,7 +256,9 @@ class PublishCall {
       isWritable = stream.write(this.#unanswered.shift()?.result ?? {});
     this.#unanswered[0]?.retry?.();
     if (isWritable && !this.#isFull()) stream.resume();
-    if (this.#hasEnded && this.#unanswered.length === 0) stream.end();
+    if (this.#unanswered.length > 0) return;
+    if (this.#drainError !== undefined) rejectStream(stream, this.#drainError);
+    else if (this.#hasEnded) stream.end();
   }
 
   #isFull(): boolean {

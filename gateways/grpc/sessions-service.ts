@@ -9,6 +9,7 @@ import { bridgeStream } from '../edge/thread-bridge.ts';
 import type { Admission } from '../../api/admission/admission.ts';
 import { METHOD_RULES } from '../../api/methods/method-table.ts';
 import { readToken, rejectStream, toRejection, type GrpcService } from './grpc-calls.ts';
+import { onDraining } from './open-streams.ts';
 import { TokenStreams } from './token-streams.ts';
 
 interface SessionsServiceOptions {
@@ -55,7 +56,10 @@ export class SessionsService implements GrpcService {
     this.#streams.add(stream, token, METHOD_RULES['Sessions.Connect']);
     this.#checkTimer ??= timers.every(TOKEN_CHECK_MS, () => void this.#streams.check());
     const { port1, port2 } = new MessageChannel();
-    bridgeStream(stream, port1, (error) => rejectStream(stream, error));
+    // The gateway sends its last frames and then closes the port.
+    let drainError: ParleyError | undefined;
+    onDraining(stream, (error) => (drainError = error));
+    bridgeStream(stream, port1, (error) => rejectStream(stream, drainError ?? error));
     await connectEdge(port2);
   }
 }

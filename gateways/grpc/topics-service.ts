@@ -52,7 +52,7 @@ export function createTopicsService(topics: TopicsPort): GrpcService {
     }),
     Subscribe: (stream: EventStream) => {
       writePages(topics, stream).catch((error: unknown) => {
-        if (!stream.cancelled) rejectStream(stream, toRejection(error));
+        if (!stream.cancelled && !stream.writableEnded) rejectStream(stream, toRejection(error));
       });
     },
   };
@@ -64,7 +64,7 @@ async function writePages(topics: TopicsPort, stream: EventStream): Promise<void
   const token = readToken(stream.metadata);
   const ended = new AbortController();
   const { signal } = ended;
-  stream.once('cancelled', () => ended.abort());
+  for (const ending of ['cancelled', 'error']) stream.once(ending, () => ended.abort());
   const pages = streamTopic(
     (from) => topics.readTopic(token, { ...request, ...from }, signal),
     signal,

@@ -117,6 +117,7 @@ export class HttpFrontend {
   readonly #http: HttpRouter;
   readonly #relayedHttp: HttpRouter;
   #assistant: AssistantRoutes | undefined;
+  #connect: ConnectService | undefined;
   #certificate: TlsCertificate | undefined;
   #port: HttpPort | undefined;
   #fastPort: FastPort | undefined;
@@ -191,6 +192,7 @@ export class HttpFrontend {
     this.#certificate?.stop();
     this.#fastPort?.stop();
     this.#webSockets.stop();
+    this.#connect?.stop();
     await Promise.all([this.#port?.stop(), this.sessionHost.stop(STOP_MS)]);
   }
 
@@ -262,6 +264,7 @@ export class HttpFrontend {
       isReady: () => this.#options.notReady().length === 0,
       timers: REAL_TIMERS,
     });
+    this.#connect = connect;
     const longPoll = new LongPoll(sessions, admission);
     const lostUpgrades = new FailedUpgradeHandler(REAL_CLOCK, log);
     const exports = new ExportPages(admission, this.#options.exports);

@@ -1,0 +1,105 @@
+// @covers gateways/grpc gateways/connect
+/** Stops a server while services publish and subscribe, and checks how each stream ends. */
+import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
+import { create, fromBinary, toBinary, type DescMethod } from '@bufbuild/protobuf';
+import { ConnectError, createClient, type Transport } from '@connectrpc/connect';
+import {
+  createConnectTransport,
+  createGrpcTransport,
+  createGrpcWebTransport,
+} from '@connectrpc/connect-node';
+import { Client, credentials, Metadata, status, type ServiceError } from '@grpc/grpc-js';
+import { after, before, describe, it } from 'mocha';
+import { findFreePort } from '../../core/testing/free-port.ts';
+import { waitFor } from '../../core/testing/wait-for.ts';
+import { BrokerService } from '../../proto/gen/parley/broker/v1/broker_pb.ts';
+import { TopicsService } from '../../proto/gen/parley/events/v1/events_pb.ts';
+import { ErrorInfoSchema } from '../../proto/gen/parley/v1/errors_pb.ts';
+import { createUser } from './conformance/accounts.ts';
+import { createServiceToken } from './server-api/backend.ts';
+import { ServerUnderTest } from './server-under-test.ts';
+
+describe('a planned restart', () => {
+  const received = new Map<string, number>();
+  const endings = new Map<string, string>();
+  const headers = { authorization: '' };
+  let server: ServerUnderTest;
+  let address: string;
+  let client: Client;
+
+  before(async () => {
+    const port = await findFreePort();
+    address = `127.0.0.1:${port}`;
+    server = new ServerUnderTest({ env: { PARLEY_GRPC_PORT: String(port) } });
+    await server.start();
+    headers.authorization = `Bearer ${await createServiceToken(server, 'broker,act_as,events:read')}`;
+    client = new Client(address, credentials.createInsecure());
+  });
+  after(() => {
+    client.close();
+    return server.remove();
+  });
+
+  function callGrpcJs(name: string, method: DescMethod, requests: Iterable<object>) {
+    const call = client.makeBidiStreamRequest(
+      `/${method.parent.typeName}/${method.name}`,
+      (request: object) =>
+        Buffer.from(toBinary(method.input, create(method.input, { ...request }))),
+      (bytes) => fromBinary(method.output, bytes),
+      Metadata.fromHttp2Headers(headers),
+    );
+    received.set(name, 0);
+    call.on('data', () => received.set(name, (received.get(name) ?? 0) + 1));
+    call.on('error', ({ code, metadata }: ServiceError) =>
+      endings.set(name, `${status[code]} ${metadata.get('parley-reason').join()}`),
+    );
+    Readable.from(requests).pipe(call);
+    return call;
+  }
+
+  async function subscribeWithConnect(group: string, transport: Transport) {
+    const request = { topic: 'message-events', group };
+    received.set(group, 0);
+    try {
+      for await (const page of createClient(TopicsService, transport).subscribe(request, {
+        headers,
+      }))
+        received.set(group, page.events.length);
+    } catch (thrown) {
+      const error = ConnectError.from(thrown);
+      endings.set(group, `${status[error.code]} ${error.findDetails(ErrorInfoSchema)[0]?.reason}`);
+    }
+  }
+
+  it('ends busy streams with UNAVAILABLE and DRAINING', async () => {
+    const [ana, ben] = [await createUser(server.url), await createUser(server.url)];
+    function* sends() {
+      const send = { to: `direct:${ben.userId}`, body: { message: { text: { body: 'Shipped' } } } };
+      for (;;) yield { as: ana.userId, send };
+    }
+    const baseUrl = server.url;
+    void subscribeWithConnect('http1', createConnectTransport({ baseUrl, httpVersion: '1.1' }));
+    void subscribeWithConnect('web', createGrpcWebTransport({ baseUrl, httpVersion: '1.1' }));
+    void subscribeWithConnect('http2', createGrpcTransport({ baseUrl }));
+    callGrpcJs('topic', TopicsService.method.subscribe, [{ topic: 'message-events', group: 'js' }]);
+    const { publish, subscribe } = BrokerService.method;
+    callGrpcJs('publish', publish, sends()).once(
+      'data',
+      ({ commit }: { commit: { conversationId: string } }) => {
+        callGrpcJs('subscribe', subscribe, [
+          { conversations: [{ conversationId: commit.conversationId }] },
+        ]);
+      },
+    );
+    const describeStreams = () => JSON.stringify([...received, ...endings]);
+    await waitFor(() => [...received.values()].every((count) => count > 1), describeStreams);
+
+    assert.equal(await server.stop(), 0);
+    await waitFor(() => endings.size === 6, describeStreams);
+    assert.deepEqual(
+      endings,
+      new Map([...received.keys()].map((name) => [name, 'UNAVAILABLE DRAINING'])),
+    );
+  });
+});
