@@ -1,16 +1,25 @@
 /** Builds the SDK and the web client before or while the server starts. gateways/rest/build-page.ts answers browsers meanwhile. */
 import { spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { getPriority, setPriority } from 'node:os';
 import { join } from 'node:path';
 import { areClientsBuilt, ROOT, WEB_STATUS } from './setup.mjs';
 
 const LOG = join(ROOT, '.parley/web-build.log');
+/** Lets the server start first on few cores, without starving the build on a busy machine. */
+const BUILDER_NICENESS = 5;
 
 /** If the server exits first, the build finishes, so that the next start can use it. */
 export function buildClientsInBackground() {
   if (areClientsBuilt()) return;
   process.stderr.write('Building the web client in the background ...\n');
-  startBuilder().unref();
+  const builder = startBuilder();
+  builder.unref();
+  try {
+    if (builder.pid !== undefined) setPriority(builder.pid, getPriority() + BUILDER_NICENESS);
+  } catch {
+    // The priority cannot be lowered any further.
+  }
 }
 
 /** Also resolves if the build fails, because the APIs work without the web client. */

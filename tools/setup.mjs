@@ -95,7 +95,8 @@ function buildClients(log) {
     log('Compiling the SDK ...');
     // Clean the output directory first, so that stale files from an earlier source layout do not end up in the package.
     rmSync(join(ROOT, 'clients/sdk/dist'), { recursive: true, force: true });
-    node('node_modules/typescript/bin/tsc', ['-b', 'clients/sdk']);
+    // npm run check reports type errors.
+    node('node_modules/typescript/bin/tsc', ['-b', 'clients/sdk', '--noCheck']);
   });
   step(...react, () => runVite('clients/react', 'Building the React components ...', log));
   step(...web, () => runVite('clients/web', 'Building the web client ...', log));
