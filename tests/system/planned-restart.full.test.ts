@@ -1,7 +1,7 @@
 // @covers gateways/grpc gateways/connect
 /** Stops a server while services publish and subscribe, and checks how each stream ends. */
 import assert from 'node:assert/strict';
-import { Readable } from 'node:stream';
+import { Readable, type Writable } from 'node:stream';
 import { create, fromBinary, toBinary, type DescMethod } from '@bufbuild/protobuf';
 import { ConnectError, createClient, type Transport } from '@connectrpc/connect';
 import {
@@ -54,7 +54,7 @@ describe('a planned restart', () => {
     call.on('error', ({ code, metadata }: ServiceError) =>
       endings.set(name, `${status[code]} ${metadata.get('parley-reason').join()}`),
     );
-    Readable.from(requests).pipe(call);
+    Readable.from(requests).pipe<Writable>(call);
     return call;
   }
 
