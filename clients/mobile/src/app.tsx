@@ -1,19 +1,17 @@
 /** The root component, which shows either the sign-in steps or the signed-in app. */
 import { ClientProvider } from '@parley/sdk/react';
+import { hasSessionEnded, type PasswordAccountState } from '@parley/sdk/react-native';
 import { useEffect, useState } from 'react';
 import { StatusBar } from 'react-native';
 import { SafeAreaProvider } from 'react-native-safe-area-context';
+import { account } from './account/account.ts';
 import { SessionContext } from './account/session-context.ts';
-import { Account, type AccountState, hasSessionEnded } from './account/session.ts';
 import { SignIn } from './account/sign-in.tsx';
 import { Navigator } from './navigator.tsx';
 import { Button } from './ui/controls.tsx';
 import { describeError } from './ui/errors.ts';
 import { EmptyState, Screen, Spinner } from './ui/screen.tsx';
 import { useIsDark } from './ui/theme.ts';
-
-/** Android can recreate the root component while JavaScript keeps running, and the client must not start twice. */
-const account = new Account();
 
 export function App() {
   return (
@@ -25,7 +23,7 @@ export function App() {
 }
 
 function Content() {
-  const [state, setState] = useState<AccountState & { error?: string }>();
+  const [state, setState] = useState<PasswordAccountState & { error?: string }>();
   const [notice, setNotice] = useState<string>();
   const fail = (error: unknown): void => setState({ error: describeError(error) });
   const load = (): void => {

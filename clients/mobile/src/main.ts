@@ -1,4 +1,3 @@
-import './platform/globals.ts';
 import { registerRootComponent } from 'expo';
 import { App } from './app.tsx';
 

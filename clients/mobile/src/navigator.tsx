@@ -1,5 +1,6 @@
 /** The signed-in screens, in the platform's own navigation stack. */
-import { useConnection, useUnread } from '@parley/sdk/react';
+import { useStore } from '@parley/sdk/react';
+import type { MessageTarget } from '@parley/sdk/react-native';
 import {
   DefaultTheme,
   NavigationContainer,
@@ -12,8 +13,6 @@ import { SettingsScreen } from './account/settings-screen.tsx';
 import { ChatScreen } from './chat/chat-screen.tsx';
 import { ListScreen } from './list/list-screen.tsx';
 import { NewMessageScreen } from './list/new-message-screen.tsx';
-import type { MessageTarget } from './push/message-target.ts';
-import type { PushStatus } from './push/push-port.ts';
 import { useColors } from './ui/theme.ts';
 
 type Routes = {
@@ -26,10 +25,10 @@ type Routes = {
 const Stack = createNativeStackNavigator<Routes>();
 
 export function Navigator({ onSignOut }: { onSignOut: () => void }) {
-  const { push } = useSession();
+  const { push, pushState } = useSession();
   const navigation = useNavigationContainerRef<Routes>();
   const [isReady, setReady] = useState(false);
-  const pushStatus = usePushRegistration();
+  const pushStatus = useStore(pushState).status;
   const theme = {
     ...DefaultTheme,
     colors: { ...DefaultTheme.colors, background: useColors().surface },
@@ -46,7 +45,7 @@ export function Navigator({ onSignOut }: { onSignOut: () => void }) {
       ],
     });
   };
-  useEffect(() => (isReady ? push.listen(openChat) : undefined), [push, isReady]);
+  useEffect(() => (isReady ? push?.listen(openChat) : undefined), [push, isReady]);
   return (
     <NavigationContainer
       ref={navigation}
@@ -76,19 +75,4 @@ export function Navigator({ onSignOut }: { onSignOut: () => void }) {
       </Stack.Navigator>
     </NavigationContainer>
   );
-}
-
-/** Registers after each connection, which includes each return from the system settings, and updates the badge. */
-function usePushRegistration(): PushStatus | undefined {
-  const { push } = useSession();
-  const isLive = useConnection().phase === 'live';
-  const { messages } = useUnread();
-  const [status, setStatus] = useState<PushStatus>();
-  useEffect(() => {
-    if (isLive) void push.register().then(setStatus);
-  }, [push, isLive]);
-  useEffect(() => {
-    if (isLive) push.setBadge(messages).catch(() => undefined);
-  }, [push, isLive, messages]);
-  return status;
 }

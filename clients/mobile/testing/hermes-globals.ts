@@ -1,7 +1,5 @@
-/** Prepares Hermes 0.12, with the app's polyfills and the globals that Hermes V1 and React Native provide on a device. */
-import { defineIfMissing, installPolyfills } from '../src/platform/polyfills.ts';
-
-installPolyfills((bytes) => bytes.map(() => Math.random() * 256));
+/** Prepares Hermes 0.12, with the globals that Hermes V1 and React Native provide on a device. */
+import { defineIfMissing } from '../../sdk/src/react-native/polyfills.ts';
 
 defineIfMissing(
   globalThis,

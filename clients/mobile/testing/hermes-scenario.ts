@@ -2,6 +2,7 @@
 import './hermes-globals.ts';
 import { hashBytes } from '../../sdk/src/media/bytes.ts';
 import { createFileKey, FileCipher } from '../../sdk/src/media/file-cipher.ts';
+import { TokenAccount } from '../../sdk/src/react-native.ts';
 import {
   ANA,
   BO,
@@ -10,14 +11,36 @@ import {
   messages,
   textContent,
 } from '../../sdk/test/client-fixture.ts';
+import { createModules } from './hermes-modules.ts';
 
 declare const print: (text: string) => void;
 declare const HermesInternal: { getRuntimeProperties(): Record<string, unknown> };
 
 async function chatAcrossRestart(): Promise<object> {
   const fixture = new ClientFixture();
-  const ana = await fixture.startDevice(ANA, { deviceId: 'phone' });
-  const bo = await fixture.startDevice(BO);
+  const modules = createModules();
+  const bo = fixture.createDevice(BO);
+  const launchApp = async () => {
+    const account = new TokenAccount({
+      url: 'http://fake',
+      modules,
+      files: true,
+      host: bo.host,
+      transports: [fixture.server.createTransport(ANA, 'phone')],
+      async tokenProvider() {
+        if (!fixture.server.isUp) throw new Error('offline');
+        return { accessToken: `token ${ANA}`, userId: ANA, deviceId: 'phone', expiresInMs: 60_000 };
+      },
+    });
+    account.setUser('ana');
+    await fixture.advance(500);
+    const { session, error = new Error('the client did not start') } = account.get();
+    if (session === undefined) throw error;
+    return session;
+  };
+  const ana = await launchApp();
+  await bo.client.start();
+  await fixture.advance(500);
   const { key } = ana.client.direct(BO).send(textContent('Grüße 👋'));
   const received = bo.client.direct(ANA).timeline();
   ana.client.direct(BO).timeline();
@@ -31,8 +54,8 @@ async function chatAcrossRestart(): Promise<object> {
   const whileOffline = getTexts(received);
   await ana.client.stop();
 
+  const { client } = await launchApp();
   fixture.server.isUp = true;
-  const { client } = await fixture.startDevice(ANA, { deviceId: 'phone', store: ana.store });
   const sent = client.direct(BO).timeline();
   bo.host.emitSignal('online');
   await fixture.advance(5000);
@@ -64,6 +87,7 @@ async function encryptFile(): Promise<object> {
   };
 }
 
+// The first scenario installs the polyfills before it yields.
 Promise.all([chatAcrossRestart(), encryptFile()]).then(
   ([chat, file]) =>
     print(

@@ -1,5 +1,5 @@
 // @requires chromium hermes
-// @covers clients/mobile
+// @covers clients/mobile clients/sdk/src/react-native
 /** R136: installs, checks and builds the mobile app, and then uses its web build. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';

@@ -1,9 +1,9 @@
+import type { NativeSession } from '@parley/sdk/react-native';
 import { createContext, useContext } from 'react';
-import type { Session } from './session.ts';
 
-export const SessionContext = createContext<Session | undefined>(undefined);
+export const SessionContext = createContext<NativeSession | undefined>(undefined);
 
-export function useSession(): Session {
+export function useSession(): NativeSession {
   const session = useContext(SessionContext);
   if (session === undefined) throw new TypeError('this component must be inside a SessionContext');
   return session;

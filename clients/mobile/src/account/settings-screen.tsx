@@ -1,8 +1,8 @@
 /** Shows the account, the state of notifications and the app's limits, and signs out. */
 import { useConnection, useMe } from '@parley/sdk/react';
+import type { PushStatus } from '@parley/sdk/react-native';
 import { type ReactNode, useState } from 'react';
 import { Linking, ScrollView, View } from 'react-native';
-import type { PushStatus } from '../push/push-port.ts';
 import { Avatar, getName } from '../ui/avatar.tsx';
 import { Button, Label, openLink } from '../ui/controls.tsx';
 import { Header, Screen, Sheet } from '../ui/screen.tsx';

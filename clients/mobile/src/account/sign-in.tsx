@@ -1,5 +1,6 @@
 /** The sign-in steps: server, password and two-factor authentication. */
 import { type Auth, type WantedStep, wantedStep } from '@parley/sdk/auth';
+import type { PasswordAccount } from '@parley/sdk/react-native';
 import { type ReactNode, useEffect, useState } from 'react';
 import { BackHandler, Platform, ScrollView, StyleSheet, View } from 'react-native';
 import { Button, Field, Label } from '../ui/controls.tsx';
@@ -8,10 +9,9 @@ import { Icon } from '../ui/icon.tsx';
 import { Screen } from '../ui/screen.tsx';
 import { useColors } from '../ui/theme.ts';
 import { findServer } from './find-server.ts';
-import type { Account } from './session.ts';
 
 interface SignInProps {
-  readonly account: Account;
+  readonly account: PasswordAccount;
   readonly url: string | undefined;
   readonly notice: string | undefined;
   readonly onDone: () => void;

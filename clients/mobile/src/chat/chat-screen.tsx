@@ -1,10 +1,10 @@
 /** A conversation. */
 import type { Conversation, Info, Place, Timeline } from '@parley/sdk';
 import { useConnection, useInfo, useStore, useTyping } from '@parley/sdk/react';
+import type { MessageTarget } from '@parley/sdk/react-native';
 import { useEffect, useMemo, useState } from 'react';
 import { View } from 'react-native';
 import { useSession } from '../account/session-context.ts';
-import type { MessageTarget } from '../push/message-target.ts';
 import { Avatar, useName } from '../ui/avatar.tsx';
 import { Button, openLink } from '../ui/controls.tsx';
 import { EmptyState, Header, Screen, Spinner } from '../ui/screen.tsx';
@@ -30,7 +30,7 @@ export function ChatScreen({
   const info = useInfo(conversation);
   const name = info.name || 'Conversation';
   useEffect(() => {
-    push.dismiss(info.id).catch(() => undefined);
+    push?.dismiss(info.id).catch(() => undefined);
   }, [push, info.id, info.readThrough]);
   return (
     <Screen>

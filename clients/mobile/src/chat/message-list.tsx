@@ -3,7 +3,7 @@ import type { Conversation, MessageRow, Row, Timeline, TimelineState } from '@pa
 import { useStore } from '@parley/sdk/react';
 import { useCallback, useEffect, useMemo, useState } from 'react';
 import { FlatList, View } from 'react-native';
-import { FOREGROUND } from '../platform/host.ts';
+import { useSession } from '../account/session-context.ts';
 import { Button, IconButton } from '../ui/controls.tsx';
 import { EmptyState, Spinner } from '../ui/screen.tsx';
 import { useColors } from '../ui/theme.ts';
@@ -139,7 +139,7 @@ function Item({ conversation, jump, row, previous, isFirstUnread, onJump, onActi
 
 /** Tracks keys and not sequence numbers, because a pending row gets its number while it is visible. */
 function useReadMarker(conversation: Conversation, { rows }: TimelineState, hasArrived: boolean) {
-  const isForeground = useStore(FOREGROUND);
+  const isForeground = useStore(useSession().foreground);
   const [visibleKeys, setVisibleKeys] = useState<readonly string[]>([]);
   const newest = Math.max(
     0,

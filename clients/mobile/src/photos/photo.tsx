@@ -1,13 +1,13 @@
 /** A photo in a message, and its full-screen view. */
 import type { Attachment, MessageRow } from '@parley/sdk';
 import { useConnection } from '@parley/sdk/react';
+import { encodeBlob } from '@parley/sdk/react-native';
 import { useEffect, useState } from 'react';
 import { ActivityIndicator, Image, Modal, Pressable, StyleSheet, View } from 'react-native';
 import { useSafeAreaInsets } from 'react-native-safe-area-context';
 import { useSession } from '../account/session-context.ts';
 import { IconButton, Label } from '../ui/controls.tsx';
 import { useColors } from '../ui/theme.ts';
-import { encodeBlob } from './base64.ts';
 
 interface PhotoProps {
   readonly conversationId: string;
@@ -64,7 +64,7 @@ function usePhoto({ conversationId, row, attachment }: PhotoProps) {
   const [retries, setRetries] = useState(0);
   const { key, sequence = 0 } = row;
   useEffect(() => {
-    if (state.uri !== undefined) return undefined;
+    if (state.uri !== undefined || media === undefined) return undefined;
     let isCurrent = true;
     setState({});
     const load = async (): Promise<string> => {

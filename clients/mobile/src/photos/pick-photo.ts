@@ -1,9 +1,9 @@
 /** Lets the user choose a photo, and re-encodes it as JPEG, which also removes its location and other metadata. */
 import type { OutgoingFile } from '@parley/sdk';
+import { decodeBlob } from '@parley/sdk/react-native';
 import { File, Paths } from 'expo-file-system';
 import { ImageManipulator, SaveFormat } from 'expo-image-manipulator';
 import { launchImageLibraryAsync } from 'expo-image-picker';
-import { decodeBlob } from './base64.ts';
 
 export interface PickedPhoto {
   readonly file: OutgoingFile;

@@ -1,14 +1,5 @@
 /** Push for iOS and Android. Import this file without its extension, so that Metro can choose the web variant. */
-import type { Client } from '@parley/sdk';
-import * as expo from 'expo-notifications';
-import { Platform } from 'react-native';
-import { NativePush } from './native-push.ts';
-import type { PushPort } from './push-port.ts';
+import { expoPush } from '@parley/sdk/react-native';
+import * as Notifications from 'expo-notifications';
 
-export function createPush(client: Client): PushPort {
-  return new NativePush({
-    expo,
-    provider: Platform.OS === 'ios' ? 'apns' : 'fcm',
-    server: client.push,
-  });
-}
+export const createPush = expoPush(Notifications);

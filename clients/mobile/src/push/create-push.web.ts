@@ -1,6 +1,5 @@
 /** The web build has no push notifications. `?conversationId=…&sequence=…` opens a message as a notification would. */
-import { parseTarget } from './message-target.ts';
-import type { PushPort } from './push-port.ts';
+import { parseTarget, type PushPort } from '@parley/sdk/react-native';
 
 export function createPush(): PushPort {
   return {

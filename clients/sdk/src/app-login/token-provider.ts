@@ -29,6 +29,8 @@ interface ProviderOptions {
   readonly tokenProvider: TokenProvider;
   readonly application?: string | undefined;
   readonly host: HostPort;
+  /** The session of an earlier run. */
+  readonly session?: SessionRef | undefined;
   readonly onSession: (session: SessionRef) => void;
 }
 
@@ -40,7 +42,7 @@ export function createProviderCredential(
   const { host } = options;
   let tokens: AccessTokens | undefined;
   let expireTimeMs = 0;
-  let session: SessionRef | undefined;
+  let { session } = options;
   /** The backend's response does not show whether the session was revoked while this device was offline. */
   const explainFailure = async (error: unknown): Promise<never> => {
     if (session && !isRevocation(getReason(error)) && (await checkSession(host, session)))

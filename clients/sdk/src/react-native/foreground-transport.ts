@@ -2,7 +2,8 @@
  * Keeps a transport disconnected while the app is in the background. Android leaves the socket open, and the server
  * sends no push notifications to a connected device.
  */
-import type { Store, Transport } from '@parley/sdk';
+import type { Transport } from '../connection/transport.ts';
+import type { Store } from '../store.ts';
 
 export type Foreground = Store<boolean>;
 

@@ -9,7 +9,7 @@ export class ByteBlob {
   readonly size: number;
   readonly #bytes: Uint8Array<ArrayBuffer>;
 
-  constructor(parts: readonly Part[] = [], { type = '' } = {}) {
+  constructor(parts: readonly Part[] = [], { type = '' }: { type?: string } = {}) {
     const chunks = parts.map((part) => {
       if (part instanceof ByteBlob) return part.#bytes;
       if (typeof part === 'string') return new TextEncoder().encode(part);

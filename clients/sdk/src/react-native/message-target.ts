@@ -1,5 +1,5 @@
 /** Finds the message that a notification is about. */
-import { isId } from '@parley/sdk';
+import { isId } from '../protocol/ids.ts';
 
 export interface MessageTarget {
   readonly conversationId: string;

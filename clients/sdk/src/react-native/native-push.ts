@@ -1,13 +1,25 @@
 /** Push notifications with the device's own APNs or FCM token. Expo's push service is not involved. */
-import type { Push } from '@parley/sdk';
-import type * as Expo from 'expo-notifications';
+import type { Push } from '../client-interface.ts';
 import { type MessageTarget, parseTarget } from './message-target.ts';
-import type { PushPort, PushStatus } from './push-port.ts';
+import {
+  assertModule,
+  type NotificationRequest,
+  type NotificationResponse,
+  type NotificationsModule,
+} from './native-modules.ts';
+import type { CreatePush, PushPort, PushStatus } from './push-port.ts';
 
 interface NativePushDependencies {
-  readonly expo: typeof Expo;
+  readonly expo: NotificationsModule;
   readonly provider: 'apns' | 'fcm';
   readonly server: Pick<Push, 'registerDevice'>;
+}
+
+/** Takes the `expo-notifications` module, and returns the value for an account's `push` option. */
+export function expoPush(expo: NotificationsModule): CreatePush {
+  assertModule('Notifications', expo);
+  return ({ push: server }, os) =>
+    new NativePush({ expo, server, provider: os === 'ios' ? 'apns' : 'fcm' });
 }
 
 export class NativePush implements PushPort {
@@ -23,28 +35,25 @@ export class NativePush implements PushPort {
 
   async register(): Promise<PushStatus> {
     const { expo, provider } = this.#deps;
-    try {
-      if (provider === 'fcm') await this.#createChannels();
-      let permission = await expo.getPermissionsAsync();
-      if (!permission.granted && permission.canAskAgain && !this.#hasAsked) {
-        this.#hasAsked = true;
-        permission = await expo.requestPermissionsAsync();
-      }
-      if (!permission.granted) return 'denied';
-      await this.#sendToken(await expo.getDevicePushTokenAsync());
-      return 'on';
-    } catch {
-      return 'failed';
+    if (provider === 'fcm') await this.#createChannels();
+    let permission = await expo.getPermissionsAsync();
+    if (!permission.granted && permission.canAskAgain && !this.#hasAsked) {
+      this.#hasAsked = true;
+      permission = await expo.requestPermissionsAsync();
     }
+    if (!permission.granted) return 'denied';
+    await this.#sendToken(await expo.getDevicePushTokenAsync());
+    return 'on';
   }
 
   listen(open: (target: MessageTarget) => void): () => void {
     const { expo } = this.#deps;
-    const onResponse = (response: Expo.NotificationResponse | null): void => {
-      if (response === null) return;
+    const onResponse = (response: NotificationResponse | null): void => {
+      const target = response && findTarget(response.notification.request);
+      // The app handles its other notifications itself.
+      if (!target) return;
       expo.clearLastNotificationResponse();
-      const target = findTarget(response.notification.request);
-      if (target !== undefined) open(target);
+      open(target);
     };
     const taps = expo.addNotificationResponseReceivedListener(onResponse);
     // Requesting the token fires this listener, so it must not call `register`. A failure is retried after a reconnect.
@@ -78,7 +87,7 @@ export class NativePush implements PushPort {
     if (isShown)
       await expo.scheduleNotificationAsync({
         identifier,
-        content: { title: 'Unsent messages', body: 'Open Parley to finish sending.' },
+        content: { title: 'Unsent messages', body: 'Open the app to finish sending.' },
         trigger: provider === 'fcm' ? { channelId: 'parley_messages' } : null,
       });
     else await expo.dismissNotificationAsync(identifier);
@@ -94,7 +103,7 @@ export class NativePush implements PushPort {
     ]);
   }
 
-  async #sendToken({ data }: Expo.DevicePushToken): Promise<void> {
+  async #sendToken({ data }: { data: unknown }): Promise<void> {
     const { server, provider } = this.#deps;
     const token = String(data);
     if (token === this.#token) return;
@@ -118,7 +127,7 @@ export class NativePush implements PushPort {
 }
 
 /** On iOS, Expo fills `content.data` only from a `body` field, and the complete payload is in the trigger. */
-function findTarget({ trigger, content }: Expo.NotificationRequest): MessageTarget | undefined {
+function findTarget({ trigger, content }: NotificationRequest): MessageTarget | undefined {
   return (
     parseTarget((trigger as { payload?: unknown } | null)?.payload) ?? parseTarget(content.data)
   );

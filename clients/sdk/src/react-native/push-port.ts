@@ -1,7 +1,11 @@
-/** The push interface that the screens use. */
+/** The interface to a notification library. */
+import type { Client } from '../client-interface.ts';
 import type { MessageTarget } from './message-target.ts';
 
 export type PushStatus = 'on' | 'denied' | 'unsupported' | 'failed';
+
+/** `os` is `Platform.OS`. */
+export type CreatePush = (client: Client, os: string) => PushPort;
 
 export interface PushPort {
   /** Requests permission if the user has not decided yet, and sends the device's token to the server. */

@@ -1,9 +1,9 @@
 /** R136: the mock returns the server's payloads in the shapes of expo-notifications' iOS and Android serializers. */
 import assert from 'node:assert/strict';
-import type * as Expo from 'expo-notifications';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { parseTarget } from './message-target.ts';
+import type { NotificationsModule } from './native-modules.ts';
 import { NativePush } from './native-push.ts';
 
 const conversationId = 'cnv_00000000000000000000000001';
@@ -52,7 +52,7 @@ function createFixture(provider: 'apns' | 'fcm') {
     scheduleNotificationAsync: async ({ identifier }: { identifier: string }) =>
       calls.push({ shown: identifier }),
     dismissNotificationAsync: async (id: string) => calls.push(id),
-  } as unknown as typeof Expo;
+  } as unknown as NotificationsModule;
   const registerDevice = async (target: unknown): Promise<void> => {
     if (!state.isOnline) throw new Error('offline');
     calls.push(target);
@@ -78,6 +78,13 @@ for (const provider of ['apns', 'fcm'] as const)
       assert.equal(opened.length, 2);
     });
 
+    it("leaves the tap on one of the app's own notifications for the app", () => {
+      const { push, state } = createFixture(provider);
+      state.last = { notification: { request: { content: { data: { orderId: 42 } } } } };
+      push.listen(() => assert.fail('opened a conversation'));
+      assert.notEqual(state.last, null);
+    });
+
     it('registers the native token and its replacement', async () => {
       const { push, listeners, calls } = createFixture(provider);
       push.listen(() => undefined);
@@ -99,7 +106,7 @@ for (const provider of ['apns', 'fcm'] as const)
         ['denied', 'denied', 1],
       );
       Object.assign(state, { granted: true, isOnline: false });
-      assert.equal(await push.register(), 'failed');
+      await assert.rejects(push.register(), /offline/);
       state.isOnline = true;
       assert.equal(await push.register(), 'on');
       assert.deepEqual(calls.at(-1), { provider, token: 'first' });

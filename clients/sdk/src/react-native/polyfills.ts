@@ -1,9 +1,11 @@
 /** Adds the APIs that the SDK needs and that neither Hermes, React Native nor Expo provides. */
 import { ByteBlob } from './byte-blob.ts';
+import type { NativeOptions } from './session.ts';
 
-export function installPolyfills(getRandomValues: (bytes: Uint8Array) => Uint8Array): void {
-  Object.assign(globalThis, { Blob: ByteBlob });
-  defineIfMissing(globalThis, 'crypto', { getRandomValues });
+export function installPolyfills({ modules: { Crypto, Platform }, files }: NativeOptions): void {
+  if (files && Platform.OS !== 'web') Object.assign(globalThis, { Blob: ByteBlob });
+  defineIfMissing(globalThis, 'crypto', {});
+  defineIfMissing(crypto, 'getRandomValues', (bytes: Uint8Array) => Crypto.getRandomValues(bytes));
   defineIfMissing(Array.prototype, 'toSorted', function <
     T,
   >(this: T[], compare?: (a: T, b: T) => number) {

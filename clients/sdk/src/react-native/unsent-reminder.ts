@@ -1,6 +1,6 @@
 /** The outbox does not send in the background, so a notification asks the user to come back. */
-import type { StorePort } from '@parley/sdk';
-import type { Foreground } from '../platform/foreground-transport.ts';
+import type { StorePort } from '../storage/store-port.ts';
+import type { Foreground } from './foreground-transport.ts';
 import type { PushPort } from './push-port.ts';
 
 /** Returns an unsubscribe function. */

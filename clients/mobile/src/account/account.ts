@@ -1,0 +1,26 @@
+/** Android can recreate the root component while JavaScript keeps running, so the account lives outside it. */
+import { type NativeModules, PasswordAccount } from '@parley/sdk/react-native';
+import * as Crypto from 'expo-crypto';
+import * as Network from 'expo-network';
+import * as Keychain from 'expo-secure-store';
+import * as SQLite from 'expo-sqlite';
+import { AppState, Platform } from 'react-native';
+import { createPush } from '../push/create-push';
+
+/** Browsers have no secure storage. The web build exists for development and tests. */
+const WEB_STORAGE: NativeModules['SecureStore'] = {
+  AFTER_FIRST_UNLOCK_THIS_DEVICE_ONLY: 0,
+  getItemAsync: async (key) => localStorage.getItem(key),
+  setItemAsync: async (key, value) => localStorage.setItem(key, value),
+  deleteItemAsync: async (key) => localStorage.removeItem(key),
+};
+const SecureStore = Platform.OS === 'web' ? WEB_STORAGE : Keychain;
+
+export const account = new PasswordAccount({
+  modules: { AppState, Crypto, Network, Platform, SecureStore, SQLite },
+  push: createPush,
+  files: true,
+  deviceName: `Parley for ${Platform.select({ ios: 'iOS', android: 'Android', default: 'mobile' })}`,
+  // Installed apps have their data in these files.
+  databases: { messages: 'messages.db', items: 'app.db' },
+});

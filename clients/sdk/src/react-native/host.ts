@@ -1,0 +1,41 @@
+/** Reports app-state and network changes to the SDK, which then reconnects or probes its connection. */
+import { type HostPort, platformHost } from '../host.ts';
+import type { Foreground } from './foreground-transport.ts';
+import type { NativeModules } from './native-modules.ts';
+
+/** On iOS, `inactive` means that a system dialog covers the app, which still counts as the foreground. */
+export function createForeground({ AppState }: NativeModules): Foreground {
+  return {
+    get: () => AppState.currentState !== 'background',
+    subscribe(listener) {
+      const subscription = AppState.addEventListener('change', listener);
+      return () => subscription.remove();
+    },
+  };
+}
+
+export function createHost(modules: NativeModules, base: HostPort = platformHost()): HostPort {
+  const foreground = createForeground(modules);
+  return {
+    nowMs: () => base.nowMs(),
+    monotonicMs: () => base.monotonicMs(),
+    after: (ms, fn) => base.after(ms, fn),
+    random: () => base.random(),
+    randomBytes: (count) => base.randomBytes(count),
+    ...(base.fetch && { fetch: base.fetch }),
+    isHidden: () => !foreground.get(),
+    onSignal(signal) {
+      // A server on the local network is reachable without the internet, so `isInternetReachable` does not matter.
+      const network = modules.Network.addNetworkStateListener(({ isConnected }) =>
+        signal(isConnected === false ? 'offline' : 'online'),
+      );
+      const unsubscribe = foreground.subscribe(() => {
+        if (foreground.get()) signal('wake');
+      });
+      return () => {
+        network.remove();
+        unsubscribe();
+      };
+    },
+  };
+}

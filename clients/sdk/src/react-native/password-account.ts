@@ -1,0 +1,115 @@
+/** Starts the SDK for a user who signs in to Parley itself, and erases the user's data at sign-out. */
+import { type Auth, createAuth, type SessionStore, type StoredSession } from '../auth.ts';
+import { ClientError } from '../protocol/errors.ts';
+import type { Reason } from '../protocol/reasons.ts';
+import { assertModules } from './native-modules.ts';
+import { installPolyfills } from './polyfills.ts';
+import { createSecureItem } from './secure-item.ts';
+import { DeviceSession, type NativeOptions, type NativeSession } from './session.ts';
+import { type DatabaseNames, UserStorage } from './user-storage.ts';
+
+export interface PasswordAccountOptions extends NativeOptions {
+  /** Appears in the user's list of devices. */
+  readonly deviceName: string;
+  /** The names of the SQLite files. Default: `parley.db` and `parley-items.db`. */
+  readonly databases?: DatabaseNames;
+}
+
+export interface PasswordAccountState {
+  /** The most recently used server. */
+  readonly url?: string | undefined;
+  readonly session?: NativeSession;
+}
+
+/** Create one instance, outside your components. */
+export class PasswordAccount {
+  readonly #options: PasswordAccountOptions;
+  readonly #storage: UserStorage;
+  readonly #sessions: SessionStore;
+  #session: DeviceSession | undefined;
+  #loading: Promise<PasswordAccountState> | undefined;
+
+  constructor(options: PasswordAccountOptions) {
+    const { modules, databases = { messages: 'parley.db', items: 'parley-items.db' } } = options;
+    assertModules(modules);
+    installPolyfills(options);
+    this.#options = options;
+    this.#storage = new UserStorage(modules, databases);
+    this.#sessions = createSecureItem<StoredSession>(modules, 'parley.session');
+  }
+
+  /** Resumes the stored session, even offline. Drafts and the outbox outlive a session, but only for the same user and server. */
+  load(): Promise<PasswordAccountState> {
+    return (this.#loading ??= this.#load().finally(() => (this.#loading = undefined)));
+  }
+
+  /** Sign in with the result, and then call `load`. Signs out first, so that no other server receives the stored tokens. */
+  async chooseServer(url: string): Promise<Auth> {
+    await this.signOut({ keepUnsent: true });
+    await this.#storage.items.writeSetting('server', url);
+    return this.#createAuth(url);
+  }
+
+  async signOut({ keepUnsent = false }: { keepUnsent?: boolean } = {}): Promise<void> {
+    await this.#loading?.catch(() => undefined);
+    // If the app is killed from here on, the next `load` finishes erasing the data.
+    if (!keepUnsent) await this.#storage.items.writeSetting('owner', '');
+    const session = this.#session;
+    this.#session = undefined;
+    if (session === undefined) await this.#sessions.save(undefined);
+    else {
+      await session.unregisterPush();
+      await Promise.all([
+        this.#createAuth(session.url).signOut(),
+        session.client.signOut(!keepUnsent),
+      ]);
+    }
+    await this.#storage.erase({ keepUnsent });
+  }
+
+  async #load(): Promise<PasswordAccountState> {
+    const { items } = this.#storage;
+    const url = await items.readSetting('server');
+    const previousOwner = await items.readSetting('owner');
+    const stored = url === undefined ? undefined : await this.#sessions.load();
+    try {
+      if (url !== undefined && stored !== undefined) {
+        const owner = `${url} ${stored.userId}`;
+        if (owner !== previousOwner) {
+          await this.#session?.unregisterPush();
+          await this.#session?.stop();
+          this.#session = undefined;
+          await this.#storage.erase({ keepUnsent: false });
+          await items.writeSetting('owner', owner);
+        }
+        return { url, session: (this.#session ??= await this.#startSession(url)) };
+      }
+    } catch (error) {
+      // A session that ended before the client's first start can never be resumed.
+      if (!(error instanceof ClientError && hasSessionEnded(error.reason))) throw error;
+    }
+    // The iOS Keychain survives an uninstall, and a restored backup has the databases but not the tokens.
+    await this.#sessions.save(undefined);
+    await this.#storage.erase({ keepUnsent: Boolean(previousOwner) });
+    return { url };
+  }
+
+  async #startSession(url: string): Promise<DeviceSession> {
+    const auth = this.#createAuth(url);
+    const session = new DeviceSession(this.#options, this.#storage, {
+      url,
+      credential: (why, gatewayUrl) => auth.credential(why, gatewayUrl),
+    });
+    await session.start();
+    return session;
+  }
+
+  #createAuth(url: string): Auth {
+    const device = { name: this.#options.deviceName, platform: this.#options.modules.Platform.OS };
+    return createAuth({ url, sessions: this.#sessions, device });
+  }
+}
+
+export function hasSessionEnded(reason: Reason): boolean {
+  return ['SESSION_REVOKED', 'TOKEN_INVALID', 'DEVICE_UNKNOWN'].includes(reason);
+}
