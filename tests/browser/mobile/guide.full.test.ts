@@ -277,13 +277,30 @@ describe('a React Native app in Node', () => {
       await assert.rejects(phone.evaluate(code), expected);
   });
 
-  it('signs in with a password', async () => {
+  it('signs in with a password, and keeps unsent data only for the same user', async () => {
     const { password } = await parley.admin.createUser({ username: 'cleo' });
     await phone.launch(app);
     await phone.evaluate(
       `void (staff = await signIn(modules, 'cleo', ${JSON.stringify(password)}))`,
     );
     await phone.waitFor('(await staff.load()).session.client.me.get().username', /cleo/);
+    await phone.evaluate(`void ({ client } = (await staff.load()).session,
+      client.direct(client.me.get().userId).draft.set({ text: 'A draft' }))`);
+    await waitFor(() => phone.hasOnDisk('A draft'), 'the saved draft');
+    const eve = await parley.admin.createUser({ username: 'eve' });
+    for (const login of [
+      { username: 'cleo', password },
+      { username: 'eve', password: eve.password },
+    ]) {
+      await phone.evaluate(
+        `(await staff.chooseServer('${proxy.url}')).logIn(${JSON.stringify(login)})`,
+      );
+      await phone.waitFor(
+        '(await staff.load()).session.client.me.get().username',
+        new RegExp(login.username),
+      );
+      assert.equal(phone.hasOnDisk('A draft'), login.username === 'cleo');
+    }
   });
 
   it('opens the session, the outbox and a queued encrypted photo of the 0.4.0 app', async () => {
