@@ -65,8 +65,8 @@ describe('the composer and the message menu', () => {
     await field.selectText();
     for (const [key, text] of [
       ['b', '**word** '],
-      ['i', '***word*** '],
-      ['b', '*word* '],
+      ['i', '**_word_** '],
+      ['b', '_word_ '],
       ['i', 'word '],
       ['Shift+X', '~~word~~ '],
       ['z', 'word '],

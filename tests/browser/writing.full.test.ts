@@ -146,7 +146,7 @@ describe('writing and reading', () => {
     for (const [name, changed] of Object.entries({
       List: '- one\n- two',
       Quote: '> one\n> two',
-      Italic: '*one*\n*two*',
+      Italic: '_one_\n_two_',
       Code: '```\none\ntwo\n```',
     })) {
       await field.fill('one\ntwo');

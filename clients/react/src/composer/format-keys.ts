@@ -1,7 +1,7 @@
 /** Keyboard shortcuts that add or remove Markdown markers around the selection. */
 import type { KeyboardEvent } from 'react';
 
-const MARKERS: Readonly<Record<string, string>> = { b: '**', i: '*', 'shift+x': '~~' };
+const MARKERS: Readonly<Record<string, string>> = { b: '**', i: '_', 'shift+x': '~~' };
 
 /** Returns whether the key was a formatting shortcut. */
 export function applyFormatKey(e: KeyboardEvent<HTMLTextAreaElement>): boolean {
@@ -21,13 +21,12 @@ export function toggleMarker(field: HTMLTextAreaElement, marker: string): void {
   const text = selected.trim();
   const start = selectionStart + selected.indexOf(text);
   const end = start + text.length;
-  const isInside = (part: string): boolean =>
-    value.endsWith(part, start) && value.startsWith(part, end);
-  const isOnlyBold = isInside('**') && !isInside('***');
-  const isApplied = isInside(marker) && !(marker === '*' && isOnlyBold);
-  const removed = isApplied ? marker.length : 0;
-  const added = isApplied ? '' : marker;
-  replaceRange(field, [start - removed, end + removed], [added, text, added]);
+  // Other markers can be between this marker and the text, as in `**_text_**`.
+  const depth = /^[*_~`]*/.exec(value.slice(end))?.[0].indexOf(marker) ?? -1;
+  if (depth < 0 || !value.endsWith(marker, start - depth))
+    return replaceRange(field, [start, end], [marker, text, marker]);
+  const [from, to] = [start - depth, end + depth];
+  replaceRange(field, [from - marker.length, to + marker.length], [value.slice(from, start), text, value.slice(end, to)]);
 }
 
 /** Replaces a range as typing would, so that the user can undo it, and then selects the middle part. */

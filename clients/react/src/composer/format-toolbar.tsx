@@ -39,7 +39,7 @@ const TOOLS: readonly Tool[] = [
   {
     name: 'italic',
     path: 'M10.5 5h7M6.5 19h7M14 5l-4 14',
-    apply: (field) => toggleStyle(field, '*'),
+    apply: (field) => toggleStyle(field, '_'),
   },
   {
     name: 'strike',

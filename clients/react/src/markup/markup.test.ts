@@ -23,11 +23,11 @@ function parseAndSummarize(source: string): string[] {
 }
 
 describe('typed formatting', () => {
-  it('follows Markdown', () => {
-    assert.deepEqual(parseAndSummarize('**bold** and *soft*'), [
-      'bold and soft',
+  it('follows Markdown, except that single asterisks are bold', () => {
+    assert.deepEqual(parseAndSummarize('**bold** and *urgent*'), [
+      'bold and urgent',
       'bold:bold',
-      'italic:soft',
+      'bold:urgent',
     ]);
     assert.deepEqual(parseAndSummarize('__bold__ _soft_ ~~gone~~'), [
       'bold soft gone',
@@ -52,7 +52,7 @@ describe('typed formatting', () => {
     assert.deepEqual(parseAndSummarize('> one\n> *two*\nthree'), [
       '> one\n> two\nthree',
       'quote:> one\n> two',
-      'italic:two',
+      'bold:two',
     ]);
     assert.deepEqual(parseAndSummarize('- a\n- b\n3. c'), [
       '- a\n- b\n3. c',
@@ -221,7 +221,7 @@ describe('typed text', () => {
     assert.deepEqual(parseAndSummarize('请**注意：**内容'), ['请注意：内容', 'bold:注意：']);
     assert.deepEqual(parseAndSummarize('⚠️*slow* **a *b***'), [
       '⚠️slow a b',
-      'italic:slow',
+      'bold:slow',
       'bold:a b',
       'italic:b',
     ]);
@@ -271,7 +271,7 @@ describe('a code block', () => {
     assert.deepEqual(parseAndSummarize('see:```\nx\n``` *ok*'), [
       'see:\nx\n ok',
       'pre:x',
-      'italic:ok',
+      'bold:ok',
     ]);
   });
 

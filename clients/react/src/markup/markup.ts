@@ -34,7 +34,7 @@ interface MentionTarget extends Pick<Entity, 'type' | 'userId' | 'userGroupId'> 
   readonly name?: string;
 }
 
-const DIALECT = { isMarkdown: true, hasSingleTilde: true };
+const DIALECT = { isMarkdown: true, hasSlackStyles: true };
 const EMOJI = new RegExp(EMOJI_RUN, 'y');
 const LINK = /(\\?)\[([^[\]]{1,1000})\]\((https?:\/\/(?:[^\s()]|\([^\s()]*\))+)\)/y;
 /**
@@ -88,7 +88,7 @@ export function toMarkup({
   if (covered > OVERLAP_MAX * body.length) return toMarkup({ body });
   const ways = [
     serializeMarkup(body, entities, (text) => text),
-    serializeMarkup(body, entities, (text) => text, { ...SIGNS, italic: '_' }),
+    serializeMarkup(body, entities, (text) => text, { ...SIGNS, italic: '*' }),
     serializeMarkup(body, entities, escapeMarkup),
     // Other clients can name a language that the parser does not know.
     serializeMarkup(
@@ -220,7 +220,7 @@ function isFreeStanding(line: string, { from, to }: { from: number; to: number }
   );
 }
 
-const SIGNS: Readonly<Record<string, string>> = { bold: '**', italic: '*', strike: '~~' };
+const SIGNS: Readonly<Record<string, string>> = { bold: '**', italic: '_', strike: '~~' };
 
 function serializeMarkup(
   body: string,

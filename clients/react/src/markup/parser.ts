@@ -30,8 +30,8 @@ export interface Syntax {
    * shares only `**`.
    */
   readonly isMarkdown: boolean;
-  /** If true, Markdown also accepts Slack's `~strike~`. */
-  readonly hasSingleTilde?: boolean;
+  /** If true, Markdown also accepts Slack's `~strike~` and `*bold*`. `***both***` stays bold and italic. */
+  readonly hasSlackStyles?: boolean;
   readonly tokenAt: (line: string, at: number) => Token | undefined;
   /** These three default to `out.write`. */
   readonly writePlain?: (text: string) => void;
@@ -325,12 +325,12 @@ class InlineParser {
   }
 
   #addRun(source: string, from: number): void {
-    const { isMarkdown, hasSingleTilde = false } = this.#syntax;
+    const { isMarkdown, hasSlackStyles = false } = this.#syntax;
     const delimiters = source.replaceAll('\\', '');
     const isEscaped = delimiters !== source;
     const isTriple = isMarkdown && /^(?:\*{3}|_{3})$/.test(delimiters);
     const run = { delimiters, isTriple, isEscaped, from, to: from + source.length };
-    const isInMarkdown = delimiters === '~' ? hasSingleTilde : delimiters in MARKDOWN;
+    const isInMarkdown = delimiters === '~' ? hasSlackStyles : delimiters in MARKDOWN;
     const isKnown = isMarkdown ? isTriple || isInMarkdown : source in MRKDWN;
     const { canOpen, canClose } = getFlanking(this.#line, run);
     if (isKnown && canClose) while (run.delimiters !== '' && this.#close(run));
@@ -347,11 +347,12 @@ class InlineParser {
     const opener = this.#openers[index];
     if (opener === undefined) return false;
     const { run, piece } = opener;
-    const { out, isMarkdown } = this.#syntax;
+    const { out, isMarkdown, hasSlackStyles = false } = this.#syntax;
     const size = Math.min(run.delimiters.length, closer.delimiters.length, run.isEscaped ? 3 : 2);
     const delimiter = closer.delimiters.slice(0, size);
     const inner = this.#pieces.splice(piece + 1);
-    const type = (isMarkdown ? MARKDOWN : MRKDWN)[delimiter] ?? '';
+    const isSlackStyle = hasSlackStyles && size === 1 && !run.isTriple && !closer.isTriple;
+    const type = (isMarkdown && !isSlackStyle ? MARKDOWN : MRKDWN)[delimiter] ?? '';
     run.delimiters = run.delimiters.slice(size);
     closer.delimiters = closer.delimiters.slice(size);
     this.#pieces[piece] = run.delimiters;

@@ -118,12 +118,12 @@ describe('the cost of rendering', () => {
     const table = `a|b|c|d|e\n-|-|-|-|-${'\n1|2|3|4|5'.repeat(200)}`;
     const list = '- **Fixed** a bug in `file` ([12](https://a.example/12))\n'.repeat(150);
     for (const source of [table, list])
-      assert.deepEqual(listPieces(parseMarkup(`${source}\n*end*`)).at(-1)?.styles, ['italic']);
+      assert.deepEqual(listPieces(parseMarkup(`${source}\n_end_`)).at(-1)?.styles, ['italic']);
   });
 
   it('changes of text direction use up the budget only if there are thousands', () => {
     const readLastStyles = (text: string): unknown =>
-      listPieces(parseMarkup(`${text} *end*`)).at(-1)?.styles;
+      listPieces(parseMarkup(`${text} _end_`)).at(-1)?.styles;
     assert.deepEqual(readLastStyles('שלום לכולם, גרסה 12 של Parley מוכנה. '.repeat(200)), [
       'italic',
     ]);

@@ -121,7 +121,7 @@ export const deSettings: typeof enSettings = {
     ['Entf', 'Nachricht löschen'],
     ['Esc', 'Zurück'],
     ['Strg /', 'Tastenkürzel anzeigen'],
-    ['**fett**  *kursiv*  ~~durch~~', 'Markdown-Formatierung'],
+    ['*fett*  _kursiv_  ~durch~', 'Formatierung'],
     ['`Code`  ```  >  -  1.', 'Code, Zitate und Listen'],
     ['#  ##  | a | b |', 'Überschriften und Tabellen'],
     ['/remind me to … at 3pm', 'Erinnerung setzen'],

@@ -109,7 +109,7 @@ export const enSettings = {
     ['Delete', 'Delete message'],
     ['Esc', 'Back'],
     ['Ctrl /', 'Show keyboard shortcuts'],
-    ['**bold**  *italics*  ~~strike~~', 'Markdown formatting'],
+    ['*bold*  _italics_  ~strike~', 'Formatting'],
     ['`code`  ```  >  -  1.', 'Code, quotes and lists'],
     ['#  ##  | a | b |', 'Headings and tables'],
     ['/remind me to … at 3pm', 'Set a reminder'],
