@@ -233,6 +233,7 @@ describe('writing and reading', () => {
       }));
       assert.deepEqual(fits, { isInside: true, scrolls: true }, layout);
     }
+    await phone.getByRole('button', { name: 'Formatting' }).click();
     await phone.getByRole('toolbar', { name: 'Formatting' }).waitFor();
     await checkAccessibility(phone, 'writing phone');
     await phone.close();

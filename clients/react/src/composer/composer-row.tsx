@@ -2,12 +2,12 @@
 import type { Conversation, OutgoingFile } from '@parley/sdk';
 import { type ReactNode, type RefObject, useRef, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { useLayout } from '../chat/layout.ts';
 import { lazyScreen } from '../chat/lazy-screens.tsx';
 import { strings } from '../i18n/strings.ts';
 import type { Staging } from '../media/add-files.tsx';
 import type { MenuContext } from './composer-menu.tsx';
 import { EmojiButton } from './emoji-button.tsx';
+import { useIsBoxed } from './use-is-touch.ts';
 
 const ComposerMenu = lazyScreen(async () => (await import('./composer-menu.tsx')).ComposerMenu);
 const VoiceBar = lazyScreen(async () => (await import('../media/voice.tsx')).VoiceBar);
@@ -28,20 +28,20 @@ interface ComposerRowProps {
 export function ComposerRow(props: ComposerRowProps): ReactNode {
   const { staging } = props;
   const [isRecording, setRecording] = useState(false);
-  const isWorkspace = useLayout() === 'workspace';
+  const isBoxed = useIsBoxed();
   if (isRecording) return <VoiceBar send={props.onRecorded} onClose={() => setRecording(false)} />;
   // Browsers expose the microphone only to pages served over TLS or from localhost.
   const canRecord =
     staging.canAdd && props.maySpeak && !staging.hasFiles && 'mediaDevices' in navigator;
   const menu = props.menu && <MenuButton {...props.menu} staging={staging} />;
   return (
-    <div className="composer-row" data-boxed={isWorkspace}>
-      {isWorkspace || props.toolbar}
-      {isWorkspace || menu}
+    <div className="composer-row" data-boxed={isBoxed}>
+      {isBoxed || props.toolbar}
+      {isBoxed || menu}
       {props.children}
-      {isWorkspace && menu}
-      {isWorkspace && props.toolbar}
-      {isWorkspace && <span className="composer-gap" />}
+      {isBoxed && menu}
+      {isBoxed && props.toolbar}
+      {isBoxed && <span className="composer-gap" />}
       {canRecord && (
         <button
           type="button"
@@ -53,7 +53,7 @@ export function ComposerRow(props: ComposerRowProps): ReactNode {
           <Icon name="mic" />
         </button>
       )}
-      {(isWorkspace || !canRecord) && props.send}
+      {(isBoxed || !canRecord) && props.send}
     </div>
   );
 }
@@ -65,7 +65,7 @@ interface FieldButtonsProps {
   readonly setOpen: (isOpen: boolean) => void;
 }
 
-/** The buttons inside the field in the messenger layout, where the toolbar is hidden at first. */
+/** The buttons inside the field, where the toolbar is hidden at first. */
 export function FieldButtons(props: FieldButtonsProps): ReactNode {
   return (
     <>

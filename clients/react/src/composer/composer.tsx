@@ -23,7 +23,6 @@ import {
   useId,
   useLayoutEffect,
   useState,
-  useSyncExternalStore,
 } from 'react';
 import { useLayout } from '../chat/layout.ts';
 import { ChannelSuggestions, lazyScreen } from '../chat/lazy-screens.tsx';
@@ -47,6 +46,7 @@ import { applyFormatKey } from './format-keys.ts';
 import { type Mentions, useMentions } from './mentions.ts';
 import { type StagedPreview, useStagedPreview } from './staged-preview.ts';
 import { parseDraft } from './parse-draft.ts';
+import { useIsBoxed, useIsTouch } from './use-is-touch.ts';
 import { useQueuedSubmit } from './use-queued-submit.ts';
 import { useSelectionChange } from './use-selection-change.ts';
 import { describeLimitOrReason } from '../text/limit-text.ts';
@@ -104,7 +104,7 @@ function MessageBox(props: ComposerProps & { onAssist: (open: OpenTask) => void 
   const [rejection, setRejection] = useState<DraftRejection | undefined>(undefined);
   const [command, setCommand] = useState<string>();
   const [isToolbarOpen, setToolbarOpen] = useState(false);
-  const isWorkspace = useLayout() === 'workspace';
+  const isBoxed = useIsBoxed();
   useAutoResize(field, draft.text);
   const isEditing = draft.editOf !== undefined;
   const staging = useStaging(info, info.canSend && !readOnly && !isEditing);
@@ -148,7 +148,7 @@ function MessageBox(props: ComposerProps & { onAssist: (open: OpenTask) => void 
         <ComposerRow
           staging={staging}
           menu={hasMenu && !isReadOnly && !isEditing && { ...props, card: link.card }}
-          toolbar={!isReadOnly && (isWorkspace || isToolbarOpen) && <FormatToolbar {...props} />}
+          toolbar={!isReadOnly && (isBoxed || isToolbarOpen) && <FormatToolbar {...props} />}
           maySpeak={draft.text === '' && isEnabled('voice', info)}
           send={
             closed === undefined && (
@@ -158,7 +158,7 @@ function MessageBox(props: ComposerProps & { onAssist: (open: OpenTask) => void 
           onRecorded={(file) => sendVoiceMessage(props, file)}
         >
           <Field {...props} {...{ draft, isReadOnly }} onSubmit={submit} onPaste={staging.onPaste}>
-            {!isReadOnly && !isWorkspace && (
+            {!isReadOnly && !isBoxed && (
               <FieldButtons {...props} isOpen={isToolbarOpen} setOpen={setToolbarOpen} />
             )}
           </Field>
@@ -402,16 +402,6 @@ function getDisabledReason(info: Info): string | undefined {
   if (info.role === undefined) return strings.notAMember;
   if (info.closed) return info.kind === 'group' ? strings.groupClosed : strings.accountDeleted;
   return info.archivedForAll ? strings.archivedNotice : strings.onlyAdminsWrite;
-}
-
-function subscribeTouch(fn: () => void): () => void {
-  const query = matchMedia('(pointer: coarse)');
-  query.addEventListener('change', fn);
-  return () => query.removeEventListener('change', fn);
-}
-
-function useIsTouch(): boolean {
-  return useSyncExternalStore(subscribeTouch, () => matchMedia('(pointer: coarse)').matches);
 }
 
 /** Measures the field and resizes it to fit, for browsers that do not support `field-sizing: content`. */

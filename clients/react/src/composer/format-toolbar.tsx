@@ -9,12 +9,12 @@ import {
   useState,
 } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { useLayout } from '../chat/layout.ts';
 import { strings } from '../i18n/strings.ts';
 import { FormattedText } from '../timeline/formatted-text.tsx';
 import { EmojiButton } from './emoji-button.tsx';
 import { insertLink, startMention, toggleCode, toggleLines, toggleStyle } from './format-edits.ts';
 import { parseDraft } from './parse-draft.ts';
+import { useIsBoxed } from './use-is-touch.ts';
 import './format-toolbar.css';
 
 interface FormatToolbarProps {
@@ -76,8 +76,8 @@ const EYE =
 
 export function FormatToolbar(props: FormatToolbarProps): ReactNode {
   const { field } = props;
-  // In the messenger layout, the emoji button is inside the field.
-  const hasEmoji = useLayout() === 'workspace';
+  // Without the box, the emoji button is inside the field.
+  const hasEmoji = useIsBoxed();
   const [hasPreview, setPreview] = useState(false);
   const [active, setActive] = useState(0);
   const getTabIndex = (index: number): number => (index === active ? 0 : -1);
