@@ -113,7 +113,7 @@ async function approve(page: Page): Promise<void> {
 
 async function assertBothReadable(page: Page): Promise<void> {
   await waitForRows(page, (rows) => rows.map(({ text }) => text).join() === 'before,secret');
-  const marked = page.locator('article', { has: page.getByTitle('not end-to-end encrypted') });
+  const marked = page.locator('article[aria-label*="not end-to-end encrypted"]');
   await marked.filter({ hasText: 'before' }).waitFor();
   assert.equal(await marked.count(), 1);
 }

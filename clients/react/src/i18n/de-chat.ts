@@ -152,6 +152,7 @@ export const deChat: typeof enChat = {
     `${by} ${conjugateHaben(by)} verschwindende Nachrichten ${time ? `auf ${time} gestellt` : 'ausgeschaltet'}`,
   remindMe: 'Erinnere mich',
   vanishingMessage: 'Verschwindende Nachricht',
+  plaintextAbove: 'Frühere Nachrichten sind nicht Ende-zu-Ende-verschlüsselt',
   plaintextMessage: 'nicht Ende-zu-Ende-verschlüsselt',
   vanishes: 'verschwindet automatisch',
   people: (count) => pluralize(count, 'Person', 'Personen'),

@@ -161,6 +161,7 @@ export const enChat = {
     time ? `${by} set disappearing messages to ${time}` : `${by} turned off disappearing messages`,
   remindMe: 'Remind me',
   vanishingMessage: 'Disappearing message',
+  plaintextAbove: 'Earlier messages are not end-to-end encrypted',
   plaintextMessage: 'not end-to-end encrypted',
   vanishes: 'set to disappear',
   people: (count: number) => pluralize(count, 'person', 'people'),

@@ -31,6 +31,14 @@ export function UnsentDivider({ count }: { count: number }): ReactNode {
   );
 }
 
+export function PlaintextDivider(): ReactNode {
+  return (
+    <div className="mark mark-day">
+      <span>{strings.plaintextAbove}</span>
+    </div>
+  );
+}
+
 interface HoleProps extends FeedItemProps {
   readonly row: HoleRow;
   readonly timeline: Timeline;

@@ -7,7 +7,7 @@ import type { MessageRow, Row, SendState, Store, TimelineState } from '@parley/s
 
 export type Item =
   | { readonly is: 'day'; readonly key: string; readonly timeMs: number }
-  | { readonly is: 'new'; readonly key: string }
+  | { readonly is: 'new' | 'plaintext'; readonly key: string }
   | { readonly is: 'unsent'; readonly key: string; readonly count: number }
   | { readonly is: 'row'; readonly key: string; readonly row: Row; readonly run: RunPosition };
 
@@ -27,6 +27,7 @@ export interface ItemOptions extends Pick<MarkedState, 'markedFrom'> {
   readonly newFrom?: number | undefined;
   /** The count shown on the unsent divider, or 0 if there is no such divider. */
   readonly unsent: number;
+  readonly plaintextThrough?: number | undefined;
   readonly getDayKey: (timeMs: number) => string;
   /** A cache that the caller keeps for the lifetime of the timeline. See `startsRun`. */
   readonly decided: Map<string, { readonly after: string; readonly first: boolean }>;
@@ -46,6 +47,7 @@ export function buildItems(rows: readonly Row[], options: ItemOptions): Item[] {
   let before: Row | undefined;
   let hasNew = options.newFrom === undefined;
   let hasUnsent = options.unsent === 0;
+  const lastPlaintext = findUnlabeledPlaintext(rows, options.plaintextThrough);
   for (const row of rows) {
     let isMarked = false;
     const rowDay = getRowDay(row, options.getDayKey);
@@ -66,10 +68,21 @@ export function buildItems(rows: readonly Row[], options: ItemOptions): Item[] {
     const first = isMarked || startsRun(row, before, options.decided);
     if (first) endRun(items);
     items.push({ is: 'row', key: row.key, row, run: first ? FIRST : MIDDLE });
-    before = row;
+    if (row === lastPlaintext) items.push({ is: 'plaintext', key: 'plaintext' });
+    before = row === lastPlaintext ? undefined : row;
   }
   endRun(items);
   return items;
+}
+
+/**
+ * Returns the last unencrypted message of an encrypted conversation, unless the notice that encryption was turned on
+ * follows it. A thread has no such notice, and a server that forges messages would omit it.
+ */
+function findUnlabeledPlaintext(rows: readonly Row[], through = 0): Row | undefined {
+  const at = rows.findLastIndex((row) => row.is === 'message' && (row.sequence ?? Infinity) <= through);
+  const next = rows[at + 1];
+  return next?.is === 'service' && next.encryptedBy ? undefined : rows[at];
 }
 
 /** Returns the send states of this user's rows that have not reached the server yet. */

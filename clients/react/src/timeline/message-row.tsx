@@ -236,12 +236,11 @@ interface MetaProps {
   readonly actions: RowActions;
   readonly row: MessageRow;
   readonly time: string | undefined;
-  readonly isPlaintext: boolean;
   readonly isPinned: boolean;
   readonly tick: SendState['is'] | undefined;
 }
 
-function Meta({ row, actions, time, isPlaintext, isPinned, tick }: MetaProps): ReactNode {
+function Meta({ row, actions, time, isPinned, tick }: MetaProps): ReactNode {
   return (
     <span className="meta" dir="ltr">
       <MessageSlot
@@ -258,11 +257,6 @@ function Meta({ row, actions, time, isPlaintext, isPinned, tick }: MetaProps): R
       {isDisappearing(row) && (
         <span className="vanishes" title={strings.vanishes}>
           <Icon name="hourglass" size={12} />
-        </span>
-      )}
-      {isPlaintext && (
-        <span title={strings.plaintextMessage}>
-          <Icon name="unlocked" size={12} />
         </span>
       )}
       {time !== undefined && <span className="at">{time}</span>}

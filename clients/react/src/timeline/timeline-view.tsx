@@ -30,7 +30,7 @@ import { getThreadOpener, useShowMessage } from '../threads/thread-navigation.ts
 import { BrokenRow } from './broken-row.tsx';
 import { JumpButton, OlderEdge, TypingIndicator } from './edges.tsx';
 import { type Item, buildItems, type MarkedState, type RunPosition } from './items.ts';
-import { DayDivider, HolePlaceholder, UnreadDivider, UnsentDivider } from './dividers.tsx';
+import { DayDivider, HolePlaceholder, PlaintextDivider, UnreadDivider, UnsentDivider } from './dividers.tsx';
 import { MessageArticle, type RowActions } from './message-row.tsx';
 import { Pins } from './pins.tsx';
 import { withoutRedundantReaders } from './reader-notices.ts';
@@ -69,7 +69,7 @@ export function TimelineView(props: TimelineViewProps): ReactNode {
   const menu = useRef<RowMenuHandle>(null);
   const reading = useViewport(timeline, state, box);
   const shown = useShownRows(state.rows, reading);
-  const items = useItems(shown, state, props.sends);
+  const items = useItems(shown, state, props.sends, info);
   const newCount = useUnreadCount(conversation, state.newFrom);
   useReadMarkers(conversation, box, shown, props.isCovered || isHeld);
   useScrollOnSend(shown, props.sends, reading.scrollToEnd);
@@ -199,7 +199,7 @@ function useRowActions(props: TimelineViewProps, context: RowActionsContext): Ac
   return { actions, active, setActive };
 }
 
-function useItems(shown: readonly Row[], state: MarkedState, sends: number): Item[] {
+function useItems(shown: readonly Row[], state: MarkedState, sends: number, { plaintextThrough }: Info): Item[] {
   // Once the user replies, the new messages are considered read.
   const { markedFrom } = state;
   const newFrom = sends > 0 ? markedFrom : state.newFrom;
@@ -214,11 +214,12 @@ function useItems(shown: readonly Row[], state: MarkedState, sends: number): Ite
         newFrom,
         markedFrom,
         unsent,
+        plaintextThrough,
         getDayKey,
         decided: decided.current,
       }),
     // oxlint-disable-next-line react-hooks/exhaustive-deps -- getDayKey depends on the time zone, which `times` tracks
-    [shown, newFrom, markedFrom, unsent, times],
+    [shown, newFrom, markedFrom, unsent, plaintextThrough, times],
   );
 }
 
@@ -273,6 +274,8 @@ function Items({ items, rows, activeKey, setSize, newCount, ...rest }: ItemsProp
         return <DayDivider key={key} timeMs={item.timeMs} />;
       case 'new':
         return <UnreadDivider key={key} count={newCount} />;
+      case 'plaintext':
+        return <PlaintextDivider key={key} />;
       case 'unsent':
         return <UnsentDivider key={key} count={item.count} />;
       case 'row':
