@@ -123,7 +123,7 @@ describe('the web client on a phone', () => {
     const banner = await page.locator('.status-tab').boundingBox();
     const pins = await page.locator('.pins').boundingBox();
     assert.ok(
-      banner && pins && banner.y >= pins.y + pins.height,
+      banner && pins && banner.y + banner.height <= pins.y,
       'the pinned message is not covered',
     );
     await ana.device.context.setOffline(false);

@@ -48,7 +48,7 @@ export function StatusTab({
   );
 }
 
-/** The advice is long and covers other content, so clicking the first line collapses it. */
+/** The advice is long, so clicking the first line collapses it. */
 function StatusMessage({ status }: { status: Status }): ReactNode {
   const advice = getStatusAdvice(status);
   if (advice === undefined) return <span>{statusText(status)}</span>;

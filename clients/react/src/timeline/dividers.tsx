@@ -5,6 +5,7 @@ import { useLayout } from '../chat/layout.ts';
 import { useTimes } from '../chat/use-times.tsx';
 import { strings } from '../i18n/strings.ts';
 import type { FeedItemProps } from './message-row.tsx';
+import { useDelay } from './use-delay.ts';
 
 export function DayDivider({ timeMs }: { timeMs: number }): ReactNode {
   return (
@@ -39,6 +40,9 @@ export function PlaintextDivider(): ReactNode {
   );
 }
 
+/** A visible hole normally fills by itself within this time. */
+const HOLE_BUTTON_AFTER_MS = 2_000;
+
 interface HoleProps extends FeedItemProps {
   readonly row: HoleRow;
   readonly timeline: Timeline;
@@ -47,6 +51,7 @@ interface HoleProps extends FeedItemProps {
 /** A placeholder for rows that are not on this device. Sequence numbers are contiguous, so we know how many rows are missing. */
 export function HolePlaceholder({ row, timeline, isActive, setSize }: HoleProps): ReactNode {
   const [isLoading, setLoading] = useState(false);
+  const isLate = useDelay(HOLE_BUTTON_AFTER_MS);
   const count = row.before - row.after - 1;
   useEffect(() => setLoading(false), [row]);
   const load = (): void => {
@@ -62,7 +67,7 @@ export function HolePlaceholder({ row, timeline, isActive, setSize }: HoleProps)
       aria-posinset={row.after + 1}
       aria-setsize={setSize}
     >
-      <button type="button" tabIndex={-1} onClick={load}>
+      <button type="button" tabIndex={-1} style={isLate ? undefined : { visibility: 'hidden' }} onClick={load}>
         {isLoading ? strings.loading : strings.showEarlier(count)}
       </button>
     </article>

@@ -4,13 +4,14 @@
  */
 import type { Conversation, Info, Timeline, TimelineState } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
-import { type ReactNode, useEffect, useState } from 'react';
+import type { ReactNode } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon } from '../art/icons.tsx';
 import { useName } from '../chat/use-title.ts';
 import { wouldStartPlaintext } from '../encryption/plaintext-status.ts';
 import { describeReason } from '../text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
+import { useDelay } from './use-delay.ts';
 import { hasOlder } from './use-viewport.ts';
 
 interface EdgeProps {
@@ -51,11 +52,7 @@ export function OlderEdge(props: EdgeProps): ReactNode {
 const SKELETON_AFTER_MS = 200;
 
 function Loading(): ReactNode {
-  const [isLate, setLate] = useState(false);
-  useEffect(() => {
-    const timer = setTimeout(() => setLate(true), SKELETON_AFTER_MS);
-    return () => clearTimeout(timer);
-  }, []);
+  const isLate = useDelay(SKELETON_AFTER_MS);
   return <div className="edge">{isLate ? strings.loading : ''}</div>;
 }
 
