@@ -7,7 +7,8 @@ import { useRequest } from '@parley/react/internal/channels/use-request.tsx';
 
 const TYPING_PAUSE_MS = 200;
 
-export function useChannelSearch(text: string): readonly Channel[] {
+/** Returns undefined while the request is in flight. */
+export function useChannelSearch(text: string): readonly Channel[] | undefined {
   const client = useClient();
   const isOffered = useHasFeature()('channels');
   const query = useMe().kind !== 'guest' && isOffered ? text.trim().replace(/^#/, '') : '';
@@ -16,6 +17,7 @@ export function useChannelSearch(text: string): readonly Channel[] {
       query === '' ? undefined : { query, ...(await listChannels(client, { query, pageSize: 5 })) },
     [client, query],
   );
-  const { value } = useRequest(load, TYPING_PAUSE_MS);
-  return value?.query === query ? value.channels : [];
+  const { value, error, isOnline } = useRequest(load, TYPING_PAUSE_MS);
+  if (value?.query === query) return value.channels;
+  return query !== '' && isOnline && error === undefined ? undefined : [];
 }

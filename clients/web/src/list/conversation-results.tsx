@@ -72,7 +72,7 @@ export function ConversationResults({
         </ul>
       )}
       <MessageResults {...messages} isPage={isPage} onOpen={onOpen} />
-      <p className="list-note" role="status">
+      <p className="list-note" role="status" data-settled={messages.status !== strings.looking}>
         {tab === 'pins' ? pins.length === 0 && strings.noPins : searchStatus}
       </p>
       {encrypted && tab !== 'pins' && <p className="list-note">{strings.searchedLocally}</p>}

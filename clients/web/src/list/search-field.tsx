@@ -1,5 +1,8 @@
-/** The search box. Enter opens the first result, and the down arrow moves to it. */
-import { type KeyboardEvent, type ReactNode, useLayoutEffect, useRef } from 'react';
+/**
+ * The search box. The down arrow moves to the first result. Enter opens it once the results, which load separately,
+ * report with `data-settled` that it belongs to the current text.
+ */
+import { type KeyboardEvent, type ReactNode, useLayoutEffect, useRef, useState } from 'react';
 import { Icon } from '@parley/react/internal/art/icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import type { SearchScope } from './search-request.ts';
@@ -17,12 +20,27 @@ export function SearchField({ scope, text, onChange, onClose }: SearchFieldProps
     field.current?.focus();
     field.current?.select();
   }, [scope]);
+  const [isOpening, setOpening] = useState(false);
+  useLayoutEffect(() => {
+    const pane = field.current?.closest('.region');
+    if (!isOpening || !pane) return undefined;
+    const openIfSettled = (): void => {
+      if (pane.querySelector('[data-settled="true"]') === null) return;
+      observer.disconnect();
+      setOpening(false);
+      findFirstRow(pane)?.click();
+    };
+    const observer = new MutationObserver(openIfSettled);
+    observer.observe(pane, { subtree: true, childList: true, attributeFilter: ['data-settled'] });
+    queueMicrotask(openIfSettled);
+    return () => observer.disconnect();
+  }, [isOpening]);
   const onKeyDown = (e: KeyboardEvent<HTMLInputElement>): void => {
     const pane = e.currentTarget.closest('.region');
     if (e.nativeEvent.isComposing) return;
     if (e.key === 'Escape') onClose();
     else if (e.key === 'ArrowDown') findFirstRow(pane)?.focus();
-    else if (e.key === 'Enter' && text !== '') findFirstRow(pane)?.click();
+    else if (e.key === 'Enter' && text !== '') setOpening(true);
     else return;
     e.preventDefault();
   };
@@ -38,7 +56,11 @@ export function SearchField({ scope, text, onChange, onClose }: SearchFieldProps
         aria-label={scope.conversationId === undefined ? strings.findPeople : strings.searchChat}
         dir="auto"
         value={text}
-        onChange={(e) => onChange(e.target.value)}
+        onChange={(e) => {
+setOpening(false);
+onChange(e.target.value);
+}}
+onBlur={() => setOpening(false)}
         onKeyDown={onKeyDown}
       />
       <button

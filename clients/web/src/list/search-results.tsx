@@ -63,13 +63,18 @@ function AllResults(props: SearchResultsProps): ReactNode {
     .filter((user) => !known.has(user.userId))
     .toSorted((a, b) => Number(isExactUser(b)) - Number(isExactUser(a)));
   const hasNotes = me.kind !== 'guest' && !known.has(me.userId) && matchesNotes(props.text);
-  const channels = useChannelSearch(hasFilters ? '' : query).filter(
+  const listed = useChannelSearch(hasFilters ? '' : query);
+  const channels = (listed ?? []).filter(
     ({ conversationId }) => !rows.some(({ id }) => id === conversationId),
   );
   const hasExactRow = isExact(rows[0]?.name);
   const exactChannels = channels.filter(({ name }) => !hasExactRow && isExact(name));
   const isPeopleFirst = !hasExactRow && strangers.some(isExactUser);
   const chatCount = rows.length + channels.length + Number(hasNotes);
+  const hasNames = users.state !== 'asking' && listed !== undefined;
+  // A match on this device needs no server, and names are listed before messages.
+  const isSettled =
+    found.length > 0 || hasNotes || (hasNames && (chatCount + strangers.length > 0 || messages.status !== strings.looking));
   const renderRow = (row: ConversationRow): ReactNode => (
     <li key={row.id}>
       <ListRow
@@ -108,7 +113,7 @@ function AllResults(props: SearchResultsProps): ReactNode {
       {groupDms.length > 0 && <h2 className="list-title">{strings.groupDmsTitle}</h2>}
       <ul>{groupDms.map(renderRow)}</ul>
       <MessageResults {...messages} isPage={props.isPage} onOpen={props.onOpen} />
-      <p className="list-note" role="status">
+      <p className="list-note" role="status" data-settled={isSettled}>
         {getStatusText(
           chatCount + groupDms.length + strangers.length + messageCount,
           users.state,
