@@ -68,14 +68,8 @@ function MenuItems({
   const isReadOnly = useIsReadOnly();
   const { notify, muteUntilMs } = info;
   const isMuted = muteUntilMs === 0 ? notify !== 'all' : muteUntilMs > Date.now();
-  const { star, unstar } = strings.sidebar;
-  const [pin, unpin] = useLayout() === 'workspace' ? [star, unstar] : [strings.pin, strings.unpin];
   const items: MenuItem[] = [
-    {
-      label: info.pinned ? unpin : pin,
-      icon: 'pin',
-      run: () => conversation.arrange({ pinned: !info.pinned }),
-    },
+    usePinItem(conversation),
     ...getMuteItems(conversation, isMuted),
     info.unread > 0 || info.markedUnread
       ? { label: strings.markRead, icon: 'check', run: () => conversation.markRead(info.head) }
@@ -101,6 +95,15 @@ function MenuItems({
       {item.label}
     </button>
   ));
+}
+
+/** The workspace layout calls a pinned conversation starred. */
+export function usePinItem(conversation: Conversation): MenuItem {
+  const { pinned } = useStore(conversation.info);
+  const run = (): void => conversation.arrange({ pinned: !pinned });
+  return useLayout() === 'workspace'
+    ? { label: pinned ? strings.sidebar.unstar : strings.sidebar.star, icon: 'star', run }
+    : { label: pinned ? strings.unpin : strings.pin, icon: 'pin', run };
 }
 
 function getMuteItems(conversation: Conversation, isMuted: boolean): MenuItem[] {

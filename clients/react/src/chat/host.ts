@@ -5,6 +5,7 @@
 import type { Conversation, ConversationRow, MessageRow, ServiceRow, Store } from '@parley/sdk';
 import { type ComponentType, createContext, type ReactNode, useContext } from 'react';
 import type { LoadedUserData } from '../user-data/loaded.ts';
+import type { Layout } from './layout.ts';
 
 export interface MessageAction {
   readonly label: string;
@@ -52,6 +53,8 @@ export interface Host {
     | undefined;
   /** Saved messages, folders and unread marks. The value is undefined until they have loaded. */
   readonly userData?: Store<LoadedUserData | undefined>;
+  /** The layout in which the host's header lists the pinned messages, so that the timeline does not. */
+  readonly listsPinsIn?: Layout;
   readonly ForwardSheet?: ComponentType<ForwardSheetProps>;
   readonly PdfPages?: ComponentType<PdfPagesProps>;
 }

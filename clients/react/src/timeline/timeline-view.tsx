@@ -85,7 +85,7 @@ export function TimelineView(props: TimelineViewProps): ReactNode {
 
   return (
     <div className="timeline">
-      {!timeline.threadRoot && <Pins conversation={conversation} show={actions.jumpToQuoted} />}
+      {!timeline.threadRoot && layout !== host.listsPinsIn && <Pins conversation={conversation} show={actions.jumpToQuoted} />}
       <div className="scroll" ref={box} tabIndex={-1}>
         <div
           className={layout === 'workspace' ? 'column flat' : 'column'}

@@ -13,6 +13,7 @@ export const CHAT_HOST: Host = {
   watchLinks,
   getMessageLink,
   userData: userDataStore,
+  listsPinsIn: 'workspace',
   ForwardSheet,
   PdfPages,
 };

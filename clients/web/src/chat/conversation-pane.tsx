@@ -1,19 +1,20 @@
 /** The open conversation, with the web client's header. */
 import type { Conversation } from '@parley/sdk';
 import { usePerson, useStore } from '@parley/sdk/react';
-import { type ReactNode, useRef } from 'react';
+import { type ReactNode, useState } from 'react';
 import { Icon } from '@parley/react/internal/art/icons.tsx';
 import { CallBanner, CallButtons } from '../calls/slots.tsx';
 import { strings } from '../i18n/strings.ts';
 import { requestSearch } from '../list/search-request.ts';
 import { ConversationBody } from '@parley/react/internal/chat/conversation-body.tsx';
-import {
-  ConversationMenu,
-  type ConversationMenuHandle,
-} from '@parley/react/internal/chat/conversation-menu.tsx';
 import { ConversationTitle } from '@parley/react/internal/chat/conversation-title.tsx';
 import { useLayout } from '@parley/react/internal/chat/layout.ts';
 import { useTitle } from '@parley/react/internal/chat/use-title.ts';
+import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { openConversation } from './route.ts';
+import { lazyWebScreen } from './web-screens.tsx';
+
+const PinList = lazyWebScreen(async () => (await import('../list/pin-list.tsx')).PinList);
 
 interface ConversationPaneProps {
   readonly conversation: Conversation;
@@ -25,21 +26,24 @@ interface ConversationPaneProps {
 
 export function ConversationPane(props: ConversationPaneProps): ReactNode {
   const title = useTitle(props.conversation);
+  // In a workspace, Escape in the composer does not close the conversation.
+  const onEscape = useLayout() === 'workspace' ? undefined : props.onLeave;
   return (
     <>
       <Header {...props} />
       <CallBanner conversation={props.conversation} />
-      <ConversationBody {...props} title={title} autoFocus />
+      <ConversationBody {...props} title={title} onLeave={onEscape} autoFocus />
     </>
   );
 }
 
 function Header(props: ConversationPaneProps): ReactNode {
   const info = useStore(props.conversation.info);
-  const menu = useRef<ConversationMenuHandle>(null);
   const isGroup = info.kind === 'group';
   const peer = usePerson(info.peer);
   const isWorkspace = useLayout() === 'workspace';
+  const details = isGroup ? strings.membersAndDetails : strings.details;
+  const hasCount = isWorkspace && isGroup;
   return (
     <header className="head">
       <button
@@ -55,11 +59,7 @@ function Header(props: ConversationPaneProps): ReactNode {
         heading="h1"
         onClick={props.toggleInfo}
       />
-      {isWorkspace && isGroup && (
-        <button type="button" className="member-count" onClick={props.toggleInfo}>
-          {strings.memberCount(info.memberCount)}
-        </button>
-      )}
+      {isWorkspace && info.pins.length > 0 && <PinsButton conversation={props.conversation} />}
       {!peer?.disabled && peer?.kind !== 'bot' && peer?.kind !== 'service' && (
         <CallButtons info={info} />
       )}
@@ -73,23 +73,38 @@ function Header(props: ConversationPaneProps): ReactNode {
       </button>
       <button
         type="button"
-        className="icon-button"
-        aria-label={strings.conversationActions}
-        aria-haspopup="menu"
-        onClick={(e) => menu.current?.open(props.conversation.id, e.currentTarget)}
-      >
-        <Icon name="more" />
-      </button>
-      <button
-        type="button"
-        className="icon-button"
-        aria-label={isGroup ? strings.membersAndDetails : strings.details}
+        className={hasCount ? 'member-count' : 'icon-button'}
+        title={details}
+        aria-label={hasCount ? `${details}, ${strings.memberCount(info.memberCount)}` : details}
         aria-expanded={props.isInfoOpen}
         onClick={props.toggleInfo}
       >
-        <Icon name="info" />
+        <Icon name={hasCount ? 'person' : 'info'} />
+        {hasCount && info.memberCount}
       </button>
-      <ConversationMenu ref={menu} />
     </header>
+  );
+}
+
+function PinsButton({ conversation }: { readonly conversation: Conversation }): ReactNode {
+  const [isOpen, setOpen] = useState(false);
+  const label = strings.pinnedMessages(useStore(conversation.info).pins.length);
+  const show = (id: string, sequence: number): void => {
+    setOpen(false);
+    openConversation(id, sequence);
+  };
+  return (
+    <>
+      <button type="button" className="icon-button" title={label} aria-label={label} onClick={() => setOpen(true)}>
+        <Icon name="pin" />
+      </button>
+      {isOpen && (
+        <Sheet title={label} close={() => setOpen(false)}>
+          <div className="sheet-body">
+            <PinList conversation={conversation} onOpen={show} />
+          </div>
+        </Sheet>
+      )}
+    </>
   );
 }

@@ -43,6 +43,7 @@ export const deChannels = {
   searchMembers: 'Mitglieder suchen',
   noMemberMatches: 'Keine passenden Mitglieder gefunden.',
   fewerMembers: 'Weniger Mitglieder anzeigen',
+  moreChatActions: 'Mehr',
   editTopic: 'Thema bearbeiten',
   channelSettings: 'Kanaleinstellungen',
   leaveChannel: 'Kanal verlassen',

@@ -39,6 +39,7 @@ export const enChannels = {
   searchMembers: 'Search members',
   noMemberMatches: 'No members match your search.',
   fewerMembers: 'Show fewer members',
+  moreChatActions: 'More',
   editTopic: 'Edit topic',
   channelSettings: 'Channel settings',
   leaveChannel: 'Leave channel',

@@ -9,6 +9,8 @@ import { BotBadge } from '@parley/react/internal/art/bot-badge.tsx';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { Icon } from '@parley/react/internal/art/icons.tsx';
 import { LockBadge } from '@parley/react/internal/art/lock-badge.tsx';
+import { ConversationMenu, type ConversationMenuHandle, usePinItem } from '@parley/react/internal/chat/conversation-menu.tsx';
+import { Topic } from '@parley/react/internal/chat/topic.tsx';
 import { ChannelActions, ChannelSwitches } from '../channels/channel-actions.tsx';
 import { useRetainFocus } from '@parley/react/internal/chat/use-retain-focus.ts';
 import { useIsReadOnly, useTitle } from '@parley/react/internal/chat/use-title.ts';
@@ -61,7 +63,7 @@ export function InfoBody({ conversation }: InfoProps): ReactNode {
         {!isGroup && peer?.title && <p dir="auto">{peer.title}</p>}
         {!isGroup && (peer?.statusText || peer?.statusEmoji) && <StatusSummary user={peer} />}
         {isGroup && <p className="muted">{strings.people(info.memberCount)}</p>}
-        {info.topic !== '' && <p dir="auto">{info.topic}</p>}
+        {info.topic !== '' && <p dir="auto"><Topic text={info.topic} /></p>}
         {info.description !== '' && <p dir="auto">{info.description}</p>}
         {isGroup && !info.archivedForAll && <GroupName conversation={conversation} />}
         {isGroup &&
@@ -101,27 +103,20 @@ export function InfoBody({ conversation }: InfoProps): ReactNode {
 
 /** The most common conversation actions. The rest are in the conversation's menu. */
 function QuickActions({ conversation }: { conversation: Conversation }): ReactNode {
-  const { notify, muteUntilMs, pinned, archived } = useStore(conversation.info);
+  const { notify, muteUntilMs } = useStore(conversation.info);
   const isReadOnly = useIsReadOnly();
   const isMuted = muteUntilMs === 0 ? notify !== 'all' : muteUntilMs > Date.now();
+  const menu = useRef<ConversationMenuHandle>(null);
   const acts = [
     {
       icon: isMuted ? 'sound' : 'muted',
       label: isMuted ? strings.unmute : strings.mute,
       run: () => conversation.notify(isMuted ? 'all' : 'mentions'),
     },
-    {
-      icon: 'pin',
-      label: pinned ? strings.unpin : strings.pin,
-      run: () => conversation.arrange({ pinned: !pinned }),
-    },
-    {
-      icon: 'archive',
-      label: archived ? strings.unarchive : strings.archive,
-      run: () => conversation.arrange({ archived: !archived }),
-    },
+    usePinItem(conversation),
   ] as const;
   return (
+<>
     <div className="acts">
       {acts.map(({ icon, label, run }) => (
         <button type="button" key={icon} disabled={isReadOnly} onClick={run}>
@@ -129,6 +124,11 @@ function QuickActions({ conversation }: { conversation: Conversation }): ReactNo
           {label}
         </button>
       ))}
+<button type="button" aria-haspopup="menu" onClick={(e) => menu.current?.open(conversation.id, e.currentTarget)}>
+<Icon name="more" />
+{strings.moreChatActions}
+</button>
     </div>
+<ConversationMenu ref={menu} /></>
   );
 }

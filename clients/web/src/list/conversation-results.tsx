@@ -1,12 +1,10 @@
 /** Search within one conversation, and the lists of its media, files, links and pinned messages. */
-import type { Conversation } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useMemo, useState } from 'react';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
 import { useTitle } from '@parley/react/internal/chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
-import { QuoteText } from '@parley/react/internal/timeline/inline-text.tsx';
 import { MessageResults } from './message-results.tsx';
+import { PinList } from './pin-list.tsx';
 import { parseSearch } from './search-filters.ts';
 import { useMessageSearch } from './use-message-search.ts';
 
@@ -56,20 +54,7 @@ export function ConversationResults({
         ))}
       </div>
       {tab === 'pins' && (
-        <ul>
-          {pins.toReversed().map((sequence) => (
-            <li key={sequence}>
-              <button
-                type="button"
-                className="list-row pin-result"
-                onClick={() => onOpen(conversationId, sequence)}
-              >
-                <Icon name="pin" size={18} />
-                <PinText conversation={conversation} sequence={sequence} />
-              </button>
-            </li>
-          ))}
-        </ul>
+        <PinList conversation={conversation} onOpen={onOpen} />
       )}
       <MessageResults {...messages} isPage={isPage} onOpen={onOpen} />
       <p className="list-note" role="status" data-settled={messages.status !== strings.looking}>
@@ -77,14 +62,5 @@ export function ConversationResults({
       </p>
       {encrypted && tab !== 'pins' && <p className="list-note">{strings.searchedLocally}</p>}
     </>
-  );
-}
-
-function PinText(props: { conversation: Conversation; sequence: number }): ReactNode {
-  const quote = useStore(props.conversation.quote(props.sequence));
-  return (
-    <span className="clip" dir="auto">
-      <QuoteText quote={quote} />
-    </span>
   );
 }
