@@ -28,8 +28,8 @@ export const deChat: typeof enChat = {
     'signed-out': 'Du bist vom Chat abgemeldet.',
   },
   selectConversation: 'Wähle einen Chat.',
-  changedVisibility: (by: string, isPublic: boolean) =>
-    `In ${isPublic ? 'einen öffentlichen Kanal' : 'eine private Gruppe'} umgewandelt (${by})`,
+  changedVisibility: (by: string, isPublic: boolean, isChannel: boolean) =>
+    `In ${isPublic ? 'einen öffentlichen Kanal' : isChannel ? 'einen privaten Kanal' : 'eine private Gruppe'} umgewandelt (${by})`,
   changedArchive: (by: string, isArchived: boolean, isChannel: boolean) =>
     `${isArchived ? `${isChannel ? 'Kanal' : 'Chat'} archiviert` : 'Archivierung aufgehoben'} (${by})`,
   changedTopic: (by: string, topic: string) =>
@@ -307,7 +307,7 @@ export const deChat: typeof enChat = {
   tooLongToKeep:
     'Dieser Entwurf ist zu lang zum Speichern und geht verloren, wenn du die Seite schließt.',
   keptToCopy: 'Du kannst deinen Entwurf noch kopieren.',
-  groupNotMade: 'Die Gruppe konnte nicht erstellt werden.',
+  groupNotMade: 'Der Chat konnte nicht erstellt werden.',
   notAMember: 'Du bist nicht mehr Mitglied dieses Chats.',
   conversationDeleted: 'Dieser Chat wurde gelöscht.',
   groupClosed: 'Du kannst hier keine Nachrichten mehr senden.',

@@ -76,9 +76,9 @@ export const deRare: typeof enRare = {
     errors: {
       BLOCKED:
         'Du kannst nicht teilnehmen, weil du jemanden im Anruf blockiert hast oder blockiert wurdest.',
-      NOT_A_MEMBER: 'Du bist nicht mehr Mitglied dieser Gruppe.',
-      CONVERSATION_CLOSED: 'Diese Gruppe ist geschlossen oder archiviert.',
-      ROLE_REQUIRED: 'Du darfst in dieser Gruppe nicht telefonieren.',
+      NOT_A_MEMBER: 'Du bist nicht mehr Mitglied dieses Chats.',
+      CONVERSATION_CLOSED: 'Dieser Chat ist geschlossen oder archiviert.',
+      ROLE_REQUIRED: 'Du darfst in diesem Chat nicht telefonieren.',
       FEATURE_DISABLED: 'Anrufe sind auf diesem Server oder Gerät nicht verfügbar.',
       GROUP_FULL: 'Dieser Anruf ist voll. Bis zu 6 Personen können teilnehmen.',
       MESSAGE_UNKNOWN: 'Dieser Anruf ist beendet.',
@@ -95,7 +95,7 @@ export const deRare: typeof enRare = {
   timer: {
     off: 'Aus',
     note: 'Neue Nachrichten aller Mitglieder verschwinden nach dieser Zeit. Frühere Nachrichten bleiben.',
-    adminsOnly: 'Nur Gruppenadmins können den Timer ändern.',
+    adminsOnly: 'Nur Admins können den Timer ändern.',
     legacy: (time: string): string =>
       `Dein Timer (${time}) gilt nicht mehr für neue Nachrichten. Er ist jetzt eine Einstellung des ganzen Chats.`,
     adopt: 'Für alle einschalten',

@@ -49,11 +49,11 @@ export const de: Strings = {
     CONVERSATION_CLOSED: 'Dieser Chat ist geschlossen.',
     ROLE_REQUIRED: 'Dazu fehlt dir die Berechtigung.',
     BLOCKED: 'Nachrichten zwischen dir und dieser Person sind blockiert.',
-    GROUP_FULL: 'Diese Gruppe ist voll.',
+    GROUP_FULL: 'Dieser Chat ist voll.',
     INVITE_UNKNOWN: 'Dieser Link ist ungültig oder wurde widerrufen.',
     INVITE_EXPIRED: 'Dieser Link ist abgelaufen. Bitte um einen neuen.',
     SLOW_MODE: 'Der langsame Modus ist aktiv. Warte kurz, bevor du wieder schreibst.',
-    LAST_OWNER: 'Eine Gruppe braucht einen Inhaber. Ernenne zuerst eine andere Person.',
+    LAST_OWNER: 'Dieser Chat braucht einen Inhaber. Ernenne zuerst eine andere Person.',
     USER_UNKNOWN: 'Benutzer nicht gefunden.',
     MESSAGE_UNKNOWN:
       'Diese Nachricht ist noch nicht geladen. Scrolle zu ihr und versuche es erneut.',

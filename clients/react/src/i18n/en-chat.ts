@@ -102,9 +102,9 @@ export const enChat = {
     CONVERSATION_CLOSED: 'This chat is closed.',
     ROLE_REQUIRED: 'You don’t have permission to do this.',
     BLOCKED: 'Messages between you and this person are blocked.',
-    GROUP_FULL: 'This group is full.',
+    GROUP_FULL: 'This chat is full.',
     SLOW_MODE: 'Slow mode is on. Wait before sending another message.',
-    LAST_OWNER: 'A group needs an owner. Make someone else an owner first.',
+    LAST_OWNER: 'This chat needs an owner. Make someone else an owner first.',
     USER_UNKNOWN: 'User not found.',
     MESSAGE_UNKNOWN: 'This message isn’t loaded yet. Scroll up to it and try again.',
     TARGET_DELETED: 'The message has been deleted.',
@@ -192,8 +192,8 @@ export const enChat = {
   unknownMessage: 'This message isn’t supported in this version',
   made: (by: string, name: string, isChannel: boolean) =>
     name === '' ? `${by} created this chat` : `${by} created the ${nameGroup(isChannel)} “${name}”`,
-  changedVisibility: (by: string, isPublic: boolean) =>
-    `${by} made this a ${isPublic ? 'public channel' : 'private group'}`,
+  changedVisibility: (by: string, isPublic: boolean, isChannel: boolean) =>
+    `${by} made this a ${isPublic ? 'public channel' : `private ${nameGroup(isChannel)}`}`,
   changedArchive: (by: string, isArchived: boolean, isChannel: boolean) =>
     `${by} ${isArchived ? '' : 'un'}archived this ${nameChat(isChannel)}`,
   changedTopic: (by: string, topic: string) =>
@@ -325,7 +325,7 @@ export const enChat = {
   length: (count: number, max: number) => `${count} of ${max} characters`,
   tooLongToKeep: 'This draft is too long to save and will be lost if you close this page.',
   keptToCopy: 'You can still copy your draft.',
-  groupNotMade: 'Couldn’t create this group.',
+  groupNotMade: 'Couldn’t create this chat.',
   notAMember: 'You are no longer in this conversation.',
   conversationDeleted: 'This conversation was deleted.',
   groupClosed: 'You can no longer send messages here.',

@@ -72,9 +72,9 @@ export const enRare = {
     },
     errors: {
       BLOCKED: 'You can’t join this call because you blocked a participant or they blocked you.',
-      NOT_A_MEMBER: 'You’re no longer a member of this group.',
-      CONVERSATION_CLOSED: 'This group is closed or archived.',
-      ROLE_REQUIRED: 'You don’t have permission to call in this group.',
+      NOT_A_MEMBER: 'You’re no longer a member of this chat.',
+      CONVERSATION_CLOSED: 'This chat is closed or archived.',
+      ROLE_REQUIRED: 'You don’t have permission to call in this chat.',
       FEATURE_DISABLED: 'Calls aren’t available on this server or device.',
       GROUP_FULL: 'This call is full. Up to 6 people can join.',
       MESSAGE_UNKNOWN: 'This call has ended.',
@@ -90,7 +90,7 @@ export const enRare = {
   timer: {
     off: 'Off',
     note: 'Everyone’s new messages disappear this long after they’re sent. Earlier messages aren’t affected.',
-    adminsOnly: 'Only group admins can change the timer.',
+    adminsOnly: 'Only admins can change the timer.',
     legacy: (time: string): string =>
       `Your new messages no longer disappear after ${time}. The timer is now a setting for the whole chat.`,
     adopt: 'Turn on for everyone',

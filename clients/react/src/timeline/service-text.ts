@@ -36,7 +36,7 @@ function buildSentence(
   if (row.channelChange !== undefined) {
     const { by, channel = false, archived = false, topic = '' } = row.channelChange;
     if (row.update?.fields.includes('channel'))
-      return strings.changedVisibility(nameOf(by), channel);
+      return strings.changedVisibility(nameOf(by), channel, isChannel);
     if (row.update?.fields.includes('archived'))
       return strings.changedArchive(nameOf(by), archived, isChannel);
     return strings.changedTopic(nameOf(by), topic);

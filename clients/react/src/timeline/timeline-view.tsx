@@ -15,7 +15,7 @@ import {
   useState,
 } from 'react';
 import { DuplicateNamesProvider } from '../chat/duplicate-names.tsx';
-import { type Layout, useLayout } from '../chat/layout.ts';
+import { isCalledChannel, type Layout, useLayout } from '../chat/layout.ts';
 import type { MenuAnchor } from '../chat/menu.ts';
 import { type Host, useHost } from '../chat/host.ts';
 import { type HasFeature, useHasFeature } from '../chat/use-feature.ts';
@@ -252,7 +252,7 @@ function getItemProps(info: Info, layout: Layout): ConversationProps {
   const isGroup = info.kind === 'group';
   return {
     isGroup,
-    isChannel: info.channel,
+    isChannel: isCalledChannel(info, layout),
     plaintextThrough: info.plaintextThrough ?? 0,
     showsReceipts: layout === 'messenger' || !isGroup || info.groupDm === true,
     pins: layout === 'workspace' ? info.pins : NO_PINS,

@@ -84,16 +84,18 @@ export async function createChannel(
   client: Client,
   options: Pick<Channel, 'name' | 'topic' | 'isDefault' | 'announcementOnly'> & {
     readonly members?: readonly UserId[];
+    /** Creates a group that only its members can find. New members see its history, and its name need not be unique. */
+    readonly isPrivate?: boolean;
   },
 ): Promise<Conversation> {
-  const { isDefault, announcementOnly, ...fields } = options;
+  const { isDefault, announcementOnly, isPrivate, ...fields } = options;
   const { conversationId } = await client.call<Pick<Channel, 'conversationId'>>(
     'Conversations.Create',
     {
       ...fields,
       requestId: newUuid(platformHost()),
-      channel: true,
-      settings: { send: announcementOnly === true ? 'admins' : 'all' },
+      channel: isPrivate !== true,
+      settings: { history: 'all', send: announcementOnly === true ? 'admins' : 'all' },
     },
   );
   if (isDefault === true) await setDefaultChannel(client, conversationId, true);

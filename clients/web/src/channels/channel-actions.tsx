@@ -6,6 +6,7 @@ import { InlineConfirm } from '@parley/react/internal/chat/inline-confirm.tsx';
 import { SettingSwitch } from '../chat/setting-switch.tsx';
 import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
+import { useLayout } from '@parley/react/internal/chat/layout.ts';
 import { strings } from '../i18n/strings.ts';
 import { ActionRow } from '../info/action-row.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
@@ -27,6 +28,7 @@ export function ChannelActions({ conversation }: ChannelProps): ReactNode {
   const canPublish = useHasFeature()('channels') && !denied.includes('create_channels');
   const [open, setOpen] = useState<'topic' | 'visibility' | 'archive'>();
   const [problem, setProblem] = useState<string>();
+  const makePrivate = useLayout() === 'workspace' ? strings.makeChannelPrivate : strings.makePrivate;
   const isManager = canManage(info, me);
   const isEditable = !encrypted && !archivedForAll && hasRight(info, me, 'membersCanSetTopic');
   if (closed || !onServer || !(isManager || isEditable)) return null;
@@ -39,7 +41,7 @@ export function ChannelActions({ conversation }: ChannelProps): ReactNode {
       .update(change)
       .catch((error: unknown) => setProblem(describeChannelError(error, nameTaken)));
   };
-  const visibility = channel ? strings.makePrivate : strings.makePublic;
+  const visibility = channel ? makePrivate : strings.makePublic;
   if (open === 'visibility')
     return (
       <InlineConfirm

@@ -4,6 +4,7 @@ import { useClient } from '@parley/sdk/react';
 import { type ReactNode, type SubmitEvent, useState } from 'react';
 import { SettingSwitch } from '../chat/setting-switch.tsx';
 import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
 import { strings } from '../i18n/strings.ts';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { describeChannelError } from '@parley/react/internal/channels/channel-errors.ts';
@@ -17,6 +18,8 @@ interface NewChannelProps {
 export function NewChannel(props: NewChannelProps): ReactNode {
   const client = useClient();
   const [announcementOnly, setAnnouncementOnly] = useState(false);
+  const [isPrivate, setPrivate] = useState(false);
+  const hasGroups = useHasFeature()('groups');
   const [problem, setProblem] = useState<string>();
   const [isBusy, setBusy] = useState(false);
   const create = async (e: SubmitEvent<HTMLFormElement>): Promise<void> => {
@@ -27,7 +30,7 @@ export function NewChannel(props: NewChannelProps): ReactNode {
     if (isBusy) return;
     setBusy(true);
     try {
-      props.onCreated((await createChannel(client, { name, topic, announcementOnly })).id);
+      props.onCreated((await createChannel(client, { name, topic, announcementOnly, isPrivate })).id);
     } catch (error) {
       setProblem(describeChannelError(error));
       setBusy(false);
@@ -49,11 +52,10 @@ export function NewChannel(props: NewChannelProps): ReactNode {
             maxLength={100}
             defaultValue={props.name}
           />
-          <p className={problem ? 'error' : 'note'} role={problem && 'alert'}>
-            {problem ?? strings.channelNameNote}
-          </p>
+{problem && <p className="error" role="alert">{problem}</p>}
         </div>
         <TopicField />
+{hasGroups && <SettingSwitch label={strings.privateChannel} note={isPrivate ? strings.privateChannelNote : strings.channelNameNote} isOn={isPrivate} onChange={setPrivate} />}
         <SettingSwitch
           label={strings.announcementOnly}
           note={strings.announcementOnlyNote}

@@ -15,6 +15,12 @@ export const deChannels = {
   channelTopic: 'Thema',
   channelNameNote:
     'Alle auf diesem Server außer Gästen können einen Kanal finden, lesen und ihm beitreten.',
+  privateChannel: 'Privat',
+  privateChannelNote: 'Nur wer hinzugefügt oder eingeladen wird, kann diesen Kanal finden und lesen.',
+  channelNameOptional: 'Name für einen privaten Kanal (optional)',
+  makeChannelPrivate: 'In privaten Kanal umwandeln',
+  removeFromChannel: 'Aus dem Kanal entfernen',
+  closeChannel: 'Kanal schließen',
   channelNameMissing: 'Gib einen Kanalnamen ein.',
   channelNameReused:
     'Ein anderer Kanal hat jetzt diesen Namen. Benenne ihn zuerst um oder archiviere ihn.',
@@ -47,16 +53,15 @@ export const deChannels = {
   editTopic: 'Thema bearbeiten',
   channelSettings: 'Kanaleinstellungen',
   leaveChannel: 'Kanal verlassen',
-  askLeaveChannel: 'Kanal verlassen?',
   askLeaveChannelMore:
     'Solange er nicht archiviert ist, kannst du unter „Kanäle“ wieder beitreten.',
   channelHistoryNote: 'Alle können den ganzen Verlauf eines Kanals lesen.',
   makePublic: 'In öffentlichen Kanal umwandeln',
   makePublicMore:
-    'Alle auf diesem Server können dann beitreten und den gesamten Verlauf lesen, auch alle Nachrichten und Dateien aus der Zeit als private Gruppe.',
+    'Alle auf diesem Server können dann beitreten und den gesamten Verlauf lesen, auch alle Nachrichten und Dateien aus der Zeit davor.',
   makePrivate: 'In private Gruppe umwandeln',
   makePrivateMore:
-    'Die Mitglieder bleiben. Andere finden und lesen die Gruppe erst, wenn sie hinzugefügt oder eingeladen werden.',
+    'Die Mitglieder bleiben. Andere finden und lesen den Chat erst, wenn sie hinzugefügt oder eingeladen werden.',
   changeVisibility: 'Umwandeln',
   archiveForAll: 'Für alle archivieren',
   archiveForAllMore:

@@ -5,7 +5,7 @@ export const deEncryption: typeof enEncryption = {
   encryption: 'Verschlüsselung',
   notEncrypted: 'Nicht Ende-zu-Ende-verschlüsselt',
   twoRead: (name) => `Nur du und ${name} könnt diese Nachrichten lesen.`,
-  membersRead: 'Nur Gruppenmitglieder können diese Nachrichten lesen.',
+  membersRead: 'Nur Mitglieder können diese Nachrichten lesen.',
   onlyYouRead: 'Nur du kannst diese Nachrichten lesen.',
   serverSees:
     'Dein Server-Admin sieht weiterhin, wem du wann schreibst, wie groß deine Nachrichten sind und ob sie Anhänge haben.',
@@ -26,7 +26,7 @@ export const deEncryption: typeof enEncryption = {
       : `${count} weitere Mitglieder können betroffen sein.`,
   lockoutUnknown: 'Es ließ sich nicht prüfen, ob alle verschlüsselte Nachrichten lesen können.',
   askEncryptGroup: 'Gäste und Webhooks werden nicht unterstützt.',
-  adminsCanEncrypt: 'Gruppenadmins können die Verschlüsselung aktivieren.',
+  adminsCanEncrypt: 'Admins dieses Chats können die Verschlüsselung aktivieren.',
   memberHasNoKeys: (name) =>
     `${name} hat noch keine Schlüssel. Bitte die Person, Parley zu öffnen, und versuche es dann erneut.`,
   removeGuestFirst: (name) =>
@@ -34,7 +34,7 @@ export const deEncryption: typeof enEncryption = {
   removeBotFirst: (name) =>
     `${name} ist ein Bot, der keine verschlüsselten Nachrichten lesen kann. Entferne ihn zuerst.`,
   tooLargeToEncrypt: (max) =>
-    `Diese Gruppe ist zu groß. Eine verschlüsselte Gruppe kann höchstens ${max} Mitglieder haben.`,
+    `Dieser Chat ist zu groß. Ein verschlüsselter Chat kann höchstens ${max} Mitglieder haben.`,
   encryptedFromStart:
     'Dieser Chat wird ab der ersten Nachricht verschlüsselt, wenn alle eure Geräte das unterstützen.',
   serverReads: 'Dein Server-Admin kann die Nachrichten in diesem Chat lesen.',
@@ -49,15 +49,15 @@ export const deEncryption: typeof enEncryption = {
     'Kann neue Nachrichten lesen, steht aber nicht auf der Mitgliederliste des Servers.',
   formerReaders: 'Ehemalige Mitglieder, die frühere Nachrichten lesen konnten',
   encryptGroupNote:
-    'Nur Mitglieder sehen den Gruppennamen und die Nachrichten. Gäste und Bots ohne Schlüssel können nicht beitreten. Das lässt sich später nicht ändern.',
+    'Nur Mitglieder sehen den Namen und die Nachrichten. Gäste und Bots ohne Schlüssel können nicht beitreten. Das lässt sich später nicht ändern.',
   noKeysYet: (name) =>
     `${name} muss erst Parley öffnen, um verschlüsselte Nachrichten lesen zu können.`,
   botInTheWay: (name) => `${name} ist ein Bot, der keine verschlüsselten Nachrichten lesen kann.`,
   newMembersRead:
-    'Diese Gruppe ist verschlüsselt. Neue Mitglieder sehen daher keine früheren Nachrichten.',
-  pictureIsSeen: 'Dein Server-Admin kann das Gruppenbild sehen.',
+    'Dieser Chat ist verschlüsselt. Neue Mitglieder sehen daher keine früheren Nachrichten.',
+  pictureIsSeen: 'Dein Server-Admin kann dieses Bild sehen.',
   guestLinkRequired: 'Du brauchst ein Konto, um mit diesem Link beizutreten.',
-  noGuestsHere: 'Du brauchst ein Konto, um dieser verschlüsselten Gruppe beizutreten.',
+  noGuestsHere: 'Du brauchst ein Konto, um diesem verschlüsselten Chat beizutreten.',
 
   askForwardOut: 'An einen unverschlüsselten Chat weiterleiten?',
   askForwardOutMore: 'Dein Server-Admin kann die Nachricht dort lesen.',

@@ -20,8 +20,8 @@ export const deUsers: typeof enUsers = {
   groupNameOptional: 'Gruppenname (optional)',
   makeTheGroup: (count) => `Gruppe erstellen (${count})`,
   writeToThem: 'Chat starten',
-  chooseSomebody: 'Wähle eine Person aus oder mehrere für eine Gruppe.',
-  needsName: 'Gib einen Gruppennamen ein. Ein Chat ohne Namen kann bis zu 9 Personen haben.',
+  chooseSomebody: 'Wähle eine Person aus oder mehrere für einen gemeinsamen Chat.',
+  needsName: 'Gib einen Namen ein. Ein Chat ohne Namen kann bis zu 9 Personen haben.',
   groupDmMembers:
     'Niemand sonst kann diesem Chat beitreten. Starte einen neuen, um weitere Personen einzubeziehen.',
   askLeaveGroupDm:
@@ -40,12 +40,10 @@ export const deUsers: typeof enUsers = {
   thisMember: 'dieses Mitglied',
   memberActions: (name) => `Aktionen für ${name}`,
   removeMember: 'Aus der Gruppe entfernen',
-  askRemove: 'Aus der Gruppe entfernen?',
-  askRemoveMore: 'erhält dann keine Nachrichten mehr aus dieser Gruppe.',
+  askRemoveMore: 'erhält dann keine Nachrichten mehr aus diesem Chat.',
   leaveGroup: 'Gruppe verlassen',
-  askLeave: 'Gruppe verlassen?',
   askLeaveMore:
-    'Du erhältst keine Nachrichten mehr, und die Gruppe wird aus deiner Liste entfernt. Den bisherigen Verlauf findest du weiterhin über die Suche.',
+    'Du erhältst keine Nachrichten mehr, und der Chat wird aus deiner Liste entfernt. Den bisherigen Verlauf findest du weiterhin über die Suche.',
   leave: 'Verlassen',
   stay: 'Abbrechen',
 
@@ -101,18 +99,18 @@ export const deUsers: typeof enUsers = {
   askEndLink: 'Diesen Link widerrufen?',
   askEndLinkMore: (guests) =>
     guests === 0
-      ? 'Der Link wird ungültig. Wer bereits beigetreten ist, bleibt in der Gruppe.'
+      ? 'Der Link wird ungültig. Wer bereits beigetreten ist, bleibt Mitglied.'
       : `Der Link wird ungültig, und ${guests === 1 ? 'der darüber beigetretene Gast wird' : `die ${guests} darüber beigetretenen Gäste werden`} entfernt.`,
 
   webhooks: 'Webhooks',
   webhookNote:
-    'Andere Apps können über eine Slack-kompatible Webhook-URL in diese Gruppe schreiben.',
+    'Andere Apps können über eine Slack-kompatible Webhook-URL hier schreiben.',
   webhookName: 'Webhook-Name',
   makeWebhook: 'Webhook erstellen',
   webhookOnce: 'Kopiere die URL jetzt. Sie wird nicht erneut angezeigt.',
   webhookCreatorGone:
-    'Gestoppt: Der Ersteller ist kein Gruppenadmin mehr. Erstelle einen neuen Webhook.',
-  webhookRemoved: 'Gestoppt: Er wurde aus der Gruppe entfernt. Erstelle einen neuen Webhook.',
+    'Gestoppt: Der Ersteller ist hier kein Admin mehr. Erstelle einen neuen Webhook.',
+  webhookRemoved: 'Gestoppt: Er wurde aus dem Chat entfernt. Erstelle einen neuen Webhook.',
   endWebhook: 'Webhook widerrufen',
   askEndWebhook: (name) => `Webhook „${name}“ widerrufen?`,
   askEndWebhookMore: 'Die URL wird ungültig. Bisherige Nachrichten bleiben erhalten.',
@@ -131,12 +129,12 @@ export const deUsers: typeof enUsers = {
     '60000': '1 Minute',
     '600000': '10 Minuten',
   },
-  handOver: 'Gruppe übertragen',
-  askHandOver: (name) => `Gruppe an ${name} übertragen?`,
+  handOver: 'Chat übertragen',
+  askHandOver: (name) => `Chat an ${name} übertragen?`,
   askHandOverMore:
     'Die Person wird Inhaber und du wirst Admin. Nur sie kann das rückgängig machen.',
   closeGroup: 'Gruppe schließen',
-  askCloseGroup: 'Gruppe endgültig schließen?',
+  askCloseGroup: 'Chat endgültig schließen?',
   askCloseGroupMore:
     'Mitglieder können den Verlauf weiterhin lesen, aber keine Nachrichten mehr senden.',
   clearHistory: 'Verlauf für mich löschen',

@@ -150,7 +150,7 @@ export const de: Strings = {
   threadsOffline: 'Deine Threads werden geladen, sobald du wieder verbunden bist.',
   moreThreads: 'Weitere Threads anzeigen',
   bannedOrBlocked:
-    'Blockierte oder für diese Gruppe gesperrte Personen kannst du nicht hinzufügen.',
+    'Blockierte oder für diesen Chat gesperrte Personen kannst du nicht hinzufügen.',
   choosePicture: 'Bild auswählen',
   removePicture: 'Entfernen',
   savingPicture: 'Bild wird gespeichert…',

@@ -61,7 +61,7 @@ export const enChat = {
   membersAndDetails: 'Members and details',
   closeDetails: 'Close details',
   memberCount: (count: number) => `${count} ${count === 1 ? 'member' : 'members'}`,
-  bannedOrBlocked: 'You can’t add someone who is blocked or banned from this group.',
+  bannedOrBlocked: 'You can’t add someone who is blocked or banned from this chat.',
   choosePicture: 'Choose a photo',
   removePicture: 'Remove photo',
   savingPicture: 'Saving photo…',

@@ -5,7 +5,7 @@ export const enEncryption = {
   encryption: 'Encryption',
   notEncrypted: 'Not end-to-end encrypted',
   twoRead: (name: string) => `Only you and ${name} can read these messages.`,
-  membersRead: 'Only group members can read these messages.',
+  membersRead: 'Only members can read these messages.',
   onlyYouRead: 'Only you can read these messages.',
   serverSees:
     'Your server admin can still see who you message and when, how large your messages are, and whether they have attachments.',
@@ -24,7 +24,7 @@ export const enEncryption = {
     count === 1 ? 'One other member may be affected.' : `${count} other members may be affected.`,
   lockoutUnknown: 'Couldn’t check whether everyone can read encrypted messages.',
   askEncryptGroup: 'Guests and webhooks aren’t supported.',
-  adminsCanEncrypt: 'Group admins can turn on encryption.',
+  adminsCanEncrypt: 'This chat’s admins can turn on encryption.',
   memberHasNoKeys: (name: string) =>
     `${name} doesn’t have encryption keys yet. Ask them to open Parley, then try again.`,
   removeGuestFirst: (name: string) =>
@@ -32,7 +32,7 @@ export const enEncryption = {
   removeBotFirst: (name: string) =>
     `${name} is a bot that can’t read encrypted messages. Remove it first.`,
   tooLargeToEncrypt: (max: string) =>
-    `This group is too large. Encrypted groups can have up to ${max} members.`,
+    `This chat is too large. Encrypted chats can have up to ${max} members.`,
   encryptedFromStart:
     'This chat will be encrypted from the first message if everyone’s devices support it.',
   serverReads: 'Your server admin can read messages in this chat.',
@@ -46,14 +46,14 @@ export const enEncryption = {
   unlistedReader: 'Can read new messages, but isn’t on the server’s member list.',
   formerReaders: 'Former members who could read earlier messages',
   encryptGroupNote:
-    'Only members can see the group’s name and messages. Guests and bots without encryption keys can’t join. You can’t change this later.',
+    'Only members can see the name and messages. Guests and bots without encryption keys can’t join. You can’t change this later.',
   noKeysYet: (name: string) =>
     `${name} needs to open Parley before they can read encrypted messages.`,
   botInTheWay: (name: string) => `${name} is a bot that can’t read encrypted messages.`,
-  newMembersRead: 'This group is encrypted, so new members can’t see earlier messages.',
-  pictureIsSeen: 'Your server admin can see the group photo.',
+  newMembersRead: 'This chat is encrypted, so new members can’t see earlier messages.',
+  pictureIsSeen: 'Your server admin can see this photo.',
   guestLinkRequired: 'You need an account to join with this link.',
-  noGuestsHere: 'You need an account to join this encrypted group.',
+  noGuestsHere: 'You need an account to join this encrypted chat.',
 
   // Sharing content outside an encrypted conversation
   askForwardOut: 'Forward to an unencrypted chat?',

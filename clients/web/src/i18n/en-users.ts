@@ -19,8 +19,8 @@ export const enUsers = {
   groupNameOptional: 'Group name (optional)',
   makeTheGroup: (count: number) => `Create group (${count})`,
   writeToThem: 'Start chat',
-  chooseSomebody: 'Select one person, or several to start a group.',
-  needsName: 'Enter a group name. A chat without one can have up to 9 people.',
+  chooseSomebody: 'Select one person, or several to message them together.',
+  needsName: 'Enter a name. A chat without one can have up to 9 people.',
   groupDmMembers: 'Nobody else can join this chat. To include more people, start a new one.',
   askLeaveGroupDm:
     'You’ll stop receiving messages until someone starts a chat with the same people again.',
@@ -38,12 +38,10 @@ export const enUsers = {
   thisMember: 'this member',
   memberActions: (name: string) => `Actions for ${name}`,
   removeMember: 'Remove from group',
-  askRemove: 'Remove from group?',
-  askRemoveMore: 'will no longer receive messages from this group.',
+  askRemoveMore: 'will no longer receive messages from this chat.',
   leaveGroup: 'Leave group',
-  askLeave: 'Leave group?',
   askLeaveMore:
-    'You’ll stop receiving messages and the group will be removed from your list. You can still search for it to read past messages.',
+    'You’ll stop receiving messages and the chat will be removed from your list. You can still search for it to read past messages.',
   leave: 'Leave',
   stay: 'Cancel',
 
@@ -95,18 +93,18 @@ export const enUsers = {
   askEndLink: 'Revoke this link?',
   askEndLinkMore: (guests: number) =>
     guests === 0
-      ? 'The link will stop working. People who already joined will stay in the group.'
+      ? 'The link will stop working. People who already joined will stay.'
       : `The link will stop working, and ${guests === 1 ? 'the guest' : `the ${guests} guests`} who joined with it will be removed.`,
 
   // Webhooks
   webhooks: 'Webhooks',
-  webhookNote: 'Let other apps post to this group using a Slack-compatible webhook URL.',
+  webhookNote: 'Let other apps post here using a Slack-compatible webhook URL.',
   webhookName: 'Webhook name',
   makeWebhook: 'Create webhook',
   webhookOnce: 'Copy this URL now. It won’t be shown again.',
   webhookCreatorGone:
-    'This webhook’s creator is no longer a group admin. Create a new one to resume posting.',
-  webhookRemoved: 'This webhook was removed from the group. Create a new one to resume posting.',
+    'This webhook’s creator is no longer an admin here. Create a new one to resume posting.',
+  webhookRemoved: 'This webhook was removed from the chat. Create a new one to resume posting.',
   endWebhook: 'Revoke webhook',
   askEndWebhook: (name: string) => `Revoke the webhook “${name}”?`,
   askEndWebhookMore: 'Its URL will stop working, but its messages will be kept.',
@@ -125,7 +123,7 @@ export const enUsers = {
   askHandOver: (name: string) => `Transfer ownership to ${name}?`,
   askHandOverMore: 'They’ll become the owner and you’ll become an admin. Only they can undo this.',
   closeGroup: 'Close group',
-  askCloseGroup: 'Close this group permanently?',
+  askCloseGroup: 'Close this chat permanently?',
   askCloseGroupMore: 'Members will still see past messages, but won’t be able to send new ones.',
   clearHistory: 'Clear chat history',
   askClearHistory: 'Clear your chat history?',

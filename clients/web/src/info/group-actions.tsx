@@ -8,6 +8,7 @@ import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
 import { useToast } from '@parley/react/internal/status/toasts.tsx';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
+import { useGroupLabels } from './use-group-labels.ts';
 import { ActionRow } from './action-row.tsx';
 import { GroupSettings } from './group-settings.tsx';
 import { InviteSheet } from './invite-sheet.tsx';
@@ -21,7 +22,8 @@ interface GroupProps {
 export function GroupActions({ conversation }: GroupProps): ReactNode {
   const info = useInfo(conversation);
   const me = useMe();
-  const { onServer, closed, encrypted, channel, archivedForAll } = info;
+  const { onServer, closed, encrypted, archivedForAll } = info;
+  const labels = useGroupLabels(conversation);
   const offers = useHasFeature();
   const [open, setOpen] = useState<'invite' | 'settings' | 'webhooks' | undefined>(undefined);
   const canInvite = canAddMembers(info, me) && offers('invites');
@@ -36,7 +38,7 @@ export function GroupActions({ conversation }: GroupProps): ReactNode {
       {isManager && (
         <ActionRow
           icon="settings"
-          label={channel ? strings.channelSettings : strings.groupSettings}
+          label={labels.settings}
           onClick={() => setOpen('settings')}
         />
       )}
@@ -83,13 +85,14 @@ export function ClearHistory({ conversation }: GroupProps): ReactNode {
 
 export function LeaveGroup({ conversation }: GroupProps): ReactNode {
   const { channel, groupDm } = useInfo(conversation);
+  const labels = useGroupLabels(conversation);
   const follows = groupDm ? strings.askLeaveGroupDm : strings.askLeaveMore;
   const notify = useToast();
   const [isConfirming, setConfirming] = useState(false);
   if (!isConfirming) {
     return (
       <button type="button" className="button danger" onClick={() => setConfirming(true)}>
-        {channel ? strings.leaveChannel : strings.leaveGroup}
+        {labels.leave}
       </button>
     );
   }
@@ -101,7 +104,7 @@ export function LeaveGroup({ conversation }: GroupProps): ReactNode {
   };
   return (
     <InlineConfirm
-      question={channel ? strings.askLeaveChannel : strings.askLeave}
+      question={`${labels.leave}?`}
       follows={channel ? strings.askLeaveChannelMore : follows}
       yes={strings.leave}
       no={strings.stay}

@@ -5,11 +5,13 @@ import { type SubmitEvent, type ReactNode, useState } from 'react';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { describeChannelError } from '@parley/react/internal/channels/channel-errors.ts';
 import { strings } from '../i18n/strings.ts';
+import { useGroupLabels } from './use-group-labels.ts';
 import { canManage } from '@parley/react/internal/info/roles.ts';
 
 const NAME_MAX = 100;
 
 export function GroupName({ conversation }: { conversation: Conversation }): ReactNode {
+  const labels = useGroupLabels(conversation);
   const info = useStore(conversation.info);
   const [isEditing, setEditing] = useState(false);
   const [problem, setProblem] = useState<string | undefined>(undefined);
@@ -39,7 +41,7 @@ export function GroupName({ conversation }: { conversation: Conversation }): Rea
         name="name"
         dir="auto"
         autoFocus
-        aria-label={strings.groupName}
+        aria-label={labels.name}
         maxLength={NAME_MAX}
         defaultValue={info.name}
         onKeyDown={(e) => {

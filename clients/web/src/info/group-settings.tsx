@@ -10,6 +10,7 @@ import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
+import { useGroupLabels } from './use-group-labels.ts';
 
 interface GroupSettingsProps {
   readonly conversation: Conversation;
@@ -20,6 +21,7 @@ const DESCRIPTION_MAX = 500;
 
 export function GroupSettings({ conversation, onClose }: GroupSettingsProps): ReactNode {
   const { description, settings, role, encrypted, channel } = useInfo(conversation);
+  const labels = useGroupLabels(conversation);
   const [note, setNote] = useState<{ text: string; isError: boolean } | undefined>(undefined);
   const act = async (run: () => Promise<void>, successText = ''): Promise<void> => {
     try {
@@ -49,7 +51,7 @@ export function GroupSettings({ conversation, onClose }: GroupSettingsProps): Re
     void act(() => conversation.update({ description: text }), strings.saved);
   };
   return (
-    <Sheet title={channel ? strings.channelSettings : strings.groupSettings} close={onClose}>
+    <Sheet title={labels.settings} close={onClose}>
       <div className="sheet-body">
         <form className="field" onSubmit={save}>
           <label htmlFor="group-description">{strings.description}</label>
@@ -81,7 +83,7 @@ export function GroupSettings({ conversation, onClose }: GroupSettingsProps): Re
           isChannel={channel}
         />
         {role === 'owner' && !channel && (
-          <CloseGroup onClose={() => void act(() => conversation.close())} />
+          <CloseGroup label={labels.close} onClose={() => void act(() => conversation.close())} />
         )}
       </div>
     </Sheet>
@@ -184,12 +186,12 @@ function RadioGroup<T extends string>({
   );
 }
 
-function CloseGroup({ onClose }: { onClose: () => void }): ReactNode {
+function CloseGroup({ label, onClose }: { label: string; onClose: () => void }): ReactNode {
   const [isConfirming, setConfirming] = useState(false);
   if (!isConfirming) {
     return (
       <button type="button" className="button danger" onClick={() => setConfirming(true)}>
-        {strings.closeGroup}
+        {label}
       </button>
     );
   }
@@ -197,7 +199,7 @@ function CloseGroup({ onClose }: { onClose: () => void }): ReactNode {
     <InlineConfirm
       question={strings.askCloseGroup}
       follows={strings.askCloseGroupMore}
-      yes={strings.closeGroup}
+      yes={label}
       onCancel={() => setConfirming(false)}
       onConfirm={() => {
         setConfirming(false);

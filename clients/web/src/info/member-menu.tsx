@@ -5,6 +5,7 @@ import { Icon } from '@parley/react/internal/art/icons.tsx';
 import { handleMenuKey, openMenuAt } from '@parley/react/internal/chat/menu.ts';
 import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
 import { strings } from '../i18n/strings.ts';
+import { useGroupLabels } from './use-group-labels.ts';
 import { type RoleChoices, getRoleChoices } from '@parley/react/internal/info/roles.ts';
 
 /** Runs a member action and shows the reason if it fails. */
@@ -25,6 +26,7 @@ export function MemberMenu(props: MemberMenuProps): ReactNode {
   const menu = useRef<HTMLDivElement>(null);
   const [isOpen, setOpen] = useState(false);
   const [confirming, setConfirming] = useState<'remove' | 'hand-over' | undefined>(undefined);
+  const labels = useGroupLabels(props.conversation);
   const choices = getRoleChoices(props.myRole, props.role);
   if (choices === undefined) return null;
   const open = (): void => {
@@ -65,7 +67,7 @@ export function MemberMenu(props: MemberMenuProps): ReactNode {
         onKeyDown={(e) => handleMenuKey(e, close)}
       >
         <MenuItems
-          choices={choices}
+          choices={choices} removeLabel={labels.remove}
           onSetRole={(role) => {
             close();
             void props.runAction(() => members.setRole(props.userId, role));
@@ -96,10 +98,11 @@ interface ConfirmActionProps extends MemberMenuProps {
 function ConfirmAction({ what, run, onClose, ...props }: ConfirmActionProps): ReactNode {
   const { members } = props.conversation;
   const name = props.name || strings.thisMember;
+  const labels = useGroupLabels(props.conversation);
   if (what === 'remove') {
     return (
       <ConfirmSheet
-        title={strings.askRemove}
+        title={`${labels.remove}?`}
         yes={strings.remove}
         runAction={() => run(() => members.remove(props.userId))}
         onClose={onClose}
@@ -122,12 +125,13 @@ function ConfirmAction({ what, run, onClose, ...props }: ConfirmActionProps): Re
 
 interface MenuItemsProps {
   readonly choices: RoleChoices;
+  readonly removeLabel: string;
   readonly onSetRole: (role: Role) => void;
   readonly onRemove: () => void;
   readonly onTransfer: (() => void) | undefined;
 }
 
-function MenuItems({ choices, onSetRole, onRemove, onTransfer }: MenuItemsProps): ReactNode {
+function MenuItems({ choices, removeLabel, onSetRole, onRemove, onTransfer }: MenuItemsProps): ReactNode {
   return (
     <>
       {choices.roles.map((role) => (
@@ -142,7 +146,7 @@ function MenuItems({ choices, onSetRole, onRemove, onTransfer }: MenuItemsProps)
       )}
       {choices.canRemove && (
         <button type="button" role="menuitem" className="danger" onClick={onRemove}>
-          {strings.removeMember}
+          {removeLabel}
         </button>
       )}
     </>

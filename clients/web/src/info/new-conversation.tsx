@@ -11,6 +11,7 @@ import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
 import { useEncryptChoice } from '../encryption/encrypt-switch.tsx';
 import { EncryptionContext } from '@parley/react/internal/encryption/use-encryption.ts';
 import { describeReason } from '@parley/react/internal/text/reason-text.ts';
+import { useLayout } from '@parley/react/internal/chat/layout.ts';
 import { strings } from '../i18n/strings.ts';
 import { UserPicker } from './user-picker.tsx';
 import { describeLimitOrReason } from '@parley/react/internal/text/limit-text.ts';
@@ -42,6 +43,7 @@ export function NewConversation(props: NewConversationProps): ReactNode {
     picked.length > 1 && !offers('groups')
       ? describeReason('FEATURE_DISABLED')
       : (describeMissingInput(picked.length, name) ?? inTheWay);
+  const [nameLabel, optionalLabel, createLabel] = useLayout() === 'workspace' ? [strings.channelName, strings.channelNameOptional, strings.createChannel] : [strings.groupName, strings.groupNameOptional, strings.makeTheGroup(picked.length + 1)];
   const start = (): void => {
     if (missing !== undefined) return nameField.current?.focus();
     const members = picked.map((user) => user.userId);
@@ -60,7 +62,7 @@ export function NewConversation(props: NewConversationProps): ReactNode {
       close={props.close}
       foot={
         <FooterButton missing={isOpening ? strings.oneMoment : missing} onClick={start}>
-          {isGroup && !isGroupDm ? strings.makeTheGroup(picked.length + 1) : strings.writeToThem}
+          {isGroup && !isGroupDm ? createLabel : strings.writeToThem}
         </FooterButton>
       }
     >
@@ -69,7 +71,7 @@ export function NewConversation(props: NewConversationProps): ReactNode {
         {offers('groups') && (
           <div className="field">
             <label htmlFor={id}>
-              {picked.length > GROUP_DM_OTHERS_MAX ? strings.groupName : strings.groupNameOptional}
+              {picked.length > GROUP_DM_OTHERS_MAX ? nameLabel : optionalLabel}
             </label>
             <input
               ref={nameField}
