@@ -22,16 +22,34 @@ const SNOOZE_HOURS = [1, 2, 8, 24];
 const KEYWORDS_MAX = 50;
 const KEYWORD_LENGTH_MAX = 50;
 
-export function NotificationsPage(): ReactNode {
+function useSettings() {
   const store = useNotifications()?.settings;
   const settings = useStore(store);
-  const state = useNotificationState();
   const isLive = useStore(useClient().connection).phase === 'live';
   const [errorText, setErrorText] = useState('');
   const save: SectionProps['save'] = (change) => {
     setErrorText('');
     store?.update(change).catch((error: unknown) => setErrorText(describeReason(getReason(error))));
   };
+  const problem = errorText !== '' && <p className="error" role="alert">{errorText}</p>;
+  return { store, settings, isLive, problem, save };
+}
+
+/** The section of this page that the status dialog also shows. */
+export function PauseNotifications(): ReactNode {
+  const { settings, isLive, problem, save } = useSettings();
+  if (settings === undefined) return null;
+  return (
+    <fieldset className="notify-settings" disabled={!isLive}>
+      <Snooze settings={settings} save={save} />
+      {problem}
+    </fieldset>
+  );
+}
+
+export function NotificationsPage(): ReactNode {
+  const { store, settings, isLive, problem, save } = useSettings();
+  const state = useNotificationState();
   useEffect(() => {
     // A change of address sends no hint, so an empty update reloads the status.
     if (store?.get()?.emailStatus) store.update({}).catch(() => undefined);
@@ -47,11 +65,7 @@ export function NotificationsPage(): ReactNode {
       />
       {state !== 'off' && <DeviceSetup />}
       <SoundChoice />
-      {errorText !== '' && (
-        <p className="error" role="alert">
-          {errorText}
-        </p>
-      )}
+{problem}
       {(!isLive || settings === undefined) && (
         <p className="note" role="status">
           {isLive ? strings.loading : strings.notifySettingsOffline}

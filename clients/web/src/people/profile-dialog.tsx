@@ -2,6 +2,7 @@
 import type { ReactNode } from 'react';
 import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
 import { strings } from '../i18n/strings.ts';
+import { PauseNotifications } from '../notifications/settings-page.tsx';
 import { Profile } from '../settings/profile.tsx';
 import { StatusPicker } from '../settings/status-picker.tsx';
 import type { ProfileView } from '@parley/react/internal/people/profile-button.tsx';
@@ -20,7 +21,8 @@ export function ProfileDialog({ view, onClose }: ProfileDialogProps): ReactNode 
     case 'status':
       return (
         <StatusSheet onClose={onClose}>
-          <StatusPicker />
+          <PauseNotifications />
+<StatusPicker />
         </StatusSheet>
       );
     case 'edit':
