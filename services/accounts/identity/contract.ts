@@ -74,6 +74,8 @@ export interface User extends ProfileDetails {
   readonly statusText?: string;
   /** Visible to everyone who can see the profile. */
   readonly disabled?: true;
+  /** Set only by `getUser`. */
+  readonly unclaimed?: true;
   readonly lastSeenTimeMs?: number;
   readonly privacy?: Privacy;
   /** Present only in the caller's own profile. */

@@ -77,9 +77,11 @@ export class Profiles {
 
   async get(caller: Caller, userId: string): Promise<User> {
     if (userId === SYSTEM_USER_ID) return SYSTEM_PROFILE;
-    const [user] = await this.#toVisibleUsers(caller, [await this.#requireRow(caller, userId)]);
+    const row = await this.#requireRow(caller, userId);
+    const [user] = await this.#toVisibleUsers(caller, [row]);
     invariant(user !== undefined, 'profiles.one-for-one');
-    return user;
+    const mayBeUnclaimed = row.kind === 'person' && row.passwordHash === '' && !isAppUser(row) && row.userId !== caller.userId;
+    return mayBeUnclaimed && (await this.#store.isUnclaimed(row.userId)) ? { ...user, unclaimed: true } : user;
   }
 
   async getMany(caller: Caller, userIds: readonly string[]): Promise<readonly User[]> {

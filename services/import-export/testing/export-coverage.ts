@@ -16,7 +16,7 @@ export const RESOURCES: Readonly<Record<string, Names | Omission>> = {
   User: {
     exported: 'userId kind username displayName disabled title timeZone',
     profiles:
-      'pictureMediaId pictureUrl statusText statusEmoji statusExpireTimeMs lastSeenTimeMs role',
+      'pictureMediaId pictureUrl statusText statusEmoji statusExpireTimeMs lastSeenTimeMs role unclaimed',
     preferences: 'privacy quietHours timeZoneHidden',
     integrations: 'commands',
     applications: 'custom externalId',

@@ -1,9 +1,11 @@
 /** The notices above the composer. They load after the first paint. */
-import type { Conversation, ScheduledItem } from '@parley/sdk';
+import type { Conversation, ScheduledItem, User } from '@parley/sdk';
 import { useClient, usePerson, useStore } from '@parley/sdk/react';
-import { type ReactNode, useState } from 'react';
+import { type ReactNode, useCallback, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
+import { useRequest } from '../channels/use-request.tsx';
 import { Sheet } from '../chat/sheet.tsx';
+import { getAvailability, useUserPresence } from '../chat/use-presence.ts';
 import { strings } from '../i18n/strings.ts';
 import { formatDueTime } from '../schedule/schedule-text.ts';
 import { ScheduledItems } from '../schedule/scheduled-list.tsx';
@@ -16,24 +18,37 @@ export function ComposerNotices({ conversation }: { conversation: Conversation }
   const canSchedule = useStore(features)?.has('scheduling') === true && me.get().kind !== 'guest';
   return (
     <>
-      <DisabledNotice conversation={conversation} />
+      <AbsentPeerNotice conversation={conversation} />
       <LegacyTimerNotice conversation={conversation} />
       {canSchedule && <ScheduledNotice conversation={conversation} />}
     </>
   );
 }
 
-function DisabledNotice({ conversation }: { conversation: Conversation }): ReactNode {
+function AbsentPeerNotice({ conversation }: { conversation: Conversation }): ReactNode {
   const peer = usePerson(useStore(conversation.info).peer);
-  if (!peer?.disabled) return null;
+  const isUnclaimed = useIsUnclaimed(peer);
+  if (!peer?.disabled && !isUnclaimed) return null;
   return (
     <div className="composer-note">
       <Icon name="info" size={18} />
       <span className="grow" role="status">
-        {strings.hints.peerDisabled(getDisplayName(peer))}
+        {strings.hints[peer?.disabled ? 'peerDisabled' : 'peerUnclaimed'](getDisplayName(peer))}
       </span>
     </div>
   );
+}
+
+/** Queries the server, because cached profiles do not have this state. A user who was ever seen needs no request. */
+function useIsUnclaimed(peer: User | undefined): boolean {
+  const client = useClient();
+  const isOnline = getAvailability(useUserPresence(peer?.userId)) !== undefined;
+  const userId = peer && !peer.lastSeenTimeMs && !peer.externalId && !isOnline && peer.userId;
+  const load = useCallback(
+    async () => userId && (await client.call<{ unclaimed?: boolean }>('Users.Get', { userId })).unclaimed,
+    [client, userId],
+  );
+  return useRequest(load).value === true;
 }
 
 function ScheduledNotice({

@@ -25,6 +25,7 @@ import {
   hashUsername,
   type ProfileNames,
 } from './name-columns.ts';
+import { IS_UNCLAIMED } from './pg-claims.ts';
 import { hashSubject } from './pg-sign-in.ts';
 import { SEARCH_HITS, buildSearchValues, getSearchWords } from './pg-user-words.ts';
 import { IS_ENCRYPTED, type NameEncryption } from './name-encryption.ts';
@@ -62,6 +63,8 @@ const INTO_WORDS = `insert into user_words (user_id, word)
  */
 const LINKED = `linked as (insert into provider_accounts (subject_hash, user_id)
   select $22::bytea, user_id from made where $22::bytea is not null)`;
+const UNCLAIMED: Statement = {
+ name: 'users_is_unclaimed', text: `select user_id from users where user_id = $1 and ${IS_UNCLAIMED}` };
 const INSERT: Statement = {
   name: 'users_insert',
   text: `with made as (${INTO_USERS} select ${USER_VALUES} where ${IS_FREE}
@@ -404,6 +407,10 @@ export class PgAccounts {
   filterExisting(userIds: readonly UserId[]): Promise<readonly UserId[]> {
     return this.#queryUserIds(EXISTING, userIds);
   }
+
+  async isUnclaimed(userId: UserId): Promise<boolean> {
+ return (await this.#database.query(UNCLAIMED, [toUuid('usr', userId)])).length > 0;
+}
 
   /**
    * Returns disabled and erased users. The filter either checks a given list of users or selects all users disabled
