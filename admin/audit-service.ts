@@ -1,15 +1,17 @@
-/** The admin.v1 handlers for the audit log. Entries are returned with users' current names. */
+/** The admin.v1 handlers for the audit log. Entries are returned with the current names of users and groups. */
 import { decodeId, decodeUuid, type UserId } from '../core/ids.ts';
 import { ParleyError, fieldError } from '../core/errors.ts';
 import type { AuditEntry, AuditStore } from '../services/accounts/audit/contract.ts';
 import type { Administration } from '../services/accounts/identity/administration.ts';
 import { listRoutineReads } from './admin-rules.ts';
+import type { GroupHandlers } from './groups.ts';
 import type { AdminHandlers } from '../platform/service/admin-calls.ts';
 
 interface AuditServiceDependencies {
   /** Both functions reject while the accounts database is unavailable. */
   readonly administration: () => Promise<Administration>;
   readonly log: () => Promise<AuditStore>;
+  readonly groups: Pick<GroupHandlers, 'getNames'> | undefined;
 }
 
 const PAGE_MAX = 500;
@@ -20,6 +22,7 @@ const TOKEN = 'token ';
 export function auditHandlers({
   administration,
   log,
+  groups,
 }: AuditServiceDependencies): Pick<AdminHandlers, 'listAudit' | 'verifyAudit'> {
   return {
     listAudit: async (request) => {
@@ -37,7 +40,7 @@ export function auditHandlers({
         limit: shown + 1,
       });
       const entries = found.slice(0, shown);
-      const names = await resolveNames(accounts, entries);
+      const names = await resolveNames(accounts, entries, request.groupNames ? groups : undefined);
       return {
         hasMore: found.length > shown,
         entries: entries.map(({ details, ...entry }) => ({
@@ -45,6 +48,7 @@ export function auditHandlers({
           byName: names.get(entry.by) ?? '',
           aboutName: names.get(entry.about) ?? '',
           details: JSON.stringify(details),
+detailNames: JSON.stringify(Object.fromEntries(Object.entries(details).map(([key, value]) => [key, names.get(String(value))]))),
         })),
       };
     },
@@ -87,10 +91,12 @@ async function resolveIdentifiers(
 async function resolveNames(
   accounts: Administration,
   entries: readonly AuditEntry[],
+  groups: AuditServiceDependencies['groups'],
 ): Promise<ReadonlyMap<string, string>> {
-  const all = new Set(entries.flatMap(({ by, about }) => [by, about]));
+  const all = new Set(entries.flatMap(({ by, about, details }) => [by, about, ...Object.values(details).map(String)]));
   const users = [...all].filter((id): id is UserId => decodeId('usr', id) !== undefined);
-  const names = new Map(await accounts.getNames(users));
+  const conversations = [...all].filter((id) => id.startsWith('cnv_'));
+  const names = new Map<string, string>([...(await accounts.getNames(users)), ...((await groups?.getNames(conversations)) ?? [])]);
   if ([...all].some((id) => id.startsWith(TOKEN)))
     for (const { tokenId, name } of await listTokens(accounts)) names.set(TOKEN + tokenId, name);
   return names;

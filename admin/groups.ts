@@ -16,7 +16,10 @@ import { ANONYMOUS_CALLER } from '../services/accounts/identity/nobody.ts';
 import type { AdminHandlers } from '../platform/service/admin-calls.ts';
 import { countMessages } from './message-count.ts';
 
-export type GroupHandlers = Pick<AdminHandlers, 'listGroups' | 'getGroup'>;
+export interface GroupHandlers extends Pick<AdminHandlers, 'listGroups' | 'getGroup'> {
+  /** Omits unnamed conversations, and those that are unavailable or that it has no time to read. */
+  getNames(ids: readonly string[]): Promise<ReadonlyMap<string, string>>;
+}
 
 interface GroupServiceOptions {
   readonly broker: Pick<BrokerClient, 'journal' | 'readDetails' | 'pages'>;
@@ -84,7 +87,7 @@ export class GroupService implements GroupHandlers {
     if (found?.conversation?.kind !== 'group')
       throw new ParleyError('CONVERSATION_UNKNOWN', 'group not found');
     const ids = found.members.map(({ user }) => encodeId('usr', user));
-    const names = new Map<string, { username?: string; displayName?: string }>();
+    const names = new Map<string, { username?: string; displayName?: string; pictureMediaId?: string }>();
     for (let i = 0; i < ids.length; i += USERS_AT_ONCE)
       for (const user of await this.#options.identity.getUsers(
         ANONYMOUS_CALLER,
@@ -98,11 +101,24 @@ export class GroupService implements GroupHandlers {
       group: (await this.#describeGroup(raw, found.conversation)).group,
       members: found.members.map(({ role, joinTimeMs }, i) => {
         const userId = ids[i] ?? '';
-        const { username = '', displayName = '' } = names.get(userId) ?? {};
-        return { userId, username, displayName, role, joinTimeMs };
+        const { username = '', displayName = '', pictureMediaId = '' } = names.get(userId) ?? {};
+        return { userId, username, displayName, pictureMediaId, role, joinTimeMs };
       }),
     };
   };
+
+  async getNames(ids: readonly string[]): Promise<ReadonlyMap<string, string>> {
+    const { broker, clock } = this.#options;
+    const untilMs = clock.monotonicMs() + PAGE_MS;
+    const names = new Map<string, string>();
+    const readName = async (id: string): Promise<void> => {
+      const state = await broker.journal.readState(parseId('cnv', id, 'conversationId'), { through: BEHIND_ALL, changesThrough: BEHIND_ALL });
+      if (state?.conversation?.name) names.set(id, state.conversation.name);
+    };
+    for (let i = 0; i < ids.length && clock.monotonicMs() < untilMs; i += AT_ONCE)
+      await Promise.allSettled(ids.slice(i, i + AT_ONCE).map(readName));
+    return names;
+  }
 
   /** Returns the next batch of conversations and the cursor to continue from. */
   async #listIds({
@@ -160,6 +176,8 @@ function toGroup(conversation: Plain<Conversation>): Fields<pb.Group> {
   const { conversationId, name, description, createTimeMs, updateTimeMs, closed } = conversation;
   return {
     ...{ conversationId, name, description, createTimeMs, updateTimeMs, closed },
+    channel: conversation.channel,
+    archived: conversation.archived,
     members: conversation.memberCount,
     messages: conversation.messageCount,
     encrypted: conversation.encryption === 'mls',

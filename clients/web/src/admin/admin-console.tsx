@@ -43,6 +43,8 @@ const SHOWN: Readonly<Record<PageName, readonly [IconName, () => ReactNode]>> = 
   audit: ['seen', Audit],
 };
 
+const ADVANCED: readonly PageName[] = ['applications', 'messages', 'server'];
+
 interface PendingReauth {
   readonly resolve: () => void;
   readonly reject: (why: Error) => void;
@@ -82,6 +84,16 @@ function Layout({ chatLink }: { chatLink: string }): ReactNode {
   const { page, id } = useAdminRoute();
   const shown = page ?? 'overview';
   const [, Page] = SHOWN[shown];
+const renderLink = (each: PageName): ReactNode => (<li key={each}>
+              <a
+                href={buildLink(each)}
+                aria-current={each === page ? 'page' : undefined}
+                className={each === shown ? 'admin-page shown' : 'admin-page'}
+              >
+                <Icon name={SHOWN[each][0]} />
+                {adminStrings.pages[each]}
+              </a>
+            </li>);
   return (
     <div className="shell" data-pane={page === undefined ? 'list' : 'talk'}>
       <nav className="region region-list" aria-label={adminStrings.administration}>
@@ -91,20 +103,11 @@ function Layout({ chatLink }: { chatLink: string }): ReactNode {
           </a>
           <span className="head-title">{adminStrings.administration}</span>
         </header>
-        <ul className="admin-pages">
-          {PAGES.map((each) => (
-            <li key={each}>
-              <a
-                href={buildLink(each)}
-                aria-current={each === page ? 'page' : undefined}
-                className={each === shown ? 'admin-page shown' : 'admin-page'}
-              >
-                <Icon name={SHOWN[each][0]} />
-                {adminStrings.pages[each]}
-              </a>
-            </li>
-          ))}
-        </ul>
+        <div className="admin-pages">
+<ul>{PAGES.filter((each) => !ADVANCED.includes(each)).map(renderLink)}</ul>
+<p className="list-title" id="advanced-pages">{adminStrings.advancedPages}</p>
+<ul aria-labelledby="advanced-pages">{ADVANCED.map(renderLink)}</ul>
+</div>
       </nav>
       <main className="region region-main">
         <header className="head">

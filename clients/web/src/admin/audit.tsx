@@ -13,7 +13,7 @@ export function Audit(): ReactNode {
   const list = useList('ListAudit', {
     field: 'entries',
     getKey: ({ entryId }) => entryId,
-    request: { by, about, act, hideRoutineReads: views === '' },
+    request: { by, about, act, hideRoutineReads: views === '', groupNames: true },
   });
   return (
     <>
@@ -62,7 +62,7 @@ function AuditRow({ entry }: { entry: AuditEntry }): ReactNode {
         </span>
         <span className="under">
           {by === '' ? adminStrings.theServer : <Principal id={by} name={byName} />}
-          {[from, ...parseDetails(entry.details)].map((part) => (part === '' ? '' : ` · ${part}`))}
+          {[from, ...parseDetails(entry)].map((part) => (part === '' ? '' : ` · ${part}`))}
         </span>
       </span>
       <span className={outcome === 'done' ? 'role' : 'role bad'}>
@@ -81,15 +81,17 @@ function AuditRow({ entry }: { entry: AuditEntry }): ReactNode {
 
 function Principal({ id, name }: { id: string; name: string | undefined }): ReactNode {
   if (id.startsWith('usr_')) return <a href={buildLink('people', id)}>{name || id}</a>;
+  if (id.startsWith('cnv_') && name) return <a href={buildLink('groups', id)}>{name}</a>;
   return name || id;
 }
 
 /** Omits device IDs, which are meaningless to a human reader. They can still be searched for in the server's list. */
-function parseDetails(details: string | undefined): readonly string[] {
+function parseDetails({ details, detailNames }: AuditEntry): readonly string[] {
   const known = JSON.parse(details || '{}') as Readonly<Record<string, unknown>>;
-  return Object.entries(known)
+  const names = JSON.parse(detailNames || '{}') as typeof known;
+  return Object.entries({ ...known, ...names })
     .filter(([name]) => name !== 'device')
-    .map(([name, value]) => `${name} ${Array.isArray(value) ? value.join(', ') : String(value)}`);
+    .map(([name, value]) => `${name in names ? name.replace(/Id$/, '') : name} ${Array.isArray(value) ? value.join(', ') : String(value)}`);
 }
 
 /** The log can be long, so it is verified in batches. */

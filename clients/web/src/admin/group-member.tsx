@@ -8,7 +8,7 @@ import { adminStrings } from './admin-strings.ts';
 import { ActionButton } from './components.tsx';
 import type { GroupMember } from './contract.ts';
 import { buildLink } from './route.ts';
-import { getDisplayName } from './user-row.tsx';
+import { getDisplayName, getPhotoUrl } from './user-row.tsx';
 
 interface MemberProps {
   readonly conversationId: string;
@@ -28,7 +28,7 @@ export function MemberRow(props: MemberProps): ReactNode {
   return (
     <li className="admin-row admin-member">
       <a className="person" href={buildLink('people', userId)}>
-        <Flag id={userId} name={name} />
+        <Flag id={userId} name={name} src={getPhotoUrl(member)} />
         <span className="stack grow">
           <span className="name clip" dir="auto">
             {name}

@@ -10,6 +10,10 @@ export function getDisplayName(user: User | undefined): string {
   return user?.displayName || user?.username || user?.userId || '';
 }
 
+export function getPhotoUrl({ pictureMediaId }: User): string | undefined {
+  return pictureMediaId ? `/v1/pictures/${pictureMediaId}` : undefined;
+}
+
 export function UserRow({ user }: { user: User }): ReactNode {
   const marks = [
     user.role === 'admin' ? adminStrings.isAdmin : '',
@@ -19,7 +23,7 @@ export function UserRow({ user }: { user: User }): ReactNode {
   return (
     <li>
       <a className="person pick" href={buildLink('people', user.userId)}>
-        <Flag id={user.userId} name={getDisplayName(user)} />
+        <Flag id={user.userId} name={getDisplayName(user)} src={getPhotoUrl(user)} />
         <span className="stack grow">
           <span className="name clip" dir="auto">
             {getDisplayName(user)}

@@ -15,7 +15,7 @@ import {
   Switch,
   ErrorMessage,
 } from './components.tsx';
-import { getDisplayName, UserRow } from './user-row.tsx';
+import { getDisplayName, getPhotoUrl, UserRow } from './user-row.tsx';
 import { buildLink, replaceRoute, useAdminRoute } from './route.ts';
 import { SearchField } from './search-field.tsx';
 import { DeletedAccount, RemoveSpammer } from './remove-spammer.tsx';
@@ -77,7 +77,7 @@ function UserDetails({ named }: { named: string }): ReactNode {
   return (
     <>
       <div className="admin-who">
-        <Flag id={user.userId} name={getDisplayName(user)} size="large" />
+        <Flag id={user.userId} name={getDisplayName(user)} size="large" src={getPhotoUrl(user)} />
         <span className="stack">
           <span className="part-title clip" dir="auto">
             {getDisplayName(user)}

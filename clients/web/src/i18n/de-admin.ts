@@ -12,6 +12,7 @@ const pluralize = (count: number, one: string, more: string): string =>
 export const deAdmin: typeof enAdmin = {
   administration: 'Verwaltung',
   toChats: 'Zurück zu den Chats',
+  advancedPages: 'Erweitert',
   pages: {
     overview: 'Übersicht',
     people: 'Personen',
@@ -155,6 +156,9 @@ export const deAdmin: typeof enAdmin = {
   copy: 'Kopieren',
   cancel: 'Abbrechen',
 
+  publicChannel: 'Öffentlich',
+  privateGroup: 'Privat',
+  archived: 'archiviert',
   findGroup: 'Gruppenname',
   noGroups: 'Keine Gruppen.',
   members: (count) => pluralize(count, 'Mitglied', 'Mitglieder'),

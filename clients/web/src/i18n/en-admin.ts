@@ -11,6 +11,7 @@ const pluralize = (count: number, one: string, more: string): string =>
 export const enAdmin = {
   administration: 'Administration',
   toChats: 'Back to chats',
+  advancedPages: 'Advanced',
   pages: {
     overview: 'Overview',
     people: 'People',
@@ -157,6 +158,9 @@ export const enAdmin = {
   cancel: 'Cancel',
 
   // Groups
+  publicChannel: 'Public',
+  privateGroup: 'Private',
+  archived: 'archived',
   findGroup: 'Group name',
   noGroups: 'No groups.',
   members: (count: number) => pluralize(count, 'member', 'members'),

@@ -21,6 +21,7 @@ import { toServiceToken, TOKEN_COLUMNS } from './pg-secrets.ts';
 import { toListedSession } from './pg-sessions.ts';
 import { matchesName } from './pg-user-words.ts';
 import {
+  readId,
   readNumber,
   readEnum,
   readOptionalTime,
@@ -62,6 +63,7 @@ export interface UserRecord {
   readonly externalId?: string;
   /** Present only for an active imported account that has not been claimed. */
   readonly unclaimed?: boolean;
+  readonly pictureMediaId?: string;
 }
 
 /** How much file storage a user is using. */
@@ -97,7 +99,7 @@ const COUNT_ACTIVE: Statement = {
 };
 
 const USER_COLUMNS = `user_id, username, display_name, profile_pic_url, status_text, sealed, created_at,
-  last_seen_at, suspended_at, role, external_sealed, ${IS_UNCLAIMED} as is_unclaimed`;
+  last_seen_at, suspended_at, role, external_sealed, picture_media_id, ${IS_UNCLAIMED} as is_unclaimed`;
 const BY_ID: Statement = {
   name: 'admin_user_by_id',
   text: `select ${USER_COLUMNS} from users where user_id = $1 and kind <> 'deleted'`,
@@ -381,6 +383,7 @@ function toUserRecord(row: Row, sealer: FieldCipher): UserRecord {
     role: readEnum(row, 'role', ['', 'admin']),
     ...(external && { externalId: external.id }),
     ...(row['is_unclaimed'] === true && { unclaimed: true }),
+...(typeof row['picture_media_id'] === 'string' && { pictureMediaId: readId('med', row, 'picture_media_id') }),
   };
 }
 
