@@ -27,8 +27,10 @@ export function activate(target: Locator): Promise<void> {
   return isPhone(target.page()) ? target.tap() : target.click();
 }
 
+/** A button's name can end with a count after a comma, which `name` omits. */
 export function press(page: Page, name: string): Promise<void> {
-  return activate(page.getByRole('button', { name, exact: true }).last());
+  const counted = page.locator(`button:visible[aria-label^=${JSON.stringify(`${name}, `)}]`);
+  return activate(page.getByRole('button', { name, exact: true }).or(counted).last());
 }
 
 export function choose(page: Page, name: string): Promise<void> {
