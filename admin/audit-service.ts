@@ -11,7 +11,7 @@ interface AuditServiceDependencies {
   /** Both functions reject while the accounts database is unavailable. */
   readonly administration: () => Promise<Administration>;
   readonly log: () => Promise<AuditStore>;
-  readonly groups: Pick<GroupHandlers, 'getNames'> | undefined;
+  readonly groups: () => Pick<GroupHandlers, 'getNames'> | undefined;
 }
 
 const PAGE_MAX = 500;
@@ -40,7 +40,7 @@ export function auditHandlers({
         limit: shown + 1,
       });
       const entries = found.slice(0, shown);
-      const names = await resolveNames(accounts, entries, request.groupNames ? groups : undefined);
+      const names = await resolveNames(accounts, entries, request.groupNames ? groups() : undefined);
       return {
         hasMore: found.length > shown,
         entries: entries.map(({ details, ...entry }) => ({
@@ -91,7 +91,7 @@ async function resolveIdentifiers(
 async function resolveNames(
   accounts: Administration,
   entries: readonly AuditEntry[],
-  groups: AuditServiceDependencies['groups'],
+  groups: ReturnType<AuditServiceDependencies['groups']>,
 ): Promise<ReadonlyMap<string, string>> {
   const all = new Set(entries.flatMap(({ by, about, details }) => [by, about, ...Object.values(details).map(String)]));
   const users = [...all].filter((id): id is UserId => decodeId('usr', id) !== undefined);

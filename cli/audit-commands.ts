@@ -171,7 +171,7 @@ function toCsvRow(entry: Entry): string {
   return formatCsvLine(COLUMNS.map(([, of]) => of(entry)));
 }
 
-function toJsonEntry({ details, timeMs, ...entry }: Entry): object {
+function toJsonEntry({ details, detailNames: _names, timeMs, ...entry }: Entry): object {
   return { time: new Date(timeMs).toISOString(), ...entry, details: JSON.parse(details) as object };
 }
 

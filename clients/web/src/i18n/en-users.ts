@@ -104,7 +104,7 @@ export const enUsers = {
   webhookOnce: 'Copy this URL now. It won’t be shown again.',
   webhookCreatorGone:
     'This webhook’s creator is no longer an admin here. Create a new one to resume posting.',
-  webhookRemoved: 'This webhook was removed from the chat. Create a new one to resume posting.',
+  webhookRemoved: 'This webhook was removed from the group. Create a new one to resume posting.',
   endWebhook: 'Revoke webhook',
   askEndWebhook: (name: string) => `Revoke the webhook “${name}”?`,
   askEndWebhookMore: 'Its URL will stop working, but its messages will be kept.',
