@@ -137,7 +137,11 @@ export function createAdminHandlers(options: AdminServiceOptions): AdminHandlers
     updateWorkspace: async (request) => requireGateway(options.workspace).updateWorkspace(request),
     ...settingsHandlers(options.settings),
     ...signInHandlers(options.administration, options.workspace),
-    ...auditHandlers({ administration: options.administration, log: options.audit, groups: () => options.workers?.conversations?.groups }),
+    ...auditHandlers({
+      administration: options.administration,
+      log: options.audit,
+      groups: () => options.workers?.conversations?.groups,
+    }),
     traceMessage: async ({ message, user: named }) => {
       const trace = requireTrace(options);
       const user = named === '' ? '' : (await (await options.administration()).user(named)).userId;

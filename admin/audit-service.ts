@@ -40,7 +40,11 @@ export function auditHandlers({
         limit: shown + 1,
       });
       const entries = found.slice(0, shown);
-      const names = await resolveNames(accounts, entries, request.groupNames ? groups() : undefined);
+      const names = await resolveNames(
+        accounts,
+        entries,
+        request.groupNames ? groups() : undefined,
+      );
       return {
         hasMore: found.length > shown,
         entries: entries.map(({ details, ...entry }) => ({
@@ -48,7 +52,11 @@ export function auditHandlers({
           byName: names.get(entry.by) ?? '',
           aboutName: names.get(entry.about) ?? '',
           details: JSON.stringify(details),
-detailNames: JSON.stringify(Object.fromEntries(Object.entries(details).map(([key, value]) => [key, names.get(String(value))]))),
+          detailNames: JSON.stringify(
+            Object.fromEntries(
+              Object.entries(details).map(([key, value]) => [key, names.get(String(value))]),
+            ),
+          ),
         })),
       };
     },
@@ -93,10 +101,15 @@ async function resolveNames(
   entries: readonly AuditEntry[],
   groups: ReturnType<AuditServiceDependencies['groups']>,
 ): Promise<ReadonlyMap<string, string>> {
-  const all = new Set(entries.flatMap(({ by, about, details }) => [by, about, ...Object.values(details).map(String)]));
+  const all = new Set(
+    entries.flatMap(({ by, about, details }) => [by, about, ...Object.values(details).map(String)]),
+  );
   const users = [...all].filter((id): id is UserId => decodeId('usr', id) !== undefined);
   const conversations = [...all].filter((id) => id.startsWith('cnv_'));
-  const names = new Map<string, string>([...(await accounts.getNames(users)), ...((await groups?.getNames(conversations)) ?? [])]);
+  const names = new Map<string, string>([
+    ...(await accounts.getNames(users)),
+    ...((await groups?.getNames(conversations)) ?? []),
+  ]);
   if ([...all].some((id) => id.startsWith(TOKEN)))
     for (const { tokenId, name } of await listTokens(accounts)) names.set(TOKEN + tokenId, name);
   return names;

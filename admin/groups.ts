@@ -87,7 +87,10 @@ export class GroupService implements GroupHandlers {
     if (found?.conversation?.kind !== 'group')
       throw new ParleyError('CONVERSATION_UNKNOWN', 'group not found');
     const ids = found.members.map(({ user }) => encodeId('usr', user));
-    const names = new Map<string, { username?: string; displayName?: string; pictureMediaId?: string }>();
+    const names = new Map<
+      string,
+      { username?: string; displayName?: string; pictureMediaId?: string }
+    >();
     for (let i = 0; i < ids.length; i += USERS_AT_ONCE)
       for (const user of await this.#options.identity.getUsers(
         ANONYMOUS_CALLER,
@@ -112,7 +115,10 @@ export class GroupService implements GroupHandlers {
     const untilMs = clock.monotonicMs() + PAGE_MS;
     const names = new Map<string, string>();
     const readName = async (id: string): Promise<void> => {
-      const state = await broker.journal.readState(parseId('cnv', id, 'conversationId'), { through: BEHIND_ALL, changesThrough: BEHIND_ALL });
+      const state = await broker.journal.readState(parseId('cnv', id, 'conversationId'), {
+        through: BEHIND_ALL,
+        changesThrough: BEHIND_ALL,
+      });
       if (state?.conversation?.name) names.set(id, state.conversation.name);
     };
     for (let i = 0; i < ids.length && clock.monotonicMs() < untilMs; i += AT_ONCE)

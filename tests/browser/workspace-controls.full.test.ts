@@ -35,7 +35,15 @@ describe('workspace controls', () => {
     await fixture.start();
     ana = await fixture.createUser('ana', 'Ana Ruiz');
     ({ page } = ana);
-    await promisify(execFile)(process.execPath, [PARLEY, '--data-dir', fixture.server.dataDir, 'user', 'role', ana.username, 'admin']);
+    await promisify(execFile)(process.execPath, [
+      PARLEY,
+      '--data-dir',
+      fixture.server.dataDir,
+      'user',
+      'role',
+      ana.username,
+      'admin',
+    ]);
     caller = await logIn(fixture.server.url, ana.username);
     await page.setViewportSize({ width: 1280, height: 800 });
     await chooseWorkspaceLayout(page);
@@ -76,7 +84,10 @@ describe('workspace controls', () => {
   });
 
   it('waits for the current search on Enter, and explains an unclaimed account', async () => {
-    await callAdmin('ImportPeople', { source: 'slack', people: [{ key: 'U1', username: 'quentin', displayName: 'Quentin Roy' }] });
+    await callAdmin('ImportPeople', {
+      source: 'slack',
+      people: [{ key: 'U1', username: 'quentin', displayName: 'Quentin Roy' }],
+    });
     await searchAndEnter('vacancy');
     await page.getByRole('heading', { name: 'hiring' }).waitFor();
     await searchAndEnter('Quentin');
@@ -93,7 +104,11 @@ describe('workspace controls', () => {
   });
 
   it('fits a phone, where the topic opens the details and the status covers nothing', async () => {
-    const device = await fixture.newDevice({ viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true });
+    const device = await fixture.newDevice({
+      viewport: { width: 390, height: 844 },
+      hasTouch: true,
+      isMobile: true,
+    });
     const phone = await signIn(device, ana.username);
     await phone.goto(`/#/c/${conversationId}`);
     await phone.getByPlaceholder('Message hiring').waitFor();
@@ -116,7 +131,9 @@ describe('workspace controls', () => {
 
   it('shows photos, visibility and names in the console', async () => {
     await openWorkspaceSettings(page);
-    await page.locator('dialog input[type=file]').setInputFiles(await createPhoto(page, 'ana', 200, 200));
+    await page
+      .locator('dialog input[type=file]')
+      .setInputFiles(await createPhoto(page, 'ana', 200, 200));
     await press(page, 'Save');
     await page.locator('.side-me img').waitFor();
     await callAdmin('RemoveMessage', { conversationId, sequence: 2 });

@@ -80,8 +80,14 @@ export class Profiles {
     const row = await this.#requireRow(caller, userId);
     const [user] = await this.#toVisibleUsers(caller, [row]);
     invariant(user !== undefined, 'profiles.one-for-one');
-    const mayBeUnclaimed = row.kind === 'person' && row.passwordHash === '' && !isAppUser(row) && row.userId !== caller.userId;
-    return mayBeUnclaimed && (await this.#store.isUnclaimed(row.userId)) ? { ...user, unclaimed: true } : user;
+    const mayBeUnclaimed =
+      row.kind === 'person' &&
+      row.passwordHash === '' &&
+      !isAppUser(row) &&
+      row.userId !== caller.userId;
+    return mayBeUnclaimed && (await this.#store.isUnclaimed(row.userId))
+      ? { ...user, unclaimed: true }
+      : user;
   }
 
   async getMany(caller: Caller, userIds: readonly string[]): Promise<readonly User[]> {

@@ -45,7 +45,8 @@ function useIsUnclaimed(peer: User | undefined): boolean {
   const isOnline = getAvailability(useUserPresence(peer?.userId)) !== undefined;
   const userId = peer && !peer.lastSeenTimeMs && !peer.externalId && !isOnline && peer.userId;
   const load = useCallback(
-    async () => userId && (await client.call<{ unclaimed?: boolean }>('Users.Get', { userId })).unclaimed,
+    async () =>
+      userId && (await client.call<{ unclaimed?: boolean }>('Users.Get', { userId })).unclaimed,
     [client, userId],
   );
   return useRequest(load).value === true;

@@ -26,7 +26,11 @@ export function toggleMarker(field: HTMLTextAreaElement, marker: string): void {
   if (depth < 0 || !value.endsWith(marker, start - depth))
     return replaceRange(field, [start, end], [marker, text, marker]);
   const [from, to] = [start - depth, end + depth];
-  replaceRange(field, [from - marker.length, to + marker.length], [value.slice(from, start), text, value.slice(end, to)]);
+  replaceRange(
+    field,
+    [from - marker.length, to + marker.length],
+    [value.slice(from, start), text, value.slice(end, to)],
+  );
 }
 
 /** Replaces a range as typing would, so that the user can undo it, and then selects the middle part. */

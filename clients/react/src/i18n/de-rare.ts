@@ -210,7 +210,8 @@ export const deRare: typeof enRare = {
     undecrypted: (name: string) => `Diese Nachricht ließ sich bei ${name} nicht entschlüsseln.`,
     resend: 'Erneut senden',
     resent: 'Du hast sie erneut gesendet.',
-    peerUnclaimed: (name: string) => `${name} ist noch nicht beigetreten und kann deine Nachrichten lesen, sobald die Einladung eines Admins angenommen ist.`,
+    peerUnclaimed: (name: string) =>
+      `${name} ist noch nicht beigetreten und kann deine Nachrichten lesen, sobald die Einladung eines Admins angenommen ist.`,
     peerDisabled: (name: string) =>
       `Das Konto von ${name} ist deaktiviert. Deine Nachrichten bleiben ungelesen, bis es wieder aktiviert wird.`,
   },

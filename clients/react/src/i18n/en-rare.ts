@@ -200,7 +200,8 @@ export const enRare = {
     undecrypted: (name: string) => `${name} could not decrypt this message.`,
     resend: 'Resend',
     resent: 'You sent it again.',
-    peerUnclaimed: (name: string) => `${name} hasn’t joined yet. They can read your messages once they accept an admin’s invitation.`,
+    peerUnclaimed: (name: string) =>
+      `${name} hasn’t joined yet. They can read your messages once they accept an admin’s invitation.`,
     peerDisabled: (name: string) =>
       `${name}’s account is disabled. They cannot read your messages unless it is enabled again.`,
   },

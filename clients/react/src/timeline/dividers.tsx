@@ -67,7 +67,12 @@ export function HolePlaceholder({ row, timeline, isActive, setSize }: HoleProps)
       aria-posinset={row.after + 1}
       aria-setsize={setSize}
     >
-      <button type="button" tabIndex={-1} style={isLate ? undefined : { visibility: 'hidden' }} onClick={load}>
+      <button
+        type="button"
+        tabIndex={-1}
+        style={isLate ? undefined : { visibility: 'hidden' }}
+        onClick={load}
+      >
         {isLoading ? strings.loading : strings.showEarlier(count)}
       </button>
     </article>

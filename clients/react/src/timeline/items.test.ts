@@ -54,8 +54,15 @@ function summarize(items: readonly Item[]): string {
 describe('timeline items', () => {
   it('end unencrypted messages with a divider, unless the server’s notice follows them', () => {
     const [a, b] = [message({ key: 'a', sequence: 2 }), message({ key: 'b', sequence: 4 })];
-    const notice = { is: 'service', key: 'on', sequence: 3, timeMs: NOON, encryptedBy: 'usr_a' } as Row;
-    const build = (...rows: Row[]): string => summarize(buildItems(rows, createOptions({ plaintextThrough: 2 })));
+    const notice = {
+      is: 'service',
+      key: 'on',
+      sequence: 3,
+      timeMs: NOON,
+      encryptedBy: 'usr_a',
+    } as Row;
+    const build = (...rows: Row[]): string =>
+      summarize(buildItems(rows, createOptions({ plaintextThrough: 2 })));
     assert.equal(build(a, notice, b), 'day a^$ on^$ b^$');
     assert.equal(build(a, b), 'day a^$ plaintext b^$');
     assert.equal(build(notice, a), 'day on^$ a^$ plaintext');

@@ -80,7 +80,9 @@ export function buildItems(rows: readonly Row[], options: ItemOptions): Item[] {
  * follows it. A thread has no such notice, and a server that forges messages would omit it.
  */
 function findUnlabeledPlaintext(rows: readonly Row[], through = 0): Row | undefined {
-  const at = rows.findLastIndex((row) => row.is === 'message' && (row.sequence ?? Infinity) <= through);
+  const at = rows.findLastIndex(
+    (row) => row.is === 'message' && (row.sequence ?? Infinity) <= through,
+  );
   const next = rows[at + 1];
   return next?.is === 'service' && next.encryptedBy ? undefined : rows[at];
 }

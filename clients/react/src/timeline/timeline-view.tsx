@@ -30,7 +30,13 @@ import { getThreadOpener, useShowMessage } from '../threads/thread-navigation.ts
 import { BrokenRow } from './broken-row.tsx';
 import { JumpButton, OlderEdge, TypingIndicator } from './edges.tsx';
 import { type Item, buildItems, type MarkedState, type RunPosition } from './items.ts';
-import { DayDivider, HolePlaceholder, PlaintextDivider, UnreadDivider, UnsentDivider } from './dividers.tsx';
+import {
+  DayDivider,
+  HolePlaceholder,
+  PlaintextDivider,
+  UnreadDivider,
+  UnsentDivider,
+} from './dividers.tsx';
 import { MessageArticle, type RowActions } from './message-row.tsx';
 import { Pins } from './pins.tsx';
 import { withoutRedundantReaders } from './reader-notices.ts';
@@ -85,7 +91,9 @@ export function TimelineView(props: TimelineViewProps): ReactNode {
 
   return (
     <div className="timeline">
-      {!timeline.threadRoot && layout !== host.listsPinsIn && <Pins conversation={conversation} show={actions.jumpToQuoted} />}
+      {!timeline.threadRoot && layout !== host.listsPinsIn && (
+        <Pins conversation={conversation} show={actions.jumpToQuoted} />
+      )}
       <div className="scroll" ref={box} tabIndex={-1}>
         <div
           className={layout === 'workspace' ? 'column flat' : 'column'}
@@ -199,7 +207,12 @@ function useRowActions(props: TimelineViewProps, context: RowActionsContext): Ac
   return { actions, active, setActive };
 }
 
-function useItems(shown: readonly Row[], state: MarkedState, sends: number, { plaintextThrough }: Info): Item[] {
+function useItems(
+  shown: readonly Row[],
+  state: MarkedState,
+  sends: number,
+  { plaintextThrough }: Info,
+): Item[] {
   // Once the user replies, the new messages are considered read.
   const { markedFrom } = state;
   const newFrom = sends > 0 ? markedFrom : state.newFrom;

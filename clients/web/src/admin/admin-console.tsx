@@ -84,16 +84,18 @@ function Layout({ chatLink }: { chatLink: string }): ReactNode {
   const { page, id } = useAdminRoute();
   const shown = page ?? 'overview';
   const [, Page] = SHOWN[shown];
-const renderLink = (each: PageName): ReactNode => (<li key={each}>
-              <a
-                href={buildLink(each)}
-                aria-current={each === page ? 'page' : undefined}
-                className={each === shown ? 'admin-page shown' : 'admin-page'}
-              >
-                <Icon name={SHOWN[each][0]} />
-                {adminStrings.pages[each]}
-              </a>
-            </li>);
+  const renderLink = (each: PageName): ReactNode => (
+    <li key={each}>
+      <a
+        href={buildLink(each)}
+        aria-current={each === page ? 'page' : undefined}
+        className={each === shown ? 'admin-page shown' : 'admin-page'}
+      >
+        <Icon name={SHOWN[each][0]} />
+        {adminStrings.pages[each]}
+      </a>
+    </li>
+  );
   return (
     <div className="shell" data-pane={page === undefined ? 'list' : 'talk'}>
       <nav className="region region-list" aria-label={adminStrings.administration}>
@@ -104,10 +106,12 @@ const renderLink = (each: PageName): ReactNode => (<li key={each}>
           <span className="head-title">{adminStrings.administration}</span>
         </header>
         <div className="admin-pages">
-<ul>{PAGES.filter((each) => !ADVANCED.includes(each)).map(renderLink)}</ul>
-<p className="list-title" id="advanced-pages">{adminStrings.advancedPages}</p>
-<ul aria-labelledby="advanced-pages">{ADVANCED.map(renderLink)}</ul>
-</div>
+          <ul>{PAGES.filter((each) => !ADVANCED.includes(each)).map(renderLink)}</ul>
+          <p className="list-title" id="advanced-pages">
+            {adminStrings.advancedPages}
+          </p>
+          <ul aria-labelledby="advanced-pages">{ADVANCED.map(renderLink)}</ul>
+        </div>
       </nav>
       <main className="region region-main">
         <header className="head">

@@ -91,7 +91,10 @@ function parseDetails({ details, detailNames }: AuditEntry): readonly string[] {
   const names = JSON.parse(detailNames || '{}') as typeof known;
   return Object.entries({ ...known, ...names })
     .filter(([name]) => name !== 'device')
-    .map(([name, value]) => `${name in names ? name.replace(/Id$/, '') : name} ${Array.isArray(value) ? value.join(', ') : String(value)}`);
+    .map(
+      ([name, value]) =>
+        `${name in names ? name.replace(/Id$/, '') : name} ${Array.isArray(value) ? value.join(', ') : String(value)}`,
+    );
 }
 
 /** The log can be long, so it is verified in batches. */

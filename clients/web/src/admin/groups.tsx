@@ -81,7 +81,12 @@ function GroupList(): ReactNode {
         {groups.map((group) => (
           <li key={group.conversationId}>
             <a className="person pick" href={buildLink('groups', group.conversationId)}>
-              <Flag id={group.conversationId} name={group.name ?? ''} group channel={group.channel} />
+              <Flag
+                id={group.conversationId}
+                name={group.name ?? ''}
+                group
+                channel={group.channel}
+              />
               <span className="stack grow">
                 <span className="name clip" dir="auto">
                   {group.name || adminStrings.unnamed}
@@ -105,9 +110,9 @@ function GroupList(): ReactNode {
 
 function formatSummary({ members = 0, channel, archived, closed, encrypted }: Group): string {
   return [
-channel === true ? adminStrings.publicChannel : adminStrings.privateGroup,
+    channel === true ? adminStrings.publicChannel : adminStrings.privateGroup,
     adminStrings.members(members),
-archived === true ? adminStrings.archived : '',
+    archived === true ? adminStrings.archived : '',
     closed === true ? adminStrings.closed : '',
     encrypted === true ? adminStrings.encrypted : '',
   ]
@@ -127,7 +132,13 @@ function GroupDetails({ conversationId }: { conversationId: string }): ReactNode
   return (
     <>
       <div className="admin-who">
-        <Flag id={conversationId} name={group.name ?? ''} group channel={group.channel} size="large" />
+        <Flag
+          id={conversationId}
+          name={group.name ?? ''}
+          group
+          channel={group.channel}
+          size="large"
+        />
         <span className="stack">
           <span className="part-title clip" dir="auto">
             {group.name || adminStrings.unnamed}

@@ -28,7 +28,8 @@ export function ChannelActions({ conversation }: ChannelProps): ReactNode {
   const canPublish = useHasFeature()('channels') && !denied.includes('create_channels');
   const [open, setOpen] = useState<'topic' | 'visibility' | 'archive'>();
   const [problem, setProblem] = useState<string>();
-  const makePrivate = useLayout() === 'workspace' ? strings.makeChannelPrivate : strings.makePrivate;
+  const makePrivate =
+    useLayout() === 'workspace' ? strings.makeChannelPrivate : strings.makePrivate;
   const isManager = canManage(info, me);
   const isEditable = !encrypted && !archivedForAll && hasRight(info, me, 'membersCanSetTopic');
   if (closed || !onServer || !(isManager || isEditable)) return null;

@@ -30,7 +30,9 @@ export function NewChannel(props: NewChannelProps): ReactNode {
     if (isBusy) return;
     setBusy(true);
     try {
-      props.onCreated((await createChannel(client, { name, topic, announcementOnly, isPrivate })).id);
+      props.onCreated(
+        (await createChannel(client, { name, topic, announcementOnly, isPrivate })).id,
+      );
     } catch (error) {
       setProblem(describeChannelError(error));
       setBusy(false);
@@ -52,10 +54,21 @@ export function NewChannel(props: NewChannelProps): ReactNode {
             maxLength={100}
             defaultValue={props.name}
           />
-{problem && <p className="error" role="alert">{problem}</p>}
+          {problem && (
+            <p className="error" role="alert">
+              {problem}
+            </p>
+          )}
         </div>
         <TopicField />
-{hasGroups && <SettingSwitch label={strings.privateChannel} note={isPrivate ? strings.privateChannelNote : strings.channelNameNote} isOn={isPrivate} onChange={setPrivate} />}
+        {hasGroups && (
+          <SettingSwitch
+            label={strings.privateChannel}
+            note={isPrivate ? strings.privateChannelNote : strings.channelNameNote}
+            isOn={isPrivate}
+            onChange={setPrivate}
+          />
+        )}
         <SettingSwitch
           label={strings.announcementOnly}
           note={strings.announcementOnlyNote}

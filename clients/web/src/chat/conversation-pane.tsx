@@ -95,7 +95,13 @@ function PinsButton({ conversation }: { readonly conversation: Conversation }): 
   };
   return (
     <>
-      <button type="button" className="icon-button" title={label} aria-label={label} onClick={() => setOpen(true)}>
+      <button
+        type="button"
+        className="icon-button"
+        title={label}
+        aria-label={label}
+        onClick={() => setOpen(true)}
+      >
         <Icon name="pin" />
       </button>
       {isOpen && (

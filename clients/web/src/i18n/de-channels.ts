@@ -16,7 +16,8 @@ export const deChannels = {
   channelNameNote:
     'Alle auf diesem Server außer Gästen können einen Kanal finden, lesen und ihm beitreten.',
   privateChannel: 'Privat',
-  privateChannelNote: 'Nur wer hinzugefügt oder eingeladen wird, kann diesen Kanal finden und lesen.',
+  privateChannelNote:
+    'Nur wer hinzugefügt oder eingeladen wird, kann diesen Kanal finden und lesen.',
   channelNameOptional: 'Name für einen privaten Kanal (optional)',
   makeChannelPrivate: 'In privaten Kanal umwandeln',
   removeFromChannel: 'Aus dem Kanal entfernen',

@@ -103,8 +103,7 @@ export const deUsers: typeof enUsers = {
       : `Der Link wird ungültig, und ${guests === 1 ? 'der darüber beigetretene Gast wird' : `die ${guests} darüber beigetretenen Gäste werden`} entfernt.`,
 
   webhooks: 'Webhooks',
-  webhookNote:
-    'Andere Apps können über eine Slack-kompatible Webhook-URL hier schreiben.',
+  webhookNote: 'Andere Apps können über eine Slack-kompatible Webhook-URL hier schreiben.',
   webhookName: 'Webhook-Name',
   makeWebhook: 'Webhook erstellen',
   webhookOnce: 'Kopiere die URL jetzt. Sie wird nicht erneut angezeigt.',

@@ -149,8 +149,7 @@ export const de: Strings = {
     'Hier erscheinen Threads, an denen du beteiligt bist, denen du folgst oder in denen du erwähnt wirst.',
   threadsOffline: 'Deine Threads werden geladen, sobald du wieder verbunden bist.',
   moreThreads: 'Weitere Threads anzeigen',
-  bannedOrBlocked:
-    'Blockierte oder für diesen Chat gesperrte Personen kannst du nicht hinzufügen.',
+  bannedOrBlocked: 'Blockierte oder für diesen Chat gesperrte Personen kannst du nicht hinzufügen.',
   choosePicture: 'Bild auswählen',
   removePicture: 'Entfernen',
   savingPicture: 'Bild wird gespeichert…',

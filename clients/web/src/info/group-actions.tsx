@@ -36,11 +36,7 @@ export function GroupActions({ conversation }: GroupProps): ReactNode {
         <ActionRow icon="link" label={strings.inviteByLink} onClick={() => setOpen('invite')} />
       )}
       {isManager && (
-        <ActionRow
-          icon="settings"
-          label={labels.settings}
-          onClick={() => setOpen('settings')}
-        />
+        <ActionRow icon="settings" label={labels.settings} onClick={() => setOpen('settings')} />
       )}
       {isManager && offers('bots') && !encrypted && (
         <ActionRow icon="bot" label={strings.webhooks} onClick={() => setOpen('webhooks')} />

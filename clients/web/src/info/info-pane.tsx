@@ -9,7 +9,11 @@ import { BotBadge } from '@parley/react/internal/art/bot-badge.tsx';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { Icon } from '@parley/react/internal/art/icons.tsx';
 import { LockBadge } from '@parley/react/internal/art/lock-badge.tsx';
-import { ConversationMenu, type ConversationMenuHandle, usePinItem } from '@parley/react/internal/chat/conversation-menu.tsx';
+import {
+  ConversationMenu,
+  type ConversationMenuHandle,
+  usePinItem,
+} from '@parley/react/internal/chat/conversation-menu.tsx';
 import { Topic } from '@parley/react/internal/chat/topic.tsx';
 import { ChannelActions, ChannelSwitches } from '../channels/channel-actions.tsx';
 import { useRetainFocus } from '@parley/react/internal/chat/use-retain-focus.ts';
@@ -63,7 +67,11 @@ export function InfoBody({ conversation }: InfoProps): ReactNode {
         {!isGroup && peer?.title && <p dir="auto">{peer.title}</p>}
         {!isGroup && (peer?.statusText || peer?.statusEmoji) && <StatusSummary user={peer} />}
         {isGroup && <p className="muted">{strings.people(info.memberCount)}</p>}
-        {info.topic !== '' && <p dir="auto"><Topic text={info.topic} /></p>}
+        {info.topic !== '' && (
+          <p dir="auto">
+            <Topic text={info.topic} />
+          </p>
+        )}
         {info.description !== '' && <p dir="auto">{info.description}</p>}
         {isGroup && !info.archivedForAll && <GroupName conversation={conversation} />}
         {isGroup &&
@@ -116,19 +124,24 @@ function QuickActions({ conversation }: { conversation: Conversation }): ReactNo
     usePinItem(conversation),
   ] as const;
   return (
-<>
-    <div className="acts">
-      {acts.map(({ icon, label, run }) => (
-        <button type="button" key={icon} disabled={isReadOnly} onClick={run}>
-          <Icon name={icon} />
-          {label}
+    <>
+      <div className="acts">
+        {acts.map(({ icon, label, run }) => (
+          <button type="button" key={icon} disabled={isReadOnly} onClick={run}>
+            <Icon name={icon} />
+            {label}
+          </button>
+        ))}
+        <button
+          type="button"
+          aria-haspopup="menu"
+          onClick={(e) => menu.current?.open(conversation.id, e.currentTarget)}
+        >
+          <Icon name="more" />
+          {strings.moreChatActions}
         </button>
-      ))}
-<button type="button" aria-haspopup="menu" onClick={(e) => menu.current?.open(conversation.id, e.currentTarget)}>
-<Icon name="more" />
-{strings.moreChatActions}
-</button>
-    </div>
-<ConversationMenu ref={menu} /></>
+      </div>
+      <ConversationMenu ref={menu} />
+    </>
   );
 }

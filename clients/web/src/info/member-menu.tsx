@@ -67,7 +67,8 @@ export function MemberMenu(props: MemberMenuProps): ReactNode {
         onKeyDown={(e) => handleMenuKey(e, close)}
       >
         <MenuItems
-          choices={choices} removeLabel={labels.remove}
+          choices={choices}
+          removeLabel={labels.remove}
           onSetRole={(role) => {
             close();
             void props.runAction(() => members.setRole(props.userId, role));
@@ -131,7 +132,13 @@ interface MenuItemsProps {
   readonly onTransfer: (() => void) | undefined;
 }
 
-function MenuItems({ choices, removeLabel, onSetRole, onRemove, onTransfer }: MenuItemsProps): ReactNode {
+function MenuItems({
+  choices,
+  removeLabel,
+  onSetRole,
+  onRemove,
+  onTransfer,
+}: MenuItemsProps): ReactNode {
   return (
     <>
       {choices.roles.map((role) => (

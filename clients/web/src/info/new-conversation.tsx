@@ -43,7 +43,10 @@ export function NewConversation(props: NewConversationProps): ReactNode {
     picked.length > 1 && !offers('groups')
       ? describeReason('FEATURE_DISABLED')
       : (describeMissingInput(picked.length, name) ?? inTheWay);
-  const [nameLabel, optionalLabel, createLabel] = useLayout() === 'workspace' ? [strings.channelName, strings.channelNameOptional, strings.createChannel] : [strings.groupName, strings.groupNameOptional, strings.makeTheGroup(picked.length + 1)];
+  const [nameLabel, optionalLabel, createLabel] =
+    useLayout() === 'workspace'
+      ? [strings.channelName, strings.channelNameOptional, strings.createChannel]
+      : [strings.groupName, strings.groupNameOptional, strings.makeTheGroup(picked.length + 1)];
   const start = (): void => {
     if (missing !== undefined) return nameField.current?.focus();
     const members = picked.map((user) => user.userId);

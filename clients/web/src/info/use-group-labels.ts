@@ -8,6 +8,18 @@ type GroupLabels = Record<'name' | 'settings' | 'leave' | 'remove' | 'close', st
 
 export function useGroupLabels(conversation: Conversation): GroupLabels {
   return isCalledChannel(useInfo(conversation), useLayout())
-    ? { name: strings.channelName, settings: strings.channelSettings, leave: strings.leaveChannel, remove: strings.removeFromChannel, close: strings.closeChannel }
-    : { name: strings.groupName, settings: strings.groupSettings, leave: strings.leaveGroup, remove: strings.removeMember, close: strings.closeGroup };
+    ? {
+        name: strings.channelName,
+        settings: strings.channelSettings,
+        leave: strings.leaveChannel,
+        remove: strings.removeFromChannel,
+        close: strings.closeChannel,
+      }
+    : {
+        name: strings.groupName,
+        settings: strings.groupSettings,
+        leave: strings.leaveGroup,
+        remove: strings.removeMember,
+        close: strings.closeGroup,
+      };
 }

@@ -53,9 +53,7 @@ export function ConversationResults({
           </button>
         ))}
       </div>
-      {tab === 'pins' && (
-        <PinList conversation={conversation} onOpen={onOpen} />
-      )}
+      {tab === 'pins' && <PinList conversation={conversation} onOpen={onOpen} />}
       <MessageResults {...messages} isPage={isPage} onOpen={onOpen} />
       <p className="list-note" role="status" data-settled={messages.status !== strings.looking}>
         {tab === 'pins' ? pins.length === 0 && strings.noPins : searchStatus}

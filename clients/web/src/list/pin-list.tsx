@@ -13,20 +13,21 @@ interface PinListProps {
 export function PinList({ conversation, onOpen }: PinListProps): ReactNode {
   const { pins } = useStore(conversation.info);
   return (
-<ul>
-          {pins.toReversed().map((sequence) => (
-            <li key={sequence}>
-              <button
-                type="button"
-                className="list-row pin-result"
-                onClick={() => onOpen(conversation.id, sequence)}
-              >
-                <Icon name="pin" size={18} />
-                <PinText conversation={conversation} sequence={sequence} />
-              </button>
-            </li>
-          ))}
-        </ul>);
+    <ul>
+      {pins.toReversed().map((sequence) => (
+        <li key={sequence}>
+          <button
+            type="button"
+            className="list-row pin-result"
+            onClick={() => onOpen(conversation.id, sequence)}
+          >
+            <Icon name="pin" size={18} />
+            <PinText conversation={conversation} sequence={sequence} />
+          </button>
+        </li>
+      ))}
+    </ul>
+  );
 }
 
 function PinText(props: { conversation: Conversation; sequence: number }): ReactNode {

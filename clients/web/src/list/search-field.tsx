@@ -57,10 +57,10 @@ export function SearchField({ scope, text, onChange, onClose }: SearchFieldProps
         dir="auto"
         value={text}
         onChange={(e) => {
-setOpening(false);
-onChange(e.target.value);
-}}
-onBlur={() => setOpening(false)}
+          setOpening(false);
+          onChange(e.target.value);
+        }}
+        onBlur={() => setOpening(false)}
         onKeyDown={onKeyDown}
       />
       <button

@@ -74,7 +74,9 @@ function AllResults(props: SearchResultsProps): ReactNode {
   const hasNames = users.state !== 'asking' && listed !== undefined;
   // A match on this device needs no server, and names are listed before messages.
   const isSettled =
-    found.length > 0 || hasNotes || (hasNames && (chatCount + strangers.length > 0 || messages.status !== strings.looking));
+    found.length > 0 ||
+    hasNotes ||
+    (hasNames && (chatCount + strangers.length > 0 || messages.status !== strings.looking));
   const renderRow = (row: ConversationRow): ReactNode => (
     <li key={row.id}>
       <ListRow

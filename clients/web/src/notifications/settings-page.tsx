@@ -31,7 +31,11 @@ function useSettings() {
     setErrorText('');
     store?.update(change).catch((error: unknown) => setErrorText(describeReason(getReason(error))));
   };
-  const problem = errorText !== '' && <p className="error" role="alert">{errorText}</p>;
+  const problem = errorText !== '' && (
+    <p className="error" role="alert">
+      {errorText}
+    </p>
+  );
   return { store, settings, isLive, problem, save };
 }
 
@@ -65,7 +69,7 @@ export function NotificationsPage(): ReactNode {
       />
       {state !== 'off' && <DeviceSetup />}
       <SoundChoice />
-{problem}
+      {problem}
       {(!isLive || settings === undefined) && (
         <p className="note" role="status">
           {isLive ? strings.loading : strings.notifySettingsOffline}

@@ -22,7 +22,7 @@ export function ProfileDialog({ view, onClose }: ProfileDialogProps): ReactNode 
       return (
         <StatusSheet onClose={onClose}>
           <PauseNotifications />
-<StatusPicker />
+          <StatusPicker />
         </StatusSheet>
       );
     case 'edit':

@@ -64,7 +64,9 @@ const INTO_WORDS = `insert into user_words (user_id, word)
 const LINKED = `linked as (insert into provider_accounts (subject_hash, user_id)
   select $22::bytea, user_id from made where $22::bytea is not null)`;
 const UNCLAIMED: Statement = {
- name: 'users_is_unclaimed', text: `select user_id from users where user_id = $1 and ${IS_UNCLAIMED}` };
+  name: 'users_is_unclaimed',
+  text: `select user_id from users where user_id = $1 and ${IS_UNCLAIMED}`,
+};
 const INSERT: Statement = {
   name: 'users_insert',
   text: `with made as (${INTO_USERS} select ${USER_VALUES} where ${IS_FREE}
@@ -409,8 +411,8 @@ export class PgAccounts {
   }
 
   async isUnclaimed(userId: UserId): Promise<boolean> {
- return (await this.#database.query(UNCLAIMED, [toUuid('usr', userId)])).length > 0;
-}
+    return (await this.#database.query(UNCLAIMED, [toUuid('usr', userId)])).length > 0;
+  }
 
   /**
    * Returns disabled and erased users. The filter either checks a given list of users or selects all users disabled

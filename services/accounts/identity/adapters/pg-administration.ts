@@ -383,7 +383,9 @@ function toUserRecord(row: Row, sealer: FieldCipher): UserRecord {
     role: readEnum(row, 'role', ['', 'admin']),
     ...(external && { externalId: external.id }),
     ...(row['is_unclaimed'] === true && { unclaimed: true }),
-...(typeof row['picture_media_id'] === 'string' && { pictureMediaId: readId('med', row, 'picture_media_id') }),
+    ...(typeof row['picture_media_id'] === 'string' && {
+      pictureMediaId: readId('med', row, 'picture_media_id'),
+    }),
   };
 }
 
