@@ -275,9 +275,9 @@ User.disabled: True while the account is disabled. The user cannot sign in, and 
 User.title: A job title, on one line.
 User.timeZone: An IANA time zone name, such as Europe/Berlin. Returned to the users who may see \`lastSeenTimeMs\`, unless \`timeZoneHidden\` is true.
 User.timeZoneHidden: If true, other users do not see \`timeZone\`. Returned only for the caller's own account.
-User.unclaimed: True for an imported account that its user has not claimed yet. Returned only when you get a single user.
 User.statusEmoji: One emoji, or the name of a custom emoji between colons.
 User.statusExpireTimeMs: The time when \`statusText\` and \`statusEmoji\` are cleared. Absent if the status does not expire.
+User.unclaimed: True for an imported account that its user has not claimed yet. Returned only when you get a single user.
 BotCommand: A bot command, which users invoke by typing \`/name\` followed by any arguments.
 BotCommand.name: 1 to 32 characters from a-z 0-9 _ -
 BotCommand.description: A one-line description of the command.

@@ -297,6 +297,7 @@ export type User = {
   readonly externalId?: string;
   readonly application?: string;
   readonly unclaimed?: boolean;
+  readonly pictureMediaId?: string;
 };
 
 export type ResetPasswordResponse = {
@@ -1251,6 +1252,8 @@ export type Group = {
   readonly encrypted?: boolean;
   readonly application?: string;
   readonly key?: string;
+  readonly channel?: boolean;
+  readonly archived?: boolean;
 };
 
 export type GroupMember = {
@@ -1259,6 +1262,7 @@ export type GroupMember = {
   readonly displayName?: string;
   readonly role?: string;
   readonly joinTimeMs?: number;
+  readonly pictureMediaId?: string;
 };
 
 export type MailedInvite = {
@@ -1286,6 +1290,7 @@ export type AuditEntry = {
   readonly aboutName?: string;
   readonly outcome?: string;
   readonly details?: string;
+  readonly detailNames?: string;
 };
 
 export type Setting = {

@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/admin/v1/audit.proto.
  */
 export const file_parley_admin_v1_audit: GenFile = /*@__PURE__*/
-  fileDesc("ChtwYXJsZXkvYWRtaW4vdjEvYXVkaXQucHJvdG8SD3BhcmxleS5hZG1pbi52MSKiAQoQTGlzdEF1ZGl0UmVxdWVzdBIKCgJieRgBIAEoCRINCgVhYm91dBgCIAEoCRILCgNhY3QYAyABKAkSFQoNc2luY2VfdGltZV9tcxgEIAEoAxIVCg11bnRpbF90aW1lX21zGAUgASgDEg0KBWFmdGVyGAYgASgJEg0KBWxpbWl0GAcgASgFEhoKEmhpZGVfcm91dGluZV9yZWFkcxgIIAEoCCJTChFMaXN0QXVkaXRSZXNwb25zZRIsCgdlbnRyaWVzGAEgAygLMhsucGFybGV5LmFkbWluLnYxLkF1ZGl0RW50cnkSEAoIaGFzX21vcmUYAiABKAgirAEKCkF1ZGl0RW50cnkSEAoIZW50cnlfaWQYASABKAkSDwoHdGltZV9tcxgCIAEoAxILCgNhY3QYAyABKAkSCgoCYnkYBCABKAkSDwoHYnlfbmFtZRgFIAEoCRIMCgRmcm9tGAYgASgJEg0KBWFib3V0GAcgASgJEhIKCmFib3V0X25hbWUYCCABKAkSDwoHb3V0Y29tZRgJIAEoCRIPCgdkZXRhaWxzGAogASgJIjIKElZlcmlmeUF1ZGl0UmVxdWVzdBINCgVhZnRlchgBIAEoCRINCgVob2xkcxgCIAEoCSJjChNWZXJpZnlBdWRpdFJlc3BvbnNlEg8KB2VudHJpZXMYASABKAMSDQoFZmF1bHQYAiABKAkSDAoEbGFzdBgDIAEoCRIMCgRoYXNoGAQgASgJEhAKCGhhc19tb3JlGAUgASgIYgZwcm90bzM");
+  fileDesc("ChtwYXJsZXkvYWRtaW4vdjEvYXVkaXQucHJvdG8SD3BhcmxleS5hZG1pbi52MSK3AQoQTGlzdEF1ZGl0UmVxdWVzdBIKCgJieRgBIAEoCRINCgVhYm91dBgCIAEoCRILCgNhY3QYAyABKAkSFQoNc2luY2VfdGltZV9tcxgEIAEoAxIVCg11bnRpbF90aW1lX21zGAUgASgDEg0KBWFmdGVyGAYgASgJEg0KBWxpbWl0GAcgASgFEhoKEmhpZGVfcm91dGluZV9yZWFkcxgIIAEoCBITCgtncm91cF9uYW1lcxgJIAEoCCJTChFMaXN0QXVkaXRSZXNwb25zZRIsCgdlbnRyaWVzGAEgAygLMhsucGFybGV5LmFkbWluLnYxLkF1ZGl0RW50cnkSEAoIaGFzX21vcmUYAiABKAgiwgEKCkF1ZGl0RW50cnkSEAoIZW50cnlfaWQYASABKAkSDwoHdGltZV9tcxgCIAEoAxILCgNhY3QYAyABKAkSCgoCYnkYBCABKAkSDwoHYnlfbmFtZRgFIAEoCRIMCgRmcm9tGAYgASgJEg0KBWFib3V0GAcgASgJEhIKCmFib3V0X25hbWUYCCABKAkSDwoHb3V0Y29tZRgJIAEoCRIPCgdkZXRhaWxzGAogASgJEhQKDGRldGFpbF9uYW1lcxgLIAEoCSIyChJWZXJpZnlBdWRpdFJlcXVlc3QSDQoFYWZ0ZXIYASABKAkSDQoFaG9sZHMYAiABKAkiYwoTVmVyaWZ5QXVkaXRSZXNwb25zZRIPCgdlbnRyaWVzGAEgASgDEg0KBWZhdWx0GAIgASgJEgwKBGxhc3QYAyABKAkSDAoEaGFzaBgEIAEoCRIQCghoYXNfbW9yZRgFIAEoCGIGcHJvdG8z");
 
 /**
  * Entries must match all non-empty filters.
@@ -71,6 +71,13 @@ export type ListAuditRequest = Message<"parley.admin.v1.ListAuditRequest"> & {
    * @generated from field: bool hide_routine_reads = 8;
    */
   hideRoutineReads: boolean;
+
+  /**
+   * Also returns the names of groups, which takes longer while a shard is unavailable.
+   *
+   * @generated from field: bool group_names = 9;
+   */
+  groupNames: boolean;
 };
 
 /**
@@ -167,6 +174,13 @@ export type AuditEntry = Message<"parley.admin.v1.AuditEntry"> & {
    * @generated from field: string details = 10;
    */
   details: string;
+
+  /**
+   * A JSON object with the current names of the users and groups in `details`, under the same keys.
+   *
+   * @generated from field: string detail_names = 11;
+   */
+  detailNames: string;
 };
 
 /**
