@@ -86,6 +86,7 @@ describe('workspace controls', () => {
   it('waits for the current search on Enter, and explains an unclaimed account', async () => {
     await callAdmin('ImportPeople', {
       source: 'slack',
+      existing: 'new',
       people: [{ key: 'U1', username: 'quentin', displayName: 'Quentin Roy' }],
     });
     await searchAndEnter('vacancy');

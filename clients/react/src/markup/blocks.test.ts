@@ -95,7 +95,7 @@ describe('block markup', () => {
     const line = fc.constantFrom(
       ...[
         '# a',
-        '## a *b*',
+        '## a _b_',
         '# **a**',
         '\\# a',
         '**# a**',
