@@ -5,7 +5,7 @@ import { type KeyboardEvent, type ReactNode, useCallback, useMemo, useRef } from
 import { DuplicateNamesProvider } from '@parley/react/internal/chat/duplicate-names.tsx';
 import { useLongPress } from '@parley/react/internal/chat/use-long-press.ts';
 import { getDayKey } from '@parley/react/internal/text/times.ts';
-import { DayDivider } from '@parley/react/internal/timeline/dividers.tsx';
+import { DayDivider, PlaintextDivider } from '@parley/react/internal/timeline/dividers.tsx';
 import { buildItems } from '@parley/react/internal/timeline/items.ts';
 import { MessageArticle, type RowActions } from '@parley/react/internal/timeline/message-row.tsx';
 import { RowMenu, type RowMenuHandle } from '@parley/react/internal/timeline/row-menu.tsx';
@@ -43,7 +43,7 @@ export function ExcerptRows(props: ExcerptRowsProps): ReactNode {
     e.preventDefault();
     openMenu(e.target);
   };
-  const items = buildItems(rows, { unsent: 0, getDayKey, decided: new Map() });
+  const items = buildItems(rows, { unsent: 0, plaintextThrough, getDayKey, decided: new Map() });
   const isAllToday = rows.every(({ timeMs }) => getDayKey(timeMs) === getDayKey(Date.now()));
   return (
     <div className="timeline" ref={box}>
@@ -52,6 +52,7 @@ export function ExcerptRows(props: ExcerptRowsProps): ReactNode {
           {items.map((item) => {
             if (item.is === 'day' && !isAllToday)
               return <DayDivider key={item.key} timeMs={item.timeMs} />;
+            if (item.is === 'plaintext') return <PlaintextDivider key={item.key} />;
             if (item.is !== 'row' || item.row.is !== 'message') return null;
             const { sequence = Infinity } = item.row;
             return (
