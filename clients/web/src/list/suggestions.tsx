@@ -31,7 +31,8 @@ export function Suggestions({ onNewChat, onMessage }: WelcomeProps): ReactNode {
   const me = useStore(useClient().me);
   const rows = useConversationSearch('');
   const canBrowse = useHasFeature()('channels') && me.kind !== 'guest';
-  const showView = useLayout() === 'workspace' ? openPage : showSidebarView;
+  const isWorkspace = useLayout() === 'workspace';
+  const showView = isWorkspace ? openPage : showSidebarView;
   const isNew = rows.length === 0;
   // Exclude users who already have a conversation, because they already appear in the list.
   const known = new Set([me.userId, ...rows.map((row) => row.peer)]);
@@ -52,7 +53,7 @@ export function Suggestions({ onNewChat, onMessage }: WelcomeProps): ReactNode {
         <div className="welcome-acts">
           <ServerInvite isAdmin={me.role === 'admin'} />
           <button type="button" className="button outline" onClick={onNewChat}>
-            {strings.makeGroup}
+            {isWorkspace ? strings.newConversation : strings.makeGroup}
           </button>
         </div>
       )}
