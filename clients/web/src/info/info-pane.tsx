@@ -30,6 +30,7 @@ import { UserActions } from './user-actions.tsx';
 import { MessageTimerField } from './message-timer-field.tsx';
 import { canManage } from '@parley/react/internal/info/roles.ts';
 import { MemberList } from './member-list.tsx';
+import './quick-actions.css';
 
 export interface InfoProps {
   readonly conversation: Conversation;

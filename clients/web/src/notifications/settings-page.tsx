@@ -9,6 +9,7 @@ import { DeviceSetup } from '../status/device-setup.tsx';
 import { setNotificationsEnabled, useNotificationState } from '../status/notifications.ts';
 import { describeReason, getReason } from '@parley/react/internal/text/reason-text.ts';
 import { useNotifications } from './current.ts';
+import './settings-page.css';
 import { QuietHours } from './quiet-hours.tsx';
 import { chooseSound, playSound, readSound, SOUNDS } from './sounds.ts';
 
