@@ -325,7 +325,7 @@ Conversation.lockedProperties: The fields that only the application's backend ca
 Conversation.groupDm: True if the group is a DM between three or more users. It notifies like a DM and can never become a channel.
 Conversation.membersCanPin: True if a channel's members can pin and unpin messages. On in a new channel. Guests never can, and neither can members while \`settings.send\` is \`admins\`.
 Conversation.membersCanSetTopic: True if a channel's members can set its topic, with the same default and exceptions as \`membersCanPin\`.
-Conversation.memberUserIds: In a group DM, up to nine current members. Build its title from their names, because \`name\` is never updated.
+Conversation.memberUserIds: In a group DM, up to nine current members. Build its title from their names, because \`name\` is never updated. Also set in an unencrypted group that a backend created, while it has two members and no name.
 Conversation.removedUserIds: In a group DM, up to nine users who were removed or whose accounts were deleted. Keep the deleted users in its title.
 Me.role: \`member\`, \`owner\`, \`admin\` or \`guest\`. Empty if the user is not a member.
 Me.historyFrom: The first sequence that the user can read.

@@ -809,6 +809,7 @@ export type Conversation = Message$1<"parley.v1.Conversation"> & {
 
   /**
    * In a group DM, up to nine current members. Build its title from their names, because `name` is never updated.
+   * Also set in an unencrypted group that a backend created, while it has two members and no name.
    *
    * @generated from field: repeated string member_user_ids = 40;
    */
