@@ -18,10 +18,18 @@ export function getNotificationState(): NotificationState {
 }
 
 export function useNotificationState(): NotificationState {
-  return useSyncExternalStore((fn) => {
-    listeners.add(fn);
-    return () => listeners.delete(fn);
-  }, getNotificationState);
+  return useSyncExternalStore(subscribe, getNotificationState);
+}
+
+/** The browser's settings can change the permission, so check it when the user returns or another screen shows it. */
+function subscribe(fn: () => void): () => void {
+  for (const listener of listeners) listener();
+  listeners.add(fn);
+  addEventListener('focus', fn);
+  return () => {
+    listeners.delete(fn);
+    removeEventListener('focus', fn);
+  };
 }
 
 /** Must be called from a click handler, because browsers show the permission prompt only in response to a click. */
