@@ -1,6 +1,6 @@
 /** The unread or latest messages of a conversation or thread, with the timeline's own rows, menu and composer. */
 import type { Conversation, MessageRow, Row } from '@parley/sdk';
-import { useStore } from '@parley/sdk/react';
+import { usePermissions, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
 import { flushSync } from 'react-dom';
 import { Icon } from '@parley/react/internal/art/icons.tsx';
@@ -52,9 +52,10 @@ function OpenExcerpt({
 }: ReplyProps & { readonly open: OpenConversation }): ReactNode {
   const { conversation, timeline, field, sends } = open;
   const { id, threadRoot, draft } = conversation;
-  const { canSend, channel } = useStore(conversation.info);
+  const info = useStore(conversation.info);
+  const { canSend, channel } = info;
   const title = useTitle(conversation);
-  const edits = useEdits(conversation, timeline);
+  const edits = useEdits(conversation, timeline, usePermissions().isEnabled('edit', info));
   const { rows, rest, lacksRoot } = useExcerptRows(open);
   useEffect(() => sends.subscribe(() => markAsRead(conversation)), [sends, conversation]);
   const openWhole = (): void =>
