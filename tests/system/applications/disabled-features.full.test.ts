@@ -77,7 +77,7 @@ describe("an application's disabled features", function () {
       send: { to: visit, clientMessageId: randomUUID(), body: { message: POLL } },
     };
     const { commit = assert.fail() } = await live.request(accepted);
-    for (const [feature, body] of Object.entries({
+    for (const [feature, body] of Object.entries<object>({
       voice: { message: VOICE },
       ...createBodies(await send()),
     })) {

@@ -2,7 +2,7 @@
 // @covers services/push services/accounts/applications cli/push- server/threads/push- server/workers/push-
 /** A real server with a push thread. The mocks accept the credentials of the application `shop` and of the server. */
 import assert from 'node:assert/strict';
-import { generateKeyPairSync, randomBytes, randomUUID } from 'node:crypto';
+import { generateKeyPairSync, randomBytes, randomUUID, type KeyObject } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -16,12 +16,12 @@ import { BackupRunner } from '../backup-runner.ts';
 import { ApplicationsFixture, type TestApplication } from './fixture.ts';
 
 const WAIT = { timeoutMs: 60_000, intervalMs: 250 };
-const PEM = {
-  publicKeyEncoding: { type: 'spki', format: 'pem' },
-  privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
-} as const;
-const APPLE = generateKeyPairSync('ec', { namedCurve: 'P-256', ...PEM });
-const GOOGLE = generateKeyPairSync('rsa', { modulusLength: 2048, ...PEM });
+const toPem = ({ publicKey, privateKey }: Record<'publicKey' | 'privateKey', KeyObject>) => ({
+  publicKey: publicKey.export({ type: 'spki', format: 'pem' }).toString(),
+  privateKey: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
+});
+const APPLE = toPem(generateKeyPairSync('ec', { namedCurve: 'P-256' }));
+const GOOGLE = toPem(generateKeyPairSync('rsa', { modulusLength: 2048 }));
 const IDS = { topic: 'org.example.shop', keyId: 'KEY1234567', teamId: 'TEAM123456' };
 const APNS = { ...IDS, key: APPLE.privateKey };
 const ACCOUNT = { project: 'shop', clientEmail: 'push@example.org', publicKey: GOOGLE.publicKey };
