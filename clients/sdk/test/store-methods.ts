@@ -5,6 +5,7 @@ export function bindMethods(store: StorePort): StorePort {
   return {
     open: () => store.open(),
     close: () => store.close(),
+    fallBack: (memory, fence) => store.fallBack?.(memory, fence) ?? memory,
     claim: () => store.claim(),
     wipe: (database) => store.wipe(database),
     readOwn: (table, range) => store.readOwn(table, range),

@@ -97,11 +97,13 @@ describe('saved store', () => {
     await fixture.advance(300);
     fixture.server.isUp = false;
     fixture.server.cut();
+    await fixture.advance(100);
     ana.client.direct(BO).send(textContent('offline'));
     await fixture.advance(300);
     flaky.refusesOpen = false;
     for (const fn of listeners) fn('wake');
     await fixture.advance(100);
+    assert.equal((await flaky.inner.readOwn('outbox', under())).length, 1);
     ana.crash();
 
     const read = mock.method(flaky.inner, 'readOwn');
@@ -113,6 +115,7 @@ describe('saved store', () => {
     for (const text of ['one', 'two']) blind.client.direct(BO).send(textContent(text));
     await fixture.advance(300);
     blind.crash();
+    assert.equal(fixture.server.direct(ANA, BO).head, 1);
 
     fixture.server.isUp = true;
     const timeline = (await start()).client.direct(BO).timeline();
