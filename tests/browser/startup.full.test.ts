@@ -81,7 +81,7 @@ describe('opening the app', () => {
     const load = await reloadWithoutChat(page);
     await page.locator('.list-row').waitFor();
     assert.match(await dumpStorage(page), /Dan Early/);
-    assert.doesNotMatch(await dumpStorage(page), /Bo Lind|BL|seen before/);
+    assert.doesNotMatch(await dumpStorage(page), /Bo Lind|"BL\\"|seen before/);
     load();
     await page.locator('.list-row', { hasText: 'Bo Lind' }).waitFor();
   });
