@@ -28,7 +28,7 @@ export function readBlocks(page: string, heading?: string): string[] {
 export class GuideFixture {
   readonly server: RunningServer;
   /** Replaces the reader's home folder. */
-  readonly home = mkdtempSync(join(tmpdir(), 'parley-guide-'));
+  readonly home: string = mkdtempSync(join(tmpdir(), 'parley-guide-'));
   #port = 0;
   #vitePort = 0;
   #token = '';
