@@ -60,6 +60,35 @@ describe('hosted mail services', () => {
   });
 });
 
+describe('the headers of an email', () => {
+  it('each stay on one line, and suppress out-of-office replies', async () => {
+    const link = `<https://chat.example.org/?token=${'a'.repeat(80)}>`;
+    const lines: string[] = [];
+    await withSilentListener(
+      async ({ address }) => {
+        const settings = { from: 'chat@example.org', publicUrl: 'https://chat.example.org' };
+        const mailer = new SmtpMailer({ ...settings, url: `smtp://${address}` }, NOOP_LOGGER);
+        const headers = { 'List-Unsubscribe': link, 'X-Note': 'a\r\nBcc: b' };
+        await mailer.send({ to: 'ada@example.org', subject: 's', text: 't', headers });
+      },
+      (socket) => {
+        socket.write('220 mail.example\r\n');
+        createInterface({ input: socket })
+          .on('error', () => undefined)
+          .on('line', (line) => {
+            if (line === '.' || !lines.includes('DATA'))
+              socket.write(line === 'DATA' ? '354 OK\r\n' : '250 OK\r\n');
+            lines.push(line);
+          });
+      },
+    );
+    assert.deepEqual(
+      lines.filter((line) => /^(List-|X-|Bcc)/.test(line)),
+      [`List-Unsubscribe: ${link}`, 'X-Note: a Bcc: b', 'X-Auto-Response-Suppress: OOF, AutoReply'],
+    );
+  });
+});
+
 describe('a failed email', () => {
   for (const [failure, command, reply] of [
     ['rejected', 'RCPT', '550 5.1.1 <ada@example.org>: Recipient address rejected: User unknown'],
@@ -77,6 +106,12 @@ describe('a failed email', () => {
       '421 4.4.2 Message submission rate for this client has exceeded the limit',
     ],
     ['throttled', 'MAIL', '450 4.7.1 Error: too much mail from 127.0.0.1'],
+    ['throttled', 'RCPT', '450 Mail send limit exceeded.'],
+    ['throttled', 'MAIL', '550 5.4.5 Daily SMTP relay limit exceeded for user.'],
+    ['throttled', 'RCPT', '550 rejected: exceeded hour limit'],
+    ['throttled', 'DATA', '450 4.7.1 End-of-data rejected: Number messages per hour exceeded.'],
+    ['deferred', 'RCPT', '550 Failure sending mail. Try again later.'],
+    ['deferred', 'RCPT', '552 Mailbox quota exceeded'],
     ['unavailable', 'RCPT', '450 4.1.8 Sender address rejected: Domain not found'],
     ['unavailable', 'RCPT', '454 4.7.1 Relay access denied'],
     ['unavailable', 'RCPT', '421 4.3.2 Service shutting down'],

@@ -42,7 +42,9 @@ const REPLY_CHARS_MAX = 300;
 const RECIPIENT_STATUS = /^\d{3}[ -][45]\.(1\.[1-6]|2\.[12])\b/;
 /** SMTP has no status code for a sending limit. */
 const SENDING_LIMIT =
-  /throttl|\brate\b|ratelimit|too (many|much|fast)|(sending|submission|daily|hourly|connections?) ?(quota|limit)/i;
+  /throttl|\brate\b|ratelimit|too (many|much|fast)|(send(ing)?|submission|relay|daily|hour(ly)?|connections?) ?(quota|limit)|(messages|mails) per (hour|day)/i;
+/** A policy (5.7.x) can be the operator's mistake, a full mailbox (552, 5.2.2) can be emptied, and some servers defer with 550. */
+const RECOVERABLE = /^552|\b5\.(7\.\d|2\.2\b)|try again later/i;
 
 /** Suggested fixes, matched by command and reply. Postfix reports a rejected client, HELO name or sender only at RCPT TO. */
 const FIXES: readonly (readonly [RegExp, string])[] = [
@@ -81,8 +83,12 @@ export class SmtpMailer implements Mailer {
           to: { name: '', address: to },
           subject,
           text,
-          // Auto-responders ignore emails with this header (RFC 3834 §5).
-          headers: { ...headers, 'auto-submitted': 'auto-generated' },
+          headers: {
+            ...prepareHeaders(headers),
+            // These headers stop auto-responders (RFC 3834 §5) and Exchange's out-of-office replies.
+            'auto-submitted': 'auto-generated',
+            'x-auto-response-suppress': 'OOF, AutoReply',
+          },
         }),
       );
     } catch (cause) {
@@ -166,6 +172,18 @@ export class SmtpMailer implements Mailer {
   }
 }
 
+/** A folded `List-Unsubscribe` breaks the DKIM signature of some relays: https://github.com/nodemailer/nodemailer/issues/1654 */
+function prepareHeaders(
+  headers: Email['headers'] = {},
+): Record<string, { prepared: boolean; value: string }> {
+  return Object.fromEntries(
+    Object.entries(headers).map(([name, value]) => [
+      name,
+      { prepared: true, value: value.replaceAll(/[^ -~]+/g, ' ') },
+    ]),
+  );
+}
+
 function classifyFailure(error: SmtpError): MailFailure {
   const { command, response = '', responseCode = 0 } = error;
   const reply = describeReply(error);
@@ -176,9 +194,8 @@ function classifyFailure(error: SmtpError): MailFailure {
     const isAboutEmail = (command === 'RCPT TO' || command === 'DATA') && responseCode !== 421;
     if (!isAboutEmail || findFix(reply) !== undefined) return 'unavailable';
   }
-  // A policy (5.7.x) can be the operator's mistake, and a full mailbox (5.2.2) can be emptied.
   const isFinal =
-    command === 'RCPT TO' && responseCode >= 500 && !/\b5\.(7\.\d|2\.2\b)/.test(reply);
+    command === 'RCPT TO' && responseCode >= 500 && !RECOVERABLE.test(redact(response));
   return isFinal ? 'rejected' : 'deferred';
 }
 

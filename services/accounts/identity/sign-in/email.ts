@@ -7,7 +7,7 @@ export interface Email {
   readonly to: string;
   readonly subject: string;
   readonly text: string;
-  /** Additional headers. A line break in a value cannot start another header. */
+  /** Additional headers, in ASCII. A line break in a value cannot start another header. */
   readonly headers?: Readonly<Record<string, string>>;
 }
 
