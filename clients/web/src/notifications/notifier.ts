@@ -9,6 +9,7 @@ import { getNotificationState, useNotificationState } from '../status/notificati
 import { closeNotifications, trackNotification } from '../status/shown-notifications.ts';
 import { getDisplayName } from '@parley/react/internal/text/names.ts';
 import { getSpokenText } from '@parley/react/internal/timeline/row-text.ts';
+import { waitForWorker } from '../worker/activation.ts';
 import { setCurrentNotifications, useNotifications } from './current.ts';
 import { loadReminderText } from './reminder-text.ts';
 import { canPlayAudio, playAlertSound } from './sounds.ts';
@@ -38,10 +39,15 @@ export function Notifier(): null {
   useEffect(() => {
     // The service worker reports which notification was clicked.
     const worker = 'serviceWorker' in navigator ? navigator.serviceWorker : undefined;
+    const report = (state: 'listening' | 'opened'): void =>
+      void worker?.ready.then(({ active }) => active?.postMessage(state));
     const open = ({ data }: MessageEvent): void => {
-      if (typeof data === 'string') openTarget(data);
+      if (typeof data !== 'string') return;
+      openTarget(data);
+      report('opened');
     };
     worker?.addEventListener('message', open);
+    report('listening');
     return () => worker?.removeEventListener('message', open);
   }, []);
   return null;
@@ -55,11 +61,17 @@ function usePush(client: Client): void {
   const state = useNotificationState();
   const features = useStore(client.features);
   useEffect(() => {
-    if (features?.has('push') !== true || state === 'ask' || state === 'no') return;
+    if (features?.has('push') !== true || state === 'ask' || state === 'no') return undefined;
     const { push } = client;
+    let isCurrent = true;
+    const enable = (): Promise<void> =>
+      waitForWorker().then(() => (isCurrent ? push.enable() : undefined));
     // Ignore errors. Even without push, notifications work while a page is open, which is all that some browsers
     // support.
-    (state === 'on' ? push.enable() : push.disable()).catch(() => undefined);
+    (state === 'on' ? enable() : push.disable()).catch(() => undefined);
+    return () => {
+      isCurrent = false;
+    };
   }, [client, features, state]);
 }
 

@@ -8,6 +8,7 @@ import { describeReason, getReason } from '@parley/react/internal/text/reason-te
 import { readSession } from '../account/session-store.ts';
 import { useWorkspace } from '../account/workspace.ts';
 import { strings } from '../i18n/strings.ts';
+import { waitForWorker } from '../worker/activation.ts';
 import { installation } from './install-offer.ts';
 import { setNotificationsEnabled, useNotificationState } from './notifications.ts';
 
@@ -134,6 +135,7 @@ async function sendTest(client: Client): Promise<string> {
   const text = strings.deviceSetup;
   if (client.features.get()?.has('push') === false) return text.noPush;
   try {
+    await waitForWorker();
     await client.push.enable();
   } catch {
     return text.notSubscribed;

@@ -58,6 +58,10 @@ interface WorkerScope {
   };
   addEventListener(name: 'install' | 'activate', fn: (e: ExtendableEvent) => void): void;
   addEventListener(name: 'push', fn: (e: PushEvent) => void): void;
+  addEventListener(
+    name: 'message',
+    fn: (e: { data: unknown; source: WindowClient | null }) => void,
+  ): void;
   addEventListener(name: 'fetch', fn: (e: FetchEvent) => void): void;
   addEventListener(name: 'notificationclick', fn: (e: NotificationEvent) => void): void;
 }
@@ -68,6 +72,10 @@ const CACHE = 'parley';
 const SHARE_CACHE = 'parley-share';
 /** If a page request takes longer than this, the network is treated as unavailable. */
 const PAGE_MS_MAX = 5_000;
+/** How long a click on a notification waits for the app to start. */
+const CLICK_MS_MAX = 20_000;
+
+let pendingClick: { readonly target: string; end(): void } | undefined;
 
 worker.addEventListener('install', (e) => e.waitUntil(precacheFiles()));
 worker.addEventListener('activate', (e) => e.waitUntil(pruneCache()));
@@ -84,6 +92,10 @@ worker.addEventListener('fetch', (e) => {
 worker.addEventListener('push', (e) =>
   e.waitUntil(handlePush((e.data?.json() ?? {}) as PushPayload)),
 );
+worker.addEventListener('message', ({ data, source }) => {
+  if (data === 'listening' && pendingClick) source?.postMessage(pendingClick.target);
+  if (data === 'opened') pendingClick?.end();
+});
 worker.addEventListener('notificationclick', (e) => {
   e.notification.close();
   e.waitUntil(openConversation(String(e.notification.data ?? '')));
@@ -178,12 +190,27 @@ async function fetchAsset(request: Request): Promise<Response> {
   return (await caches.match(request)) ?? fetch(request);
 }
 
-async function openConversation(conversationId: string): Promise<void> {
-  const [shown] = await worker.clients.matchAll({ type: 'window' });
-  if (shown === undefined) {
-    await worker.clients.openWindow(conversationId === '' ? '/' : `/#/c/${conversationId}`);
-    return;
-  }
-  await shown.focus();
-  if (conversationId !== '') shown.postMessage(conversationId);
+/**
+ * iOS starts a closed app at its start URL and can fail to focus it, and a page that is still loading misses messages. The
+ * worker therefore keeps the target until a page has opened it: https://github.com/firebase/firebase-js-sdk/issues/7698
+ */
+async function openConversation(target: string): Promise<void> {
+  const opened = target === '' ? undefined : keepClick(target);
+  const [shown] = await worker.clients.matchAll({ type: 'window', includeUncontrolled: true });
+  if (target !== '') shown?.postMessage(target);
+  const url = target === '' ? '/' : `/#/c/${target}`;
+  await Promise.allSettled([shown?.focus() ?? worker.clients.openWindow(url), opened]);
+}
+
+function keepClick(target: string): Promise<void> {
+  pendingClick?.end();
+  return new Promise((resolve) => {
+    const timer = setTimeout(() => pendingClick?.end(), CLICK_MS_MAX);
+    const end = (): void => {
+      clearTimeout(timer);
+      pendingClick = undefined;
+      resolve();
+    };
+    pendingClick = { target, end };
+  });
 }
