@@ -47,7 +47,7 @@ export const deSettings: typeof enSettings = {
     install: (name: string) => `${name} installieren`,
     installNow: 'Installieren',
     installIos:
-      'Tippe in Safari auf „Teilen“ (eventuell im Menü •••) und dann auf „Zum Home-Bildschirm“. Öffne die App von dort und melde dich erneut an.',
+      'Öffne diese Seite in Safari. Tippe auf „Teilen“ (eventuell im Menü •••) und dann auf „Zum Home-Bildschirm“ (weiter unten oder unter „Mehr anzeigen“). Öffne die App von dort und melde dich erneut an.',
     installAndroid:
       'Öffne das Menü ⋮ deines Browsers und tippe auf „App installieren“ oder „Zum Startbildschirm hinzufügen“.',
     allow: 'Benachrichtigungen erlauben',

@@ -40,7 +40,7 @@ export const enSettings = {
     install: (name: string) => `Install ${name}`,
     installNow: 'Install',
     installIos:
-      'In Safari, tap Share (it may be in the ••• menu), then Add to Home Screen. Open the app from your Home Screen and sign in again.',
+      'Open this page in Safari. Tap Share (it may be in the ••• menu), then Add to Home Screen (scroll down or tap View More). Open the app from your Home Screen and sign in again.',
     installAndroid: 'Open your browser’s ⋮ menu, then tap Install app or Add to Home screen.',
     allow: 'Allow notifications',
     allowNow: 'Allow',
