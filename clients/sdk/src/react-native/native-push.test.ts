@@ -59,6 +59,7 @@ function createFixture(provider: 'apns' | 'fcm') {
   };
   return {
     push: new NativePush({ expo, provider, server: { registerDevice } }),
+    expo,
     response,
     state,
     calls,
@@ -110,6 +111,21 @@ for (const provider of ['apns', 'fcm'] as const)
       state.isOnline = true;
       assert.equal(await push.register(), 'on');
       assert.deepEqual(calls.at(-1), { provider, token: 'first' });
+    });
+
+    it("registers the next user only after the previous user's token is deleted", async () => {
+      const { push, expo, calls } = createFixture(provider);
+      let token = 'deleted';
+      expo.getDevicePushTokenAsync = async () => ({ data: token });
+      expo.dismissAllNotificationsAsync = async () => undefined;
+      expo.unregisterForNotificationsAsync = async () => {
+        await new Promise((resolve) => setTimeout(resolve, 0));
+        token = 'new';
+      };
+      const server = { registerDevice: async () => undefined };
+      void new NativePush({ expo, provider, server }).unregister();
+      await push.register();
+      assert.deepEqual(calls.at(-1), { provider, token: 'new' });
     });
 
     it('shows and removes the reminder about unsent messages', async () => {

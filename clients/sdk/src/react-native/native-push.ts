@@ -15,6 +15,9 @@ interface NativePushDependencies {
   readonly server: Pick<Push, 'registerDevice'>;
 }
 
+/** The device has one token, so the next user's registration waits for its deletion. */
+const deletions = new WeakMap<NotificationsModule, Promise<unknown>>();
+
 /** Takes the `expo-notifications` module, and returns the value for an account's `push` option. */
 export function expoPush(expo: NotificationsModule): CreatePush {
   assertModule('Notifications', expo);
@@ -42,6 +45,7 @@ export class NativePush implements PushPort {
       permission = await expo.requestPermissionsAsync();
     }
     if (!permission.granted) return 'denied';
+    await deletions.get(expo);
     await this.#sendToken(await expo.getDevicePushTokenAsync());
     return 'on';
   }
@@ -96,11 +100,13 @@ export class NativePush implements PushPort {
   async unregister(): Promise<void> {
     const { expo } = this.#deps;
     this.#token = undefined;
-    await Promise.allSettled([
+    const deletion = Promise.allSettled([
       expo.unregisterForNotificationsAsync(),
       expo.dismissAllNotificationsAsync(),
       this.setBadge(0),
     ]);
+    deletions.set(expo, deletion);
+    await deletion;
   }
 
   async #sendToken({ data }: { data: unknown }): Promise<void> {

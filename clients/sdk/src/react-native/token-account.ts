@@ -41,6 +41,8 @@ export class TokenAccount implements Store<TokenAccountState> {
   #lastUser: string | undefined;
   /** Incremented by each change, which invalidates any earlier start. */
   #generation = 0;
+  /** The generation of the latest sign-out that has finished. */
+  #signedOutAt = -1;
   #queueTail: Promise<unknown> = Promise.resolve();
 
   constructor(options: TokenAccountOptions) {
@@ -60,7 +62,7 @@ export class TokenAccount implements Store<TokenAccountState> {
 
   /** `user` is your ID for the signed-in user. The previous user keeps only drafts and unsent messages on this device. */
   setUser(user: string | undefined): void {
-    if (user !== this.get().user) this.#restart(user);
+    if (user !== this.get().user || this.#signedOutAt === this.#generation) this.#restart(user);
   }
 
   /** Starts again after an error. */
@@ -73,10 +75,11 @@ export class TokenAccount implements Store<TokenAccountState> {
     const user = this.#lastUser;
     return this.#change(
       { user: this.get().user, error: explainSignOut('SESSION_REVOKED') },
-      async () => {
+      async (isCurrent) => {
         await this.#endSession();
         const owner = user ? this.#toOwner(user) : (await this.#device.load())?.owner;
         if (owner !== undefined) await this.#erase(owner, { keepUnsent: false });
+        if (isCurrent()) this.#signedOutAt = this.#generation;
       },
     );
   }
@@ -155,12 +158,21 @@ export class TokenAccount implements Store<TokenAccountState> {
     this.#current = undefined;
     await session.unregisterPush();
     await session.client.signOut(false).finally(() => storage.close());
-    await this.#erase(owner, { keepUnsent: true });
+    await this.#erase(owner, { keepUnsent: true, isUnregistered: true });
   }
 
-  async #erase(owner: string, scope: { keepUnsent: boolean }): Promise<void> {
+  async #erase(
+    owner: string,
+    scope: { keepUnsent: boolean; isUnregistered?: boolean },
+  ): Promise<void> {
     const storage = this.#openStorage(owner);
     try {
+      // The session of an earlier run has no client, but its notifications still reach this device.
+      if (!scope.isUnregistered && (await storage.items.readSetting('session')))
+        await new DeviceSession(this.#options, storage, {
+          url: this.#options.url,
+          credential: () => Promise.reject(explainSignOut('SESSION_REVOKED')),
+        }).unregisterPush();
       await storage.erase(scope);
       await storage.items.writeSetting('session', '');
     } finally {

@@ -1,0 +1,110 @@
+import assert from 'node:assert/strict';
+import { DatabaseSync } from 'node:sqlite';
+import { after, afterEach, before, describe, it } from 'mocha';
+import type { NativeModules } from './native-modules.ts';
+import type { PushPort } from './push-port.ts';
+import type { NativeSession } from './session.ts';
+import { TokenAccount } from './token-account.ts';
+
+const TOKENS = {
+  accessToken: 'token',
+  expiresInMs: 60_000,
+  userId: 'usr_00000000000000000000000001',
+  deviceId: 'dev_00000000000000000000000001',
+} as const;
+const ignore = async (): Promise<void> => undefined;
+const listen = (): { remove(): void } => ({ remove: () => undefined });
+
+/** The app stays in the background, so its clients never connect. */
+function createPhone(): { launch(): TokenAccount; unregistrations: number } {
+  const secrets = new Map<string, string>();
+  const databases: Record<string, DatabaseSync> = {};
+  const modules: NativeModules = {
+    AppState: { currentState: 'background', addEventListener: listen },
+    Platform: { OS: 'ios' },
+    Crypto: { getRandomValues: (bytes) => bytes },
+    Network: { addNetworkStateListener: listen },
+    SecureStore: {
+      AFTER_FIRST_UNLOCK_THIS_DEVICE_ONLY: 0,
+      getItemAsync: async (key) => secrets.get(key) ?? null,
+      setItemAsync: async (key, value) => void secrets.set(key, value),
+      deleteItemAsync: async (key) => void secrets.delete(key),
+    },
+    SQLite: {
+      async openDatabaseAsync(name) {
+        const database = (databases[name] ??= new DatabaseSync(':memory:'));
+        return {
+          execAsync: async (sql) => database.exec(sql),
+          getAllAsync: async (sql, values) => database.prepare(sql).all(...values),
+          closeAsync: ignore,
+        };
+      },
+    },
+  };
+  const push = (): PushPort => ({
+    register: async () => 'on',
+    listen: () => () => undefined,
+    dismiss: ignore,
+    setBadge: ignore,
+    setUnsentReminder: ignore,
+    unregister: async () => void phone.unregistrations++,
+  });
+  const options = {
+    url: 'http://parley.invalid',
+    modules,
+    push,
+    tokenProvider: async () => TOKENS,
+  };
+  const phone = { launch: () => new TokenAccount(options), unregistrations: 0 };
+  return phone;
+}
+
+describe('TokenAccount', () => {
+  const sessions: NativeSession[] = [];
+
+  async function signIn(account: TokenAccount, user: string): Promise<NativeSession> {
+    account.setUser(user);
+    if (account.get().error === undefined)
+      await new Promise<void>((resolve) => account.subscribe(resolve));
+    const { session, error } = account.get();
+    assert.ok(session, error?.message ?? 'no session');
+    sessions.push(session);
+    return session;
+  }
+
+  const { fetch } = globalThis;
+  before(() => void (globalThis.fetch = () => Promise.reject(new TypeError('offline'))));
+  after(() => void (globalThis.fetch = fetch));
+  afterEach(() => Promise.all(sessions.splice(0).map(({ client }) => client.stop())));
+
+  it('stops notifications at a sign-out before the chat has started', async () => {
+    const phone = createPhone();
+    await (await signIn(phone.launch(), 'ana')).client.stop();
+    await phone.launch().signOut();
+    assert.equal(phone.unregistrations, 1);
+    await signIn(phone.launch(), 'bob');
+    assert.equal(phone.unregistrations, 1);
+  });
+
+  it("stops the previous user's notifications if the user changed between launches", async () => {
+    const phone = createPhone();
+    for (const user of ['ana', 'ana']) await (await signIn(phone.launch(), user)).client.stop();
+    assert.equal(phone.unregistrations, 0);
+    await signIn(phone.launch(), 'bob');
+    assert.equal(phone.unregistrations, 1);
+  });
+
+  it('starts again for the same user, but not during the sign-out', async () => {
+    const phone = createPhone();
+    const account = phone.launch();
+    await signIn(account, 'ana');
+    const signingOut = account.signOut();
+    account.setUser('ana');
+    await signingOut;
+    assert.ok(account.get().error);
+    const session = await signIn(account, 'ana');
+    account.setUser('ana');
+    assert.equal(account.get().session, session);
+    assert.equal(phone.unregistrations, 1);
+  });
+});
