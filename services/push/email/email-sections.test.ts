@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { getApplication } from '../../../core/application.ts';
+import { REMINDER_KEY_PREFIX } from '../../../core/conversation-owner.ts';
+import { encodeId, encodeUuid } from '../../../core/ids.ts';
+import { deriveKeyedGroup } from '../../../core/system-user.ts';
+import type { EmailRecipient } from './contract.ts';
+import { fetchSection, type SectionSources } from './email-sections.ts';
+
+const USER = new Uint8Array(16).fill(1);
+const USER_ID = encodeId('usr', USER);
+const CHAT_ID = encodeId('cnv', deriveKeyedGroup('chat', getApplication(USER)));
+const MEMBERS = [{ user: USER, readThrough: 0, historyFrom: 1, notify: 'all', muteUntilMs: 0 }];
+
+function createNotice(message: object): object {
+  const messages = [{ sequence: 1, senderUserId: USER_ID, timeMs: 1, content: { message } }];
+  const notice = {
+    kind: 'direct',
+    name: '',
+    members: MEMBERS,
+    messages,
+    threads: [],
+    groupDmUsers: [],
+  };
+  return { epoch: 1, notice };
+}
+
+async function fetchReminderText(chat: object): Promise<string | undefined> {
+  const custom = { schema: 'parley.reminder/1', data: Buffer.from(`${CHAT_ID}/1`) };
+  const sources = {
+    broker: {
+      getShard: () => 0,
+      query: async (_method: string, _key: Uint8Array, request: { conversationId: string }) => ({
+        me: { hidden: [] },
+        ...(request.conversationId === CHAT_ID && chat),
+      }),
+    },
+    notices: {
+      query: async () => [createNotice({ custom })],
+      fetchMessage: async () => createNotice({ text: { body: 'the plan' } }),
+    },
+    people: { areBlocked: async () => [], getNames: async () => new Map<string, string>() },
+  } as unknown as SectionSources;
+  const conversation = encodeUuid(
+    deriveKeyedGroup(REMINDER_KEY_PREFIX + USER_ID, getApplication(USER)),
+  );
+  const missed = { user: encodeUuid(USER), conversation, epoch: 1, sequences: [1] };
+  const recipient = { settings: { level: 'all' } } as EmailRecipient;
+  return (await fetchSection(sources, missed, recipient))?.messages[0]?.reminderText;
+}
+
+describe('a reminder in an email', () => {
+  it('quotes its message, unless the chat is now encrypted or the user deleted the message', async () => {
+    assert.equal(await fetchReminderText({}), 'the plan');
+    for (const chat of [{ encryption: 'mls' }, { me: { hidden: [1] } }])
+      assert.equal(await fetchReminderText(chat), 'You asked to be reminded about a message.');
+  });
+});
