@@ -1,6 +1,7 @@
 /** The counts of every unread conversation. Unlike a list window, this has no size limit and loads no names. */
 import type { Client } from '../client-interface.ts';
 import type { Info } from '../conversation-interface.ts';
+import { getEngine } from '../client.ts';
 import type { ConversationLog } from '../log/conversation-log.ts';
 import { unreadCount } from '../log/unread.ts';
 import { Cell, isShallowEqual, type Store } from '../store.ts';
@@ -21,6 +22,8 @@ export interface UnreadConversation
   > {
   readonly groupDm: boolean;
   readonly notifyOverride: boolean;
+  /** True once a timed mute has ended. No other field changes at that time. */
+  readonly muteExpired: boolean;
 }
 
 type UnreadList = readonly UnreadConversation[];
@@ -63,6 +66,7 @@ function createStore(client: Client): Store<UnreadList> {
 
 function summarize(client: Client, { id, resource, unread }: ConversationLog): UnreadConversation {
   const { me } = resource;
+  const muteUntilMs = me?.muteUntilMs ?? 0;
   const { messages, mentions } = unreadCount(unread);
   const marked = me?.markedUnread ? client.conversation(id).info.get() : undefined;
   return {
@@ -74,7 +78,8 @@ function summarize(client: Client, { id, resource, unread }: ConversationLog): U
     markedUnread: marked !== undefined,
     notify: me?.notify ?? 'all',
     notifyOverride: me?.notifyOverride === true,
-    muteUntilMs: me?.muteUntilMs ?? 0,
+    muteUntilMs,
+    muteExpired: muteUntilMs > 0 && muteUntilMs <= getEngine(client).host.nowMs(),
     archived: me?.archived === true,
     archivedForAll: resource.archived === true,
   };
