@@ -3,7 +3,7 @@
 /** A new device replaces an account's keys only while nothing depends on them. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { type Client, createClient } from '@parley/sdk';
+import { type Client, createClient, memoryStore } from '@parley/sdk';
 import { createAuth } from '@parley/sdk/auth';
 import { type EndToEnd, endToEnd } from '@parley/sdk/e2ee';
 import { lazyEndToEnd } from '@parley/sdk/lazy-e2ee';
@@ -74,6 +74,20 @@ describe('unused encryption keys', () => {
     assert.equal((await getKeys(newer)).stranded, true);
   });
 
+  for (const failing of ['open', 'writeOwn'] as const)
+    it(`stay if the new device cannot store them, because ${failing} fails`, async () => {
+      const username = `ned${failing.toLowerCase()}`;
+      await startHolder(username);
+      const store = memoryStore();
+      const write = store.writeOwn.bind(store);
+      const fail = (): Promise<never> => Promise.reject(new Error('the disk is full'));
+      if (failing === 'open') store.open = fail;
+      else
+        store.writeOwn = (puts, fence) =>
+          JSON.stringify(puts).includes('vaultKeys') ? fail() : write(puts, fence);
+      await assertStaysLocked(await connect(username, undefined, store));
+    });
+
   it('end up on one device when several sign in at once', async () => {
     const ida = await startHolder('ida');
     await startHolder('jon');
@@ -135,6 +149,7 @@ describe('unused encryption keys', () => {
 async function connect(
   username: string,
   e2ee = endToEnd({ replaceUnusedKeys: true, packagesMax: 9 }),
+  store = memoryStore(),
 ): Promise<Device> {
   const { url } = server;
   const auth = createAuth({ url });
@@ -142,7 +157,13 @@ async function connect(
   const { userId } = await (usernames.has(username) ? auth.logIn(account) : auth.signUp(account));
   usernames.add(username);
   const transports = [await nodeWebSocket()];
-  const client = createClient({ url, credential: (why) => auth.credential(why), transports, e2ee });
+  const client = createClient({
+    url,
+    credential: (why) => auth.credential(why),
+    transports,
+    e2ee,
+    store,
+  });
   clients.push(client);
   await client.start();
   await waitFor(() => client.connection.get().phase === 'live', 'the connection');

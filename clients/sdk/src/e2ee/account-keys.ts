@@ -333,6 +333,7 @@ export class AccountKeys {
         (packages ? readKeyNumber(packages.sealed) : 1) + 1,
       );
       await this.#save({ secrets, isUnused: true, isChanging: false, recipients: [] });
+      if (client.hasStorageFailed?.()) return;
       await client
         .call('Keys.Put', { accountKey: secrets.publicKey, replaceUnusedKey: own.accountKey })
         .catch(ignoreConflict);

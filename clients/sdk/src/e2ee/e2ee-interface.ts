@@ -176,6 +176,8 @@ export interface E2eeClient {
   isOffered(): boolean | undefined;
   /** Whether encryption is opt-in per conversation. */
   isOptional(): boolean;
+  /** True if writes reach only memory, so that new keys would be lost when the client stops. */
+  hasStorageFailed?(): boolean;
   /** Waits for a connection if the client is disconnected. */
   call<T>(method: string, request: unknown): Promise<T>;
   /**

@@ -91,6 +91,8 @@ describe('optional encryption', () => {
     assert.equal(await isAbandoned(locked), false, 'an encrypted conversation exists');
     fixture.server.logs.clear();
     assert.equal(await isAbandoned(locked), true);
+    const unsaved = { ...client, hasStorageFailed: () => true };
+    assert.equal(await areKeysAbandoned(unsaved, locked, none), false, 'new keys would be lost');
     assert.equal(await isAbandoned({ ...locked, hasRecovery: true }), false);
     fixture.server.devices.get(ANA)?.add('a4');
     assert.equal(await isAbandoned(locked), false, 'another device is signed in');

@@ -77,7 +77,7 @@ export async function areKeysAbandoned(
     });
   const isOnlyDevice =
     sessions.length > 0 && sessions.every(({ deviceId }) => deviceId === client.deviceId());
-  if (!isOnlyDevice) return false;
+  if (!isOnlyDevice || client.hasStorageFailed?.()) return false;
   // Also check the account's own records, because the server's list may be incomplete.
   await encrypted.share();
   if (encrypted.recent.length > 0) return false;

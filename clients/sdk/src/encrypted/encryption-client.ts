@@ -71,6 +71,10 @@ export class EncryptionClient implements E2eeClient {
     return isEncryptionOptional(this.#context.client.account.features.get());
   }
 
+  hasStorageFailed(): boolean {
+    return !this.#context.store.isSaved;
+  }
+
   async call<T>(method: string, request: unknown): Promise<T> {
     while (!this.isReady()) await this.#waitForConnection();
     return this.#context.client.call<T>(method, request);
