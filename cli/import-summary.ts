@@ -79,7 +79,7 @@ export function printSummary(
     );
   if (!complete)
     printMessage(
-      `The import ${dryRun ? 'would be' : 'is'} incomplete. See "Skipped items" in docs/administer/import-and-export.md.`,
+      `The import ${dryRun ? 'would be' : 'is'} incomplete. See "Skipped items" in docs/administer/import.md.`,
     );
 }
 

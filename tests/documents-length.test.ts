@@ -8,7 +8,7 @@ import { describe, it } from 'mocha';
 const DOCS = fileURLToPath(new URL('../docs', import.meta.url));
 const PAGES = [
   'README.md',
-  '{concepts,install,operate,administer,build,reference,contribute}/**/*.md',
+  '{use,concepts,install,operate,administer,build,reference,contribute}/**/*.md',
 ];
 const GENERATED = /^reference\/(configuration|errors|api|server-api|cli|metrics)\.md$/;
 const PAGE_WORDS_MAX = 2000;

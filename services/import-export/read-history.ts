@@ -251,7 +251,7 @@ async function detectKind(archive: Archive, lines: readonly string[]): Promise<H
   await rejectPackedFiles(archive);
   throw new ParleyError(
     'BAD_FIELD',
-    `this is not a Slack, Mattermost or Parley export. History files need one JSON object per line: convert a JSON array with jq -c '.[]'. See docs/administer/import-and-export.md, or name the format with --from`,
+    `this is not a Slack, Mattermost or Parley export. History files need one JSON object per line: convert a JSON array with jq -c '.[]'. See docs/administer/import.md, or name the format with --from`,
     { rule: 'unknown-format' },
   );
 }

@@ -75,6 +75,7 @@ export function renderGuide(
   );
   const mostlyNotified = { ...LOADS.chat, notifiedShare: HIGH_NOTIFIED_SHARE };
   const sections = new Map([
+    ['summary', formatPlans([1, 3].map((size) => planAtLimit(LOADS.chat, size, costs)))],
     ['notified', formatPlans(sizes.map((size) => planAtLimit(mostlyNotified, size, costs)))],
     ['verdict', series.map(({ label, plans }) => formatVerdict(label, plans)).join('\n')],
     ...series.map(({ name, plans }) => [name, formatPlans(plans)] as const),

@@ -34,7 +34,7 @@ const FONT = /url\("(@fontsource[^"]+)"\)/;
 const UNLISTED = /^(\.|node_modules$|dist$)/;
 /** In search results, the manual ranks above documents about server internals. */
 const MANUAL =
-  /^(docs\/(concepts|install|operate|administer|build|reference)\/.+|README|CHANGELOG)\.md$/;
+  /^(docs\/(use|concepts|install|operate|administer|build|reference)\/.+|README|CHANGELOG)\.md$/;
 
 export function buildSite({ root, folder }: SitePaths): BuiltSite {
   const { pages, deadLinks } = collectPages(root);

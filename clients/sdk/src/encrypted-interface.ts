@@ -28,7 +28,7 @@ export interface Encrypted {
   prepareSearch(): void;
   /**
    * Exports the encrypted conversations that this device can read, line by line, in the server's export format
-   * (docs/administer/import-and-export.md). A server export does not include these conversations. Files are included by
+   * (docs/reference/export-format.md). A server export does not include these conversations. Files are included by
    * reference only. Fetches any missing data from the server.
    */
   history(): AsyncIterable<string>;

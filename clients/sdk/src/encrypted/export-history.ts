@@ -1,6 +1,6 @@
 /**
  * Exports the encrypted conversations that this device can read, in the line-based export format
- * (docs/administer/import-and-export.md). The server's own export can only show that these conversations exist.
+ * (docs/reference/export-format.md). The server's own export can only show that these conversations exist.
  */
 import type { ConversationId, Message, UserId } from '../protocol/contract.ts';
 import { listReactors } from './changes.ts';

@@ -1,6 +1,6 @@
 // Copied from core/message-query.ts by `npm run generate`; do not edit.
 /**
- * Parses a search query and matches it against a message. docs/concepts/search.md describes the rules for users.
+ * Parses a search query and matches it against a message. docs/use/search.md describes the rules for users.
  *
  * A query is a list of terms, and every term must match. Each term has several forms, such as its singular, and matches
  * if any of its forms does. The index (services/indexes/search/tokens.ts) must return every text that a form matches.

@@ -1,5 +1,5 @@
 // Copied from core/quiet-time.ts by `npm run generate`; do not edit.
-/** Decides whether quiet hours are in effect (docs/concepts/notifications.md). Push, sounds and calls share this rule. */
+/** Decides whether quiet hours are in effect (docs/use/notifications.md). Push, sounds and calls share this rule. */
 
 /** The quiet hours of one weekday. */
 export interface QuietDay {

@@ -5221,7 +5221,7 @@ export const AdminService: GenService<{
     output: typeof ImportJobSchema;
   },
   /**
-   * Import of history from another system (docs/administer/import-and-export.md). Every import call is safe to repeat
+   * Import of history from another system (docs/administer/import.md). Every import call is safe to repeat
    * and leaves existing data unchanged. This call creates accounts that no one can sign in to yet.
    *
    * @generated from rpc parley.admin.v1.AdminService.ImportPeople

@@ -785,7 +785,7 @@ export const ConversationsService: GenService<{
     output: typeof ConversationSchema;
   },
   /**
-   * Returns the [group DM](docs/concepts/teams.md#group-dms) of you and 2 to 8 other users, and creates it if necessary.
+   * Returns the [group DM](docs/use/teams.md#group-dms) of you and 2 to 8 other users, and creates it if necessary.
    * The same users always get the same conversation. Any of them who left it become members again.
    *
    * Errors: `USER_UNKNOWN`, `BLOCKED`, and `NOT_A_MEMBER` if a moderator removed you.
