@@ -56,7 +56,7 @@ function renderPage(status: number, strings: EmailStrings, title: string, form =
 <style>
   main { font: 1rem/1.5 system-ui, sans-serif; max-width: 28rem; margin: 15vh auto; padding: 1rem }
   h1 { font-size: 1.4rem }
-  button { font: inherit; padding: 0.6rem 1.2rem }
+  button { font: inherit; font-weight: 600; padding: 0.7rem 1.5rem; border: 0; border-radius: 2rem; color: #fff; background: #0a6570 }
 </style>
 <main><h1>${title}</h1><p>${strings.settingsNote}</p>${form}</main>
 </html>`;

@@ -81,6 +81,8 @@ function useFocusedBubble(menu: RefObject<HTMLElement | null>): HTMLElement | nu
     const listeners = new AbortController();
     const options = { signal: listeners.signal };
     const enter = (): void => {
+      // A link focuses its message, and on a phone the bar would cover the message above.
+      if (matchMedia('(pointer: coarse)').matches) return;
       const row = timeline.querySelector(':focus-visible')?.closest('.row');
       setBubble(row?.querySelector<HTMLElement>('.bubble'));
     };

@@ -36,9 +36,13 @@ export function UnreadPage(): ReactNode {
         </div>
       ) : (
         <div className="page-bar">
-          <p className="grow muted">{strings.unreadPage.conversations(unread.length)}</p>
+          <p className="grow muted">
+            {unread.length > 0
+              ? strings.unreadPage.conversations(unread.length)
+              : strings.emptyLists.unread}
+          </p>
           <button type="button" className="button small" onClick={markAll}>
-            {strings.unreadPage.markAll}
+            {unread.length > 0 ? strings.unreadPage.markAll : strings.done}
           </button>
         </div>
       )}
