@@ -1,12 +1,19 @@
 /** The subset of W3C WebDriver commands that the end-to-end tests need, over any transport. */
+import assert from 'node:assert/strict';
 import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
 import { WAIT_MS } from './user-actions.ts';
 
 export const ENTER = '\uE007';
-const ELEMENT_KEY = 'element-6066-11e4-a52e-4f735466cecf';
+export const ELEMENT_KEY = 'element-6066-11e4-a52e-4f735466cecf';
 
 /** Marionette's names for the commands. */
-export type Command = 'Navigate' | 'FindElement' | 'ElementSendKeys' | 'ExecuteScript';
+export type Command =
+  | 'Navigate'
+  | 'FindElement'
+  | 'ElementSendKeys'
+  | 'ExecuteScript'
+  | 'SetWindowRect'
+  | 'TakeScreenshot';
 
 export interface CommandParameters {
   /** The element that the command acts on. */
@@ -37,6 +44,31 @@ export class WebDriverPage {
       if (element === null || element.disabled) throw new Error('no enabled element');
       element.click();`;
     await this.#retry(selector, () => this.#send('ExecuteScript', { script, args: [selector] }));
+  }
+
+  /** Waits until the element with this label or text is on the screen and not covered. Nothing scrolls. */
+  async see(selector: string, text = ''): Promise<void> {
+    await this.#withExposed(selector, text, '');
+  }
+
+  /** Like `see`, and then dispatches a mouse event. A long press causes `contextmenu`. */
+  async tap(selector: string, text = '', event: 'click' | 'contextmenu' = 'click'): Promise<void> {
+    await this.#withExposed(selector, text, event);
+  }
+
+  async setViewport(width: number, height: number): Promise<void> {
+    await this.#retry('window', async () => {
+      const [x = 0, y = 0] = await this.evaluate(() => [
+        outerWidth - innerWidth,
+        outerHeight - innerHeight,
+      ]);
+      await this.#send('SetWindowRect', { width: width + x, height: height + y });
+      assert.deepEqual(await this.evaluate(() => [innerWidth, innerHeight]), [width, height]);
+    });
+  }
+
+  async screenshot(): Promise<Buffer> {
+    return Buffer.from(String(await this.#send('TakeScreenshot', {})), 'base64');
   }
 
   /** Types into a field. For a file input, `text` is the path of the file to choose. */
@@ -76,6 +108,11 @@ export class WebDriverPage {
     });
   }
 
+  async #withExposed(...args: Parameters<typeof actOnExposed>): Promise<void> {
+    const script = `(${actOnExposed.toString()})(...arguments);`;
+    await this.#retry(args.join(' '), () => this.#send('ExecuteScript', { script, args }));
+  }
+
   async #retry(selector: string, attempt: () => Promise<unknown>): Promise<void> {
     await waitForSuccess(attempt, { timeoutMs: WAIT_MS }).catch((cause: unknown) =>
       this.#fail(`Cannot use the element "${selector}". ${String(cause)}`),
@@ -88,4 +125,24 @@ export class WebDriverPage {
     ).catch(String);
     throw new Error(`${problem}\nThe page shows:\n${text}`);
   }
+}
+
+/** Runs in the page. */
+function actOnExposed(selector: string, text: string, event: string): void {
+  for (const element of document.querySelectorAll(selector)) {
+    if (
+      element.matches(':disabled') ||
+      !`${element.ariaLabel} ${element.textContent}`.includes(text)
+    )
+      continue;
+    const { x, y, width, height } = element.getBoundingClientRect();
+    const [clientX, clientY] = [x + width / 2, y + height / 2];
+    if (!element.contains(document.elementFromPoint(clientX, clientY))) continue;
+    if (event !== '')
+      element.dispatchEvent(
+        new MouseEvent(event, { clientX, clientY, bubbles: true, cancelable: true }),
+      );
+    return;
+  }
+  throw new Error('it is missing, covered or off the screen');
 }

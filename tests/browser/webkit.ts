@@ -9,9 +9,14 @@ const ENDPOINTS: Readonly<Record<Command, string>> = {
   FindElement: 'element',
   ElementSendKeys: 'value',
   ExecuteScript: 'execute/sync',
+  SetWindowRect: 'window/rect',
+  TakeScreenshot: 'screenshot',
 };
 
-export async function openWebKit(processes: BrowserProcesses): Promise<WebDriverPage> {
+export async function openWebKit(
+  processes: BrowserProcesses,
+  userAgent?: string,
+): Promise<WebDriverPage> {
   const port = await findFreePort();
   processes.start('WebKitWebDriver', [`--port=${port}`, '--host=127.0.0.1'], {
     DISPLAY: await startDisplay(processes),
@@ -20,18 +25,21 @@ export async function openWebKit(processes: BrowserProcesses): Promise<WebDriver
   });
   const driver = `http://127.0.0.1:${port}`;
   await processes.waitForStart(() => request(`${driver}/status`));
-  const created = await request(`${driver}/session`, { capabilities: {} });
+  const options = { args: ['--automation', `--user-agent=${userAgent}`] };
+  const alwaysMatch = userAgent === undefined ? {} : { 'webkitgtk:browserOptions': options };
+  const created = await request(`${driver}/session`, { capabilities: { alwaysMatch } });
   const session = `${driver}/session/${(created as { sessionId: string }).sessionId}`;
   return new WebDriverPage((command, { id, ...body }) => {
     const target = id === undefined ? session : `${session}/element/${id}`;
-    return request(`${target}/${ENDPOINTS[command]}`, body);
+    const url = `${target}/${ENDPOINTS[command]}`;
+    return command === 'TakeScreenshot' ? takeScreenshot(url) : request(url, body);
   });
 }
 
 /** Xvfb chooses a free display, and prints its number when it is ready. */
 async function startDisplay(processes: BrowserProcesses): Promise<string> {
   // The screen is too narrow for the web client's wide layout, so the details pane always opens as a dialog.
-  const args = '-displayfd 1 -screen 0 1200x900x24 -nolisten tcp -nolisten unix -extension GLX';
+  const args = '-displayfd 1 -screen 0 1200x1000x24 -nolisten tcp -nolisten unix -extension GLX';
   let output = '';
   processes.start('Xvfb', args.split(' ')).stdout.on('data', (chunk) => {
     output += String(chunk);
@@ -46,4 +54,10 @@ async function request(url: string, body?: object): Promise<unknown> {
   const { value } = (await response.json()) as { value: unknown };
   if (!response.ok) throw new Error(`WebKit: ${JSON.stringify(value)}`);
   return value;
+}
+
+/** On a page that does not change, a screenshot can stay pending until the next one is requested. */
+async function takeScreenshot(url: string): Promise<unknown> {
+  const repeat = setInterval(() => void request(url).catch(() => undefined), 500);
+  return request(url).finally(() => clearInterval(repeat));
 }
