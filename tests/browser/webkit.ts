@@ -15,18 +15,19 @@ const ENDPOINTS: Readonly<Record<Command, string>> = {
 
 export async function openWebKit(
   processes: BrowserProcesses,
-  userAgent?: string,
+  phoneAgent?: string,
 ): Promise<WebDriverPage> {
   const port = await findFreePort();
   processes.start('WebKitWebDriver', [`--port=${port}`, '--host=127.0.0.1'], {
-    DISPLAY: await startDisplay(processes),
+    // Without a window manager, a window has the focus only if it covers the pointer, in the center of the screen.
+    DISPLAY: await startDisplay(processes, phoneAgent === undefined ? '1200x900' : '600x1000'),
     // There is no GPU, and emulating one is slow.
     WEBKIT_DISABLE_COMPOSITING_MODE: '1',
   });
   const driver = `http://127.0.0.1:${port}`;
   await processes.waitForStart(() => request(`${driver}/status`));
-  const options = { args: ['--automation', `--user-agent=${userAgent}`] };
-  const alwaysMatch = userAgent === undefined ? {} : { 'webkitgtk:browserOptions': options };
+  const options = { args: ['--automation', `--user-agent=${phoneAgent}`] };
+  const alwaysMatch = phoneAgent === undefined ? {} : { 'webkitgtk:browserOptions': options };
   const created = await request(`${driver}/session`, { capabilities: { alwaysMatch } });
   const session = `${driver}/session/${(created as { sessionId: string }).sessionId}`;
   return new WebDriverPage((command, { id, ...body }) => {
@@ -37,9 +38,9 @@ export async function openWebKit(
 }
 
 /** Xvfb chooses a free display, and prints its number when it is ready. */
-async function startDisplay(processes: BrowserProcesses): Promise<string> {
+async function startDisplay(processes: BrowserProcesses, size: string): Promise<string> {
   // The screen is too narrow for the web client's wide layout, so the details pane always opens as a dialog.
-  const args = '-displayfd 1 -screen 0 1200x1000x24 -nolisten tcp -nolisten unix -extension GLX';
+  const args = `-displayfd 1 -screen 0 ${size}x24 -nolisten tcp -nolisten unix -extension GLX`;
   let output = '';
   processes.start('Xvfb', args.split(' ')).stdout.on('data', (chunk) => {
     output += String(chunk);
