@@ -78,7 +78,7 @@ describe('service rows', () => {
   it('truncate a long list of users', () => {
     const member = { change: 'added' as const, userIds: ['b', 'c', 'd', 'e', 'f', 'g'], by: 'a' };
     assert.equal(formatServiceRow(row({ member }), getName), 'A added B, C, D, E and 2 more');
-    assert.equal(getNamedUsers(row({ member })).length, 7);
+    assert.equal(getNamedUsers(row({ member })).length, 5);
   });
 
   it('show the new name for a rename, and what changed for other updates', () => {

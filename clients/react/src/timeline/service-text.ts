@@ -18,7 +18,7 @@ export function getNamedUsers(row: ServiceRow): string[] {
     row.member?.by,
     row.timer?.by,
     row.encryptedBy,
-    ...(row.member?.userIds ?? []),
+    ...(row.member?.userIds ?? []).slice(0, NAMES_MAX),
     ...(row.secured?.changed ?? []).slice(0, NAMES_MAX),
     ...(row.secured?.added ?? []).slice(0, NAMES_MAX),
   ];
