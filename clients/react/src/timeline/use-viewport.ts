@@ -5,7 +5,15 @@
  */
 import type { Row, Timeline, TimelineState } from '@parley/sdk';
 import { useConnection } from '@parley/sdk/react';
-import { type RefObject, useCallback, useEffect, useLayoutEffect, useRef, useState } from 'react';
+import {
+  type RefObject,
+  startTransition,
+  useCallback,
+  useEffect,
+  useLayoutEffect,
+  useRef,
+  useState,
+} from 'react';
 import { type MarkedState, startsUnread } from './items.ts';
 import { Scroller } from './scroller.ts';
 import {
@@ -38,6 +46,10 @@ const NEW_LINE_AT = 0.2;
 const JUMP_TARGET_AT = 0.35;
 /** How long the jump target stays highlighted. */
 const HIGHLIGHT_MS = 1_600;
+/** Until the first paint, rows are added in steps of this size until they fill the viewport. */
+const FIRST_SCREEN_STEP = 8;
+/** The first row gets a day divider and a sender's name, which must be out of view. */
+const HIDDEN_TOP_PX = 80;
 
 export function useViewport(
   timeline: Timeline,
@@ -71,12 +83,16 @@ export function useViewport(
       if (isWhole) setShown(followEnd(state.rows, shown));
       else grow('newer');
     }
-    if (pane.fromStart < (box.current?.clientHeight ?? 0)) grow('older');
+    if (!now.current.isFirstScreen && pane.fromStart < (box.current?.clientHeight ?? 0))
+      grow('older');
   }, [box, grow]);
 
   useScroller(box, scroller, moved);
 
-  const { from, to } = toSlice(state.rows, shown);
+  const { from: start, to } = toSlice(state.rows, shown);
+  const opensAtEnd = shown === AT_END && !state.newFrom && !now.current.jumpTo;
+  const from = useFirstScreen(scroller, { from: start, to }, opensAtEnd);
+  now.current.isFirstScreen = from > start;
   useLayoutEffect(() => {
     const pane = scroller.current;
     if (pane === undefined || state.rows.length === 0) return;
@@ -109,6 +125,25 @@ export function useViewport(
 
   const isFollowing = shown.to === undefined && state.atEnd;
   return { from, to, isFollowing, scrollToEnd, scrollToRow, jumpToSequence, grow };
+}
+
+/** Returns the first row to render. The rows above the viewport are added after the first paint. */
+function useFirstScreen(
+  scroller: RefObject<Scroller | undefined>,
+  { from, to }: Pick<Viewport, 'from' | 'to'>,
+  opensAtEnd: boolean,
+): number {
+  const [count, setCount] = useState(2 * FIRST_SCREEN_STEP);
+  const hasRows = to > 1;
+  const first = opensAtEnd ? Math.max(from, to - count) : from;
+  useLayoutEffect(() => {
+    if (first > from && (scroller.current?.fromStart ?? 0) < HIDDEN_TOP_PX)
+      setCount((rows) => rows + FIRST_SCREEN_STEP);
+  }, [scroller, first, from]);
+  useEffect(() => {
+    if (hasRows) requestAnimationFrame(() => startTransition(() => setCount(Infinity)));
+  }, [hasRows]);
+  return first;
 }
 
 /** Returns a callback that renders more rows at one edge, loading them first if necessary. */
@@ -164,6 +199,7 @@ interface ViewportState {
   shown: RenderRange;
   isPlaced: boolean;
   wantsEnd: boolean;
+  isFirstScreen?: boolean;
   /** The sequence number of the message to jump to. */
   jumpTo: number | undefined;
   /** The target of a jump that started without a connection and has not reached its message yet. */
