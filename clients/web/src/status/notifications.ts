@@ -9,6 +9,8 @@ export type NotificationState = 'ask' | 'on' | 'off' | 'no';
 
 const KEY = 'parley.notifications';
 const listeners = new Set<() => void>();
+/** Reading the permission blocks until the browser's main process responds, which is too slow for every render. */
+let rendered: NotificationState | undefined;
 
 export function getNotificationState(): NotificationState {
   const permission = 'Notification' in globalThis ? Notification.permission : 'denied';
@@ -18,18 +20,21 @@ export function getNotificationState(): NotificationState {
 }
 
 export function useNotificationState(): NotificationState {
-  return useSyncExternalStore(subscribe, getNotificationState);
+  return useSyncExternalStore(subscribe, () => (rendered ??= getNotificationState()));
 }
 
-/** The browser's settings can change the permission, so check it when the user returns or another screen shows it. */
+/** The user can change the state in another tab or in the browser's settings, and then returns to this page. */
 function subscribe(fn: () => void): () => void {
-  for (const listener of listeners) listener();
+  addEventListener('focus', refresh);
+  document.addEventListener('visibilitychange', refresh);
   listeners.add(fn);
-  addEventListener('focus', fn);
-  return () => {
-    listeners.delete(fn);
-    removeEventListener('focus', fn);
-  };
+  refresh();
+  return () => listeners.delete(fn);
+}
+
+function refresh(): void {
+  rendered = undefined;
+  for (const listener of listeners) listener();
 }
 
 /** Must be called from a click handler, because browsers show the permission prompt only in response to a click. */
@@ -37,5 +42,5 @@ export async function setNotificationsEnabled(isOn: boolean): Promise<void> {
   if (isOn) localStorage.removeItem(KEY);
   else localStorage.setItem(KEY, 'off');
   if (isOn && Notification.permission === 'default') await Notification.requestPermission();
-  for (const listener of listeners) listener();
+  refresh();
 }
