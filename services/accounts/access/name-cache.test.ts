@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { encodeId } from '../../../core/ids.ts';
+import { newUserId } from '../identity/new-ids.ts';
 import { NameCache } from './name-cache.ts';
 
-const userId = encodeId('usr', new Uint8Array(16).fill(1));
+const userId = newUserId(1);
 
 describe('the name cache', () => {
   it('shares a query, and keeps neither a failure nor a name that changed during its query', async () => {

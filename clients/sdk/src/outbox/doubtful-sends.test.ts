@@ -194,6 +194,7 @@ async function createRejectedOutbox(): Promise<{
     store,
     host,
     hooks: {
+      server: { call: () => assert.fail() },
       request: (entries: readonly OutboxEntry[], answered) => {
         for (const entry of entries)
           if (rejections-- > 0) answered(entry, { error: { reason: 'IDEMPOTENCY_CONFLICT' } });
