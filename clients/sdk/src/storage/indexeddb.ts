@@ -37,6 +37,11 @@ type AnyTable = OwnTable | CacheTable;
 type ReadTable = IDBPObjectStore<unknown, [AnyTable], AnyTable, 'readonly'>;
 type WriteTransaction = IDBPTransaction<unknown, AnyTable[], 'readwrite'>;
 
+/** Only newer browsers have this method. */
+interface RecordSource extends ReadTable {
+  getAllRecords?(options: object): Promise<readonly StoredPair[]>;
+}
+
 /** A queued transaction on `own` that has not started yet. */
 interface WriteBatch {
   readonly fence: number;
@@ -176,6 +181,13 @@ class IdbStore implements StorePort {
         .map((key, i) => ({ key: key as unknown as StoreKey, value: values[i] as unknown }))
         .filter(isData);
     }
+    // A cursor needs a round trip to the browser's storage process for each step.
+    const records = await (store as RecordSource).getAllRecords?.({
+      query: bounds,
+      count: limit,
+      direction: 'prev',
+    });
+    if (records) return records.map(({ key, value }) => ({ key, value })).filter(isData);
     const pairs: StoredPair[] = [];
     let cursor = await store.openCursor(bounds, 'prev');
     while (cursor !== null && pairs.length < limit) {
