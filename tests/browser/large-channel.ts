@@ -44,10 +44,18 @@ export async function createLargeChannel(
   name: string,
   members: readonly string[],
 ): Promise<string> {
-  const { id: conversationId } = await createChannel(owner, { name });
+  const { id } = await createChannel(owner, { name });
+  await addMembers(owner, id, members);
+  return id;
+}
+
+export async function addMembers(
+  owner: Client,
+  conversationId: string,
+  members: readonly string[],
+): Promise<void> {
   for (let at = 0; at < members.length; at += BATCH) {
     const userIds = members.slice(at, at + BATCH);
     await owner.call('Conversations.AddMembers', { conversationId, userIds });
   }
-  return conversationId;
 }

@@ -4,9 +4,9 @@ import { gzipSync } from 'node:zlib';
 import { createChannel } from '@parley/sdk';
 import { after, before, describe, it } from 'mocha';
 import type { Browser, Page } from 'playwright-core';
-import { waitFor } from '../../core/testing/wait-for.ts';
-import { signUpClient, type SignedUpClient } from './api.ts';
+import { signUpClient } from './api.ts';
 import { openBenchmarkBrowser } from './browser.ts';
+import { fillChannel, measureSwitch } from './channel-switch.ts';
 import { chooseWorkspaceLayout } from './layout.ts';
 import { RunningServer } from './running-server.ts';
 import { type Device, openDevice, signIn } from './user-actions.ts';
@@ -15,7 +15,6 @@ const CONVERSATIONS = Number(process.env['CONVERSATIONS'] ?? 300);
 const AT_ONCE = 20;
 /** The channels that are visited. Each has more messages than a timeline first loads. */
 const VISITED = 10;
-const MESSAGES = 60;
 const SWITCHES = 100;
 const PAUSE_MS = 150;
 
@@ -126,39 +125,4 @@ describe('the workspace layout in a browser', function () {
 
 function formatKb(bytes: number): string {
   return `${(bytes / 1_000).toFixed(1)} kB`;
-}
-
-/** The last message contains the channel's ID, and both users have read it. */
-async function fillChannel(id: string, users: readonly SignedUpClient[]): Promise<void> {
-  let last = 0;
-  for (let i = 1; i <= MESSAGES; i++) {
-    const body = i === MESSAGES ? id : `Message ${i}${', and so on'.repeat(i % 12)}`;
-    const conversation = users[i % users.length]?.client.conversation(id);
-    last = (await conversation?.send({ text: { body } }).accepted)?.sequence ?? 0;
-  }
-  for (const { client } of users) {
-    const conversation = client.conversation(id);
-    await waitFor(() => conversation.info.get().head >= last, 'the last message');
-    conversation.markRead(last);
-  }
-}
-
-/** Returns the time from the click until the frame with the channel's last message has been painted. */
-function measureSwitch(page: Page, conversationId: string): Promise<number> {
-  return page.evaluate(
-    (id) =>
-      new Promise<number>((done) => {
-        const startMs = performance.now();
-        const checkFrame = (): void => {
-          const texts = document.querySelectorAll('.row[data-key] .text');
-          // A task that is posted from an animation frame runs after the paint.
-          if (texts[texts.length - 1]?.textContent === id)
-            setTimeout(() => done(performance.now() - startMs));
-          else requestAnimationFrame(checkFrame);
-        };
-        document.querySelector<HTMLElement>(`[data-conversation="${id}"]`)?.click();
-        requestAnimationFrame(checkFrame);
-      }),
-    conversationId,
-  );
 }
