@@ -23,10 +23,15 @@ export function useNotificationState(): NotificationState {
   return useSyncExternalStore(subscribe, () => (rendered ??= getNotificationState()));
 }
 
-/** The user can change the state in another tab or in the browser's settings, and then returns to this page. */
+/** The user can change the state in another tab or in the browser's settings. Not every browser reports the latter. */
 function subscribe(fn: () => void): () => void {
   addEventListener('focus', refresh);
   document.addEventListener('visibilitychange', refresh);
+  if (listeners.size === 0)
+    void navigator.permissions?.query({ name: 'notifications' }).then(
+      (status) => status.addEventListener('change', refresh),
+      () => undefined,
+    );
   listeners.add(fn);
   refresh();
   return () => listeners.delete(fn);
