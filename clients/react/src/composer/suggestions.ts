@@ -1,4 +1,4 @@
-/** Searches for what the composer suggests. Loaded when the user starts a mention or a command. */
+/** Searches for what the composer suggests. */
 import {
   type Client,
   type Conversation,

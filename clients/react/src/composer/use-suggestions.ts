@@ -14,7 +14,8 @@ export function useSuggestions(
 ): ReturnType<typeof useModule> {
   const client = useClient();
   const info = useStore(conversation.info);
-  const module = useModule(query !== undefined);
+  // Loading the code in advance keeps the first suggestion immediate.
+  const module = useModule(true);
   const [, setFound] = useState({});
   const reloads = query !== undefined && info.kind === 'group' && !isLargeGroup(info);
   useKnownMembers(conversation);
