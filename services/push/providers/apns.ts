@@ -7,6 +7,7 @@ import { ApnsClient, ApnsError, Notification, Priority, PushType } from 'apns2';
 import { diagnoseNetworkError } from '../../../core/diagnosis.ts';
 import { createPool } from '../../../platform/outbound/proxy-pools.ts';
 import type { Provider, PushResult, PushMessage, PushTarget } from '../contract.ts';
+import { withDefaultText } from './default-text.ts';
 
 export interface ApnsKeys {
   /** https://api.push.apple.com, or the sandbox URL for development builds. */
@@ -47,7 +48,7 @@ export class Apns implements Provider {
 
   async send({ token, application }: PushTarget, message: PushMessage): Promise<PushResult> {
     try {
-      await this.#client.send(toNotification(token, message));
+      await this.#client.send(toNotification(token, withDefaultText(message, application)));
       this.#accepted.add(application);
       if (message.kind === 'read' && message.badge !== undefined)
         await this.#client.send(createBadgeUpdate(token, message.badge, message.lifeMs));
@@ -122,7 +123,7 @@ function toNotification(token: string, message: PushMessage): Notification {
     data: { kind, ...data },
     ...(isShown
       ? {
-          alert: { title: title || 'Parley', body: body || 'New message' },
+          alert: title === '' ? body : { title, body },
           threadId: collapseId,
           // The app may replace this text with its own.
           mutableContent: true,

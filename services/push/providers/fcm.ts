@@ -9,6 +9,7 @@ import { diagnoseNetworkError } from '../../../core/diagnosis.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { parseRetryAfter } from '../../../platform/outbound/public-fetch.ts';
 import type { Provider, PushResult, PushMessage, PushTarget } from '../contract.ts';
+import { withDefaultText } from './default-text.ts';
 import { outboundFetch } from '../../../platform/outbound/outbound-fetch.ts';
 
 /** The fields needed from a service account key file. */
@@ -65,7 +66,9 @@ export class Fcm implements Provider {
         {
           method: 'POST',
           headers: { authorization: `Bearer ${access}`, 'content-type': 'application/json' },
-          body: JSON.stringify({ message: { token, ...toFcmMessage(message) } }),
+          body: JSON.stringify({
+            message: { token, ...toFcmMessage(withDefaultText(message, application)) },
+          }),
           signal: this.#createSignal(),
         },
       );
@@ -170,8 +173,8 @@ function toFcmMessage(message: PushMessage): object {
       ...(isShown
         ? {
             notification: {
-              title: title || 'Parley',
-              body: body || 'New message',
+              ...(title === '' ? {} : { title }),
+              body,
               // The conversation's next notification replaces this one.
               tag: collapseId,
               // Since Android 8, the channel controls the sound. The priority below is for older versions.
