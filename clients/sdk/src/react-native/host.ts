@@ -25,10 +25,15 @@ export function createHost(modules: NativeModules, base: HostPort = platformHost
     ...(base.fetch && { fetch: base.fetch }),
     isHidden: () => !foreground.get(),
     onSignal(signal) {
-      // A server on the local network is reachable without the internet, so `isInternetReachable` does not matter.
-      const network = modules.Network.addNetworkStateListener(({ isConnected }) =>
-        signal(isConnected === false ? 'offline' : 'online'),
-      );
+      let previous = '';
+      const network = modules.Network.addNetworkStateListener((state) => {
+        // Android repeats the state when the signal strength changes. Each repeat would cut the backoff or force a ping.
+        const current = [state.type, state.isConnected, state.isInternetReachable].join();
+        if (current === previous) return;
+        previous = current;
+        // A server on the local network is reachable without the internet.
+        signal(state.isConnected === false ? 'offline' : 'online');
+      });
       const unsubscribe = foreground.subscribe(() => {
         if (foreground.get()) signal('wake');
       });

@@ -6,6 +6,12 @@ interface Subscription {
   remove(): void;
 }
 
+interface NetworkState {
+  readonly type?: string;
+  readonly isConnected?: boolean;
+  readonly isInternetReachable?: boolean;
+}
+
 interface KeychainOptions {
   readonly keychainAccessible: number;
 }
@@ -18,7 +24,7 @@ export interface NativeModules {
   readonly Platform: { readonly OS: string };
   readonly Crypto: { getRandomValues(bytes: Uint8Array): Uint8Array };
   readonly Network: {
-    addNetworkStateListener(listener: (state: { isConnected?: boolean }) => void): Subscription;
+    addNetworkStateListener(listener: (state: NetworkState) => void): Subscription;
   };
   readonly SecureStore: {
     readonly AFTER_FIRST_UNLOCK_THIS_DEVICE_ONLY: number;

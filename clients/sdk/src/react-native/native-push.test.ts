@@ -99,6 +99,14 @@ for (const provider of ['apns', 'fcm'] as const)
       ]);
     });
 
+    it("reports Expo Go's missing push support from register, and not from listen", async () => {
+      const { push, expo } = createFixture(provider);
+      const fail = (): never => assert.fail('removed from Expo Go');
+      Object.assign(expo, { addPushTokenListener: fail, getDevicePushTokenAsync: fail });
+      push.listen(() => undefined)();
+      await assert.rejects(push.register(), /Expo Go/);
+    });
+
     it('prompts only once, and recovers from a denial and a failed request', async () => {
       const { push, state, calls } = createFixture(provider);
       state.granted = false;

@@ -60,15 +60,12 @@ export class NativePush implements PushPort {
       open(target);
     };
     const taps = expo.addNotificationResponseReceivedListener(onResponse);
-    // Requesting the token fires this listener, so it must not call `register`. A failure is retried after a reconnect.
-    const tokens = expo.addPushTokenListener((token) => {
-      if (this.#token !== undefined) this.#sendToken(token).catch(() => undefined);
-    });
+    const tokens = this.#watchToken();
     // In a cold start, the tap happened before JavaScript ran.
     onResponse(expo.getLastNotificationResponse());
     return () => {
       taps.remove();
-      tokens.remove();
+      tokens?.remove();
     };
   }
 
@@ -107,6 +104,18 @@ export class NativePush implements PushPort {
     ]);
     deletions.set(expo, deletion);
     await deletion;
+  }
+
+  #watchToken(): { remove(): void } | undefined {
+    try {
+      // Requesting the token fires this listener, so it must not call `register`. A failure is retried after a reconnect.
+      return this.#deps.expo.addPushTokenListener((token) => {
+        if (this.#token !== undefined) this.#sendToken(token).catch(() => undefined);
+      });
+    } catch {
+      // Expo Go has no push on Android. `register` reports the same error.
+      return undefined;
+    }
   }
 
   async #sendToken({ data }: { data: unknown }): Promise<void> {
