@@ -31,14 +31,6 @@ const CALLS_MAX = 48;
 const CALL_MS_MAX = 15_000;
 const READY_WAIT_MS = 10_000;
 
-/** Calls server methods over the live connection. */
-export interface ServerCalls {
-  isReady(): boolean;
-  call<T>(method: string, request: unknown): Promise<T>;
-  /** Like `call`, but waits for a connection first. Use it for user-initiated requests. */
-  callWhenReady<T>(method: string, request: unknown): Promise<T>;
-}
-
 export interface ConnectionListener {
   /** Returns the resume position for the hello frame. Called once the socket is open. */
   resume(): NonNullable<ClientFrame['hello']>['resume'];

@@ -4,7 +4,7 @@ import { FakeHost } from '../../test/fake-host.ts';
 import { ANA, BO, ClientFixture } from '../../test/client-fixture.ts';
 import { UserStore, REFRESH_MS } from './users.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
-import type { ServerCalls } from '../connection/connection.ts';
+import type { ServerCalls } from '../connection/server-calls.ts';
 
 describe('people', () => {
   it('shows a changed name within seconds in the list, in the title and on the user’s other devices', async () => {
