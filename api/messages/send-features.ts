@@ -50,7 +50,7 @@ export function* authorizeFeatures(
     const isExpiry = feature === 'delete' && content.delete === undefined;
     if (isExpiry && followsTimer(content, messageTimerMs)) continue;
     const action = isExpiry ? 'sending a message with its own expiry' : undefined;
-    yield* requireChatFeature(feature, type || kind, caller, context, action);
+    yield* requireChatFeature({ feature, action }, type || kind, caller, context);
   }
 }
 

@@ -55,11 +55,21 @@ const GUARDS: { readonly [M in MethodName]?: Guard<RequestOf<M>> } = {
   },
   *'Users.DeleteMe'(request, caller, context) {
     if (request.messages === 'delete')
-      yield* requireChatFeature('delete', undefined, caller, context, 'erasing your messages');
+      yield* requireChatFeature(
+        { feature: 'delete', action: 'erasing your messages' },
+        undefined,
+        caller,
+        context,
+      );
     return request;
   },
   *'Media.Delete'(request, caller, context) {
-    yield* requireChatFeature('delete', undefined, caller, context, 'deleting files');
+    yield* requireChatFeature(
+      { feature: 'delete', action: 'deleting files' },
+      undefined,
+      caller,
+      context,
+    );
     return request;
   },
   'Keys.Get': filterKeyOwners,
@@ -69,7 +79,12 @@ const GUARDS: { readonly [M in MethodName]?: Guard<RequestOf<M>> } = {
   *'Conversations.Create'(request, caller, context) {
     if (request.encryption === 'mls') yield* requirePermission('encrypt', 'group', caller, context);
     if (request.messageTimerMs > 0)
-      yield* requireChatFeature('delete', 'group', caller, context, SETTING_EXPIRY);
+      yield* requireChatFeature(
+        { feature: 'delete', action: SETTING_EXPIRY },
+        'group',
+        caller,
+        context,
+      );
     yield* requireWorkspaceUsers(request.members, 'members', caller, context);
     if (isConfined(caller, context))
       yield* requireOwnUsers(parseUsers(request.members, 'members'), caller);
@@ -101,7 +116,12 @@ const GUARDS: { readonly [M in MethodName]?: Guard<RequestOf<M>> } = {
       yield* requirePermission('encrypt', address, caller, context);
     if (isConfined(caller, context) && setsExpiry(request)) {
       const target = yield* findTarget(request, caller, context);
-      yield* requireChatFeature('delete', target, caller, context, SETTING_EXPIRY);
+      yield* requireChatFeature(
+        { feature: 'delete', action: SETTING_EXPIRY },
+        target,
+        caller,
+        context,
+      );
     }
     const { conversationId, peer } = address;
     if (!isRestrictedPeer(peer, caller, context)) return request;

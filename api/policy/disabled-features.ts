@@ -12,11 +12,10 @@ import { readRole, readType } from './grants.ts';
  * denies it. `action` names an indirect use of the feature.
  */
 export function* requireChatFeature(
-  feature: ChatFeature,
+  { feature, action }: { readonly feature: ChatFeature; readonly action: string | undefined },
   target: string | Pick<Address, 'conversation'> | undefined,
   caller: Caller,
   context: PolicyContext,
-  action?: string,
 ): Routine<void> {
   let rules = getFeatureRules(caller, context).filter((rule) => rule.features.includes(feature));
   if (rules.length === 0) return;

@@ -79,8 +79,8 @@ export class ExportDecoder {
     for (const path of this.#paths)
       try {
         for await (const { text = '' } of readLines(await this.#archive.open(path), select)) {
-          for (const part of text.split('"'))
-            if (!isAscii(Buffer.from(part))) sample += `${part}\n`;
+          const parts = text.split('"').filter((part) => !isAscii(Buffer.from(part)));
+          for (const part of parts) sample += `${part}\n`;
           if (sample.length >= SAMPLE_BYTES) return Buffer.from(sample, 'latin1');
         }
       } catch {

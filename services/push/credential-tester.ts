@@ -68,7 +68,11 @@ export class CredentialTester {
       const sends = targets
         .filter((target) => target.provider === name)
         .map(async (target) => toTestResult(target, await provider.send(target, TEST_MESSAGE)));
-      return Promise.all(sends).finally(() => provider.stop());
+      try {
+        return await Promise.all(sends);
+      } finally {
+        await provider.stop();
+      }
     });
     return (await Promise.all(results)).flat();
   }

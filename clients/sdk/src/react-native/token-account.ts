@@ -157,7 +157,11 @@ export class TokenAccount implements Store<TokenAccountState> {
     const { owner, storage, session } = this.#current;
     this.#current = undefined;
     await session.unregisterPush();
-    await session.client.signOut(false).finally(() => storage.close());
+    try {
+      await session.client.signOut(false);
+    } finally {
+      await storage.close();
+    }
     await this.#erase(owner, { keepUnsent: true, isUnregistered: true });
   }
 

@@ -71,16 +71,7 @@ export function MemberList({ conversation }: { readonly conversation: Conversati
           </p>
         )}
         {(info.memberCount > MEMBERS_SHOWN || query !== '') && (
-          <input
-            className="input member-search"
-            type="search"
-            dir="auto"
-            maxLength={100}
-            aria-label={strings.searchMembers}
-            placeholder={strings.searchMembers}
-            value={query}
-            onChange={(e) => setQuery(e.target.value)}
-          />
+          <MemberSearch query={query} onChange={setQuery} />
         )}
         <ul className="card-list member-list" hidden={shown.length === 0}>
           {shown.map((member) => (
@@ -134,6 +125,21 @@ export function MemberList({ conversation }: { readonly conversation: Conversati
         />
       )}
     </>
+  );
+}
+
+function MemberSearch(props: { query: string; onChange: (query: string) => void }): ReactNode {
+  return (
+    <input
+      className="input member-search"
+      type="search"
+      dir="auto"
+      maxLength={100}
+      aria-label={strings.searchMembers}
+      placeholder={strings.searchMembers}
+      value={props.query}
+      onChange={(e) => props.onChange(e.target.value)}
+    />
   );
 }
 
