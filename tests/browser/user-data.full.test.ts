@@ -62,7 +62,8 @@ describe('drafts, saved messages and folders', () => {
 
   it('moves a chat to a new folder, which shows its unread count', async () => {
     await openFromList(phone, 'Note to self');
-    await phone.locator('.region-main .head [aria-haspopup="menu"]').click();
+    await click(phone, 'Details');
+    await click(phone, 'More');
     await click(phone, 'Move to folder', 'menuitem');
     await phone.getByLabel('New folder').fill('Trip');
     await checkAccessibility(phone, 'move to folder');
@@ -80,7 +81,8 @@ describe('drafts, saved messages and folders', () => {
         async () => (await desktop.locator('.folder-bar bdi').allInnerTexts()).join() === names,
         names,
       );
-    await phone.goBack();
+    await click(phone, 'Close');
+    await click(phone, 'Back to conversations');
     await click(phone, 'Edit folders');
     await phone.getByLabel('New folder').fill('Work');
     await click(phone, 'Create');
