@@ -44,6 +44,7 @@ interface ConversationActivity {
   head: Sequence;
   /** Later rows arrived while the client was connected. */
   liveAfter: Sequence;
+  isMember: boolean;
   mentions: number;
   visibility: Visibility;
   remote: readonly ActivityItem[];
@@ -189,6 +190,7 @@ export class ActivityLoader {
         'Notifications.ListActivity',
         request,
       );
+      if (this.#conversations.get(conversationId) !== known) return;
       if (unchanged !== true) known.remote = items;
       for (const item of items.toReversed())
         if (item.kind !== 'reaction' && item.sequence > known.liveAfter)
@@ -215,14 +217,23 @@ export class ActivityLoader {
   }
 
   #getActivity(id: ConversationId): ConversationActivity {
+    const { head, role } = this.#getInfo(id);
+    const isMember = role !== undefined;
     const known = this.#conversations.get(id) ?? {
       head: 0,
-      liveAfter: this.#getInfo(id).head,
+      liveAfter: head,
+      isMember,
       mentions: 0,
       visibility: getVisibility(this.#options.client.conversation(id)),
       remote: [],
       local: [],
     };
+    // A pending load can recreate the entry after a removal. The rows before a rejoin are not live.
+    if (isMember && !known.isMember) {
+      known.liveAfter = head;
+      this.#rescan(known);
+    }
+    known.isMember = isMember;
     this.#conversations.set(id, known);
     return known;
   }

@@ -90,6 +90,8 @@ class LiveNotifications implements Notifications {
   readonly #loader: ActivityLoader;
   /** The items that arrived while this client was connected. Only these count for `@here`. */
   readonly #liveKeys = new Set<string>();
+  /** The server can list a message as Activity after the message has alerted as an ordinary one. */
+  readonly #alertedKeys = new Set<string>();
   #stops: (() => void)[] = [];
   #loadedFor: string | undefined;
 
@@ -170,13 +172,13 @@ class LiveNotifications implements Notifications {
   #alert(alert: Omit<MessageAlert, 'isQuiet'>, isAddressed: boolean): void {
     const key = getActivityKey(alert);
     if (this.#stops.length === 0 || this.#liveKeys.has(key)) return;
-    if (isAddressed) this.#liveKeys.add(key);
-    const [oldest = ''] = this.#liveKeys;
-    if (this.#liveKeys.size > LIVE_KEYS_MAX) this.#liveKeys.delete(oldest);
+    if (isAddressed) rememberKey(this.#liveKeys, key);
+    if (this.#alertedKeys.has(key)) return;
     const level = this.#getLevel(alert.conversationId);
     const settings = this.#getSettings();
     const nowMs = this.#host.nowMs();
     if (!shouldNotify(level, { isAddressed, isThreadOnly: Boolean(alert.threadRoot) })) return;
+    rememberKey(this.#alertedKeys, key);
     if (nowMs < settings.snoozeUntilMs || this.#isBlocked(alert.userId)) return;
     callSafely(() => this.#options.onAlert?.({ ...alert, isQuiet: isQuietTime(settings, nowMs) }));
   }
@@ -268,4 +270,9 @@ class LiveNotifications implements Notifications {
   #getSettings(): NotificationSettings {
     return this.settings.get() ?? DEFAULT_SETTINGS;
   }
+}
+
+function rememberKey(keys: Set<string>, key: string): void {
+  const [oldest = ''] = keys.add(key);
+  if (keys.size > LIVE_KEYS_MAX) keys.delete(oldest);
 }
