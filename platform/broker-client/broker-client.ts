@@ -268,6 +268,8 @@ export class BrokerClient {
           conversations,
           user: user ?? new Uint8Array(0),
         }),
+      getConversation: (raw, user) =>
+        this.query('Conversations.Get', raw, { conversationId: encodeId('cnv', raw) }, user),
       getShard: (conversation) => getSlot(conversation) % countShards(shards),
       listConversations: (user) => this.listOpenConversations(user),
     };

@@ -4,12 +4,8 @@ import { encodeUuid } from '../../core/ids.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { Timers } from '../../core/clock.ts';
 import type { Plain } from '../../proto/codec.ts';
-import type {
-  Notice,
-  NoticeMember,
-  NoticesAnswer,
-} from '../../proto/gen/parley/broker/v1/link_pb.ts';
-import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
+import type { Notice, NoticeMember } from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import type { Conversation, Message } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { ShardChanges } from '../../platform/journal/contract.ts';
 import type { Conversations, NoticeQuery } from '../../platform/broker-client/broker-queries.ts';
 
@@ -118,6 +114,10 @@ export class NoticeFetcher {
     return (await this.query(this.#conversations.getShard(conversation), [question], user))[0];
   }
 
+  fetchConversation(conversation: Uint8Array, user: Uint8Array): Promise<Plain<Conversation>> {
+    return this.#withTimeout(this.#conversations.getConversation(conversation, user));
+  }
+
   /** Marks these notices as processed, so that their contents are not reported again. */
   markProcessed(found: readonly FetchedNotice[]): void {
     for (const { conversation, notice, skipsRows } of found)
@@ -147,7 +147,7 @@ export class NoticeFetcher {
     return found;
   }
 
-  #withTimeout(answer: Promise<Plain<NoticesAnswer>>): Promise<Plain<NoticesAnswer>> {
+  #withTimeout<T>(answer: Promise<T>): Promise<T> {
     return new Promise((done, fail) => {
       const late = this.#timers.after(ANSWER_MS_MAX, () =>
         fail(new ParleyError('SHARD_UNAVAILABLE', 'a shard did not respond')),

@@ -219,6 +219,7 @@ class Fixture {
     const found = new Map(this.readers.map((one) => [encodeUuid(one.conversation), one]));
     return {
       getShard: () => this.shard,
+      getConversation: () => assert.fail(),
       listConversations: () => Promise.resolve([]),
       queryNotices: (_shard, questions) => {
         if (questions[0]?.through) this.singleQueries++;

@@ -8,6 +8,8 @@ import type { Plain } from '../../proto/codec.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { NoticeFetcher } from './notice-fetcher.ts';
 
+type MessageSource = Pick<NoticeFetcher, 'fetchConversation' | 'fetchMessage'>;
+
 interface ReceivedMessage {
   readonly conversation: Uint8Array;
   readonly user: Uint8Array;
@@ -20,9 +22,9 @@ export function isReminder({ conversation, user, message }: ReceivedMessage): bo
   return sameBytes(conversation, deriveKeyedGroup(key, getApplication(user)));
 }
 
-/** Never rejects. The text is generic if the message is unavailable, is encrypted or disappears. */
+/** Never rejects. The text is generic if the message is unavailable, hidden or disappearing, or its chat is now encrypted. */
 export async function loadReminderText(
-  notices: Pick<NoticeFetcher, 'fetchMessage'>,
+  notices: MessageSource,
   { user, message }: ReceivedMessage,
 ): Promise<string> {
   const pointer = new TextDecoder().decode(message.content?.message?.custom?.data);
@@ -32,13 +34,18 @@ export async function loadReminderText(
 }
 
 async function readText(
-  notices: Pick<NoticeFetcher, 'fetchMessage'>,
+  notices: MessageSource,
   user: Uint8Array,
   pointer: string,
 ): Promise<string | undefined> {
   const [id = '', position] = pointer.split('/');
   const sequence = Number(position);
-  const found = await notices.fetchMessage(parseId('cnv', id, 'conversationId'), sequence, user);
+  const conversation = parseId('cnv', id, 'conversationId');
+  const [{ encryption, me }, found] = await Promise.all([
+    notices.fetchConversation(conversation, user),
+    notices.fetchMessage(conversation, sequence, user),
+  ]);
+  if (encryption === 'mls' || me?.hidden.includes(sequence)) return undefined;
   const member = found?.notice.members.find((one) => sameBytes(one.user, user));
   if (member === undefined || sequence < member.historyFrom) return undefined;
   const body = found?.notice.messages.find((one) => one.sequence === sequence)?.content?.message;

@@ -141,6 +141,7 @@ export class PushWorkers {
       stored: () => assert.fail(),
       queryNotices: (_, conversations, user = new Uint8Array(0)) =>
         track(this.#queries, world.query(NO_ID, NOTICES, { conversations, user })),
+      getConversation: () => assert.fail(),
       getShard: () => 0,
       listConversations: (user) => Promise.resolve([id, getProbeDm(user)]),
     });

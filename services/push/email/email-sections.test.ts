@@ -30,13 +30,11 @@ async function fetchReminderText(chat: object): Promise<string | undefined> {
   const sources = {
     broker: {
       getShard: () => 0,
-      query: async (_method: string, _key: Uint8Array, request: { conversationId: string }) => ({
-        me: { hidden: [] },
-        ...(request.conversationId === CHAT_ID && chat),
-      }),
+      query: async () => ({ me: { hidden: [] } }),
     },
     notices: {
       query: async () => [createNotice({ custom })],
+      fetchConversation: async () => chat,
       fetchMessage: async () => createNotice({ text: { body: 'the plan' } }),
     },
     people: { areBlocked: async () => [], getNames: async () => new Map<string, string>() },

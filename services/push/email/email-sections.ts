@@ -61,30 +61,14 @@ export async function fetchSection(
   const names = await people.getNames([
     ...new Set([...kept.map(getSenderUuid), ...listTitleUsers(notice)]),
   ]);
-  const quotable = restrictToQuotable({ broker, notices }, rawUser);
   const messages = await Promise.all(
     kept.map(async (message) => {
       const received = { conversation: raw, user: rawUser, message };
       return isReminder(received)
-        ? { message, sender: notice.name, reminderText: await loadReminderText(quotable, received) }
+        ? { message, sender: notice.name, reminderText: await loadReminderText(notices, received) }
         : { message, sender: names.get(getSenderUuid(message)) ?? '' };
     }),
   );
   const title = getGroupTitle(notice, user, names) || (messages[0]?.sender ?? '');
   return { conversationId, title, isEncrypted: view.encryption === 'mls', messages };
-}
-
-/** A reminder must not quote a hidden message, or the plaintext history of a chat that is now encrypted. */
-function restrictToQuotable(
-  { broker, notices }: Omit<SectionSources, 'people'>,
-  user: Uint8Array,
-): Pick<NoticeFetcher, 'fetchMessage'> {
-  return {
-    async fetchMessage(raw, sequence) {
-      const request = { conversationId: encodeId('cnv', raw) };
-      const { encryption, me } = await broker.query('Conversations.Get', raw, request, user);
-      if (encryption === 'mls' || me?.hidden.includes(sequence)) return undefined;
-      return notices.fetchMessage(raw, sequence, user);
-    },
-  };
 }
