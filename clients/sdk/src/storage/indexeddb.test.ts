@@ -1,10 +1,12 @@
 import 'fake-indexeddb/auto';
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
+import { deleteDB, openDB } from 'idb';
 import { describe, it } from 'mocha';
 import { testStoreContract } from '../../test/store-contract.ts';
 import { indexedDbFiles } from '../media/indexeddb-files.ts';
-import { indexedDbStore } from './indexeddb.ts';
+import { indexedDbStore, keepUnsent } from './indexeddb.ts';
+import { ResilientStore } from './resilient-store.ts';
 import { under } from './store-port.ts';
 
 describe('IndexedDB store', () => {
@@ -19,6 +21,27 @@ describe('IndexedDB store', () => {
     await second.open();
     assert.equal((await second.readOwn('outbox', under()))[0]?.value, 'text');
     await second.close();
+  });
+
+  it('keeps drafts and unsent messages while the cache cannot open', async () => {
+    const port = keepUnsent(indexedDbStore('uncached'));
+    const store = new ResilientStore(port, {
+      onLost: () => undefined,
+      onFenced: () => assert.fail(),
+    });
+    await store.open();
+    await store.claim();
+    (await openDB('uncached.cache', 1_000)).close();
+    await store.readCache('messages', under());
+    assert.equal(store.isSaved, false);
+    const tables = ['drafts', 'outbox'] as const;
+    for (const table of tables) await store.writeOwn([{ table, key: [1], value: 'text' }]);
+    await store.close();
+    await deleteDB('uncached.cache');
+    await port.open();
+    for (const table of tables)
+      assert.equal((await port.readOwn(table, under()))[0]?.value, 'text');
+    await port.close();
   });
 
   it('batches writes that are waiting for the disk into one transaction, in order', async () => {

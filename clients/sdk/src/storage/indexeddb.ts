@@ -79,11 +79,15 @@ class IdbStore implements StorePort {
   async #reconnect(): Promise<void> {
     this.#disconnect();
     // Both become usable together, so that a new write cannot overtake one that waits to be retried.
-    const [own, cache] = await Promise.all([
+    const [own, cache] = await Promise.allSettled([
       this.#openDatabase('own'),
       this.#openDatabase('cache'),
     ]);
-    this.#open.set('own', own).set('cache', cache);
+    // `keepUnsent` writes to `own` even if the cache cannot open.
+    if (own.status === 'fulfilled') this.#open.set('own', own.value);
+    if (cache.status === 'rejected') throw cache.reason;
+    this.#open.set('cache', cache.value);
+    if (own.status === 'rejected') throw own.reason;
   }
 
   /** Transactions that have started still finish. */

@@ -77,7 +77,8 @@ class Backlog {
 
   async #write(): Promise<void> {
     try {
-      await this.#store.open();
+      // The failure may affect only the cache.
+      await this.#store.open().catch(() => undefined);
       while (this.#pending.size > 0) {
         const written = new Map(this.#pending);
         await this.#store.writeOwn([...written.values()], this.#fence);
