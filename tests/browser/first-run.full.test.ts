@@ -146,6 +146,28 @@ describe('the first minutes on a phone', () => {
       )
       .waitFor();
   });
+
+  it('warns before a reload discards a draft that could not be stored, also while offline', async () => {
+    const page = await openPhone();
+    await signInToGeneral(page);
+    await page.evaluate(() => {
+      IDBDatabase.prototype.transaction = () => {
+        throw new DOMException('closed', 'InvalidStateError');
+      };
+    });
+    const composer = getChat(page).locator('textarea');
+    await composer.fill('half a thought');
+    const prompts: string[] = [];
+    page.on('dialog', (dialog) => void dialog.dismiss().then(() => prompts.push(dialog.type())));
+    await page.getByRole('button', { name: 'Reload' }).click();
+    await page.evaluate('location.reload()');
+    await waitFor(() => prompts[1], 'both prompts');
+    assert.deepEqual(prompts, ['confirm', 'beforeunload']);
+    assert.equal(await composer.inputValue(), 'half a thought');
+    await device.context.setOffline(true);
+    await page.locator('[data-status=offline]').waitFor();
+    await page.getByText('Browser storage is unavailable').waitFor();
+  });
 });
 
 async function setUpWorkspace(server: RunningServer): Promise<void> {

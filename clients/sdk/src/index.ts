@@ -34,6 +34,7 @@ export {
   followedThreads,
 } from './workspace/followed-threads.ts';
 export type * from './local/presence.ts';
+export { hasUnsentContent } from './local/unsent-content.ts';
 export { isDraftKept } from './local/draft.ts';
 export {
   conversationSummaries,

@@ -355,7 +355,7 @@ export const deChat: typeof enChat = {
   useHere: 'Hier verwenden',
   otherTab: 'Parley ist in einem anderen Tab geöffnet.',
   keepsNothing:
-    'Der Browserspeicher ist nicht verfügbar. Ungesendete Nachrichten gehen verloren, wenn du die Seite schließt.',
+    'Der Browserspeicher ist nicht verfügbar. Entwürfe und ungesendete Nachrichten können verloren gehen, wenn du die Seite schließt.',
   offline: (waiting) =>
     waiting === 0
       ? 'Offline'

@@ -367,7 +367,7 @@ export const enChat = {
   useHere: 'Use here',
   otherTab: 'Parley is open in another tab.',
   keepsNothing:
-    'Browser storage is unavailable. Unsent messages will be lost if you close this page.',
+    'Browser storage is unavailable. Drafts and unsent messages may be lost if you close this page.',
   offline: (waiting: number) =>
     waiting === 0
       ? 'Offline'

@@ -44,6 +44,9 @@ export function StatusTab({
           )}
         </div>
       )}
+      {!connection.saved && status?.is !== 'not-saved' && (
+        <div className="status-tab">{strings.keepsNothing}</div>
+      )}
     </div>
   );
 }

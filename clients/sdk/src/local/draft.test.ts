@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { isDraftKept } from './draft.ts';
+import { hasUnsentContent } from './unsent-content.ts';
 import { under } from '../storage/store-port.ts';
 import { ANA, BO, CY, messages, textContent, ClientFixture } from '../../test/client-fixture.ts';
 import { TabsFixture } from '../../test/tabs-fixture.ts';
@@ -23,6 +24,17 @@ describe('drafts', () => {
       drafts.map((draft) => draft.get().text),
       ['', 'new'],
     );
+  });
+
+  it('count as unsent content until the server has the message', async () => {
+    const fixture = new ClientFixture();
+    const { client } = await fixture.startDevice(ANA);
+    client.direct(BO).draft.set({ text: 'half' });
+    assert.equal(hasUnsentContent(client), true);
+    client.direct(BO).send(textContent('half'));
+    assert.equal(hasUnsentContent(client), true);
+    await fixture.advance(500);
+    assert.equal(hasUnsentContent(client), false);
   });
 
   it('lose an oversized text on reload, which an application can detect in advance', async () => {

@@ -157,6 +157,7 @@ export const de: Strings = {
   settings: 'Einstellungen',
   notifications: 'Benachrichtigungen',
   askNotifications: 'Bei neuen Nachrichten benachrichtigen?',
+  askReload: 'Seite neu laden? Deine Entwürfe und ungesendeten Nachrichten können verloren gehen.',
   turnOn: 'Aktivieren',
   notNow: 'Nicht jetzt',
   browserTooOld:

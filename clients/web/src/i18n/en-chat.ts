@@ -16,6 +16,7 @@ export const enChat = {
   settings: 'Settings',
   notifications: 'Notifications',
   askNotifications: 'Get notified of new messages?',
+  askReload: 'Reload the page? Your drafts and unsent messages may be lost.',
   turnOn: 'Turn on',
   notNow: 'Not now',
 
