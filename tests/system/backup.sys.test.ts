@@ -1,7 +1,7 @@
 // @no-rerun
 /** Tests backups of a running server, and restoring from them. */
 import assert from 'node:assert/strict';
-import { readdirSync, renameSync } from 'node:fs';
+import { readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
@@ -51,7 +51,21 @@ describe('backups of a running server', () => {
     );
   }
 
+  /** Imports a message from January 2020. */
+  async function importMessage(day: number): Promise<void> {
+    const path = join(server.root, 'history.jsonl');
+    const timeMs = Date.UTC(2020, 0, day);
+    const lines = [
+      { type: 'conversation', id: 'old', name: 'Old', members: ['cleo'] },
+      { type: 'message', conversation: 'old', sender: 'cleo', timeMs, text: 'hello' },
+    ];
+    writeFileSync(path, lines.map((line) => JSON.stringify(line)).join('\n'));
+    const { code, output } = await kit.run(['import', path, '--source', 'old']);
+    assert.equal(code, 0, output);
+  }
+
   it('a second backup stores only new data', async () => {
+    await importMessage(1);
     mediaId = await ana.upload(file);
     await ana.send(`direct:${bob.userId}`, mediaId);
     await sendTexts('one');
@@ -64,7 +78,7 @@ describe('backups of a running server', () => {
     const second = await kit.create();
     assert.ok(second.newBytes < first.newBytes - file.length / 2, JSON.stringify([first, second]));
     const { out } = await kit.run(['backup', 'list', kit.place]);
-    assert.match(out, /^TIME .*\n.*2 +not tested\n.*2 +not tested\n$/);
+    assert.match(out, /^TIME .*\n.*4 +not tested\n.*4 +not tested\n$/);
   });
 
   it('the inventory declares every table and file that the server has stored', async () => {
@@ -77,10 +91,11 @@ describe('backups of a running server', () => {
     assert.deepEqual(undeclared, []);
   });
 
-  it('a test restores the backup and finds the same data as on the server', async () => {
+  it('a test restores the backup and finds the same data as on the server, apart from a later import', async () => {
+    await importMessage(2);
     const { code, output } = await kit.run(['backup', 'test', kit.place]);
     assert.equal(code, 0, output);
-    assert.match(output, /passed on .*: 1 conversation, 1 compared/);
+    assert.match(output, /passed on .*: 2 conversations, 2 compared/);
     assert.deepEqual(readdirSync(join(server.dataDir, 'backup')), ['lock']);
   });
 

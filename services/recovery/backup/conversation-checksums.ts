@@ -57,15 +57,13 @@ export async function listIdsAfter(
   return { conversations };
 }
 
-/** Describes how the restored conversation differs from the server's, or returns undefined if they match. */
+/** Describes how the restored messages differ from the server's, or returns undefined if they match. */
 export function describeDifference(
   restored: Plain<ConversationSums>,
   live: Plain<ConversationSums>,
-  timeMs: number,
 ): string | undefined {
   // The conversation has since been removed.
   if (live.head === 0) return undefined;
-  if (live.nextTimeMs > 0 && live.nextTimeMs < timeMs) return 'is missing its latest messages';
   const known = new Map(
     restored.sequences.map((sequence, i) => [sequence, checksumAt(restored, i)]),
   );

@@ -17,6 +17,7 @@ import { ConversationSumsSchema } from '../../../proto/gen/parley/admin/v1/backu
 import { verifyArchive } from './archived-history.ts';
 import { isInFuture } from './backup-order.ts';
 import { type FolderDamage, listAffected } from './damage.ts';
+import { listImportedSince } from './later-imports.ts';
 import { scrubBackups } from './scrub.ts';
 import type { BackupStore } from './backup-store.ts';
 import type { Backup, BackupTest } from './contract.ts';
@@ -162,7 +163,7 @@ async function restoreAndCompare(
           batch.filter((shard) => !skipped.includes(shard)),
           liveShards,
         );
-      return { ...comparison.getFindings(), skippedShards: skipped.length };
+      return { ...(await comparison.getFindings(log)), skippedShards: skipped.length };
     });
   } catch (cause) {
     const { reason, message } = toParleyError(cause);
@@ -181,6 +182,8 @@ class Comparison {
   /** Undefined if the server is not running on this node. */
   readonly #server: AdminCalls | undefined;
   readonly #faults: string[] = [];
+  /** The faults that an import after the backup would explain, by conversation ID. */
+  readonly #gaps = new Map<string, string>();
   #conversations = 0;
   #messages = 0;
   #compared = 0;
@@ -191,9 +194,11 @@ class Comparison {
     this.#server = server;
   }
 
-  getFindings(): TestFindings {
-    const [first] = this.#faults;
-    const more = this.#faults.length > 1 ? ` (${this.#faults.length} differ)` : '';
+  async getFindings(log: Logger): Promise<TestFindings> {
+    await this.#dropImportedGaps(log);
+    const faults = [...this.#faults, ...[...this.#gaps].map(([id, gap]) => `${id} ${gap}`)];
+    const [first] = faults;
+    const more = faults.length > 1 ? ` (${faults.length} differ)` : '';
     return {
       fault: first === undefined ? '' : `${first}${more}`,
       conversations: this.#conversations,
@@ -210,6 +215,17 @@ class Comparison {
     const missing = lists.flatMap((list) => list.missing);
     for (const ids of splitIntoChunks(sampled, AT_ONCE)) await this.#compareBatch(ids);
     for (const ids of splitIntoChunks(missing, AT_ONCE)) await this.#checkMissing(ids);
+  }
+
+  /** If the audit log is unavailable, as on a node without a database, every gap stays a fault. */
+  async #dropImportedGaps(log: Logger): Promise<void> {
+    if (this.#server === undefined || this.#gaps.size === 0) return;
+    try {
+      for (const id of await listImportedSince(this.#server, this.#untilMs)) this.#gaps.delete(id);
+    } catch (error) {
+      const cause = toParleyError(error).message;
+      log.warn('cannot check whether an import followed the tested backup', { cause });
+    }
   }
 
   async #selectConversations(
@@ -266,8 +282,10 @@ class Comparison {
       const [here, there] = [restored[i], live.conversations[i]];
       if (here === undefined || there === undefined) continue;
       this.#compared++;
-      const difference = describeDifference(here, there, this.#untilMs);
+      const difference = describeDifference(here, there);
       if (difference !== undefined) this.#faults.push(`${encodeId('cnv', id)} ${difference}`);
+      else if (there.nextTimeMs > 0 && there.nextTimeMs < this.#untilMs)
+        this.#gaps.set(encodeId('cnv', id), 'is missing its latest messages');
     }
     await sleep(PAUSE_MS);
   }
@@ -279,7 +297,7 @@ class Comparison {
     for (const [i, id] of ids.entries()) {
       const { head = 0, createTimeMs = 0 } = live?.conversations[i] ?? {};
       if (head > 0 && createTimeMs < this.#untilMs)
-        this.#faults.push(`${encodeId('cnv', id)} is missing`);
+        this.#gaps.set(encodeId('cnv', id), 'is missing');
     }
     await sleep(PAUSE_MS);
   }
