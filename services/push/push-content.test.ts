@@ -47,6 +47,12 @@ describe('notification content', () => {
     );
   });
 
+  it('names the sender only once in a nameless group', () => {
+    const group = createContext('hi', { isGroup: true });
+    assert.deepEqual(getTitleAndBody(buildPushMessage(group, { preview: 'full' })), ['Ana', 'hi']);
+    assert.deepEqual(getTitleAndBody(buildPushMessage(group, { preview: 'sender' })), ['Ana', '']);
+  });
+
   it('is not delivered after its message has expired', () => {
     for (const content of [
       { message: { expireAfterMs: 5000 } },

@@ -46,7 +46,7 @@ export function buildPushMessage(
     badge,
     count: context.count,
     title: !isNamed ? '' : isGroup ? name || sender : sender,
-    body: !isNamed ? '' : isGroup ? inGroup : text,
+    body: !isNamed ? '' : isGroup && name !== '' ? inGroup : text,
     data: {
       conversationId,
       sequence: message.sequence,
