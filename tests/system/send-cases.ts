@@ -166,6 +166,10 @@ function createOtherCases({ mediaId }: CaseIds): Record<string, SendCase> {
       except: { bot: moderated, ...forBackends(moderated) },
     },
     'an edit': { body: { edit: { target, ...toMessage() } } },
+    'a conditional edit': {
+      body: { edit: { target, ...toMessage(), ifUnedited: true } },
+      outcome: { edit: { target, ...toMessage() } },
+    },
     'a deletion': { body: { delete: { target } } },
     'a target without its outbox': {
       body: { delete: { target: { clientSeq: 1 } } },

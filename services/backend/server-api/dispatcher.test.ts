@@ -99,7 +99,7 @@ describe('the dispatcher of the server-side API', () => {
     const { call } = createFixture();
     for (const { descriptor, scope } of SERVER_METHODS) {
       const result = call(descriptor.name, 'server@0');
-      if (/Application|Webhook/.test(descriptor.name))
+      if (/Application|Webhook|PushCredentials/.test(descriptor.name))
         await assert.rejects(result, { reason: 'SCOPE_REQUIRED', details: { scope } });
       else await result;
       await call(descriptor.name, `${scope}@0`);

@@ -38,6 +38,7 @@ export const RESOURCES: Readonly<Record<string, Names | Omission>> = {
     readState: `readThrough deliveredThrough unreadCount mentionCount notify muteUntilMs archived pinned markedUnread
       clearedThrough hidden notifyOverride`,
   },
+  MemberProfile: { exported: 'user role' },
   Member: { exported: 'userId role', changes: 'joinTimeMs joinSequence invitedBy' },
   Channel: {
     exported: 'conversationId name topic description joined archived isDefault announcementOnly',
@@ -85,6 +86,7 @@ export const RESOURCES: Readonly<Record<string, Names | Omission>> = {
   UserGroup: { exported: 'userGroupId handle name memberCount userIds' },
   UserRecord: { exported: 'kind key value', recreated: 'revision' },
   PermissionGrant: 'applications',
+  DisabledFeatureRule: 'applications',
   AccountKeys: 'encryption',
   ActivityItem: 'readState',
   CallState: 'recreated',
