@@ -61,8 +61,8 @@ describe('calls, at length', () => {
       stops.push(() => processes.stop());
       const page = await openFirefox(processes);
       await page.goto(url);
+      // The form derives the username from this name.
       await page.type('[name=displayName]', 'Fay');
-      await page.type('[name=username]', 'fay');
       await page.type('[name=password]', PASSWORD);
       await page.click('form [type=submit]');
       await page.waitForElement('.shell');

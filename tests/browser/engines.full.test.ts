@@ -134,8 +134,8 @@ describe('the web client in Firefox and WebKit', function () {
 
 async function signUp({ name, page }: User): Promise<void> {
   await page.evaluate(recordErrors);
+  // The form derives the username from this name.
   await page.type('[name=displayName]', name);
-  await page.type('[name=username]', name);
   await page.type('[name=password]', PASSWORD);
   await page.click('form [type=submit]');
   await page.waitForElement(FIND_BUTTON);
