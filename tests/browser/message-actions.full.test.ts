@@ -9,7 +9,15 @@ import sharp from 'sharp';
 import { checkAccessibility } from './accessibility-check.ts';
 import { call, logIn, sendMessage } from './api.ts';
 import { BrowserFixture, type TestUser } from './browser-fixture.ts';
-import { getComposer, openDirect, openFromList, pageErrors, send, signIn } from './user-actions.ts';
+import {
+  getComposer,
+  openDirect,
+  openEncryptionSettings,
+  openFromList,
+  pageErrors,
+  send,
+  signIn,
+} from './user-actions.ts';
 import { createGroup } from './walkthrough-steps.ts';
 
 const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
@@ -113,6 +121,10 @@ describe('message actions and emoji', () => {
 
   it('shows a new custom emoji to others without a reload, also when encrypted', async () => {
     const { page } = ana;
+    // Bo's phone has replaced his unused keys. Opening these settings moves them back to his desktop.
+    await openEncryptionSettings(bo.page);
+    await bo.page.getByRole('button', { name: 'Link a device' }).waitFor();
+    await bo.page.keyboard.press('Escape');
     await page.locator('button.mention').click();
     await page.getByRole('dialog').getByRole('button', { name: 'Message', exact: true }).click();
     await page.getByRole('textbox', { name: /Bo Lind/ }).waitFor();

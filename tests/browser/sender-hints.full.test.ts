@@ -120,12 +120,16 @@ describe('hints for the sender', () => {
     await press(dee.page, 'Encryption');
     await dee.page.getByText('recovery key').first().waitFor();
     await closeDevice(dee.device);
-    const laptop = await signIn(await fixture.newDevice(), dee.username);
     await press(page, 'Details');
     await press(page, 'Turn on encryption');
-    await press(page, 'Turn on');
+    await page
+      .getByRole('group', { name: /encryption/ })
+      .getByRole('button', { name: 'Turn on' })
+      .click();
     await page.getByText('You turned on end-to-end encryption').waitFor();
     await page.getByRole('dialog').getByRole('button', { name: 'Close' }).click();
+    // Before the keys were in use, a new device would have replaced them.
+    const laptop = await signIn(await fixture.newDevice(), dee.username);
     await send(page, 'secret');
     await laptop.getByRole('dialog').getByText('Reset encryption', { exact: true }).waitFor();
     await laptop.keyboard.press('Escape');
