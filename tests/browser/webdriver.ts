@@ -58,7 +58,7 @@ export class WebDriverPage {
 
   async setViewport(width: number, height: number): Promise<void> {
     await this.#retry('window', async () => {
-      const [x = 0, y = 0] = await this.evaluate(() => [
+      const [x, y] = await this.evaluate((): [number, number] => [
         outerWidth - innerWidth,
         outerHeight - innerHeight,
       ]);

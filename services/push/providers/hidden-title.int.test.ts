@@ -49,7 +49,11 @@ describe('a notification without a preview', () => {
       token_uri: google.tokenUri,
     };
     const fcm = new Fcm({ account, url: google.url, clock: REAL_CLOCK });
-    await sendHidden(fcm, 'fcm').finally(() => google.stop());
+    try {
+      await sendHidden(fcm, 'fcm');
+    } finally {
+      await google.stop();
+    }
     assert.deepEqual(
       google.taken.map((sent) => JSON.stringify(sent).includes('Parley')),
       [true, false],
