@@ -96,9 +96,7 @@ class Parley(BaseClient):
 
     get_application = define_method(pb.GetApplicationRequest, pb.Application)
     update_application = define_method(pb.UpdateApplicationRequest, pb.Application)
-    test_push_credentials = define_method(
-        pb.TestPushCredentialsRequest, pb.TestPushCredentialsResponse
-    )
+    test_push_credentials = define_method(pb.TestPushCredentialsRequest, pb.TestPushCredentialsResponse)
     upsert_user = define_method(pb.UpsertUserRequest, pb.User)
     batch_upsert_users = define_method(pb.BatchUpsertUsersRequest, pb.BatchUsersResponse)
     get_user = define_method(pb.GetUserRequest, pb.User)
