@@ -24,7 +24,7 @@ interface SetupServiceOptions {
   readonly log: Logger;
 }
 
-type CachedProfile = WorkspaceProfile & { readonly logo: Uint8Array };
+type CachedProfile = Omit<WorkspaceProfile, 'isTeam'> & { readonly logo: Uint8Array };
 
 /** Anyone can request the profile, so requests must not each cause a query. */
 const PROFILE_CACHE_MS = 1000;
@@ -105,7 +105,8 @@ export class SetupService implements SetupCalls {
 
   async getWorkspaceProfile(): Promise<WorkspaceProfile> {
     const { name, logoVersion } = await this.getWorkspaceLogo();
-    return { name, logoVersion };
+    const isTeam = this.#options.settings.live.config.workspaceType === 'team';
+    return { name, logoVersion, isTeam };
   }
 
   getWorkspaceLogo(): Promise<CachedProfile> {

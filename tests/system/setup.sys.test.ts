@@ -91,6 +91,7 @@ describe('the setup link', () => {
     assert.deepEqual(await (await fetch(`${server.url}/v1/workspace`)).json(), {
       name: 'Acme',
       logoUrl: '',
+      isTeam: false,
     });
     await server.stop();
     assert.doesNotMatch(server.log, /setup link/);

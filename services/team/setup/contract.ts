@@ -4,6 +4,7 @@ export interface WorkspaceProfile {
   readonly name: string;
   /** Changes whenever the logo does. Empty if there is no logo. */
   readonly logoVersion: string;
+  readonly isTeam: boolean;
 }
 
 export interface SetupRequest {

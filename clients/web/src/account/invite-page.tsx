@@ -11,6 +11,7 @@ import { strings } from '../i18n/strings.ts';
 import { savePendingJoin } from './pending-join.ts';
 import type { SignInProps } from './sign-in.tsx';
 import { useInvitation } from './use-invitation.ts';
+import { useWorkspace } from './workspace.ts';
 
 export interface InvitePageProps {
   /** Importing the form here would split it out of the entry bundle, which compresses worse. */
@@ -25,6 +26,7 @@ export interface InvitePageProps {
 export function InvitePage(props: InvitePageProps): ReactNode {
   const { SignIn, form, code } = props;
   const { preview, error } = useInvitation(form.auth, code);
+  const { isTeam = false } = useWorkspace();
   const [isGuest, setGuest] = useState(false);
   useEffect(() => {
     if (preview !== undefined) savePendingJoin(code);
@@ -42,7 +44,7 @@ export function InvitePage(props: InvitePageProps): ReactNode {
   const heading = (
     <>
       <WorkspaceLabel />
-      <GroupPreview code={code} preview={preview} />
+      <GroupPreview code={code} preview={preview} isChannel={isTeam} />
     </>
   );
   const guestSwitch = (
@@ -82,9 +84,10 @@ function Card({ children }: { readonly children: ReactNode }): ReactNode {
 interface GroupPreviewProps {
   readonly code: string;
   readonly preview: InvitePreview;
+  readonly isChannel: boolean;
 }
 
-export function GroupPreview({ code, preview }: GroupPreviewProps): ReactNode {
+export function GroupPreview({ code, preview, isChannel }: GroupPreviewProps): ReactNode {
   return (
     <div className="pane-who">
       <Flag
@@ -97,7 +100,7 @@ export function GroupPreview({ code, preview }: GroupPreviewProps): ReactNode {
       <h1>
         <bdi>{preview.name || strings.group}</bdi>
       </h1>
-      <p className="muted">{strings.invitedTo(preview.memberCount)}</p>
+      <p className="muted">{strings.invitedTo(preview.memberCount, isChannel)}</p>
       {preview.encrypted === true && <p className="muted">{strings.encrypted}</p>}
     </div>
   );

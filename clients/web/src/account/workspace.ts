@@ -1,9 +1,10 @@
 /** The workspace's name and logo. They are cached on the device, so they appear immediately and while offline. */
 import { useSyncExternalStore } from 'react';
 
-interface Workspace {
+export interface Workspace {
   readonly name?: string;
   readonly logoUrl?: string;
+  readonly isTeam?: boolean;
 }
 
 const KEY = 'parley.workspace';
@@ -11,9 +12,12 @@ const KEY = 'parley.workspace';
 export const SETUP_KEY = 'parley.setup';
 
 export function useWorkspace(): Workspace {
-  return JSON.parse(
-    useSyncExternalStore(subscribe, () => localStorage.getItem(KEY)) ?? '{}',
-  ) as Workspace;
+  useSyncExternalStore(subscribe, () => localStorage.getItem(KEY));
+  return readWorkspace();
+}
+
+export function readWorkspace(): Workspace {
+  return JSON.parse(localStorage.getItem(KEY) ?? '{}') as Workspace;
 }
 
 export async function refreshWorkspace(): Promise<void> {

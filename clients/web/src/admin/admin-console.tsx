@@ -19,7 +19,7 @@ import { Users } from './users.tsx';
 import { buildLink, PAGES, type PageName, useAdminRoute } from './route.ts';
 import { Integrations } from './integrations.tsx';
 import { Reports } from './reports.tsx';
-import { adminStrings } from './admin-strings.ts';
+import { adminStrings, useLayoutStrings } from './admin-strings.ts';
 import { Server } from './server.tsx';
 import { Reauthenticate } from './reauthenticate.tsx';
 import { Trace } from './trace.tsx';
@@ -51,6 +51,7 @@ interface PendingReauth {
 }
 
 export function AdminConsole({ auth, chatLink }: { auth: Auth; chatLink: string }): ReactNode {
+  useLayoutStrings();
   const [waiting, setWaiting] = useState<PendingReauth | undefined>(undefined);
   const pendingPrompt = useRef<Promise<void> | undefined>(undefined);
   const operator = useMemo(() => {

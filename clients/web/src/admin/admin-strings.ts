@@ -1,16 +1,25 @@
 /** The console's strings, in the page's language. They are bundled with the console, because few users open it. */
-import type { enAdmin } from '../i18n/en-admin.ts';
+import type { enAdminLayouts } from '../i18n/en-admin-layouts.ts';
+import { useCachedLayout } from '../settings/layout-cache.ts';
 
-type AdminStrings = typeof enAdmin;
+type LayoutStrings = typeof enAdminLayouts;
 
-const LANGUAGES: Readonly<Record<string, () => Promise<AdminStrings>>> = {
-  en: async () => (await import('../i18n/en-admin.ts')).enAdmin,
-  de: async () => (await import('../i18n/de-admin.ts')).deAdmin,
+const LANGUAGES: Readonly<Record<string, () => Promise<LayoutStrings>>> = {
+  en: async () => (await import('../i18n/en-admin-layouts.ts')).enAdminLayouts,
+  de: async () => (await import('../i18n/de-admin-layouts.ts')).deAdminLayouts,
 };
 
-export const adminStrings = {} as AdminStrings;
+export const adminStrings = {} as LayoutStrings['messenger'];
+let loaded: LayoutStrings | undefined;
 
 export async function loadAdminStrings(): Promise<void> {
   const load = LANGUAGES[document.documentElement.lang] ?? LANGUAGES['en'];
-  Object.assign(adminStrings, await load?.());
+  loaded = await load?.();
+  Object.assign(adminStrings, loaded?.messenger);
+}
+
+/** Switches `adminStrings` to the user's layout. Call this in the console's root, so that a change renders every page. */
+export function useLayoutStrings(): void {
+  const layout = useCachedLayout();
+  Object.assign(adminStrings, loaded?.[layout]);
 }

@@ -2,7 +2,6 @@
 import { type ReactNode, useState } from 'react';
 import { Icon } from '@parley/react/internal/art/icons.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
-import { strings } from '../i18n/strings.ts';
 import type { Report, User } from './contract.ts';
 import { useQuery, useList, useAdmin, type AdminMethod } from './admin-client.ts';
 import {
@@ -185,7 +184,7 @@ function GroupAction({ conversationId, user }: { conversationId: string; user: U
   if (answer === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
   const member = answer.members?.find(({ userId }) => userId === user.userId);
   return (
-    <Section title={strings.group}>
+    <Section title={adminStrings.group}>
       <a href={buildLink('groups', conversationId)} dir="auto">
         {answer.group?.name || adminStrings.unnamed}
       </a>

@@ -156,6 +156,7 @@ export const deAdmin: typeof enAdmin = {
   copy: 'Kopieren',
   cancel: 'Abbrechen',
 
+  group: 'Gruppe',
   publicChannel: 'Öffentlich',
   privateGroup: 'Privat',
   archived: 'archiviert',

@@ -90,9 +90,9 @@ export const deImport: typeof enImport = {
     'Dort hat noch niemand geschrieben. Der leere Kanal wird archiviert, und der importierte übernimmt seinen Namen.',
   renamed: (names) =>
     `Hier schon in Gebrauch: ${names}. Der importierte Kanal bekommt eine Nummer hinter dem Namen.`,
-  authors: 'Verfasser zu Gruppen ohne Mitglieder hinzufügen',
+  authors: 'Verfasser zu Chats ohne Mitglieder hinzufügen',
   authorsNote: (count) =>
-    `Sonst kann niemand die privaten Gruppen ohne Mitgliederliste lesen (bis zu ${format(count)}).`,
+    `Sonst kann niemand die privaten Chats ohne Mitgliederliste lesen (bis zu ${format(count)}).`,
   start: 'Import starten',
   stop: 'Import abbrechen',
   stopQuestion: 'Import abbrechen?',

@@ -91,7 +91,7 @@ export const deSettings: typeof enSettings = {
   askSignOutMore:
     'Deine Nachrichten bleiben in deinem Konto, werden aber von diesem Gerät entfernt. Entwürfe und ungesendete Nachrichten gehen verloren.',
 
-  askSignOutGuest: 'Gäste können sich nicht erneut anmelden. Du verlässt die Gruppe endgültig.',
+  askSignOutGuest: 'Gäste können sich nicht erneut anmelden. Du verlässt den Chat endgültig.',
 
   shareTo: 'Teilen mit',
   shareFailed: 'Der Inhalt konnte nicht geladen werden. Teile ihn noch einmal.',

@@ -56,15 +56,15 @@ export const deUsers: typeof enUsers = {
     'Ihr könnt euch nicht mehr schreiben und seht den Online-Status des anderen nicht. Die Person wird nicht benachrichtigt.',
 
   inviteByLink: 'Per Link einladen',
-  joinTitle: 'Gruppe beitreten',
+  joinTitle: (isChannel) => (isChannel ? 'Kanal beitreten' : 'Gruppe beitreten'),
   join: 'Beitreten',
-  invitedTo: (count) =>
-    `Du wurdest in diese Gruppe eingeladen. Sie hat ${count} ${count === 1 ? 'Mitglied' : 'Mitglieder'}.`,
+  invitedTo: (count, isChannel) =>
+    `Du wurdest in ${isChannel ? 'einen Kanal' : 'eine Gruppe'} mit ${count} ${count === 1 ? 'Mitglied' : 'Mitgliedern'} eingeladen.`,
   invitePeople: 'Personen einladen',
   anyoneCanSignUp: 'Teile diesen Link, damit sich andere registrieren können.',
   joinWithAccount: 'Mit Konto beitreten',
   joinAsGuest: 'Als Gast beitreten',
-  guestNote: 'Als Gast kannst du nur in dieser Gruppe und nur auf diesem Gerät chatten.',
+  guestNote: 'Als Gast kannst du nur in diesem Chat und nur auf diesem Gerät schreiben.',
   linkOrCode: 'Link oder Code',
   pasteLink: 'Füge deinen Einladungslink ein.',
   haveInvitation: 'Per Link beitreten',

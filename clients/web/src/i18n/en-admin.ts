@@ -158,6 +158,7 @@ export const enAdmin = {
   cancel: 'Cancel',
 
   // Groups
+  group: 'Group',
   publicChannel: 'Public',
   privateGroup: 'Private',
   archived: 'archived',

@@ -87,9 +87,9 @@ export const enImport = {
     'Nobody has posted there yet. The empty channel is archived, and the imported one takes its name.',
   renamed: (names: string) =>
     `Already in use here: ${names}. The imported channel gets a number after its name.`,
-  authors: 'Add authors to groups without members',
+  authors: 'Add authors to chats without members',
   authorsNote: (count: number) =>
-    `Otherwise, nobody can read the private groups that have no member list (up to ${format(count)}).`,
+    `Otherwise, nobody can read the private chats that have no member list (up to ${format(count)}).`,
   start: 'Start import',
   stop: 'Stop import',
   stopQuestion: 'Stop the import?',

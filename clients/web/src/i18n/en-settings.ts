@@ -79,7 +79,7 @@ export const enSettings = {
   askSignOut: 'Sign out?',
   askSignOutMore:
     'Your messages will be removed from this device but stay in your account. Drafts and unsent messages will be lost.',
-  askSignOutGuest: 'Guests can’t sign back in, so you’ll leave the group permanently.',
+  askSignOutGuest: 'Guests can’t sign back in, so you’ll leave the chat permanently.',
 
   shareTo: 'Share to',
   shareFailed: 'Couldn’t load the shared content. Try sharing it again.',

@@ -55,15 +55,15 @@ export const enUsers = {
 
   // Group invite links
   inviteByLink: 'Invite by link',
-  joinTitle: 'Join a group',
+  joinTitle: (isChannel: boolean): string => (isChannel ? 'Join a channel' : 'Join a group'),
   join: 'Join',
-  invitedTo: (count: number) =>
-    `You’ve been invited to join a group with ${count} ${count === 1 ? 'member' : 'members'}.`,
+  invitedTo: (count: number, isChannel: boolean) =>
+    `You’ve been invited to join a ${isChannel ? 'channel' : 'group'} with ${count} ${count === 1 ? 'member' : 'members'}.`,
   invitePeople: 'Invite people',
   anyoneCanSignUp: 'Share this link so that others can sign up.',
   joinWithAccount: 'Join with an account',
   joinAsGuest: 'Join as a guest',
-  guestNote: 'As a guest, you can only chat in this group, and only on this device.',
+  guestNote: 'As a guest, you can only use this chat, and only on this device.',
   linkOrCode: 'Link or code',
   pasteLink: 'Paste your invite link.',
   haveInvitation: 'Join with a link',

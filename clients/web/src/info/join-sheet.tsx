@@ -6,6 +6,7 @@ import { GroupPreview } from '../account/invite-page.tsx';
 import { takePendingJoin } from '../account/pending-join.ts';
 import { useInvitation } from '../account/use-invitation.ts';
 import { getInvitedGroupId } from '@parley/react/internal/art/flag-pattern.ts';
+import { useLayout } from '@parley/react/internal/chat/layout.ts';
 import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
@@ -21,6 +22,7 @@ export interface JoinSheetProps {
 export function JoinSheet({ auth, code, onOpen, close }: JoinSheetProps): ReactNode {
   const id = useId();
   const client = useClient();
+  const isChannel = useLayout() === 'workspace';
   const [invitation, setInvitation] = useState(code);
   const [rejection, setRejection] = useState<string | undefined>(undefined);
   const { preview, ...found } = useInvitation(auth, invitation, code === '');
@@ -41,7 +43,7 @@ export function JoinSheet({ auth, code, onOpen, close }: JoinSheetProps): ReactN
   usePendingJoin(code, join);
   return (
     <Sheet
-      title={strings.joinTitle}
+      title={strings.joinTitle(isChannel)}
       close={close}
       foot={
         <button
@@ -79,7 +81,9 @@ export function JoinSheet({ auth, code, onOpen, close }: JoinSheetProps): ReactN
             </p>
           </div>
         )}
-        {preview !== undefined && <GroupPreview code={invitation} preview={preview} />}
+        {preview !== undefined && (
+          <GroupPreview code={invitation} preview={preview} isChannel={isChannel} />
+        )}
         {problem !== undefined && (
           <p className="error" role="alert">
             {problem}
