@@ -56,7 +56,7 @@ function OpenExcerpt({
   const { canSend, channel } = info;
   const title = useTitle(conversation);
   const edits = useEdits(conversation, timeline, usePermissions().isEnabled('edit', info));
-  const { rows, rest, lacksRoot } = useExcerptRows(open);
+  const { rows, rest, lacksRoot, isLoading } = useExcerptRows(open);
   useEffect(() => sends.subscribe(() => markAsRead(conversation)), [sends, conversation]);
   const openWhole = (): void =>
     threadRoot ? openThreadPanel(id, threadRoot) : openConversation(id);
@@ -81,6 +81,12 @@ function OpenExcerpt({
           compose();
         }}
       />
+      {isLoading && (
+        <div className="skeleton" role="status" aria-label={strings.loading}>
+          <i />
+          <i />
+        </div>
+      )}
       {rest > 0 && (
         <button type="button" className="link-button" onClick={openWhole}>
           {strings.unreadPage.rest(rest)}
@@ -110,6 +116,7 @@ function useExcerptRows({ conversation, timeline, sends }: OpenConversation): {
   rows: readonly MessageRow[];
   rest: number;
   lacksRoot: boolean;
+  isLoading: boolean;
 } {
   const { threadRoot } = conversation;
   const { unread, readThrough, unreadFrom = readThrough + 1 } = useStore(conversation.info);
@@ -131,6 +138,7 @@ function useExcerptRows({ conversation, timeline, sends }: OpenConversation): {
   return {
     rows: [...messages.filter(isRoot), ...shown],
     rest: loading ? 0 : unread - shownUnread.length,
+    isLoading: loading !== undefined && shown.length === 0,
     lacksRoot: !loading && !messages.some(isRoot),
   };
 }
