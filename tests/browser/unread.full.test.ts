@@ -33,6 +33,17 @@ const RECORD_CALLS = `
     close() {}
   };`;
 
+const HOLD_REQUESTS = `{
+  const { send } = WebSocket.prototype;
+  const held = [];
+  WebSocket.prototype.send = function (data) { held.push([this, data.slice()]); };
+  window.releaseRequests = () => {
+    WebSocket.prototype.send = send;
+    for (const [socket, data] of held) socket.send(data);
+  };
+  undefined;
+}`;
+
 describe('unread DMs, mentions and reminders', () => {
   const fixture = new BrowserFixture();
   const pushService = new FakeWebPush();
@@ -41,6 +52,7 @@ describe('unread DMs, mentions and reminders', () => {
   let team: Conversation;
   let dm: Conversation;
   let page: Page;
+  const projects: Conversation[] = [];
 
   const post = async (to: Conversation, body: string): Promise<number> =>
     (await to.send({ text: { body } }).accepted).sequence;
@@ -68,7 +80,9 @@ describe('unread DMs, mentions and reminders', () => {
     const members = [ana.userId];
     team = ben.client.createGroup({ name: 'design', members });
     dm = ben.client.direct(ana.userId);
-    for (let i = 1; i <= 28; i++) ben.client.createGroup({ name: `project-${i}`, members });
+    for (let i = 1; i <= 28; i++)
+      projects.push(ben.client.createGroup({ name: `project-${i}`, members }));
+    await waitFor(() => projects.every(({ info }) => info.get().onServer), 'the groups');
     await team.send(createPoll({ question: 'Lunch?', options: ['Ramen', 'Tacos'] })).accepted;
     const entities = [{ type: 'mention', offset: 0, length: 4, userId: ana.userId } as const];
     await team.send({ text: { body: '@Ana please vote', entities } }).accepted;
@@ -94,6 +108,20 @@ describe('unread DMs, mentions and reminders', () => {
     assert.equal(await tabs.count(), 5);
   });
 
+  it('points to unread chats beyond the edges of the messenger layout’s list', async () => {
+    await page.locator(`[data-conversation="${dm.id}"]`).press('End');
+    await page.getByRole('button', { name: '4 unread above' }).waitFor();
+    await checkAccessibility(page, 'scrolled list');
+    await click('4 unread above');
+    await page.locator(`[data-conversation="${team.id}"]:focus`).waitFor();
+    for (const { id } of projects.slice(0, 14)) await post(ana.client.conversation(id), 'Started');
+    await page.getByText('4 unread below').waitFor();
+    await checkAccessibility(page, 'buried chats');
+    await click('4 unread below');
+    await page.locator(`[data-conversation="${dm.id}"]:focus`).waitFor();
+    await page.locator('.side-edge').waitFor({ state: 'detached' });
+  });
+
   it('points to DMs and mentions beyond the edges of the sidebar', async () => {
     await chooseWorkspaceLayout(page);
     for (const [view, count] of Object.entries({ unread: 3, chats: 3, dms: 2 }))
@@ -116,7 +144,13 @@ describe('unread DMs, mentions and reminders', () => {
 
   it('votes, reacts and replies in Unread', async () => {
     await page.setViewportSize(DESKTOP);
+    await page.evaluate(HOLD_REQUESTS);
     await click('Unread');
+    const loading = page.locator('[data-unread-in]').getByRole('status', { name: 'Loading' });
+    await loading.first().waitFor();
+    await checkAccessibility(page, 'unread loading');
+    await page.evaluate('releaseRequests()');
+    await loading.first().waitFor({ state: 'detached' });
     await click('Ramen 0');
     await page.getByRole('button', { name: 'Ramen 1' }).waitFor();
     const card = page.locator(`[data-unread-in="${dm.id}"]`);
@@ -184,6 +218,11 @@ describe('unread DMs, mentions and reminders', () => {
     await click('Chats');
     await page.locator('[data-section=channels]').press('End');
     assert.equal(await page.locator('.side-row', { hasText: 'Reminders' }).count(), 0);
+  });
+
+  it('calls groups channels in the console', async () => {
+    await page.evaluate(`location.hash = '#/admin'`);
+    await page.getByRole('link', { name: 'Channels', exact: true }).waitFor();
   });
 
   it('does not reveal a message that the user can no longer read', async () => {

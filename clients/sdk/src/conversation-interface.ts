@@ -179,6 +179,8 @@ export interface ListWindow
     readonly rows: readonly ConversationRow[];
     readonly freshness: 'cached' | 'catching-up' | 'live';
   }> {
+  /** Every conversation in the list, including those outside the window. */
+  readonly order: Store<readonly { readonly id: ConversationId }[]>;
   show(start: number, count: number): void;
   close(): void;
 }

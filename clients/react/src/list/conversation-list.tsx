@@ -24,7 +24,7 @@ import { ListRow, findDuplicateTitles } from './list-row.tsx';
 import { useRowMenu } from './use-row-menu.tsx';
 import { useFirstRowMark } from './use-first-row-mark.ts';
 
-const ROW_PX = 64;
+export const ROW_PX = 64;
 const OVERSCAN = 6;
 const SCREEN_ROWS = 20;
 
@@ -39,6 +39,12 @@ export interface ConversationListProps {
   /** Replaces the note in an empty list. */
   readonly empty?: ReactNode;
   readonly box?: RefObject<HTMLDivElement | null>;
+  /** Renders an overlay at the top or bottom edge. `focusRow` also scrolls to the row. */
+  readonly renderEdge?: (
+    edge: 'above' | 'below',
+    list: ListWindow,
+    focusRow: (index: number) => void,
+  ) => ReactNode;
 }
 
 export function ConversationList(props: ConversationListProps): ReactNode {
@@ -47,7 +53,7 @@ export function ConversationList(props: ConversationListProps): ReactNode {
   const { box = ownBox } = props;
   const showVisible = useVisibleRows(list, box);
   const selectedAt = rows.findIndex((row) => row.id === props.selected);
-  const { active, onKeyDown, setActive } = useRovingFocus(box, total, {
+  const { active, onKeyDown, setActive, move } = useRovingFocus(box, total, {
     first: selectedAt === -1 ? 0 : start + selectedAt,
     showVisible,
   });
@@ -56,9 +62,16 @@ export function ConversationList(props: ConversationListProps): ReactNode {
   const doubtful = useMemo(() => findDuplicateTitles(rows), [rows]);
   const { menu, onContextMenu } = useRowMenu(box);
   const Row = useHost().renderInboxRow ? HostRow : ListRow;
+  const withEdges = (content: ReactNode): ReactNode => (
+    <>
+      {props.renderEdge?.('above', list, move)}
+      {content}
+      {props.renderEdge?.('below', list, move)}
+    </>
+  );
 
   if (total === 0) {
-    return (
+    return withEdges(
       <div className="list-box" ref={box}>
         {freshness === 'live' ? (
           (props.empty ?? <p className="list-note">{strings.emptyLists[props.filter]}</p>)
@@ -66,10 +79,10 @@ export function ConversationList(props: ConversationListProps): ReactNode {
           <Skeleton />
         )}
         {isWholeList && <ArchiveLink onFilter={props.onFilter} />}
-      </div>
+      </div>,
     );
   }
-  return (
+  return withEdges(
     <div className="list-box" ref={box} onScroll={showVisible}>
       <ul
         className="list-rows"
@@ -99,7 +112,7 @@ export function ConversationList(props: ConversationListProps): ReactNode {
       </ul>
       {isWholeList && <ArchiveLink onFilter={props.onFilter} />}
       {menu}
-    </div>
+    </div>,
   );
 }
 
@@ -148,6 +161,7 @@ function useVisibleRows(list: ListWindow, box: RefObject<HTMLElement | null>): (
 interface RovingFocus {
   readonly active: number;
   readonly setActive: (index: number) => void;
+  readonly move: (index: number) => void;
   readonly onKeyDown: (e: KeyboardEvent) => void;
 }
 
@@ -187,7 +201,7 @@ function useRovingFocus(
     e.preventDefault();
     move(next);
   };
-  return { active, setActive, onKeyDown };
+  return { active, setActive, move, onKeyDown };
 }
 
 function scrollToRow(box: HTMLElement, index: number): void {

@@ -37,6 +37,7 @@ const SHOWN_FIRST = 50;
 export class LiveListWindow implements ListWindow {
   /** The whole list, in order. Notifies after every change to any conversation. */
   readonly logs: Cell<readonly ConversationLog[]> = new Cell<readonly ConversationLog[]>([]);
+  readonly order: ListWindow['order'] = this.logs;
   readonly #source: ListSource;
   readonly #filter: Filter;
   readonly #text: string;

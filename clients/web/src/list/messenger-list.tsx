@@ -5,6 +5,7 @@ import {
   ConversationList,
   type ConversationListProps,
 } from '@parley/react/internal/list/conversation-list.tsx';
+import { ListEdge } from './list-edge.tsx';
 import { useSnapshot } from './use-snapshot.ts';
 import { Welcome } from './welcome.tsx';
 
@@ -16,7 +17,14 @@ interface MessengerListProps extends ConversationListProps {
 export function MessengerList(props: MessengerListProps): ReactNode {
   const box = useRef<HTMLDivElement>(null);
   useSnapshot(box, props.filter === 'all' && props.ids === undefined);
-  return <ConversationList {...props} box={box} empty={renderEmpty(props)} />;
+  return (
+    <ConversationList
+      {...props}
+      box={box}
+      empty={renderEmpty(props)}
+      renderEdge={(edge, list, focusRow) => <ListEdge {...{ edge, list, box, focusRow }} />}
+    />
+  );
 }
 
 function renderEmpty({ filter, ids, onNewChat, onMessage }: MessengerListProps): ReactNode {

@@ -15,7 +15,8 @@ import { Icon } from '@parley/react/internal/art/icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import { getKeyName } from '@parley/react/internal/keys/keys.ts';
 import { useRowMenu } from '@parley/react/internal/list/use-row-menu.tsx';
-import { countBeyondEdges, type EdgeCount, formatCount } from '../unread/counts.ts';
+import { countBeyondEdges } from '../unread/counts.ts';
+import { EdgeMarker } from '../unread/edge-marker.tsx';
 import { useUnreadCounts } from '../unread/use-counts.ts';
 import type { SectionItem, SidebarItem } from './sections.ts';
 import { SidebarRow } from './sidebar-row.tsx';
@@ -137,24 +138,6 @@ function getOffset(lines: number, gaps: number): CSSProperties {
 
 function getStep(key: string, page: number, last: number): number | undefined {
   return { ArrowDown: 1, ArrowUp: -1, PageDown: page, PageUp: -page, Home: -last, End: last }[key];
-}
-
-interface EdgeMarkerProps extends EdgeCount {
-  readonly edge: 'above' | 'below';
-  readonly onShow: (index: number, block: ScrollLogicalPosition) => void;
-}
-
-/** Points to the DMs and mentions that are scrolled out of view. */
-function EdgeMarker({ edge, count, nearest, onShow }: EdgeMarkerProps): ReactNode {
-  if (count === 0) return null;
-  return (
-    <div className="side-edge" data-mark={edge}>
-      <button type="button" onClick={() => onShow(nearest, 'center')}>
-        <Icon name="down" size={14} />
-        {strings.unreadBeyond[edge](formatCount(count))}
-      </button>
-    </div>
-  );
 }
 
 interface SectionHeaderProps extends Pick<SidebarListProps, 'adders' | 'onToggle'> {
