@@ -27,6 +27,12 @@ export interface CallPusher {
   retractCall(conversationId: string, userId: string): Promise<void>;
 }
 
+/**
+ * The user's unread conversations, by the last six characters of their IDs. `shownFrom` is set if the device has
+ * notifications for the conversation. Those before it have been dismissed.
+ */
+export type PushMarkers = Record<string, readonly [readThrough: number, shownFrom?: number]>;
+
 /** A notification in the form passed to every provider. */
 export interface PushMessage {
   readonly kind: PushKind;
@@ -40,6 +46,10 @@ export interface PushMessage {
   readonly badge: number | undefined;
   /** The badge by the rule of the web client's title. Only Web Push sends it. */
   readonly titleCount?: number | undefined;
+  /** True if the title counts this message but `titleCount` omits it. */
+  readonly isUncounted?: boolean;
+  /** A function, because only browsers need the result. */
+  readonly listMarkers?: (() => PushMarkers) | undefined;
   /** The number of messages that this notification represents. Only notifications about messages have it. */
   readonly count?: number;
   /** If empty, the app supplies its own text. */

@@ -28,11 +28,18 @@ import { countNotifyingMessages } from './relevance.ts';
 import { isReminder, loadReminderText } from './reminders.ts';
 import { findRetractions } from './retractions.ts';
 import type { Round } from './round.ts';
-import { addsToTitle, hasSameCount, toUnreadState, type UnreadCounts } from './unread-counts.ts';
+import {
+  addsToTitle,
+  hasSameCount,
+  toPushMarkers,
+  toUnreadState,
+  type UnreadCounts,
+} from './unread-counts.ts';
 import {
   getMemberKey,
   isEmptyState,
   NOT_NOTIFIED,
+  SHOWN_MAX,
   type Member,
   type UnreadState,
   type UnreadStore,
@@ -66,8 +73,6 @@ interface Plan {
 /** A longer wait gets a row, because a takeover replays the journal from the oldest wait in memory. */
 const MEMORY_WAIT_MS_MAX = 60_000;
 const RETRACTION_WAIT_MS = 500;
-/** A device displays only the newest message. The others matter if that one fails or is deleted. */
-const SHOWN_MAX = 3;
 const UNANSWERED_SHOWN_MAX = 64;
 
 export class Notifier {
@@ -228,10 +233,11 @@ export class Notifier {
     );
     const nowMs = clock.nowMs();
     return sends.map((one) => {
-      const { conversation, sequence, user } = one.delivery;
-      const { badge, titleCount } = badges.get(user) ?? {};
+      const { conversation, sequence, user, device } = one.delivery;
+      const { badge, titleCount, states } = badges.get(user) ?? {};
+      const icon = { titleCount, listMarkers: states && (() => toPushMarkers(states, device)) };
       if (!('decision' in one))
-        return [one, { ...buildReadPush(conversation, sequence, badge), titleCount }];
+        return [one, { ...buildReadPush(conversation, sequence, badge), ...icon }];
       const { found, message, member, person, target, isMention } = one;
       const context = {
         ...{ conversation, message, isMention, badge, nowMs },
@@ -244,8 +250,8 @@ export class Notifier {
       };
       const push = {
         ...buildPushMessage(context, target),
-        titleCount:
-          titleCount === undefined ? undefined : titleCount + Number(addsToTitle(one, nowMs)),
+        ...icon,
+        isUncounted: addsToTitle(one, nowMs),
       };
       return [one, addIds(push, toSubject(one), target)];
     });

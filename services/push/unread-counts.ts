@@ -13,10 +13,11 @@ import {
 } from '../../core/notification-rules.ts';
 import type { Conversations } from '../../platform/broker-client/broker-queries.ts';
 import { toRawId, type Candidate, type DecidedCandidate } from './candidates.ts';
+import type { PushMarkers } from './contract.ts';
 import { NO_ROWS, type FetchedNotice, type NoticeFetcher } from './notice-fetcher.ts';
 import type { Recipient } from './push-tables.ts';
 import { getThreadPosition, isThreadOnly } from './relevance.ts';
-import type { UnreadState, UnreadStore } from './unread-store.ts';
+import { NOT_NOTIFIED, SHOWN_MAX, type UnreadState, type UnreadStore } from './unread-store.ts';
 
 interface UnreadCountsOptions {
   readonly unread: UnreadStore;
@@ -29,6 +30,8 @@ interface UnreadCountsOptions {
 interface Badges {
   readonly badge: number;
   readonly titleCount: number;
+  /** The states of the conversations that are not muted. */
+  readonly states: readonly UnreadState[];
 }
 
 const COUNTED_AT_ONCE = 64;
@@ -36,6 +39,7 @@ const PENDING_MAX = 10_000;
 /** Notifications wait this long for one batch of recounts, and are then sent without a badge. */
 const RECOUNT_WAIT_MS = 2_000;
 const PASSES_MAX = 4;
+const MARKERS_MAX = 100;
 /** PostgreSQL cannot parse the JSON form of a five-digit year. */
 const MUTE_UNTIL_MS_MAX = Date.UTC(9999, 0);
 
@@ -185,17 +189,34 @@ export function hasSameCount(stored: UnreadState | undefined, state: UnreadState
 }
 
 function sumStates(states: readonly UnreadState[], person: Recipient, nowMs: number): Badges {
-  const sums = { badge: 0, titleCount: 0 };
-  for (const { muteUntilMs, unread, mentions, notify: stored } of states) {
+  const sums = { badge: 0, titleCount: 0, states: [] as UnreadState[] };
+  for (const state of states) {
+    const { muteUntilMs, unread, mentions, notify: stored } = state;
     const kind = stored.startsWith('direct') ? 'direct' : 'group';
     const notify = stored.replace('direct-', '');
     const preference = { kind, notify, notifyOverride: notify === 'always', muteUntilMs };
     const level = resolveNotifyLevel(preference, person.settings.level, nowMs);
     if (level === 'none') continue;
+    sums.states.push(state);
     sums.badge += level === 'all' ? unread : mentions;
     sums.titleCount += titleCountsAll(level, kind === 'direct', person) ? unread : mentions;
   }
   return sums;
+}
+
+/** A browser counts the messages that the stored counts omit, and uses the markers to find those that were read. */
+export function toPushMarkers(states: readonly UnreadState[], device: string): PushMarkers {
+  const rank = ({ notified }: UnreadState): number => (notified?.shown[device] ? 0 : 1);
+  const listed = states.toSorted((a, b) => rank(a) - rank(b)).slice(0, MARKERS_MAX);
+  const markers: PushMarkers = {};
+  for (const { conversation, notified = NOT_NOTIFIED } of listed) {
+    const shown = notified.shown[device] ?? [];
+    // A full list may have lost older notifications.
+    const shownFrom = shown.length < SHOWN_MAX ? shown[0] : 0;
+    const key = encodeId('cnv', toRawId(conversation)).slice(-6);
+    markers[key] = shownFrom === undefined ? [notified.read] : [notified.read, shownFrom];
+  }
+  return markers;
 }
 
 /** In the workspace layout, the title omits the ordinary messages of groups and channels. */

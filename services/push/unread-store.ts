@@ -18,6 +18,9 @@ export interface Notified {
   readonly shown: Readonly<Record<string, readonly number[]>>;
 }
 
+/** A device displays only the newest message. The others matter if that one fails or is deleted. */
+export const SHOWN_MAX = 3;
+
 export const NOT_NOTIFIED: Notified = { through: 0, read: 0, shown: {} };
 
 export interface UnreadState extends Member {

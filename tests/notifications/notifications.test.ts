@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { followedThreads, openNotifications, type Client, type Notifications } from '@parley/sdk';
 import { describe, it } from 'mocha';
 import { countActivity, getTitleCount } from '../../clients/web/src/unread/counts.ts';
+import { applyPush } from '../../clients/web/src/worker/push-badge.ts';
 import { sameBytes } from '../../core/bytes.ts';
 import { NO_ID } from '../../core/command.ts';
 import { encodeId } from '../../core/ids.ts';
@@ -234,6 +235,18 @@ function checkDevice(
       (model.titleCountsAll(OBSERVER, isWorkspace) ? totals.all : addressed) + dms,
       'the title and the icon’s badge',
     );
+  const stored = model.countUnread(OBSERVER, 'server');
+  for (const title of ['count', 'addressedCount'] as const) {
+    const mentions = model.getLevel(OBSERVER) === 'none' ? 0 : stored.mentions;
+    const countsAll = model.titleCountsAll(OBSERVER, title === 'addressedCount');
+    const marker = [model.getUser(OBSERVER).readThrough] as const;
+    const { badge } = applyPush(notifications.listLocalCounts(title), {
+      kind: 'message',
+      badge: (countsAll ? stored.unread : mentions) + dms,
+      markers: stored.unread > 0 ? { [encodeId('cnv', id).slice(-6)]: marker } : {},
+    });
+    assert.equal(badge, notifications[title].get(), 'the icon’s badge if the app closes now');
+  }
   const unreadThreads = model.listThreads(OBSERVER).filter(([, unread]) => unread > 0).length;
   assert.equal(
     followedThreads(client).get().unreadThreads,

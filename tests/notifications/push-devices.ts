@@ -1,5 +1,9 @@
 /** Each user's phone and tablet. They compare what they receive with the reference model and docs/administer/push.md. */
-import { getPushBadge, type PushCounts } from '../../clients/web/src/worker/push-badge.ts';
+import {
+  applyPush,
+  type HeldCount,
+  type PushCounts,
+} from '../../clients/web/src/worker/push-badge.ts';
 import type { Clock } from '../../core/clock.ts';
 import { encodeId, encodeUuid } from '../../core/ids.ts';
 import { testId } from '../../broker/conversation/test-kit.ts';
@@ -23,7 +27,7 @@ interface Expectation {
   readonly atMs: number;
   readonly head: number;
   readonly badge: number;
-  /** The web app's badge after a push. A push for one of the `uncounted` sequence numbers adds one. */
+  /** The server's part of the web app's badge. The device adds the `uncounted` sequence numbers that are pushed. */
   readonly icon: number;
   readonly uncounted: readonly number[];
   readonly messages: readonly ModelMessage[];
@@ -49,6 +53,10 @@ interface Device {
   /** A new follow also moves a thread's marker, but dismisses nothing. */
   isFollowed: boolean;
   lastProbe: number;
+  /** The state of a service worker that, as in Safari, receives no retractions. */
+  held: readonly HeldCount[];
+  /** The pushed messages that the server's count omits. */
+  readonly uncounted: Set<number>;
   readonly expectations: Expectation[];
   /** When the push service answers the device's last slow request. */
   answeredMs: number;
@@ -67,7 +75,7 @@ export class PushDevices {
   readonly #devices: readonly Device[] = [...USERS.keys()].flatMap((user) =>
     ['phone', 'tablet'].map((kind, i) => ({
       ...{ id: encodeUuid(testId(2 * user + i + 1, 7)), name: `${kind} ${user}`, user },
-      ...{ expectations: [], answeredMs: -Infinity },
+      ...{ expectations: [], answeredMs: -Infinity, held: [], uncounted: new Set<number>() },
       ...{ isConnected: user === OBSERVER && kind === 'phone', displayed: undefined, lastProbe: 0 },
       ...{ received: [], repeats: [], rejected: [], newest: 0, isFollowed: false, owed: new Set() },
     })),
@@ -290,8 +298,13 @@ export class PushDevices {
   }
 
   #checkIcon(device: Device, push: PushMessage, sequence: number): void {
-    if (push.badge === undefined) return;
-    const found = getPushBadge(JSON.parse(encodePayload(push)) as PushCounts) ?? -1;
+    const payload = JSON.parse(encodePayload(push, true)) as PushCounts;
+    const { held, badge } = applyPush(device.held, payload);
+    device.held = held;
+    if (payload.uncounted) device.uncounted.add(sequence);
+    if (badge === undefined) return;
+    if (sequence === 0) this.#checkSettledIcon(device, badge);
+    const found = applyPush([], payload).badge ?? -1;
     const expected = this.#listExpectations(device).map(
       ({ icon, uncounted }) => icon + Number(uncounted.includes(sequence)),
     );
@@ -299,6 +312,29 @@ export class PushDevices {
       device,
       expected.includes(found),
       `the icon shows ${found} instead of ${expected.join(' or ')}`,
+    );
+  }
+
+  /** The range covers the cases that docs/concepts/notifications.md lists as unknown to a closed app. */
+  #checkSettledIcon(device: Device, badge: number): void {
+    const { model } = this.#scenario;
+    const { user, uncounted, owed, received, rejected } = device;
+    const pushed = model.messages.filter(({ sequence }) => uncounted.has(sequence));
+    const hasAll =
+      rejected.length === 0 &&
+      [...received, device.newest].every((sequence) =>
+        [...owed].some((one) => one.sequence === sequence),
+      );
+    const certain = pushed.filter((one) => owed.has(one) && (isInTimeline(one) || hasAll));
+    const isAllRead =
+      model.getUser(user).readThrough >= device.newest &&
+      model.countUnread(user, 'server').unread === 0;
+    const added = badge - this.#computeIcon(user).icon;
+    const [min, max] = [certain.length, isAllRead ? 0 : pushed.length];
+    this.#expect(
+      device,
+      min <= added && added <= max,
+      `the icon adds ${added} instead of ${min} to ${max}`,
     );
   }
 

@@ -105,6 +105,7 @@ describe('push notifications', () => {
       conversationId: sent['conversationId'],
       sequence: 1,
       badge: 1,
+      markers: { [String(sent['conversationId']).slice(-6)]: [0, 1] },
       title: ana.name,
       body: 'are you there?',
     });
@@ -218,7 +219,13 @@ describe('push notifications', () => {
     await ben.registerPush(service.subscribe(), 'none');
     const { conversationId } = await ana.sendText(`direct:${ben.userId}`, 'a secret');
     const [first] = await pushed();
-    assert.deepEqual(first?.payload, { kind: 'message', conversationId, sequence: 1, badge: 1 });
+    assert.deepEqual(first?.payload, {
+      kind: 'message',
+      conversationId,
+      sequence: 1,
+      badge: 1,
+      markers: { [String(conversationId).slice(-6)]: [0, 1] },
+    });
     await ben.request('PATCH', `/v1/conversations/${String(conversationId)}/me`, {
       notify: 'none',
     });

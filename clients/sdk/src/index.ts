@@ -55,6 +55,7 @@ export { notifyLevel } from './views/notify-level.ts';
 export {
   type Activity,
   type ActivityEntry,
+  type LocalCount,
   type MessageAlert,
   type Notifications,
   type NotificationsOptions,

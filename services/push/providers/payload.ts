@@ -8,15 +8,19 @@ import type { PushMessage } from '../contract.ts';
 export const CONTENT_BYTES_MAX = 3_800;
 
 /** Serializes the payload as a single string for Web Push. Push services must accept at least 4 KiB (RFC 8030 §7.2). */
-export function encodePayload(message: PushMessage): string {
+export function encodePayload(message: PushMessage, isBrowser = false): string {
   const { kind, badge, titleCount, title, body, isQuiet, data } = message;
-  return JSON.stringify({
+  const payload = {
     kind,
     ...data,
     ...(badge === undefined ? {} : { badge }),
     ...(titleCount === undefined || titleCount === badge ? {} : { titleCount }),
+    ...(message.isUncounted ? { uncounted: 1 } : {}),
     ...(title === '' ? {} : { title }),
     ...(body === '' ? {} : { body }),
     ...(isQuiet ? { quiet: true } : {}),
-  });
+  };
+  const markers = isBrowser ? message.listMarkers?.() : undefined;
+  const text = JSON.stringify({ markers, ...payload });
+  return Buffer.byteLength(text) <= CONTENT_BYTES_MAX ? text : JSON.stringify(payload);
 }

@@ -68,12 +68,13 @@ export class WebPush implements Provider {
     return new URL(parseSubscription(token).endpoint).host;
   }
 
-  async send({ token }: PushTarget, message: PushMessage): Promise<PushResult> {
+  async send({ token, provider }: PushTarget, message: PushMessage): Promise<PushResult> {
     const subscription = parseSubscription(token);
     const { endpoint } = subscription;
     const ttl = Math.floor(message.lifeMs / 1000);
     try {
-      const { headers, body } = generateRequestDetails(subscription, encodePayload(message), {
+      const payload = encodePayload(message, provider === 'webpush');
+      const { headers, body } = generateRequestDetails(subscription, payload, {
         TTL: ttl,
         urgency: message.isQuiet ? 'low' : 'high',
         topic: message.collapseId,

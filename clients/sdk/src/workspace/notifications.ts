@@ -1,7 +1,9 @@
 /** Applies the user's notification settings on this device: alerts, the badge count and the Activity list. */
 import type { Client, Events } from '../client-interface.ts';
+import { getEngine } from '../client.ts';
 import type { Info } from '../conversation-interface.ts';
 import { type HostPort, platformHost } from '../host.ts';
+import { NOTHING_UNREAD, unreadCount } from '../log/unread.ts';
 import type { MessageRow } from '../message-interface.ts';
 import type { ConversationId, Sequence, UserId } from '../protocol/contract.ts';
 import {
@@ -47,6 +49,15 @@ export interface MessageAlert {
   readonly isQuiet: boolean;
 }
 
+/** Unread messages that the server's counts omit. */
+export interface LocalCount {
+  readonly conversationId: ConversationId;
+  /** `timeline` is a keyword, `@here`, a broadcast reply or encrypted mentions, and ends when `sequence` is read. */
+  readonly kind: 'timeline' | 'thread' | 'marked';
+  readonly sequence: Sequence;
+  readonly count: number;
+}
+
 export interface Notifications {
   readonly settings: NotificationSettingsStore;
   readonly activity: Store<Activity>;
@@ -54,6 +65,8 @@ export interface Notifications {
   readonly count: Store<number>;
   /** Like `count`, but in groups and channels only the messages that address the user count, even at the level `all`. */
   readonly addressedCount: Store<number>;
+  /** Returns the parts of a count that the badge in a push omits. */
+  listLocalCounts(of: 'count' | 'addressedCount'): readonly LocalCount[];
   /** Marks the current items as read on all of the user's devices. */
   markActivityRead(): Promise<void>;
   close(): void;
@@ -147,6 +160,32 @@ class LiveNotifications implements Notifications {
     this.#loader.stop();
   }
 
+  listLocalCounts(of: 'count' | 'addressedCount'): readonly LocalCount[] {
+    const groupLevel = of === 'count' ? 'all' : 'mentions';
+    const counts = this.#listAdded(this.activity.get().items, groupLevel).map(
+      ({ conversationId, sequence, threadRoot }): LocalCount => ({
+        conversationId,
+        kind: threadRoot ? 'thread' : 'timeline',
+        sequence,
+        count: 1,
+      }),
+    );
+    for (const each of unreadConversations(this.#client).get()) {
+      const level = this.#getCountLevel(each, groupLevel);
+      if (level === 'none' || (!each.markedUnread && each.mentions === 0)) continue;
+      const conversationId = each.id;
+      const { encrypted, head, unreadFrom = head } = this.#getInfo(conversationId);
+      const log = getEngine(this.#client).getLog(conversationId);
+      const { messages, mentions } = unreadCount(log?.unread ?? NOTHING_UNREAD);
+      const marked = level === 'all' ? each.unread - messages : each.mentions - mentions;
+      if (each.markedUnread)
+        counts.push({ conversationId, kind: 'marked', sequence: unreadFrom, count: marked });
+      if (encrypted && level === 'mentions')
+        counts.push({ conversationId, kind: 'timeline', sequence: head, count: mentions });
+    }
+    return counts.filter(({ count }) => count > 0);
+  }
+
   async markActivityRead(): Promise<void> {
     const newest = this.activity.get().items.find(({ isUnread }) => isUnread);
     if (newest !== undefined) await this.settings.update({ activityReadTimeMs: newest.timeMs });
@@ -208,21 +247,30 @@ class LiveNotifications implements Notifications {
     this.addressedCount.set(this.#countUnread(items, 'mentions'));
   }
 
-  /** `groupLevel` replaces the level `all` in groups and channels. */
   #countUnread(items: readonly ActivityEntry[], groupLevel: NotifyLevel): number {
-    const accountLevel = this.#getSettings().level;
-    const nowMs = this.#host.nowMs();
-    const getLevel = (conversation: Info | UnreadConversation): NotifyLevel => {
-      const level = resolveNotifyLevel(conversation, accountLevel, nowMs);
-      return level === 'all' && !isDirectMessage(conversation) ? groupLevel : level;
-    };
-    let count = items.filter(
-      (item) =>
-        item.isUnread && this.#addsToCount(item, getLevel(this.#getInfo(item.conversationId))),
-    ).length;
+    let count = this.#listAdded(items, groupLevel).length;
     for (const each of unreadConversations(this.#client).get())
-      count += { all: each.unread, mentions: each.mentions, none: 0 }[getLevel(each)];
+      count += { all: each.unread, mentions: each.mentions, none: 0 }[
+        this.#getCountLevel(each, groupLevel)
+      ];
     return count;
+  }
+
+  #listAdded(items: readonly ActivityEntry[], groupLevel: NotifyLevel): ActivityEntry[] {
+    return items.filter(
+      (item) =>
+        item.isUnread &&
+        this.#addsToCount(
+          item,
+          this.#getCountLevel(this.#getInfo(item.conversationId), groupLevel),
+        ),
+    );
+  }
+
+  /** `groupLevel` replaces the level `all` in groups and channels. */
+  #getCountLevel(conversation: Info | UnreadConversation, groupLevel: NotifyLevel): NotifyLevel {
+    const level = resolveNotifyLevel(conversation, this.#getSettings().level, this.#host.nowMs());
+    return level === 'all' && !isDirectMessage(conversation) ? groupLevel : level;
   }
 
   #reloadIfOutdated(): void {

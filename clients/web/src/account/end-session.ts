@@ -3,7 +3,7 @@ import type { Client } from '@parley/sdk';
 import type { Auth } from '@parley/sdk/auth';
 import { SHARE_CACHE } from '@parley/react/internal/media/cache-names.ts';
 import { closeNotifications } from '../status/shown-notifications.ts';
-import { setIconBadge } from '../unread/icon-badge.ts';
+import { setIconBadge, STATE_CACHE } from '../unread/icon-badge.ts';
 
 /**
  * Removes all local data and the tokens. Returns `WIPE_FAILED` if some data may have been left behind. The tokens are
@@ -17,10 +17,11 @@ export async function signOutAndWipe(
     () => undefined,
     () => 'WIPE_FAILED' as const,
   );
-  await deleteShareCache();
+  await deleteCache(SHARE_CACHE);
   await auth.signOut();
   await closeNotifications();
   setIconBadge(0);
+  await deleteCache(STATE_CACHE);
   return problem;
 }
 
@@ -33,14 +34,15 @@ export async function cleanUpEndedSession(
   client.on('wiped', (wipe) => wipes.push(wipe));
   await Promise.allSettled([closeNotifications(), client.stop()]);
   setIconBadge(0);
-  if (wipes.length > 0) await deleteShareCache();
+  await deleteCache(STATE_CACHE);
+  if (wipes.length > 0) await deleteCache(SHARE_CACHE);
   if (wipes.some(({ scope }) => scope === 'all')) onErased();
   return wipes.at(-1)?.isComplete === false ? 'WIPE_FAILED' : undefined;
 }
 
-async function deleteShareCache(): Promise<void> {
+async function deleteCache(name: string): Promise<void> {
   try {
-    await caches.delete(SHARE_CACHE);
+    await caches.delete(name);
   } catch {
     // Cache Storage is missing on insecure origins and rejects every call if the browser blocks storage.
   }

@@ -8,6 +8,7 @@ import { useName } from '@parley/react/internal/chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { useNotifications } from '../notifications/current.ts';
 import { readSound } from '../notifications/sounds.ts';
+import { getNotificationIcon } from '../notifications/worker-state.ts';
 import { getNotificationState } from '../status/notifications.ts';
 import { closeNotifications, trackNotification } from '../status/shown-notifications.ts';
 import { CallSummary } from './call-dialog.tsx';
@@ -86,7 +87,7 @@ function useAlert(tag: string, title: string, isRingingTab: boolean): void {
   useEffect(() => {
     if (!isAllowed || document.hasFocus() || getNotificationState() !== 'on') return undefined;
     try {
-      const notification = new Notification(title, { tag, icon: '/icon-192.png' });
+      const notification = new Notification(title, { tag, icon: getNotificationIcon() });
       trackNotification(notification);
       notification.onclick = () => window.focus();
       return () => notification.close();

@@ -14,12 +14,14 @@ import { setCurrentNotifications, useNotifications } from './current.ts';
 import { loadReminderText } from './reminder-text.ts';
 import { canPlayAudio, playAlertSound } from './sounds.ts';
 import { type AlertSource, watchAlert } from './watch-alert.ts';
+import { getNotificationIcon, useWorkerState } from './worker-state.ts';
 
 export function Notifier(): null {
   const client = useClient();
   const selected = useRoute();
   usePush(client);
   useEmailLanguage();
+  useWorkerState();
   useEffect(() => {
     const watchers = new Map<string, () => void>();
     const notifications = openNotifications(client, {
@@ -152,10 +154,11 @@ async function showNotification(
   const text =
     row === undefined || disappears ? strings.alertWithoutText : getSpokenText(row, client);
   const body = reminder ?? (info.kind === 'group' ? `${sender}: ${text}` : text);
+  const icon = getNotificationIcon();
   const data = threadRoot ? `${id}/${sequence}` : id;
   // Use one notification per conversation. Each new message replaces it, and `renotify` is needed for the replacement
   // to alert the user again.
-  const options = { body, tag: id, renotify: !alert.isQuiet, silent, icon: '/icon-192.png', data };
+  const options = { body, tag: id, renotify: !alert.isQuiet, silent, icon, data };
   const worker = 'serviceWorker' in navigator ? navigator.serviceWorker : undefined;
   const registration = await worker?.getRegistration();
   // Mobile browsers only allow notifications from service workers, which are unavailable without TLS.

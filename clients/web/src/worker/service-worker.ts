@@ -3,7 +3,7 @@
  * store. Pages are fetched from the network whenever it is available. The list of files is injected at build time.
  */
 import { findLocalName } from './local-name.ts';
-import { getPushBadge, type PushCounts } from './push-badge.ts';
+import { applyPush, type HeldCount, type PushCounts } from './push-badge.ts';
 
 interface ExtendableEvent {
   waitUntil(work: Promise<unknown>): void;
@@ -20,17 +20,12 @@ interface PushEvent extends ExtendableEvent {
 }
 /** The push payload that the server sends (docs/administer/push.md). */
 interface PushPayload extends PushCounts {
-  readonly kind?: 'message' | 'read' | 'notice' | 'test' | 'call';
-  readonly conversationId?: string;
   readonly notificationId?: string;
   readonly title?: string;
   readonly body?: string;
   readonly quiet?: boolean;
   /** Set for an encrypted conversation if this device is allowed to show its name. */
   readonly sealed?: 1;
-  /** Set if the message appears only in a thread. */
-  readonly thread?: 1;
-  readonly sequence?: number;
 }
 interface WindowClient {
   focus(): Promise<WindowClient>;
@@ -70,11 +65,15 @@ const worker = globalThis as unknown as WorkerScope;
 const FILES: readonly string[] = ['__FILES__'];
 const CACHE = 'parley';
 const SHARE_CACHE = 'parley-share';
+/** The page also writes to this cache, in notifications/worker-state.ts. */
+const STATE_CACHE = 'parley-notifications';
 /** If a page request takes longer than this, the network is treated as unavailable. */
 const PAGE_MS_MAX = 5_000;
 /** How long a click on a notification waits for the app to start. */
 const CLICK_MS_MAX = 20_000;
 
+/** Pushes can overlap, and each one rewrites the stored counts. */
+let badgeUpdate = Promise.resolve();
 let pendingClick: { readonly target: string; end(): void } | undefined;
 
 worker.addEventListener('install', (e) => e.waitUntil(precacheFiles()));
@@ -105,7 +104,8 @@ worker.addEventListener('notificationclick', (e) => {
 async function handlePush(payload: PushPayload): Promise<void> {
   const { kind, conversationId, notificationId, title, body, quiet } = payload;
   const tag = conversationId ?? notificationId ?? 'parley';
-  await updateBadge(getPushBadge(payload)).catch(() => undefined);
+  badgeUpdate = badgeUpdate.then(() => updateBadge(payload)).catch(() => undefined);
+  await badgeUpdate;
   if (kind === 'read') {
     for (const shown of await worker.registration.getNotifications({ tag })) shown.close();
     return;
@@ -119,7 +119,7 @@ async function handlePush(payload: PushPayload): Promise<void> {
         ? getIncomingCallText()
         : (body ?? (title === undefined ? getNewMessageText() : '')),
     tag,
-    icon: '/icon-192.png',
+    icon: (await readState<string>('/icon')) ?? '/icon-192.png',
     data: payload.thread === 1 ? `${conversationId}/${payload.sequence}` : (conversationId ?? ''),
     silent: quiet === true,
     // Without this, a notification that replaces another one does not play a sound.
@@ -130,11 +130,28 @@ async function handlePush(payload: PushPayload): Promise<void> {
 }
 
 /** A connected page then replaces the badge with its own count, which is newer and more complete. */
-async function updateBadge(count: number | undefined): Promise<void> {
+async function updateBadge(payload: PushPayload): Promise<void> {
+  const before = (await readState<HeldCount[]>('/counts')) ?? [];
+  const { held, badge: count } = applyPush(before, payload);
+  if (before.length + held.length > 0)
+    await caches
+      .open(STATE_CACHE)
+      .then((cache) => cache.put('/counts', new Response(JSON.stringify(held))))
+      .catch(() => undefined);
   if (count === undefined) return;
   await worker.navigator.setAppBadge?.(count);
   for (const page of await worker.clients.matchAll({ type: 'window', includeUncontrolled: true }))
     page.postMessage({ badge: count });
+}
+
+/** Returns undefined if storage cannot be read, which must not prevent a notification. */
+async function readState<T>(path: string): Promise<T | undefined> {
+  try {
+    const response = await caches.match(path, { cacheName: STATE_CACHE });
+    return (await response?.json()) as T | undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 /** Hard-coded because the client's string tables are too large to load in a worker that starts up for every notification. */
