@@ -83,9 +83,7 @@ export interface OutgoingSend {
 }
 
 /** Encodes a unary send request for a caller that has no outbox. */
-export function encodeSendRequest(
-  send: Pick<OutgoingSend, 'to' | 'clientMessageId' | 'text'>,
-): Buffer {
+function encodeSendRequest(send: Pick<OutgoingSend, 'to' | 'clientMessageId' | 'text'>): Buffer {
   return new ProtoWriter(send.text.length + 320)
     .text(1, send.to)
     .text(5, send.clientMessageId)
@@ -204,18 +202,8 @@ export function encodeSetPresence(status: string): Buffer {
   return new ProtoWriter(16).text(1, status).finish();
 }
 
-export function encodeListMessages(conversation: string, limit: number): Buffer {
-  return new ProtoWriter(64).text(1, conversation).number(6, limit).finish();
-}
-
-export function encodeListConversations(question: {
-  readonly pageSize: number;
-  readonly pageToken: string;
-  readonly since: string;
-}): Buffer {
-  const { pageSize, pageToken, since } = question;
-  const out = new ProtoWriter(since.length + pageToken.length + 32);
-  return out.text(1, since).number(3, pageSize).text(4, pageToken).finish();
+export function encodeListConversations(pageSize: number): Buffer {
+  return new ProtoWriter(8).number(3, pageSize).finish();
 }
 
 /** Iterates over the fields of a protobuf message without building objects. */

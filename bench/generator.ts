@@ -1,13 +1,12 @@
 /** A load generator process. Receives a load definition, sets it up, runs it, and reports the results. */
 import { fetchTexts, type Account } from './accounts.ts';
-import { encodeFocus, ProtoReader, encodeListMessages } from './frames.ts';
+import { encodeFocus } from './frames.ts';
 import { Histogram } from './histogram.ts';
 import { LoadClient } from './load-client.ts';
 import {
   now,
   type LoadResult,
   type FromGenerator,
-  type HistoryLoad,
   type IdleLoad,
   type SendLoad,
   type ToGenerator,
@@ -347,76 +346,12 @@ class IdleRun implements Run {
   }
 }
 
-class HistoryRun implements Run {
-  readonly #load: HistoryLoad;
-  readonly #clients: LoadClient[];
-  readonly #counters = new Counters();
-
-  constructor(load: HistoryLoad) {
-    this.#load = load;
-    this.#clients = load.readers.map(
-      () => new LoadClient({ onRow: () => undefined, closed: () => this.#counters.closed++ }),
-    );
-  }
-
-  async prepare(): Promise<void> {
-    const { readers } = this.#load;
-    await connectAll(this.#clients, (client, i) =>
-      client.connect(this.#load, readers[i] as Account, { marks: false, turn: i }),
-    );
-  }
-
-  async run(fromMs: number, untilMs: number): Promise<LoadResult> {
-    const began = getCpuSeconds();
-    await Promise.all(this.#clients.map((_, reader) => this.#read(reader, fromMs, untilMs)));
-    const cpu = getCpuSeconds() - began;
-    for (const client of this.#clients) client.close();
-    return this.#counters.toResult(this.#clients, cpu, untilMs);
-  }
-
-  /** When the request rate is fixed, measures latency from the scheduled time, so that stalls show up in the results. */
-  async #read(reader: number, fromMs: number, untilMs: number): Promise<void> {
-    const { conversations, pageSize, pagesPerSecond, readers } = this.#load;
-    const mine = conversations[reader] ?? [];
-    const began = now();
-    for (let turn = 0; now() < untilMs; turn++) {
-      const dueMs =
-        pagesPerSecond === 0
-          ? now()
-          : began + ((turn * readers.length + reader) * 1000) / pagesPerSecond;
-      while (now() < dueMs) await new Promise((done) => setTimeout(done, dueMs - now()));
-      const request = encodeListMessages(mine[turn % mine.length] ?? '', pageSize);
-      const messages = await this.#clients[reader]?.call('Messages.List', request, countMessages);
-      if (messages === undefined) return;
-      const at = now();
-      if (messages !== pageSize) this.#counters.lost++;
-      if (at < fromMs || at >= untilMs) continue;
-      this.#counters.sends++;
-      this.#counters.deliveries += messages;
-      this.#counters.ack.add((at - dueMs) * 1000);
-    }
-  }
-}
-
-/** `result{response}` contains a ListMessagesResponse, in which each occurrence of field 1 is one message. */
-function countMessages(bytes: Buffer, start: number, end: number): number {
-  let messages = 0;
-  const result = new ProtoReader(bytes, start, end);
-  while (result.next()) {
-    const response = result.nested();
-    while (response.next()) if (response.field === 1) messages++;
-  }
-  return messages;
-}
-
-function createRun(load: SendLoad | IdleLoad | HistoryLoad): Run {
+function createRun(load: SendLoad | IdleLoad): Run {
   switch (load.is) {
     case 'send':
       return new SendRun(load);
     case 'idle':
       return new IdleRun(load);
-    case 'history':
-      return new HistoryRun(load);
   }
 }
 

@@ -172,11 +172,6 @@ export class LoadClient {
     });
   }
 
-  /** The total bytes sent and received, including TLS overhead. */
-  get wireBytes(): number {
-    return this.#socket?.wireBytes() ?? 0;
-  }
-
   markDelivered(conversation: string, sequence: number): void {
     this.sendRaw(encodeReceipt(this.#epoch, [[conversation, sequence]]));
   }

@@ -56,22 +56,7 @@ export interface IdleLoad {
   readonly users: readonly Account[];
 }
 
-export interface HistoryLoad {
-  readonly is: 'history';
-  readonly url: string;
-  readonly webSocketUrls: readonly string[];
-  readonly readers: readonly Account[];
-  /** The conversations assigned to each reader. */
-  readonly conversations: readonly (readonly string[])[];
-  readonly pageSize: number;
-  /**
-   * Pages per second across all readers, without waiting for responses. 0 means that each reader requests the next page
-   * as soon as it receives a response.
-   */
-  readonly pagesPerSecond: number;
-}
-
-export type Load = SendLoad | IdleLoad | HistoryLoad;
+export type Load = SendLoad | IdleLoad;
 
 /** Times are in ms based on performance.timeOrigin, so they are comparable across processes on one machine. */
 export type ToGenerator =

@@ -4,13 +4,11 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { compareInSlices, compareWholeRuns, type AgainstOptions } from './against.ts';
-import { runCapacity } from './capacity.ts';
 import { withLaunch } from './checkout.ts';
 import { runClone } from './clone.ts';
 import { runDecodeBudget } from './decode-budget.ts';
 import { fetchSearchLag, getServerRss, getWebSocketLibrary, runLoads } from './fleet.ts';
 import { runFullDisk } from './full-disk.ts';
-import { GATEWAY_THREADS } from './gateway-threads.ts';
 import { DEFAULT_RATE_SETTINGS } from './heavy-account.ts';
 import { HEAVY_CALLS } from './heavy-calls.ts';
 import { HEAVY_REQUESTS } from './heavy-requests.ts';
@@ -72,7 +70,6 @@ type RunOptions = NodeShareOptions &
   AgainstOptions & {
     readonly runs: number;
     readonly profile?: string;
-    readonly costs?: string;
     readonly logUrl?: string;
   };
 
@@ -179,9 +176,7 @@ async function runOnce(name: string, options: RunOptions): Promise<Report> {
     return problem === undefined ? runNodeShare(options) : program.error(problem);
   }
   if (name === 'regions') return runRegions(options);
-  if (name === 'capacity') return runCapacity(options, options.costs);
-  // `carriers` is the former name of `transports`.
-  const scenario = SCENARIOS[name === 'carriers' ? 'transports' : name];
+  const scenario = SCENARIOS[name];
   if (scenario === undefined) program.error(`unknown scenario ${name}: --help lists the scenarios`);
   // When logs are stored in an external engine, their snapshots are written to media storage, which all nodes share.
   const mediaDir = mkdtempSync(join(tmpdir(), 'parley-bench-media-'));
@@ -217,14 +212,11 @@ function prepareServer(
     'heavy-account': DEFAULT_RATE_SETTINGS,
     'heavy-application': { PARLEY_PASSWORD_MEMORY_KIB: '19456' },
     online: ONLINE_SETTINGS,
-    'gateway-threads': { PARLEY_GATEWAY_THREADS: String(GATEWAY_THREADS.length) },
     'conversation-query': { PARLEY_RATE_LIMITS: 'off' },
     'idle-applications': { PARLEY_RATE_LIMITS: 'off', PARLEY_WEBHOOK_PRIVATE: 'on' },
     // Indexing starts at once, so that the scenario does not wait for deferred conversations.
     'channel-search': { PARLEY_SEARCH_LAZY_RATE: '10000000' },
-    console: { PARLEY_RATE_LIMITS: 'off' },
     'thread-open': { PARLEY_RATE_LIMITS: 'off' },
-    e2ee: { PARLEY_ENCRYPTION: 'on', PARLEY_RATE_LIMITS: 'off' },
   };
   const settings = { ...engine, ...own[name as keyof typeof own], ...(tls ? setUpTls() : {}) };
   return nodes === 1 ? startServer(settings) : startCluster(settings, nodes).then(waitForBalance);
@@ -311,7 +303,6 @@ const program: Command = new Command('bench')
       'regions',
       'full-disk',
       'node-share',
-      'capacity',
       'k6',
     ].join(', '),
   )
@@ -340,7 +331,7 @@ const program: Command = new Command('bench')
   )
   .option(
     '--no-slices',
-    'compare whole runs on new servers (versus; pairs, rate, single and group with --against)',
+    'compare whole runs on new servers (versus; pairs, rate and group with --against)',
   )
   .addOption(
     new Option('--profile <folder>', 'write a CPU profile of each server thread').conflicts([
@@ -389,28 +380,24 @@ const program: Command = new Command('bench')
     createNumberOption(
       'rate',
       1000,
-      `sends per second (rate, versus, failover, rejoin, resize; push: ${PUSH_RATE}; push-rows, team: ${TEAM_RATE})`,
+      `sends per second (rate, versus, failover, resize; push: ${PUSH_RATE}; push-rows, team: ${TEAM_RATE})`,
     ),
   )
   .addOption(createNumberOption('kills', 20, 'number of times to kill a leader (failover)'))
   .option('--drain', 'drain the leader instead of killing it (failover)', false)
-  .addOption(
-    createNumberOption('away', 600, 'seconds of traffic at `rate` that the node misses (rejoin)'),
-  )
-  .option('--wiped', 'also wipe the node’s disk (rejoin)', false)
   .addOption(createNumberOption('members', 500, 'members online (group, versus)'))
   .addOption(
     createNumberOption(
       'megabytes',
       1000,
-      'data to store first (backup, backup-scale, empty, migrate), or file size (file, import-job, import-growth)',
+      'data to store first (backup-scale, migrate), or file size (import-job, import-growth)',
     ),
   )
   .addOption(
     createNumberOption(
       'messages',
       100_000,
-      'messages to index, import or store first (search, import, resize, thread-open; import-job, import-growth: 200,000; channel-search: 1,000,000)',
+      'messages to index, import or store first (search, resize, thread-open; import-job, import-growth: 200,000; channel-search: 1,000,000)',
     ),
   )
   .option(
@@ -424,12 +411,12 @@ const program: Command = new Command('bench')
       'channels to create (channel-directory; channel-search: 500)',
     ),
   )
-  .addOption(createNumberOption('accounts', 100_000, 'accounts to create (console, upsert-users)'))
+  .addOption(createNumberOption('accounts', 100_000, 'accounts to create (upsert-users)'))
   .addOption(
     createNumberOption(
       'connections',
       10_000,
-      'idle connections (idle, online; node-share: 35,000, or 0 for none)',
+      'idle connections (idle, online, presence; node-share: 35,000, or 0 for none)',
     ),
   )
   .option(
@@ -438,20 +425,9 @@ const program: Command = new Command('bench')
     parseLinkCounts,
     [16, 1024, 2048],
   )
-  .addOption(
-    createNumberOption(
-      'devices',
-      0,
-      'devices that reconnect at once; 0 = 2,000 (reconnect); offline users, 0 = `rate` (push)',
-    ),
-  )
+  .addOption(createNumberOption('devices', 0, 'offline users, 0 = `rate` (push)'))
   .option('--nats', 'alternate direct Links with Links over a NATS server (node-share)', false)
   .option('--tls', 'use TLS; requires openssl', false)
-  .addOption(createNumberOption('readers', 16, 'concurrent readers (history)'))
-  .addOption(
-    createNumberOption('pages', 0, 'pages per second across all readers; 0 = unlimited (history)'),
-  )
-  .addOption(createNumberOption('changed', 10, 'conversations that changed (resume)'))
   .addOption(
     createNumberOption(
       'beside',
@@ -463,7 +439,7 @@ const program: Command = new Command('bench')
     createNumberOption(
       'turns',
       5,
-      `alternating rounds (edge, publish, spread with --beside, pictures, decode-budget, online; versus and --against in slices: ${SLICED_TURNS})`,
+      `alternating rounds (edge, publish, spread with --beside, decode-budget, online; versus and --against in slices: ${SLICED_TURNS})`,
     ),
   )
   .addOption(
@@ -472,7 +448,6 @@ const program: Command = new Command('bench')
   .addOption(createNumberOption('nats-warm', 4, 'warm-up for NATS in seconds (versus)'))
   .addOption(createListOption('nats-setups', Object.keys(NATS_SETUPS), 'NATS setups (versus)'))
   .addOption(createListOption('loads', ['rate', 'group', 'pairs'], 'loads to compare (versus)'))
-  .addOption(createNumberOption('pictures', 50, 'images sent per minute (pictures)'))
   .addOption(
     new Option(
       '--requests <kinds...>',
@@ -488,13 +463,9 @@ const program: Command = new Command('bench')
       'number of runs, each on a new server; the result reports medians',
     ),
   )
-  .option(
-    '--costs <file>',
-    'output of `parley capacity --save-costs`; measured first if omitted (capacity)',
-  )
   .option('--no-marks', 'do not send delivery receipts')
   .addOption(
-    new Option('--transport <name>', 'transport to use (pairs, rate, single, group)')
+    new Option('--transport <name>', 'transport to use (pairs, rate, group)')
       .choices(['websocket', 'poll', 'connect'])
       .default('websocket'),
   )
@@ -520,7 +491,7 @@ const program: Command = new Command('bench')
     if (['team', 'node-share'].includes(name) && options.rate === 0)
       program.error('--rate must be at least 1');
     if (name === 'k6') process.exitCode = await runK6(script, options, isGiven);
-    else if (['failover', 'rejoin', 'resize', 'regions', 'capacity'].includes(name))
+    else if (['failover', 'resize', 'regions'].includes(name))
       await run(name, { ...options, nodes: 3 });
     else {
       const defaults = Object.entries(getDefaults(name, options, isGiven('seconds'))).filter(

@@ -4,20 +4,21 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createTokenRefresher, createUsers, mapParallel, type Account } from './accounts.ts';
-import { fetchSearchLag, getServerRss, round } from './fleet.ts';
-import { encodeAuth } from './frames.ts';
+import { fetchSearchLag, getServerRss, round, runLoads } from './fleet.ts';
+import { encodeAuth, encodeListConversations, ProtoReader } from './frames.ts';
 import { LoadClient } from './load-client.ts';
+import type { SendLoad } from './load.ts';
 import { getProcessTree, readCpuSeconds } from './machine.ts';
 import { computeMedians } from './medians.ts';
 import type { BenchOptions, Report } from './options.ts';
-import { seedConversations } from './reconnect.ts';
-import { createSocketLister, listAll } from './resume.ts';
-import { waitForFlush } from './send-load.ts';
+import { buildSendLoad, toDirectTarget, waitForFlush } from './send-load.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
 export const ONLINE_SETTINGS = { PARLEY_ACCESS_TOKEN_TTL_MS: '600000' };
 
 const DMS_PER_USER = 10;
+/** All of a user's conversations fit on one page. */
+const PAGE_SIZE = 200;
 /** Users connect over one renewal period, so that their periodic work is spread out as in production. */
 const ARRIVAL_MS = 540_000;
 const AT_ONCE = 128;
@@ -48,7 +49,10 @@ class Device {
 
   async arrive(): Promise<void> {
     await this.renew();
-    this.#syncToken = (await listAll(createSocketLister(await this.#connect()))).syncToken;
+    const client = await this.#connect();
+    const request = encodeListConversations(PAGE_SIZE);
+    this.#syncToken = await client.call('Sync.ListConversations', request, readSyncToken);
+    if (this.#syncToken === '') throw new TypeError('the conversation list has no sync token');
   }
 
   renew(): Promise<void> {
@@ -135,6 +139,41 @@ export async function runOnline(server: ServerUnderLoad, options: BenchOptions):
   } finally {
     for (const device of devices) device.close();
   }
+}
+
+/** Each user messages the next `each` users, so every user ends up in 2 × `each` conversations. */
+async function seedConversations(
+  server: ServerUnderLoad,
+  users: readonly Account[],
+  options: BenchOptions,
+  each: number,
+): Promise<void> {
+  const load: SendLoad = {
+    ...buildSendLoad(options, server),
+    transport: 'websocket',
+    users,
+    senders: users.map((_, user) => ({
+      user,
+      targets: Array.from({ length: each }, (_unused, k) =>
+        toDirectTarget(users[(user + 1 + k) % users.length]),
+      ),
+    })),
+    window: 1,
+    marks: false,
+    sendsMax: each,
+  };
+  const { closed, lost } = await runLoads(server, [load], { warmSeconds: 0, seconds: 200 });
+  if (closed + lost > 0) throw new TypeError('some conversations could not be created');
+}
+
+/** `result{response}` holds a ListConversationsResponse. */
+function readSyncToken(bytes: Buffer, start: number, end: number): string {
+  const result = new ProtoReader(bytes, start, end);
+  while (result.next()) {
+    const response = result.nested();
+    while (response.next()) if (response.field === 5) return response.text();
+  }
+  return '';
 }
 
 function reportStep(step: string): void {

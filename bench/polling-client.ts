@@ -78,10 +78,6 @@ class PollingClient implements RawSocket {
     this.#down.close();
   }
 
-  wireBytes(): number {
-    return this.#up.wireBytes() + this.#down.wireBytes();
-  }
-
   #run(work: Promise<void>): void {
     work.catch(() => this.#onEnd());
   }
@@ -179,7 +175,6 @@ interface StreamEvents {
 /** A streaming response that carries the frames of a Connect stream in chunks. */
 class StreamConnection {
   readonly #socket: Socket;
-  readonly wireBytes: () => number;
   readonly #head: string;
   readonly #listener: StreamEvents;
   #raw: Buffer = Buffer.alloc(0);
@@ -191,7 +186,7 @@ class StreamConnection {
     this.#listener = listener;
     const type = 'application/connect+proto';
     this.#head = `Host: ${url.host}\r\nAuthorization: Bearer ${token}\r\nContent-Type: ${type}\r\n`;
-    ({ socket: this.#socket, wireBytes: this.wireBytes } = dial(url, () => undefined));
+    this.#socket = dial(url, () => undefined);
     this.#socket.on('data', (bytes: Buffer) => this.#read(bytes));
     this.#socket.on('error', () => undefined);
     this.#socket.on('close', () => {
@@ -255,16 +250,15 @@ class StreamConnection {
 }
 
 /** A keep-alive HTTP connection that handles one request at a time. */
-export class HttpConnection {
+class HttpConnection {
   readonly #socket: Socket;
-  readonly wireBytes: () => number;
   readonly #head: string;
   #rest: Buffer = Buffer.alloc(0);
   #pending: { done: (body: Buffer) => void; fail: (error: Error) => void } | undefined;
 
   constructor(url: URL, token: string, type: string) {
     this.#head = `Host: ${url.host}\r\nAuthorization: Bearer ${token}\r\nContent-Type: ${type}\r\n`;
-    ({ socket: this.#socket, wireBytes: this.wireBytes } = dial(url, () => undefined));
+    this.#socket = dial(url, () => undefined);
     this.#socket.on('data', (bytes: Buffer) => this.#read(bytes));
     this.#socket.on('error', () => undefined);
     this.#socket.on('close', () => this.#pending?.fail(new TypeError('closed')));

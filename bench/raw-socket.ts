@@ -15,8 +15,6 @@ export interface RawSocket {
   /** Queues one binary message, which `tail` continues. All messages queued in the same event loop iteration are sent in a single write. */
   send(payload: Buffer, tail?: Buffer): void;
   close(): void;
-  /** Returns the bytes transferred in both directions, including TLS overhead. */
-  wireBytes(): number;
 }
 
 export interface RawSocketEvents {
@@ -39,7 +37,6 @@ export async function openSocket(
 class Connection implements RawSocket {
   readonly opened: Promise<void>;
   readonly #socket: Socket;
-  readonly wireBytes: () => number;
   readonly #events: RawSocketEvents;
   #pendingUpgrade: { done: () => void; fail: (error: unknown) => void } | undefined;
   #queue: Buffer[] = [];
@@ -47,7 +44,7 @@ class Connection implements RawSocket {
 
   constructor(url: URL, protocol: string, events: RawSocketEvents) {
     this.#events = events;
-    const { socket, wireBytes } = dial(
+    const socket = dial(
       url,
       () => {
         socket.write(buildUpgradeRequest(url, protocol));
@@ -55,7 +52,6 @@ class Connection implements RawSocket {
       createReader((bytes) => this.#consume(bytes)),
     );
     this.#socket = socket;
-    this.wireBytes = wireBytes;
     this.opened = new Promise((done, fail) => {
       this.#pendingUpgrade = { done, fail };
       socket.once('error', fail);

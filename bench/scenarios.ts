@@ -4,27 +4,17 @@ import { runApplicationPairs } from './application-pairs.ts';
 import { runConversationQuery } from './conversation-query.ts';
 import { runIdle } from './idle.ts';
 import { runIdleApplications } from './idle-applications.ts';
-import { measureBackup } from './backups.ts';
-import { runTransports } from './transports.ts';
-import { runConsole } from './console.ts';
 import { runChannelDirectory } from './channel-directory.ts';
 import { runChannelSearch } from './channel-search.ts';
 import { runUpsertUsers } from './upsert-users.ts';
-import { runE2ee } from './e2ee.ts';
 import { runEdge } from './edge.ts';
-import { measureEmptyNode } from './empty-node.ts';
-import { measureEvents } from './events.ts';
 import { runFailover } from './failover.ts';
 import { runFindable } from './findable.ts';
 import { sumMetric, round, runLoads, type Measurements } from './fleet.ts';
-import { withThreadShares } from './gateway-threads.ts';
 import { runHeavyAccount } from './heavy-account.ts';
 import { runHeavyApplication } from './heavy-application.ts';
 import { runMissingScope } from './missing-scope.ts';
-import { runImport } from './imports.ts';
 import type { SendLoad } from './load.ts';
-import { runLargeFile, runMedia, startImageUploads } from './media.ts';
-import { computeMedians } from './medians.ts';
 import { runOnline } from './online.ts';
 import type { BenchOptions, Report, Scenario } from './options.ts';
 import { runPresence } from './presence.ts';
@@ -32,11 +22,7 @@ import { runPublish } from './publish.ts';
 import { runPush } from './push.ts';
 import { runPushRows } from './push-rows.ts';
 import { runQuiet } from './quiet.ts';
-import { runReconnect } from './reconnect.ts';
-import { runRejoin } from './rejoin.ts';
 import { runResize } from './resize.ts';
-import { runResume } from './resume.ts';
-import { runRevoke } from './revoke.ts';
 import { toDirectTarget, waitForFlush, buildSendLoad } from './send-load.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 import { runSearch } from './search.ts';
@@ -139,65 +125,11 @@ async function runRate(server: ServerUnderLoad, options: BenchOptions): Promise<
   };
 }
 
-const OVERLOAD_TIMES = 10;
-/** How long to wait after the flood ends before measuring the other senders. */
-const OVERLOAD_PAUSE_SECONDS = 2;
-
-/**
- * Floods the server with ten times the load it can handle, and measures performance for other users before and after
- * the flood.
- */
-async function runOverload(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  const { warm, seconds } = options;
-  const flooding = await createUsers(server.url, 'flood', options.pairs * 2);
-  const others = buildRateLoads(
-    server,
-    await createUsers(server.url, 'calm', options.pairs * 2),
-    options,
-  );
-  const timing = { warmSeconds: warm, seconds };
-  const { sendsPerSecond } = await runLoads(
-    server,
-    buildPairLoads(server, flooding, options),
-    timing,
-  );
-  const before = await runLoads(server, others, timing);
-  const offered = OVERLOAD_TIMES * sendsPerSecond;
-  const floods = buildRateLoads(server, flooding, { ...options, rate: offered });
-  const [during, after] = await Promise.all([
-    runLoads(server, floods, { warmSeconds: 0, seconds }),
-    runLoads(server, others, { warmSeconds: seconds + OVERLOAD_PAUSE_SECONDS, seconds }),
-  ]);
-  return { offeredPerSecond: offered, before, during, after };
-}
-
 /** Returns the total number of bytes of log and state data written by all nodes. */
 async function fetchWrittenBytes(server: ServerUnderLoad): Promise<number> {
   const log = await sumMetric(server, 'parley_store_frame_bytes_total');
   return log + (await sumMetric(server, 'parley_store_flush_bytes_total'));
 }
-
-/**
- * Runs `rate` with and without concurrent image uploads. The runs alternate because machine performance varies within
- * minutes.
- */
-async function runImages(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  const turns: Record<'alone' | 'beside', Report>[] = [];
-  let processed = 0;
-  for (let i = 0; i < options.turns; i++) {
-    const alone = await runRate(server, options);
-    const sending = await startImageUploads(server, options.pictures);
-    const beside = await runRate(server, options);
-    processed += await sending.end();
-    turns.push({ alone, beside });
-  }
-  const { alone, beside } = computeMedians(turns) as Record<'alone' | 'beside', Measurements>;
-  const share = round(beside.ackMs.p99 / Math.max(alone.ackMs.p99, 0.001));
-  return { ackP99Share: share, picturesProcessed: processed, alone, beside };
-}
-
-/** Measures user-perceived latency with one sender and one message in flight. */
-const SINGLE = { pairs: 1, window: 1, conversations: 1, processes: 1 };
 
 async function prepareGroup(server: ServerUnderLoad, options: BenchOptions): Promise<SendLoad[]> {
   const users = await createUsers(server.url, 'group', options.members);
@@ -240,69 +172,6 @@ async function runGroup(server: ServerUnderLoad, options: BenchOptions): Promise
   return { members: options.members, ...figures };
 }
 
-async function runHistory(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  const users = await createUsers(server.url, 'history', options.pairs * 2);
-  const fill = buildPairLoads(server, users, {
-    ...options,
-    conversations: options.pairs,
-    window: 16,
-    marks: false,
-  }).map((load) => ({ ...load, sendsMax: Math.ceil(1000 / 16) }));
-  await runLoads(server, fill, { warmSeconds: 0, seconds: 20 });
-  const readers = Array.from(
-    { length: options.readers },
-    (_, r) => users[(r * 2) % users.length] as Account,
-  );
-  const conversations = readers.map((_, r) => [
-    toDirectTarget(users[((r * 2) % users.length) + 1]),
-  ]);
-  const load = {
-    is: 'history' as const,
-    url: server.url,
-    webSocketUrls: server.webSocketUrls,
-    readers,
-    conversations,
-    pageSize: 50,
-    pagesPerSecond: options.pages,
-  };
-  const figures = await runLoads(server, [load], {
-    warmSeconds: options.warm,
-    seconds: options.seconds,
-  });
-  return {
-    pagesPerSecond: figures.sendsPerSecond,
-    pageMs: figures.ackMs,
-    serverCpuUsPerPage: figures.serverCpuUsPerSend,
-    serverCores: figures.serverCores,
-    generatorCores: figures.generatorCores,
-    shortPages: figures.lost,
-  };
-}
-
-async function runBackup(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  const users = await createUsers(server.url, 'pair', options.pairs * 2);
-  return measureBackup(server, options, (timing, bytes) =>
-    runLoads(server, buildPairLoads(server, users, { ...options, bytes }), timing),
-  );
-}
-
-async function runEmpty(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  const users = await createUsers(server.url, 'pair', options.pairs * 2);
-  const loads = buildPairLoads(server, users, options);
-  const write = (seconds: number): Promise<Measurements> =>
-    runLoads(server, loads, { warmSeconds: 0, seconds });
-  return measureEmptyNode(server, options, { users, write });
-}
-
-/** Pairs of users exchange messages while a service consumes them. */
-async function runEvents(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  const users = await createUsers(server.url, 'topic', options.pairs * 2);
-  const loads = buildPairLoads(server, users, { ...options, marks: false });
-  return measureEvents(server, () =>
-    runLoads(server, loads, { warmSeconds: options.warm, seconds: options.seconds }),
-  );
-}
-
 /**
  * Measures the time from process start until the server prints its ready line in three cases: with a fresh directory,
  * after a clean shutdown, and after being killed.
@@ -317,40 +186,28 @@ async function runStart(server: ServerUnderLoad): Promise<Report> {
   };
 }
 
-export type SendLoadName = 'pairs' | 'rate' | 'single' | 'group';
+export type SendLoadName = 'pairs' | 'rate' | 'group';
 
 /** The scenarios that are one steady load. Each function creates the load's users. */
 export const SEND_LOADS: Readonly<Record<SendLoadName, typeof preparePairs>> = {
   pairs: preparePairs,
   rate: prepareRate,
-  single: (server, options) => preparePairs(server, { ...options, ...SINGLE }),
   group: prepareGroup,
 };
 
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   pairs: runPairs,
   team: runTeam,
-  backup: runBackup,
-  empty: runEmpty,
-  transports: runTransports,
   edge: (server, options) => runEdge(server, options, buildPairLoads),
   publish: runPublish,
   rate: runRate,
-  'gateway-threads': withThreadShares(runRate),
-  overload: runOverload,
-  single: (server, options) => runPairs(server, { ...options, ...SINGLE }),
   spread: runSpread,
   group: runGroup,
   idle: runIdle,
   online: runOnline,
-  history: runHistory,
   'thread-open': runThreadOpen,
-  resume: runResume,
-  reconnect: runReconnect,
   start: runStart,
-  revoke: runRevoke,
   quiet: runQuiet,
-  console: runConsole,
   'channel-directory': runChannelDirectory,
   'heavy-account': runHeavyAccount,
   'heavy-application': runHeavyApplication,
@@ -359,18 +216,11 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'conversation-query': runConversationQuery,
   'idle-applications': runIdleApplications,
   failover: runFailover,
-  rejoin: runRejoin,
   resize: runResize,
   push: runPush,
   'push-rows': runPushRows,
   presence: runPresence,
-  events: runEvents,
-  media: runMedia,
-  file: runLargeFile,
-  pictures: runImages,
   search: runSearch,
   'channel-search': runChannelSearch,
   findable: (server, options) => runFindable(server, options, buildPairLoads),
-  import: runImport,
-  e2ee: runE2ee,
 };

@@ -1,7 +1,7 @@
 /** The server under load, either started in a separate process with a fresh directory or specified by URL. */
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -44,8 +44,6 @@ export interface Cluster {
   waitForRestart(killed: ClusterNode): Promise<ClusterNode>;
   /** Sends SIGKILL and resolves when the cluster command reports that the node has exited. */
   kill(node: ClusterNode): Promise<void>;
-  /** Deletes the node's data to simulate a disk replacement. The node must have just been killed. */
-  wipeDisk(node: ClusterNode): void;
   /** Runs an operator command on that node. Resolves to its standard output, and rejects if it fails. */
   runCommand(node: ClusterNode, command: readonly string[]): Promise<string>;
   /**
@@ -77,11 +75,6 @@ export interface ServerUnderLoad {
    * prints its ready line.
    */
   restart(signal: 'SIGTERM' | 'SIGKILL'): Promise<number>;
-  /**
-   * Kills the server with SIGKILL and restarts it with all data lost except the accounts and the key file. Only
-   * available for a single-node server started by the benchmark.
-   */
-  wipeDisk?(): Promise<{ readonly url: string; readonly beganMs: number }>;
   /** Returns a token for another service with this scope. For an externally started server, returns the token in TOKEN. */
   createServiceToken(scope: string): Promise<string>;
   /** Returns the --json output of an operator command. Requires a server started by the benchmark. */
@@ -155,14 +148,6 @@ export async function startServer(
       await end(signal);
       running = await spawnServer(directory, env);
       return running.readyMs;
-    },
-    wipeDisk: async () => {
-      await end('SIGKILL');
-      for (const name of readdirSync(directory))
-        if (!name.startsWith('postgres')) rmSync(join(directory, name), { recursive: true });
-      const beganMs = performance.now();
-      running = await spawnServer(directory, env);
-      return { url: running.url, beganMs };
     },
     createServiceToken: async (scope) => {
       const made = ['token', 'create', '--name', 'bench', '--scope', scope];

@@ -28,14 +28,8 @@ export function setUpTls(): Readonly<Record<string, string>> {
   return { PARLEY_TLS_CERT_FILE: certificate, PARLEY_TLS_KEY_FILE: key };
 }
 
-export interface DialResult {
-  readonly socket: net.Socket;
-  /** Returns the bytes transferred in both directions, including TLS overhead. */
-  readonly wireBytes: () => number;
-}
-
 /** Calls `opened` when the socket is ready for writing, which with TLS is after the handshake. */
-export function dial(url: URL, opened: () => void, read?: Reader): DialResult {
+export function dial(url: URL, opened: () => void, read?: Reader): net.Socket {
   const isTls = url.protocol === 'wss:' || url.protocol === 'https:';
   const raw = net.connect({
     host: url.hostname,
@@ -43,13 +37,12 @@ export function dial(url: URL, opened: () => void, read?: Reader): DialResult {
     noDelay: true,
     ...(read !== undefined && !isTls && { onread: readInPlace(read) }),
   });
-  const wireBytes = (): number => raw.bytesRead + raw.bytesWritten;
   if (!isTls) {
     raw.once('connect', opened);
-    return { socket: raw, wireBytes };
+    return raw;
   }
   const socket = tls.connect({ socket: raw, host: url.hostname });
   if (read !== undefined) socket.on('data', read);
   socket.once('secureConnect', opened);
-  return { socket, wireBytes };
+  return socket;
 }

@@ -61,7 +61,7 @@ const ONLY = splitWords({
   'clients/mobile': '',
   // The node-share benchmark acts as the other nodes of a cluster, and push-rows uses the mock push service.
   bench:
-    'core proto api/codecs api/conversations api/store-client platform/system platform/config services/push cluster cli/capacity clients/sdk',
+    'core proto api/codecs api/conversations api/store-client platform/system platform/config services/push cluster cli/capacity',
   conformance: 'proto',
   examples: '',
   // The generators read tables that these modules define.

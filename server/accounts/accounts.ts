@@ -363,7 +363,7 @@ export async function openOwnDatabase(config: Config): Promise<OpenDatabase> {
 }
 
 /** Returns the key wrapper that protects the account service's keys. The server must have been started at least once. */
-export function createKeyWrap({ keyFile }: Config): SecretWrap {
+function createKeyWrap({ keyFile }: Config): SecretWrap {
   return createSecretWrap(
     openKeyFile(keyFile, { isDataDirectoryNew: false, random: REAL_RANDOM }).secret,
   );
