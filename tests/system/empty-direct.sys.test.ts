@@ -1,18 +1,17 @@
+// @group conformance
 /** The gateway answers for a DM that has no messages, because the store does not have it yet. */
 import assert from 'node:assert/strict';
-import { after, before, describe, it } from 'mocha';
+import { describe, it } from 'mocha';
 import { USER_IDS_MAX } from '../../core/field-limits.ts';
+import { useSharedServer } from './conformance/shared-server.ts';
 import { RestUser } from './rest-user.ts';
-import { ServerUnderTest } from './server-under-test.ts';
 
 describe('a direct conversation without messages', () => {
-  const server = new ServerUnderTest();
-  before(() => server.start());
-  after(() => server.remove());
+  const server = useSharedServer();
 
   it('rejects the same malformed reads as one with messages', async () => {
-    const ana = await new RestUser(server.url, 'ana').signUp();
-    const ben = await new RestUser(server.url, 'ben').signUp();
+    const ana = await new RestUser(server().url, 'ana').signUp();
+    const ben = await new RestUser(server().url, 'ben').signUp();
     const direct = `direct:${ben.userId}`;
     const expected = {
       [`members?userIds=${ben.userId}`]: 200,
