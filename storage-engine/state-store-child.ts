@@ -1,4 +1,4 @@
-/** A child process that state-store.int.test.ts kills. It writes synced batches and prints one byte for each. */
+/** A child process that state-store.full.test.ts kills. It writes synced batches and prints one byte for each. */
 import fs from 'node:fs';
 import { RocksStateStore } from './rocks-state-store.ts';
 import { loadRocks } from './rocks.ts';

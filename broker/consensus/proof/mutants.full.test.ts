@@ -15,7 +15,7 @@ const CORE = join(ROOM, '../../core');
 const SCRIPTS = join(PROOF, 'testdata');
 const PUBLISHED = join(PROOF, 'MUTANTS.md');
 
-/** The number of random histories per mutant. `simulation.int.test.ts` runs more against the unmodified core. */
+/** The number of random histories per mutant. `simulation.full.test.ts` runs more against the unmodified core. */
 const SEEDS_MAX = 12;
 const STEPS = 1_500;
 
