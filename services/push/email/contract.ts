@@ -34,6 +34,8 @@ export interface EmailRecipient extends Omit<Recipient, 'targets'> {
   readonly isSubscribed: boolean;
   /** True if the account was imported, and its owner has never signed in. */
   readonly isUnclaimed: boolean;
+  /** True if the user has no session, and may have lost access at the identity provider. */
+  readonly omitsText?: boolean;
   readonly unsubscribeToken: string;
 }
 

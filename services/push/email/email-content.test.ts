@@ -27,8 +27,9 @@ const PIECES = [
 function build(
   name: string,
   body: string,
-  { isEncrypted = false, ...fields } = {} as {
+  { isEncrypted = false, omitsText = false, ...fields } = {} as {
     isEncrypted?: boolean;
+    omitsText?: boolean;
     expireAfterMs?: number;
     threadRoot?: number;
   },
@@ -44,6 +45,7 @@ function build(
         address: 'ben@example.org',
         language: '',
         isUnclaimed: false,
+        omitsText,
         unsubscribeToken: 'T',
       },
       publicUrl: 'https://chat.example/',
@@ -63,12 +65,21 @@ describe('an email about missed messages', () => {
     );
   });
 
+  it('shows a table without its markup', () => {
+    const { text } = build('CI', '| Job | State |\n| --- | ---: |\n| api | up |');
+    assert.match(text, /^> CI: Job · State; api · up$/m);
+  });
+
   it('omits the text of a disappearing message, and of a chat that has since been encrypted', () => {
     assert.doesNotMatch(JSON.stringify(build('Ana', 'secret', { expireAfterMs: 1 })), /secret/);
     assert.doesNotMatch(
       JSON.stringify(build('Ana', 'secret', { isEncrypted: true })),
       /secret|Ana/,
     );
+  });
+
+  it('omits the text for a recipient who may have lost access', () => {
+    assert.doesNotMatch(JSON.stringify(build('Ana', 'secret', { omitsText: true })), /secret/);
   });
 
   it('has the same lines and headers for any name and text', () => {

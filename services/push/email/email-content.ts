@@ -5,11 +5,12 @@ import { isThreadOnly } from '../relevance.ts';
 import { UNSUBSCRIBE_PATH, type EmailRecipient } from './contract.ts';
 import type { EmailSection } from './email-sections.ts';
 import { getEmailStrings } from './email-strings.ts';
+import { flattenTables } from './flatten-tables.ts';
 
 interface EmailContext {
   readonly recipient: Pick<
     EmailRecipient,
-    'address' | 'language' | 'isUnclaimed' | 'unsubscribeToken'
+    'address' | 'language' | 'isUnclaimed' | 'omitsText' | 'unsubscribeToken'
   >;
   readonly publicUrl: string;
   readonly workspaceName: string;
@@ -18,9 +19,12 @@ interface EmailContext {
 
 const NAME_MAX = 80;
 const TEXT_MAX = 300;
+/** Leaves room for a table's padding, and bounds the work for a long message. */
+const SOURCE_MAX = 2000;
 
 export function buildEmail(sections: readonly EmailSection[], context: EmailContext): Email {
-  const { recipient, includesText } = context;
+  const { recipient } = context;
+  const includesText = context.includesText && recipient.omitsText !== true;
   const strings = getEmailStrings(recipient.language);
   const url = context.publicUrl.replace(/\/$/, '');
   const workspace = toLine(context.workspaceName, NAME_MAX) || new URL(url).host;
@@ -36,7 +40,9 @@ export function buildEmail(sections: readonly EmailSection[], context: EmailCont
       const root =
         isThreadOnly(message) && (message.content?.message ?? message.content?.sealed)?.threadRoot;
       const link = `${url}/#/c/${conversationId}${root ? `/t/${root}` : ''}/${message.sequence}`;
-      const text = includesText ? toLine(reminderText, TEXT_MAX) || buildExcerpt(message) : '';
+      const text = includesText
+        ? toLine(flattenTables(reminderText), TEXT_MAX) || buildExcerpt(message)
+        : '';
       return isEncrypted ? link : `> ${toName(sender)}${text && `: ${text}`}\n${link}`;
     });
     return [`${strings.unread(messages.length)}: ${titles[i]}`, ...entries].join('\n\n');
@@ -65,7 +71,8 @@ export function buildEmail(sections: readonly EmailSection[], context: EmailCont
 function buildExcerpt({ content }: EmailSection['messages'][number]['message']): string {
   const body = content?.message;
   if (body === undefined || body.expireAfterMs > 0) return '';
-  return toLine(body.text?.body || body.fallback || (body.attachments[0]?.name ?? ''), TEXT_MAX);
+  const text = flattenTables(truncate(body.text?.body ?? '', SOURCE_MAX, '…'), body.text?.entities);
+  return toLine(text || body.fallback || (body.attachments[0]?.name ?? ''), TEXT_MAX);
 }
 
 /** Replaces line breaks, control characters and directional overrides. */

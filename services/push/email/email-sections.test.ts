@@ -16,7 +16,7 @@ function createNotice(message: object): object {
   const messages = [{ sequence: 1, senderUserId: USER_ID, timeMs: 1, content: { message } }];
   const notice = {
     kind: 'direct',
-    name: '',
+    name: 'crew',
     members: MEMBERS,
     messages,
     threads: [],
@@ -25,12 +25,12 @@ function createNotice(message: object): object {
   return { epoch: 1, notice };
 }
 
-async function fetchReminderText(chat: object): Promise<string | undefined> {
+function fetchWith(chat: object, view: object = {}): ReturnType<typeof fetchSection> {
   const custom = { schema: 'parley.reminder/1', data: Buffer.from(`${CHAT_ID}/1`) };
   const sources = {
     broker: {
       getShard: () => 0,
-      query: async () => ({ me: { hidden: [] } }),
+      query: async () => ({ me: { hidden: [] }, ...view }),
     },
     notices: {
       query: async () => [createNotice({ custom })],
@@ -44,8 +44,19 @@ async function fetchReminderText(chat: object): Promise<string | undefined> {
   );
   const missed = { user: encodeUuid(USER), conversation, epoch: 1, sequences: [1] };
   const recipient = { settings: { level: 'all' } } as EmailRecipient;
-  return (await fetchSection(sources, missed, recipient))?.messages[0]?.reminderText;
+  return fetchSection(sources, missed, recipient);
 }
+
+async function fetchReminderText(chat: object): Promise<string | undefined> {
+  return (await fetchWith(chat))?.messages[0]?.reminderText;
+}
+
+describe('a title in an email', () => {
+  it('starts with # only for a channel', async () => {
+    assert.equal((await fetchWith({}, { channel: true }))?.title, '#crew');
+    assert.equal((await fetchWith({}))?.title, 'crew');
+  });
+});
 
 describe('a reminder in an email', () => {
   it('quotes its message, unless the chat is now encrypted or the user deleted the message', async () => {

@@ -69,6 +69,8 @@ export async function fetchSection(
         : { message, sender: names.get(getSenderUuid(message)) ?? '' };
     }),
   );
-  const title = getGroupTitle(notice, user, names) || (messages[0]?.sender ?? '');
+  const title = view.channel
+    ? `#${notice.name}`
+    : getGroupTitle(notice, user, names) || (messages[0]?.sender ?? '');
   return { conversationId, title, isEncrypted: view.encryption === 'mls', messages };
 }
