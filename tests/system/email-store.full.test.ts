@@ -29,6 +29,9 @@ describe('missed messages in PostgreSQL', () => {
     ({ userId } = (await fixture.signUp('ana')).tokens);
     user = toUuid('usr', userId);
     await fixture.stores.signIn.setEmail(userId, 'ana@example.org');
+    // The fixture's clock is years behind the database's.
+    await sql(`update sessions
+      set expires_at = now() + interval '1 day', refresh_expires_at = now() + interval '1 day'`);
   });
 
   it('keeps a message that arrives during a send, and ignores replays until the epoch changes', async () => {
@@ -109,6 +112,31 @@ describe('missed messages in PostgreSQL', () => {
     assert.deepEqual(await sql('select layout, email_off from notification_settings'), [
       { layout: 'workspace', email_off: true },
     ]);
+  });
+
+  for (const column of ['revoked_at', 'expires_at', 'refresh_expires_at'])
+    it(`stops emailing an SSO user after the last session's ${column}`, async () => {
+      await sql(`insert into provider_accounts (subject_hash, user_id) values ('s', '${user}')`);
+      await add([1]);
+      await sql(`update sessions set ${column} = now()`);
+      await add([2]);
+      assert.deepEqual(
+        [await list(), (await store.findRecipient(user))?.isSubscribed],
+        [[1], false],
+      );
+    });
+
+  it('omits the text for other users without a session, once the server has SSO users', async () => {
+    await sql('update sessions set revoked_at = now()');
+    assert.equal((await store.findRecipient(user))?.omitsText, false);
+    await fixture.stores.signIn.linkProviderAccount(
+      's',
+      (await fixture.signUp('ben')).tokens.userId,
+    );
+    const recipient = await store.findRecipient(user);
+    assert.deepEqual([recipient?.isSubscribed, recipient?.omitsText], [true, true]);
+    await sql('update sessions set revoked_at = null');
+    assert.equal((await store.findRecipient(user))?.omitsText, false);
   });
 
   it('stores nothing for a suspended or erased account', async () => {

@@ -48,7 +48,13 @@ const RECORD = 'r ("user" uuid, conversation uuid, epoch bigint, sequences bigin
 const ACCOUNTS = 'users left join notification_settings using (user_id)';
 /** Excludes guests, bots, erased accounts and the users of applications. */
 const IS_PERSON = `kind = 'person' and external_key is null`;
-const IS_SUBSCRIBED = 'suspended_at is null and email_off is not true';
+const HAS_SESSION = `exists (select from sessions s where s.user_id = users.user_id
+  and s.revoked_at is null and s.expires_at > now() and s.refresh_expires_at > now())`;
+/** An identity provider does not report that it removed a user, so their email ends with their sessions, as push does. */
+const IS_SUBSCRIBED = `suspended_at is null and email_off is not true
+  and (not exists (select from provider_accounts p where p.user_id = users.user_id) or ${HAS_SESSION})`;
+/** The provider can also remove a user who has not linked their account yet. */
+const OMITS_TEXT = `exists (select from provider_accounts) and not ${HAS_SESSION}`;
 const HAS_ADDRESS = `(exists (select from user_mails a where a.user_id = users.user_id) or exists (
   select from account_claims c where c.user_id = users.user_id and is_confirmed and length(encrypted_email) > 0))`;
 /** The row lock ensures that no write follows an erasure. */
@@ -122,7 +128,8 @@ export class PgEmailStore implements EmailStore, EmailStatusLookup {
 
   async findRecipient(user: string): Promise<EmailRecipient | undefined> {
     const text = `select user_id, quiet_hours, notify_level, snooze_until_ms, coalesce(email_language, '') as language,
-      ${IS_SUBSCRIBED} as is_subscribed, ${IS_UNCLAIMED} as is_unclaimed from ${ACCOUNTS} where user_id = $1 and ${IS_PERSON}`;
+      ${IS_SUBSCRIBED} as is_subscribed, ${IS_UNCLAIMED} as is_unclaimed, ${OMITS_TEXT} as omits_text
+      from ${ACCOUNTS} where user_id = $1 and ${IS_PERSON}`;
     const [row] = await this.#query('recipient', text, [user]);
     if (row === undefined) return undefined;
     const [database, cipher, userId] = [this.#database, this.#cipher, readUserId(row)];
@@ -137,6 +144,7 @@ export class PgEmailStore implements EmailStore, EmailStatusLookup {
       language: readText(row, 'language'),
       isSubscribed: row['is_subscribed'] === true,
       isUnclaimed: row['is_unclaimed'] === true,
+      omitsText: row['omits_text'] === true,
       unsubscribeToken:
         TOKEN_PREFIX + Buffer.concat([toRawId(user), signature]).toString('base64url'),
       quietHours: parseQuietHours(readText(row, 'quiet_hours')),

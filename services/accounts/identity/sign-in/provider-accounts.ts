@@ -87,8 +87,6 @@ export class ProviderAccounts {
     if (row === undefined) return undefined;
     await this.#options.revokeSessions(row.userId);
     this.#options.onSessionsRevoked(row.userId, 'rejected');
-    // Emails contain message text, and do not end with the sessions as push notifications do.
-    await this.#options.store.unsubscribeEmail(row.userId);
     return (await this.#syncRole(row, { ...user, groups: [] })).userId;
   }
 
