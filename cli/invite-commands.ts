@@ -49,14 +49,22 @@ function mailCommand(): Command {
   const command = new Command('mail')
     .description('email a single-use invite link to each address')
     .argument('<addresses...>', 'email addresses, or a pasted list in quotes')
-    .option('--language <language>', 'email language: en or de', 'en');
+    .option('--language <language>', 'email language: en or de', 'en')
+    .option('--queue', 'send in the background, with retries; "invite list" shows each outcome');
   return withJson(command).action(
-    async (emails: string[], options: JsonOption & { language: string }) => {
-      const { language } = options;
-      const invites = await callServer(command, (admin) => mailInvites(admin, emails, language));
+    async (emails: string[], options: JsonOption & { language: string; queue?: boolean }) => {
+      const { language, queue = false } = options;
+      const invites = await callServer(command, async (admin) =>
+        queue
+          ? (await admin.mailInvites({ emails, language, queue })).invites
+          : mailInvites(admin, emails, language),
+      );
+      const success = queue ? 'Queued for' : 'Sent to';
       printResult(options, invites, () => {
         for (const { email, trouble: problem } of invites)
-          printMessage(problem === '' ? `Sent to ${email}.` : `Not sent to ${email}: ${problem}.`);
+          printMessage(
+            problem === '' ? `${success} ${email}.` : `Not sent to ${email}: ${problem}.`,
+          );
       });
       if (invites.some(({ trouble: problem }) => problem !== '')) process.exitCode = 1;
     },
@@ -73,12 +81,16 @@ function listCommand(): Command {
     );
     printResult(options, invites, () => {
       if (invites.length === 0) return printMessage('No invites found.');
-      const rows = invites.map(({ inviteId, createTimeMs, revokeTimeMs, uses, usesLeft }) => [
-        inviteId,
-        formatDate(createTimeMs),
-        uses === 0 ? String(usesLeft) : `${usesLeft} of ${uses}`,
-        formatState(revokeTimeMs, usesLeft),
-      ]);
+      const rows = invites.map(
+        ({ inviteId, createTimeMs, revokeTimeMs, uses, usesLeft, ...mail }) => [
+          inviteId,
+          formatDate(createTimeMs),
+          uses === 0 ? String(usesLeft) : `${usesLeft} of ${uses}`,
+          mail.email === ''
+            ? formatState(revokeTimeMs, usesLeft)
+            : `${mail.mailState}: ${mail.email}${mail.mailExplanation && ` (${mail.mailExplanation})`}`,
+        ],
+      );
       printTable(['INVITE', 'CREATED', 'USES LEFT', 'STATE'], rows);
     });
   });

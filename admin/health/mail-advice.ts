@@ -1,11 +1,17 @@
 /** Names the users whom email does not reach. One person's mailbox never fails a check. */
 import type { Config } from '../../platform/config/config-table.ts';
-import type { Database } from '../../platform/database/database.ts';
+import type { Database, Statement } from '../../platform/database/database.ts';
 import { readNumber, readUserId } from '../../platform/database/rows.ts';
 import { FAILED_INVITEES } from '../../services/accounts/identity/adapters/pg-claims.ts';
+import { FAILED_INVITES } from '../../services/accounts/identity/adapters/pg-invite-queue.ts';
 import { formatCount } from './wording.ts';
 
 const NAMED_MAX = 5;
+const COUNT_FAILED_INVITES: Statement = {
+  name: 'health_mail_invites',
+  text: `select count(*) as total from ${FAILED_INVITES} having count(*) > 0`,
+  isRead: true,
+};
 
 export async function listMailAdvice(
   database: Pick<Database, 'query'>,
@@ -26,6 +32,11 @@ export async function listMailAdvice(
     FAILED_INVITEES,
     'Run "parley invite imported list" to see its replies.',
   );
+  const [failed] = await database.query(COUNT_FAILED_INVITES, []);
+  if (failed !== undefined)
+    invitations.push(
+      `The mail server has not accepted the invitations for ${formatCount(readNumber(failed, 'total'), 'new user')}. Run "parley invite list" to see its replies, and revoke those with a wrong address.`,
+    );
   if (mailNotifications === 'off') return invitations;
   const notifications = await describe(
     'notifications',

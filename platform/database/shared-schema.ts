@@ -44,6 +44,7 @@ import { SIGNUP_REQUESTS } from './migrations/0045-signup-requests.ts';
 import { LOSSES } from './migrations/0046-losses.ts';
 import { CLAIM_QUEUE } from './migrations/0047-claim-queue.ts';
 import { EMAIL_NOTIFICATIONS } from './migrations/0048-email-notifications.ts';
+import { INVITE_QUEUE } from './migrations/0049-invite-queue.ts';
 
 export const MIGRATIONS: readonly Migration[] = [
   ACCOUNTS,
@@ -90,4 +91,5 @@ export const MIGRATIONS: readonly Migration[] = [
   LOSSES,
   CLAIM_QUEUE,
   EMAIL_NOTIFICATIONS,
+  INVITE_QUEUE,
 ];

@@ -68,14 +68,26 @@ describe('the Invitations page', () => {
     await Promise.all([provider.stop(), inbox.stop()]);
   });
 
-  it('invites pasted addresses, whose sign-up hides the code and suggests a username', async () => {
+  it('invites pasted addresses after the page closes, and their sign-up suggests a username', async () => {
     const field = page.getByLabel('Email addresses');
-    await field.fill('nobody@example.org; Lind, Zoë <zoe@example.org>');
+    const findRow = (hasText: string) => page.getByRole('listitem').filter({ hasText });
+    inbox.senderError = 'Throttling failure';
+    await field.fill('ida@example.org; nobody@new.example; Lind, Zoë <zoe@example.org>');
     await press('Send invitation');
-    await page.getByText('Sent to zoe@example.org.').waitFor();
-    assert.equal(await field.inputValue(), 'nobody@example.org');
-    await checkAccessibility(page, 'new invitation');
-    await visitor.goto(await inbox.waitForMail('zoe@example.org', LINK));
+    await findRow('nobody@new.example').getByText('454 Throttling failure').waitFor();
+    assert.equal(await field.inputValue(), 'ida@example.org');
+    await checkAccessibility(page, 'queued invitations');
+    await page.goto('about:blank');
+    inbox.senderError = undefined;
+    const link = await inbox.waitForMail('zoe@example.org', LINK);
+    await page.setViewportSize({ width: 390, height: 844 });
+    await page.goto('/#/admin/invitations');
+    await findRow('zoe@example.org').getByText('Emailed').waitFor();
+    await findRow('nobody@new.example').getByText('550 no such mailbox').scrollIntoViewIfNeeded();
+    await checkAccessibility(page, 'pending invitations');
+    await press('Revoke: nobody@new.example');
+    await findRow('nobody@new.example').waitFor({ state: 'detached' });
+    await visitor.goto(link);
     await visitor.getByLabel('Your name').fill('Zoë Lind');
     assert.equal(await visitor.getByLabel('Username').inputValue(), 'zoe.lind');
     assert.equal(await visitor.getByLabel('Invitation code').count(), 0);
@@ -89,7 +101,6 @@ describe('the Invitations page', () => {
     await page.goto('about:blank');
     inbox.senderError = undefined;
     jonsLink = await inbox.waitForMail('jon@example.org', LINK);
-    await page.setViewportSize({ width: 390, height: 844 });
     await page.goto('/#/admin/invitations');
     await page.getByText('550 no such mailbox').waitFor();
     await checkAccessibility(page, 'new invitation');
@@ -146,5 +157,11 @@ describe('the Invitations page', () => {
     assert.match(list.stderr, /since the import: J\. Berg/);
     assert.match(mail.stderr, /Queued 1 email\./);
     assert.match(confirm.stderr, /of 1 user\./);
+    assert.match(
+      (await parley('invite', 'mail', '--queue', 'kim@example.org')).stderr,
+      /Queued for kim/,
+    );
+    await inbox.waitForMail('kim@example.org', LINK);
+    assert.match((await parley('invite', 'list')).stdout, /sent: zoe@example\.org/);
   });
 });

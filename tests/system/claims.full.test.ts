@@ -226,6 +226,101 @@ describe('the invitations of imported accounts on PostgreSQL', () => {
     });
   });
 
+  describe('the queue for new users', () => {
+    const [ZOE, KIM] = ['zoe@example.org', 'kim@example.org'];
+    const queue = async (...emails: string[]) =>
+      (
+        await administration.signIn.mailInvites({
+          emails,
+          language: '',
+          allowPartial: false,
+          queue: true,
+        })
+      ).invites;
+    const list = async () =>
+      (await administration.listInvites({ after: '', limit: 0, hasEmail: true })).items;
+    const listStored = () =>
+      query(
+        'select from signup_codes where coalesce(encrypted_email, email_hash, encrypted_content) is not null',
+      );
+    function sendNext(failure?: MailFailure): Promise<unknown> {
+      whileSending = async () => failure && Promise.reject(new MailError(failure, 'the reply'));
+      return administration.signIn.mailNext();
+    }
+
+    for (const failure of ['rejected', 'deferred', 'throttled', 'unavailable'] as const)
+      it(`reports an email that is ${failure}, continues, and sends it once if it is entered again`, async () => {
+        await queue(ZOE, KIM);
+        await sendNext(failure);
+        const zoe = (await list()).find(({ email }) => email === ZOE);
+        assert.deepEqual(
+          [zoe?.mailState, zoe?.mailExplanation],
+          [failure === 'rejected' ? failure : 'retrying', 'the reply'],
+        );
+        const notes = await listMailAdvice(fixture.stores.database, { mailNotifications: 'off' });
+        assert.match(notes.join(), /invitations for 1 new user/);
+        await sendNext();
+        await queue(ZOE);
+        await Promise.all([sendNext(), sendNext()]);
+        assert.deepEqual(
+          sent.map(({ to }) => to),
+          [KIM, ZOE],
+        );
+        assert.deepEqual(
+          (await list()).map(({ mailState }) => mailState),
+          ['sent', 'sent'],
+        );
+        assert.deepEqual(
+          await query('select from signup_codes where encrypted_content is not null'),
+          [],
+        );
+      });
+
+    it('sends the same link after a lease ends, and deletes the address on sign-up and erasure', async () => {
+      await queue(ZOE);
+      const abandoned = await fixture.stores.inviteQueue.takeQueued();
+      assert.equal(await sendNext(), undefined);
+      await query(`update signup_codes set mail_due_at = mail_due_at - interval '30 s'`);
+      await sendNext();
+      assert.deepEqual(sent, [abandoned?.email]);
+      const request = { username: 'zoe', email: ZOE, inviteCode: readCode(0), password: PASSWORD };
+      const { tokens } = await fixture.node.identity.signUp(request, CLIENT_ORIGIN);
+      assert.deepEqual(await listStored(), []);
+      await queue(ZOE);
+      await fixture.stores.erasures.eraseAccount(tokens.userId, { keepsName: false });
+      assert.deepEqual(await listStored(), []);
+    });
+
+    it('does not retry an email that was revoked during a send', async () => {
+      await queue(ZOE);
+      whileSending = async () => {
+        await administration.revokeInvite((await list())[0]?.inviteId ?? '');
+        throw new MailError('throttled', 'the reply');
+      };
+      await administration.signIn.mailNext();
+      assert.deepEqual([await sendNext(), await listStored()], [undefined, []]);
+    });
+
+    it('deletes an old address unless its email is still queued', async () => {
+      await queue(ZOE, KIM);
+      await sendNext();
+      await query(`update signup_codes set created_at = created_at - interval '31 days'`);
+      await fixture.node.identity.maintain();
+      assert.deepEqual(
+        (await list()).map(({ email }) => email),
+        [KIM],
+      );
+    });
+
+    it('names the addresses that do not fit', async () => {
+      await query(`insert into signup_codes (code_hash, email_hash, uses_left, created_at, mail_due_at)
+        select int4send(i), int4send(i), 1, now(), now() from generate_series(1, 499) i`);
+      const [zoe, kim] = await queue(ZOE, KIM);
+      assert.equal(zoe?.trouble, '');
+      assert.match(kim?.trouble ?? '', /500 invitations are waiting/);
+    });
+  });
+
   describe('single sign-on', () => {
     const VERIFIED = { email: 'Ann@example.org', email_verified: true };
     const GOOGLE = { ...VERIFIED, iss: 'https://accounts.google.com' };

@@ -123,6 +123,8 @@ describe('two-factor authentication', () => {
     const { signIn: store, accounts, factors } = stores;
     const service = new SignInAdminService({
       ...{ store, accounts, factors, clock, mailer: undefined, publicUrl: '' },
+      inviteQueue: stores.inviteQueue,
+      requireUpgrade: async () => undefined,
     });
     assert.deepEqual((await service.getMethods(caller.userId)).factors, ['totp']);
     assert.equal(await service.removeFactors(caller.userId), 1);

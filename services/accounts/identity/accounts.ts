@@ -480,15 +480,18 @@ export async function createSignupCode(
   store: PgAccounts,
   clock: Clock,
   uses: number,
-  email?: string,
 ): Promise<string> {
   if (!Number.isInteger(uses) || uses < 1 || uses > SIGNUP_CODE_USES_MAX)
     throw fieldError('uses', `uses must be an integer from 1 to ${SIGNUP_CODE_USES_MAX}`);
-  // Avoid a leading dash, which an operator command would parse as an option.
-  const secret = randomBytes(12).toString('base64url').replace(/^-/, '_');
-  const code = email === undefined ? secret : bindCodeToEmail(secret, email);
+  const code = generateSignupCode();
   await store.insertSignupCode(hashInviteCode(code), uses, clock.nowMs());
   return code;
+}
+
+export function generateSignupCode(email?: string): string {
+  // Avoid a leading dash, which an operator command would parse as an option.
+  const secret = randomBytes(12).toString('base64url').replace(/^-/, '_');
+  return email === undefined ? secret : bindCodeToEmail(secret, email);
 }
 
 /** Created once at startup, with the configured cost parameters. */

@@ -103,9 +103,16 @@ export class Administration {
   readonly signups: SignupApprovals;
 
   constructor(options: AdministrationOptions) {
-    const { accounts, signIn: store, factors } = options.stores;
+    const { accounts, signIn: store, factors, inviteQueue } = options.stores;
     this.#options = options;
-    this.signIn = new SignInAdminService({ ...options, accounts, store, factors });
+    this.signIn = new SignInAdminService({
+      ...options,
+      accounts,
+      store,
+      factors,
+      inviteQueue,
+      requireUpgrade: () => this.claims.requireUpgrade(),
+    });
     this.claims = new Claims({ ...options, store: options.stores.claims });
     this.signups = new SignupApprovals({ ...options, store: options.stores.signupRequests });
     this.office = new AccountAdmin({ ...options, accounts, store: options.stores.administration });
@@ -266,7 +273,10 @@ export class Administration {
   }
 
   listInvites(
-    request: PageRequest & { readonly withoutClaims?: boolean },
+    request: PageRequest & {
+      readonly withoutClaims?: boolean;
+      readonly hasEmail?: boolean | undefined;
+    },
   ): Promise<ListPage<InviteRecord>> {
     const after = checkName(request.after, 'after');
     return readPage(request, (limit) => this.#store.listInvites({ ...request, after, limit }));

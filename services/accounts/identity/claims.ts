@@ -118,7 +118,7 @@ export class Claims {
   async queue(request: MailRequest): Promise<number> {
     this.#requireMailer();
     const userIds = parseUserIds(request.userIds);
-    await this.#requireUpgrade();
+    await this.requireUpgrade();
     const wording = { ...request, language: /^[a-z]{2}/i.exec(request.language)?.[0] ?? '' };
     return this.#options.store.enqueue(userIds, this.#getMailedBeforeMs(request), wording);
   }
@@ -132,7 +132,7 @@ export class Claims {
   /** Records that each address belongs to its user. Returns the number of confirmed addresses. */
   async confirm(ids: readonly string[]): Promise<number> {
     const userIds = parseUserIds(ids);
-    await this.#requireUpgrade();
+    await this.requireUpgrade();
     return this.#options.store.confirm(userIds);
   }
 
@@ -186,7 +186,8 @@ export class Claims {
     );
   }
 
-  async #requireUpgrade(): Promise<void> {
+  /** Rejects until every node supports the queue. */
+  async requireUpgrade(): Promise<void> {
     this.#isUpgraded ||= (await this.#options.supportsClaimQueue?.()) === true;
     if (this.#isUpgraded) return;
     throw new ParleyError(

@@ -641,6 +641,7 @@ export class Identity {
     await this.#options.stores.appUsers.pruneJwtRevocations(expiredMs - JWT_AGE_MS_MAX);
     await this.#tools.steps.maintain();
     await this.#options.stores.signupRequests.prune(this.#options.clock.nowMs());
+    await this.#options.stores.inviteQueue.prune(this.#options.clock.nowMs());
     await this.#contacts.maintain();
     await this.#reports.maintain();
   }

@@ -1,21 +1,25 @@
-/** Sends the queued invitations of imported users, as fast as the mail server allows. */
+/** Sends the queued invitations of imported and new users, as fast as the mail server allows. */
 import { ParleyError } from '../../../core/errors.ts';
 import { MINUTE } from '../../../core/units.ts';
 import type { Job } from '../../../platform/jobs/job.ts';
 import { TriggeredJob } from '../../../platform/jobs/triggered-job.ts';
 import type { NodeContext, Service } from '../../../platform/service/descriptor.ts';
 import { DUE_INVITATIONS } from './adapters/pg-claims.ts';
+import { DUE_INVITES } from './adapters/pg-invite-queue.ts';
 import { MAIL_INTERVAL_MS, type Claims } from './claims.ts';
 import { INVITATION_JOB } from './contract.ts';
 import { MailError } from './sign-in/email.ts';
 
+type Sources = Readonly<Record<'claims' | 'signIn', Pick<Claims, 'mailNext'>>>;
+
 interface InvitationSenderOptions extends Pick<NodeContext, 'timers' | 'log'> {
   readonly probe: Pick<NodeContext['probe'], 'whenExists'>;
   readonly accounts: {
-    requireOpen(): { readonly administration: { readonly claims: Pick<Claims, 'mailNext'> } };
+    requireOpen(): { readonly administration: Sources };
   };
 }
 
+const DUE = `(select 1 from ${DUE_INVITATIONS} union all select 1 from ${DUE_INVITES}) due`;
 const INTERVAL_MS_MAX = 5_000;
 /** Throttling doubles the interval, and each accepted email shortens it by this factor. */
 const RECOVERY = 0.98;
@@ -23,15 +27,16 @@ const RECOVERY = 0.98;
 export class InvitationSender implements Service {
   readonly jobs: readonly Job[];
   #intervalMs = MAIL_INTERVAL_MS;
+  #turn = 0;
 
   constructor({ accounts, probe, timers, log }: InvitationSenderOptions) {
     this.jobs = [
-      new TriggeredJob(probe.whenExists(DUE_INVITATIONS), {
+      new TriggeredJob(probe.whenExists(DUE), {
         ...INVITATION_JOB,
         timers,
         log,
         retryMsMax: MINUTE,
-        run: () => this.#sendNext(accounts.requireOpen().administration.claims),
+        run: () => this.#sendNext(accounts.requireOpen().administration),
       }),
     ];
   }
@@ -44,8 +49,10 @@ export class InvitationSender implements Service {
     // The host stops the job.
   }
 
-  async #sendNext(claims: Pick<Claims, 'mailNext'>): Promise<number | undefined> {
-    const result = await claims.mailNext();
+  async #sendNext({ claims, signIn }: Sources): Promise<number | undefined> {
+    // The sources alternate, so that a new colleague does not wait for a large import.
+    const [first, second] = this.#turn++ % 2 === 0 ? [signIn, claims] : [claims, signIn];
+    const result = (await first.mailNext()) ?? (await second.mailNext());
     if (result === undefined) return undefined;
     if (result === 'sent')
       this.#intervalMs = Math.max(MAIL_INTERVAL_MS, this.#intervalMs * RECOVERY);

@@ -995,6 +995,9 @@ export type Invite = {
   readonly usesLeft?: number;
   readonly createTimeMs?: number;
   readonly revokeTimeMs?: number;
+  readonly email?: string;
+  readonly mailState?: 'queued' | 'retrying' | 'sent' | 'rejected';
+  readonly mailExplanation?: string;
 };
 
 export type Application = {

@@ -8,21 +8,24 @@ import { ActionButton, TextField, OneTimeSecret, Rows, Section } from './compone
 import { adminStrings } from './admin-strings.ts';
 import type { Invite } from './contract.ts';
 import { InviteByEmail } from './invite-by-email.tsx';
+import { PendingInvites, usePendingInvites } from './pending-invites.tsx';
 
 export function Invitations(): ReactNode {
   const { answer, error } = useQuery('ListClaims', { limit: 1 });
   const list = useList('ListInvites', {
     field: 'invites',
     getKey: ({ inviteId }) => inviteId,
-    request: { withoutClaims: true },
+    request: { withoutClaims: true, hasEmail: false },
   });
+  const pending = usePendingInvites();
   if (answer === undefined && error === undefined) return null;
   return (
     <>
       <Section title={adminStrings.inviteNew}>
-        {answer?.canMail === true && <InviteByEmail onSent={list.refetch} />}
+        {answer?.canMail === true && <InviteByEmail onSent={pending.refetch} />}
         <LinkForm onCreated={list.refetch} />
       </Section>
+      <PendingInvites list={pending} />
       <ClaimList />
       <SignupLinks list={list} />
     </>

@@ -1,4 +1,4 @@
-/** Emails sign-up links to typed or pasted addresses. Addresses that got no email stay in the field. */
+/** Queues sign-up links for typed or pasted addresses. Addresses that the server skipped stay in the field. */
 import { type ReactNode, useId, useState } from 'react';
 import { getErrorText, useAdmin } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
@@ -13,26 +13,23 @@ export function InviteByEmail({ onSent }: { onSent: () => void }): ReactNode {
   const [error, setError] = useState<string | undefined>(undefined);
   const [isBusy, setBusy] = useState(false);
   const send = async (): Promise<void> => {
-    const request = { language: document.documentElement.lang, allowPartial: true };
-    const all: MailedInvite[] = [];
+    const request = { language: document.documentElement.lang, emails: [text], queue: true };
+    setResults([]);
     setBusy(true);
     setError(undefined);
     try {
-      for (let emails: readonly string[] = [text]; emails.length > 0; ) {
-        const { invites, remaining = [] } = await admin.call('MailInvites', { ...request, emails });
-        all.push(...invites);
-        emails = remaining;
-        const failed = all.flatMap(({ email, trouble }) => (trouble === undefined ? [] : [email]));
-        setText([...failed, ...remaining].join('\n'));
-      }
+      const { invites } = await admin.call('MailInvites', request);
+      setResults(invites);
+      setText(
+        invites.flatMap(({ email, trouble }) => (trouble === undefined ? [] : [email])).join('\n'),
+      );
     } catch (thrown) {
       setError(getErrorText(thrown));
     }
-    setResults(all);
     setBusy(false);
     onSent();
   };
-  const sent = results.flatMap(({ email, trouble }) => (trouble === undefined ? [email] : []));
+  const queued = results.filter(({ trouble }) => trouble === undefined).length;
   return (
     <form
       className="admin-fields invite-by-email"
@@ -62,11 +59,7 @@ export function InviteByEmail({ onSent }: { onSent: () => void }): ReactNode {
           {adminStrings.sendInvites}
         </button>
       </div>
-      <p role="status">
-        {isBusy
-          ? adminStrings.sendingInvites
-          : sent.length > 0 && adminStrings.invitesSent(sent.join(', '))}
-      </p>
+      <p role="status">{queued > 0 && adminStrings.invitesQueued(queued)}</p>
       {results.map(({ email, trouble }) => (
         <ErrorMessage key={email} text={trouble && `${email}: ${trouble}`} />
       ))}

@@ -34,8 +34,9 @@ export const deClaims: typeof enClaims = {
   inviteAddresses: 'E-Mail-Adressen',
   inviteByLink: 'Erstelle einen Link, den du selbst weitergibst.',
   sendInvites: 'Einladung senden',
-  sendingInvites: 'Wird gesendet … Lass diese Seite geöffnet.',
-  invitesSent: (addresses) => `An ${addresses} gesendet.`,
+  invitesQueued: (count) =>
+    `Der Versand an ${people(count)} ist gestartet. Du kannst diese Seite schließen oder unten die Ergebnisse ansehen.`,
+  pendingInvites: 'Offene Einladungen',
   mailClaims: (count) => `E-Mail an ${people(count)} senden`,
   askMailClaims: (count) => `Einladung an ${people(count)} senden?`,
   askMailClaimsMore:

@@ -32,8 +32,9 @@ export const enClaims = {
   inviteAddresses: 'Email addresses',
   inviteByLink: 'Create a link that you can share.',
   sendInvites: 'Send invitation',
-  sendingInvites: 'Sending… Keep this page open.',
-  invitesSent: (addresses: string) => `Sent to ${addresses}.`,
+  invitesQueued: (count: number) =>
+    `Inviting ${people(count)}. You can close this page, or see the results below.`,
+  pendingInvites: 'Pending invitations',
   mailClaims: (count: number) => `Email ${people(count)}`,
   askMailClaims: (count: number) => `Email an invitation to ${people(count)}?`,
   askMailClaimsMore:

@@ -26,6 +26,7 @@ import {
   type ProfileNames,
 } from './name-columns.ts';
 import { IS_UNCLAIMED } from './pg-claims.ts';
+import { CLEAR_MAIL } from './pg-invite-queue.ts';
 import { hashSubject } from './pg-sign-in.ts';
 import { SEARCH_HITS, buildSearchValues, getSearchWords } from './pg-user-words.ts';
 import { IS_ENCRYPTED, type NameEncryption } from './name-encryption.ts';
@@ -77,7 +78,7 @@ const INSERT: Statement = {
 /** If another request takes the username concurrently, the statement fails, which also rolls back the use of the code. */
 const INSERT_BY_CODE: Statement = {
   name: 'users_insert_by_code',
-  text: `with code as (update signup_codes set uses_left = uses_left - 1
+  text: `with code as (update signup_codes set uses_left = uses_left - 1, ${CLEAR_MAIL}
       where code_hash = $25 and uses_left > 0 and revoked_at is null and ${IS_FREE}
       returning code_hash),
     made as (${INTO_USERS} select ${USER_VALUES} from code returning user_id),

@@ -17,6 +17,13 @@ import {
   hashUsername,
 } from './name-columns.ts';
 import { IS_UNCLAIMED } from './pg-claims.ts';
+import {
+  CLEAR_MAIL,
+  DELIVERY_COLUMNS,
+  IS_PENDING,
+  readDelivery,
+  type InviteDelivery,
+} from './pg-invite-queue.ts';
 import { toServiceToken, TOKEN_COLUMNS } from './pg-secrets.ts';
 import { toListedSession } from './pg-sessions.ts';
 import { matchesName } from './pg-user-words.ts';
@@ -75,7 +82,7 @@ export interface StorageUsage {
 }
 
 /** An invite for PARLEY_SIGNUP=invite, without its code. */
-export interface InviteRecord {
+export interface InviteRecord extends InviteDelivery {
   /** A prefix of the code's hash, which identifies the code without revealing it. */
   readonly inviteId: string;
   /** Undefined if the invite was created by a version that did not record this. */
@@ -193,7 +200,7 @@ const LIST_SESSIONS: Statement = {
 };
 
 const INVITE_ID = `encode(substring(code_hash from 1 for 8), 'hex')`;
-const INVITE_COLUMNS = `${INVITE_ID} as invite_id, uses, uses_left, created_at, revoked_at`;
+const INVITE_COLUMNS = `${INVITE_ID} as invite_id, uses, uses_left, created_at, revoked_at, ${DELIVERY_COLUMNS}`;
 const FIND_INVITE: Statement = {
   name: 'admin_invites_find',
   text: `select ${INVITE_COLUMNS} from signup_codes where ${INVITE_ID} = $1`,
@@ -204,12 +211,13 @@ const LIST_INVITES: Statement = {
   text: `select ${INVITE_COLUMNS} from signup_codes
     where not ($3::boolean and user_id is not null) and ($1 = '' or (created_at, code_hash) <
       (select created_at, code_hash from signup_codes where ${INVITE_ID} = $1))
+      and ($4::boolean is null or $4 = ${IS_PENDING})
     order by created_at desc, code_hash desc limit $2`,
   isRead: true,
 };
 const REVOKE_INVITE: Statement = {
   name: 'admin_invites_revoke',
-  text: `update signup_codes set revoked_at = $2 where ${INVITE_ID} = $1 and revoked_at is null
+  text: `update signup_codes set revoked_at = $2, ${CLEAR_MAIL} where ${INVITE_ID} = $1 and revoked_at is null
     returning code_hash`,
 };
 
@@ -346,15 +354,17 @@ export class PgAdministration {
 
   /** Newest first. */
   async listInvites(
-    page: Page & { readonly withoutClaims?: boolean },
+    page: Page & { readonly withoutClaims?: boolean; readonly hasEmail?: boolean | undefined },
   ): Promise<readonly InviteRecord[]> {
-    const values = [page.after, page.limit, page.withoutClaims === true];
-    return (await this.#database.query(LIST_INVITES, values)).map(toInviteRecord);
+    const values = [page.after, page.limit, page.withoutClaims === true, page.hasEmail ?? null];
+    return (await this.#database.query(LIST_INVITES, values)).map((row) =>
+      toInviteRecord(this.#sealer, row),
+    );
   }
 
   async findInvite(inviteId: string): Promise<InviteRecord | undefined> {
     const [row] = await this.#database.query(FIND_INVITE, [inviteId]);
-    return row === undefined ? undefined : toInviteRecord(row);
+    return row === undefined ? undefined : toInviteRecord(this.#sealer, row);
   }
 
   /** Returns false if the invite was already revoked or does not exist. */
@@ -397,8 +407,9 @@ function compareUsers(a: UserRecord, b: UserRecord): number {
   return order || collator.compare(a.userId, b.userId);
 }
 
-function toInviteRecord(row: Row): InviteRecord {
+function toInviteRecord(cipher: FieldCipher, row: Row): InviteRecord {
   return {
+    ...readDelivery(cipher, row),
     inviteId: readText(row, 'invite_id'),
     uses: row['uses'] === null ? undefined : readNumber(row, 'uses'),
     usesLeft: readNumber(row, 'uses_left'),

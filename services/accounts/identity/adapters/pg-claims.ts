@@ -62,7 +62,7 @@ const COLUMNS = `user_id, username, display_name, profile_pic_url, status_text, 
 /** Repeated downloads must not grow the table without limit. Emailed codes are counted separately. */
 const CODES_MAX = 10;
 /** Longer than an SMTP session can take. */
-const SENDING_MS = 30_000;
+export const SENDING_MS = 30_000;
 /** An email that the mail server defers is retried this often, 15 minutes apart, and then daily. */
 const DEFERRALS_MAX = 4;
 export const DUE_INVITATIONS = 'account_claims where mail_due_at <= now()';
@@ -140,11 +140,7 @@ const BEGIN_MAIL: Statement = {
 const END_MAIL: Statement = {
   name: 'claims_end_mail',
   text: `with failed as (delete from signup_codes where code_hash = $2 and $4::text <> '')
-    update account_claims set sending_until = null, mail_error = $4, mail_explanation = $6,
-      mail_deferrals = mail_deferrals + ($5::text = 'deferred')::integer,
-      mail_due_at = case when mail_due_at is null then null when $4 = 'unavailable' then now()
-        when $5 = 'deferred' and mail_deferrals < ${DEFERRALS_MAX} then now() + interval '15 minutes'
-        when $5 = 'deferred' then now() + interval '1 day' end,
+    update account_claims set sending_until = null, ${buildMailResult('$4', '$5', '$6')},
       mailed_at = case when $4 = '' then $3 else mailed_at end
     where user_id = $1 and exists (select from signup_codes where code_hash = $2)`,
 };
@@ -251,8 +247,7 @@ export class PgClaims {
 
   /** An error deletes the code. After an outage, a queued email goes to the back of the queue. */
   async endMail(code: ClaimCode, error: MailError | undefined): Promise<void> {
-    const result = error ? [error.outcome, error.failure, error.explanation] : ['', '', ''];
-    await this.#database.query(END_MAIL, [...toValues(code), ...result]);
+    await this.#database.query(END_MAIL, [...toValues(code), ...toMailResult(error)]);
   }
 
   /** Returns the number of queued emails. Skips the users who were emailed after `mailedBeforeMs`. */
@@ -342,6 +337,19 @@ export class PgClaims {
   #hash(email: string): Uint8Array | null {
     return email === '' ? null : hashEmail(this.#cipher, email);
   }
+}
+
+/** Returns the assignments that record an attempt and schedule the next. The arguments are the placeholders of `toMailResult`. */
+export function buildMailResult(outcome: string, failure: string, explanation: string): string {
+  return `mail_error = ${outcome}::text, mail_explanation = ${explanation},
+    mail_deferrals = mail_deferrals + (${failure}::text = 'deferred')::integer,
+    mail_due_at = case when mail_due_at is null then null when ${outcome} = 'unavailable' then now()
+      when ${failure} = 'deferred' and mail_deferrals < ${DEFERRALS_MAX} then now() + interval '15 minutes'
+      when ${failure} = 'deferred' then now() + interval '1 day' end`;
+}
+
+export function toMailResult(error: MailError | undefined): readonly string[] {
+  return error ? [error.outcome, error.failure, error.explanation] : ['', '', ''];
 }
 
 export function decryptClaimEmail(

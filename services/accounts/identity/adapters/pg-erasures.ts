@@ -111,6 +111,9 @@ const BELONGINGS = `select c.conrelid::regclass::text as name, quote_ident(a.att
   from pg_constraint c join pg_attribute a on a.attrelid = c.conrelid and a.attnum = c.conkey[1]
   where c.contype = 'f' and c.confdeltype = 'c' and c.confrelid = 'users'::regclass
     and c.conrelid <> 'sessions'::regclass order by 1`;
+/** An unused invitation to the user's address does not refer to the account. */
+const DELETE_INVITES = `delete from signup_codes
+  where email_hash in (select address_hash from user_mails where user_id = $1)`;
 /** Tables owned by other server components. Not every server has them. */
 const ELSEWHERE = [
   ['parley_push.deliveries', 'user_id'],
@@ -257,6 +260,7 @@ export class PgErasures implements ErasureStore {
       const parts = [
         { what: PROFILE_PART, count: await this.#anonymizeUser(session, user, keepsName) },
       ];
+      await session.run(DELETE_INVITES, [user]);
       const [files = {}] = await session.run(DISCARD_FILES, [user]);
       parts.push({ what: 'files', count: readNumber(files, 'count') });
       for (const { name, owner } of await session.run(BELONGINGS))

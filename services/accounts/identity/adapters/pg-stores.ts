@@ -17,6 +17,7 @@ import { PgContacts } from './pg-contacts.ts';
 import { PgDevices } from './pg-devices.ts';
 import { PgErasures } from './pg-erasures.ts';
 import { PgHolds } from './pg-holds.ts';
+import { PgInviteQueue } from './pg-invite-queue.ts';
 import { PgKeyedRequests } from './pg-keyed-requests.ts';
 import { PgFactors } from './pg-factors.ts';
 import { PgPublicKeys } from './pg-public-keys.ts';
@@ -45,6 +46,7 @@ export class PgStores {
   readonly appUsers: PgAppUsers;
   readonly applications: ApplicationTable;
   readonly claims: PgClaims;
+  readonly inviteQueue: PgInviteQueue;
   readonly contacts: PgContacts;
   readonly reports: PgReports;
   readonly devices: PgDevices;
@@ -81,6 +83,7 @@ export class PgStores {
     this.appUsers = new PgAppUsers(database, sealing);
     this.applications = new ApplicationTable(database, sealer);
     this.claims = new PgClaims(database, sealer);
+    this.inviteQueue = new PgInviteQueue(database, sealer);
     this.contacts = new PgContacts(database, sealer);
     this.reports = new PgReports(database, sealer);
     this.devices = new PgDevices(database, sealing);
