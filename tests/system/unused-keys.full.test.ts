@@ -16,6 +16,8 @@ interface Device {
   readonly client: Client;
   readonly e2ee: EndToEnd;
   readonly userId: string;
+  /** Starts another client with this device's session and storage. */
+  reopen(e2ee: EndToEnd): Promise<Device>;
 }
 
 const RACES = 25;
@@ -144,6 +146,42 @@ describe('unused encryption keys', () => {
     await lazy.e2ee.recover(code);
     await waitForText(lazy, lee, 'secret');
   });
+
+  for (const need of ['packages', 'downgrade', 'link', 'stranded'] as const)
+    it(`a lazy client with unused keys loads the code only when needed: ${need}`, async () => {
+      const createKeys = (): EndToEnd => endToEnd({ replaceUnusedKeys: true });
+      const first = await startHolder(need, createKeys());
+      await first.client.stop();
+      let loads = 0;
+      const lazy = lazyEndToEnd(async () => (loads++, createKeys()));
+      const device = await first.reopen(lazy);
+      const { client, userId } = device;
+      await lazy.loadIfNeeded();
+      assert.deepEqual(await lazy.waitingDevices(), []);
+      assert.deepEqual([lazy.state.get().phase, loads], ['ready', 0]);
+      if (need === 'packages') {
+        const sender = await startHolder('claimer');
+        while (((await getKeys(device)).packages ?? 0) >= 10)
+          await sender.client.call('Keys.Claim', { userIds: [userId] });
+        await lazy.loadIfNeeded();
+        await waitFor(async () => ((await getKeys(device)).packages ?? 0) > 10, 'new packages');
+      } else if (need === 'downgrade') {
+        const chat = client.direct(userId);
+        await client.call('Keys.PutVault', { name: 'encrypted', sealed: btoa(chat.id) });
+        assert.equal(await client.encrypted?.isEncrypted(chat.id), true);
+      } else if (need === 'link') {
+        await (await connect(need, endToEnd())).e2ee.link();
+        assert.equal((await lazy.waitingDevices()).length, 1);
+      } else {
+        const other = await startHolder(need);
+        await lazy.loadIfNeeded();
+        assert.deepEqual([lazy.state.get().phase, loads], ['locked', 0]);
+        await other.client.signOut(true);
+        await lazy.loadIfNeeded();
+        await waitFor(async () => !(await getKeys(device)).stranded, 'new keys');
+      }
+      assert.equal(loads, 1);
+    });
 });
 
 async function connect(
@@ -157,21 +195,24 @@ async function connect(
   const { userId } = await (usernames.has(username) ? auth.logIn(account) : auth.signUp(account));
   usernames.add(username);
   const transports = [await nodeWebSocket()];
-  const client = createClient({
-    url,
-    credential: (why) => auth.credential(why),
-    transports,
-    e2ee,
-    store,
-  });
-  clients.push(client);
-  await client.start();
-  await waitFor(() => client.connection.get().phase === 'live', 'the connection');
-  return { client, e2ee, userId };
+  const reopen = async (keys: EndToEnd): Promise<Device> => {
+    const client = createClient({
+      url,
+      credential: (why) => auth.credential(why),
+      transports,
+      e2ee: keys,
+      store,
+    });
+    clients.push(client);
+    await client.start();
+    await waitFor(() => client.connection.get().phase === 'live', 'the connection');
+    return { client, e2ee: keys, userId, reopen };
+  };
+  return reopen(e2ee);
 }
 
-async function startHolder(username: string): Promise<Device> {
-  const device = await connect(username);
+async function startHolder(username: string, e2ee?: EndToEnd): Promise<Device> {
+  const device = await connect(username, e2ee);
   await waitForPhase(device, 'ready');
   const read = (): Promise<{ entries?: object[] }> =>
     device.client.call('Keys.GetVault', { names: ['unused'] });

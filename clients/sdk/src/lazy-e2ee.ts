@@ -1,8 +1,9 @@
 /**
- * Starts a client before the encryption code has loaded. Until then, the client only receives unencrypted
- * conversations. Everything else loads the code and waits, including every send, so nothing skips the downgrade checks.
+ * Starts a client before the encryption code has loaded. Until then, the client only handles unencrypted conversations,
+ * and `Standby` runs the downgrade checks. Everything else loads the code and waits.
  */
 import type { EncryptionState, EndToEnd } from './e2ee/e2ee-interface.ts';
+import type { Standby } from './e2ee/standby.ts';
 import { getContent, iterateCounted, iterateItems } from './encrypted/batch-items.ts';
 import type {
   EncryptedConversations,
@@ -14,8 +15,13 @@ import { Cell, type Store } from './store.ts';
 import type { SyncEvent } from './sync/sync-machine.ts';
 
 export interface LazyEndToEnd extends EndToEnd {
-  /** Call this after the first screen. It publishes the account's keys, and `newLinkCode` and `createGroup` throw without it. */
+  /** `newLinkCode` and `createGroup` throw until this resolves. */
   load(): Promise<unknown>;
+  /**
+   * Call this whenever the connection becomes live, so that the account's keys are published. It loads the code unless
+   * the keys are unused (see `replaceUnusedKeys`) and up to date.
+   */
+  loadIfNeeded(): Promise<void>;
 }
 
 interface Loaded {
@@ -23,13 +29,7 @@ interface Loaded {
   readonly conversations: EncryptedConversations;
 }
 
-const AWAITED = [
-  'isEncrypted',
-  'mustEncryptFiles',
-  'withReaders',
-  'withoutKeys',
-  'checkRead',
-] as const;
+const AWAITED = ['withoutKeys', 'checkRead'] as const;
 const CIPHER = ['encrypt', 'decrypt'] as const;
 
 /**
@@ -42,6 +42,11 @@ export function lazyEndToEnd(fetchCode: () => Promise<EndToEnd>): LazyEndToEnd {
     ...forward([...KEY_METHODS, 'link'], async () => (await loader.load()).keys),
     state: loader.state,
     load: () => loader.load(),
+    loadIfNeeded: async () => (await loader.openStandby())?.checkKeys(),
+    waitingDevices: async (code) =>
+      code === undefined && (await loader.standby?.hasNoLinkRequest())
+        ? []
+        : (await loader.load()).keys.waitingDevices(code),
     newLinkCode: () => loader.require().keys.newLinkCode(),
     connect: (client) => loader.require().keys.connect(client),
     conversations: (_port, context) => createConversations(loader, (loader.context = context)),
@@ -53,6 +58,9 @@ class Loader {
   readonly inUse = new Cell(false);
   context!: EncryptionContext;
   loaded: Loaded | undefined;
+  /** Exists only in a started client, until the code is requested. */
+  standby: Standby | undefined;
+  readonly onLoad = new Set<() => void>();
   isStarted = false;
   readonly #fetchCode: () => Promise<EndToEnd>;
   #loading: Promise<Loaded> | undefined;
@@ -62,7 +70,20 @@ class Loader {
   }
 
   load(): Promise<Loaded> {
+    this.stopStandby();
     return (this.#loading ??= this.#fetchCode().then((keys) => this.#install(keys)));
+  }
+
+  async openStandby(): Promise<Standby | undefined> {
+    if (this.#loading) return undefined;
+    const code = await import('./e2ee/standby.ts').catch(() => void this.load());
+    if (code && this.isStarted && !this.#loading) this.standby ??= new code.Standby(this);
+    return this.standby;
+  }
+
+  stopStandby(): void {
+    this.standby?.stop();
+    this.standby = undefined;
   }
 
   require(): Loaded {
@@ -77,9 +98,12 @@ class Loader {
     mirror(keys.state, this.state);
     mirror(conversations.inUse, this.inUse);
     if (this.isStarted) {
+      // Replaced keys count as ready until their first check, which must not look like an unlock.
+      if (this.state.get().phase === 'locked') this.state.set(keys.state.get());
       conversations.start();
       if (context.client.isReady()) conversations.online();
     }
+    for (const fn of this.onLoad) fn();
     context.refreshViews();
     return this.loaded;
   }
@@ -90,8 +114,15 @@ function createConversations(loader: Loader, context: EncryptionContext): Encryp
   const load = async (): Promise<EncryptedConversations> => (await loader.load()).conversations;
   const run = <T>(fn: (loaded: EncryptedConversations) => T): T | Promise<Awaited<T>> =>
     loader.loaded ? fn(loader.loaded.conversations) : (load().then(fn) as Promise<Awaited<T>>);
+  const isPlain = (id: string): boolean => (peek() ?? loader.standby)?.isPlain?.(id) === true;
+  const checkPlain = async (id: string): Promise<boolean | undefined> =>
+    (await loader.openStandby())?.checkPlain(id);
   return {
     ...forward(AWAITED, load),
+    isEncrypted: async (id) => !(await checkPlain(id)) && (await load()).isEncrypted(id),
+    mustEncryptFiles: async (id) =>
+      !(await checkPlain(id)) && ((await load()).mustEncryptFiles?.(id) ?? true),
+    withReaders: async (id, listed) => peek()?.withReaders(id, listed) ?? listed,
     inUse: loader.inUse,
     drafts: forward(CIPHER, async () => (await load()).drafts),
     signals: forward(CIPHER, async () => (await load()).signals),
@@ -104,14 +135,24 @@ function createConversations(loader: Loader, context: EncryptionContext): Encryp
     },
     async stop() {
       loader.isStarted = false;
+      loader.stopStandby();
       await peek()?.stop();
     },
-    online: () => peek()?.online(),
-    info: (id) => peek()?.info(id),
-    isPlain: (id) => peek()?.isPlain?.(id) === true,
-    isVoid: (key, reason) => peek()?.isVoid?.(key, reason) === true,
-    seal: (...args) => run((loaded) => loaded.seal(...args)),
-    prepareSearch: () => void run((loaded) => loaded.prepareSearch()),
+    online: () => (peek() ?? loader.standby)?.online(),
+    info: (id) => (peek() ?? loader.standby)?.info(id),
+    isPlain,
+    isVoid(key, reason) {
+      if (peek() || reason !== 'ENCRYPTION_MISMATCH') return peek()?.isVoid?.(key, reason) === true;
+      // A member has just turned on encryption, so the message is encrypted and sent again.
+      void run((loaded) => loaded.isVoid?.(key, reason));
+      return true;
+    },
+    seal(id, body, options) {
+      const seal = (): ReturnType<EncryptedConversations['seal']> =>
+        loader.standby?.isPlain(id) ? body : run((loaded) => loaded.seal(id, body, options));
+      return peek() || isPlain(id) ? seal() : checkPlain(id).then(seal);
+    },
+    prepareSearch: () => peek()?.prepareSearch(),
     createGroup: (group) => loader.require().conversations.createGroup(group),
     open: (batch, puts) =>
       peek() || needsEncryption(batch, context)
@@ -119,20 +160,33 @@ function createConversations(loader: Loader, context: EncryptionContext): Encryp
         : undefined,
     intercept<T>(method: string, request: unknown) {
       if (!INTERCEPTED.test(method)) return undefined;
-      return run(
-        (loaded) =>
-          loaded.intercept<T>(method, request) ??
-          context.client.connection.callWhenReady<T>(method, request),
-      );
+      const call = (loaded?: EncryptedConversations): Promise<T> =>
+        loaded?.intercept<T>(method, request) ??
+        context.client.connection.callWhenReady<T>(method, request);
+      const checking = loader.standby?.checkCall(method, request);
+      return checking?.then((isUnchanged) => (isUnchanged ? call() : run(call))) ?? run(call);
     },
     resolveMentions(id, body) {
-      if (peek()) return peek()?.resolveMentions?.(id, body);
+      if (peek() || isPlain(id)) return peek()?.resolveMentions?.(id, body);
       const text = (body.message ?? body.edit?.message)?.text;
-      return text && load().then((loaded) => loaded.resolveMentions?.(id, body) ?? text);
+      return (
+        text &&
+        checkPlain(id).then(async (isChecked) =>
+          isChecked ? text : ((await load()).resolveMentions?.(id, body) ?? text),
+        )
+      );
     },
     watchReaders(id, fn) {
-      const watching = load().then((loaded) => loaded.watchReaders(id, fn));
-      return () => void watching.then((stop) => stop());
+      let stop = peek()?.watchReaders(id, fn);
+      const watch = (): void => {
+        stop = peek()?.watchReaders(id, fn);
+        fn();
+      };
+      loader.onLoad.add(watch);
+      return () => {
+        loader.onLoad.delete(watch);
+        stop?.();
+      };
     },
     async *history() {
       yield* (await load()).history();

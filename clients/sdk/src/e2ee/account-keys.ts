@@ -35,13 +35,14 @@ import type { DeviceStore } from './device-store.ts';
 import type { E2eeClient, EncryptionState } from './e2ee-interface.ts';
 import type { EncryptedSet } from './encrypted-set.ts';
 import type { Account, Groups } from './group.ts';
-import { type OwnPackage, OwnPackages, PACKAGES, RENEW_MS } from './own-packages.ts';
+import { RECORD, RENEW_MS, ROTATE, UNUSED, UNUSED_KEPT_MS } from './key-upkeep.ts';
+import { type OwnPackage, OwnPackages, PACKAGES } from './own-packages.ts';
 import { listEncrypted } from './renewals.ts';
 import { type Bytes, randomBytes, type Suite } from './suite.ts';
 import { SerialQueue } from './serial-queue.ts';
 import { readKeyNumber, decryptEntry, encryptEntry, Vault, type VaultEntry } from './vault.ts';
 
-interface DeviceRecord {
+export interface DeviceRecord {
   readonly deviceKey: DeviceKey;
   readonly secrets?: Secrets;
   /** The code that another device can use to link this device. Set when a code has been displayed but not yet used. */
@@ -73,23 +74,17 @@ interface AccountKeysOptions {
   readonly replaceUnusedKeys?: boolean | undefined;
 }
 
-interface PublishedKey {
+export interface PublishedKey {
   readonly userId: UserId;
   /** Base64-encoded. */
   readonly accountKey: string;
   readonly ready?: boolean;
+  readonly stranded?: boolean;
   readonly packages?: number;
   readonly sinceTimeMs?: number;
 }
 
-const RECORD = ['account'] as const;
 const RECOVERY = 'recovery';
-/** The server writes this entry when devices are removed as a result of a password change or reset. */
-const ROTATE = 'rotate';
-/** Contains the account key for as long as another device may replace it. */
-const UNUSED = 'unused';
-/** Keeps two devices from replacing each other's unused keys at every start. */
-const UNUSED_KEPT_MS = 86_400_000;
 const REVOKED_MAX = 1_000;
 const KEY_BYTES = 32;
 const TRIES_MAX = 5;

@@ -5,7 +5,7 @@
 import { openDB } from 'idb';
 import { fromBase64, concatBytes, toBase64 } from '../media/bytes.ts';
 import type { E2eeClient } from './e2ee-interface.ts';
-import { type Bytes, randomBytes } from './suite.ts';
+import type { Bytes } from './suite.ts';
 
 export type DeviceStoreKey = readonly [kind: string, ...of: string[]];
 
@@ -57,7 +57,7 @@ export class DeviceStore {
   async #encrypt(name: string, value: unknown): Promise<unknown> {
     const key = await this.#getKey();
     if (key === undefined) return value;
-    const iv = randomBytes(NONCE_BYTES);
+    const iv = crypto.getRandomValues(new Uint8Array(NONCE_BYTES));
     const additionalData = new TextEncoder().encode(name);
     const open = new TextEncoder().encode(JSON.stringify(value));
     const sealed = await crypto.subtle.encrypt({ name: ALGORITHM, iv, additionalData }, key, open);

@@ -28,7 +28,7 @@ import { KnownKeys } from './known-keys.ts';
 import { MessageCipher } from './message-cipher.ts';
 import { areKeysAbandoned, enableEncryption, listWaitingDevices } from './opt-in.ts';
 import { decryptRow } from './decrypt-row.ts';
-import { PACKAGES_MAX } from './own-packages.ts';
+import { CHECK_MS, PACKAGES_MAX, RETRY_MS } from './key-upkeep.ts';
 import { ReplayDetector } from './replay-detector.ts';
 import { listEncrypted, Renewals } from './renewals.ts';
 import { markVerified, getSafetyNumber, type SafetySources } from './safety-numbers.ts';
@@ -62,8 +62,6 @@ export interface EndToEndOptions {
 
 /** The maximum number of conversations whose keys are cached. */
 const HELD_MAX = 200;
-const CHECK_MS = 3_600_000;
-const RETRY_MS = 15_000;
 /** The maximum random delay, per member, before restarting a group whose commits can no longer be processed. */
 const HEAL_MS = 100;
 /** How often a device polls while it is waiting for approval. */

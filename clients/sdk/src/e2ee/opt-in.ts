@@ -7,15 +7,11 @@ import type { ConversationKeys } from './conversation-keys.ts';
 import { verifyPendingEntry } from './device-keys.ts';
 import type { E2eeClient, EncryptionState } from './e2ee-interface.ts';
 import type { EncryptedSet } from './encrypted-set.ts';
+import { WAITING_ENTRY_BYTES } from './key-upkeep.ts';
 import { listEncrypted } from './renewals.ts';
 import type { Suite } from './suite.ts';
 import { Vault } from './vault.ts';
 
-/**
- * The vault entry for a device that is waiting to be linked contains its key and an HMAC. Once the device is linked,
- * the HMAC is replaced by a signature, which is longer.
- */
-const WAITING_ENTRY_BYTES = 64;
 const DEVICE_PREFIX = 'device/';
 
 interface EnableOptions {

@@ -7,6 +7,7 @@ import { fromBase64, toBase64 } from '../media/bytes.ts';
 import { getReason } from '../protocol/errors.ts';
 import { encodeJson } from './device-keys.ts';
 import type { Account, Groups, PackageKeys } from './group.ts';
+import { arePackagesLow } from './key-upkeep.ts';
 import type { Bytes } from './suite.ts';
 import {
   type Call,
@@ -21,9 +22,6 @@ export const PACKAGES = 'packages';
 const DAY_MS = 86_400_000;
 /** How long a key package can be claimed for. Each device creates new packages well before they expire. */
 const GOOD_MS: number = 2 * 365 * DAY_MS;
-export const RENEW_MS: number = 90 * DAY_MS;
-/** The server keeps only the newest packages. */
-export const PACKAGES_MAX = 100;
 /** By the time a package is dropped, all devices know about the claim that used it. */
 const KEPT_MAX = 300;
 const TRIES_MAX = 5;
@@ -62,7 +60,7 @@ export class OwnPackages {
   }
 
   isLow(left: number): boolean {
-    return left * 10 < this.#options.packagesMax;
+    return arePackagesLow(left, this.#options.packagesMax);
   }
 
   async take(entry: VaultEntry | undefined, keys: readonly VaultKey[]): Promise<void> {

@@ -6,7 +6,7 @@
  */
 import { createCipher } from '../media/aes-gcm.ts';
 import { fromBase64, concatBytes, toBase64 } from '../media/bytes.ts';
-import { type Bytes, randomBytes } from './suite.ts';
+import type { Bytes } from './suite.ts';
 
 export interface VaultKey {
   readonly number: number;
@@ -80,7 +80,7 @@ export class Vault {
 }
 
 export async function encryptEntry(name: string, open: Bytes, key: VaultKey): Promise<Bytes> {
-  const nonce = randomBytes(NONCE_BYTES);
+  const nonce = crypto.getRandomValues(new Uint8Array(NONCE_BYTES));
   const head = new Uint8Array(HEAD_BYTES);
   head[0] = VERSION;
   new DataView(head.buffer).setUint32(1, key.number);

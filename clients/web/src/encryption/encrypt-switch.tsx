@@ -9,6 +9,7 @@ import {
 } from '@parley/react/internal/encryption/use-encryption.ts';
 import { useMissingKeys } from './use-missing-keys.ts';
 import { useLockoutWarning } from './lockout-warning.tsx';
+import { useEncryptionCode } from './use-encryption-code.ts';
 import { useUnlockIfUnused } from './use-unused-keys.ts';
 
 interface EncryptChoice {
@@ -23,8 +24,10 @@ export function useEncryptChoice(picked: readonly User[], isGroup: boolean): Enc
   const { phase } = useEncryption();
   const hasChats = useHasEncryptedChats();
   const [isOn, setOn] = useState(false);
+  const isLoaded = useEncryptionCode(isGroup);
   // The choice never disappears while it is on, which would create an unencrypted group.
-  const mayChoose = isGroup && (isOn || phase === 'ready' || (phase === 'locked' && !hasChats));
+  const mayChoose =
+    isGroup && isLoaded && (isOn || phase === 'ready' || (phase === 'locked' && !hasChats));
   const encrypted = mayChoose && isOn;
   const isUnlocking = useUnlockIfUnused(encrypted);
   const missing = useMissingKeys(picked, encrypted);

@@ -7,12 +7,14 @@ import { strings } from '../i18n/strings.ts';
 import { LinkDevice } from './approve-device.tsx';
 import { NewRecoveryCode } from './recovery-code.tsx';
 import { Unlock } from './unlock.tsx';
+import { useEncryptionCode } from './use-encryption-code.ts';
 import { useUnlockIfUnused } from './use-unused-keys.ts';
 import { useEncryption } from '@parley/react/internal/encryption/use-encryption.ts';
 
 export function EncryptionPage(): ReactNode {
   const { phase } = useEncryption();
-  if (useUnlockIfUnused(true)) return <p className="note">{strings.oneMoment}</p>;
+  const isLoaded = useEncryptionCode(true);
+  if (useUnlockIfUnused(true) || !isLoaded) return <p className="note">{strings.oneMoment}</p>;
   if (phase === 'locked') return <Unlock />;
   return (
     <>

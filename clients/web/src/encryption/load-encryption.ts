@@ -24,7 +24,7 @@ export async function loadEncryption(): Promise<EndToEnd | LazyEndToEnd | undefi
 }
 
 /**
- * Call this once the chat is open. It finishes a lazy load after the first sync, and calls `restart` if the client lacks
+ * Call this once the chat is open. It finishes a lazy load when that is needed, and calls `restart` if the client lacks
  * encryption although the server supports it. Returns a function that stops watching.
  */
 export function watchEncryption(
@@ -34,9 +34,13 @@ export function watchEncryption(
 ): () => void {
   const check = (): void => {
     const { phase } = client.connection.get();
-    if (endToEnd && 'load' in endToEnd && (phase === 'live' || phase === 'offline'))
-      setTimeout(() => void endToEnd.load());
     const mode = client.encrypted?.inUse.get() ? 'offered' : toMode(client.features.get());
+    if (endToEnd && 'load' in endToEnd) {
+      // After an offline start, only the encryption code can determine the device's phase.
+      const isUnknown = phase === 'offline' && endToEnd.state.get().phase === 'starting';
+      if (mode === 'offered' || isUnknown) void endToEnd.load();
+      else if (phase === 'live') setTimeout(() => void endToEnd.loadIfNeeded());
+    }
     if (mode === 'offered' || (mode === 'optional' && !endToEnd)) localStorage.setItem(KEY, mode);
     if (endToEnd || mode === 'none') return;
     stop();
