@@ -33,7 +33,13 @@ export function canHoldUpgrade({ featureLevel }: Release): boolean {
 /** Disables the limits meant for human users, and flushes often enough that each version reads state written by the other. */
 export function buildSettings(): Readonly<Record<string, string>> {
   const { PARLEY_HTTP_PORT: _, ...others } = LOAD_SETTINGS;
-  return { ...others, ...NEMESIS_ENV, PARLEY_LOG_LEVEL: 'info' };
+  return {
+    ...others,
+    ...NEMESIS_ENV,
+    PARLEY_LOG_LEVEL: 'info',
+    // Every shutdown must succeed, even when the nodes and the load generator saturate the machine.
+    PARLEY_DRAIN_DEADLINE_MS: '30000',
+  };
 }
 
 export function startVersion(
