@@ -143,7 +143,7 @@ describe('managing applications', () => {
     );
     assert.match(
       await parley('app', 'update', 'cli', '--settings', path, '--requests-per-minute', '600'),
-      /type order: call\nStaff +agent[^]*600 requests/,
+      /type order: call\nDisabled +none\nStaff +agent[^]*600 requests/,
     );
     assert.match(await parley('app', 'dismiss', 'cli', 'agent'), /is dismissed/);
     await assert.rejects(parley('app', 'delete', 'cli'), /add --yes/);
