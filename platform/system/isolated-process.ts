@@ -5,7 +5,7 @@
 import { spawn } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { constants, setPriority } from 'node:os';
-import { createInterface } from 'node:readline';
+import { text } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { MemoryGuard } from './memory-guard.ts';
 import { getPoolSizes } from './pool-sizes.ts';
@@ -70,8 +70,9 @@ export async function runIsolated(program: Program, guard: MemoryGuard): Promise
   child.stdin.on('error', () => undefined);
   child.stdin.end(input);
   try {
-    const lines: string[] = [];
-    for await (const line of createInterface({ input: child.stdout })) lines.push(line);
+    // node:readline would also split at U+2028 and U+2029, which JSON does not escape.
+    const lines = (await text(child.stdout)).split('\n');
+    if (lines.at(-1) === '') lines.pop();
     return { lines, memoryFailure: await ended };
   } finally {
     clearTimeout(late);

@@ -41,6 +41,11 @@ describe('a child process that runs out of memory', () => {
     assert.deepEqual(lines, ['1000']);
   });
 
+  it('can print a Unicode line separator inside a line of JSON', async () => {
+    const { lines } = await run('json.cjs', String.raw`console.log(JSON.stringify('a\u2028b'))`);
+    assert.deepEqual(lines, ['"a\u2028b"']);
+  });
+
   it('is stopped before the limit, also for the memory of its own child, while a smaller one continues', async () => {
     const hold = (name: string, mb: number): string =>
       `global.held = Buffer.alloc(${mb}e6, 1); fs.writeFileSync('${name}', '');

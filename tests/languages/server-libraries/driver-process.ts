@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { createInterface } from 'node:readline';
 
 export interface Command {
   readonly url: string;
@@ -49,10 +48,16 @@ export class DriverProcess {
     this.#closed = once(this.#child, 'close');
     this.#child.stdin.end(JSON.stringify(command));
     this.#child.stderr.on('data', (bytes: Buffer) => (this.#stderr += bytes.toString()));
-    createInterface(this.#child.stdout).on('line', (text) => {
-      const line = JSON.parse(text) as Line;
-      if (line.event) this.events.push(line.event);
-      else this.#outcome = line;
+    // node:readline would also split at U+2028 and U+2029, which JSON does not escape.
+    let partial = '';
+    this.#child.stdout.setEncoding('utf8').on('data', (chunk: string) => {
+      const texts = (partial + chunk).split('\n');
+      partial = texts.pop() ?? '';
+      for (const text of texts) {
+        const line = JSON.parse(text) as Line;
+        if (line.event) this.events.push(line.event);
+        else this.#outcome = line;
+      }
     });
   }
 
