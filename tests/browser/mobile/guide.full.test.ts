@@ -19,7 +19,7 @@ import { ROOT } from '../../manual/blocks.ts';
 import {
   ApplicationsFixture,
   type TestApplication,
-  type TestUser,
+  TestUser,
 } from '../../system/applications/fixture.ts';
 import { FaultyProxy } from '../../system/faulty-proxy.ts';
 import { GUIDE_FILES, testExpoProject } from './expo-project.ts';
@@ -277,30 +277,57 @@ describe('a React Native app in Node', () => {
       await assert.rejects(phone.evaluate(code), expected);
   });
 
-  it('signs in with a password, and keeps unsent data only for the same user', async () => {
-    const { password } = await parley.admin.createUser({ username: 'cleo' });
-    await phone.launch(app);
-    await phone.evaluate(
-      `void (staff = await signIn(modules, 'cleo', ${JSON.stringify(password)}))`,
-    );
-    await phone.waitFor('(await staff.load()).session.client.me.get().username', /cleo/);
-    await phone.evaluate(`void ({ client } = (await staff.load()).session,
-      client.direct(client.me.get().userId).draft.set({ text: 'A draft' }))`);
-    await waitFor(() => phone.hasOnDisk('A draft'), 'the saved draft');
-    const eve = await parley.admin.createUser({ username: 'eve' });
-    for (const login of [
-      { username: 'cleo', password },
-      { username: 'eve', password: eve.password },
-    ]) {
-      await phone.evaluate(
-        `(await staff.chooseServer('${proxy.url}')).logIn(${JSON.stringify(login)})`,
-      );
-      await phone.waitFor(
-        '(await staff.load()).session.client.me.get().username',
-        new RegExp(login.username),
-      );
-      assert.equal(phone.hasOnDisk('A draft'), login.username === 'cleo');
+  it("keeps a password user's unsent data after the session ends, and hides it from other users", async () => {
+    const passwords = new Map<string, string>();
+    for (const username of ['cleo', 'eve', 'fay'])
+      passwords.set(username, (await parley.admin.createUser({ username })).password);
+    const peer = await parley.createStaff('peer');
+    const open = `void ({ client } = (await staff.load()).session, chat = client.direct('${peer.userId}'),
+      timeline = chat.timeline('latest'))`;
+    const rows = `timeline.get().rows.filter((row) => row.is === 'message')
+      .map((row) => row.content.text.body + (row.sequence ?? ''))`;
+    /** The outbox is ordered, so any queued message arrives before the greeting. */
+    async function signInAndGreet(username: string, expected: RegExp): Promise<void> {
+      await phone.launch(app);
+      goOnline();
+      const password = JSON.stringify(passwords.get(username));
+      await phone.evaluate(`void (staff = await signIn(modules, '${username}', ${password}))`);
+      await phone.evaluate(open);
+      await phone.evaluate(`chat.send({ text: { body: 'From ${username}' } }).accepted`);
+      await phone.waitFor(rows, expected);
     }
+    async function queue(text: string): Promise<void> {
+      goOffline();
+      await phone.evaluate(
+        `void (chat.send({ text: { body: '${text}' } }), chat.draft.set({ text: 'Draft of ${text}' }))`,
+      );
+      await waitFor(() => phone.hasOnDisk(`Draft of ${text}`), 'the saved draft');
+      await phone.waitFor('timeline.get().rows.at(-1).state?.get().step', /queued/);
+    }
+
+    await signInAndGreet('cleo', /^From cleo1$/);
+    await queue('Tunnel');
+    const stored = await phone.evaluate("modules.SecureStore.getItemAsync('parley.session')");
+    const cleo = new TestUser(parley.server, JSON.parse(String(stored)) as TestUser['tokens']);
+    await cleo.call(`DELETE /v1/auth/sessions/${cleo.tokens.sessionId}`);
+    goOnline();
+    await phone.waitFor('client.connection.get().phase', /stopped/);
+    await phone.evaluate('staff.signOut({ keepUnsent: true })');
+
+    await signInAndGreet('eve', /^From eve1$/);
+    assert.ok(!(await phone.evaluate('chat.draft.get()?.text')));
+    assert.deepEqual([phone.hasOnDisk('From cleo'), phone.hasOnDisk('Tunnel')], [false, true]);
+    await queue('Elevator');
+
+    await signInAndGreet('cleo', /^From cleo1,Tunnel2,From cleo3$/);
+    await phone.waitFor('chat.draft.get()?.text', /^Draft of Tunnel$/);
+    await queue('Cellar');
+    await phone.evaluate('staff.signOut()');
+    assert.equal(phone.hasOnDisk('Cellar'), false);
+
+    // Eve returns to her own databases although Cleo's are free. Fay then reuses Cleo's.
+    await signInAndGreet('eve', /^From eve1,Elevator2,From eve3$/);
+    await signInAndGreet('fay', /^From fay1$/);
   });
 
   it('opens the session, the outbox and a queued encrypted photo of the 0.4.0 app', async () => {

@@ -378,7 +378,7 @@ export function testWebBuild(): void {
     await web.locator('.list-row', { hasText: 'Kept for Bo' }).waitFor();
   });
 
-  it('returns to sign-in if the tokens are corrupt, and erases the outbox for another user', async () => {
+  it('returns to sign-in if the tokens are corrupt, and hides the outbox from another user', async () => {
     await queueOffline('Not for Cleo');
     await app.evaluate(() => localStorage.setItem('parley.session', '{'));
     await app.reload();
@@ -388,7 +388,7 @@ export function testWebBuild(): void {
     assert.equal(await isOnDisk(app, 'Not for Cleo'), true);
     await enterPassword('cleo');
     await see('No chats');
-    assert.equal(await isOnDisk(app, 'Not for Cleo'), false);
+    assert.equal(await isOnDisk(app, 'Not for Cleo'), true);
   });
 
   it('offers to sign out if secure storage cannot be read', async () => {

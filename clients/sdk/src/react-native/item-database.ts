@@ -4,7 +4,7 @@ import type { SqliteConnection } from '../storage/sqlite.ts';
 import { decodeBlob, encodeBlob } from './base64.ts';
 
 /** `owner` identifies the server and user that the stored data belongs to, and is empty after a sign-out. */
-type Setting = 'server' | 'owner' | 'session';
+type Setting = 'server' | 'owner' | `owner/${number}` | 'slot' | 'session';
 type FileRecord = Omit<StoredFile, 'blob' | 'key'> & {
   base64: string;
   type: string;

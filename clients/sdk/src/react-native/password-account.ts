@@ -6,12 +6,13 @@ import { assertModules } from './native-modules.ts';
 import { installPolyfills } from './polyfills.ts';
 import { createSecureItem } from './secure-item.ts';
 import { DeviceSession, type NativeOptions, type NativeSession } from './session.ts';
-import { type DatabaseNames, UserStorage } from './user-storage.ts';
+import { StorageSlots } from './storage-slots.ts';
+import type { DatabaseNames } from './user-storage.ts';
 
 export interface PasswordAccountOptions extends NativeOptions {
   /** Appears in the user's list of devices. */
   readonly deviceName: string;
-  /** The names of the SQLite files. Default: `parley.db` and `parley-items.db`. */
+  /** The names of the SQLite files. Further users' files add a number. Default: `parley.db` and `parley-items.db`. */
   readonly databases?: DatabaseNames;
 }
 
@@ -24,7 +25,7 @@ export interface PasswordAccountState {
 /** Create one instance, outside your components. */
 export class PasswordAccount {
   readonly #options: PasswordAccountOptions;
-  readonly #storage: UserStorage;
+  readonly #slots: StorageSlots;
   readonly #sessions: SessionStore;
   #session: DeviceSession | undefined;
   #loading: Promise<PasswordAccountState> | undefined;
@@ -34,11 +35,11 @@ export class PasswordAccount {
     assertModules(modules);
     installPolyfills(options);
     this.#options = options;
-    this.#storage = new UserStorage(modules, databases);
+    this.#slots = new StorageSlots(modules, databases);
     this.#sessions = createSecureItem<StoredSession>(modules, 'parley.session');
   }
 
-  /** Resumes the stored session, even offline. Drafts and the outbox outlive a session, but only for the same user and server. */
+  /** Resumes the stored session, even offline. Drafts and the outbox outlive a session, and wait for the same user and server. */
   load(): Promise<PasswordAccountState> {
     return (this.#loading ??= this.#load().finally(() => (this.#loading = undefined)));
   }
@@ -46,14 +47,14 @@ export class PasswordAccount {
   /** Sign in with the result, and then call `load`. Signs out first, so that no other server receives the stored tokens. */
   async chooseServer(url: string): Promise<Auth> {
     await this.signOut({ keepUnsent: true });
-    await this.#storage.items.writeSetting('server', url);
+    await this.#slots.settings.writeSetting('server', url);
     return this.#createAuth(url);
   }
 
   async signOut({ keepUnsent = false }: { keepUnsent?: boolean } = {}): Promise<void> {
     await this.#loading?.catch(() => undefined);
     // If the app is killed from here on, the next `load` finishes erasing the data.
-    if (!keepUnsent) await this.#storage.items.writeSetting('owner', '');
+    if (!keepUnsent) await this.#slots.release();
     const session = this.#session;
     this.#session = undefined;
     if (session === undefined) await this.#sessions.save(undefined);
@@ -64,13 +65,12 @@ export class PasswordAccount {
         session.client.signOut(!keepUnsent),
       ]);
     }
-    await this.#storage.erase({ keepUnsent });
+    await this.#slots.clean();
   }
 
   async #load(): Promise<PasswordAccountState> {
-    const { items } = this.#storage;
-    const url = await items.readSetting('server');
-    const previousOwner = await items.readSetting('owner');
+    const url = await this.#slots.settings.readSetting('server');
+    const { owner: previousOwner } = await this.#slots.readCurrent();
     const stored = url === undefined ? undefined : await this.#sessions.load();
     try {
       if (url !== undefined && stored !== undefined) {
@@ -79,8 +79,7 @@ export class PasswordAccount {
           await this.#session?.unregisterPush();
           await this.#session?.stop();
           this.#session = undefined;
-          await this.#storage.erase({ keepUnsent: false });
-          await items.writeSetting('owner', owner);
+          await this.#slots.select(owner);
         }
         return { url, session: (this.#session ??= await this.#startSession(url)) };
       }
@@ -90,13 +89,14 @@ export class PasswordAccount {
     }
     // The iOS Keychain survives an uninstall, and a restored backup has the databases but not the tokens.
     await this.#sessions.save(undefined);
-    await this.#storage.erase({ keepUnsent: Boolean(previousOwner) });
+    await this.#slots.clean();
     return { url };
   }
 
   async #startSession(url: string): Promise<DeviceSession> {
     const auth = this.#createAuth(url);
-    const session = new DeviceSession(this.#options, this.#storage, {
+    const { storage } = await this.#slots.readCurrent();
+    const session = new DeviceSession(this.#options, storage, {
       url,
       credential: (why, gatewayUrl) => auth.credential(why, gatewayUrl),
     });
