@@ -2,6 +2,7 @@
 /** Stops a server while services publish and subscribe, and checks how each stream ends. */
 import assert from 'node:assert/strict';
 import { Readable, type Writable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { create, fromBinary, toBinary, type DescMethod } from '@bufbuild/protobuf';
 import { ConnectError, createClient, type Transport } from '@connectrpc/connect';
 import {
@@ -14,9 +15,10 @@ import { after, before, describe, it } from 'mocha';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { BrokerService } from '../../proto/gen/parley/broker/v1/broker_pb.ts';
+import { type ServerFrame, SessionService } from '../../proto/gen/parley/client/v1/session_pb.ts';
 import { TopicsService } from '../../proto/gen/parley/events/v1/events_pb.ts';
 import { ErrorInfoSchema } from '../../proto/gen/parley/v1/errors_pb.ts';
-import { createUser } from './conformance/accounts.ts';
+import { addDevice, createUser } from './conformance/accounts.ts';
 import { createServiceToken } from './server-api/backend.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
@@ -41,7 +43,11 @@ describe('a planned restart', () => {
     return server.remove();
   });
 
-  function callGrpcJs(name: string, method: DescMethod, requests: Iterable<object>) {
+  function callGrpcJs(
+    name: string,
+    method: DescMethod,
+    requests: Iterable<object> | AsyncIterable<object>,
+  ) {
     const call = client.makeBidiStreamRequest(
       `/${method.parent.typeName}/${method.name}`,
       (request: object) =>
@@ -72,18 +78,58 @@ describe('a planned restart', () => {
     }
   }
 
-  it('ends busy streams with UNAVAILABLE and DRAINING', async () => {
+  /** Ignores the `drain` frame. Released clients expect the status OK after `close`, and some have no error handler. */
+  async function readSession(name: string, frames: AsyncIterable<ServerFrame>): Promise<string> {
+    const seen: string[] = [];
+    received.set(name, 0);
+    try {
+      for await (const { rows, drain, close } of frames) {
+        if (rows) received.set(name, (received.get(name) ?? 0) + 1);
+        if (drain) seen.push('drain');
+        if (close) seen.push(`${close.code} ${close.reason}`);
+      }
+    } catch (error) {
+      seen.push(String(error));
+    }
+    received.delete(name);
+    return seen.join();
+  }
+
+  it('ends busy streams with UNAVAILABLE and DRAINING, and sessions with a close frame', async () => {
     const [ana, ben] = [await createUser(server.url), await createUser(server.url)];
     function* sends() {
       const send = { to: `direct:${ben.userId}`, body: { message: { text: { body: 'Shipped' } } } };
       for (;;) yield { as: ana.userId, send };
     }
+    // A session that falls behind the unlimited stream would be disconnected before it reads its last frames.
+    const cleo = await createUser(server.url);
+    async function* pacedSends() {
+      for (const { as, send } of sends())
+        yield await sleep(50, { as, send: { ...send, to: `direct:${cleo.userId}` } });
+    }
     const baseUrl = server.url;
-    void subscribeWithConnect('http1', createConnectTransport({ baseUrl, httpVersion: '1.1' }));
-    void subscribeWithConnect('web', createGrpcWebTransport({ baseUrl, httpVersion: '1.1' }));
-    void subscribeWithConnect('http2', createGrpcTransport({ baseUrl }));
+    const transports = {
+      http1: () => createConnectTransport({ baseUrl, httpVersion: '1.1' }),
+      web: () => createGrpcWebTransport({ baseUrl, httpVersion: '1.1' }),
+      http2: () => createGrpcTransport({ baseUrl }),
+    };
+    async function* frames() {
+      yield { id: 1n, hello: { token: cleo.accessToken } };
+      await new Promise(() => undefined);
+    }
+    const sessions = [
+      readSession('bidi', createClient(SessionService, transports.http2()).connect(frames())),
+    ];
+    for (const [name, connect] of Object.entries(transports)) {
+      void subscribeWithConnect(name, connect());
+      const hello = { token: (await addDevice(baseUrl, cleo, name)).accessToken };
+      sessions.push(
+        readSession(`${name} session`, createClient(SessionService, connect()).stream({ hello })),
+      );
+    }
     callGrpcJs('topic', TopicsService.method.subscribe, [{ topic: 'message-events', group: 'js' }]);
     const { publish, subscribe } = BrokerService.method;
+    callGrpcJs('paced', publish, pacedSends());
     callGrpcJs('publish', publish, sends()).once(
       'data',
       ({ commit }: { commit: { conversationId: string } }) => {
@@ -96,7 +142,11 @@ describe('a planned restart', () => {
     await waitFor(() => [...received.values()].every((count) => count > 1), describeStreams);
 
     assert.equal(await server.stop(), 0);
-    await waitFor(() => endings.size === 6, describeStreams);
+    assert.deepEqual(
+      await Promise.all(sessions),
+      sessions.map(() => 'drain,4001 DRAINING'),
+    );
+    await waitFor(() => endings.size === 7, describeStreams);
     assert.deepEqual(
       endings,
       new Map([...received.keys()].map((name) => [name, 'UNAVAILABLE DRAINING'])),
