@@ -1,6 +1,8 @@
 /** Finds the (message, device) pairs that are candidates for a push, and decides each one. */
+import { getApplication } from '../../core/application.ts';
 import type { Clock } from '../../core/clock.ts';
 import { decodeId, decodeUuid, encodeUuid } from '../../core/ids.ts';
+import { getSystemUser, SYSTEM_USER_ID } from '../../core/system-user.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { NoticeMember } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
@@ -127,6 +129,13 @@ export function supportsSilentPush({ provider, token }: PushTarget): boolean {
 export function getSenderUuid({ senderUserId }: Plain<Message>): string {
   const raw = decodeId('usr', senderUserId);
   return raw === undefined ? '' : encodeUuid(raw);
+}
+
+/** Like `getSenderUuid`, but a system message comes from the system user of the recipient's application. */
+export function getShownSender({ message, member }: Candidate): string {
+  return message.senderUserId === SYSTEM_USER_ID
+    ? encodeUuid(getSystemUser(getApplication(member.user)))
+    : getSenderUuid(message);
 }
 
 export function toRawId(uuid: string): Uint8Array {

@@ -13,7 +13,7 @@ import {
   decideCandidates,
   findCandidates,
   getDisplayKey,
-  getSenderUuid,
+  getShownSender,
   type Addressed,
   type DecidedCandidate,
 } from './candidates.ts';
@@ -218,9 +218,9 @@ export class Notifier {
     if (sends.length === 0) return [];
     const { people, counts, ids, clock } = this.#deps;
     const messages = sends.filter((one) => 'decision' in one);
-    const named = messages.flatMap(({ message, found }) => [
-      getSenderUuid(message),
-      ...listTitleUsers(found.notice),
+    const named = messages.flatMap((one) => [
+      getShownSender(one),
+      ...listTitleUsers(one.found.notice),
     ]);
     const [names, addIds, reminders] = await Promise.all([
       people.getNames([...new Set(named)]),
@@ -243,7 +243,7 @@ export class Notifier {
         ...{ conversation, message, isMention, badge, nowMs },
         isGroup: found.notice.kind === 'group',
         name: getGroupTitle(found.notice, user, names),
-        sender: names.get(getSenderUuid(message)) ?? '',
+        sender: names.get(getShownSender(one)) ?? '',
         reminderText: reminders.get(message),
         isQuiet: isQuietTime(person, nowMs),
         count: countNotifyingMessages(found.notice, { member, settings: person.settings }, nowMs),

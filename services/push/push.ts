@@ -18,7 +18,8 @@ import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import type { AdminHandlers } from '../../platform/service/admin-calls.ts';
 import { SCHEMA } from './push-schema.ts';
 import { toUuid } from '../../platform/database/rows.ts';
-import { BUILT_IN, type ApplicationId } from '../../core/application.ts';
+import { BUILT_IN, getApplication, type ApplicationId } from '../../core/application.ts';
+import { isSystemUser } from '../../core/system-user.ts';
 import { loadApplicationIds, type PushIds } from './application-ids.ts';
 import { resolveRecipient, type RecipientLookup } from './notice-recipient.ts';
 import { buildCallPush } from './call-push.ts';
@@ -215,6 +216,7 @@ export class Push implements PushCalls {
     return new NoticeFetcher(journal, REAL_TIMERS).fetchMessage(conversation, sequence);
   }
 
+  /** An application's system user has the application's name. */
   async #fetchNames(users: readonly string[]): Promise<ReadonlyMap<string, string>> {
     const names = new Map<string, string>();
     for (let at = 0; at < users.length; at += NAMES_AT_ONCE) {
@@ -224,6 +226,11 @@ export class Push implements PushCalls {
         ids,
       ))
         names.set(encodeUuid(parseId('usr', userId, 'userId')), displayName);
+    }
+    for (const user of users.map(toRawId)) {
+      if (!isSystemUser(user) || getApplication(user) === BUILT_IN) continue;
+      const application = await this.#options.applications.find(getApplication(user));
+      if (application) names.set(encodeUuid(user), application.name);
     }
     return names;
   }
