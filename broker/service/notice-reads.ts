@@ -87,7 +87,7 @@ async function buildNotice(
   const notice = {
     conversation: raw,
     kind: view.kind,
-    groupDm: view.isGroupDm,
+    groupDm: view.isGroupDm || view.titleUsers.length > 0,
     groupDmUsers: view.groupDmUsers,
     name: view.name,
     head,

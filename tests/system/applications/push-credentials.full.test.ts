@@ -7,6 +7,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
+import { conversationSummaries, createClient, memoryStore, openNotifications } from '@parley/sdk';
 import { createParley } from '@parley/server';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { FakeApns } from '../../../services/push/testing/fake-apns.ts';
@@ -38,6 +39,11 @@ describe("an application's push credentials", function () {
   const connect = ({ token }: TestApplication) => createParley({ url: fixture.server.url, token });
   const hasArrived = (token: string): boolean =>
     [...apple.taken, ...google.taken].some((one) => one.token === token);
+  async function waitForAlert(token: string): Promise<unknown> {
+    await waitFor(() => hasArrived(token), 'the notification');
+    const { payload } = apple.taken.find((one) => one.token === token) ?? assert.fail();
+    return (payload['aps'] as { alert: unknown }).alert;
+  }
   const createFcm = (fields: object = {}) => ({
     serviceAccount: JSON.stringify({
       project_id: ACCOUNT.project,
@@ -118,6 +124,58 @@ describe("an application's push credentials", function () {
     assert.deepEqual(usedServers, [false, true, undefined]);
     assert.match(await (await register(plain, 'fcm')).test(), /no credentials for fcm/);
     assert.equal(decoy.tokensGiven, 0);
+  });
+
+  it("deliver a system message under the application's name", async () => {
+    const phone = await register(shop, 'apns');
+    await phone.notify();
+    assert.deepEqual(await waitForAlert(phone.token), { title: 'shop', body: 'Hello' });
+  });
+
+  it('are not used for staff, whom a nameless group of two notifies like a DM', async () => {
+    const [agent, token] = [await fixture.createStaff('agent'), randomBytes(32).toString('hex')];
+    await shop.admit(agent);
+    await agent.call('POST /v1/notification-settings', { level: 'mentions' });
+    await agent.call(`PATCH /v1/devices/${agent.tokens.deviceId}`, {
+      push: { provider: 'apns', token },
+    });
+    const ann = await shop.signIn('ann', { name: 'Ann Lee' });
+    const members = [{ user: 'ann' }, { user: `parley:${agent.userId}` }];
+    for (const [key, fields] of Object.entries({ named: { name: 'Order' }, pair: {} })) {
+      const { conversationId } = await shop.backend.call<{ conversationId: string }>(
+        `PUT conversations/${key}`,
+        { members, ...fields },
+      );
+      await ann.call('POST /parley.client.v1.MessagesService/Send', {
+        to: conversationId,
+        body: { message: { text: { body: key } } },
+      });
+    }
+    assert.deepEqual(await waitForAlert(token), { title: 'Ann Lee', body: 'pair' });
+
+    const credential = async () => ({ ...agent.tokens, token: agent.accessToken });
+    const client = createClient({ url: fixture.server.url, credential, store: memoryStore() });
+    await client.start();
+    const notifications = openNotifications(client);
+    try {
+      const listUnread = () =>
+        conversationSummaries(client)
+          .get()
+          .filter((one) => one.hasUnread);
+      await waitFor(() => listUnread().length === 2, 'both conversations');
+      await waitFor(() => notifications.addressedCount.get() === 1, "the pair's count");
+      assert.deepEqual(
+        listUnread().flatMap((one) => (one.isDirect ? [] : one.name)),
+        ['Order'],
+      );
+    } finally {
+      notifications.close();
+      await client.stop();
+    }
+    assert.deepEqual(
+      apple.taken.flatMap((one) => (one.token === token ? one.hasCertificate : [])),
+      [true],
+    );
   });
 
   it("keep the tokens that another app's credentials cannot reach", async () => {

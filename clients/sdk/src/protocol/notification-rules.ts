@@ -17,6 +17,7 @@ export type MentionKind = 'mention' | 'keyword' | 'here';
 interface ConversationKind {
   readonly kind: string;
   readonly groupDm?: boolean;
+  readonly memberUserIds?: readonly string[];
 }
 
 interface ConversationPreference extends ConversationKind {
@@ -48,9 +49,9 @@ const WORD = new RegExp(`(?:(?!${UNSPACED.source})[\\p{L}\\p{M}\\p{N}_])+`, 'gu'
 /** The push worker matches one message against many users in a row, so the last text is prepared only once. */
 let lastText: { readonly body: string; readonly variants: readonly TextVariant[] } | undefined;
 
-/** Group DMs notify like DMs. */
-export function isDirectMessage({ kind, groupDm }: ConversationKind): boolean {
-  return kind === 'direct' || groupDm === true;
+/** Group DMs notify like DMs. So does a backend's nameless group of two, the only other group that lists its members. */
+export function isDirectMessage({ kind, groupDm, memberUserIds }: ConversationKind): boolean {
+  return kind === 'direct' || groupDm === true || Boolean(memberUserIds?.length);
 }
 
 export function shouldNotify(

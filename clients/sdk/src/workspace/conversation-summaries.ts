@@ -13,7 +13,7 @@ import type { LiveListWindow } from '../views/list-window.ts';
 
 export interface ConversationSummary
   extends Pick<Info, 'id' | 'name' | 'pinned' | 'archivedForAll' | 'notify' | 'muteUntilMs'> {
-  /** True for a DM or a group DM. */
+  /** True for a DM, a group DM, or a backend's nameless group of two. */
   readonly isDirect: boolean;
   readonly hasUnread: boolean;
   readonly hasMentions: boolean;
@@ -62,7 +62,10 @@ function summarize(
   let directCount = 0;
   for (const { id, resource, unread } of logs) {
     const { messages, mentions } = unreadCount(unread);
-    const isDirect = resource.kind !== 'group' || resource.groupDm === true;
+    const isDirect =
+      resource.kind !== 'group' ||
+      resource.groupDm === true ||
+      Boolean(resource.memberUserIds?.length);
     const isNamedDirect = isDirect && ++directCount <= NAMED_DIRECT_MAX;
     summaries.set(id, {
       id,

@@ -12,6 +12,7 @@ export interface UnreadConversation
     Info,
     | 'id'
     | 'kind'
+    | 'memberUserIds'
     | 'unread'
     | 'mentions'
     | 'markedUnread'
@@ -73,6 +74,7 @@ function summarize(client: Client, { id, resource, unread }: ConversationLog): U
     id,
     kind: resource.kind ?? 'direct',
     groupDm: resource.groupDm === true,
+    ...(resource.memberUserIds?.length ? { memberUserIds: resource.memberUserIds } : {}),
     unread: marked?.unread ?? messages,
     mentions: marked?.mentions ?? mentions,
     markedUnread: marked !== undefined,

@@ -34,7 +34,7 @@ export const SidebarRow = memo(function SidebarRow(props: SidebarRowProps): Reac
   // The open conversation shows its draft in the composer.
   const draft = useStore(isSelected ? undefined : conversation.draft);
   const isMuted = notifyLevel(info, Date.now()) !== 'all';
-  const countsAll = (info.kind === 'direct' || info.groupDm) && !isMuted;
+  const countsAll = (info.kind === 'direct' || info.memberUserIds !== undefined) && !isMuted;
   return (
     <button
       type="button"
@@ -81,7 +81,8 @@ interface RowIconProps {
 function RowIcon({ info, title, status }: RowIconProps): ReactNode {
   if (info.kind === 'direct')
     return <FlagAvatar id={info.peer ?? info.id} name={title} status={status} />;
-  if (!info.groupDm) return <Icon name={info.channel ? 'hash' : 'lock'} size={17} />;
+  if (!info.memberUserIds) return <Icon name={info.channel ? 'hash' : 'lock'} size={17} />;
+  if (!info.groupDm) return <FlagAvatar id={info.id} name={title} group />;
   return (
     <span className="flag side-group" aria-hidden="true">
       <b>{info.memberCount - 1}</b>

@@ -46,8 +46,8 @@ export function countUnread(
   return counts;
 }
 
-export function isDm({ kind, groupDm }: UnreadConversation): boolean {
-  return kind === 'direct' || groupDm;
+export function isDm({ kind, groupDm, memberUserIds }: UnreadConversation): boolean {
+  return kind === 'direct' || groupDm || memberUserIds !== undefined;
 }
 
 export interface EdgeCount {

@@ -1697,7 +1697,7 @@ export type Notice = Message<"parley.broker.v1.Notice"> & {
   threads: NoticeThread[];
 
   /**
-   * True if the group is a group DM, which notifies like a DM.
+   * True if the group is a group DM or a backend's nameless group of two, which notify like a DM.
    *
    * @generated from field: bool group_dm = 17;
    */
