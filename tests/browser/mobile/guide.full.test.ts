@@ -287,12 +287,13 @@ describe('a React Native app in Node', () => {
     const rows = `timeline.get().rows.filter((row) => row.is === 'message')
       .map((row) => row.content.text.body + (row.sequence ?? ''))`;
     /** The outbox is ordered, so any queued message arrives before the greeting. */
-    async function signInAndGreet(username: string, expected: RegExp): Promise<void> {
+    async function signInAndGreet(username: string, expected: RegExp, draft = ''): Promise<void> {
       await phone.launch(app);
       goOnline();
       const password = JSON.stringify(passwords.get(username));
       await phone.evaluate(`void (staff = await signIn(modules, '${username}', ${password}))`);
       await phone.evaluate(open);
+      assert.equal(await phone.evaluate('chat.draft.get().text'), draft);
       await phone.evaluate(`chat.send({ text: { body: 'From ${username}' } }).accepted`);
       await phone.waitFor(rows, expected);
     }
@@ -315,18 +316,16 @@ describe('a React Native app in Node', () => {
     await phone.evaluate('staff.signOut({ keepUnsent: true })');
 
     await signInAndGreet('eve', /^From eve1$/);
-    assert.ok(!(await phone.evaluate('chat.draft.get()?.text')));
     assert.deepEqual([phone.hasOnDisk('From cleo'), phone.hasOnDisk('Tunnel')], [false, true]);
     await queue('Elevator');
 
-    await signInAndGreet('cleo', /^From cleo1,Tunnel2,From cleo3$/);
-    await phone.waitFor('chat.draft.get()?.text', /^Draft of Tunnel$/);
+    await signInAndGreet('cleo', /^From cleo1,Tunnel2,From cleo3$/, 'Draft of Tunnel');
     await queue('Cellar');
     await phone.evaluate('staff.signOut()');
     assert.equal(phone.hasOnDisk('Cellar'), false);
 
     // Eve returns to her own databases although Cleo's are free. Fay then reuses Cleo's.
-    await signInAndGreet('eve', /^From eve1,Elevator2,From eve3$/);
+    await signInAndGreet('eve', /^From eve1,Elevator2,From eve3$/, 'Draft of Elevator');
     await signInAndGreet('fay', /^From fay1$/);
   });
 
