@@ -22,6 +22,8 @@ import { addDevice, createUser } from './conformance/accounts.ts';
 import { createServiceToken } from './server-api/backend.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
+const IN_FLIGHT_MAX = 8;
+
 describe('a planned restart', () => {
   const received = new Map<string, number>();
   const endings = new Map<string, string>();
@@ -97,15 +99,12 @@ describe('a planned restart', () => {
 
   it('ends busy streams with UNAVAILABLE and DRAINING, and sessions with a close frame', async () => {
     const [ana, ben] = [await createUser(server.url), await createUser(server.url)];
-    function* sends() {
+    // Without a limit, this process falls so far behind its streams that the server exits before their last frames.
+    async function* sends() {
       const send = { to: `direct:${ben.userId}`, body: { message: { text: { body: 'Shipped' } } } };
-      for (;;) yield { as: ana.userId, send };
-    }
-    // A session that falls behind the unlimited stream would be disconnected before it reads its last frames.
-    const cleo = await createUser(server.url);
-    async function* pacedSends() {
-      for (const { as, send } of sends())
-        yield await sleep(50, { as, send: { ...send, to: `direct:${cleo.userId}` } });
+      for (let sent = 0; !endings.has('publish'); await sleep(5))
+        for (; sent < (received.get('publish') ?? 0) + IN_FLIGHT_MAX; sent++)
+          yield { as: ana.userId, send };
     }
     const baseUrl = server.url;
     const transports = {
@@ -114,7 +113,7 @@ describe('a planned restart', () => {
       http2: () => createGrpcTransport({ baseUrl }),
     };
     async function* frames() {
-      yield { id: 1n, hello: { token: cleo.accessToken } };
+      yield { id: 1n, hello: { token: ben.accessToken } };
       await new Promise(() => undefined);
     }
     const sessions = [
@@ -122,14 +121,13 @@ describe('a planned restart', () => {
     ];
     for (const [name, connect] of Object.entries(transports)) {
       void subscribeWithConnect(name, connect());
-      const hello = { token: (await addDevice(baseUrl, cleo, name)).accessToken };
+      const hello = { token: (await addDevice(baseUrl, ben, name)).accessToken };
       sessions.push(
         readSession(`${name} session`, createClient(SessionService, connect()).stream({ hello })),
       );
     }
     callGrpcJs('topic', TopicsService.method.subscribe, [{ topic: 'message-events', group: 'js' }]);
     const { publish, subscribe } = BrokerService.method;
-    callGrpcJs('paced', publish, pacedSends());
     callGrpcJs('publish', publish, sends()).once(
       'data',
       ({ commit }: { commit: { conversationId: string } }) => {
@@ -146,7 +144,7 @@ describe('a planned restart', () => {
       await Promise.all(sessions),
       sessions.map(() => 'drain,4001 DRAINING'),
     );
-    await waitFor(() => endings.size === 7, describeStreams);
+    await waitFor(() => endings.size === 6, describeStreams);
     assert.deepEqual(
       endings,
       new Map([...received.keys()].map((name) => [name, 'UNAVAILABLE DRAINING'])),
