@@ -110,10 +110,13 @@ function formatServiceMachines({ serviceMachines }: Plan, request: PlanRequest):
   return used.map(([count, name]) => `${formatExact(count)} for ${name}`).join(', ') || 'none';
 }
 
-function formatSettings({ settings }: Plan): readonly string[] {
-  if (settings.length === 0) return ['Settings: the defaults suit this size.'];
+function formatSettings({ settings, fits }: Plan): readonly string[] {
+  if (settings.length === 0)
+    return [
+      `Settings: ${fits ? 'the defaults suit this size' : 'this estimate assumes the defaults'}.`,
+    ];
   return [
-    'Settings for this size (see docs/operate/large-clusters.md):',
+    `Settings ${fits ? 'for this size' : 'that this estimate assumes'} (see docs/operate/large-clusters.md):`,
     ...settings.map((line) => `  ${line}`),
   ];
 }
@@ -130,7 +133,11 @@ function formatVerdict(plan: Plan, users: number, isFound: boolean): readonly st
   else if (plan.fits && !plan.isSimulated)
     lines.push(`It is unknown whether ${formatExact(users)} users fit on ${nodes}.`);
   else if (plan.fits) lines.push(`${formatExact(users)} users fit on ${nodes}.`);
-  else if (!isFound) lines.push(`${formatExact(users)} users do not fit on ${nodes}.`);
+  else if (!isFound)
+    lines.push(
+      `${formatExact(users)} users do not fit on ${nodes}.`,
+      'To find the number of nodes that you need, omit --nodes.',
+    );
   else
     lines.push(
       `${formatExact(users)} users do not fit into one cluster of up to ${formatExact(NODES_MAX)} nodes. Of the sizes tested, ${nodes} support the most users: ${formatApproximate(plan.usersMax)}.`,
@@ -144,7 +151,9 @@ function formatVerdict(plan: Plan, users: number, isFound: boolean): readonly st
     ['store', 'gateway', 'main'].includes(plan.limit) &&
     plan.used.cores < plan.used[plan.limit] / 2
   )
-    lines.push('Most cores stay idle. To use them, raise --nodes-per-machine.');
+    lines.push(
+      'A thread reaches its limit before the CPU does. To use more cores, raise --nodes-per-machine.',
+    );
   if (plan.nodes * NODE_CONNECTIONS > UNPOOLED_CONNECTIONS_MAX)
     lines.push(
       `Each node opens up to ${NODE_CONNECTIONS} PostgreSQL connections, so run PgBouncer.`,
