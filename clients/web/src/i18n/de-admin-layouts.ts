@@ -24,7 +24,14 @@ const workspace: typeof deAdmin = {
   settingTopics: { ...deAdmin.settingTopics, messages: 'Nachrichten und Kanäle' },
   settingTexts: {
     ...deAdmin.settingTexts,
-    GROUP_MEMBERS_MAX: ['Maximale Kanalgröße', 'So viele Mitglieder kann ein Kanal haben.'],
+    GROUP_MEMBERS_MAX: [
+      'Maximale Größe privater Kanäle',
+      'So viele Mitglieder kann ein privater Kanal haben.',
+    ],
+    CHANNEL_MEMBERS_MAX: [
+      'Maximale Größe öffentlicher Kanäle',
+      'So viele Mitglieder kann ein öffentlicher Kanal haben.',
+    ],
     OIDC_CHAT_GROUPS: ['Kanäle aus SSO'],
   },
 };

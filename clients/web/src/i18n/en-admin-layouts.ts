@@ -21,7 +21,14 @@ const workspace: typeof enAdmin = {
   settingTopics: { ...enAdmin.settingTopics, messages: 'Messages and channels' },
   settingTexts: {
     ...enAdmin.settingTexts,
-    GROUP_MEMBERS_MAX: ['Maximum channel size', 'The number of members that a channel can have.'],
+    GROUP_MEMBERS_MAX: [
+      'Maximum private channel size',
+      'The number of members that a private channel can have.',
+    ],
+    CHANNEL_MEMBERS_MAX: [
+      'Maximum public channel size',
+      'The number of members that a public channel can have.',
+    ],
     OIDC_CHAT_GROUPS: ['Channels synced from SSO'],
   },
 };

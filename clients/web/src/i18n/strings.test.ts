@@ -3,7 +3,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, it } from 'mocha';
+import { deAdminLayouts } from './de-admin-layouts.ts';
 import { de } from './de.ts';
+import { enAdminLayouts } from './en-admin-layouts.ts';
 import { enAdmin } from './en-admin.ts';
 import { resolveLanguage, resolveLocale } from './strings.ts';
 
@@ -36,6 +38,17 @@ describe('languages', () => {
       (name) => !new RegExp(`adminStrings\\.${name}\\b`).test(code),
     );
     assert.deepEqual(unusedAdmin, []);
+  });
+
+  it('give each setting in the console its own label', () => {
+    for (const layouts of [enAdminLayouts, deAdminLayouts])
+      for (const { settingTexts } of Object.values(layouts)) {
+        const labels = Object.values(settingTexts).map(([label]) => label);
+        assert.deepEqual(
+          labels.filter((label, index) => labels.indexOf(label) !== index),
+          [],
+        );
+      }
   });
 
   it('address the current user with correct grammar in German', () => {
