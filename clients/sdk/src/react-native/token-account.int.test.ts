@@ -16,7 +16,11 @@ const ignore = async (): Promise<void> => undefined;
 const listen = (): { remove(): void } => ({ remove: () => undefined });
 
 /** The app stays in the background, so its clients never connect. */
-function createPhone(): { launch(): TokenAccount; unregistrations: number } {
+function createPhone(): {
+  launch(): TokenAccount;
+  hasText(text: string): boolean;
+  unregistrations: number;
+} {
   const secrets = new Map<string, string>();
   const databases: Record<string, DatabaseSync> = {};
   const modules: NativeModules = {
@@ -55,7 +59,13 @@ function createPhone(): { launch(): TokenAccount; unregistrations: number } {
     push,
     tokenProvider: async () => TOKENS,
   };
-  const phone = { launch: () => new TokenAccount(options), unregistrations: 0 };
+  const hasText = (text: string): boolean =>
+    Object.entries(databases).some(
+      ([name, database]) =>
+        !name.endsWith('-items.db') &&
+        JSON.stringify(database.prepare('select value from records').all()).includes(text),
+    );
+  const phone = { launch: () => new TokenAccount(options), hasText, unregistrations: 0 };
   return phone;
 }
 
@@ -92,6 +102,24 @@ describe('TokenAccount', () => {
     assert.equal(phone.unregistrations, 0);
     await signIn(phone.launch(), 'bob');
     assert.equal(phone.unregistrations, 1);
+  });
+
+  it("erases an earlier user's draft only at a sign-out for that user", async () => {
+    const phone = createPhone();
+    for (const user of ['ana', 'bob']) {
+      const { client } = await signIn(phone.launch(), user);
+      client.conversation('cnv_00000000000000000000000001').draft.set({ text: `Draft by ${user}` });
+      await client.stop();
+    }
+    const findDrafts = (): boolean[] =>
+      ['ana', 'bob'].map((user) => phone.hasText(`Draft by ${user}`));
+    assert.deepEqual(findDrafts(), [true, true]);
+    const account = phone.launch();
+    await account.signOut();
+    assert.deepEqual(findDrafts(), [true, false]);
+    account.setUser('ana');
+    await account.signOut();
+    assert.deepEqual(findDrafts(), [false, false]);
   });
 
   it('starts again for the same user, but not during the sign-out', async () => {
