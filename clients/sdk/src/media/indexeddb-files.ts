@@ -7,7 +7,8 @@ const TABLE = 'files';
 /** Use one `name` per account, for example `parley-files-usr_…`. */
 export function indexedDbFiles(name: string): FileShelf {
   let opening: Promise<IDBPDatabase> | undefined;
-  const open = (): Promise<IDBPDatabase> =>
+  // `openDB` throws synchronously if the browser blocks storage.
+  const open = async (): Promise<IDBPDatabase> =>
     openDB(name, 1, { upgrade: (fresh) => void fresh.createObjectStore(TABLE) });
   /** Reconnects once, because iOS closes the connections of a background page without an event. */
   const run = <T>(fn: (database: IDBPDatabase) => Promise<T>): Promise<T> => {
