@@ -47,7 +47,9 @@ const BACKEND_FILES = {
     createServer(async (body, response) => {
       const { method, headers, url } = body;
       if (method !== 'POST') return response.end();
-      const result = await POST(new Request('http://localhost' + url, { method, headers, body, duplex: 'half' }));
+      const result = await POST(new Request('http://localhost' + url, { method, headers, body, duplex: 'half' }))
+        // A page can close in the middle of its request.
+        .catch((error) => new Response(String(error), { status: 500 }));
       response.writeHead(result.status).end(await result.text());
     }).listen(process.env.PORT, 'localhost');`,
 };
