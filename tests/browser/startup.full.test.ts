@@ -185,8 +185,11 @@ function corruptCachedText(text: string): void {
     if ('body' in value && value.body === text) Object.assign(value, { entities: {} });
     for (const inner of Object.values(value)) corrupt(inner);
   };
-  const getters = { result: IDBRequest.prototype, value: IDBCursorWithValue.prototype };
-  for (const [name, prototype] of Object.entries(getters)) {
+  const getters = { IDBRequest: 'result', IDBCursorWithValue: 'value', IDBRecord: 'value' };
+  for (const [type, name] of Object.entries(getters)) {
+    // Older browsers have no IDBRecord.
+    if (!(type in globalThis)) continue;
+    const { prototype } = Reflect.get(globalThis, type) as { prototype: object };
     const original = Object.getOwnPropertyDescriptor(prototype, name);
     Object.defineProperty(prototype, name, {
       get(this: object): unknown {
