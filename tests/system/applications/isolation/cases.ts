@@ -108,7 +108,6 @@ export function listCases(target: Ids, own: Own): Cases {
     'Users.Get': [{ userId }],
     'Users.Search': [{ ids: userIds }, { query: 'classified' }],
     'Users.UpdateMe': [{ user: { statusText: name } }],
-    'Users.SetContact': ['friend', 'blocked', 'none'].map((state) => ({ userId, state })),
     'Users.ListContacts': [{}],
     'Users.GetPermissions': [{}],
     'Devices.List': [{}],
@@ -157,6 +156,8 @@ export function listCases(target: Ids, own: Own): Cases {
     ],
     'Calls.List': [{}],
     'Calls.Leave': calls,
+    // This follows the call cases, because a heartbeat during the block removes the peer from the call.
+    'Users.SetContact': ['friend', 'blocked', 'none'].map((state) => ({ userId, state })),
     'Media.Create': [{ sizeBytes: BYTES.length, parts: PARTS }],
     'Media.OpenParts': [{ mediaId: target.uploadId, parts: PARTS }],
     'Media.Complete': [{ mediaId: target.uploadId }],
