@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import { text } from 'node:stream/consumers';
+import { json } from 'node:stream/consumers';
 import { after, afterEach, before, beforeEach, describe, it } from 'mocha';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { waitFor } from '../../core/testing/wait-for.ts';
@@ -45,8 +45,8 @@ const host = createServer((request, response) => {
     response.end(`<!doctype html>${example.replace('order-42', key).replace('bubble', mode)}`);
   } else if (provider !== 'working') response.end(provider === 'signed-out' ? 'null' : '{}');
   else
-    void text(request)
-      .then((device) => backend.call(`POST users/${user}/tokens`, { device }))
+    void json(request)
+      .then((body) => backend.call(`POST users/${user}/tokens`, body as { device: string }))
       .catch(() => ({}))
       .then((tokens) => response.end(JSON.stringify(tokens)));
 });
