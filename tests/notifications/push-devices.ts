@@ -174,10 +174,12 @@ export class PushDevices {
       if (sequence >= (device.displayed?.sequence ?? 0)) device.displayed = undefined;
       return;
     }
-    const expected = this.#listExpectations(device).map((one) => one.badge);
+    // After a crash, a probe can be repeated while a connected user's new count still waits to be stored.
+    const mayLag = isProbe && this.hadFault && sequence === device.lastProbe;
+    const expected = this.#listExpectations(device, mayLag).map((one) => one.badge);
     const isExact = badge === undefined ? this.mayOmitBadge : expected.includes(badge);
     this.#expect(device, isExact, `${text} should have badge ${expected.join(' or ')}`);
-    this.#checkIcon(device, push, isProbe ? 0 : sequence);
+    this.#checkIcon(device, push, isProbe ? 0 : sequence, mayLag);
     if (isProbe) device.lastProbe = sequence;
     else this.#display(device, sequence);
   }
@@ -241,10 +243,10 @@ export class PushDevices {
     if (isRead || !this.#scenario.model.getUser(user).isMember) device.displayed = undefined;
   }
 
-  /** Returns only the current expectation, unless the request may have waited behind a slow one. */
-  #listExpectations({ expectations, answeredMs }: Device): readonly Expectation[] {
+  /** Returns only the current expectation, unless the count may lag or the request may have waited behind a slow one. */
+  #listExpectations({ expectations, answeredMs }: Device, mayLag = false): readonly Expectation[] {
     const sinceMs = this.#clock.nowMs() - QUEUED_MS_MAX;
-    if (answeredMs < sinceMs) return expectations.slice(-1);
+    if (answeredMs < sinceMs && !mayLag) return expectations.slice(-1);
     return expectations.filter((_, i) => (expectations[i + 1]?.atMs ?? Infinity) >= sinceMs);
   }
 
@@ -297,15 +299,15 @@ export class PushDevices {
     };
   }
 
-  #checkIcon(device: Device, push: PushMessage, sequence: number): void {
+  #checkIcon(device: Device, push: PushMessage, sequence: number, mayLag: boolean): void {
     const payload = JSON.parse(encodePayload(push, true)) as PushCounts;
     const { held, badge } = applyPush(device.held, payload);
     device.held = held;
     if (payload.uncounted) device.uncounted.add(sequence);
     if (badge === undefined) return;
-    if (sequence === 0) this.#checkSettledIcon(device, badge);
+    if (sequence === 0 && !mayLag) this.#checkSettledIcon(device, badge);
     const found = applyPush([], payload).badge ?? -1;
-    const expected = this.#listExpectations(device).map(
+    const expected = this.#listExpectations(device, mayLag).map(
       ({ icon, uncounted }) => icon + Number(uncounted.includes(sequence)),
     );
     this.#expect(
