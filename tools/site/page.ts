@@ -54,8 +54,11 @@ class PageRenderer {
   readonly #passages: { anchor: string; heading: string; text: string }[] = [];
   readonly #anchors = new Map<string, number>();
   /** Anything that looks like a tag in a document, such as <user>, is treated as text. */
-  readonly #marked = new Marked({
-    renderer: { html: ({ text }) => (text.startsWith('<!--') ? '' : escapeHtml(text)) },
+  readonly #marked: Marked = new Marked({
+    renderer: {
+      html: ({ text }) => (text.startsWith('<!--') ? '' : escapeHtml(text)),
+      table: (token): string => this.#renderTable(token),
+    },
   });
   #section = { anchor: '', heading: '', text: '' };
   #title = '';
