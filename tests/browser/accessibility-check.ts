@@ -32,6 +32,8 @@ export async function checkAccessibility(
     await waitForTheme?.();
     if (SCREENSHOTS !== undefined) {
       const name = `${screen} ${page.viewportSize()?.width} ${colorScheme}`.replace(/\W+/g, '-');
+      // A screenshot waits for a frame, which Chromium may never paint in a background tab.
+      await page.bringToFront();
       await page.screenshot({ path: `${SCREENSHOTS}/${name}.png` });
     }
     const violations = await page.evaluate(
