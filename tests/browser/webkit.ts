@@ -33,7 +33,7 @@ export async function openWebKit(
   return new WebDriverPage((command, { id, ...body }) => {
     const target = id === undefined ? session : `${session}/element/${id}`;
     const url = `${target}/${ENDPOINTS[command]}`;
-    return command === 'TakeScreenshot' ? takeScreenshot(url) : request(url, body);
+    return command === 'TakeScreenshot' ? takeScreenshot(session) : request(url, body);
   });
 }
 
@@ -57,8 +57,11 @@ async function request(url: string, body?: object): Promise<unknown> {
   return value;
 }
 
-/** On a page that does not change, a screenshot can stay pending until the next one is requested. */
-async function takeScreenshot(url: string): Promise<unknown> {
-  const repeat = setInterval(() => void request(url).catch(() => undefined), 500);
-  return request(url).finally(() => clearInterval(repeat));
+/** A screenshot stays pending until the next paint, so an invisible animation runs meanwhile. */
+async function takeScreenshot(session: string): Promise<unknown> {
+  const run = (script: string) => request(`${session}/execute/sync`, { script, args: [] });
+  await run(
+    'window.repaint = document.body.animate({ opacity: [1, 0.999] }, { duration: 500, iterations: Infinity })',
+  );
+  return request(`${session}/screenshot`).finally(() => run('window.repaint.cancel()'));
 }
