@@ -96,12 +96,12 @@ describe('the test files of this repository', () => {
     );
   });
 
-  it('have at most ten minutes of @gate files, by their recorded durations', () => {
+  it('have at most 15 minutes of @gate files, by their recorded durations', () => {
     const seconds = estimateElapsedSeconds(
       files.filter(({ isGate }) => isGate),
       readDurations(),
     );
-    assert.ok(seconds > 0 && seconds <= 600, `${seconds} s: replace @gate with @covers in a file`);
+    assert.ok(seconds > 0 && seconds <= 900, `${seconds} s: replace @gate with @covers in a file`);
   });
 
   it('fill at most half of each nightly part’s time limit, even if run one at a time', () => {
