@@ -63,5 +63,7 @@ async function takeScreenshot(session: string): Promise<unknown> {
   await run(
     'window.repaint = document.body.animate({ opacity: [1, 0.999] }, { duration: 500, iterations: Infinity })',
   );
-  return request(`${session}/screenshot`).finally(() => run('window.repaint.cancel()'));
+  const image = await request(`${session}/screenshot`);
+  await run('window.repaint.cancel()');
+  return image;
 }
