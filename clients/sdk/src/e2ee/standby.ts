@@ -1,5 +1,5 @@
 /**
- * Stands in for the encryption code while the account's keys are unused and need no maintenance. It runs the same
+ * Replaces the encryption code while the account's keys are unused and need no maintenance. It runs the same
  * downgrade check, changes no keys, and loads the code in every other case. It must not import `suite.ts`.
  */
 import { EncryptionClient } from '../encrypted/encryption-client.ts';
