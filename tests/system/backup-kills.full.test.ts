@@ -43,7 +43,7 @@ describe('backups taken while users write and processes are killed', function ()
       const pid = findBackupPid(server.pid);
       if (pid !== undefined) process.kill(pid, 'SIGKILL');
       const { code, output } = await killed;
-      assert.ok(code === 0 || /the backup process exited before it finished/.test(output), output);
+      assert.ok(code === 0 || /the backup process was killed/.test(output), output);
     }
     const whole = await kit.run(['backup', 'list', kit.place, '--json']);
     assert.equal(whole.code, 0, whole.output);
