@@ -717,6 +717,18 @@ describe('accounts and files in backups and restores', () => {
     assert.deepEqual(await sql(state), [1, true, 'rest']);
   });
 
+  it('a repeated erasure keeps the record of what it had erased', async () => {
+    const { userId } = await signUp('bob');
+    await live.identity.appUsers.delete(userId, { messages: true });
+    const erased = await live.stores.erasures.eraseAccount(userId, { keepsName: false });
+    const messages = { what: 'messages', count: 3, timeMs: markTime() };
+    const parts = JSON.stringify([messages, { ...messages, ...erased[0] }]);
+    await sql(`update erasures set stage = 'rest', parts = '${parts}'`);
+    await resetAfterRecovery(createNode(), NOOP_LOGGER);
+    const repeated = await live.stores.erasures.find(userId);
+    assert.deepEqual([repeated?.stage, repeated?.parts], ['chats', [messages]]);
+  });
+
   it('a recovery fits positions from after a split to the recovered logs', async () => {
     for (const { schema, migrations } of SCHEMAS)
       await migrate(live.stores.database, migrations, undefined, schema);

@@ -89,16 +89,24 @@ export const erasures: Feature<string> = {
     const user = await world.signUp('erased');
     await world.send(user, `direct:${world.shared.bob.userId}`, 'Forget me');
     await world.callAdmin('EraseUser', { user: user.userId, messages: true });
-    const isErased = async () =>
-      (await world.callAdmin('GetErasure', { user: user.userId }))['state'] === 'resting';
-    await waitFor(isErased, 'the erasure', WAIT);
+    await waitForErasure(world, user.userId);
     return user.userId;
   },
-  observe: async (world, user) => [
-    await world.callAdmin('GetErasure', { user }),
-    await world.read(world.shared.bob, `/v1/users/${user}`),
-  ],
+  /** A restore repeats an erasure that is dated after the backup, which rewrites the profile and the name. */
+  async observe(world, user) {
+    await waitForErasure(world, user);
+    const erasure = await world.callAdmin<{ parts: { what: string }[] }>('GetErasure', { user });
+    const parts = erasure.parts.filter(({ what }) => !/^(profile|names)/.test(what));
+    const profile = await world.call(world.shared.bob, `GET /v1/users/${user}`);
+    return { ...erasure, parts, profile: { ...profile, etag: undefined } };
+  },
 };
+
+async function waitForErasure(world: World, user: string): Promise<void> {
+  const isErased = async () =>
+    (await world.callAdmin('GetErasure', { user }))['state'] === 'resting';
+  await waitFor(isErased, 'the erasure', WAIT);
+}
 
 export const legalHolds: Feature<{ group: string; mediaId: string }> = {
   async fill(world) {
