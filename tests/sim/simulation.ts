@@ -390,7 +390,13 @@ export class Simulation {
       if (raw !== undefined) raws.set(hex(raw), raw);
     }
     const logs: ExpectedConversation[] = [];
-    if (!this.cluster.isUp) return logs;
+    // A healthy cluster can be in the middle of a leadership transfer.
+    if (!this.cluster.isUp)
+      await this.time.runUntil(this.time.nowMs + 60_000, () => this.cluster.isUp);
+    if (!this.cluster.isUp) {
+      this.reportViolation('the logs cannot be read, because a store or a shard is down');
+      return logs;
+    }
     await this.advanceUntilDone(async () => {
       for (const raw of raws.values()) {
         const log = await this.cluster.read(raw, (reads) => readConversation(reads, raw));

@@ -25,4 +25,16 @@ describe('shard splits in the simulation', () => {
     assert.deepEqual((await simulation.run()).violations, []);
     assert.ok(simulation.cluster.shards.length > swarm.node.limits.shards);
   });
+
+  it('are checked against whole logs while a shard has no leader', async () => {
+    const simulation = new Simulation(createSwarm(4, new SimRandom(4).fork('swarm'), ACTS, 1));
+    await simulation.run();
+    const { length } = await simulation.readAll();
+    assert.ok(length > 0);
+    for (const node of simulation.cluster.members) {
+      node.crash('power');
+      node.start();
+    }
+    assert.equal((await simulation.readAll()).length, length);
+  });
 });
