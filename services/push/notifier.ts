@@ -141,7 +141,7 @@ export class Notifier {
     const { outbox, unread } = this.#deps;
     const undelivered = [...outbox.undelivered];
     if (undelivered.length === 0) return;
-    const failed = undelivered.flatMap(([delivery, { isRetried }]) =>
+    const failed = undelivered.flatMap(([, { delivery, isRetried }]) =>
       isRetried && this.#replacements.has(delivery) ? [] : delivery,
     );
     const keys = new Set(failed.map(getDeliveryKey));
@@ -153,7 +153,7 @@ export class Notifier {
       return { ...state, notified: { ...notified, shown } };
     });
     await unread.save(states);
-    for (const [delivery] of undelivered) outbox.undelivered.delete(delivery);
+    for (const [key] of undelivered) outbox.undelivered.delete(key);
   }
 
   /** Loads the stored states, and then the devices of only those members who have a state or may need one. */

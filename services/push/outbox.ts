@@ -62,8 +62,8 @@ const TRACED_PER_ROW = 100;
 
 export class Outbox {
   readonly delays: PushDelays = new PushDelays();
-  /** The messages that did not reach their devices. The caller removes them. */
-  readonly undelivered: Map<Delivery, { isRetried: boolean }> = new Map();
+  /** The messages that did not reach their devices, by delivery key. The caller removes them. */
+  readonly undelivered: Map<string, { delivery: Delivery; isRetried: boolean }> = new Map();
   readonly #options: OutboxOptions;
   readonly #job: Job;
   /** The in-flight list, with the time at which each delivery was added. */
@@ -73,6 +73,8 @@ export class Outbox {
   readonly #handedOver = new WeakSet<Delivery>();
   readonly #outcomes = new Map<Delivery, Settlement>();
   readonly #requests = new Map<Delivery, Promise<void>>();
+  /** By delivery key. After a takeover, a replay and a retry can send the same message, and the later result counts. */
+  readonly #lastAttempts = new Map<string, Delivery>();
   /** The unanswered requests of each device. */
   readonly #byDevice = new Map<string, Set<{ message: PushMessage; done: Promise<void> }>>();
   /** Outcomes that wait for the list's row, or until they fill their own. */
@@ -109,10 +111,11 @@ export class Outbox {
    * because it could overtake that worker's newer one.
    */
   handOver(isHeld: (conversation: string) => boolean): void {
-    for (const one of [...this.#requests.keys(), ...this.undelivered.keys()]) {
+    const failed = [...this.undelivered.values()].map(({ delivery }) => delivery);
+    for (const one of [...this.#requests.keys(), ...failed]) {
       if ((one.kind !== 'message' && one.kind !== 'read') || isHeld(one.conversation)) continue;
       this.#handedOver.add(one);
-      this.undelivered.delete(one);
+      this.undelivered.delete(getDeliveryKey(one));
     }
   }
 
@@ -173,6 +176,9 @@ export class Outbox {
 
   /** Concurrent requests can arrive in any order, which would leave an older badge or text on the device. */
   send(delivery: Delivery, target: PushTarget, message: PushMessage): void {
+    const key = getDeliveryKey(delivery);
+    this.#lastAttempts.set(key, delivery);
+    this.undelivered.delete(key);
     const own = this.#byDevice.get(target.device) ?? new Set();
     const earlier = [...own].filter(
       ({ message: { badge, titleCount, collapseId } }) =>
@@ -223,9 +229,12 @@ export class Outbox {
       });
     const dueMs = this.#computeRetryTime(answer, delivery);
     const state = answer.is === 'taken' ? 'taken' : dueMs === undefined ? 'dropped' : 'waiting';
+    const key = getDeliveryKey(delivery);
+    const isLast = this.#lastAttempts.get(key) === delivery;
+    if (isLast) this.#lastAttempts.delete(key);
     if (delivery.kind === 'message') {
-      if (state !== 'taken' && !this.#handedOver.has(delivery))
-        this.undelivered.set(delivery, { isRetried: state === 'waiting' });
+      if (state !== 'taken' && isLast && !this.#handedOver.has(delivery))
+        this.undelivered.set(key, { delivery, isRetried: state === 'waiting' });
       if (state === 'taken' && !delivery.tries) this.delays.add(clock.nowMs() - delivery.timeMs);
     }
     const what = `${target.provider}: ${answer.text}${answer.isOwn ? OWN_CREDENTIALS : ''}`;
