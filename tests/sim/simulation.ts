@@ -214,7 +214,6 @@ export class Simulation {
     for (const node of members) this.cluster.network.cutLinks(node);
     for (const node of members) node.start();
     for (const gateway of this.gateways) gateway.start();
-    await this.time.runUntil(this.time.nowMs + 60_000, () => this.cluster.isUp);
     const after = await this.readAll();
     const all = [...this.devices, ...this.sdks];
     const untilMs = this.time.nowMs + 60_000;

@@ -5,6 +5,7 @@ import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { waitFor } from '../../../core/testing/wait-for.ts';
+import { PROFILE_PART } from '../../../services/accounts/identity/erasure-store.ts';
 import { openArchive } from '../../../services/import-export/archive.ts';
 import { RestUser, type Json } from '../../system/rest-user.ts';
 import { ANONYMOUS, PASSWORD, WAIT, type Caller, type Feature, type World } from '../world.ts';
@@ -96,6 +97,7 @@ export const erasures: Feature<string> = {
   async observe(world, user) {
     await waitForErasure(world, user);
     const erasure = await world.callAdmin<{ parts: { what: string }[] }>('GetErasure', { user });
+    assert.ok(erasure.parts.some(({ what }) => what === PROFILE_PART));
     const parts = erasure.parts.filter(({ what }) => !/^(profile|names)/.test(what));
     const profile = await world.call(world.shared.bob, `GET /v1/users/${user}`);
     return { ...erasure, parts, profile: { ...profile, etag: undefined } };
