@@ -11,8 +11,8 @@ import { countPolls, type Demand, type Part, type Work } from './work.ts';
 const MEASURED_LINKS = 1024;
 /** `few` is the built-in calibration. Another machine's calibration is scaled by the same ratios. */
 const SLAB_US = {
-  store: { few: 24.6, direct: 59.8, nats: 31.7 },
-  gateway: { few: 22, direct: 60.8, nats: 42.5 },
+  store: { few: 18, direct: 59.8, nats: 31.7 },
+  gateway: { few: 15.9, direct: 60.8, nats: 42.5 },
 } as const;
 /** Measured on one server. In a NATS cluster, a slab crosses two. */
 export const NATS_SLAB_US: number = 2 * 17.8;
