@@ -14,7 +14,7 @@ const MOCHA = ['node_modules/mocha/bin/mocha.js', '--exit', '--timeout', '120000
 const TMPDIR_LENGTH = 48;
 const FILES = [
   'platform/data-directory/data-directory.int.test.ts',
-  'platform/postgres/embedded-postgres.int.test.ts',
+  'platform/postgres/embedded-postgres.full.test.ts',
   'platform/postgres/orphaned-backend.full.test.ts',
 ];
 

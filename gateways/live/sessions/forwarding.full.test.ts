@@ -1,3 +1,5 @@
+// @gate
+// @group gateways
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import type { ParleyError } from '../../../core/errors.ts';

@@ -1,3 +1,5 @@
+// @gate
+// @group broker
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { RECORD } from '../../core/record.ts';

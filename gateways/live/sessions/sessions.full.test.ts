@@ -1,3 +1,5 @@
+// @gate
+// @group gateways
 import { afterEach, describe } from 'mocha';
 import { startTransports } from '../../testing/transports.ts';
 import { TransportFixture } from '../../testing/transport-fixture.ts';

@@ -1,3 +1,5 @@
+// @gate
+// @no-rerun
 /** Tests tools/setup.mjs with the real npm, in a small project whose packages are local directories. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

@@ -1,3 +1,4 @@
+// @gate
 // @no-rerun
 /** Conversations, messages and moderation through the server-side API, as seen by a backend and by released clients. */
 import assert from 'node:assert/strict';

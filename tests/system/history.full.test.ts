@@ -1,3 +1,4 @@
+// @gate
 // @no-rerun
 /**
  * Tests import and export on real servers. Imported Slack history behaves like native history, and one Parley server

@@ -1,3 +1,4 @@
+// @gate
 // @no-rerun
 /** Tests administering a running server over HTTP with an account or a token, and checks the resulting audit log entries. */
 import assert from 'node:assert/strict';

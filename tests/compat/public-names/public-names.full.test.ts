@@ -1,3 +1,5 @@
+// @gate
+// @no-rerun
 /**
  * Other programs depend on public names once they have been released, so those names must never be removed. Adding new
  * names does not make this test fail.
