@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import type { Server } from 'node:http';
-import { connect } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { after, afterEach, before, describe, it } from 'mocha';
+import { waitFor } from '../../core/testing/wait-for.ts';
 import { listenOn } from './listen.ts';
 import { ANY_PORT, ListeningFixture } from '../testing/listening-fixture.ts';
 import { createHttp1Server } from './http1-server.ts';
@@ -54,9 +56,14 @@ describe('an HTTP/1.1 request that is rejected before routing', () => {
   });
 
   it('gets a JSON error if its headers never end', async () => {
-    const options = { headersTimeout: 20, connectionsCheckingInterval: 10 };
+    const options = { connectionsCheckingInterval: 10 };
     server = createHttp1Server(() => assert.fail('the request was accepted'), options);
-    assert.match(await fetchError(await listenOn(server, ANY_PORT), GET), /^408 DEADLINE /);
+    const error = fetchError(await listenOn(server, ANY_PORT), GET);
+    const [socket] = (await once(server, 'connection')) as [Socket];
+    // A timeout with unread data would reset the connection.
+    await waitFor(() => socket.bytesRead === GET.length, 'the server to read the request');
+    server.headersTimeout = 1;
+    assert.match(await error, /^408 DEADLINE /);
   });
 
   it('does not corrupt a response that has started', async () => {
