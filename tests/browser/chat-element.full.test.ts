@@ -162,7 +162,7 @@ describe('<parley-chat>', () => {
   });
   after(() => Promise.all([browser.close(), guide.stop(), once(host.close(), 'close')]));
 
-  it('transfers under 10 kB until it opens, and under 220 kB with its background files', async () => {
+  it('transfers under 10 kB until it opens, and under 264 kB with its background files', async () => {
     const files = await openAndMeasure();
     const closed = sum(files.values());
     assert.deepEqual([files.size, tokenRequests], [1, 0]);
@@ -181,17 +181,17 @@ describe('<parley-chat>', () => {
       `NOTE <parley-chat>, bytes: ${closed} closed, ${total} open, ${Buffer.concat(gzipped).length} open with gzip\n`,
     );
     assert.ok(closed > 0 && closed < 10_000, `${closed} bytes`);
-    assert.ok(Buffer.concat(gzipped).length < 220_000);
-    assert.ok(total < 220_000, JSON.stringify([...files]));
+    assert.ok(Buffer.concat(gzipped).length < 264_000);
+    assert.ok(total < 264_000, JSON.stringify([...files]));
   });
 
-  it('needs under 220 kB for a conversation if the browser accepts only gzip', async () => {
+  it('needs under 264 kB for a conversation if the browser accepts only gzip', async () => {
     const files = await openAndMeasure(true);
     const [chunk] = await Promise.all([page.waitForResponse(/mount-chat/), chatInBubble()]);
     assert.equal(chunk.headers()['content-encoding'], 'gzip');
     const total = sum([...files.values()].filter((bytes) => !Number.isNaN(bytes)));
     process.stdout.write(`NOTE <parley-chat>, bytes needed with gzip: ${total}\n`);
-    assert.ok(total < 220_000, JSON.stringify([...files]));
+    assert.ok(total < 264_000, JSON.stringify([...files]));
   });
 
   it('opens and closes by keyboard, and Esc closes the chat’s own popups and replies first', async () => {

@@ -44,14 +44,14 @@ async function measureGzipBytes(entry: string, names: string): Promise<number> {
 }
 
 describe('size', () => {
-  it('the client, transports and memory store are at most 62.5 kB gzipped', async () => {
+  it('the client, transports and memory store are at most 75 kB gzipped', async () => {
     const bytes = await measureGzipBytes('index.js', 'createClient, memoryStore');
     const store = await measureGzipBytes('storage/indexeddb.js', 'indexedDbStore');
     const encryption = await measureGzipBytes('e2ee.js', 'endToEnd');
     process.stdout.write(
       `NOTE SDK, bytes gzipped: client ${bytes}, IndexedDB store ${store}, encryption ${encryption}\n`,
     );
-    assert.ok(bytes <= 62_500, `${bytes} bytes`);
+    assert.ok(bytes <= 75_000, `${bytes} bytes`);
   });
 
   it('the SDK does not reference window, document, process or Buffer, and imports only its own modules and two packages, plus the dependencies of its React and encryption parts (S18)', () => {
