@@ -16,14 +16,17 @@ const CHECK_ISSUER =
 
 /** The errors that concern the user or the token. Errors such as `invalid_client` concern this server's settings. */
 const GRANT_ERRORS = /^(invalid_grant|(interaction|login|consent)_required)$/;
-const OUTAGE_ERRORS = /^((invalid|unauthorized)_client|temporarily_unavailable)$/;
+/** Google returns these if a policy keeps the user from this application. */
+const POLICY_ERRORS = /^(admin_)?policy_enforced$/;
+const BLOCKED_USER = /\b(user|account)\b.*\b(disabled|deleted|restricted)\b/i;
+const OUTAGE_ERRORS = /^((invalid|unauthorized|deleted)_client|temporarily_unavailable)$/;
 const CONNECT_ERRORS =
   /^(ECONNREFUSED|ENOTFOUND|EAI_\w+|E(HOST|NET)UNREACH|UND_ERR_CONNECT_TIMEOUT)$/;
 
 /**
  * Classifies a failed refresh:
  *
- * - `disabled`: the token was rejected, and the description names a disabled user, as in Keycloak and Entra ID
+ * - `disabled`: the error shows that the user is disabled, deleted or blocked by a policy
  * - `rejected`: the token was rejected for any other reason
  * - `unused`: the provider did not process the token
  * - `lost`: the provider may have processed the token
@@ -31,9 +34,11 @@ const CONNECT_ERRORS =
 export function classifyRefreshError(thrown: unknown): 'disabled' | 'rejected' | 'unused' | 'lost' {
   if (thrown instanceof client.ResponseBodyError) {
     const { error, status, error_description: description = '' } = thrown;
+    if (POLICY_ERRORS.test(error)) return 'disabled';
+    if (!GRANT_ERRORS.test(error) && error !== 'access_denied') return 'unused';
+    if (BLOCKED_USER.test(description)) return 'disabled';
     // Keycloak reports a disabled realm as `access_denied` with status 403.
-    if (!GRANT_ERRORS.test(error) && (error !== 'access_denied' || status !== 400)) return 'unused';
-    return /\b(user|account)\b.*\bdisabled\b/i.test(description) ? 'disabled' : 'rejected';
+    return error === 'access_denied' && status !== 400 ? 'unused' : 'rejected';
   }
   if (thrown instanceof client.WWWAuthenticateChallengeError) return 'unused';
   const chain = causeChain(thrown);

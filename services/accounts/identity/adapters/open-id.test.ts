@@ -185,6 +185,18 @@ describe('OpenID Connect providers', () => {
   for (const [status, error, description, ...expected] of [
     [400, 'invalid_grant', 'The token was revoked', 'rejected', 'unknown'],
     [400, 'invalid_grant', 'AADSTS50057: The user account is disabled', 'rejected', 'rejected'],
+    [
+      400,
+      'invalid_grant',
+      'AADSTS500341: The user account x has been deleted',
+      'rejected',
+      'rejected',
+    ],
+    // https://developers.google.com/identity/protocols/oauth2#expiration
+    [400, 'admin_policy_enforced', '', 'rejected', 'rejected'],
+    [400, 'policy_enforced', '', 'rejected', 'rejected'],
+    [403, 'access_denied', 'Account restricted', 'rejected', 'rejected'],
+    [401, 'deleted_client', 'The OAuth client was deleted', 'unavailable', 'unavailable'],
     [400, 'interaction_required', 'AADSTS50076', 'rejected', 'unknown'],
     [401, 'invalid_client', 'AADSTS7000222', 'unavailable', 'unavailable'],
     [400, 'unauthorized_client', '', 'unavailable', 'unavailable'],
@@ -209,6 +221,7 @@ describe('OpenID Connect providers', () => {
       [400, 'invalid_request', false],
       [500, 'server_error', false],
       [400, 'temporarily_unavailable', true],
+      [401, 'deleted_client', true],
       [429, 'too_many_requests', true],
       [503, 'unavailable', true],
     ] as const)
