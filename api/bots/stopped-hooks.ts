@@ -64,6 +64,8 @@ export function* buildStopNotice(hook: StoppedHook, nowMs: number): Routine<Noti
     entities.push({ type: 'mention', userId, offset: body.length, length: username.length + 1 });
     body += `@${username}`;
   }
+  if (entities.length === 0)
+    body += ' If this conversation has no active owner, ask a server admin to assign one.';
   const rest = hashToUuid(latest?.sequence ?? 0, Math.floor(nowMs / REPEAT_MS));
   return { clientMessageId: prefix + rest.slice(ID_PREFIX_LENGTH), text: { body, entities } };
 }

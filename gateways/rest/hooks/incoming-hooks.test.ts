@@ -223,6 +223,7 @@ describe('incoming webhooks', () => {
       await Promise.all([1, 2, 3].map(() => post(path, { text: 'rejected' })));
       const { text } = await fixture.request(`GET ${at}?limit=200`, member);
       assert.doesNotMatch(text, /rejected/);
+      assert.match(text, /no active owner, ask a server admin/);
       return text.split('This webhook has stopped').length - 1;
     };
     const chat = (): Promise<Reply> =>
