@@ -77,7 +77,11 @@ export function printSummary(
     printMessage(
       `${pluralize(newAccounts, 'account')} created. To let users set their passwords, send their invitations from the admin console, or run this command again with --links people.csv.`,
     );
-  if (!complete)
+  if (leftOut.some(({ what }) => what.startsWith('unclear access: ')))
+    printMessage(
+      'The import would stop without changing anything. See "Unclear access" in docs/administer/import-again.md.',
+    );
+  else if (!complete)
     printMessage(
       `The import ${dryRun ? 'would be' : 'is'} incomplete. See "Skipped items" in docs/administer/import.md.`,
     );

@@ -145,8 +145,9 @@ describe('importing in the console', function () {
       await createZip({ 'users.json': users, 'channels.json': channels }),
     );
     await waitForHeading('Ready to import');
-    await page.getByText('Unclear access: active accounts').click();
-    await page.getByText('cleo', { exact: true }).waitFor();
+    const choice = page.getByRole('group', { name: 'Unclear access (' });
+    await choice.getByText('cleo', { exact: true }).waitFor();
+    assert.equal(await page.getByRole('heading', { name: 'Not imported' }).count(), 0);
     await page.getByLabel('Same people').click();
     await press(page, 'Start import');
     await page.getByText('Choose whether to keep or remove').waitFor();

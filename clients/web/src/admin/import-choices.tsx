@@ -4,6 +4,7 @@ import { AdminError, useAdmin } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
 import { ActionButton, Section, Switch, TextField } from './components.tsx';
 import type { ImportJob, ImportReview } from './contract.ts';
+import { isUnclearAccess, Notes } from './import-summary.tsx';
 
 interface ImportChoicesProps {
   readonly job: ImportJob;
@@ -70,7 +71,7 @@ export function ImportChoices({ job, onStarted, cancel }: ImportChoicesProps): R
           {knownPeople > 0 &&
             option('sameSource', text.sameSource, text.sameSourceNote(knownPeople))}
           {unclear > 0 && (
-            <UnclearAccess count={unclear} value={unclearAccess} onChange={setUnclearAccess} />
+            <UnclearAccess job={job} value={unclearAccess} onChange={setUnclearAccess} />
           )}
           {guests > 0 && option('enableGuests', text.guests(guests), text.guestsNote)}
         </div>
@@ -121,11 +122,15 @@ function TakenUsernames({
   return <RadioGroup legend={text.taken(taken.length)} note={note} labels={labels} {...choice} />;
 }
 
-function UnclearAccess({ count, ...choice }: ChoiceProps & { count: number }): ReactNode {
+function UnclearAccess({ job, ...choice }: ChoiceProps & { job: ImportJob }): ReactNode {
+  const count = job.review?.unclearAccess ?? 0;
+  const cases = job.summary?.notes?.filter(isUnclearAccess) ?? [];
   const text = adminStrings.importing;
   const labels = { remove: text.unclearRemove, keep: text.unclearKeep };
   return (
-    <RadioGroup legend={text.unclear(count)} note={text.unclearNote} labels={labels} {...choice} />
+    <RadioGroup legend={text.unclear(count)} note={text.unclearNote} labels={labels} {...choice}>
+      {cases.length > 0 && <Notes notes={cases} isOpen={count <= NAMES_SHOWN} />}
+    </RadioGroup>
   );
 }
 
@@ -133,14 +138,23 @@ interface RadioGroupProps extends ChoiceProps {
   readonly legend: string;
   readonly note: string;
   readonly labels: Readonly<Record<string, string>>;
+  readonly children?: ReactNode;
 }
 
-function RadioGroup({ legend, note, labels, value, onChange }: RadioGroupProps): ReactNode {
+function RadioGroup({
+  legend,
+  note,
+  labels,
+  value,
+  onChange,
+  children,
+}: RadioGroupProps): ReactNode {
   const name = useId();
   return (
     <fieldset className="plain stack">
       <legend>{legend}</legend>
       <p className="note">{note}</p>
+      {children}
       {Object.entries(labels).map(([each, label]) => (
         <label key={each} className="import-radio">
           <input

@@ -14,7 +14,7 @@ interface SummaryProps {
 export function Summary({ title, note, summary, isDryRun = false }: SummaryProps): ReactNode {
   const text = adminStrings.importing;
   const { counts = [], notes = [] } = summary;
-  const losses = notes.filter(({ expected }) => expected !== true);
+  const losses = notes.filter((each) => each.expected !== true && !isUnclearAccess(each));
   const warnings = notes.filter(({ expected }) => expected === true);
   return (
     <>
@@ -45,11 +45,22 @@ export function Summary({ title, note, summary, isDryRun = false }: SummaryProps
   );
 }
 
-function Notes({ notes }: { notes: readonly ImportNote[] }): ReactNode {
+/** These notes appear next to the choice that resolves them. */
+export function isUnclearAccess({ what }: ImportNote): boolean {
+  return what.startsWith('unclear access: ');
+}
+
+export function Notes({
+  notes,
+  isOpen = false,
+}: {
+  notes: readonly ImportNote[];
+  isOpen?: boolean;
+}): ReactNode {
   return (
     <div className="admin-checks import-notes" lang="en">
       {notes.map(({ what, count = 0, places = [], expected }) => (
-        <details key={what}>
+        <details key={what} open={isOpen}>
           <summary>
             {what.charAt(0).toUpperCase() + what.slice(1)}:{' '}
             <b className={expected === true ? undefined : 'error'}>{count.toLocaleString()}</b>

@@ -72,8 +72,7 @@ export const deImport: typeof enImport = {
   takenNew: (example) => `Andere Personen: neue Konten wie ${example} erstellen`,
   takenRequired: 'Wähle, ob die vorhandenen Benutzernamen denselben Personen gehören.',
   unclear: (count) => `Unklarer Zugriff (${format(count)})`,
-  unclearNote:
-    'Einige Personen haben hier Zugriff, den ihnen dieser Export nicht gibt. Die Fälle sind oben aufgeführt.',
+  unclearNote: 'Einige Personen haben hier Zugriff, den ihnen dieser Export nicht gibt.',
   unclearRemove: 'Zugriff entziehen, bevor Nachrichten hinzukommen',
   unclearKeep: 'Zugriff beibehalten, auch auf die neuen Nachrichten',
   unclearRequired: 'Wähle, ob der unklare Zugriff bleibt oder entzogen wird.',

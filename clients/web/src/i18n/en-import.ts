@@ -70,8 +70,7 @@ export const enImport = {
   takenNew: (example: string) => `Different people: create new accounts, such as ${example}`,
   takenRequired: 'Choose whether the existing usernames belong to the same people.',
   unclear: (count: number) => `Unclear access (${format(count)})`,
-  unclearNote:
-    'Some people have access here that this export doesn’t give them. The cases are listed above.',
+  unclearNote: 'Some people have access here that this export doesn’t give them.',
   unclearRemove: 'Remove their access before adding messages',
   unclearKeep: 'Keep their access, including to the new messages',
   unclearRequired: 'Choose whether to keep or remove the unclear access.',
