@@ -202,6 +202,31 @@ describe('the Invitations page', () => {
     await checkAccessibility(page, 'invite list');
   });
 
+  it('returns an SSO admin to the invitation form after a new sign-in', async () => {
+    await parley('settings', 'set', 'PARLEY_SIGNUP=invite');
+    const link = /http:\S+/.exec((await parley('invite', 'create')).stderr)?.[0] ?? '';
+    provider.people.set('vera', { name: 'Vera Lind', email: 'vera@harbour.example' });
+    const vera = await browser.newPage({ ...LIGHT_DEVICE, locale: 'en-GB' });
+    vera.setDefaultTimeout(WAIT_MS);
+    await vera.goto(link);
+    await press('Sign in with Harbour & Sons', vera);
+    await signInAtProvider(vera, 'vera');
+    await vera.getByText('You have a new account').waitFor();
+    await parley('user', 'role', 'vera', 'admin');
+    await vera.reload();
+    await vera.getByRole('button', { name: 'Create an invitation' }).first().click();
+    const stale = { status: 401, json: { reason: 'STEP_UP_REQUIRED' } };
+    await vera.route('**/CreateInvite', (route) => route.fulfill(stale), { times: 1 });
+    await press('Create invitation', vera);
+    await vera.getByText('Sign in again, and then repeat it.').waitFor();
+    await checkAccessibility(vera, 'SSO confirmation');
+    await press('Sign in with Harbour & Sons', vera);
+    await signInAtProvider(vera, 'vera');
+    await press('Create invitation', vera);
+    await vera.getByLabel('Share this link').waitFor();
+    await vera.close();
+  });
+
   it('emails a link from a phone, explains it once spent, and signs in by address', async () => {
     await page.setViewportSize({ width: 390, height: 844 });
     await page.goto('/');

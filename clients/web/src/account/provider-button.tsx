@@ -12,9 +12,17 @@ interface ProviderButtonProps {
   readonly invite: string | undefined;
   /** True if this is the only sign-in method. */
   readonly isAlone: boolean;
+  /** The path that opens after the sign-in. The default is the current page. */
+  readonly returnTo?: string | undefined;
 }
 
-export function ProviderButton({ auth, name, invite, isAlone }: ProviderButtonProps): ReactNode {
+export function ProviderButton({
+  auth,
+  name,
+  invite,
+  isAlone,
+  returnTo,
+}: ProviderButtonProps): ReactNode {
   const [isBusy, setBusy] = useState(false);
   const [problem, setError] = useState<string | undefined>(undefined);
   const go = async (): Promise<void> => {
@@ -22,7 +30,7 @@ export function ProviderButton({ auth, name, invite, isAlone }: ProviderButtonPr
     setBusy(true);
     setError(undefined);
     try {
-      await redirectToProvider(auth, invite);
+      await redirectToProvider(auth, invite, { returnTo });
     } catch (error) {
       const reason = getReason(error);
       setError(reason === 'BACKEND_UNAVAILABLE' ? strings.providerAway : describeReason(reason));

@@ -34,13 +34,13 @@ interface PendingSignIn {
 export async function redirectToProvider(
   auth: Auth,
   inviteCode: string | undefined,
-  retries = 0,
+  { retries = 0, returnTo }: { retries?: number; returnTo?: string | undefined } = {},
 ): Promise<void> {
   const { url, ticket } = await beginSignIn(auth);
   const from = location.pathname === RETURN_PATH ? '/' : location.pathname + location.hash;
   const begun: PendingSignIn = {
     ticket,
-    from,
+    from: returnTo ?? from,
     retries,
     ...(inviteCode === undefined ? {} : { inviteCode }),
   };
@@ -70,6 +70,7 @@ export async function completeSignIn(
   const begun = takePendingSignIn();
   history.replaceState(null, '', begun?.from ?? '/');
   const { ticket = '', inviteCode, retries = 0 } = begun ?? {};
+  const formerUserId = readSession()?.userId;
   const user = await auth
     .continueSignIn({
       ticket,
@@ -80,7 +81,7 @@ export async function completeSignIn(
       const { retry } = getMetadata(error);
       if (retry === undefined || retries >= RETRIES_MAX) throw error;
       if (retry === 'reauthenticate') localStorage.setItem(USED_KEY, '1');
-      await redirectToProvider(auth, inviteCode, retries + 1);
+      await redirectToProvider(auth, inviteCode, { retries: retries + 1 });
       // The page unloads. If the Back button restores it, show the error.
       await new Promise((resolve) => document.addEventListener('visibilitychange', resolve));
       throw error;
@@ -88,7 +89,9 @@ export async function completeSignIn(
   localStorage.setItem(USED_KEY, '1');
   // Clear the stored username. Otherwise the admin console would prompt this user for the previous user's password.
   saveUsername(undefined);
-  return { userId: user.userId, warning: await findWarning(user, inviteCode) };
+  const { userId } = user;
+  const isReauthentication = userId === formerUserId && inviteCode === undefined;
+  return { userId, warning: isReauthentication ? undefined : await findWarning(user, inviteCode) };
 }
 
 async function findWarning(

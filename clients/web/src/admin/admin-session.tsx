@@ -9,7 +9,14 @@ interface PendingReauth {
   readonly reject: (why: Error) => void;
 }
 
-export function AdminSession({ auth, children }: { auth: Auth; children: ReactNode }): ReactNode {
+interface AdminSessionProps {
+  readonly auth: Auth;
+  /** SSO reloads the page, which closes a dialog. The admin then continues at this path. */
+  readonly returnTo?: string;
+  readonly children: ReactNode;
+}
+
+export function AdminSession({ auth, returnTo, children }: AdminSessionProps): ReactNode {
   const [waiting, setWaiting] = useState<PendingReauth | undefined>(undefined);
   const pendingPrompt = useRef<Promise<void> | undefined>(undefined);
   const operator = useMemo(() => {
@@ -27,6 +34,7 @@ export function AdminSession({ auth, children }: { auth: Auth; children: ReactNo
       {waiting !== undefined && (
         <Reauthenticate
           auth={auth}
+          returnTo={returnTo}
           onDone={waiting.resolve}
           onClose={() => waiting.reject(new AdminError('CANCELED', ''))}
         />

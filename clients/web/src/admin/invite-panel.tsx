@@ -14,7 +14,7 @@ export function InvitePanel({ canMail }: { readonly canMail: boolean }): ReactNo
   const auth = useContext(AuthContext);
   if (auth === undefined) throw new TypeError('this component must be inside a session');
   return (
-    <AdminSession auth={auth}>
+    <AdminSession auth={auth} returnTo="/#/admin/invitations">
       <div className="admin-fields invite-panel">
         <InviteByLink />
         {canMail && <p className="gate-or">{strings.or}</p>}

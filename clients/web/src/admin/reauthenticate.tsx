@@ -13,15 +13,25 @@ import { adminStrings } from './admin-strings.ts';
 
 interface ReauthenticateProps {
   readonly auth: Auth;
+  readonly returnTo: string | undefined;
   readonly onDone: () => void;
   readonly onClose: () => void;
 }
 
-export function Reauthenticate({ auth, onDone, onClose }: ReauthenticateProps): ReactNode {
+export function Reauthenticate({
+  auth,
+  returnTo,
+  onDone,
+  onClose,
+}: ReauthenticateProps): ReactNode {
   const id = useId();
   const [problem, setError] = useState('');
   const [step, setStep] = useState<SecondFactorStep | undefined>(undefined);
   const username = readUsername();
+  const policy = useSignupPolicy();
+  const provider = policy?.provider;
+  const withoutPassword =
+    policy && provider === undefined ? adminStrings.confirmElse : adminStrings.confirmSso;
   const submit = async (form: HTMLFormElement): Promise<void> => {
     try {
       if (step === undefined)
@@ -49,7 +59,7 @@ export function Reauthenticate({ auth, onDone, onClose }: ReauthenticateProps): 
           void submit(e.currentTarget);
         }}
       >
-        <p>{username === undefined ? adminStrings.confirmElse : adminStrings.confirmWhy}</p>
+        <p>{username === undefined ? withoutPassword : adminStrings.confirmWhy}</p>
         {username !== undefined && (
           <>
             <input type="hidden" name="username" autoComplete="username" value={username} />
@@ -75,7 +85,15 @@ export function Reauthenticate({ auth, onDone, onClose }: ReauthenticateProps): 
             </button>
           </>
         )}
-        <SsoReauth auth={auth} />
+        {provider !== undefined && (
+          <ProviderButton
+            auth={auth}
+            name={provider}
+            invite={undefined}
+            isAlone={username === undefined}
+            returnTo={returnTo}
+          />
+        )}
       </form>
     </Sheet>
   );
@@ -89,11 +107,4 @@ async function getTwoFactorResponse(
   const code = readField(form, 'proof');
   const answer = code === '' && passkey !== undefined ? await requestPasskey(passkey) : undefined;
   return answer === undefined ? { code } : { passkey: answer };
-}
-
-/** Reauthentication for SSO accounts, which do not have a password on this server. */
-function SsoReauth({ auth }: { auth: Auth }): ReactNode {
-  const terms = useSignupPolicy();
-  if (terms?.provider === undefined) return null;
-  return <ProviderButton auth={auth} name={terms.provider} invite={undefined} isAlone={false} />;
 }

@@ -44,6 +44,7 @@ export const deAdmin: typeof enAdmin = {
   confirmWhy:
     'Diese Aktion gewährt Zugriff oder lässt sich nicht rückgängig machen. Gib dein Passwort ein, um fortzufahren.',
   confirm: 'Weiter',
+  confirmSso: 'Diese Aktion ist geschützt. Melde dich erneut an und wiederhole sie dann.',
   confirmElse: 'Dein Konto hat kein Passwort. Melde dich ab und wieder an, um fortzufahren.',
 
   isWell: 'Alles in Ordnung',

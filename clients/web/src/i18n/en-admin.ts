@@ -43,6 +43,7 @@ export const enAdmin = {
   confirmTitle: 'Confirm it’s you',
   confirmWhy: 'This is a sensitive action. Enter your password to continue.',
   confirm: 'Continue',
+  confirmSso: 'This is a sensitive action. Sign in again, and then repeat it.',
   confirmElse: 'Your account has no password. To continue, sign out and sign in again.',
 
   // Overview
