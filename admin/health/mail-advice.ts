@@ -41,7 +41,7 @@ export async function listMailAdvice(
   const notifications = await describe(
     'notifications',
     'email_queue where deferrals > 0',
-    'Parley retries at least daily, and logs the replies. Ask them to check their address and mailbox, or run "parley user disable" for those who have left.',
+    'Parley retries for up to 30 days, and logs the replies. Ask them to check their address and mailbox, or run "parley user disable" for those who have left.',
   );
   return [...invitations, ...notifications];
 }

@@ -42,6 +42,9 @@ export class CircuitBreaker {
   /** Failing items have their own pause, so that they never take the other items' probe. */
   readonly #pauses = { healthy: NO_BACKOFF, failing: NO_BACKOFF };
   #successes = 0;
+  /** The end of a pause that the service requested. Calls that are still in flight cannot shorten it. */
+  #requestedUntilMs = -Infinity;
+  #failedMs = -Infinity;
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, waitMsMax: number = MINUTE) {
     this.#clock = clock;
@@ -51,6 +54,11 @@ export class CircuitBreaker {
   /** True from the start of an outage until the service responds again. */
   get isOpen(): boolean {
     return this.#pauses.healthy !== NO_BACKOFF;
+  }
+
+  /** For health checks. Without calls, the end of an outage goes unnoticed, so an old failure proves nothing. */
+  wasDownWithin(durationMs: number): boolean {
+    return this.isOpen && this.#clock.monotonicMs() - this.#failedMs < durationMs;
   }
 
   isFailing(item: string, owner: string = item): boolean {
@@ -64,7 +72,10 @@ export class CircuitBreaker {
       item !== undefined && this.isFailing(item, owner)
         ? Math.max(failing.untilMs, (this.#items.get(item) ?? NO_BACKOFF).untilMs)
         : healthy.untilMs;
-    return Math.max(0, Math.ceil(untilMs - this.#clock.monotonicMs()));
+    return Math.max(
+      0,
+      Math.ceil(Math.max(untilMs, this.#requestedUntilMs) - this.#clock.monotonicMs()),
+    );
   }
 
   /** Pass an `owner` if one user can have many items, so that one user's failures never look like an outage. */
@@ -88,6 +99,7 @@ export class CircuitBreaker {
         this.#items.delete(item);
         return false;
       }
+      this.#failedMs = this.#clock.monotonicMs();
       const backoff = this.#backOff(previous?.failures ?? 0, retryAfterMs);
       this.#items.set(item, { ...backoff, successes: this.#successes });
       if (outcome === 'item') return true;
@@ -98,6 +110,8 @@ export class CircuitBreaker {
         const pause = this.#backOff(outcome === 'outage' ? failures : 0, retryAfterMs);
         this.#pause(lane, pause);
         this.#pause('failing', pause);
+        if (lane === 'healthy')
+          this.#requestedUntilMs = Math.max(this.#requestedUntilMs, this.#failedMs + retryAfterMs);
       }
       return previous !== undefined && this.#successes > previous.successes;
     };

@@ -20,7 +20,7 @@ function setUp(keys: Record<number, string>) {
       send: async (): Promise<PushResult> => {
         if (text === 'hanging') await new Promise(() => undefined);
         return text === 'throttled'
-          ? { is: 'later', isAway: true, text, retryAfterMs: 600_000 }
+          ? { is: 'later', failure: 'outage', text, retryAfterMs: 600_000 }
           : { is: 'taken', text };
       },
     };

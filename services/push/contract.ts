@@ -3,6 +3,7 @@ import type { Metered } from '../../core/observe.ts';
 import type { Caller, PushPreview, PushProvider } from '../accounts/identity/contract.ts';
 import type { JobKind } from '../../platform/jobs/job.ts';
 import type { ApplicationId } from '../../core/application.ts';
+import type { CallOutcome } from '../../platform/outbound/circuit-breaker.ts';
 
 /**
  * `message`: a new message. `read`: the message was read on another device, so its notification is removed. `notice`:
@@ -83,8 +84,8 @@ export interface PushResult {
   readonly text: string;
   /** The retry delay requested by the provider. */
   readonly retryAfterMs?: number;
-  /** True if the provider itself is unavailable, not just this device. */
-  readonly isAway?: boolean;
+  /** The cause of `later`. Undefined if the notification only waits for its turn. */
+  readonly failure?: Exclude<CallOutcome, 'ok'>;
   /** True if the application's own credentials apply. */
   readonly isOwn?: boolean;
 }

@@ -222,7 +222,7 @@ export class Outbox {
       ? { is: 'later', text: 'the server is stopping' }
       : this.#handedOver.has(delivery)
         ? { is: 'later', text: 'another worker has taken over' }
-        : await sender.send(target, message);
+        : await sender.send(target, message, delivery.user);
     if (answer.is === 'gone')
       await tables.forget(target).catch((cause: unknown) => {
         log.debug('cannot remove an invalid push registration', { cause: String(cause) });
@@ -241,7 +241,7 @@ export class Outbox {
     const outcome = this.#toOutcome(delivery, state, what, dueMs);
     this.#outcomes.set(delivery, {
       ...outcome,
-      tried: answer.is !== 'later' || answer.isAway === true,
+      tried: answer.is !== 'later' || answer.failure !== undefined,
     });
     this.#requests.delete(delivery);
     if (this.#requests.size === 0) this.#startFlush();
@@ -255,7 +255,7 @@ export class Outbox {
     // An application's key can stay wrong for good, and its retries must not crowd out other notifications.
     const agedMs = answer.isOwn ? (clock.nowMs() - timeMs) / 2 : 0;
     return (
-      clock.nowMs() + Math.max(answer.retryAfterMs ?? 0, agedMs, answer.isAway ? backoffMs : 0)
+      clock.nowMs() + Math.max(answer.retryAfterMs ?? 0, agedMs, answer.failure ? backoffMs : 0)
     );
   }
 

@@ -208,7 +208,7 @@ class Fixture {
     if (!this.isAway && this.#inFlight > this.taken + 1) this.isStorm = true;
     await new Promise<void>((done) => this.time.after(this.delaysMs.shift() ?? ANSWER_MS, done));
     this.#inFlight--;
-    if (this.isAway) return { is: 'later', isAway: true, text: '503' };
+    if (this.isAway) return { is: 'later', failure: 'outage', text: '503' };
     this.taken++;
     this.got.set(device, [...(this.got.get(device) ?? []), message]);
     if (this.unanswered.has(device)) await new Promise(() => undefined);

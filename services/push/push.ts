@@ -146,7 +146,7 @@ export class Push implements PushCalls {
       const subject = { ...about, recipientUserId: toUserId(user) };
       for (const target of targets) {
         const message = buildCallPush(call, target, { callerName, isQuiet });
-        void this.#runtime.sender?.send(target, addIds(message, subject, target));
+        void this.#runtime.sender?.send(target, addIds(message, subject, target), user);
       }
     }
   }
@@ -159,7 +159,11 @@ export class Push implements PushCalls {
     if (settings.level === 'none' || REAL_CLOCK.nowMs() < settings.snoozeUntilMs) return;
     const read = buildReadPush(toUuid('cnv', conversationId), 0, undefined);
     for (const target of targets.filter(supportsSilentPush))
-      void this.#runtime.sender?.send(target, { ...read, lifeMs: CALL_RETRACTION_MS });
+      void this.#runtime.sender?.send(
+        target,
+        { ...read, lifeMs: CALL_RETRACTION_MS },
+        recipient.user,
+      );
   }
 
   readonly tracePush: AdminHandlers['tracePush'] = async ({ message }) => {

@@ -24,7 +24,7 @@ function createService(downHosts: ReadonlySet<string>): {
         made.requestCount++;
         await Promise.resolve();
         return downHosts.has(token)
-          ? { is: 'later', isAway: true, text: '503' }
+          ? { is: 'later', failure: 'outage', text: '503' }
           : { is: 'taken', text: '201' };
       },
       stop: () => Promise.resolve(),
@@ -51,6 +51,42 @@ describe('sending to push services', () => {
       Array.from({ length: 500 }, () => sender.send(createTarget('a'), TEST_MESSAGE)),
     );
     assert.ok(later.every(({ is }) => is === 'taken'));
+  });
+
+  it('keeps its capacity for other devices while the retries of failing devices hang', async () => {
+    const time = new VirtualTime();
+    let failure = Promise.resolve<PushResult>({ is: 'later', failure: 'unclear', text: 'timeout' });
+    const provider: Provider = {
+      getFailureDomain: () => '',
+      send: async ({ device }) => (device === 'good' ? { is: 'taken', text: '201' } : failure),
+      stop: async () => undefined,
+    };
+    const sender = new Sender({ providers: { webpush: provider }, clock: time, random });
+    const sendBad = (i: number): Promise<PushResult> =>
+      sender.send(createTarget(`bad ${i % 50}`), TEST_MESSAGE, 'one user');
+    for (let i = 0; i < 50; i++) await sendBad(i);
+    assert.equal(sender.metrics()[0]?.value, 0, 'one user is no outage');
+    time.skip(1_000);
+    failure = new Promise(() => undefined);
+    for (let i = 0; i < 2_000; i++) void sendBad(i);
+    assert.equal((await sender.send(createTarget('good'), TEST_MESSAGE)).is, 'taken');
+  });
+
+  it('rings a phone that has just come back, although its messages still wait', async () => {
+    const answers: PushResult[] = [{ is: 'later', failure: 'item', text: '507' }];
+    const provider: Provider = {
+      ...createService(new Set()).provider,
+      send: async () => answers.shift() ?? { is: 'taken', text: '201' },
+    };
+    const sender = new Sender({
+      providers: { webpush: provider },
+      clock: new VirtualTime(),
+      random,
+    });
+    const results = [];
+    for (const kind of ['message', 'message', 'call'] as const)
+      results.push((await sender.send(createTarget('a'), { ...TEST_MESSAGE, kind })).is);
+    assert.deepEqual(results, ['later', 'later', 'taken']);
   });
 
   it('rejects a device type without configured keys and names it', async () => {

@@ -1,9 +1,10 @@
-/** Passes notifications to their providers, with a separate concurrency limit for each destination. */
+/** Passes notifications to their providers, with a separate concurrency limit and circuit breaker for each destination. */
 import type { Clock, Random } from '../../core/clock.ts';
 import { counter, gauge, type Metered, type MetricSample } from '../../core/observe.ts';
+import { MINUTE } from '../../core/units.ts';
+import { CircuitBreaker } from '../../platform/outbound/circuit-breaker.ts';
 import type { PushProvider } from '../accounts/identity/contract.ts';
 import type { Provider, PushResult, PushMessage, PushTarget } from './contract.ts';
-import { PushWindow } from './push-window.ts';
 import type { ApplicationProviders } from './application-providers.ts';
 
 interface SenderOptions {
@@ -14,17 +15,31 @@ interface SenderOptions {
   readonly random: Random;
 }
 
-interface QueuedPush {
+interface Push {
   readonly target: PushTarget;
   readonly message: PushMessage;
-  readonly done: (answer: PushResult) => void;
+  readonly user: string;
+}
+
+interface Lane {
+  readonly queue: { readonly push: Push; readonly done: (answer: PushResult) => void }[];
+  inFlight: number;
 }
 
 interface Destination {
-  readonly window: PushWindow;
-  readonly queue: QueuedPush[];
+  readonly breaker: CircuitBreaker;
+  readonly healthy: Lane;
+  /** Devices whose last request failed wait separately, because their requests may hang. */
+  readonly failing: Lane;
+  /** Grows with each response. It restarts at 1 after an outage, so that a recovering service is not flooded. */
+  limit: number;
 }
 
+const LIMIT_FIRST = 8;
+const LIMIT_MAX = 128;
+const FAILING_SHARE = 1 / 4;
+/** Longer than the longest wait between a notification's retries. */
+const OUTAGE_REPORT_MS = 11 * MINUTE;
 const QUEUE_MAX = 1_000;
 /** The maximum number of destinations to track. We need a limit because users can supply arbitrary hosts. */
 const PLACES_MAX = 1_000;
@@ -49,29 +64,31 @@ export class Sender implements Metered {
   }
 
   /** Never rejects. A result of `later` can also mean that the provider was never contacted. */
-  send(target: PushTarget, message: PushMessage): Promise<PushResult> {
+  send(
+    target: PushTarget,
+    message: PushMessage,
+    user: string = target.device,
+  ): Promise<PushResult> {
+    const push = { target, message, user };
     this.count++;
     const { applications } = this.#options;
     const { application, provider: name } = target;
     if (!applications || application === undefined || (name !== 'apns' && name !== 'fcm'))
-      return this.#sendShared(target, message);
+      return this.#sendShared(push);
     return applications.find(application, name).then(
-      (own) => (own ? this.#sendOwn(own, target, message) : this.#sendShared(target, message)),
+      (own) => (own ? this.#sendOwn(own, push) : this.#sendShared(push)),
       () => this.#buildRetryResult("the application's settings are unavailable", SPREAD_MS),
     );
   }
 
-  async #sendOwn(
-    provider: Provider,
-    target: PushTarget,
-    message: PushMessage,
-  ): Promise<PushResult> {
-    const place = this.#ownDestinations.get(provider) ?? { window: new PushWindow(), queue: [] };
+  async #sendOwn(provider: Provider, push: Push): Promise<PushResult> {
+    const place = this.#ownDestinations.get(provider) ?? this.#createDestination();
     this.#ownDestinations.set(provider, place);
-    return { ...(await this.#enqueue(provider, place, target, message)), isOwn: true };
+    return { ...(await this.#enqueue(provider, place, push)), isOwn: true };
   }
 
-  #sendShared(target: PushTarget, message: PushMessage): Promise<PushResult> {
+  #sendShared(push: Push): Promise<PushResult> {
+    const { target } = push;
     const provider = this.#options.providers[target.provider];
     if (provider === undefined)
       return Promise.resolve({
@@ -79,36 +96,31 @@ export class Sender implements Metered {
         text: `this server has no credentials for ${target.provider}`,
       });
     const place = this.#getDestination(`${target.provider} ${provider.getFailureDomain(target)}`);
-    return this.#enqueue(provider, place, target, message);
+    return this.#enqueue(provider, place, push);
   }
 
-  #enqueue(
-    provider: Provider,
-    place: Destination | undefined,
-    target: PushTarget,
-    message: PushMessage,
-  ): Promise<PushResult> {
-    if (place === undefined || place.queue.length >= QUEUE_MAX)
+  #enqueue(provider: Provider, place: Destination | undefined, push: Push): Promise<PushResult> {
+    const lane = place?.breaker.isFailing(push.target.device, push.user) ? 'failing' : 'healthy';
+    if (place === undefined || place[lane].queue.length >= QUEUE_MAX)
       return Promise.resolve(this.#buildRetryResult('too many requests in flight', 0));
     return new Promise((done) => {
-      place.queue.push({ target, message, done });
+      place[lane].queue.push({ push, done });
       this.#drainQueue(provider, place);
     });
   }
 
   async stop(): Promise<void> {
     const { providers } = this.#options;
-    for (const { queue } of this.#destinations.values())
-      for (const { done } of queue.splice(0))
+    for (const { healthy, failing } of this.#destinations.values())
+      for (const { done } of [...healthy.queue.splice(0), ...failing.queue.splice(0)])
         done(this.#buildRetryResult('the server is stopping', 0));
     await Promise.all(Object.values(providers).map((provider) => provider.stop()));
     await this.#options.applications?.stop();
   }
 
   metrics(): readonly MetricSample[] {
-    const nowMs = this.#options.clock.monotonicMs();
-    const unavailable = [...this.#destinations.values()].filter(
-      ({ window }) => window.restUntilMs > nowMs,
+    const unavailable = [...this.#destinations.values()].filter(({ breaker }) =>
+      breaker.wasDownWithin(OUTAGE_REPORT_MS),
     );
     return [
       gauge(
@@ -127,30 +139,50 @@ export class Sender implements Metered {
   }
 
   #drainQueue(provider: Provider, destination: Destination): void {
-    const { clock } = this.#options;
-    const { window, queue } = destination;
-    while (queue.length > 0 && window.tryAcquire(clock.monotonicMs())) {
-      const next = queue.shift();
-      if (next !== undefined) void this.#attempt(provider, destination, next);
-    }
-    const restMs = window.restUntilMs - clock.monotonicMs();
-    if (restMs > 0)
-      for (const { done } of queue.splice(0))
-        done(this.#buildRetryResult('the push service is unavailable', restMs));
+    const { healthy, failing, limit } = destination;
+    const hasRoom = (): boolean => healthy.inFlight + failing.inFlight < limit;
+    while (healthy.queue.length > 0 && (hasRoom() || healthy.inFlight === 0))
+      void this.#sendNext(provider, destination, healthy);
+    while (failing.queue.length > 0 && hasRoom() && failing.inFlight < limit * FAILING_SHARE)
+      void this.#sendNext(provider, destination, failing);
   }
 
-  async #attempt(
-    provider: Provider,
-    destination: Destination,
-    { target, message, done }: QueuedPush,
-  ): Promise<void> {
-    const { clock, random } = this.#options;
+  async #sendNext(provider: Provider, destination: Destination, lane: Lane): Promise<void> {
+    const next = lane.queue.shift();
+    if (next === undefined) return;
+    const { breaker } = destination;
+    const { target, message, user } = next.push;
+    // A call is never retried, so it does not wait for its device's backoff.
+    const waitMs =
+      message.kind === 'call' ? breaker.getWaitMs() : breaker.getWaitMs(target.device, user);
+    if (waitMs > 0)
+      return next.done(
+        breaker.isOpen || breaker.getWaitMs() > 0
+          ? this.#buildRetryResult('the push service is unavailable', waitMs)
+          : {
+              ...this.#buildRetryResult('the last request for this device failed', waitMs),
+              failure: 'item',
+            },
+      );
+    const end = breaker.begin(target.device, user);
+    lane.inFlight++;
     const answer = await provider.send(target, message);
-    destination.window.onResult(answer, clock.monotonicMs(), random.unit());
+    lane.inFlight--;
+    end(answer.failure ?? 'ok', answer.retryAfterMs);
+    destination.limit = breaker.isOpen ? 1 : Math.min(LIMIT_MAX, destination.limit + 1);
     const key = `${target.provider} ${answer.is}`;
     this.#responseCounts.set(key, (this.#responseCounts.get(key) ?? 0) + 1);
-    done(answer);
+    next.done(answer);
     this.#drainQueue(provider, destination);
+  }
+
+  #createDestination(): Destination {
+    return {
+      breaker: new CircuitBreaker(this.#options.clock),
+      healthy: { queue: [], inFlight: 0 },
+      failing: { queue: [], inFlight: 0 },
+      limit: LIMIT_FIRST,
+    };
   }
 
   #buildRetryResult(text: string, ms: number): PushResult {
@@ -161,10 +193,10 @@ export class Sender implements Metered {
     let place = this.#destinations.get(name);
     if (place !== undefined) return place;
     if (this.#destinations.size >= PLACES_MAX)
-      for (const [known, { window, queue }] of this.#destinations)
-        if (window.isIdle && queue.length === 0) this.#destinations.delete(known);
+      for (const [known, { healthy, failing }] of this.#destinations)
+        if (healthy.inFlight + failing.inFlight === 0) this.#destinations.delete(known);
     if (this.#destinations.size >= PLACES_MAX) return undefined;
-    place = { window: new PushWindow(), queue: [] };
+    place = this.#createDestination();
     this.#destinations.set(name, place);
     return place;
   }

@@ -72,10 +72,10 @@ describe('an email that fails for one of five users', () => {
   afterEach(() => worker.stop());
 
   for (const [failure, days, isStalled] of [
-    ['rejected', 1, false],
+    ['rejected', 5, false],
     ['deferred', 5, true],
-    ['deferred', 8, false],
-    ['unavailable', 8, true],
+    ['deferred', 30, false],
+    ['unavailable', 32, true],
   ] as const)
     it(`is still sent after day ${days} of "${failure}"`, async () => {
       answer = () => failure;
@@ -87,6 +87,21 @@ describe('an email that fails for one of five users', () => {
       answer = () => undefined;
       await passDays(1);
       assert.deepEqual(sent.slice(4), [FIRST]);
+    });
+
+  for (const [failure, days] of [
+    ['rejected', 6],
+    ['deferred', 31],
+  ] as const)
+    it(`is not retried after day ${days} of "${failure}", but a new message is sent`, async () => {
+      answer = () => failure;
+      await passDays(days);
+      answer = () => undefined;
+      await passDays(2);
+      assert.deepEqual([sent.includes(FIRST), await store.list(FIRST)], [false, []]);
+      scenario.sendProbes();
+      await passDays(5);
+      assert.ok(sent.includes(FIRST));
     });
 
   it('collects every message of a burst during an outage', async () => {

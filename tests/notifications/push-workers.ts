@@ -27,7 +27,7 @@ const JOURNAL = {
   request: link.JournalQuerySchema,
   response: link.JournalAnswerSchema,
 } as const;
-const UNAVAILABLE: PushResult = { is: 'later', text: '503', isAway: true };
+const UNAVAILABLE: PushResult = { is: 'later', text: '503', failure: 'outage' };
 const LOST = new ParleyError('BACKEND_UNAVAILABLE', 'the connection was lost');
 const RESPONSE_DELAYS_MS = [0, 0, 0, 300, 1_000, 6_000];
 /** A worker records a response within this time, unless a call has just failed. */

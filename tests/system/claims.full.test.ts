@@ -6,6 +6,7 @@ import { beforeEach, describe, it } from 'mocha';
 import { listMailAdvice } from '../../admin/health/mail-advice.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { UserId } from '../../core/ids.ts';
+import { CircuitBreaker } from '../../platform/outbound/circuit-breaker.ts';
 import { Administration } from '../../services/accounts/identity/administration.ts';
 import type { ImportedUser } from '../../services/accounts/identity/imported-users.ts';
 import {
@@ -192,6 +193,28 @@ describe('the invitations of imported accounts on PostgreSQL', () => {
       assert.match((await listNotes()).join(), new RegExp(`invitations for 1 user .${userId}`));
       await query(`update signup_codes set mail_due_at = mail_due_at - interval '1 day'`);
       assert.deepEqual([await sendNext(), await listNotes()], ['sent', []]);
+    });
+
+    it('stops retrying a deferred email after 30 days, not counting an outage', async () => {
+      await queue(userId);
+      await query('update signup_codes set mail_deferrals = 33');
+      const queued = [];
+      for (const failure of ['deferred', 'unavailable', 'deferred'] as const) {
+        await query('update signup_codes set mail_due_at = now()');
+        await sendNext(failure);
+        queued.push((await fixture.stores.claims.find(userId))?.queued);
+      }
+      assert.deepEqual(queued, [true, true, false]);
+    });
+
+    it('postpones an email without an attempt during an outage', async () => {
+      await queue(userId);
+      const breaker = new CircuitBreaker({ monotonicMs: () => 0 });
+      breaker.begin('another email')('outage', 3_600_000);
+      await administration.invitations.mailNext(breaker);
+      assert.deepEqual([await sendNext(), sent], [undefined, []]);
+      await query(`update signup_codes set mail_due_at = mail_due_at - interval '1 hour'`);
+      assert.equal(await sendNext(), 'sent');
     });
 
     it('does not make a new user wait for an import', async () => {

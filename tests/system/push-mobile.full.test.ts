@@ -1,14 +1,12 @@
 // @covers services/push
 /** R082: tests APNs and FCM, each simulated by a fake server that rejects any invalid request. */
-import 'reflect-metadata';
 import assert from 'node:assert/strict';
-import { generateKeyPairSync, webcrypto } from 'node:crypto';
+import { generateKeyPairSync } from 'node:crypto';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
-import { SubjectAlternativeNameExtension, X509CertificateGenerator } from '@peculiar/x509';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { REAL_CLOCK } from '../../platform/system/real-time.ts';
-import { exportPem } from '../../cluster/links/node-certificates.ts';
+import { createCertificate } from './self-signed-certificate.ts';
 import type { PushMessage, PushTarget } from '../../services/push/contract.ts';
 import { TEST_MESSAGE } from '../../services/push/notice-text.ts';
 import { Apns, type ApnsKeys } from '../../services/push/providers/apns.ts';
@@ -146,7 +144,7 @@ describe('notifications for iOS', () => {
     const refused = await withApns({ key: strange, keyId, teamId }, (apns) =>
       apns.send(phone('a'), MESSAGE),
     );
-    assert.deepEqual(refused, { is: 'later', isAway: true, text: '403 InvalidProviderToken' });
+    assert.deepEqual(refused, { is: 'later', failure: 'outage', text: '403 InvalidProviderToken' });
   });
 });
 
@@ -256,19 +254,3 @@ describe('notifications for Android', () => {
     }
   });
 });
-
-/** Creates a self-signed certificate for 127.0.0.1, used by both ends of a connection. */
-async function createCertificate(): Promise<{ readonly cert: string; readonly key: string }> {
-  const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
-  const keys = await webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
-  const certificate = await X509CertificateGenerator.createSelfSigned({
-    serialNumber: '01',
-    name: 'CN=push',
-    notBefore: new Date(Date.now() - 3_600_000),
-    notAfter: new Date(Date.now() + 3_600_000),
-    signingAlgorithm: algorithm,
-    keys,
-    extensions: [new SubjectAlternativeNameExtension([{ type: 'ip', value: '127.0.0.1' }])],
-  });
-  return { cert: `${certificate.toString('pem')}\n`, key: await exportPem(keys.privateKey) };
-}

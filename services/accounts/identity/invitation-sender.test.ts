@@ -21,6 +21,7 @@ describe('the invitation sender', () => {
     const claims = { adoptOldEntry: async () => undefined };
     const [job] = new InvitationSender({
       timers,
+      clock: timers,
       log: NOOP_LOGGER,
       probe: { whenExists: () => (fire) => timers.every(1000, fire) },
       accounts: { requireOpen: () => ({ administration: { claims, invitations: { mailNext } } }) },

@@ -4,6 +4,8 @@ import type { Clock } from '../../../core/clock.ts';
 import { ParleyError, fieldError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
 import { DAY } from '../../../core/units.ts';
+import type { CircuitBreaker } from '../../../platform/outbound/circuit-breaker.ts';
+import { hex } from '../../../core/bytes.ts';
 import { generateSignupCode, hashInviteCode } from './accounts.ts';
 import {
   QUEUED_INVITES_MAX,
@@ -13,7 +15,7 @@ import {
 import type { PgStores } from './adapters/pg-stores.ts';
 import { parseAddressList } from './sign-in/address-list.ts';
 import { getEmailTemplates, type InviteSender } from './sign-in/email-templates.ts';
-import { trySend, type MailError, type Mailer } from './sign-in/email.ts';
+import { classifyMailError, trySend, type MailError, type Mailer } from './sign-in/email.ts';
 import { buildSignupLink } from './sign-in/redirects.ts';
 
 export interface InvitationsOptions {
@@ -86,12 +88,20 @@ export class Invitations {
     return { invites, remaining: addresses.slice(invites.length) };
   }
 
-  /** Returns undefined if no queued email is due. */
-  async mailNext(): Promise<'sent' | MailError | undefined> {
+  /** Returns undefined if no queued email is due, and the wait in milliseconds if `breaker` postpones the email. */
+  async mailNext(breaker?: CircuitBreaker): Promise<'sent' | MailError | number | undefined> {
+    const { inviteQueue } = this.#options.stores;
     // New and imported users alternate, so that a new colleague does not wait for a large import.
     this.#prefersImported = !this.#prefersImported;
-    const next = await this.#options.stores.inviteQueue.takeQueued(this.#prefersImported);
-    return next && this.send(next, { retries: true });
+    const next = await inviteQueue.takeQueued(this.#prefersImported);
+    if (next === undefined) return undefined;
+    const item = hex(next.codeHash);
+    const waitMs = breaker?.getWaitMs(item) ?? 0;
+    if (waitMs > 0) return inviteQueue.postpone(next.codeHash, waitMs).then(() => waitMs);
+    const end = breaker?.begin(item);
+    const result = await this.send(next, { retries: true });
+    end?.(classifyMailError(result === 'sent' ? undefined : result));
+    return result;
   }
 
   /** Sends a leased email and records the outcome. */

@@ -3,6 +3,7 @@ import type { ApplicationId } from '../../../core/application.ts';
 import type { TopicEvent } from '../events/contract.ts';
 import type { FieldCipher } from '../../../platform/database/field-cipher.ts';
 import type { JobKind } from '../../../platform/jobs/job.ts';
+import type { CallOutcome } from '../../../platform/outbound/circuit-breaker.ts';
 
 /** A URL that receives the events of selected topics. */
 export interface Webhook {
@@ -29,6 +30,12 @@ export interface KeyedWebhook extends Webhook {
   readonly sealer: FieldCipher;
 }
 
+export interface DueQuery {
+  readonly nowMs: number;
+  readonly limit: number;
+  readonly omitsRetries?: boolean;
+}
+
 export interface DueDelivery {
   /** A number that increases with the event's position in the topic. */
   readonly number: number;
@@ -53,6 +60,7 @@ export interface DeliveryOutcome {
 /** The result of one request. */
 export interface AttemptResult {
   readonly isTaken: boolean;
+  readonly outcome: CallOutcome;
   /** True if the receiver has permanently opted out of events. */
   readonly isGone: boolean;
   /** The response status, or the reason why there was no response. */
@@ -69,10 +77,7 @@ export interface WebhookLedger {
   add(webhook: KeyedWebhook, events: readonly TopicEvent[], nowMs: number): Promise<void>;
   /** Whether at least `count` deliveries are pending. */
   hasPending(webhookId: string, count: number): Promise<boolean>;
-  due(
-    webhook: KeyedWebhook,
-    query: { readonly nowMs: number; readonly limit: number },
-  ): Promise<readonly DueDelivery[]>;
+  due(webhook: KeyedWebhook, query: DueQuery): Promise<readonly DueDelivery[]>;
   settle(webhookId: string, outcomes: readonly DeliveryOutcome[]): Promise<void>;
   /** Pass undefined when the receiver accepts events again. */
   setFailing(webhookId: string, sinceMs: number | undefined): Promise<void>;

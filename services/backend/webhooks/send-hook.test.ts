@@ -87,14 +87,19 @@ describe('the send hook', () => {
     assert.equal(headers['webhook-signature'], `v1,${mac}`);
   });
 
-  it('is skipped for a minute after three unanswered calls, and messages are still sent', async () => {
+  it('is skipped after timeouts for five senders, but not for one, and messages are still sent', async () => {
     const rules = new HookFixture();
     const hook = rules.hook();
     rules.answer = () => {
       throw new ParleyError('DEADLINE', 'no answer');
     };
     for (let i = 0; i < 5; i++) assert.deepEqual(await hook.moderate(MESSAGE), { is: 'allow' });
-    assert.equal(rules.requests.length, 3);
+    assert.deepEqual([rules.requests.length, hook.isPaused], [5, false]);
+    for (let i = 0; i < 9; i++)
+      assert.deepEqual(await hook.moderate({ ...MESSAGE, senderUserId: `usr_${i}` }), {
+        is: 'allow',
+      });
+    assert.equal(rules.requests.length, 9);
     assert.equal(hook.isPaused, true);
     rules.time.advanceSync(60_000);
     rules.respondWith({ action: 'refuse' });

@@ -13,6 +13,8 @@ import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
 import type { PublicResponse, PublicRequest } from '../../../platform/outbound/public-fetch.ts';
 import { parseSecret, buildSignedHeaders } from '../../../platform/outbound/signature.ts';
 import type { Secret } from '../../../platform/system/secret.ts';
+import { CircuitBreaker } from '../../../platform/outbound/circuit-breaker.ts';
+import { classifyError } from '../../../platform/outbound/http-outcome.ts';
 
 export interface HookRequest extends ModeratedMessage {
   readonly application?: string;
@@ -29,6 +31,7 @@ export type OutcomeCounts = Map<Outcome, number>;
 interface SendHookOptions {
   /** Identifies the hook in the log. */
   readonly name: string;
+  /** The longest pause. */
   readonly pauseMs: number;
   readonly inFlightMax: number;
   readonly counts: OutcomeCounts;
@@ -45,7 +48,6 @@ interface SendHookOptions {
 }
 
 const ANSWER_BYTES_MAX = 64 * 1024;
-const MISSES_MAX = 3;
 const LOG_INTERVAL_MS = 60_000;
 const ALLOW: Verdict = { is: 'allow' };
 export const OUTCOMES = ['allow', 'refuse', 'change', 'unanswered', 'paused'] as const;
@@ -53,35 +55,36 @@ export const OUTCOMES = ['allow', 'refuse', 'change', 'unanswered', 'paused'] as
 export class SendHook {
   readonly #options: SendHookOptions;
   readonly #slots: SharedCapacity<string>;
-  /** The number of consecutive calls that did not receive a response. */
-  #misses = 0;
-  #pausedUntilMs = -Infinity;
+  readonly #breaker: CircuitBreaker;
   #loggedMs = -Infinity;
 
   constructor(options: SendHookOptions) {
     this.#options = options;
+    this.#breaker = new CircuitBreaker(options.clock, options.pauseMs);
     this.#slots = new SharedCapacity(options.inFlightMax);
   }
 
   async moderate(message: HookRequest): Promise<Verdict> {
-    const restMs = this.#pausedUntilMs - this.#options.clock.monotonicMs();
-    if (restMs > 0) return this.#fallBack('paused', Math.ceil(restMs));
+    // Only an outage skips the hook. Otherwise, a sender could bypass it with text that makes it time out.
+    const restMs = this.#breaker.isOpen ? this.#breaker.getWaitMs(message.senderUserId) : 0;
+    if (restMs > 0) return this.#fallBack('paused', restMs);
     if (!this.#slots.canTake(message.senderUserId)) {
       // The failure mode does not apply, because a burst of messages must not bypass the hook.
       this.#count('overloaded');
       return { is: 'later', retryAfterMs: this.#options.deadlineMs };
     }
     this.#slots.take(message.senderUserId);
+    const end = this.#breaker.begin(message.senderUserId);
     try {
       const verdict = await this.#callHook(message);
-      this.#misses = 0;
+      end('ok');
       this.#count(verdict.is === 'later' ? 'unanswered' : verdict.is);
       return verdict;
     } catch (thrown) {
       // Even a malformed response counts as the hook being reachable. Otherwise users could disable the hook by sending
       // text that breaks it.
-      if (thrown instanceof ParleyError) this.#recordMiss(thrown.message);
-      else this.#logBadResponse(thrown);
+      end(thrown instanceof ParleyError ? classifyError(thrown) : 'item');
+      this.#logFailure(thrown);
       return this.#fallBack('unanswered', this.#options.deadlineMs);
     } finally {
       this.#slots.release(message.senderUserId);
@@ -89,7 +92,7 @@ export class SendHook {
   }
 
   get isPaused(): boolean {
-    return this.#pausedUntilMs > this.#options.clock.monotonicMs();
+    return this.#breaker.wasDownWithin(this.#options.pauseMs);
   }
 
   async #callHook(message: HookRequest): Promise<Verdict> {
@@ -112,24 +115,17 @@ export class SendHook {
     return parseVerdict(answer.body.toString('utf8'), this.#options.acceptsReject);
   }
 
-  #recordMiss(cause: string): void {
-    this.#misses++;
-    if (this.#misses < MISSES_MAX) return;
-    const { clock, log, name, pauseMs, unanswered } = this.#options;
-    this.#misses = 0;
-    this.#pausedUntilMs = clock.monotonicMs() + pauseMs;
-    const meanwhile = unanswered === 'send' ? 'bypass it' : 'are rejected';
-    log.warn(`${name} is not responding: messages ${meanwhile} for ${pauseMs / 1000} s`, {
-      cause,
-    });
-  }
-
   /** Logs at most once a minute. */
-  #logBadResponse(thrown: unknown): void {
-    const { clock, log, name } = this.#options;
-    this.#misses = 0;
+  #logFailure(thrown: unknown): void {
+    const { clock, log, name, unanswered } = this.#options;
     if (clock.monotonicMs() < this.#loggedMs + LOG_INTERVAL_MS) return;
     this.#loggedMs = clock.monotonicMs();
+    if (thrown instanceof ParleyError) {
+      const meanwhile = unanswered === 'send' ? 'bypass it' : 'are rejected';
+      return log.warn(`${name} is not responding: messages ${meanwhile}`, {
+        cause: thrown.message,
+      });
+    }
     const cause = thrown instanceof SyntaxError ? 'the response is not JSON' : String(thrown);
     log.warn(`${name} returned an invalid response`, { cause });
   }

@@ -5,6 +5,7 @@ import type { TopicEvent } from '../events/contract.ts';
 import { parseRetryAfter, type PublicFetch } from '../../../platform/outbound/public-fetch.ts';
 import type { AttemptResult, KeyedWebhook } from './contract.ts';
 import { buildSignedHeaders } from '../../../platform/outbound/signature.ts';
+import { classifyError, classifyStatus } from '../../../platform/outbound/http-outcome.ts';
 
 interface WebhookClientDependencies {
   readonly outside: Pick<PublicFetch, 'fetch'>;
@@ -49,6 +50,7 @@ export class WebhookClient {
       const isMoved = status >= 300 && status < 400;
       return {
         isTaken,
+        outcome: classifyStatus(status),
         isGone: status === GONE,
         text: isMoved ? `${status} (redirects are not followed)` : String(status),
         retryAfterMs: isTaken ? 0 : parseRetryAfter(headers['retry-after'] ?? ''),
@@ -56,7 +58,14 @@ export class WebhookClient {
       };
     } catch (thrown) {
       const { message: text } = toParleyError(thrown);
-      return { isTaken: false, isGone: false, text, retryAfterMs: 0, ...took() };
+      return {
+        isTaken: false,
+        outcome: classifyError(thrown),
+        isGone: false,
+        text,
+        retryAfterMs: 0,
+        ...took(),
+      };
     }
   }
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { classifyStatus } from '../../../platform/outbound/http-outcome.ts';
 import type { AttemptResult } from './contract.ts';
 import { MemoryLedger, createWebhook } from './testing/memory-ledger.ts';
 import { WebhookSender } from './webhook-sender.ts';
@@ -25,7 +26,7 @@ class SenderFixture {
           const status = typeof answer === 'number' ? answer : 503;
           return {
             ...{ isTaken: status === 200, isGone: status === 410, text: String(status) },
-            ...{ retryAfterMs: 0, triedMs: this.nowMs, tookMs: 1 },
+            ...{ outcome: classifyStatus(status), retryAfterMs: 0, triedMs: this.nowMs, tookMs: 1 },
             ...(typeof answer === 'number' ? {} : answer),
           };
         },
@@ -111,6 +112,18 @@ describe('sending to a webhook', () => {
     await sending.pass(6 * HOUR_MS, 10_000);
     assert.match(sending.ledger.pauseReason, /failed for a day.*ECONNREFUSED/);
     assert.equal(sending.ledger.waiting.size, 2);
+  });
+
+  it('sends a new event at once behind a page of retries that look like an outage', async () => {
+    const sending = new SenderFixture();
+    sending.answer = () => 400;
+    sending.add(...Array.from({ length: 600 }, (_, i) => `bad ${i}`));
+    await sending.pass(1_000);
+    sending.answer = (event) => (event === 'good' ? 200 : 502);
+    await sending.pass(20_000);
+    sending.add('good');
+    await sending.pass(1_000);
+    assert.ok(sending.ledger.over.has('good'));
   });
 
   it('immediately pauses a receiver that returns 410', async () => {

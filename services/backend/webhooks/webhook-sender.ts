@@ -1,12 +1,12 @@
 /**
  * Sends due events to one webhook. Events with the same key are sent sequentially. A rejected event is retried later
- * and does not block the others. While the receiver is rejecting all events, they are sent one at a time with
- * increasing backoff. After a day of failures the webhook is paused, and pending events stay queued.
+ * and does not block the others. During an outage, the circuit breaker lets single events through as
+ * probes. After a day of failures the webhook is paused, and pending events stay queued.
  */
 import { groupBy } from '../../../core/chunks.ts';
 import type { Clock, Random } from '../../../core/clock.ts';
 import type { Logger } from '../../../core/observe.ts';
-import { computeBackoffMs } from '../../../core/backoff.ts';
+import { CircuitBreaker } from '../../../platform/outbound/circuit-breaker.ts';
 import type {
   AttemptResult,
   DueDelivery,
@@ -28,12 +28,11 @@ interface WebhookSenderOptions {
 interface Attempt {
   readonly delivery: DueDelivery;
   readonly answer: AttemptResult;
+  readonly isEventAtFault: boolean;
 }
 
 const ROUND_MAX = 256;
 const AT_ONCE_MAX = 16;
-/** If the first requests in a round all fail, give up on the rest of the round after this many. */
-const FAILURES_ENOUGH = 8;
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 /** The delay before each retry. These add up to 28 hours. */
@@ -42,36 +41,39 @@ const AGAIN_MS: readonly number[] = [
   ...[HOUR_MS, 2 * HOUR_MS, 4 * HOUR_MS, 8 * HOUR_MS, 12 * HOUR_MS],
 ];
 const PAUSED_AFTER_MS = 24 * HOUR_MS;
-const REST_MS = 1_000;
+/** An outage uses up only the quick retries, so that its events follow soon after the recovery. */
+const OUTAGE_TRIES = 3;
 const REST_MS_MAX = 5 * MINUTE_MS;
 
 export class WebhookSender {
   readonly #options: WebhookSenderOptions;
   #failingSinceMs: number | undefined;
-  /** The number of consecutive rounds in which all events failed. */
-  #failures = 0;
-  #backoffUntilMs = -Infinity;
+  #breaker: CircuitBreaker;
 
   constructor(
     options: WebhookSenderOptions,
     { failingSinceMs }: Pick<KeyedWebhook, 'failingSinceMs'>,
   ) {
     this.#options = options;
+    this.#breaker = new CircuitBreaker(options.clock, REST_MS_MAX);
     this.#failingSinceMs = failingSinceMs;
   }
 
   get isBackingOff(): boolean {
-    return this.#options.clock.monotonicMs() < this.#backoffUntilMs;
+    return this.#breaker.getWaitMs() > 0;
   }
 
   /** Returns the number of events sent, which is 0 if nothing is due or the sender is backing off. No request starts after `roundMs`. */
   async sendDue(webhook: KeyedWebhook, roundMs: number = Infinity): Promise<number> {
     const { ledger, clock } = this.#options;
     if (this.isBackingOff) return 0;
-    const limit = this.#failures > 0 ? 1 : ROUND_MAX;
-    const due = await ledger.due(webhook, { nowMs: clock.nowMs(), limit });
-    if (due.length === 0) return 0;
+    const query = { nowMs: clock.nowMs(), limit: this.#breaker.isOpen ? 1 : ROUND_MAX };
+    let due = await ledger.due(webhook, query);
+    // Retries that must wait can fill the page.
+    if (due.length === query.limit && due.every((one) => this.#mustWait(one)))
+      due = await ledger.due(webhook, { ...query, omitsRetries: true });
     const tried = await this.#send(webhook, due, clock.monotonicMs() + roundMs);
+    if (tried.length === 0) return 0;
     const reason = this.#findPauseReason(tried);
     const isPaused = reason !== undefined;
     await ledger.settle(
@@ -79,8 +81,12 @@ export class WebhookSender {
       tried.map((one) => this.#toOutcome(one, isPaused)),
     );
     if (isPaused) await this.#pause(webhook, reason);
-    else await this.#updateBackoff(webhook, tried);
+    else await this.#updateFailing(webhook, tried);
     return tried.length;
+  }
+
+  #mustWait({ eventId }: DueDelivery): boolean {
+    return this.#breaker.getWaitMs(eventId) > 0;
   }
 
   async #send(
@@ -92,14 +98,18 @@ export class WebhookSender {
     const lanes = groupBy(due, ({ key }) => key);
     const waiting = [...lanes.values()];
     const tried: Attempt[] = [];
-    const isHopeless = (): boolean => tried.length >= FAILURES_ENOUGH && !isAnyAccepted(tried);
     const sendLanes = async (): Promise<void> => {
       for (let lane = waiting.shift(); lane !== undefined; lane = waiting.shift())
         for (const delivery of lane) {
-          if (isHopeless()) return;
+          if (this.isBackingOff) return;
+          if (this.#mustWait(delivery)) continue;
+          const end = this.#breaker.begin(delivery.eventId);
           const answer = await post.send(webhook, delivery);
           onResult(answer);
-          tried.push({ delivery, answer });
+          const { outcome, retryAfterMs } = answer;
+          // All events share one URL, so a requested delay applies to all of them.
+          const isEventAtFault = end(retryAfterMs > 0 ? 'outage' : outcome, retryAfterMs);
+          tried.push({ delivery, answer, isEventAtFault });
           if (clock.monotonicMs() >= untilMs) return;
         }
     };
@@ -107,14 +117,18 @@ export class WebhookSender {
     return tried;
   }
 
-  #toOutcome({ delivery, answer }: Attempt, isPaused: boolean): DeliveryOutcome {
+  #toOutcome({ delivery, answer, isEventAtFault }: Attempt, isPaused: boolean): DeliveryOutcome {
     const { number } = delivery;
-    const tries = delivery.tries + 1;
+    const isFree = answer.outcome === 'outage' && !isEventAtFault && delivery.tries >= OUTAGE_TRIES;
+    const tries = delivery.tries + (isFree ? 0 : 1);
     if (answer.isTaken) return { number, state: 'taken', tries, dueMs: undefined, answer };
     // When the webhook resumes, all pending events are tried immediately and get another day of retries.
     if (isPaused) return { number, state: 'waiting', tries: 0, dueMs: answer.triedMs, answer };
-    const againMs = AGAIN_MS[delivery.tries];
-    if (againMs === undefined) return { number, state: 'failed', tries, dueMs: undefined, answer };
+    // A receiver with the wrong secret blames every event. It is paused instead, which keeps them.
+    const hasWorked = answer.triedMs - (this.#failingSinceMs ?? Infinity) < PAUSED_AFTER_MS / 2;
+    if (tries > AGAIN_MS.length && isEventAtFault && hasWorked)
+      return { number, state: 'failed', tries, dueMs: undefined, answer };
+    const againMs = AGAIN_MS[tries - 1] ?? HOUR_MS;
     const waitMs = Math.max(this.#addJitter(againMs), answer.retryAfterMs);
     return { number, state: 'waiting', tries, dueMs: answer.triedMs + waitMs, answer };
   }
@@ -130,28 +144,15 @@ export class WebhookSender {
     const { ledger, clock, log } = this.#options;
     await ledger.pause(id, clock.nowMs(), reason);
     log.warn('a webhook is paused', { webhook: id, host: new URL(url).host, cause: reason });
-    this.#failures = 0;
+    this.#breaker = new CircuitBreaker(clock, REST_MS_MAX);
     this.#failingSinceMs = undefined;
   }
 
-  async #updateBackoff({ id }: KeyedWebhook, tried: readonly Attempt[]): Promise<void> {
+  async #updateFailing({ id }: KeyedWebhook, tried: readonly Attempt[]): Promise<void> {
     const { ledger, clock } = this.#options;
-    // The receiver may request a delay even while it accepts events.
-    const retryAfterMs = Math.max(...tried.map(({ answer }) => answer.retryAfterMs));
-    let restMs = 0;
-    if (isAnyAccepted(tried)) {
-      this.#failures = 0;
-      if (this.#failingSinceMs !== undefined) await ledger.setFailing(id, undefined);
-      this.#failingSinceMs = undefined;
-    } else {
-      restMs = this.#addJitter(computeBackoffMs(this.#failures, REST_MS, REST_MS_MAX));
-      this.#failures = Math.min(this.#failures + 1, 16);
-      if (this.#failingSinceMs === undefined) {
-        this.#failingSinceMs = clock.nowMs();
-        await ledger.setFailing(id, this.#failingSinceMs);
-      }
-    }
-    this.#backoffUntilMs = clock.monotonicMs() + Math.max(restMs, retryAfterMs);
+    const sinceMs = isAnyAccepted(tried) ? undefined : (this.#failingSinceMs ?? clock.nowMs());
+    if (sinceMs !== this.#failingSinceMs) await ledger.setFailing(id, sinceMs);
+    this.#failingSinceMs = sinceMs;
   }
 
   /** Adds jitter. */

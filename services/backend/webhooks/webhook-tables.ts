@@ -24,6 +24,7 @@ import type {
   AttemptResult,
   DeliveryState,
   DueDelivery,
+  DueQuery,
   KeyedWebhook,
   DeliveryOutcome,
   WebhookLedger,
@@ -248,13 +249,14 @@ export class WebhookTables implements WebhookLedger {
 
   async due(
     webhook: KeyedWebhook,
-    { nowMs, limit }: { readonly nowMs: number; readonly limit: number },
+    { nowMs, limit, omitsRetries = false }: DueQuery,
   ): Promise<readonly DueDelivery[]> {
     const rows = await this.#read(
       'due',
       `select number, event_id, key, body, tries from ${SCHEMA}.deliveries
-       where webhook_id = $1 and due_at is not null and due_at <= $2 order by number limit $3`,
-      [toUuid('whk', webhook.id), new Date(nowMs), limit],
+       where webhook_id = $1 and due_at is not null and due_at <= $2 and (tries = 0 or not $4::boolean)
+       order by number limit $3`,
+      [toUuid('whk', webhook.id), new Date(nowMs), limit, omitsRetries],
     );
     return rows.map((row) => {
       const eventId = readText(row, 'event_id');

@@ -1,14 +1,19 @@
-/** Sends each due user one email. Messages leave the store only after the mail server has accepted them. */
-import { computeBackoffMs } from '../../../core/backoff.ts';
+/** Sends each due user one email. Messages stay in the store until the mail server accepts them, or keeps refusing the address. */
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { counter, type Logger, type MetricSample } from '../../../core/observe.ts';
 import { isQuietTime } from '../../../core/quiet-time.ts';
 import { DAY, MINUTE } from '../../../core/units.ts';
 import type { WorkTrigger } from '../../../platform/database/work-probe.ts';
-import { RETRY_MS, type Job } from '../../../platform/jobs/job.ts';
+import type { Job } from '../../../platform/jobs/job.ts';
 import { QueueJob, type Checkpoint, type Queue } from '../../../platform/jobs/queue-job.ts';
-import { MailError, type Email, type Mailer } from '../../accounts/identity/sign-in/email.ts';
+import { CircuitBreaker } from '../../../platform/outbound/circuit-breaker.ts';
+import {
+  classifyMailError,
+  trySend,
+  type Email,
+  type Mailer,
+} from '../../accounts/identity/sign-in/email.ts';
 import {
   EMAIL_JOB,
   type DueEmail,
@@ -36,21 +41,24 @@ const CONCURRENCY = 2;
 const DEFERRALS_WITH_TEXT = 3;
 /** Mail servers give up after this time (RFC 5321 §4.5.4.1). An outage can look the same, so attempts continue daily. */
 const DEFERRED_MS_MAX = 5 * DAY;
+/** The number of daily retries. A rejection gets some too, because a misconfigured server rejects valid addresses. */
+const DAILY_RETRIES = { rejected: 5, deferred: 25 };
 
 export class EmailSender {
   readonly job: Job;
   readonly #options: SenderOptions;
   readonly #outcomes = { sent: 0, rejected: 0, deferred: 0, throttled: 0, unavailable: 0 };
-  #pauses = 0;
-  #pausedUntilMs = -Infinity;
+  readonly #breaker: CircuitBreaker;
+  #lastExplanation = '';
 
   constructor(options: SenderOptions) {
     const { store, clock, timers, whenDue, log } = options;
     this.#options = options;
+    this.#breaker = new CircuitBreaker(clock);
     const queue: Queue<DueEmail> = {
       ...store.queue,
       findDue: async (...excluded) =>
-        clock.monotonicMs() < this.#pausedUntilMs ? undefined : store.queue.findDue(...excluded),
+        this.#breaker.getWaitMs() > 0 ? undefined : store.queue.findDue(...excluded),
     };
     this.job = new QueueJob({
       ...{ ...EMAIL_JOB, clock, timers, whenDue, log },
@@ -80,6 +88,7 @@ export class EmailSender {
     if (recipient?.isSubscribed !== true) return store.remove(missed).then(() => due.postpone(0));
     if (isQuietTime(recipient, clock.nowMs()) || clock.nowMs() < recipient.settings.snoozeUntilMs)
       return due.postpone(delayMs, due.deferrals);
+    if (this.#breaker.getWaitMs(due.user) > 0) return this.#retry(due, 0, due.deferrals);
     const [sections, fetched, errors]: [EmailSection[], MissedMessages[], unknown[]] = [[], [], []];
     for (const one of missed)
       try {
@@ -97,46 +106,44 @@ export class EmailSender {
       const { publicUrl } = config;
       checkpoint();
       const email = buildEmail(sections, { recipient, publicUrl, workspaceName, includesText });
-      if (!(await this.#send(due, email))) return due.postpone(DAY, due.deferrals + 1);
+      const outcome = await this.#send(due, email);
+      if (outcome === 'abandoned') await store.remove(fetched);
+      if (outcome !== 'sent') return due.postpone(DAY, due.deferrals + 1);
     }
     await store.remove(fetched);
     await due.postpone(sections.length > 0 ? delayMs : 0);
   }
 
-  /** Returns false if the address seems to be dead. After any other failure, schedules a retry and throws. */
-  async #send(due: DueEmail, email: Email): Promise<boolean> {
-    const { mailer, config, clock, log } = this.#options;
+  /** Returns if the email was sent, or its address seems to be dead. After any other failure, schedules a retry and throws. */
+  async #send(due: DueEmail, email: Email): Promise<'sent' | 'refused' | 'abandoned'> {
+    const { mailer, config, log } = this.#options;
     const delayMs = config.mailNotificationDelayMs;
-    try {
-      await mailer.send(email);
-      this.#outcomes.sent++;
-      this.#pauses = 0;
-      return true;
-    } catch (error) {
-      if (!(error instanceof MailError)) throw error;
-      const { failure, explanation } = error;
-      this.#outcomes[failure]++;
-      if (
-        failure === 'rejected' ||
-        (failure === 'deferred' && due.deferrals * delayMs >= DEFERRED_MS_MAX)
-      ) {
-        log.warn('cannot deliver an email notification: check the user’s address', {
-          user: due.user,
-          cause: explanation,
-        });
-        return false;
-      }
-      if (failure === 'deferred') await due.retry(delayMs, due.deferrals + 1);
-      else {
-        const pauseMs =
-          failure === 'throttled' ? MINUTE : computeBackoffMs(this.#pauses++, RETRY_MS, MINUTE);
-        this.#pausedUntilMs = clock.monotonicMs() + pauseMs;
-        await due.retry(pauseMs, due.deferrals);
-      }
-      throw new ParleyError(
-        'BACKEND_UNAVAILABLE',
-        `the mail server (PARLEY_SMTP_URL) did not accept an email: ${explanation}`,
-      );
-    }
+    const end = this.#breaker.begin(due.user);
+    const error = await trySend(mailer, email);
+    end(classifyMailError(error), error?.failure === 'throttled' ? MINUTE : 0);
+    this.#outcomes[error?.failure ?? 'sent']++;
+    if (error === undefined) return 'sent';
+    const { failure, explanation } = error;
+    this.#lastExplanation = explanation;
+    if (failure === 'throttled' || failure === 'unavailable')
+      return this.#retry(due, 0, due.deferrals);
+    const days = due.deferrals - (failure === 'deferred' ? DEFERRED_MS_MAX / delayMs : 0);
+    if (days < 0) return this.#retry(due, delayMs, due.deferrals + 1);
+    const isRetried = days < DAILY_RETRIES[failure];
+    log.warn('cannot deliver an email notification: check the user’s address', {
+      user: due.user,
+      cause: explanation,
+      isRetried,
+    });
+    return isRetried ? 'refused' : 'abandoned';
+  }
+
+  /** Throws, so that the job reports the email. */
+  async #retry(due: DueEmail, waitMsMin: number, deferrals: number): Promise<never> {
+    await due.retry(Math.max(waitMsMin, this.#breaker.getWaitMs(due.user)), deferrals);
+    throw new ParleyError(
+      'BACKEND_UNAVAILABLE',
+      `the mail server (PARLEY_SMTP_URL) did not accept an email: ${this.#lastExplanation}`,
+    );
   }
 }

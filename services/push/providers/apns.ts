@@ -6,6 +6,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import { ApnsClient, ApnsError, Notification, Priority, PushType } from 'apns2';
 import { diagnoseNetworkError } from '../../../core/diagnosis.ts';
 import { createPool } from '../../../platform/outbound/proxy-pools.ts';
+import { classifyError } from '../../../platform/outbound/http-outcome.ts';
 import type { Provider, PushResult, PushMessage, PushTarget } from '../contract.ts';
 import { withDefaultText } from './default-text.ts';
 
@@ -57,7 +58,11 @@ export class Apns implements Provider {
       if (thrown instanceof ApnsError)
         return this.#toResult(thrown, this.#accepted.has(application));
       const name = thrown instanceof Error ? thrown.name : 'failed';
-      return { is: 'later', isAway: true, text: diagnoseNetworkError(thrown)?.cause ?? name };
+      return {
+        is: 'later',
+        failure: classifyError(thrown),
+        text: diagnoseNetworkError(thrown)?.cause ?? name,
+      };
     }
   }
 
@@ -70,7 +75,7 @@ export class Apns implements Provider {
     const isGone = GONE.has(reason) || (MAY_BE_GONE.has(reason) && hasAccepted);
     if (isGone) return { is: 'gone', text };
     // This device received too many notifications. Other devices are not affected.
-    if (reason === 'TooManyRequests') return { is: 'later', text };
+    if (reason === 'TooManyRequests') return { is: 'later', failure: 'item', text };
     // Every 403 indicates a problem with this server's certificate or key. Match on the status because Apple keeps
     // adding new reasons.
     if (
@@ -79,7 +84,7 @@ export class Apns implements Provider {
       statusCode === 403 ||
       reason === 'TopicDisallowed'
     )
-      return { is: 'later', isAway: true, text };
+      return { is: 'later', failure: statusCode === 500 ? 'unclear' : 'outage', text };
     return { is: 'refused', text };
   }
 }

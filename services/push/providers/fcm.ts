@@ -11,6 +11,7 @@ import { parseRetryAfter } from '../../../platform/outbound/public-fetch.ts';
 import type { Provider, PushResult, PushMessage, PushTarget } from '../contract.ts';
 import { withDefaultText } from './default-text.ts';
 import { outboundFetch } from '../../../platform/outbound/outbound-fetch.ts';
+import { classifyError } from '../../../platform/outbound/http-outcome.ts';
 
 /** The fields needed from a service account key file. */
 export interface FcmAccount {
@@ -79,7 +80,7 @@ export class Fcm implements Provider {
     } catch (thrown) {
       this.#token = undefined;
       const text = thrown instanceof AccessTokenError ? thrown.message : describeError(thrown);
-      return { is: 'later', isAway: true, text };
+      return { is: 'later', failure: classifyError(thrown), text };
     }
   }
 
@@ -97,10 +98,12 @@ export class Fcm implements Provider {
     // These errors can also mean that this server is configured with another project's account.
     const isBadToken = code === 'SENDER_ID_MISMATCH' || (status === 400 && isAboutToken);
     if (isBadToken) return { is: hasAccepted ? 'gone' : 'refused', text };
+    // A quota can apply to one device, and a third party's credentials apply only to the devices of its platform.
+    const mayBeDevice = status === 429 || status === 500 || code === 'THIRD_PARTY_AUTH_ERROR';
     if (status === 401 || status === 403 || status === 429 || status >= 500)
       return {
         is: 'later',
-        isAway: true,
+        failure: mayBeDevice ? 'unclear' : 'outage',
         text,
         retryAfterMs: parseRetryAfter(headers.get('retry-after') ?? ''),
       };

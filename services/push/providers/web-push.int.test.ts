@@ -88,6 +88,7 @@ describe('browser notifications', () => {
   it('retries a notification that Edge’s push service throttled', () =>
     expectResult([406, { 'retry-after': '900', 'x-wns-status': 'appthrottled' }, ''], {
       is: 'later',
+      failure: 'item',
       text: '406 appthrottled',
       retryAfterMs: 900_000,
     }));

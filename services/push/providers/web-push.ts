@@ -12,6 +12,7 @@ import {
   parseRetryAfter,
   type PublicResponse,
 } from '../../../platform/outbound/public-fetch.ts';
+import { classifyError } from '../../../platform/outbound/http-outcome.ts';
 import type { Provider, PushResult, PushMessage, PushTarget } from '../contract.ts';
 import { encodePayload } from './payload.ts';
 
@@ -93,7 +94,9 @@ export class WebPush implements Provider {
       );
     } catch (thrown) {
       const { reason, message: text } = toParleyError(thrown);
-      return reason === 'BAD_FIELD' ? { is: 'refused', text } : { is: 'later', isAway: true, text };
+      return reason === 'BAD_FIELD'
+        ? { is: 'refused', text }
+        : { is: 'later', failure: classifyError(thrown), text };
     }
   }
 
@@ -130,10 +133,12 @@ function toResult(answer: PublicResponse): PushResult {
   if (status === 404 || status === 410) return { is: 'gone', text };
   const retryAfterMs = parseRetryAfter(headers['retry-after'] ?? '');
   // Edge's push service throttles with 406: https://github.com/microsoft/WindowsAppSDK/issues/3501
-  if (status === 406 && headers['x-wns-status'] !== undefined)
-    return { is: 'later', text, retryAfterMs };
+  const isThrottled = status === 406 && headers['x-wns-status'] !== undefined;
+  // ntfy returns 507 for a phone that is offline: https://github.com/binwiederhier/ntfy/issues/664
+  if (isThrottled || status === 507) return { is: 'later', failure: 'item', text, retryAfterMs };
+  // Each device has its own URL, so no status proves an outage.
   const isLate = status === 408 || status === 429 || status >= 500;
-  return isLate ? { is: 'later', isAway: true, text, retryAfterMs } : { is: 'refused', text };
+  return isLate ? { is: 'later', failure: 'unclear', text, retryAfterMs } : { is: 'refused', text };
 }
 
 /** Apple puts the reason in the body, and Microsoft puts it in a header. The host is user-supplied, so only short plain text is kept. */

@@ -23,8 +23,8 @@ export interface AcceptedPush {
 interface Subscriber {
   readonly ecdh: ECDH;
   readonly auth: Buffer;
-  /** Whether the subscription has ended. */
-  isGone: boolean;
+  /** The status with which every request fails. */
+  failure: number | undefined;
 }
 
 const CONTENT_BYTES_MAX = 4096;
@@ -60,18 +60,18 @@ export class FakeWebPush {
     await new Promise((done) => this.#server.close(done));
   }
 
-  subscribe(): Subscription {
+  subscribe(failure?: number): Subscription {
     const ecdh = createECDH('prime256v1');
     const p256dh = ecdh.generateKeys().toString('base64url');
     const auth = randomBytes(16);
     const path = `/push/${randomBytes(16).toString('base64url')}`;
-    this.#subscribers.set(path, { ecdh, auth, isGone: false });
+    this.#subscribers.set(path, { ecdh, auth, failure });
     return { endpoint: this.#url + path, keys: { p256dh, auth: auth.toString('base64url') } };
   }
 
   unsubscribe({ endpoint }: Subscription): void {
     const subscriber = this.#subscribers.get(new URL(endpoint).pathname);
-    if (subscriber !== undefined) subscriber.isGone = true;
+    if (subscriber !== undefined) subscriber.failure = 410;
   }
 
   async #answered(request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -84,7 +84,7 @@ export class FakeWebPush {
     }
     const subscriber = this.#subscribers.get(request.url ?? '');
     if (subscriber === undefined) return void response.writeHead(404).end();
-    if (subscriber.isGone) return void response.writeHead(410).end();
+    if (subscriber.failure) return void response.writeHead(subscriber.failure).end();
     try {
       const push = await this.#validateRequest(request, body, subscriber);
       this.taken.push(push);

@@ -30,11 +30,11 @@ class FakeChat implements UserChats {
   readonly courier: BotDispatcher = new BotDispatcher({
     chats: this,
     post: async (_bot, _id, body) => {
-      if (this.isDown) return false;
+      if (this.isDown) return 'outage';
       const [item] = (JSON.parse(body) as { rows: { items: { rows: { sequence: number }[] }[] } })
         .rows.items;
       this.posted.push((item?.rows ?? []).map(({ sequence }) => sequence).join());
-      return true;
+      return 'ok';
     },
     listPosters: async () => this.posters,
     listCallbackBots: async () => [this.bot],

@@ -4,7 +4,6 @@
  * pending for them.
  */
 import { hex, sameBytes } from '../../../core/bytes.ts';
-import type { Clock } from '../../../core/clock.ts';
 import { gauge, type MetricSample } from '../../../core/observe.ts';
 import { ignoreQuarantined } from '../../../core/quarantine-error.ts';
 import type { Consumer, ShardChanges, ShardFailures } from '../../../platform/journal/contract.ts';
@@ -18,7 +17,6 @@ interface DispatcherDependencies extends LaneDependencies {
   /** Shards that this worker follows. */
   readonly getShards: () => readonly number[];
   readonly getShard: (conversation: Uint8Array) => number;
-  readonly clock: Clock;
 }
 
 interface BotState {

@@ -4,12 +4,13 @@
  * conversation are delivered in order. A slow endpoint for one bot does not delay deliveries to other bots.
  */
 import { hex } from '../../../core/bytes.ts';
-import type { Timers } from '../../../core/clock.ts';
+import type { Clock, Timers } from '../../../core/clock.ts';
 import { encodeId } from '../../../core/ids.ts';
 import { isDelayedByQuarantine } from '../../../core/quarantine-error.ts';
 import { computeBackoffMs } from '../../../core/backoff.ts';
 import type { Logger } from '../../../core/observe.ts';
 import { describeJobError, Job } from '../../../platform/jobs/job.ts';
+import { CircuitBreaker } from '../../../platform/outbound/circuit-breaker.ts';
 import { getCodec, type Plain } from '../../../proto/codec.ts';
 import { ServerFrameSchema } from '../../../proto/gen/parley/client/v1/session_pb.ts';
 import type { Row } from '../../../proto/gen/parley/v1/types_pb.ts';
@@ -18,6 +19,7 @@ import { type CallbackBot, type PostCallback, type UserChats, BOT_JOB } from './
 export interface LaneDependencies {
   readonly chats: UserChats;
   readonly post: PostCallback;
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly log: Logger;
 }
@@ -25,7 +27,6 @@ export interface LaneDependencies {
 const FRAMES = getCodec(ServerFrameSchema);
 const QUARANTINED_MS = 60_000;
 const UNREADABLE_MS = 5_000;
-const AGAIN_MS = 1_000;
 const AGAIN_MS_MAX = 10 * 60_000;
 
 export class BotLane {
@@ -36,13 +37,12 @@ export class BotLane {
   /** Consecutive errors by conversation. A retry can post the same rows again, so retries back off. */
   readonly #errorCounts = new Map<string, number>();
   readonly #job: Job;
-  /** Also true during a backoff, so that new rows do not shorten it. */
-  #isBusy = false;
-  #failures = 0;
+  readonly #breaker: CircuitBreaker;
 
   constructor(bot: CallbackBot, deps: LaneDependencies) {
     this.bot = bot;
     this.#deps = deps;
+    this.#breaker = new CircuitBreaker(deps.clock, AGAIN_MS_MAX);
     const fields = { bot: encodeId('usr', bot.user) };
     this.#job = new Job({ ...deps, ...BOT_JOB, fields, run: () => this.#deliverNext() });
   }
@@ -54,7 +54,7 @@ export class BotLane {
 
   wake(conversation: Uint8Array): void {
     this.#waiting.set(hex(conversation), conversation);
-    if (!this.#isBusy) this.#job.wake();
+    this.#job.wake();
     this.#job.start();
   }
 
@@ -63,27 +63,31 @@ export class BotLane {
   }
 
   async #deliverNext(): Promise<number> {
-    const [next] = this.#waiting;
-    this.#isBusy = next !== undefined;
-    if (next === undefined) return Infinity;
-    const [key, conversation] = next;
+    const pauseMs = this.#breaker.getWaitMs();
+    if (pauseMs > 0) return pauseMs;
+    let soonestMs = Infinity;
+    for (const [key, conversation] of this.#waiting) {
+      soonestMs = Math.min(soonestMs, this.#breaker.getWaitMs(key));
+      if (soonestMs > 0) continue;
+      await this.#attempt(key, conversation);
+      break;
+    }
+    return soonestMs;
+  }
+
+  async #attempt(key: string, conversation: Uint8Array): Promise<void> {
     // Any rows that arrive in the meantime will add the conversation again.
     this.#waiting.delete(key);
     try {
       const isAccepted = await this.#deliver(conversation);
       this.#errorCounts.delete(key);
       if (this.#job.isFailing) this.#job.succeed(encodeId('cnv', conversation));
-      if (!isAccepted) {
-        this.#waiting.set(key, conversation);
-        return computeBackoffMs(this.#failures++, AGAIN_MS, AGAIN_MS_MAX);
-      }
-      this.#failures = 0;
+      if (!isAccepted) this.#waiting.set(key, conversation);
     } catch (error) {
       const isQuarantined = isDelayedByQuarantine(error);
       if (!isQuarantined) this.#job.fail(encodeId('cnv', conversation), describeJobError(error));
       this.#postpone(conversation, isQuarantined);
     }
-    return 0;
   }
 
   /** A recovery or release may add no row, so nothing else would wake the conversation. */
@@ -127,7 +131,7 @@ export class BotLane {
   }
 
   /** Posts the frame that a live connection would have received. */
-  #post(
+  async #post(
     conversation: Uint8Array,
     { epoch, head }: { readonly epoch: number; readonly head: number },
     rows: readonly Plain<Row>[],
@@ -135,6 +139,9 @@ export class BotLane {
     const conversationId = encodeId('cnv', conversation);
     const frame = FRAMES.toJson({ rows: { items: [{ conversationId, epoch, head, rows }] } });
     const id = `${conversationId}.${rows[0]?.sequence ?? 0}`;
-    return this.#deps.post(this.bot, id, JSON.stringify(frame));
+    const end = this.#breaker.begin(hex(conversation));
+    const outcome = await this.#deps.post(this.bot, id, JSON.stringify(frame));
+    end(outcome);
+    return outcome === 'ok';
   }
 }

@@ -19,6 +19,7 @@ import type { Job } from '../../../platform/jobs/job.ts';
 import { TriggeredJob } from '../../../platform/jobs/triggered-job.ts';
 import { createUserChats } from './user-chats.ts';
 import type { ServiceOptions } from '../../../platform/service/descriptor.ts';
+import { classifyError, classifyStatus } from '../../../platform/outbound/http-outcome.ts';
 
 interface BotsOptions extends ServiceOptions {
   readonly identity: IdentityService;
@@ -112,7 +113,7 @@ export class Bots {
         ...{ url, method: 'POST', body, bytesMax: ANSWER_BYTES_MAX, deadlineMs: DEADLINE_MS },
         headers: { 'content-type': 'application/json', ...signed },
       });
-      return status >= 200 && status < 300;
+      return classifyStatus(status);
     } catch (thrown) {
       const { reason, message: cause } = toParleyError(thrown);
       if (reason === 'BAD_FIELD' && !this.#rejectedUrls.has(url)) {
@@ -122,7 +123,7 @@ export class Bots {
           cause,
         });
       }
-      return false;
+      return classifyError(thrown);
     }
   };
 }

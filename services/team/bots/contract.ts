@@ -2,6 +2,7 @@
 import type { Plain } from '../../../proto/codec.ts';
 import type { Row } from '../../../proto/gen/parley/v1/types_pb.ts';
 import type { JobKind } from '../../../platform/jobs/job.ts';
+import type { CallOutcome } from '../../../platform/outbound/circuit-breaker.ts';
 
 /** A bot that receives updates as HTTP requests to its URL. */
 export interface CallbackBot {
@@ -40,7 +41,7 @@ export interface UserChats {
   markRead(user: Uint8Array, conversation: Uint8Array, through: number): Promise<void>;
 }
 
-/** Resolves to true if the endpoint accepted the request. Never rejects. */
-export type PostCallback = (bot: CallbackBot, id: string, body: string) => Promise<boolean>;
+/** Resolves to `ok` if the endpoint accepted the request. Never rejects. */
+export type PostCallback = (bot: CallbackBot, id: string, body: string) => Promise<CallOutcome>;
 
 export const BOT_JOB: JobKind = { name: 'bot event delivery', table: 'parley_consumers.positions' };

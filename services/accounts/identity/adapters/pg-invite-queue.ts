@@ -49,6 +49,8 @@ export const QUEUED_INVITES_MAX = 500;
 export const LEASE_END = `now() + interval '30 s'`;
 /** An email that the mail server defers is retried this often, 15 minutes apart, and then daily. */
 const DEFERRALS_MAX = 4;
+/** A mail server defers an email forever if its domain does not exist, so the daily retries end after 30 days. */
+const IS_RETRIED = `($4::boolean and not ($5::boolean and mail_deferrals >= ${DEFERRALS_MAX + 30}))`;
 /** Conditions on `users`. */
 export const CAN_SIGN_IN = `kind = 'person' and suspended_at is null and external_key is null`;
 export const HAS_ARRIVED = `(password_hash <> ''
@@ -106,10 +108,15 @@ const END: Statement = {
   name: 'invite_queue_end',
   text: `update signup_codes set mail_error = $2, mail_explanation = $3,
       mail_deferrals = mail_deferrals + $5::boolean::integer,
-      mail_due_at = case when not $4::boolean then null when not $5 then now()
+      mail_due_at = case when not ${IS_RETRIED} then null when not $5 then now()
         when mail_deferrals < ${DEFERRALS_MAX} then now() + interval '15 minutes' else now() + interval '1 day' end,
-      encrypted_content = case when $4 then encrypted_content end
+      encrypted_content = case when ${IS_RETRIED} then encrypted_content end
     where code_hash = $1 and mail_due_at is not null returning user_id`,
+};
+const POSTPONE: Statement = {
+  name: 'invite_queue_postpone',
+  text: `update signup_codes set mail_due_at = now() + $2::float8 * interval '1 ms'
+    where code_hash = $1 and mail_due_at is not null`,
 };
 const SET_MAILED: Statement = {
   name: 'claims_set_mailed',
@@ -185,6 +192,11 @@ export class PgInviteQueue {
         };
       await this.delete(codeHash);
     }
+  }
+
+  /** Ends a lease without an attempt. */
+  async postpone(codeHash: Uint8Array, waitMs: number): Promise<void> {
+    await this.#database.query(POSTPONE, [codeHash, waitMs]);
   }
 
   async endMail(codeHash: Uint8Array, { error, retries, timeMs }: MailResult): Promise<void> {

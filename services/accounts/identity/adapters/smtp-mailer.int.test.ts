@@ -56,7 +56,7 @@ describe('hosted mail services', () => {
 
   it('Amazon SES: names the fix for an unverified identity', async () => {
     const reply = '554 Message rejected: Email address is not verified.';
-    assert.match(await sendRejected('DATA', reply), /verify PARLEY_MAIL_FROM/);
+    assert.match(await sendRejected('DATA', reply, 'deferred'), /verify PARLEY_MAIL_FROM/);
   });
 });
 
@@ -168,7 +168,8 @@ describe('a failed email', () => {
     ['deferred', 'RCPT', '550 Failure sending mail. Try again later.'],
     ['deferred', 'RCPT', '552 Mailbox quota exceeded'],
     ['unavailable', 'RCPT', '450 4.1.8 Sender address rejected: Domain not found'],
-    ['unavailable', 'RCPT', '454 4.7.1 Relay access denied'],
+    ['deferred', 'RCPT', '454 4.7.1 Relay access denied'],
+    ['deferred', 'RCPT', '550 relay not permitted'],
     ['unavailable', 'RCPT', '421 4.3.2 Service shutting down'],
     ['unavailable', 'DATA', '554 5.2.252 SendAsDenied'],
   ] as const)

@@ -46,6 +46,8 @@ const SENDING_LIMIT =
   /throttl|\brate\b|ratelimit|too (many|much|fast)|(send(ing)?|submission|relay|daily|hour(ly)?|connections?) ?(quota|limit)|(messages|mails) per (hour|day)/i;
 /** A policy (5.7.x) can be the operator's mistake, a full mailbox (552, 5.2.2) can be emptied, and some servers defer with 550. */
 const RECOVERABLE = /^552|\b5\.(7\.\d|2\.2\b)|try again later/i;
+/** A server can refuse to relay to outside domains only, and the Amazon SES sandbox accepts only some recipients. */
+const DEPENDS_ON_RECIPIENT = /relay|authenticat|address is not verified/i;
 
 /** Suggested fixes, matched by command and reply. Postfix reports a rejected client, HELO name or sender only at RCPT TO. */
 const FIXES: readonly (readonly [RegExp, string])[] = [
@@ -146,7 +148,7 @@ export class SmtpMailer implements Mailer {
     if (isMalformedAddress(error) && error.rejected !== undefined)
       return new MailError('rejected', 'the address is malformed');
     const failure = classifyFailure(error);
-    if (failure === 'unavailable') {
+    if (failure === 'unavailable' || (failure === 'deferred' && findFix(describeReply(error)))) {
       const { cause, fix } = this.#diagnose(error);
       this.#log.warn('cannot send email (PARLEY_SMTP_URL)', { cause, fix });
       return new MailError(failure, `${cause}; ${fix}`);
@@ -219,7 +221,9 @@ function classifyFailure(error: SmtpError): MailFailure {
   if (!isAboutRecipient) {
     if (SENDING_LIMIT.test(reply)) return 'throttled';
     const isAboutEmail = (command === 'RCPT TO' || command === 'DATA') && responseCode !== 421;
-    if (!isAboutEmail || findFix(reply) !== undefined) return 'unavailable';
+    if (!isAboutEmail) return 'unavailable';
+    if (findFix(reply) !== undefined)
+      return DEPENDS_ON_RECIPIENT.test(reply) ? 'deferred' : 'unavailable';
   }
   const isFinal =
     command === 'RCPT TO' && responseCode >= 500 && !RECOVERABLE.test(redact(response));

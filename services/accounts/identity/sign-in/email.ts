@@ -2,6 +2,7 @@
 import { domainToASCII } from 'node:url';
 import { ParleyError, fieldError } from '../../../../core/errors.ts';
 import { normalizeUnicode } from '../../../../core/normalize-unicode.ts';
+import type { CallOutcome } from '../../../../platform/outbound/circuit-breaker.ts';
 
 export interface Email {
   readonly to: string;
@@ -48,6 +49,11 @@ export class MailError extends ParleyError {
   get outcome(): 'rejected' | 'unavailable' {
     return this.failure === 'rejected' || this.failure === 'deferred' ? 'rejected' : 'unavailable';
   }
+}
+
+export function classifyMailError(error: MailError | undefined): CallOutcome {
+  if (error === undefined) return 'ok';
+  return error.outcome === 'rejected' ? 'item' : 'outage';
 }
 
 /** Returns undefined if the email was sent. */

@@ -1,7 +1,13 @@
 /** In-memory webhooks and deliveries, mirroring the PostgreSQL tables in webhook-tables.ts. */
 import type { TopicEvent } from '../../events/contract.ts';
 import { FieldCipher } from '../../../../platform/database/field-cipher.ts';
-import type { DueDelivery, KeyedWebhook, DeliveryOutcome, WebhookLedger } from '../contract.ts';
+import type {
+  DueDelivery,
+  DueQuery,
+  KeyedWebhook,
+  DeliveryOutcome,
+  WebhookLedger,
+} from '../contract.ts';
 
 type PendingDelivery = DueDelivery & { readonly dueMs: number };
 
@@ -44,10 +50,10 @@ export class MemoryLedger implements WebhookLedger {
 
   due = async (
     { id }: KeyedWebhook,
-    { nowMs, limit }: { readonly nowMs: number; readonly limit: number },
+    { nowMs, limit, omitsRetries = false }: DueQuery,
   ): Promise<readonly DueDelivery[]> =>
     this.#of(id)
-      .filter(({ dueMs }) => dueMs <= nowMs)
+      .filter(({ dueMs, tries }) => dueMs <= nowMs && (tries === 0 || !omitsRetries))
       .slice(0, limit);
 
   settle = async (webhookId: string, outcomes: readonly DeliveryOutcome[]): Promise<void> => {

@@ -1,0 +1,21 @@
+/** Classifies HTTP failures for the circuit breaker. An adapter first handles the responses that its service documents. */
+import { causeChain } from '../../core/diagnosis.ts';
+import type { CallOutcome } from './circuit-breaker.ts';
+
+/** One request can make a working service hang, or close the connection. */
+const INTERRUPTED =
+  /^(DEADLINE|TimeoutError|ECONNRESET|EPIPE|UND_ERR_(SOCKET|(HEADERS|BODY)_TIMEOUT))$/;
+
+export function classifyStatus(status: number): CallOutcome {
+  if (status >= 200 && status < 300) return 'ok';
+  if (status === 400 || status === 413 || status === 422) return 'item';
+  return status === 429 || status === 502 || status === 503 ? 'outage' : 'unclear';
+}
+
+/** Classifies a request that got no response. */
+export function classifyError(thrown: unknown): 'unclear' | 'outage' {
+  const isInterrupted = causeChain(thrown).some((error) =>
+    ['reason', 'name', 'code'].some((field) => INTERRUPTED.test(String(Reflect.get(error, field)))),
+  );
+  return isInterrupted ? 'unclear' : 'outage';
+}
