@@ -7,6 +7,7 @@ const agent = new http.Agent(CONNECTIONS);
 const tlsAgent = new https.Agent(CONNECTIONS);
 const AT_ONCE = 16;
 /** Requests are limited to 256 KiB. */
+export const PASSWORD = 'correct horse battery';
 const ADDED_AT_ONCE = 5000;
 
 export interface Account {
@@ -75,7 +76,7 @@ export function createDevices(base: string, name: string, count: number): Promis
 async function signUp(base: string, username: string, deviceName: string): Promise<Account> {
   const body = {
     username,
-    password: 'correct horse battery',
+    password: PASSWORD,
     device: { name: deviceName, platform: 'bench' },
   };
   return toAccount(`sign-up of ${username}`, await call(base, 'POST', '/v1/auth/signup', { body }));

@@ -9,6 +9,7 @@ import { runBatchSend } from './batch-send.ts';
 import { runClone } from './clone.ts';
 import { runDecodeBudget } from './decode-budget.ts';
 import { fetchSearchLag, getServerRss, getWebSocketLibrary, runLoads } from './fleet.ts';
+import { runFailingRecipients } from './failing-recipients.ts';
 import { runFullDisk } from './full-disk.ts';
 import { DEFAULT_RATE_SETTINGS } from './heavy-account.ts';
 import { HEAVY_CALLS } from './heavy-calls.ts';
@@ -55,6 +56,7 @@ const SCENARIO_DEFAULTS: Readonly<Record<string, Partial<BenchOptions>>> = {
   'heavy-application': { seconds: HEAVY_SECONDS },
   push: { rate: PUSH_RATE, seconds: PUSH_SECONDS, warm: PUSH_WARM },
   'push-rows': { rate: TEAM_RATE },
+  'failing-recipients': { devices: 100, rate: 25, turns: 4 },
   team: { rate: TEAM_RATE },
   'conversation-query': { conversations: 100_000, seconds: 30 },
   'channel-search': { messages: 1_000_000, channels: 500 },
@@ -171,6 +173,7 @@ async function runOnce(name: string, options: RunOptions): Promise<Report> {
   // These scenarios start several servers in sequence.
   if (name === 'versus') return runVersus(options);
   if (name === 'backup-scale') return runBackupScale(options);
+  if (name === 'failing-recipients') return runFailingRecipients(options);
   if (name === 'migrate') return runMigration(options);
   if (name === 'import-job') return runImportJob(options);
   if (name === 'import-growth') return runImportGrowth(options);
@@ -303,6 +306,7 @@ const program: Command = new Command('bench')
       'migrate',
       'import-job',
       'import-growth',
+      'failing-recipients',
       'regions',
       'full-disk',
       'node-share',
@@ -487,9 +491,15 @@ const program: Command = new Command('bench')
     const isGiven = (option: string): boolean => command.getOptionValueSource(option) === 'cli';
     checkComparison(name, options);
     if (
-      ['backup-scale', 'migrate', 'import-job', 'import-growth', 'node-share', 'clone'].includes(
-        name,
-      ) &&
+      [
+        'backup-scale',
+        'migrate',
+        'import-job',
+        'import-growth',
+        'node-share',
+        'clone',
+        'failing-recipients',
+      ].includes(name) &&
       ['url', 'logUrl', 'nodes', 'tls'].some(isGiven)
     )
       program.error(`${name} starts its own server: remove --url, --log-url, --nodes and --tls`);

@@ -1,4 +1,4 @@
-/** A mock Web Push service that accepts every notification immediately. */
+/** A mock Web Push service that responds immediately. */
 import { createECDH, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -10,11 +10,14 @@ export async function startPushService(
   url: string,
   accounts: readonly Account[],
   onPush: (index: number) => void,
+  getFailureStatus?: (index: number) => number | undefined,
 ): Promise<() => void> {
   const service = createServer((request, response) => {
     request.resume();
-    response.writeHead(201).end();
-    onPush(Number(request.url?.slice(1)));
+    const index = Number(request.url?.slice(1));
+    const failure = getFailureStatus?.(index);
+    response.writeHead(failure ?? 201).end();
+    if (failure === undefined) onPush(index);
   });
   await once(service.listen(0, '127.0.0.1').unref(), 'listening');
   const { port } = service.address() as AddressInfo;

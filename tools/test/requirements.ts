@@ -93,6 +93,7 @@ export const REQUIREMENTS: Readonly<Record<string, Requirement>> = {
   nats: createProgramRequirement('nats-server --version', 'apt-get install nats-server'),
   nginx: createProgramRequirement('nginx -v', 'apt-get install nginx-light'),
   nspawn: createProgramRequirement('systemd-nspawn --version', 'apt-get install systemd-container'),
+  ntfy: createProgramRequirement('ntfy serve --help', 'install ntfy from conda-forge'),
   openssl: createProgramRequirement('openssl version', 'apt-get install openssl'),
   pgbouncer: createProgramRequirement('pgbouncer --version', 'apt-get install pgbouncer'),
   postfix: createProgramRequirement('postconf -d mail_version', 'apt-get install postfix'),
