@@ -141,7 +141,7 @@ export class Sender implements Metered {
   #drainQueue(provider: Provider, destination: Destination): void {
     const { healthy, failing, limit } = destination;
     const hasRoom = (): boolean => healthy.inFlight + failing.inFlight < limit;
-    while (healthy.queue.length > 0 && (hasRoom() || healthy.inFlight === 0))
+    while (healthy.queue.length > 0 && hasRoom())
       void this.#sendNext(provider, destination, healthy);
     while (failing.queue.length > 0 && hasRoom() && failing.inFlight < limit * FAILING_SHARE)
       void this.#sendNext(provider, destination, failing);
