@@ -734,7 +734,7 @@ NotificationSettings.activityReadTimeMs: Activity up to and including this time 
 NotificationSettings.quietDays: If present, these hours apply instead of \`quietHours.from\` and \`quietHours.to\`, in \`quietHours.timeZone\`. A weekday that is not listed has no quiet hours.
 NotificationSettings.layout: The web client's layout: \`workspace\` or \`messenger\`. If empty, the client uses \`messenger\`.
 NotificationSettings.emailOff: True if you have turned off email about missed DMs and mentions.
-NotificationSettings.emailLanguage: The language of those emails, as a browser language tag. The default is English.
+NotificationSettings.emailLanguage: The language of emails and pushes, as a browser language tag. The default is English.
 NotificationSettings.emailStatus: \`ready\`, or \`no_address\` until you verify an address. Empty if the server does not offer you these emails.
 UpdateNotificationSettingsRequest.level: \`all\`, \`mentions\` or \`none\`.
 UpdateNotificationSettingsRequest.keywords: Replaces all keywords.

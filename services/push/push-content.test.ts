@@ -27,6 +27,16 @@ function createContext(body: string, more: Partial<MessageContext> = {}): Messag
 const getTitleAndBody = ({ title, body }: PushMessage): string[] => [title, body];
 
 describe('notification content', () => {
+  it('describes files in each reader’s language', () => {
+    const attachments = [{ name: 'IMG_4021.webp', mimeType: 'image/webp' }];
+    const message = messages.fromJson({ content: { message: { attachments } } });
+    const bodies = ['', 'de-AT', 'fr'].map(
+      (language) =>
+        buildPushMessage(createContext('', { message, language }), { preview: 'full' }).body,
+    );
+    assert.deepEqual(bodies, ['📷 Photo', '📷 Foto', '📷 Photo']);
+  });
+
   it('includes only as much as the device is configured to show', () => {
     const direct = createContext('hi');
     assert.deepEqual(getTitleAndBody(buildPushMessage(direct, { preview: 'full' })), ['Ana', 'hi']);

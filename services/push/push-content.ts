@@ -1,9 +1,11 @@
 /** Builds the notification content for a message, showing only as much as the device's owner allows. */
 import { encodeId, decodeUuid } from '../../core/ids.ts';
+import { summarizeMessage } from '../../core/message-summary.ts';
 import { truncate } from '../../core/text-cleanup.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { PushMessage, PushTarget } from './contract.ts';
+import { getNotificationStrings } from './notification-strings.ts';
 import { isThreadOnly } from './relevance.ts';
 
 export interface MessageContext {
@@ -15,6 +17,7 @@ export interface MessageContext {
   readonly message: Plain<Message>;
   /** Replaces the text and the sender of a reminder. */
   readonly reminderText?: string | undefined;
+  readonly language?: string | undefined;
   readonly isMention: boolean;
   readonly isQuiet: boolean;
   readonly badge: number | undefined;
@@ -25,6 +28,9 @@ export interface MessageContext {
 const PREVIEW_CODE_POINTS = 160;
 const DAY_MS = 24 * 3600 * 1000;
 const MESSAGE_LIFE_MS = 3 * DAY_MS;
+
+/** By message and language, because a message can have thousands of recipients. */
+const previews = new WeakMap<object, Map<object, string>>();
 
 export function buildPushMessage(
   context: MessageContext,
@@ -84,16 +90,15 @@ function computeTtl({ content, timeMs }: Plain<Message>, nowMs: number): number 
   return Math.max(0, Math.min(MESSAGE_LIFE_MS, timeMs + expireAfterMs - nowMs));
 }
 
-function buildPreview({ message, reminderText }: MessageContext): string {
-  const written = message.content?.message;
-  const text =
-    reminderText ||
-    written?.text?.body ||
-    written?.fallback ||
-    (written?.attachments[0]?.name ?? '');
-  // This runs for each recipient, so it stops after more words than can fit.
-  const line = text.trim().split(/\s+/, PREVIEW_CODE_POINTS).join(' ');
-  return truncate(line, PREVIEW_CODE_POINTS, '…');
+function buildPreview({ message, reminderText, language }: MessageContext): string {
+  if (reminderText) return truncate(reminderText, PREVIEW_CODE_POINTS, '…');
+  const strings = getNotificationStrings(language);
+  const known = previews.get(message) ?? new Map<object, string>();
+  const preview =
+    known.get(strings) ??
+    truncate(summarizeMessage(message.content?.message ?? {}, strings), PREVIEW_CODE_POINTS, '…');
+  previews.set(message, known.set(strings, preview));
+  return preview;
 }
 
 function toConversationId(uuid: string): string {

@@ -20,7 +20,7 @@ function loadText(getConversation: () => Promise<object>): Promise<string> {
     getShard: () => 0,
     queryNotices: async () => ({ notices, answered: 1 }),
   };
-  const custom = { data: btoa(`${encodeId('cnv', conversation)}/1`) };
+  const custom = { schema: 'parley.reminder/1', data: btoa(`${encodeId('cnv', conversation)}/1`) };
   const message = getCodec(MessageSchema).fromJson({ content: { message: { custom } } });
   const fetcher = new NoticeFetcher(broker as unknown as Conversations, new VirtualTime());
   return loadReminderText(fetcher, { conversation, user, message });

@@ -3,10 +3,13 @@ import { getApplication } from '../../core/application.ts';
 import { sameBytes } from '../../core/bytes.ts';
 import { REMINDER_KEY_PREFIX } from '../../core/conversation-owner.ts';
 import { encodeId, parseId } from '../../core/ids.ts';
-import { deriveKeyedGroup } from '../../core/system-user.ts';
+import { summarizeMessage } from '../../core/message-summary.ts';
+import { deriveKeyedGroup, SYSTEM_USER_ID } from '../../core/system-user.ts';
 import type { Plain } from '../../proto/codec.ts';
+import type { TextMessage } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { NoticeFetcher } from './notice-fetcher.ts';
+import { getNotificationStrings } from './notification-strings.ts';
 
 type MessageSource = Pick<NoticeFetcher, 'fetchConversation' | 'fetchMessage'>;
 
@@ -16,8 +19,9 @@ interface ReceivedMessage {
   readonly message: Plain<Message>;
 }
 
+/** Includes the server's notices to an admin, which have their own text. */
 export function isReminder({ conversation, user, message }: ReceivedMessage): boolean {
-  if (message.content?.message?.custom?.schema !== 'parley.reminder/1') return false;
+  if (!hasPointer(message) && message.senderUserId !== SYSTEM_USER_ID) return false;
   const key = REMINDER_KEY_PREFIX + encodeId('usr', user);
   return sameBytes(conversation, deriveKeyedGroup(key, getApplication(user)));
 }
@@ -26,18 +30,29 @@ export function isReminder({ conversation, user, message }: ReceivedMessage): bo
 export async function loadReminderText(
   notices: MessageSource,
   { user, message }: ReceivedMessage,
+  language?: string,
 ): Promise<string> {
+  const strings = getNotificationStrings(language);
+  // The mention only makes a notice notify, and its second line is a link.
+  if (!hasPointer(message)) {
+    const [line = ''] = (message.content?.message?.text?.body ?? '').split('\n', 1);
+    return summarizeMessage({ text: line.replace(/^@you /, '') });
+  }
   const pointer = new TextDecoder().decode(message.content?.message?.custom?.data);
-  if (pointer.endsWith('/0')) return 'A scheduled message wasn’t sent.';
-  const text = await readText(notices, user, pointer).catch(() => undefined);
-  return text || 'You asked to be reminded about a message.';
+  if (pointer.endsWith('/0')) return strings.scheduleFailed;
+  const content = await readContent(notices, user, pointer).catch(() => undefined);
+  return summarizeMessage(content ?? {}, strings) || strings.reminder;
 }
 
-async function readText(
+function hasPointer({ content }: Plain<Message>): boolean {
+  return content?.message?.custom?.schema === 'parley.reminder/1';
+}
+
+async function readContent(
   notices: MessageSource,
   user: Uint8Array,
   pointer: string,
-): Promise<string | undefined> {
+): Promise<Plain<TextMessage> | undefined> {
   const [id = '', position] = pointer.split('/');
   const sequence = Number(position);
   const conversation = parseId('cnv', id, 'conversationId');
@@ -50,5 +65,5 @@ async function readText(
   if (member === undefined || sequence < member.historyFrom) return undefined;
   const body = found?.notice.messages.find((one) => one.sequence === sequence)?.content?.message;
   if (body === undefined || body.expireAfterMs > 0) return undefined;
-  return body.text?.body || body.fallback || body.attachments[0]?.name;
+  return body;
 }

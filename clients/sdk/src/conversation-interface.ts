@@ -144,6 +144,7 @@ export interface ConversationRow {
     readonly entities?: readonly Entity[];
     /** The first attachment, if the message has no text. */
     readonly file?: Attachment;
+    readonly attachments?: readonly Attachment[];
     readonly deleted: boolean;
     readonly timeMs: number;
     readonly state?: Store<SendState>;

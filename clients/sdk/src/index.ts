@@ -50,6 +50,13 @@ export { syncUserData, type UserData, type UserDataOptions } from './workspace/u
 export { type Folder, FOLDER_NAME_MAX, FOLDERS_MAX } from './workspace/folders.ts';
 export type { UnreadMark } from './views/marked-unread.ts';
 export type { SavedMessage } from './workspace/saved-messages.ts';
+export {
+  summarizeMessage,
+  type SummaryLabels,
+  type SummaryPart,
+  type SummarySource,
+  toSummaryParts,
+} from './protocol/message-summary.ts';
 export { matchesName } from './protocol/name-search.ts';
 export { notifyLevel } from './views/notify-level.ts';
 export {

@@ -80,6 +80,7 @@ export interface Quote {
   readonly entities?: readonly Entity[];
   /** The first attachment, if the message does not have any text. */
   readonly file?: Attachment;
+  readonly attachments?: readonly Attachment[];
   readonly deleted?: boolean;
   /** Set if the message is a thread reply. */
   readonly threadRoot?: Sequence;

@@ -27,11 +27,13 @@ const PIECES = [
 function build(
   name: string,
   body: string,
-  { isEncrypted = false, omitsText = false, ...fields } = {} as {
+  { isEncrypted = false, omitsText = false, language = '', ...fields } = {} as {
     isEncrypted?: boolean;
     omitsText?: boolean;
     expireAfterMs?: number;
     threadRoot?: number;
+    language?: string;
+    attachments?: { name: string }[];
   },
 ): Email {
   const message = getCodec(MessageSchema).fromJson({
@@ -43,7 +45,7 @@ function build(
     {
       recipient: {
         address: 'ben@example.org',
-        language: '',
+        language,
         isUnclaimed: false,
         omitsText,
         unsubscribeToken: 'T',
@@ -63,6 +65,14 @@ describe('an email about missed messages', () => {
       text.includes('\n> Ana: Lunch at <noon>?\nhttps://chat.example/#/c/cnv_1/t/3/7\n'),
       text,
     );
+  });
+
+  it('counts the files of a message with text, in the reader’s language', () => {
+    const { text } = build('Ana', 'Bitte', {
+      language: 'de',
+      attachments: [{ name: 'a' }, { name: 'b' }],
+    });
+    assert.match(text, /^> Ana: 📎 2 Dateien · Bitte$/m);
   });
 
   it('shows a table without its markup', () => {

@@ -1,11 +1,12 @@
 /** Builds a plain-text email. Users' text never starts a line, so it cannot imitate a header, a link or the footer. */
+import { summarizeMessage } from '../../../core/message-summary.ts';
 import { truncate } from '../../../core/text-cleanup.ts';
 import type { Email } from '../../accounts/identity/sign-in/email.ts';
+import { getNotificationStrings } from '../notification-strings.ts';
 import { isThreadOnly } from '../relevance.ts';
 import { UNSUBSCRIBE_PATH, type EmailRecipient } from './contract.ts';
 import type { EmailSection } from './email-sections.ts';
 import { getEmailStrings } from './email-strings.ts';
-import { flattenTables } from './flatten-tables.ts';
 
 interface EmailContext {
   readonly recipient: Pick<
@@ -19,8 +20,6 @@ interface EmailContext {
 
 const NAME_MAX = 80;
 const TEXT_MAX = 300;
-/** Leaves room for a table's padding, and bounds the work for a long message. */
-const SOURCE_MAX = 2000;
 
 export function buildEmail(sections: readonly EmailSection[], context: EmailContext): Email {
   const { recipient } = context;
@@ -41,7 +40,7 @@ export function buildEmail(sections: readonly EmailSection[], context: EmailCont
         isThreadOnly(message) && (message.content?.message ?? message.content?.sealed)?.threadRoot;
       const link = `${url}/#/c/${conversationId}${root ? `/t/${root}` : ''}/${message.sequence}`;
       const text = includesText
-        ? toLine(flattenTables(reminderText), TEXT_MAX) || buildExcerpt(message)
+        ? toLine(reminderText || buildExcerpt(message, recipient.language), TEXT_MAX)
         : '';
       return isEncrypted ? link : `> ${toName(sender)}${text && `: ${text}`}\n${link}`;
     });
@@ -68,11 +67,13 @@ export function buildEmail(sections: readonly EmailSection[], context: EmailCont
 }
 
 /** A disappearing message has no excerpt, because an email cannot be deleted. */
-function buildExcerpt({ content }: EmailSection['messages'][number]['message']): string {
+function buildExcerpt(
+  { content }: EmailSection['messages'][number]['message'],
+  language: string,
+): string {
   const body = content?.message;
   if (body === undefined || body.expireAfterMs > 0) return '';
-  const text = flattenTables(truncate(body.text?.body ?? '', SOURCE_MAX, '…'), body.text?.entities);
-  return toLine(text || body.fallback || (body.attachments[0]?.name ?? ''), TEXT_MAX);
+  return summarizeMessage(body, getNotificationStrings(language));
 }
 
 /** Replaces line breaks, control characters and directional overrides. */

@@ -34,7 +34,7 @@ export interface EmailSection {
 export async function fetchSection(
   { broker, notices, people }: SectionSources,
   { user, conversation, epoch, sequences }: MissedMessages,
-  { settings }: EmailRecipient,
+  { settings, language }: EmailRecipient,
 ): Promise<EmailSection | undefined> {
   const [raw, rawUser] = [toRawId(conversation), toRawId(user)];
   const conversationId = encodeId('cnv', raw);
@@ -65,7 +65,11 @@ export async function fetchSection(
     kept.map(async (message) => {
       const received = { conversation: raw, user: rawUser, message };
       return isReminder(received)
-        ? { message, sender: notice.name, reminderText: await loadReminderText(notices, received) }
+        ? {
+            message,
+            sender: notice.name,
+            reminderText: await loadReminderText(notices, received, language),
+          }
         : { message, sender: names.get(getSenderUuid(message)) ?? '' };
     }),
   );

@@ -1,7 +1,11 @@
 /** Decides which parts of a message the app can show, and describes the others. */
-import type { Attachment, MessageRow, TextMessage } from '@parley/sdk';
-
-const SUMMARY_UNITS_MAX = 1_000;
+import {
+  type Attachment,
+  type MessageRow,
+  summarizeMessage,
+  type SummarySource,
+  type TextMessage,
+} from '@parley/sdk';
 
 /** Photos are decrypted in JavaScript and held in memory. */
 const PHOTO_BYTES_MAX = 5 * 1024 * 1024;
@@ -26,33 +30,15 @@ export function findMissingFeature({
   if (poll !== undefined) return 'Polls';
   if (buttons.length > 0) return 'Buttons';
   const file = attachments.find((attachment) => !isPhoto(attachment));
-  return file && `${describeFile(file)}s`;
+  if (file === undefined) return undefined;
+  if (file.mimeType?.startsWith('video/')) return 'Videos';
+  return file.waveform ? 'Voice messages' : 'Files';
 }
 
-export function summarize({
-  deleted,
-  text,
-  file,
-}: {
-  deleted?: boolean;
-  text?: string | undefined;
-  file?: Attachment | undefined;
-}): string {
-  if (deleted) return 'Message deleted';
-  // The cut is far past the end of the visible lines.
-  return text?.slice(0, SUMMARY_UNITS_MAX) || (file === undefined ? 'Message' : describeFile(file));
+export function summarize(source: SummarySource & { readonly deleted?: boolean }): string {
+  return source.deleted ? 'Message deleted' : summarizeMessage(source) || 'Message';
 }
 
 export function summarizeRow({ deleted, content }: MessageRow): string {
-  return summarize({
-    deleted,
-    text: content?.text?.body || content?.fallback,
-    file: content?.attachments?.[0],
-  });
-}
-
-function describeFile(file: Attachment): string {
-  if (isPhoto(file)) return 'Photo';
-  if (file.mimeType?.startsWith('video/')) return 'Video';
-  return file.waveform ? 'Voice message' : 'File';
+  return summarize({ ...content, deleted });
 }

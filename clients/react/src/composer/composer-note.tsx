@@ -5,7 +5,7 @@ import type { ReactNode, RefObject } from 'react';
 import { Icon } from '../art/icons.tsx';
 import { useName } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
-import { getSpokenText } from '../timeline/row-text.ts';
+import { getRowSummary } from '../timeline/row-text.ts';
 
 interface ComposerNoteProps {
   readonly conversation: Conversation;
@@ -74,7 +74,7 @@ function ReplyPreview({ timeline, messageKey }: ReplyPreviewProps): ReactNode {
           : strings.replyTo(name || strings.someone)}
       </b>
       <span className="clip" dir="auto">
-        {message === undefined ? '…' : getSpokenText(message, client)}
+        {message === undefined ? '…' : getRowSummary(message, client)}
       </span>
     </span>
   );

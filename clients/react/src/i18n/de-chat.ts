@@ -323,6 +323,8 @@ export const deChat: typeof enChat = {
   sound: 'Audio',
   file: 'Datei',
   voiceMessage: 'Sprachnachricht',
+  photoCount: (count) => `${count} Fotos`,
+  fileCount: (count) => `${count} Dateien`,
   speak: 'Sprachnachricht aufnehmen',
   recording: 'Aufnahme',
   takePhoto: 'Foto aufnehmen',

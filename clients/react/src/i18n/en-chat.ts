@@ -340,6 +340,8 @@ export const enChat = {
   sound: 'Audio',
   file: 'File',
   voiceMessage: 'Voice message',
+  photoCount: (count: number) => `${count} photos`,
+  fileCount: (count: number) => `${count} files`,
   speak: 'Record a voice message',
   composerMenu: 'Attach and more',
   recording: 'Recording',

@@ -10,8 +10,7 @@ import { useTimes } from '../chat/use-times.tsx';
 import { StatusEmoji } from '../people/status-emoji.tsx';
 import { ErrorBoundary } from '../status/error-boundary.tsx';
 import { getFirstName, getHandle, getDisplayName, findDuplicateNames } from '../text/names.ts';
-import { InlineText } from '../timeline/inline-text.tsx';
-import { describeFile } from '../media/file-kind.ts';
+import { MessageSummary } from '../timeline/inline-text.tsx';
 import { strings } from '../i18n/strings.ts';
 
 interface ListRowProps {
@@ -156,14 +155,8 @@ function Preview({ row, isSelected }: Pick<ListRowProps, 'row' | 'isSelected'>):
     return (
       <>
         {sender !== '' && <b>{getFirstName(sender)}:</b>}
-        <PreviewText last={last} />
+        {last.deleted ? strings.messageDeleted : <MessageSummary source={last} />}
       </>
     );
   }
-}
-
-function PreviewText({ last }: { last: NonNullable<ConversationRow['last']> }): ReactNode {
-  if (last.deleted) return strings.messageDeleted;
-  if (last.file !== undefined) return describeFile(last.file);
-  return <InlineText text={last.text} entities={last.entities} />;
 }

@@ -42,9 +42,9 @@ const DIRECTION_CHANGE = /[\u0590-\u08ff]\s?[\w\u00c0-\u058f]/g;
 const INDENT_MAX = 32;
 const NESTED_ITEM = /^([ \t]+)([-*+•]|\d{1,9}[.)]) /;
 
-export function toBlocks(text: FormattedText, budget: number = MESSAGE_BUDGET): Block[] {
+export function toBlocks(text: FormattedText): Block[] {
   const index = new EntityIndex(divideFormattedClusters(text));
-  const rendering = { index, findShortLinks: text.findShortLinks, budget };
+  const rendering = { index, findShortLinks: text.findShortLinks, budget: MESSAGE_BUDGET };
   rendering.budget -= index.body.match(DIRECTION_CHANGE)?.length ?? 0;
   const blocks = splitAround(
     rendering,

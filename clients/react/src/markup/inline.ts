@@ -1,6 +1,5 @@
-/** Renders formatted text on one line without line prefixes, for previews, quotes and screen readers. */
+/** Renders formatted text on one line without line prefixes, for screen readers. */
 import { divideClusters } from '../text/long-clusters.ts';
-import { truncate } from '../text/text-cleanup.ts';
 import { type Block, toBlocks, type FormattedText } from './blocks.ts';
 
 export interface InlineSegment {
@@ -8,10 +7,6 @@ export interface InlineSegment {
   /** The mentioned user, or 'all' for everyone. */
   readonly mentions?: string;
 }
-
-const PREVIEW_CODE_POINTS_MAX = 500;
-/** A list shows many previews at once, so each has a fraction of a message's budget. */
-const PREVIEW_BUDGET = 150;
 
 /** A row needs its segments on every render, for its label. */
 const cache = new WeakMap<FormattedText, readonly InlineSegment[]>();
@@ -23,16 +18,10 @@ export function toInlineSegments(text: FormattedText): readonly InlineSegment[] 
   return segments;
 }
 
-/** Returns the start of the text, without parsing the rest. */
-export function toPreviewSegments(text: FormattedText): readonly InlineSegment[] {
-  const body = truncate(text.body, PREVIEW_CODE_POINTS_MAX, '…');
-  return flattenBlocks({ ...text, body }, PREVIEW_BUDGET);
-}
-
-function flattenBlocks(text: FormattedText, budget?: number): readonly InlineSegment[] {
+function flattenBlocks(text: FormattedText): readonly InlineSegment[] {
   if (text.entities === undefined || text.entities.length === 0)
     return [{ text: divideClusters(text.body) }];
-  return toBlocks(text, budget).flatMap((block, i) => [
+  return toBlocks(text).flatMap((block, i) => [
     { text: (i > 0 ? ' ' : '') + getListPrefix(block) },
     ...block.pieces,
   ]);

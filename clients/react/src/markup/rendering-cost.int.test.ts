@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { deriveSeed } from '../../../sdk/test/test-seed.ts';
 import { type Block, toBlocks } from './blocks.ts';
-import { toPreviewSegments } from './inline.ts';
+import { toSummaryParts } from '@parley/sdk';
 import { parseMarkup, toMarkup } from './markup.ts';
 import type { Segment } from './segments.ts';
 
@@ -96,7 +96,7 @@ describe('the cost of rendering', () => {
 
   it('any preview is short and has few pieces', () => {
     checkMessages((text) => {
-      const pieces = toPreviewSegments(text);
+      const pieces = toSummaryParts({ text });
       assert.ok(pieces.length <= 200, `${pieces.length} pieces`);
       assert.ok(join(pieces).length <= 700);
     });

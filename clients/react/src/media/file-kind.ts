@@ -1,5 +1,5 @@
 /** Classifies files for display and provides one-line labels for them. */
-import type { Attachment, TextMessage } from '@parley/sdk';
+import { type Attachment, summarizeMessage, type TextMessage } from '@parley/sdk';
 import { strings } from '../i18n/strings.ts';
 
 export type FileKind = 'picture' | 'video' | 'voice' | 'file';
@@ -31,18 +31,7 @@ export function getCameraKind({ type, name }: File): 'image' | 'video' | undefin
 }
 
 export function describeFile(file: Attachment): string {
-  switch (getFileKind(file)) {
-    case 'picture':
-      return `📷 ${strings.photo}`;
-    case 'video':
-      return `🎬 ${strings.video}`;
-    case 'voice':
-      return file.waveform === undefined
-        ? `🎵 ${file.name || strings.sound}`
-        : `🎤 ${strings.voiceMessage}`;
-    case 'file':
-      return `📎 ${file.name || strings.file}`;
-  }
+  return summarizeMessage({ file }, strings);
 }
 
 /** Describes each of a message's files in a few words. Returns '' if there are none. */

@@ -1,26 +1,17 @@
 /** Renders a message on one line, for the conversation list, reply quotes and the pinned messages bar. */
-import type { Entity, Quote } from '@parley/sdk';
+import { type Quote, type SummarySource, toSummaryParts } from '@parley/sdk';
 import { type ReactNode, useMemo } from 'react';
 import { useName } from '../chat/use-title.ts';
-import { toPreviewSegments } from '../markup/inline.ts';
-import { describeFile } from '../media/file-kind.ts';
+import { divideClusters } from '../text/long-clusters.ts';
 import { strings } from '../i18n/strings.ts';
 
-interface InlineTextProps {
-  readonly text: string;
-  readonly entities?: readonly Entity[] | undefined;
-}
-
-export function InlineText({ text, entities }: InlineTextProps): ReactNode {
-  const pieces = useMemo(
-    () => toPreviewSegments({ body: text, entities: entities ?? [] }),
-    [text, entities],
-  );
-  return pieces.map((piece, i) =>
-    piece.mentions === undefined ? (
-      piece.text
+export function MessageSummary({ source }: { readonly source: SummarySource }): ReactNode {
+  const parts = useMemo(() => toSummaryParts(source, strings), [source]);
+  return parts.map(({ text, userId }, i) =>
+    userId === undefined ? (
+      divideClusters(text)
     ) : (
-      <MentionName key={i} userId={piece.mentions} written={piece.text} />
+      <MentionName key={i} userId={userId} written={divideClusters(text)} />
     ),
   );
 }
@@ -28,8 +19,7 @@ export function InlineText({ text, entities }: InlineTextProps): ReactNode {
 /** Reserves space for the line while the quote is loading. */
 export function QuoteText({ quote }: { quote: Quote }): ReactNode {
   if (quote.deleted === true) return strings.messageDeleted;
-  if (quote.file !== undefined) return describeFile(quote.file);
-  return <InlineText text={quote.text ?? '\u00a0'} entities={quote.entities} />;
+  return quote.text === undefined ? '\u00a0' : <MessageSummary source={quote} />;
 }
 
 /** Shows the mentioned user's current name, regardless of their name when the message was written. */

@@ -1,8 +1,9 @@
 /** A message's plain text, for displaying, copying or announcing it without formatting. */
-import type { Client, MessageRow } from '@parley/sdk';
+import { type Client, type MessageRow, type SummarySource, toSummaryParts } from '@parley/sdk';
 import { useEffect, useState } from 'react';
 import { toInlineSegments, toPlainLine } from '../markup/inline.ts';
 import { describeFiles } from '../media/file-kind.ts';
+import { divideClusters } from '../text/long-clusters.ts';
 import { getDisplayName } from '../text/names.ts';
 import { strings } from '../i18n/strings.ts';
 
@@ -11,6 +12,19 @@ export function getRowText(row: MessageRow): string {
   if (row.deleted) return strings.messageDeleted;
   const { text, fallback } = row.content ?? {};
   return text?.body || describeFiles(row.content) || fallback || strings.unknownMessage;
+}
+
+/** Returns a message's summary, with the current names of the mentioned users. */
+export function getSummaryText(source: SummarySource, client: Client): string {
+  const parts = toSummaryParts(source, strings).map(({ text, userId }) => {
+    const name = userId && getDisplayName(client.people.get(userId).get());
+    return name ? `@${name}` : text;
+  });
+  return divideClusters(parts.join(''));
+}
+
+export function getRowSummary(row: MessageRow, client: Client): string {
+  return (!row.deleted && getSummaryText(row.content ?? {}, client)) || getRowText(row);
 }
 
 /** Returns the text for screen readers, with mentions resolved to user names. */

@@ -137,18 +137,20 @@ interface Preview {
   readonly entities?: readonly Entity[];
   /** Only set if the message does not contain any text. */
   readonly file?: Attachment;
+  readonly attachments?: readonly Attachment[];
 }
 
 /** Returns the part of a message that is shown in previews and quotes. */
 export function toPreview(message: Message | undefined): Preview {
-  const { text, attachments, fallback, poll } = message?.content?.message ?? {};
+  const { text, attachments = [], fallback, poll } = message?.content?.message ?? {};
   if (poll) return { text: `📊 ${poll.question}` };
+  const [file] = attachments;
+  const files = file && { attachments };
   if (text?.body) {
     const { body, entities } = text;
-    return entities === undefined ? { text: body } : { text: body, entities };
+    return { text: body, ...(entities && { entities }), ...files };
   }
-  const [file] = attachments ?? [];
-  return file === undefined ? { text: fallback || '' } : { text: file.name ?? '', file };
+  return file === undefined ? { text: fallback || '' } : { text: file.name ?? '', file, ...files };
 }
 
 export function toQuote(message: Message | undefined, sequence: Sequence): Quote {

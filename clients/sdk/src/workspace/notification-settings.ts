@@ -26,7 +26,7 @@ export interface NotificationSettings {
   readonly layout?: 'workspace' | 'messenger';
   /** True if the user has turned off email about missed DMs and mentions. */
   readonly emailOff?: boolean;
-  /** The language of those emails, such as `de`. */
+  /** The language of emails and pushes, such as `de`. */
   readonly emailLanguage?: string;
   /** Absent if the server does not offer the user these emails. `update` ignores it. */
   readonly emailStatus?: 'ready' | 'no_address';

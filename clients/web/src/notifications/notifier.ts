@@ -8,7 +8,7 @@ import { strings } from '../i18n/strings.ts';
 import { getNotificationState, useNotificationState } from '../status/notifications.ts';
 import { closeNotifications, trackNotification } from '../status/shown-notifications.ts';
 import { getDisplayName } from '@parley/react/internal/text/names.ts';
-import { getSpokenText } from '@parley/react/internal/timeline/row-text.ts';
+import { getRowSummary } from '@parley/react/internal/timeline/row-text.ts';
 import { waitForWorker } from '../worker/activation.ts';
 import { setCurrentNotifications, useNotifications } from './current.ts';
 import { loadReminderText } from './reminder-text.ts';
@@ -20,7 +20,7 @@ export function Notifier(): null {
   const client = useClient();
   const selected = useRoute();
   usePush(client);
-  useEmailLanguage();
+  useNotificationLanguage();
   useWorkerState();
   useEffect(() => {
     const watchers = new Map<string, () => void>();
@@ -78,14 +78,14 @@ function usePush(client: Client): void {
 }
 
 /** Runs once for each page load, so that two devices with different languages do not keep overwriting each other. */
-function useEmailLanguage(): void {
+function useNotificationLanguage(): void {
   const store = useNotifications()?.settings;
-  const isOffered = useStore(store)?.emailStatus !== undefined;
+  const isLoaded = useStore(store) !== undefined;
   useEffect(() => {
     const emailLanguage = document.documentElement.lang;
-    if (isOffered && (store?.get()?.emailLanguage ?? 'en') !== emailLanguage)
+    if (isLoaded && (store?.get()?.emailLanguage ?? 'en') !== emailLanguage)
       store?.update({ emailLanguage }).catch(() => undefined);
-  }, [store, isOffered]);
+  }, [store, isLoaded]);
 }
 
 async function handleAlert(
@@ -152,7 +152,7 @@ async function showNotification(
   // The page can close before a disappearing message expires, which would leave its text on screen.
   const disappears = info.messageTimerMs > 0 || (row?.content?.expireAfterMs ?? 0) > 0;
   const text =
-    row === undefined || disappears ? strings.alertWithoutText : getSpokenText(row, client);
+    row === undefined || disappears ? strings.alertWithoutText : getRowSummary(row, client);
   const body = reminder ?? (info.kind === 'group' ? `${sender}: ${text}` : text);
   const icon = getNotificationIcon();
   const data = threadRoot ? `${id}/${sequence}` : id;

@@ -7,7 +7,7 @@ import {
   remindersConversationId,
   type Store,
 } from '@parley/sdk';
-import { describeFile } from '@parley/react/internal/media/file-kind.ts';
+import { getSummaryText } from '@parley/react/internal/timeline/row-text.ts';
 import { strings } from '../i18n/strings.ts';
 
 const LOAD_MS_MAX = 3_000;
@@ -19,17 +19,21 @@ export async function loadReminderText(
 ): Promise<string | undefined> {
   if (conversationId !== remindersConversationId(client.me.get().userId)) return undefined;
   const pointer = parseReminder(row?.content ?? {});
-  if (pointer === undefined) return strings.dueReminders.withoutText;
+  if (pointer === undefined) {
+    // A notice to an admin starts with a mention, and its second line is a link.
+    const [line = ''] = (row?.content?.text?.body ?? '').split('\n', 1);
+    return line.replace(/^@you /, '') || strings.dueReminders.withoutText;
+  }
   const { sequence } = pointer;
   if (sequence === 0) return strings.schedule.failed;
   const conversation = client.conversation(pointer.conversationId);
-  const { text, file } = await waitForQuote(conversation.quote(sequence));
+  const quote = await waitForQuote(conversation.quote(sequence));
   const [message] = await conversation.readCached(sequence, sequence).catch(() => []);
   const content = message?.content?.message;
   // A notification can outlast a disappearing message.
   const isShown =
     content !== undefined && !content.expireAfterMs && conversation.info.get().messageTimerMs === 0;
-  return (isShown && (file ? describeFile(file) : text)) || strings.dueReminders.withoutText;
+  return (isShown && getSummaryText(quote, client)) || strings.dueReminders.withoutText;
 }
 
 async function waitForQuote(quote: Store<Quote>): Promise<Quote> {

@@ -79,7 +79,7 @@ export type NotificationSettings = Message<"parley.client.v1.NotificationSetting
   emailOff: boolean;
 
   /**
-   * The language of those emails, as a browser language tag. The default is English.
+   * The language of emails and pushes, as a browser language tag. The default is English.
    *
    * @generated from field: string email_language = 9;
    */
