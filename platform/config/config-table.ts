@@ -822,13 +822,13 @@ export const CONFIG_TABLE = {
     30 * DAY,
     'ms',
     { min: MINUTE, max: 365 * DAY },
-    'Lifetime of an unused refresh token. A device that is offline for longer must sign in again.',
+    'Lifetime of an unused refresh token. A device that is offline for longer must sign in again. Unless you set this or PARLEY_REFRESH_TOTAL_TTL_MS, [password sessions on a new installation](../concepts/sessions.md) last longer.',
   ),
   refreshTotalTtlMs: integer(
     180 * DAY,
     'ms',
     { min: MINUTE, max: 3650 * DAY },
-    'Maximum session lifetime, regardless of refreshes.',
+    'Maximum session lifetime, regardless of refreshes. See [Session lifetime](../concepts/sessions.md).',
   ),
   refreshGraceMs: integer(
     10_000,

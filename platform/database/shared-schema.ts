@@ -49,6 +49,7 @@ import { INVITE_QUEUE } from './migrations/0049-invite-queue.ts';
 import { PROVIDER_CHECKS } from './migrations/0050-provider-checks.ts';
 import { INVITATION_TERMS } from './migrations/0051-invitation-terms.ts';
 import { KEY_GENERATIONS } from './migrations/0054-key-generations.ts';
+import { LONG_SESSIONS_AND_ADMIN_NOTICES } from './migrations/0056-long-sessions-and-admin-notices.ts';
 
 export const MIGRATIONS: readonly Migration[] = [
   ACCOUNTS,
@@ -100,4 +101,5 @@ export const MIGRATIONS: readonly Migration[] = [
   INVITATION_TERMS,
   MEDIA_POSITIONS,
   KEY_GENERATIONS,
+  LONG_SESSIONS_AND_ADMIN_NOTICES,
 ];

@@ -45,6 +45,8 @@ import { UserGroups } from '../../services/team/user-groups/user-groups.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { identitySlice } from '../../platform/config/config-slices.ts';
 import type { Config } from '../../platform/config/config-table.ts';
+import type { ConfigOrigins } from '../../platform/config/config.ts';
+import { prepareLongSessions } from '../../services/accounts/identity/long-sessions.ts';
 import { readBuiltInJwt } from '../../platform/config/sign-in-settings.ts';
 import { lockDataDirectory } from '../../platform/data-directory/data-directory.ts';
 import {
@@ -74,6 +76,7 @@ import type { AdminAccounts } from '../../admin/contract.ts';
 
 export interface AccountsOptions {
   readonly config: Config;
+  readonly origins: Pick<ConfigOrigins, 'refreshTtlMs' | 'refreshTotalTtlMs'>;
   readonly keyWrap: KeyWrap;
   readonly clock: Clock;
   readonly log: Logger;
@@ -169,6 +172,7 @@ export async function startAccounts(
     const syncGroups = createGroupSync(config, userGroups, groups);
     const identity = await Identity.open({
       ...{ ...options, stores, passwords, settings: identitySlice(config), mailer, provider },
+      hasLongSessions: await prepareLongSessions(opened.database, options.origins),
       background: (name, work) => mails.run(name, work),
       appJwts: createJwtVerifiers(options, stopping.signal),
       supportsProviderLocks: () => options.areNodesUpgraded(FEATURE_LEVEL.providerChecks),

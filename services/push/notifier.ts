@@ -245,6 +245,7 @@ export class Notifier {
         name: getGroupTitle(found.notice, user, names),
         sender: names.get(getShownSender(one)) ?? '',
         reminderText: reminders.get(message),
+        language: person.language,
         isQuiet: isQuietTime(person, nowMs),
         count: countNotifyingMessages(found.notice, { member, settings: person.settings }, nowMs),
       };
@@ -260,12 +261,15 @@ export class Notifier {
   /** Returns the text of each message that is a reminder. All of a user's devices share one query. */
   async #loadReminders(sends: readonly DecidedCandidate[]): Promise<ReadonlyMap<object, string>> {
     const texts = new Map<object, Promise<readonly [object, string]>>();
-    for (const { found, member, message } of sends) {
+    for (const { found, member, message, person } of sends) {
       const received = { conversation: found.notice.conversation, user: member.user, message };
       if (isReminder(received) && !texts.has(message))
         texts.set(
           message,
-          loadReminderText(this.#deps.notices, received).then((text) => [message, text]),
+          loadReminderText(this.#deps.notices, received, person.language).then((text) => [
+            message,
+            text,
+          ]),
         );
     }
     return new Map(await Promise.all(texts.values()));

@@ -13,6 +13,7 @@ import { NameEncryption } from '../accounts/identity/adapters/name-encryption.ts
 import type { PushProvider } from '../accounts/identity/contract.ts';
 import type { KeyWrap } from '../accounts/identity/ports.ts';
 import { type LiveUsers, type UserLookup, type Provider, PUSH_JOB } from './contract.ts';
+import { queueExpiryNotices } from './expired-sessions.ts';
 import { openPushKeys } from './push-keys.ts';
 import { PgUnreadStore } from './pg-unread-store.ts';
 import { PushTables } from './push-tables.ts';
@@ -61,6 +62,7 @@ export interface PushNode extends Pick<NodeContext, 'shards' | 'worker' | 'isHel
 }
 
 const AGAIN_MS = 3_000;
+const EXPIRY_SCAN_MS = 60_000;
 const STOP_MS = 1_000;
 const RELATIONS_AT_ONCE = 500;
 
@@ -72,7 +74,7 @@ export class PushRuntime {
   readonly #node: PushNode;
   readonly #database: Database;
   readonly #sealing: NameEncryption;
-  readonly #startupJobs: readonly Job[];
+  readonly #jobs: readonly Job[];
   #opened: Promise<VapidKeys> | undefined;
   #worker: PushWorker | undefined;
   #hasHandedOver = false;
@@ -92,14 +94,15 @@ export class PushRuntime {
       clock: REAL_CLOCK,
     });
     const shared = { ...PUSH_JOB, timers: REAL_TIMERS, log: node.log };
-    this.#startupJobs = [
+    this.#jobs = [
       new Job({ ...shared, run: () => this.#checkUpgrade() }),
       new Job({ ...shared, run: (job) => this.#startWorker(job) }),
+      new Job({ ...shared, everyMs: EXPIRY_SCAN_MS, run: () => this.#scanExpired() }),
     ];
   }
 
   start(): void {
-    for (const job of this.#startupJobs) job.start();
+    for (const job of this.#jobs) job.start();
   }
 
   /** Leaves all shards to other workers until `takeBack`. The stores and the sender stay usable. */
@@ -118,7 +121,7 @@ export class PushRuntime {
   }
 
   async stop(): Promise<void> {
-    for (const job of this.#startupJobs) void job.stop();
+    for (const job of this.#jobs) void job.stop();
     await Promise.race([this.#worker?.stop(), sleep(STOP_MS, undefined, { ref: false })]);
     this.unread.stop();
     await this.tables.stop();
@@ -152,7 +155,11 @@ export class PushRuntime {
   /** Workers are upgraded before brokers, so at each feature level no older worker is left, and none can return. */
   async #checkUpgrade(): Promise<number> {
     try {
-      for (const level of [FEATURE_LEVEL.pushRounds, FEATURE_LEVEL.pushUnreadOnly]) {
+      for (const level of [
+        FEATURE_LEVEL.pushRounds,
+        FEATURE_LEVEL.pushUnreadOnly,
+        FEATURE_LEVEL.expiryNotices,
+      ]) {
         await this.#node.broker.requireLevel(NO_ID, level);
         this.#level = Math.max(this.#level, level);
       }
@@ -160,6 +167,11 @@ export class PushRuntime {
     } catch {
       return AGAIN_MS;
     }
+  }
+
+  async #scanExpired(): Promise<void> {
+    if (this.#hasHandedOver || this.#level < FEATURE_LEVEL.expiryNotices) return;
+    if (this.#worker?.scansDevices) await queueExpiryNotices(this.#database);
   }
 
   async #startWorker(job: Job): Promise<void> {

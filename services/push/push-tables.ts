@@ -41,7 +41,8 @@ export interface Delivery {
   readonly device: string;
   readonly conversation: string;
   readonly sequence: number;
-  readonly kind: PushKind;
+  /** `expired` is sent as a `notice` (expired-sessions.ts). */
+  readonly kind: PushKind | 'expired';
   readonly user: string;
   /** When the message was committed or the notification was requested. */
   readonly timeMs: number;
@@ -73,6 +74,9 @@ export interface Recipient {
   readonly quietDays?: readonly QuietDay[];
   readonly settings: AccountSettings;
   readonly hasWorkspaceLayout?: boolean;
+  readonly language?: string;
+  readonly isGuest?: boolean;
+  readonly isAppUser?: boolean;
 }
 
 export interface TracedDelivery extends Delivery {
@@ -109,6 +113,14 @@ const REACHED = `d.push_provider <> '' and u.suspended_at is null and exists (
   select 1 from sessions s where s.user_id = d.user_id and s.device_id = d.device_id
     and s.session_id = coalesce(${PUSH_SESSION}, s.session_id)
     and s.revoked_at is null and s.expires_at > now() and s.refresh_expires_at > now())`;
+const SESSIONS =
+  'select 1 from sessions s where s.user_id = d.user_id and s.device_id = d.device_id';
+const REGISTERING = `${SESSIONS} and s.session_id = coalesce(${PUSH_SESSION}, s.session_id)`;
+/** Matches a device if the session that registered it has expired without a revocation, and it has not signed in again. */
+export const EXPIRED: string = `d.push_provider <> '' and u.suspended_at is null
+  and exists (${REGISTERING} and (s.expires_at <= now() or s.refresh_expires_at <= now()))
+  and not exists (${REGISTERING} and s.revoked_at is not null)
+  and not exists (${SESSIONS} and s.revoked_at is null and s.expires_at > now() and s.refresh_expires_at > now())`;
 
 export class PushTables {
   readonly #database: Database;
@@ -137,17 +149,21 @@ export class PushTables {
     return row?.['has'] === true;
   }
 
-  async people(users: readonly string[]): Promise<ReadonlyMap<string, Recipient>> {
+  async people(
+    users: readonly string[],
+    sessions: 'active' | 'expired' = 'active',
+  ): Promise<ReadonlyMap<string, Recipient>> {
     if (users.length === 0) return new Map();
     const rows = await this.#database.query(
       {
-        name: 'push_people',
+        name: sessions === 'active' ? 'push_people' : 'push_people_expired',
         isRead: true,
         allowsStandby: true,
         text: `select d.user_id, d.device_id, d.push_provider, d.push_token, d.push_sealed, d.push_preview,
-         u.quiet_hours, notify_level, keywords, snooze_until_ms, layout
+         u.quiet_hours, notify_level, keywords, snooze_until_ms, layout, coalesce(email_language, '') as language,
+         u.kind = 'guest' as is_guest, u.external_key is not null as is_app_user
        from devices d join users u using (user_id) left join notification_settings using (user_id)
-       where d.user_id = any($1::uuid[]) and ${REACHED}`,
+       where d.user_id = any($1::uuid[]) and ${sessions === 'active' ? REACHED : EXPIRED}`,
       },
       [users],
     );
@@ -161,6 +177,9 @@ export class PushTables {
         quietDays: parseQuietDays(readText(row, 'quiet_hours')),
         settings: readAccountSettings(this.#sealer, row),
         hasWorkspaceLayout: row['layout'] === 'workspace',
+        language: readText(row, 'language'),
+        isGuest: row['is_guest'] === true,
+        isAppUser: row['is_app_user'] === true,
       };
       person.targets.push(readTarget(this.#sealer, row));
       found.set(user, person);
@@ -459,7 +478,7 @@ function readDeliveryKey(
     device: readText(row, 'device_id'),
     conversation: readText(row, 'conversation_id'),
     sequence: readNumber(row, 'sequence'),
-    kind: readText(row, 'kind') as PushKind,
+    kind: readText(row, 'kind') as Delivery['kind'],
   };
 }
 

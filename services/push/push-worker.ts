@@ -21,6 +21,7 @@ import type { KeyWrap } from '../accounts/identity/ports.ts';
 import type { PushIds } from './application-ids.ts';
 import { toRawId, type Addressed } from './candidates.ts';
 import { PUSH_JOB, type LiveUsers, type PushMessage, type UserLookup } from './contract.ts';
+import { buildExpiryNotice } from './expired-sessions.ts';
 import { NoticeFetcher } from './notice-fetcher.ts';
 import { toNoticeMessage, TEST_MESSAGE } from './notice-text.ts';
 import { Notifier } from './notifier.ts';
@@ -106,6 +107,11 @@ export class PushWorker implements Consumer, Metered {
     });
     this.#dueTimer = this.#options.whenDue(() => this.expectDue());
     this.#follower.start();
+  }
+
+  /** True on one worker of a cluster, while any device is registered. */
+  get scansDevices(): boolean {
+    return this.#hasTargets && this.#shards.has(0);
   }
 
   /** Polls the ledger for due deliveries for a short time. */
@@ -251,9 +257,11 @@ export class PushWorker implements Consumer, Metered {
     const claimed = await tables.claim(DUE_AT_ONCE, CLAIM_MS, this.#listSlots());
     if (claimed.length === 0) return;
     const people = await tables.people([...new Set(claimed.map(({ user }) => user))]);
+    const signedOut = claimed.flatMap(({ kind, user }) => (kind === 'expired' ? user : []));
+    const expired = signedOut.length > 0 ? await tables.people(signedOut, 'expired') : undefined;
     const [messages, retractions]: [Addressed[], Addressed[]] = [[], []];
     for (const delivery of claimed) {
-      const person = people.get(delivery.user);
+      const person = (delivery.kind === 'expired' ? expired : people)?.get(delivery.user);
       const target = person?.targets.find(({ device }) => device === delivery.device);
       if (person === undefined || target === undefined)
         this.#outbox.finish(
@@ -292,6 +300,7 @@ export class PushWorker implements Consumer, Metered {
     recipient: Recipient,
   ): PushMessage | undefined {
     if (kind === 'test') return TEST_MESSAGE;
+    if (kind === 'expired') return buildExpiryNotice(recipient, this.#options.clock.nowMs());
     if (sealed === undefined) return undefined;
     const { keyWrap, clock, log } = this.#options;
     const isQuiet = isQuietTime(recipient, clock.nowMs());

@@ -7,6 +7,7 @@ import { USER_GROUPS_JOB } from './user-groups/contract.ts';
 export const TEAM = {
   schema: undefined,
   tables: {
+    admin_notices: temporary('cascade'),
     calls: durable('discard', 'recreated', 'erasedByCode'),
     channel_name_claims: temporary('noUserIds'),
     custom_emoji: durable('custom', 'exported', 'cascade'),

@@ -42,6 +42,7 @@ describe('the accounts service and the admin commands', () => {
 
   const start = (with_: Config = config): Promise<Accounts> =>
     startAccounts({
+      origins: { refreshTtlMs: 'default', refreshTotalTtlMs: 'default' },
       config: with_,
       applications: new NodeDirectory(),
       keyWrap: createSecretWrap(SECRET),

@@ -61,6 +61,9 @@ export class IdentityFixture {
   /** Applies to the provider of the nodes that are created from now on. */
   hasOnlyAccountChooser = false;
 
+  /** Applies to the nodes that are created from now on. */
+  hasLongSessions = false;
+
   /** The mail server of the nodes that are created from now on. */
   mailer: Mailer | undefined;
 
@@ -153,6 +156,7 @@ export class IdentityFixture {
       audit: { enqueue: (act) => void acts.push(act) },
       onRevoked: (each) => revoked.push(...each),
       mailer: this.mailer,
+      hasLongSessions: this.hasLongSessions,
       provider: {
         hasOnlyAccountChooser: this.hasOnlyAccountChooser,
         page: (returnUrl) => Promise.resolve(returnUrl),

@@ -463,7 +463,9 @@ export class Accounts {
     const deviceId = await this.#options.devices.signIn(row.userId, device);
     if (this.#options.settings.workspaceType === 'team')
       await this.#options.store.applyTeamDefaults(row.userId);
-    const tokens = await this.#options.sessions.open(row.userId, deviceId, authTimeMs);
+    // Only an SSO sign-in has its own time.
+    const signIn = { authTimeMs, isLocal: authTimeMs === undefined };
+    const tokens = await this.#options.sessions.open(row.userId, deviceId, signIn);
     return { tokens, user: toUser(row, row.userId, this.#options.clock.nowMs()) };
   }
 

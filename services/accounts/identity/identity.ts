@@ -114,6 +114,7 @@ interface IdentityOptions {
   readonly keyWrap: KeyWrap;
   readonly clock: Clock;
   readonly settings: IdentitySettings;
+  readonly hasLongSessions?: boolean;
   /** Receives every security-relevant account event. */
   readonly audit: Pick<AuditLog, 'enqueue'>;
   /** The external identity provider for single sign-on. */
@@ -294,6 +295,7 @@ export class Identity {
       refreshTokens,
       onRevoked,
       onTokenReuse: (session) => this.#actions.recordTokenReuse(session),
+      hasLongSessions: this.#options.hasLongSessions,
       limits: settings,
     });
   }

@@ -131,6 +131,8 @@ export interface SessionRow {
   readonly refreshCount: number;
   /** The generation of the key that signed the last token used. Only `findSession` reads it. */
   readonly keyGeneration?: number;
+  /** Set only on a session that is not stored yet. See long-sessions.ts. */
+  readonly isLong?: boolean;
   readonly rotateTimeMs: number;
   readonly refreshExpireTimeMs: number;
   readonly expireTimeMs: number;
@@ -152,6 +154,8 @@ export interface Rotation {
   readonly keyGeneration: number;
   readonly timeMs: number;
   readonly refreshTtlMs: number;
+  /** Replaces `refreshTtlMs` for a long session. */
+  readonly longTtlMs: number;
 }
 
 export interface RevokeMatch {

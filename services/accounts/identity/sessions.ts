@@ -12,6 +12,7 @@ import type { AccessTokenIssuer } from './access-tokens.ts';
 import type { PgSessions } from './adapters/pg-sessions.ts';
 import type { Caller, Revocation, Session, Tokens } from './contract.ts';
 import { TokenReuseDetector } from './token-reuse-detector.ts';
+import { LONG_SESSION } from './long-sessions.ts';
 import { newSessionId, parseSessionId } from './new-ids.ts';
 import type { RevokeMatch, SessionRow } from './ports.ts';
 import { isRecentSignIn } from './recent-sign-in.ts';
@@ -25,6 +26,7 @@ interface SessionOptions {
   readonly store: PgSessions;
   readonly clock: Clock;
   readonly limits: SessionLimits;
+  readonly hasLongSessions?: boolean | undefined;
   readonly issuer: AccessTokenIssuer;
   readonly refreshTokens: RefreshTokens;
   /**
@@ -34,6 +36,13 @@ interface SessionOptions {
   readonly onRevoked: (revocations: readonly Revocation[]) => void;
   /** Called when we detect that this session's tokens have been copied. */
   readonly onTokenReuse: (session: SessionRow) => void;
+}
+
+interface SignInFacts {
+  /** When the user entered credentials, if that was before this sign-in. */
+  readonly authTimeMs?: number | undefined;
+  /** True if Parley itself verified a password or passkey. */
+  readonly isLocal?: boolean;
 }
 
 /** The token scopes for users and for guests. */
@@ -53,18 +62,23 @@ export class Sessions {
     this.#options = options;
   }
 
-  /** `authTimeMs` is when the user entered credentials, if that was before this sign-in. */
-  async open(userId: UserId, deviceId: DeviceId, authTimeMs?: number): Promise<Tokens> {
-    const row = this.buildSession(userId, deviceId, authTimeMs);
+  async open(userId: UserId, deviceId: DeviceId, signIn: SignInFacts = {}): Promise<Tokens> {
+    const row = this.buildSession(userId, deviceId, signIn);
     await this.#options.store.insertSession(row);
     return this.issueTokens(row);
   }
 
   /** Returns a new session without storing it. */
-  buildSession(userId: UserId, deviceId: DeviceId, authTimeMs?: number): SessionRow {
+  buildSession(
+    userId: UserId,
+    deviceId: DeviceId,
+    { authTimeMs, isLocal }: SignInFacts = {},
+  ): SessionRow {
     const nowMs = this.#options.clock.nowMs();
-    const { refreshTtlMs, refreshTotalTtlMs } = this.#options.limits;
+    const isLong = isLocal === true && this.#options.hasLongSessions === true;
+    const { refreshTtlMs, refreshTotalTtlMs } = isLong ? LONG_SESSION : this.#options.limits;
     return {
+      isLong,
       sessionId: newSessionId(authTimeMs ?? nowMs),
       userId,
       deviceId,
@@ -97,6 +111,7 @@ export class Sessions {
       keyGeneration,
       timeMs,
       refreshTtlMs: limits.refreshTtlMs,
+      longTtlMs: this.#getLongTtlMs(),
     };
     const rotated = await store.rotate(rotation);
     if (rotated !== undefined) return this.issueTokens(rotated);
@@ -109,11 +124,20 @@ export class Sessions {
    */
   async renew({ sessionId }: Caller): Promise<Tokens> {
     const { store, clock, limits } = this.#options;
-    const renewal = { sessionId, timeMs: clock.nowMs(), refreshTtlMs: limits.refreshTtlMs };
+    const renewal = {
+      sessionId,
+      timeMs: clock.nowMs(),
+      refreshTtlMs: limits.refreshTtlMs,
+      longTtlMs: this.#getLongTtlMs(),
+    };
     // If nothing was updated, the session has ended, and `#requireLive` throws an error with the reason.
     return this.issueTokens(
       (await store.skipToken(renewal)) ?? (await this.#requireLive(sessionId)),
     );
+  }
+
+  #getLongTtlMs(): number {
+    return (this.#options.hasLongSessions ? LONG_SESSION : this.#options.limits).refreshTtlMs;
   }
 
   /** Returns the same tokens, but with a guest-scoped access token. */

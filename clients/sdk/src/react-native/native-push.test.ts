@@ -86,6 +86,16 @@ for (const provider of ['apns', 'fcm'] as const)
       assert.notEqual(state.last, null);
     });
 
+    it('removes the notice of an expired session after registering again', async () => {
+      const { push, expo, calls } = createFixture(provider);
+      const identifier = REQUESTS[provider].identifier.replace(conversationId, 'session_expired');
+      Object.assign(expo, {
+        getPresentedNotificationsAsync: async () => [{ request: { identifier } }],
+      });
+      await push.register();
+      assert.equal(calls.at(-1), identifier);
+    });
+
     it('registers the native token and its replacement', async () => {
       const { push, listeners, calls } = createFixture(provider);
       push.listen(() => undefined);

@@ -47,6 +47,8 @@ export class NativePush implements PushPort {
     if (!permission.granted) return 'denied';
     await deletions.get(expo);
     await this.#sendToken(await expo.getDevicePushTokenAsync());
+    // The server's request to open the app is obsolete now.
+    this.dismiss('session_expired').catch(() => undefined);
     return 'on';
   }
 

@@ -10,6 +10,7 @@ import type { FieldCipher } from '../../../../platform/database/field-cipher.ts'
 import type { Database, Row, Statement } from '../../../../platform/database/database.ts';
 import { buildHorizonFilter } from '../../../../platform/database/change-horizon.ts';
 import { readDeviceNames } from './name-columns.ts';
+import { PUSH_SESSION } from './push-columns.ts';
 import {
   readDeviceId,
   readNumber,
@@ -32,13 +33,13 @@ export const SESSION_COLUMNS = `session_id, user_id, device_id, refresh_count, r
 const INSERT: Statement = {
   name: 'sessions_insert',
   text: `insert into sessions (session_id, user_id, device_id, refresh_count, rotated_at,
-    refresh_expires_at, expires_at, created_at, last_seen_at)
-    values ($1, $2, $3, $4, $5, $6, $7, $8, $9)`,
+    refresh_expires_at, expires_at, created_at, last_seen_at, is_long)
+    values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)`,
 };
 const ROTATE: Statement = {
   name: 'sessions_rotate',
   text: `update sessions set refresh_count = refresh_count + 1, rotated_at = $3, last_seen_at = $3,
-    refresh_expires_at = least($4, expires_at), key_generation = $5
+    refresh_expires_at = least(case when is_long then $6::timestamptz else $4 end, expires_at), key_generation = $5
     where session_id = $1 and refresh_count = $2 and coalesce(key_generation, 0) <= $5 and revoked_at is null
       and refresh_expires_at > $3 and expires_at > $3
     returning ${SESSION_COLUMNS}`,
@@ -50,9 +51,10 @@ const ROTATE: Statement = {
 const ROTATE_MANY: Statement = {
   name: 'sessions_rotate_many',
   text: `update sessions set refresh_count = refresh_count + 1, rotated_at = r.at, last_seen_at = r.at,
-    refresh_expires_at = least(r.until, expires_at), key_generation = r.generation
-    from unnest($1::uuid[], $2::bigint[], $3::timestamptz[], $4::timestamptz[], $5::integer[])
-      as r (id, presented, at, until, generation)
+    refresh_expires_at = least(case when is_long then r.long_until else r.until end, expires_at),
+    key_generation = r.generation
+    from unnest($1::uuid[], $2::bigint[], $3::timestamptz[], $4::timestamptz[], $5::integer[], $6::timestamptz[])
+      as r (id, presented, at, until, generation, long_until)
     where session_id = any(array(select session_id from sessions where session_id = any($1::uuid[])
         order by session_id for no key update skip locked))
       and session_id = r.id and refresh_count = r.presented and coalesce(key_generation, 0) <= r.generation and revoked_at is null
@@ -62,7 +64,7 @@ const ROTATE_MANY: Statement = {
 const SKIP: Statement = {
   name: 'sessions_skip_token',
   text: `update sessions set refresh_count = refresh_count + 2, rotated_at = $2, last_seen_at = $2,
-    refresh_expires_at = least($3, expires_at)
+    refresh_expires_at = least(case when is_long then $4::timestamptz else $3 end, expires_at)
     where session_id = $1 and revoked_at is null and refresh_expires_at > $2 and expires_at > $2
     returning ${SESSION_COLUMNS}`,
 };
@@ -118,10 +120,13 @@ const REVOKED_SINCE: Statement = {
   isRead: true,
   allowsStandby: true,
 };
+/** An expired session stays until its device is notified, which removes the push registration. */
 const PRUNE: Statement = {
   name: 'sessions_prune',
   text: `delete from sessions where refresh_expires_at < $1
     and not exists (select 1 from scheduled_items i where i.session_id = sessions.session_id)
+    and not exists (select 1 from devices d where d.device_id = sessions.device_id and d.push_provider <> ''
+      and ${PUSH_SESSION} = sessions.session_id and sessions.revoked_at is null)
     and (revoked_at is null or announced_at is not null)`,
 };
 
@@ -150,6 +155,7 @@ export class PgSessions {
       new Date(row.expireTimeMs),
       new Date(row.createTimeMs),
       new Date(row.lastSeenTimeMs),
+      row.isLong === true,
     ]);
   }
 
@@ -170,6 +176,7 @@ export class PgSessions {
       distinct.map(({ timeMs }) => new Date(timeMs)),
       distinct.map(({ timeMs, refreshTtlMs }) => new Date(timeMs + refreshTtlMs)),
       distinct.map(({ keyGeneration }) => keyGeneration),
+      distinct.map(({ timeMs, longTtlMs }) => new Date(timeMs + longTtlMs)),
     ]);
     for (const session of rows.map(toSession)) {
       const rotation = distinct.find(({ sessionId }) => sessionId === session.sessionId);
@@ -186,6 +193,7 @@ export class PgSessions {
       new Date(timeMs),
       new Date(timeMs + refreshTtlMs),
       rotation.keyGeneration,
+      new Date(timeMs + rotation.longTtlMs),
     ]);
     return row === undefined ? undefined : toSession(row);
   }
@@ -195,7 +203,12 @@ export class PgSessions {
     rotation: Omit<Rotation, 'refreshCount' | 'keyGeneration'>,
   ): Promise<SessionRow | undefined> {
     const { sessionId, timeMs, refreshTtlMs } = rotation;
-    const values = [toUuid('ses', sessionId), new Date(timeMs), new Date(timeMs + refreshTtlMs)];
+    const values = [
+      toUuid('ses', sessionId),
+      new Date(timeMs),
+      new Date(timeMs + refreshTtlMs),
+      new Date(timeMs + rotation.longTtlMs),
+    ];
     const [row] = await this.#database.query(SKIP, values);
     return row === undefined ? undefined : toSession(row);
   }

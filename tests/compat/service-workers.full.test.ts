@@ -1,0 +1,47 @@
+// @gate
+/** A browser whose session expires has not opened the app for a long time, so it still runs an old service worker. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { stripTypeScriptTypes } from 'node:module';
+import { runInNewContext } from 'node:vm';
+import { describe, it } from 'mocha';
+import { DEFAULT_SETTINGS } from '../../services/push/account-settings.ts';
+import { buildExpiryNotice } from '../../services/push/expired-sessions.ts';
+import { encodePayload } from '../../services/push/providers/payload.ts';
+
+/** The first release had no service worker. */
+const COMMITS = ['aff3c3ec', 'e89b1c86', '7215239b', '311129c1', 'HEAD'];
+
+describe('the notice of an expired session', () => {
+  const recipient = { user: '', targets: [], quietHours: undefined, settings: DEFAULT_SETTINGS };
+  const notice = buildExpiryNotice(recipient, 0) ?? assert.fail();
+
+  for (const commit of COMMITS)
+    it(`is shown by the service worker of ${commit}, and opens the app`, async () => {
+      const source = execFileSync(
+        'git',
+        ['show', `${commit}:clients/web/src/worker/service-worker.ts`],
+        { cwd: import.meta.dirname, encoding: 'utf8' },
+      );
+      const handlers = new Map<string, (event: object) => void>();
+      const emit = (name: string, event: object): Promise<unknown> =>
+        new Promise((waitUntil) => handlers.get(name)?.({ ...event, waitUntil }));
+      const seen: unknown[] = [];
+      const notification = { close: () => undefined };
+      // The imports serve only notifications about messages.
+      runInNewContext(stripTypeScriptTypes(source).replace(/^import [^;]*;/gm, ''), {
+        addEventListener: handlers.set.bind(handlers),
+        navigator: { language: 'en' },
+        clients: { matchAll: async () => [], openWindow: async (url: string) => seen.push(url) },
+        registration: {
+          showNotification: async (title: string, options: { body: string }) =>
+            seen.push(title, Object.assign(notification, options).body),
+        },
+      });
+      await emit('push', {
+        data: { json: (): unknown => JSON.parse(encodePayload(notice, true)) },
+      });
+      await emit('notificationclick', { notification });
+      assert.deepEqual(seen, ['Parley', notice.body, '/']);
+    });
+});
