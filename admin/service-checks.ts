@@ -136,6 +136,11 @@ function buildChecks(config: Config, isReplicated: boolean): readonly ServiceChe
       },
     );
   if (!isGateway) return checks;
+  if (config.mediaScanCommand !== '')
+    add('the virus scanner (PARLEY_MEDIA_SCAN_COMMAND)', async () => {
+      const { checkScanner } = await import('../services/media/scanner-check.ts');
+      return checkScanner(config.mediaScanCommand);
+    });
   if (config.oidcIssuer !== '')
     add('the identity provider (PARLEY_OIDC_ISSUER)', async () =>
       (await loadOidcProvider(config, NOOP_LOGGER, REAL_CLOCK))?.check(),

@@ -8,7 +8,7 @@ import type { AdminCalls } from '../platform/service/admin-calls.ts';
 import { OMISSIONS } from '../platform/service/export-omissions.ts';
 import { callServer } from './command-support.ts';
 import { checkWritable } from './output-file.ts';
-import { printMessage, formatSize } from './output.ts';
+import { pluralize, printMessage, formatSize } from './output.ts';
 
 interface ExportOptions {
   readonly everything?: boolean;
@@ -47,7 +47,7 @@ export function exportCommand(): Command {
         'specify exactly one of --everything, --conversation, --user',
       );
     await checkWritable('--output', output);
-    const bytes = await callServer(command, async (admin) => {
+    const { bytes, omittedFiles } = await callServer(command, async (admin) => {
       // An erased account no longer has a name.
       const isId = held && user.startsWith('usr_');
       const userId = user === '' || isId ? user : ((await admin.getUser({ user })).userId ?? '');
@@ -56,6 +56,10 @@ export function exportCommand(): Command {
       return saveExport(admin, exportId, output);
     });
     printOmissions(options);
+    if (omittedFiles > 0)
+      printMessage(
+        `Warning: the export omits ${pluralize(omittedFiles, 'attached file')}. See omitted-files.txt in the archive for the reasons.`,
+      );
     printMessage(
       `Wrote ${output} (${formatSize(bytes)}). Anyone who has this file can read the messages in it.`,
     );
@@ -83,12 +87,17 @@ function printOmissions({ conversation, user, held }: ExportOptions): void {
  * The file is only renamed to its final name once it is complete. If the download is interrupted, the partial file is
  * removed.
  */
-async function saveExport(admin: AdminCalls, exportId: string, path: string): Promise<number> {
+async function saveExport(
+  admin: AdminCalls,
+  exportId: string,
+  path: string,
+): Promise<{ readonly bytes: number; readonly omittedFiles: number }> {
   const making = `${path}.part`;
-  let bytes = 0;
+  let [bytes, omittedFiles] = [0, 0];
   async function* chunks(): AsyncGenerator<Uint8Array> {
     for (;;) {
-      const { data } = await admin.readExport({ exportId });
+      const { data, omittedFiles: count } = await admin.readExport({ exportId });
+      omittedFiles = count;
       if (data.length === 0) return;
       bytes += data.length;
       yield data;
@@ -97,7 +106,7 @@ async function saveExport(admin: AdminCalls, exportId: string, path: string): Pr
   try {
     await pipeline(chunks, createWriteStream(making, { mode: 0o600 }));
     await rename(making, path);
-    return bytes;
+    return { bytes, omittedFiles };
   } catch (thrown) {
     await rm(making, { force: true });
     throw thrown;

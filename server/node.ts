@@ -533,6 +533,7 @@ export class ParleyNode {
       ...own,
       keyWrap: createSecretWrap(secret),
       fileStore: guard.getFileStore(),
+      fileHealth: guard.getFileHealth(),
       admin: this.#admin,
       stores,
       getRowCount,

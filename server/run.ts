@@ -5,6 +5,7 @@
  */
 import { flushCompileCache } from 'node:module';
 import { networkInterfaces } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { ParleyError } from '../core/errors.ts';
 import { InvariantViolation } from '../core/invariant.ts';
 import type { Logger } from '../core/observe.ts';
@@ -19,6 +20,8 @@ import { applyProxySettings, getProxyWarnings } from '../platform/config/proxy-s
 import { readMachineResources } from '../platform/system/machine-resources.ts';
 import { getPoolSizes } from '../platform/system/pool-sizes.ts';
 import { readSecretFile } from '../platform/system/file-text.ts';
+import { areDrivesIdle } from '../platform/system/drives.ts';
+import { limitServerDrives } from './drive-limits.ts';
 
 /** The service that the process runs. */
 export interface Service {
@@ -54,6 +57,7 @@ const EXIT_NO_START = 1;
 /** EX_TEMPFAIL from sysexits.h. */
 const EXIT_NO_START_YET = 75;
 const EXIT_FAULT = 70;
+const DRIVES_WAIT_MS = 2_000;
 
 function print(line: string): void {
   process.stdout.write(`${line}\n`);
@@ -84,6 +88,8 @@ function printStartFailure(error: unknown): void {
 }
 
 function exitProcess(code: number): never {
+  // A normal exit would wait forever for a call to a hung drive.
+  if (!areDrivesIdle()) killProcess();
   process.exit(code);
 }
 
@@ -126,6 +132,7 @@ async function createEdgeService(options: ServiceOptions): Promise<Service> {
 
 async function createNodeService(options: ServiceOptions): Promise<Service> {
   const { ParleyNode } = await import('./node.ts');
+  limitServerDrives(options.config);
   const node = new ParleyNode(options);
   let setupLink = '';
   return {
@@ -143,7 +150,10 @@ async function createNodeService(options: ServiceOptions): Promise<Service> {
       return `Parley is ready: open ${url}  (WebSocket ${webSocketUrl}, gRPC ${grpc}, data ${dataDir})${formatPublicUrlLine(publicUrl)}${formatLanHint(host, url)}`;
     },
     getSetupLink: () => Promise.resolve(setupLink),
-    stop: () => node.stop(),
+    stop: async () => {
+      await node.stop();
+      for (let ms = 0; ms < DRIVES_WAIT_MS && !areDrivesIdle(); ms += 10) await sleep(10);
+    },
   };
 }
 

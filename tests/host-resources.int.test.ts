@@ -40,7 +40,7 @@ describe('the resources of the host', () => {
         'services/recovery/backup/dry-run-folder.ts',
         // These run in a guarded process.
         'services/media/ffmpeg.ts',
-        'services/media/process-file.ts',
+        'services/media/scan-command.ts',
         // The launcher is the guard of its children.
         'platform/system/launcher-client.ts',
       ].toSorted(),

@@ -1,11 +1,15 @@
 /** Tests the S3 adapters against a bucket that accepts connections and never responds. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { createServer, type Server } from 'node:http';
+import { createServer, type Server, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { after, before, describe, it } from 'mocha';
 import { S3Storage } from '../services/recovery/backup/adapters/s3-storage.ts';
 import { S3Store } from '../services/media/adapters/s3-store.ts';
+import { VirtualTime } from '../core/testing/virtual-time.ts';
+import { waitFor } from '../core/testing/wait-for.ts';
+import { StoreHealth } from '../services/media/store-health.ts';
 
 const TIMEOUT_MS = 50;
 
@@ -40,6 +44,7 @@ describe('a bucket that never responds', () => {
       deadlineMs: TIMEOUT_MS,
     });
     await assert.rejects(store.remove({ key: 'file', uploadId: '', sizeBytes: 1 }), isTimeout);
+    await assert.rejects(store.probe(), isTimeout);
   });
 
   it('fails a download and a listing whose body stalls', async () => {
@@ -57,5 +62,41 @@ describe('a bucket that never responds', () => {
     const place = new S3Storage({ ...credentials, ...location }, 'backups', TIMEOUT_MS);
     await assert.rejects(place.write('part', Uint8Array.of(1)), isTimeout);
     await assert.rejects(place.read('stalled'), isTimeout);
+  });
+});
+
+describe('a bucket that hangs and recovers', () => {
+  const file = { key: 'file', uploadId: '', sizeBytes: 1 };
+  const held: ServerResponse[] = [];
+  let [probeStatus, isHolding, sockets] = [403, true, 0];
+  const bucket = createServer(({ url = '' }, response) => {
+    if (url.includes('X-Amz-Signature')) response.writeHead(probeStatus).end();
+    else if (isHolding) sockets = held.push(response);
+    else response.writeHead(404).end();
+  });
+  before(() => once(bucket.listen(0, '127.0.0.1'), 'listening'));
+  after(() => bucket.close().closeAllConnections());
+
+  it('gets 50 connections from all clients, and no calls while its probe fails', async () => {
+    const url = `http://key:secret@127.0.0.1:${(bucket.address() as AddressInfo).port}/media`;
+    const time = new VirtualTime();
+    const health = new StoreHealth(new S3Store(url, Date.now), time, time);
+    const calls = [health.files, new S3Store(url, Date.now)].flatMap((store) =>
+      Array.from({ length: 30 }, () => store.has(file)),
+    );
+    await waitFor(() => sockets >= 50, 'a full pool');
+    assert.equal(await health.check(), undefined, 'a busy pool is not an outage');
+    probeStatus = 504;
+    time.skip(1_000);
+    await waitFor(() => health.outage !== undefined, 'the outage');
+    await assert.rejects(health.files.has(file), /HTTP 504/);
+    await assert.rejects(buffer(health.files.read(file)), /HTTP 504/);
+    assert.equal(sockets, 50);
+    [probeStatus, isHolding] = [200, false];
+    for (const response of held) response.writeHead(404).end();
+    await Promise.all(calls);
+    time.skip(1_000);
+    await waitFor(() => health.outage === undefined, 'the recovery');
+    assert.equal(await health.files.has(file), false);
   });
 });

@@ -17,7 +17,11 @@ const SOCKETS_MAX = 50;
 
 /** Returns undefined without a proxy, so that the library keeps its own agents. */
 export function createProxyAgents(tls: AgentOptions = {}): Agents | undefined {
-  if (getOutboundProxy() === undefined) return undefined;
+  return getOutboundProxy() === undefined ? undefined : createAgents(tls);
+}
+
+/** The agents use the proxy if there is one. */
+export function createAgents(tls: AgentOptions = {}): Agents {
   const options = { keepAlive: true, maxSockets: SOCKETS_MAX };
   return {
     httpAgent: addTunnels(new HttpAgent(options)),

@@ -1,9 +1,11 @@
 /** Creates every S3 client, so that all of them authenticate and use the outbound proxy in the same way. */
 import { S3Client, S3ServiceException } from '@aws-sdk/client-s3';
-import { createProxyAgents } from './proxy-agents.ts';
+import { createAgents } from './proxy-agents.ts';
 import { formatS3Url, parseS3Access, type S3Access } from './s3-access.ts';
 
 interface S3ClientOptions {
+  /** A thread's clients with the same pool name share one limit on connections to each host. */
+  readonly pool?: string;
   readonly maxAttempts?: number;
   /** Limits the wait for the response headers. */
   readonly requestTimeout?: number;
@@ -14,9 +16,13 @@ interface S3ClientOptions {
 const CONNECT_MS = 5_000;
 const CREDENTIALS_MS = 20_000;
 
+const pools = new Map<string, ReturnType<typeof createAgents>>();
+
 export function createS3Client(access: S3Access, options: S3ClientOptions): S3Client {
   const { endpoint, region, accessKeyId, secretAccessKey, sessionToken, usesChain } = access;
-  const { maxAttempts = 3, ...timeouts } = options;
+  const { pool = '', maxAttempts = 3, ...timeouts } = options;
+  const agents = pools.get(pool) ?? createAgents();
+  pools.set(pool, agents);
   const credentials = { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) };
   const client = new S3Client({
     ...{ endpoint, region, maxAttempts, forcePathStyle: true },
@@ -30,7 +36,7 @@ export function createS3Client(access: S3Access, options: S3ClientOptions): S3Cl
       ...timeouts,
       // Without this option the library only prints a warning and keeps waiting.
       throwOnRequestTimeout: true,
-      ...createProxyAgents(),
+      ...agents,
     },
   });
   if (usesChain === true)

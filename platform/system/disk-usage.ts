@@ -1,7 +1,8 @@
 /** Measures a directory's disk usage and the free space on its disk. */
-import { lstat, readdir, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { toDiskSpace } from '../../core/disk-space.ts';
+import { ParleyError } from '../../core/errors.ts';
+import { Drive } from './drives.ts';
 
 /** The unit of `st_blocks`, which is the same on every system. */
 const BLOCK_BYTES = 512;
@@ -24,11 +25,13 @@ export async function getDiskSpace(folder: string): Promise<{
   readonly freeInodeShare: number;
 }> {
   try {
-    const { ffree, files, ...counts } = await statfs(folder);
+    const { ffree, files, ...counts } = await new Drive(folder, { isLocal: true }).statfs();
     // File systems without an inode limit report zeros.
     const freeInodeShare = files > 0 && ffree > 0 ? ffree / files : 1;
     return { ...toDiskSpace(counts), freeInodeShare };
-  } catch {
+  } catch (error) {
+    // The parent may be on the same hung drive.
+    if (error instanceof ParleyError) throw error;
     const parent = dirname(folder);
     return parent === folder
       ? { freeBytes: 0, totalBytes: 0, freeInodeShare: 1 }
@@ -38,12 +41,13 @@ export async function getDiskSpace(folder: string): Promise<{
 
 async function measureDirectory(folder: string): Promise<number> {
   let bytes = 0;
-  const entries = await readdir(folder, { withFileTypes: true }).catch(() => []);
+  const drive = new Drive(folder, { isLocal: true });
+  const entries = await drive.readdir(folder).catch(() => []);
   for (const entry of entries) {
     const path = join(folder, entry.name);
     if (entry.isDirectory()) bytes += await measureDirectory(path);
     else
-      bytes += await lstat(path).then(
+      bytes += await drive.lstat(path).then(
         ({ blocks }) => blocks * BLOCK_BYTES,
         () => 0,
       );

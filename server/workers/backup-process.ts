@@ -1,5 +1,5 @@
 /** Creates or tests a backup for the server in a separate process (services/recovery/backup/backups.ts), and prints the outcome as one line. */
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeSync } from 'node:fs';
 import { toParleyError } from '../../core/errors.ts';
 import { loadConfig } from '../../platform/config/config.ts';
 import { createLogger } from '../monitoring/log.ts';
@@ -26,6 +26,8 @@ import { testBackup } from '../../services/recovery/backup/test-backup.ts';
 import { createBackupNode } from './backup-node.ts';
 import { applyProxySettings } from '../../platform/config/proxy-settings.ts';
 import { readSecretFile } from '../../platform/system/file-text.ts';
+import { limitDrives } from '../../platform/system/drives.ts';
+import { MINUTE } from '../../core/units.ts';
 
 async function runJob({
   act,
@@ -67,6 +69,16 @@ async function runJob({
   return { is: 'made', backup: withoutLists(backup), label: backups.label };
 }
 
+/** A waiting backup would keep its pinned files and its database connection, and block every other backup. */
+function exitAfterHang({ message }: Error): void {
+  const outcome: BackupOutcome = { is: 'failed', why: `${message}: check their mounts` };
+  writeSync(1, `${JSON.stringify(outcome)}\n`);
+  // `process.exit` would wait for the hung call.
+  process.kill(process.pid, 'SIGKILL');
+}
+
+const name = 'the backup drive or the file directory';
+limitDrives([{ name, directory: undefined, callsMax: 2, hangMs: 2 * MINUTE }], exitAfterHang);
 const job = JSON.parse(readFileSync(0, 'utf8')) as BackupJob;
 Object.assign(process.env, job.environment);
 const outcome = await runJob(job).catch(

@@ -13,6 +13,7 @@ import type { Config } from '../../platform/config/config-table.ts';
 import type { ClusterService } from '../../admin/cluster-service.ts';
 import type { WorkProbe } from '../../platform/database/work-probe.ts';
 import type { Cluster } from '../../platform/data-directory/cluster.ts';
+import type { ProbedService } from '../../platform/outbound/probed-service.ts';
 
 export interface WorkersOptions {
   readonly config: Config;
@@ -30,6 +31,7 @@ export interface WorkersOptions {
   readonly secret: Uint8Array;
   readonly files: MediaService & MediaReader;
   readonly fileStore: FileStore | undefined;
+  readonly fileHealth: ProbedService | undefined;
   readonly admin: Pick<AdminApi, 'dispatch'>;
   readonly membership: { readonly nodes: readonly number[] };
   /** Queries each node about the users that it serves. */

@@ -73,7 +73,10 @@ describe('an export', () => {
   it('continues after a file that its sender encrypted incorrectly', async () => {
     for (const key of [Buffer.from('no key'), OTHER_KEY]) {
       const exports = createExports(key);
-      assert.match(await readAll(exports, exports.start(wanted)), /people\.jsonl/);
+      assert.match(
+        await readAll(exports, exports.start(wanted)),
+        /people\.jsonl.*omitted-files\.txt/s,
+      );
     }
   });
 

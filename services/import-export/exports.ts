@@ -12,13 +12,12 @@ import { encodeId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { MediaReader } from '../media/media.ts';
 import { FORMAT_VERSION } from './native-format.ts';
-import { decryptFile } from '../media/decrypt-file.ts';
+import { ExportFiles } from './export-files.ts';
 import {
   exportConversation,
   formatLine,
   getTypeFields,
   type ExportedConversation,
-  type ExportedFile,
   type ExportReferences,
 } from './conversation-lines.ts';
 import { findConversationOwner, findUserOwners, type OwnerSources } from './export-owners.ts';
@@ -66,6 +65,7 @@ interface RunningExport {
   readonly authorize: ExportSelection['authorize'];
   readonly chunks: AsyncIterator<Uint8Array>;
   readonly ending: AbortController;
+  readonly attachments: ExportFiles;
   idle: NodeJS.Timeout;
 }
 
@@ -107,11 +107,18 @@ export class Exports {
     zip.on('error', fail);
     zip.outputStream.pipe(out);
     ending.signal.addEventListener('abort', () => out.destroy());
-    this.#writeZip(zip, wanted, ending.signal).catch(fail);
+    const attachments = new ExportFiles(this.#options.files);
+    this.#writeZip(zip, wanted, attachments, ending.signal).catch(fail);
     const chunks = out[Symbol.asyncIterator]();
     const { authorize } = wanted;
     this.#slots.take(id, by);
-    this.#running.set(id, { authorize, chunks, ending, idle: this.#startIdleTimer(id) });
+    this.#running.set(id, {
+      authorize,
+      chunks,
+      ending,
+      attachments,
+      idle: this.#startIdleTimer(id),
+    });
     return id;
   }
 
@@ -143,6 +150,11 @@ export class Exports {
     return new Uint8Array(0);
   }
 
+  /** The result grows while the export runs. */
+  getOmittedFiles(id: string): ReadonlyMap<string, string> {
+    return this.#running.get(id)?.attachments.omitted ?? new Map();
+  }
+
   end(id: string): void {
     const running = this.#running.get(id);
     this.#running.delete(id);
@@ -159,7 +171,12 @@ export class Exports {
     return setTimeout(() => this.end(id), IDLE_MS).unref();
   }
 
-  async #writeZip(zip: ZipFile, wanted: ExportSelection, signal: AbortSignal): Promise<void> {
+  async #writeZip(
+    zip: ZipFile,
+    wanted: ExportSelection,
+    attachments: ExportFiles,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { broker, server } = this.#options;
     const add = async (path: string, source: AsyncIterable<unknown>): Promise<void> => {
       const stream = Readable.from(source, { objectMode: false });
@@ -184,7 +201,7 @@ export class Exports {
     const kept = new Set<string>();
     const addFiles = async ({ files }: ExportReferences): Promise<void> => {
       for (const file of files) {
-        const bytes = await this.#open(file);
+        const bytes = await attachments.open(file);
         if (bytes === undefined) continue;
         kept.add(file.path);
         await add(file.path, bytes);
@@ -228,30 +245,9 @@ export class Exports {
       const hasFile = (path: string): boolean => kept.has(path);
       await add('index.html', renderExportPage({ account, lines, getName, hasFile }));
     }
+    if (attachments.omitted.size > 0)
+      zip.addBuffer(Buffer.from(attachments.formatOmitted()), 'omitted-files.txt');
     zip.end();
-  }
-
-  /** Returns undefined if the file is no longer stored. */
-  async #open(file: ExportedFile): Promise<AsyncIterable<Uint8Array> | undefined> {
-    const { mediaId, key, isHeld = false } = file;
-    const { files } = this.#options;
-    try {
-      const bytes = await (isHeld ? files.readHeldMedia(mediaId) : files.readMedia(mediaId));
-      return key.length === 0 ? bytes : readUntilCorrupt(decryptFile(bytes, key));
-    } catch (thrown) {
-      if (toParleyError(thrown).reason === 'MEDIA_UNKNOWN') return undefined;
-      throw thrown;
-    }
-  }
-}
-
-/** Senders encrypt their own files and may do so incorrectly. A decryption failure must not abort the export. */
-async function* readUntilCorrupt(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  try {
-    yield* bytes;
-  } catch (thrown) {
-    const { reason } = toParleyError(thrown);
-    if (reason !== 'MEDIA_TYPE' && reason !== 'CORRUPT_ENTRY') throw thrown;
   }
 }
 

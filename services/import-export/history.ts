@@ -117,9 +117,11 @@ export class History implements HistoryHandlers, ExportCalls {
     return { exportId: this.#exports.start(withHeldNames(wanted, heldNames)) };
   };
 
-  readonly readExport: HistoryHandlers['readExport'] = async ({ exportId }) => ({
-    data: await this.#exports.read(exportId),
-  });
+  readonly readExport: HistoryHandlers['readExport'] = async ({ exportId }) => {
+    const omitted = this.#exports.getOmittedFiles(exportId);
+    const data = await this.#exports.read(exportId);
+    return { data, omittedFiles: data.length === 0 ? omitted.size : 0 };
+  };
 
   async createExportLink(owner: ExportOwner): Promise<string> {
     const { userId } = owner;

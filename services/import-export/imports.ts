@@ -285,17 +285,19 @@ export class Imports implements ImportHandlers {
     const { mediaId = '', state, receivedParts = [] } = row;
     const answer = { mediaId, partBytes: PART_BYTES };
     if (state === 'ready') return answer;
-    if (state !== 'uploading' && state !== 'processing') throw mediaRejectedError();
     // A retry may resend the last part while the complete file is still being processed.
     if (part > 0 && state === 'uploading') await media.putMediaPart(owner, mediaId, part, data);
     const there = new Set([...receivedParts, part]);
     const all = Array.from({ length: countParts(sizeBytes) }, (_, i) => i + 1);
-    const missing = state === 'processing' ? [] : all.filter((number) => !there.has(number));
+    const missing = state === 'uploading' ? all.filter((number) => !there.has(number)) : [];
     if (missing.length > 0) return { ...answer, missing };
     const made = await media.completeMedia(owner, mediaId, new Uint8Array(0));
     if (made.state === 'ready') return answer;
     throw made.state === 'processing'
-      ? retryError('MEDIA_NOT_READY', 'the server is still processing a file')
+      ? retryError(
+          'MEDIA_NOT_READY',
+          'the server is still processing a file: run "parley doctor" to check the virus scanner and the file store',
+        )
       : mediaRejectedError();
   };
 

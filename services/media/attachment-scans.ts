@@ -8,8 +8,10 @@ import { ParleyError, toErrorMessage, type Reason, retryError } from '../../core
 import { FairPool } from '../../core/fair-pool.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { MediaRow, MediaTables } from './media-tables.ts';
-import type { ProcessPort } from './processing.ts';
+import type { ProcessPort, ProcessStep } from './processing.ts';
 import { getPoolSizes } from '../../platform/system/pool-sizes.ts';
+import { BoundedMap } from '../../core/bounded-map.ts';
+import { RESCAN_MS } from './contract.ts';
 
 /** A file with the key that a message gives its readers. The key is empty if they use the stored bytes. */
 export interface KeyedFile {
@@ -20,6 +22,7 @@ export interface KeyedFile {
 interface AttachmentScansOptions {
   readonly tables: Pick<MediaTables, 'getScanVerdict' | 'setScanVerdict'>;
   readonly run: ProcessPort;
+  readonly isPaused: (step: ProcessStep) => boolean;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: Logger;
@@ -54,6 +57,7 @@ const CLEAN = 'clean';
 const INFECTED = 'infected';
 
 const WAITING_MAX = 256;
+const REJECTED_MAX = 10_000;
 const ATTEMPTS = 3;
 /** The SDK abandons a call after 15 seconds. The sends to a conversation wait one after another. */
 const WAIT_MS: Readonly<Record<Purpose, number>> = { send: 4_000, download: 10_000 };
@@ -63,6 +67,8 @@ const UNREPORTED_MS = 60_000;
 export class AttachmentScans {
   readonly #options: AttachmentScansOptions;
   readonly #scans = new Map<string, Scan>();
+  /** The time until which each stored rejection applies without a new scan. */
+  readonly #rejectedUntilMs = new BoundedMap<string, number>(REJECTED_MAX);
   readonly #pool = new FairPool({
     slots: getPoolSizes().scanProcesses,
     slotsPerOwner: 1,
@@ -79,22 +85,25 @@ export class AttachmentScans {
     this.#isStopped = true;
   }
 
-  async isInfected(mediaId: string): Promise<boolean> {
-    return (await this.#options.tables.getScanVerdict(mediaId)) === INFECTED;
-  }
-
   /**
    * Resolves only if the scanner has accepted every file. Rejects with MEDIA_NOT_READY while a scan is queued or
    * running. New scans use the share of `owner`.
    */
-  async requireClean(owner: string, files: readonly KeyedFile[], purpose: Purpose): Promise<void> {
+  async requireClean(
+    owner: string,
+    files: readonly KeyedFile[],
+    purpose: Purpose,
+    waitMs: number = WAIT_MS[purpose],
+  ): Promise<void> {
     const unscanned: KeyedFile[] = [];
     for (const file of files) {
       const outcome = await this.#findOutcome(file);
       if (outcome === 'pending') unscanned.push(file);
       else if (outcome !== 'clean') throw rejectionError(outcome, file.row.mediaId, purpose);
     }
-    if (unscanned.length === 0) return;
+    const [first] = unscanned;
+    if (first === undefined) return;
+    this.#throwIfPaused(first.row.mediaId, purpose);
     const nowMs = this.#options.clock.monotonicMs();
     for (const { id, expiresMs } of this.#scans.values())
       if (expiresMs <= nowMs) this.#scans.delete(id);
@@ -102,23 +111,32 @@ export class AttachmentScans {
     const scans = unscanned.map(
       (file) => this.#scans.get(toScanId(file)) ?? this.#startScan(owner, file),
     );
-    if (!isRetry || purpose === 'download') await this.#waitFor(scans, WAIT_MS[purpose]);
+    if (!isRetry || purpose === 'download') await this.#waitFor(scans, waitMs);
     for (const { mediaId, outcome } of scans) {
       if (outcome === 'clean' || outcome === 'pending') continue;
       // The next attempt scans again, because the scanner may have recovered.
       for (const scan of scans) if (scan.outcome !== 'pending') this.#scans.delete(scan.id);
       throw rejectionError(outcome, mediaId, purpose);
     }
-    if (scans.some(({ outcome }) => outcome === 'pending'))
-      throw retryError(
-        'MEDIA_NOT_READY',
-        'a file is waiting for its virus scan: retry in a second',
-      );
+    const pending = scans.find(({ outcome }) => outcome === 'pending');
+    if (pending === undefined) return;
+    this.#throwIfPaused(pending.mediaId, purpose);
+    throw retryError('MEDIA_NOT_READY', 'a file is waiting for its virus scan: retry in a second');
+  }
+
+  /** A message stays in its sender's outbox during an outage, but a reader must not be kept waiting. */
+  #throwIfPaused(mediaId: string, purpose: Purpose): void {
+    if (!this.#options.isPaused('scan')) return;
+    if (purpose === 'download') throw rejectionError('scan_failed', mediaId, purpose);
+    throw retryError('MEDIA_NOT_READY', 'files cannot be scanned at the moment: retry later');
   }
 
   async #findOutcome({ row, key }: KeyedFile): Promise<Scan['outcome']> {
     const verdict = await this.#options.tables.getScanVerdict(row.mediaId);
-    if (verdict === INFECTED) return 'file_infected';
+    if (verdict === INFECTED) {
+      const untilMs = this.#rejectedUntilMs.get(row.mediaId) ?? -Infinity;
+      return this.#options.clock.monotonicMs() < untilMs ? 'file_infected' : 'pending';
+    }
     // The bytes of a file that is declared unencrypted were scanned on upload.
     if (key.length === 0) return verdict === '' && row.encrypted ? 'pending' : 'clean';
     if (verdict === '' || verdict === CLEAN) return 'pending';
@@ -147,18 +165,22 @@ export class AttachmentScans {
   }
 
   async #runScan({ row, key }: KeyedFile): Promise<Scan['outcome']> {
-    const { tables, run, log } = this.#options;
+    const { tables, run, clock, log } = this.#options;
     const { mediaId } = row;
+    const wasRejected = (await tables.getScanVerdict(mediaId)) === INFECTED;
     for (let attempt = 0; attempt < ATTEMPTS && !this.#isStopped; attempt++) {
       const { outcome, cause } = await run(row, 'scan', key);
+      if (outcome === 'outage') return 'pending';
       if (outcome === 'unreadable') return 'file_unreadable';
       if (outcome === 'done') {
-        await tables.setScanVerdict(mediaId, toCleanVerdict(key), CLEAN);
+        await tables.setScanVerdict(mediaId, toCleanVerdict(key), wasRejected ? INFECTED : CLEAN);
+        if (wasRejected) log.info('a rejected file passed a new scan', { mediaId });
         // A concurrent scan with another key may have stored its verdict first.
         return this.#findOutcome({ row, key });
       }
       if (outcome === 'rejected') {
         log.warn('a file was rejected', { mediaId, cause });
+        this.#rejectedUntilMs.set(mediaId, clock.monotonicMs() + RESCAN_MS);
         await tables.setScanVerdict(mediaId, INFECTED);
         return 'file_infected';
       }

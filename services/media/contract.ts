@@ -12,6 +12,9 @@ export type MediaSettings = Pick<
   | 'mediaScanCommand'
 >;
 
+/** A rejected file can be scanned again after this long, or after a restart. */
+export const RESCAN_MS: number = 10 * 60_000;
+
 export const COLLECTION_JOB: JobKind = {
   name: 'removing unreferenced files',
   formerWarning: 'removing unreferenced files failed and will be retried',

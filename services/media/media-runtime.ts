@@ -26,15 +26,20 @@ import { openFileDisk } from './file-disk.ts';
 import { COLLECTION_JOB, FILE_NAMES_JOB } from './contract.ts';
 import type { ServiceOptions } from '../../platform/service/descriptor.ts';
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
+import { ProbedService } from '../../platform/outbound/probed-service.ts';
+import { OutageFilter } from './outage-filter.ts';
+import { probeScanner } from './scanner-check.ts';
 
 interface MediaRuntimeOptions extends ServiceOptions {
   readonly applications: {
     get(id: number): { readonly storageBytesMax?: number | undefined } | undefined;
   };
   readonly getFileStore: () => FileStore;
+  readonly fileHealth: ProbedService | undefined;
   readonly nodes: { haveAllReached(level: number): Promise<boolean> };
 }
 
+const SCANNER_PROBE_MS_MAX = 8_000;
 const COLLECT_MS = 60_000;
 /** The pause between the batches of a backlog. */
 const BACKLOG_MS = 1_000;
@@ -46,6 +51,7 @@ export class MediaRuntime {
   readonly #uses: ReferenceTracker;
   readonly #processing: MediaProcessing;
   readonly #scans: AttachmentScans | undefined;
+  readonly #scanner: ProbedService | undefined;
   readonly #previewFetcher: PreviewFetcher;
   readonly #names: NameEncryption;
   readonly #stopping = new AbortController();
@@ -75,17 +81,20 @@ export class MediaRuntime {
     const tables = new MediaTables(database, this.#names, limits);
     const shared = { tables, files, settings: config, clock: REAL_CLOCK };
     this.#uses = new ReferenceTracker({ ...shared, messages: createMessageReader(broker), log });
-    const processOptions = {
-      tables,
+    this.#scanner = watchScanner(config.mediaScanCommand, log);
+    const { run, isPaused } = new OutageFilter({
+      store: options.fileHealth,
+      scanner: this.#scanner,
       run: createProcessRunner(
         { store: describeStore(config, secret), scan: config.mediaScanCommand },
         getMediaPriority(config),
       ),
       clock: REAL_CLOCK,
-      timers: REAL_TIMERS,
-      log,
-    };
+    });
+    const processOptions = { tables, run, isPaused, clock: REAL_CLOCK, timers: REAL_TIMERS, log };
     this.#processing = new MediaProcessing(processOptions);
+    for (const service of [options.fileHealth, this.#scanner])
+      service?.onChange(() => this.#processing.poll());
     this.#scans = config.mediaScanCommand === '' ? undefined : new AttachmentScans(processOptions);
     const readers = { scans: this.#scans, plaintext: new PlaintextLinks({ ...shared, secret }) };
     const [uses, processing, random] = [this.#uses, this.#processing, REAL_RANDOM];
@@ -126,6 +135,7 @@ export class MediaRuntime {
   async stop(): Promise<void> {
     this.#previewFetcher.stop();
     this.#scans?.stop();
+    this.#scanner?.stop();
     this.#stopping.abort();
     await this.#processing.stop();
   }
@@ -138,6 +148,21 @@ export class MediaRuntime {
         'file names are now encrypted; to remove the old ones from free space, run `vacuum full media` in PostgreSQL at a quiet time',
       );
   }
+}
+
+function watchScanner(command: string, log: Logger): ProbedService | undefined {
+  if (command === '') return undefined;
+  const scanner = new ProbedService({
+    probe: () => probeScanner(command),
+    waitMsMax: SCANNER_PROBE_MS_MAX,
+    clock: REAL_CLOCK,
+    timers: REAL_TIMERS,
+  });
+  scanner.onChange((outage) => {
+    if (outage === undefined) log.info('the virus scanner is available again');
+    else log.warn('the virus scanner is unavailable, so new files wait', { cause: outage.message });
+  });
+  return scanner;
 }
 
 /** Describes the same file store for a child process. */

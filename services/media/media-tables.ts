@@ -59,6 +59,8 @@ export interface MediaClaim {
   /** How many earlier attempts were interrupted. */
   readonly interruptions: number;
   setInterruptions(count: number): Promise<void>;
+  /** Returns the file to its queue without counting the attempt. */
+  postpone(): Promise<void>;
   /** Marks the file as ready and queues it for rendition generation. */
   queueRenditions(renditions: readonly StoredRendition[]): Promise<void>;
   markProcessed(
@@ -148,6 +150,11 @@ const SQL = {
     `update media set state = $2, sha256 = $3, part_hashes = null,
        worked_at = case when encrypted then worked_at else ${QUEUED} end
      where media_id = $1 and state = 'uploading'`,
+  ),
+  requeue: write(
+    'media_requeue',
+    `update media set state = 'processing', worked_at = ${QUEUED}, claimed_at = null
+     where media_id = $1 and state = 'failed' and worked_at < ${fromNow('$2')} returning media_id`,
   ),
   // Each new reference updates the timestamp, so that a concurrent garbage collection notices it.
   name: write(
@@ -337,6 +344,11 @@ export class MediaTables {
     await this.#database.query(SQL.arrived, [toUuid('med', mediaId), state, sha256]);
   }
 
+  /** Returns false unless the file failed more than `ageMs` ago. */
+  async requeueFailed(mediaId: string, ageMs: number): Promise<boolean> {
+    return (await this.#database.query(SQL.requeue, [toUuid('med', mediaId), -ageMs])).length > 0;
+  }
+
   async isPublicImage(mediaId: string): Promise<boolean> {
     const values = [toUuid('med', mediaId), encodeUuid(GROUP_IMAGE)];
     return (await this.#database.query(SQL.isPicture, values)).length > 0;
@@ -366,6 +378,10 @@ export class MediaTables {
       row: toMediaRow(row, this.#names.decode(row)),
       interruptions: readNumber(row, 'interruptions'),
       setInterruptions: (count) => lease.update('interruptions = $1', [count]),
+      postpone: () =>
+        lease.release(`worked_at = ${QUEUED}, claimed_at = null, interruptions = $1`, [
+          readNumber(row, 'interruptions'),
+        ]),
       async queueRenditions(renditions) {
         // Use two statements. A single one would record the `media_processed` event, which must not happen until the
         // renditions have been created.

@@ -28,7 +28,7 @@ import type {
 import type { Media as MediaResource } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { AttachmentScans, KeyedFile } from './attachment-scans.ts';
 import { createByteSource } from './byte-source.ts';
-import type { MediaSettings } from './contract.ts';
+import { type MediaSettings, RESCAN_MS } from './contract.ts';
 import {
   toFileRef,
   toStorageKey,
@@ -82,10 +82,12 @@ const SOON_MS = 10_000;
 export class Media {
   readonly #options: MediaOptions;
   readonly #hashes: PartHashes;
+  readonly #startMs: number;
 
   constructor(options: MediaOptions) {
     this.#options = options;
     this.#hashes = new PartHashes(options);
+    this.#startMs = options.clock.monotonicMs();
   }
 
   /** Can reject with BAD_FIELD, MEDIA_TYPE, PAYLOAD_TOO_LARGE or QUOTA_EXCEEDED. */
@@ -151,7 +153,7 @@ export class Media {
     return this.#buildUpload(await this.#getOwnedRow(owner, mediaId), parts);
   }
 
-  /** Rejects with MEDIA_NOT_READY while parts are missing. Can also reject with CHECKSUM_MISMATCH. */
+  /** Rejects with MEDIA_NOT_READY while parts are missing. Can also reject with CHECKSUM_MISMATCH. Retries a failed file. */
   async completeMedia(
     owner: string,
     mediaId: string,
@@ -171,7 +173,7 @@ export class Media {
     const { mediaId } = row;
     if (row.state !== 'uploading') {
       if (row.sha256 !== undefined) checkFileHash(sha256, row.sha256);
-      return this.#toResourceWithLinks(row);
+      return row.state === 'failed' ? this.#retryFailed(row) : this.#toResourceWithLinks(row);
     }
     const received = await this.#hashes.listParts(row);
     const missing = findMissingParts(row.sizeBytes, new Set(received.map(({ number }) => number)));
@@ -206,6 +208,13 @@ export class Media {
     }
     if (!row.encrypted) this.#options.processing.poll();
     return this.#toResourceWithLinks({ ...row, state, sha256: whole });
+  }
+
+  async #retryFailed({ mediaId }: MediaRow): Promise<Fields<MediaResource>> {
+    const { tables, processing, clock } = this.#options;
+    const ageMs = Math.min(RESCAN_MS, clock.monotonicMs() - this.#startMs);
+    if (await tables.requeueFailed(mediaId, ageMs)) await processing.waitFor(mediaId, SOON_MS);
+    return this.#toResourceWithLinks(await this.#getRow(mediaId));
   }
 
   /**
@@ -249,11 +258,20 @@ export class Media {
     return this.#toResourceWithLinks(row);
   }
 
-  /** Returns the bytes of a file as they are served to users. Can reject with MEDIA_UNKNOWN. */
-  async readMedia(mediaId: string): Promise<AsyncIterable<Uint8Array>> {
+  /**
+   * Returns the bytes of a file as they are served to users. A file that has ever been scanned must pass with `key`.
+   * Rejects like `showMedia`, after waiting up to `waitMs` for a scan.
+   */
+  async readMedia(
+    mediaId: string,
+    key: Uint8Array,
+    waitMs: number,
+  ): Promise<AsyncIterable<Uint8Array>> {
+    const { tables, scans } = this.#options;
     const row = await this.#getRow(mediaId);
-    if (row.state !== 'ready' || (await this.#options.scans?.isInfected(mediaId)) === true)
-      throw unknownMediaError();
+    if (row.state !== 'ready') throw unknownMediaError();
+    if (scans !== undefined && (await tables.getScanVerdict(mediaId)) !== '')
+      await scans.requireClean(row.uploaderId, [{ row, key }], 'download', waitMs);
     return this.#read(row);
   }
 
@@ -296,7 +314,7 @@ export class Media {
     const problems: MediaProblem[] = [];
     for (const mediaId of new Set(naming.mediaIds)) {
       const row = await tables.find(mediaId);
-      // A failed file never becomes ready, so its sender must not wait for it.
+      // A failed file does not become ready by itself, so its sender must not wait for it.
       if (row === undefined || row.state === 'failed')
         problems.push({ mediaId, trouble: 'unknown' });
       else if (row.uploaderId !== owner && !naming.readable.includes(mediaId))

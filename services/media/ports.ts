@@ -69,6 +69,13 @@ export interface FileStore {
   writeMarker(text: string): Promise<void>;
 }
 
+export interface ProbedStore extends FileStore {
+  /** True if any thread has found that the store does not respond. */
+  readonly isHung?: boolean;
+  /** Rejects only if the whole store is unavailable. */
+  probe(): Promise<void>;
+}
+
 /** The object at the top of a store that names the installation that owns the store. */
 export const OWNER_MARKER = 'parley-owner.json';
 

@@ -2,7 +2,6 @@
  * A standalone program that processes one untrusted, possibly malicious file. It reads the file from its store, writes
  * smaller renditions next to it, and exits.
  */
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { finished } from 'node:stream/promises';
@@ -23,11 +22,11 @@ import { enforceMemoryLimit, type ProcessJob, type ProcessOutput } from './proce
 import { writeVideoRenditions, writeAudioRenditions } from './playback-renditions.ts';
 import { RenditionWriter } from './rendition-writer.ts';
 import { setOutboundProxy } from '../../platform/outbound/proxy.ts';
+import { runScanner } from './scan-command.ts';
 
 type Result = Omit<ProcessResult, 'renditions'>;
 
 const DONE: Result = { outcome: 'done', cause: '' };
-const UNREAD_EXIT_CODE = 123;
 
 function report(line: ProcessOutput): void {
   process.stdout.write(`${JSON.stringify(line)}\n`);
@@ -117,32 +116,9 @@ async function removeLocation(
   await writer.write({ name: ORIGINAL, mimeType, width: 0, height: 0 }, patched());
 }
 
-/** Uses the scanner's exit code, following the convention of clamdscan and others: 0 means that nothing was found. */
 async function scan(command: string, content: AsyncIterable<Uint8Array>): Promise<Result> {
-  // clamdscan stops reading at its size limit, and reports the part that it has read as clean.
-  const script = `(eval "$1") || exit; [ $(wc -c) -eq 0 ] || exit ${UNREAD_EXIT_CODE}`;
-  const scanner = spawn('/bin/sh', ['-c', script, 'sh', command], {
-    stdio: ['pipe', 'ignore', 'ignore'],
-  });
-  const exited = once(scanner, 'exit');
-  // A scanner may stop reading once it has found a threat.
-  scanner.stdin.on('error', () => undefined);
-  for await (const chunk of content) {
-    if (scanner.stdin.destroyed) break;
-    if (!scanner.stdin.write(chunk))
-      await Promise.race([once(scanner.stdin, 'drain').catch(() => undefined), exited]);
-  }
-  scanner.stdin.end();
-  const [code] = (await exited) as [number | null];
-  if (code === 0) return DONE;
-  if (code === 1) return { outcome: 'rejected', cause: 'the virus scanner found a threat' };
-  if (code === UNREAD_EXIT_CODE)
-    return {
-      outcome: 'unscanned',
-      cause:
-        'the virus scanner did not read the whole file: raise its size limits (StreamMaxLength, MaxFileSize and MaxScanSize in ClamAV)',
-    };
-  return { outcome: 'unscanned', cause: `the virus scanner failed with exit code ${String(code)}` };
+  const { outcome, cause } = await runScanner(command, content);
+  return outcome === 'done' ? DONE : { outcome, cause };
 }
 
 /** Players need to seek within a file, so serve the file at a local URL that is private to this process. */

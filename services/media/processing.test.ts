@@ -49,6 +49,7 @@ async function processFile(
       return {
         row,
         interruptions,
+        postpone: async () => undefined,
         setInterruptions: async () => undefined,
         async queueRenditions(renditions) {
           events.push('released');
@@ -66,6 +67,7 @@ async function processFile(
       const outcome = outcomes[step] ?? 'interrupted';
       return { outcome, cause: `cause of ${step}`, renditions: [rendition] };
     },
+    isPaused: () => false,
     ...{ clock: time, timers: time, log: { ...NOOP_LOGGER, info: log, warn: log } },
   });
   processing.start();
@@ -130,6 +132,7 @@ describe('a file whose processing does not end', () => {
             row && {
               row,
               interruptions,
+              postpone: async () => undefined,
               setInterruptions: async (count) => void (interruptions = count),
               markProcessed: async (state) => void (stored = state),
               queueRenditions: async () => undefined,
@@ -141,6 +144,7 @@ describe('a file whose processing does not end', () => {
             if (step === 'first') runs++;
             if (end === 'outage') resolve({ outcome: 'postponed', cause: '', renditions: [] });
           }),
+        isPaused: () => false,
         ...{ clock: time, timers: time, log: NOOP_LOGGER },
       });
       processing.start();

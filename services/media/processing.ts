@@ -31,10 +31,11 @@ export interface ProcessResult {
   /**
    * - `unconverted`: the file can be delivered, but only as a plain file.
    * - `rejected`: the scanner flagged the file.
-   * - `unscanned`: the scanner failed.
+   * - `unscanned`: the scanner failed on this file.
    * - `unreadable`: the key does not decrypt the file.
    * - `interrupted`: the process timed out, hit the memory limit or crashed.
    * - `postponed`: the store failed or the server is stopping. The file itself is not the cause.
+   * - `outage`: the store or the scanner is unavailable for all files (outage-filter.ts).
    */
   readonly outcome:
     | 'done'
@@ -43,7 +44,8 @@ export interface ProcessResult {
     | 'unscanned'
     | 'unreadable'
     | 'interrupted'
-    | 'postponed';
+    | 'postponed'
+    | 'outage';
   /** The cause to log, or '' if the outcome is `done`. */
   readonly cause: string;
   readonly renditions: readonly StoredRendition[];
@@ -58,6 +60,8 @@ export type ProcessPort = (
 interface ProcessingOptions {
   readonly tables: Pick<MediaTables, 'getQueue'>;
   readonly run: ProcessPort;
+  /** True during an outage that affects the step. Call `poll` when the outage ends. */
+  readonly isPaused: (step: ProcessStep) => boolean;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: Logger;
@@ -109,8 +113,9 @@ export class MediaProcessing {
     for (const job of this.#jobs) job.wake();
   }
 
-  /** Resolves when the file has been processed, or after `ms`. */
+  /** Resolves when the file has been processed, or after `ms`. Does not wait during an outage. */
   waitFor(mediaId: string, ms: number): Promise<void> {
+    if (this.#options.isPaused('first')) return Promise.resolve();
     return new Promise((resolve) => {
       const waiting = this.#waiters.get(mediaId) ?? new Set();
       this.#waiters.set(mediaId, waiting);
@@ -127,7 +132,7 @@ export class MediaProcessing {
   }
 
   #createJob(state: QueuedState, concurrency: number): Job {
-    const { tables, clock, timers, log } = this.#options;
+    const { tables, isPaused, clock, timers, log } = this.#options;
     /** An uploader gets one slot. A large file can take minutes to scan, but ffmpeg stops after one minute. */
     const busy = new Set<string>();
     /** The uploaders who had a turn, least recent first. */
@@ -138,7 +143,14 @@ export class MediaProcessing {
       firstWait: Infinity,
       // Each process is killed at a deadline that depends on the file's size.
       stepMsMax: Infinity,
-      getQueue: () => tables.getQueue(state, { busy, served }),
+      getQueue: () => {
+        const queue = tables.getQueue(state, { busy, served });
+        const step = state === 'processing' ? 'first' : 'renditions';
+        return {
+          ...queue,
+          findDue: async (...keys) => (isPaused(step) ? undefined : queue.findDue(...keys)),
+        };
+      },
       work: async (claim, checkpoint) => {
         const { uploaderId, mediaId } = claim.row;
         busy.add(uploaderId);
@@ -174,6 +186,7 @@ export class MediaProcessing {
     }
     this.#counted.delete(claim);
     const { outcome, cause, renditions } = result;
+    if (outcome === 'outage') return claim.postpone();
     if (outcome === 'interrupted') {
       if (attempt < INTERRUPTIONS_MAX) return;
       log.warn('a file failed after repeated processing attempts', { mediaId, cause });
@@ -211,20 +224,24 @@ export class MediaProcessing {
       if (result.outcome === 'unconverted' && step === 'fallback') result = { ...result, cause };
     }
     if (result.outcome !== 'postponed') return result;
-    throw new ParleyError('BACKEND_UNAVAILABLE', 'the file store cannot be used: check the log');
+    throw new ParleyError(
+      'BACKEND_UNAVAILABLE',
+      'a file is postponed: check the log for the cause',
+    );
   }
 
   #throwIfStopped(): void {
     if (this.#isStopped) throw new ParleyError('DRAINING', 'the server is stopping');
   }
 
-  /** A video is playable without renditions, so any finished renditions are kept and failures are not retried. */
+  /** A video is playable without renditions, so any finished renditions are kept and only an outage causes a retry. */
   async #addRenditions(claim: MediaClaim): Promise<void> {
     const { log } = this.#options;
     const { row } = claim;
     const { mediaId } = row;
     if (!isPlayable(row)) return claim.markProcessed('ready', row.renditions);
     const { outcome, cause, renditions } = await this.#run(row, 'renditions');
+    if (outcome === 'outage') return claim.postpone();
     if (outcome !== 'done') log.info('a file is delivered without renditions', { mediaId, cause });
     await claim.markProcessed('ready', [...row.renditions, ...renditions]);
   }

@@ -137,9 +137,11 @@ describe('the owner of a database and a file store', () => {
         WAIT,
       );
       status = 404;
-      await assert.rejects(ana.create(Buffer.from('more'), PLAIN));
       await waitFor(
-        () => NO_FILES.test(server.log),
+        async () => {
+          await assert.rejects(ana.create(Buffer.from('more'), PLAIN));
+          return NO_FILES.test(server.log);
+        },
         () => server.log,
       );
       assert.deepEqual([...methods], ['GET', 'HEAD']);

@@ -268,7 +268,7 @@ describe('attachments that a client encrypted', () => {
     writeFileSync(toPath('down'), '');
     assert.equal(await get(old.clean), 'BACKEND_UNAVAILABLE scan_failed');
     rmSync(toPath('down'));
-    assert.equal(await get(old.clean), 'ok');
+    await waitFor(async () => (await get(old.clean)) === 'ok', 'the recovery', WAIT);
     assert.equal(await get(old.wrongKey), 'MEDIA_UNKNOWN file_unreadable');
     const getFile = async (): Promise<string> =>
       toOutcome((await backend.request(`GET files/${old.infected.mediaId}`)).json);
@@ -276,10 +276,10 @@ describe('attachments that a client encrypted', () => {
     assert.equal(await get(old.infected), 'MEDIA_UNKNOWN file_infected');
   });
 
-  it('are refused while the scanner is down, and can be sent afterwards', async () => {
+  it('wait while the scanner is down, and are sent afterwards', async () => {
     const file = await upload('a note');
     writeFileSync(toPath('down'), '');
-    assert.equal(await send(file), 'MESSAGE_REFUSED scan_failed');
+    assert.equal(await sendOnce(file), 'MEDIA_NOT_READY');
     assert.equal(await get(file), 'MEDIA_UNKNOWN');
     rmSync(toPath('down'));
     assert.equal(await send(file), 'ok');

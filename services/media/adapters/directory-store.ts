@@ -8,17 +8,6 @@
  * - <key>.0.part: exists while the upload is open, because URLs may outlive the upload
  */
 import { randomBytes } from 'node:crypto';
-import {
-  mkdir,
-  open,
-  readFile,
-  readdir,
-  rename,
-  rm,
-  unlink,
-  writeFile,
-  type FileHandle,
-} from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { getErrorCode, ParleyError } from '../../../core/errors.ts';
 import {
@@ -28,7 +17,7 @@ import {
   countParts,
   type ByteRange,
   type FileRef,
-  type FileStore,
+  type ProbedStore,
   type Part,
   type PartLink,
   type ServeOptions,
@@ -36,10 +25,13 @@ import {
 import type { SignedLinks } from '../signed-links.ts';
 import { readPartInfo, readPart, writePart, type PartTarget } from './part-file.ts';
 import { FileDisk } from '../file-disk.ts';
+import { Drive, type DriveFile } from '../../../platform/system/drives.ts';
 
 /** The path at which the gateway serves the signed URLs. */
 export const FILES_PATH = '/v1/files';
 const KEY = /^[A-Za-z0-9-]{8,80}$/;
+/** Soft mounts and FUSE report an outage with these codes instead of hanging. */
+const OUTAGE_CODE = /^E(IO|STALE|NOTCONN|CONNABORTED|TIMEDOUT|HOSTDOWN|HOSTUNREACH)$/;
 
 interface DirectoryStoreOptions {
   readonly directory: string;
@@ -50,23 +42,35 @@ interface DirectoryStoreOptions {
   readonly freePercentMin?: number | undefined;
 }
 
-export class DirectoryStore implements FileStore {
+export class DirectoryStore implements ProbedStore {
   readonly #directory: string;
+  readonly #drive: Drive;
   readonly #secret: Uint8Array;
   readonly #links: SignedLinks;
   readonly #disk: FileDisk | undefined;
 
   constructor({ directory, secret, links, freePercentMin }: DirectoryStoreOptions) {
     this.#directory = directory;
+    this.#drive = new Drive(directory, { mapError: toOutageError });
     this.#secret = secret;
     this.#links = links;
     this.#disk = freePercentMin === undefined ? undefined : new FileDisk(directory, freePercentMin);
   }
 
+  get isHung(): boolean {
+    return this.#drive.isHung;
+  }
+
+  async probe(): Promise<void> {
+    await this.#drive.statfs().catch((error: unknown) => {
+      if (error instanceof ParleyError && error.reason === 'BACKEND_UNAVAILABLE') throw error;
+    });
+  }
+
   async begin(key: string): Promise<string> {
     const path = this.#getUploadPath(key, 0);
-    await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-    await closeAfter(await open(path, 'w', 0o600).catch(throwStorageError), Promise.resolve());
+    await this.#drive.mkdir(dirname(path));
+    await closeAfter(await this.#drive.open(path, 'w').catch(throwStorageError), Promise.resolve());
     return '';
   }
 
@@ -111,31 +115,31 @@ export class DirectoryStore implements FileStore {
     const path = this.#getUploadPath(key, part.number);
     await this.#requireOpenUpload(key);
     const unfinished = `${path}.${randomBytes(6).toString('hex')}`;
-    const file = await open(unfinished, 'wx', 0o600).catch(throwStorageError);
+    const file = await this.#drive.open(unfinished, 'wx').catch(throwStorageError);
     try {
       const target = this.#limitWrites(file);
       await writePart(target, this.#secret, part, toAsyncIterable(body)).catch(throwStorageError);
       await file.close();
-      await rename(unfinished, path);
+      await this.#drive.rename(unfinished, path);
       // The upload may have been deleted in the meantime, and that would only have removed the parts that existed at
       // the time.
       await this.#requireOpenUpload(key).catch(async (error: unknown) => {
-        await rm(path, { force: true });
+        await this.#drive.rm(path);
         throw error;
       });
     } catch (error) {
       await file.close().catch(() => undefined);
-      await unlink(unfinished).catch(() => undefined);
+      await this.#drive.rm(unfinished).catch(() => undefined);
       throw error;
     }
-    await syncDirectory(dirname(path));
+    await this.#drive.syncDirectory(dirname(path));
   }
 
   async listParts({ key, sizeBytes }: FileRef): Promise<readonly Part[]> {
     const parts: Part[] = [];
     for (let number = 1; number <= countParts(sizeBytes); number++) {
-      const upload = await openIfExists(this.#getUploadPath(key, number));
-      const file = upload ?? (await openIfExists(this.#getPath(key, number)));
+      const upload = await this.#openIfExists(this.#getUploadPath(key, number));
+      const file = upload ?? (await this.#openIfExists(this.#getPath(key, number)));
       if (file === undefined) continue;
       const head = await closeAfter(file, readPartInfo(file));
       if (head !== undefined) parts.push({ number, ...head });
@@ -145,15 +149,15 @@ export class DirectoryStore implements FileStore {
 
   /** Once renamed, the parts can no longer change, even if upload URLs are still valid. */
   async finish({ key, sizeBytes }: FileRef, parts: readonly Part[]): Promise<void> {
-    await rm(this.#getUploadPath(key, 0), { force: true });
+    await this.#drive.rm(this.#getUploadPath(key, 0));
     for (const { number } of parts)
-      await rename(this.#getUploadPath(key, number), this.#getPath(key, number)).catch(
-        ignoreMissing,
-      );
+      await this.#drive
+        .rename(this.#getUploadPath(key, number), this.#getPath(key, number))
+        .catch(ignoreMissing);
     // A file can be shorter than declared, and no quota would count a part beyond its end.
     for (let number = parts.length + 1; number <= countParts(sizeBytes); number++)
-      await rm(this.#getUploadPath(key, number), { force: true });
-    await syncDirectory(dirname(this.#getPath(key, 1)));
+      await this.#drive.rm(this.#getUploadPath(key, number));
+    await this.#drive.syncDirectory(dirname(this.#getPath(key, 1)));
   }
 
   read(file: FileRef, range?: ByteRange): AsyncIterable<Uint8Array> {
@@ -169,7 +173,7 @@ export class DirectoryStore implements FileStore {
       const number = Math.floor(at / PART_BYTES) + 1;
       const start = (number - 1) * PART_BYTES;
       const end = Math.min(until, start + PART_BYTES);
-      const file = await openIfExists(this.#getPath(key, number));
+      const file = await this.#openIfExists(this.#getPath(key, number));
       if (file === undefined) throw new ParleyError('MEDIA_UNKNOWN', 'file not found');
       try {
         yield* readPart(file, this.#secret, { from: at - start, until: end - start });
@@ -182,7 +186,7 @@ export class DirectoryStore implements FileStore {
 
   async has({ key, sizeBytes }: FileRef): Promise<boolean> {
     for (let number = 1; number <= countParts(sizeBytes); number++) {
-      const file = await openIfExists(this.#getPath(key, number));
+      const file = await this.#openIfExists(this.#getPath(key, number));
       const head = file && (await closeAfter(file, readPartInfo(file)));
       if (head?.sizeBytes !== getPartSize(sizeBytes, number)) return false;
     }
@@ -190,27 +194,31 @@ export class DirectoryStore implements FileStore {
   }
 
   readMarker(): Promise<string | undefined> {
-    return readFile(join(this.#directory, OWNER_MARKER), 'utf8').catch(ignoreMissing);
+    return this.#drive.readFile(join(this.#directory, OWNER_MARKER)).then(String, ignoreMissing);
   }
 
   async writeMarker(text: string): Promise<void> {
-    await mkdir(this.#directory, { recursive: true, mode: 0o700 });
+    await this.#drive.mkdir(this.#directory);
     const path = join(this.#directory, OWNER_MARKER);
     // Several nodes may write the marker at once.
     const unfinished = `${path}.${randomBytes(6).toString('hex')}.tmp`;
     try {
-      await writeFile(unfinished, text, { mode: 0o600, flush: true });
-      await rename(unfinished, path);
+      const file = await this.#drive.open(unfinished, 'w');
+      await closeAfter(
+        file,
+        file.writeFile(text).then(() => file.sync()),
+      );
+      await this.#drive.rename(unfinished, path);
     } finally {
-      await rm(unfinished, { force: true });
+      await this.#drive.rm(unfinished);
     }
-    await syncDirectory(this.#directory);
+    await this.#drive.syncDirectory(this.#directory);
     // The parent of a mount point may be unreadable.
-    await syncDirectory(dirname(this.#directory)).catch(() => undefined);
+    await this.#drive.syncDirectory(dirname(this.#directory)).catch(() => undefined);
   }
 
   async hasFirstPart(key: string): Promise<boolean> {
-    const file = await openIfExists(this.#getPath(key, 1));
+    const file = await this.#openIfExists(this.#getPath(key, 1));
     await file?.close();
     return file !== undefined;
   }
@@ -218,13 +226,13 @@ export class DirectoryStore implements FileStore {
   async remove({ key }: FileRef): Promise<void> {
     const path = this.#getPath(key, 0);
     const prefix = basename(path).slice(0, -1);
-    const names = await readdir(dirname(path)).catch(() => []);
-    for (const name of names)
-      if (name.startsWith(prefix)) await rm(join(dirname(path), name), { force: true });
+    const entries = await this.#drive.readdir(dirname(path)).catch(ignoreMissing);
+    for (const { name } of entries ?? [])
+      if (name.startsWith(prefix)) await this.#drive.rm(join(dirname(path), name));
   }
 
   /** Checks each write instead of reserving the part's size, so that a stalled request holds no space that it has not used. */
-  #limitWrites(file: FileHandle): PartTarget {
+  #limitWrites(file: DriveFile): PartTarget {
     const disk = this.#disk;
     if (disk === undefined) return file;
     return {
@@ -243,9 +251,13 @@ export class DirectoryStore implements FileStore {
 
   /** Rejects with MEDIA_UNKNOWN once the upload has ended. */
   async #requireOpenUpload(key: string): Promise<void> {
-    const mark = await openIfExists(this.#getUploadPath(key, 0));
+    const mark = await this.#openIfExists(this.#getUploadPath(key, 0));
     if (mark === undefined) throw new ParleyError('MEDIA_UNKNOWN', 'upload not found');
     await mark.close();
+  }
+
+  #openIfExists(path: string): Promise<DriveFile | undefined> {
+    return this.#drive.open(path, 'r').catch(ignoreMissing);
   }
 
   #getUploadPath(key: string, number: number): string {
@@ -253,21 +265,11 @@ export class DirectoryStore implements FileStore {
   }
 }
 
-async function closeAfter<T>(file: FileHandle, work: Promise<T>): Promise<T> {
+async function closeAfter<T>(file: DriveFile, work: Promise<T>): Promise<T> {
   try {
     return await work;
   } finally {
     await file.close();
-  }
-}
-
-/** Returns undefined if the file does not exist. */
-async function openIfExists(path: string): Promise<FileHandle | undefined> {
-  try {
-    return await open(path, 'r');
-  } catch (error) {
-    ignoreMissing(error);
-    return undefined;
   }
 }
 
@@ -281,10 +283,11 @@ async function* toAsyncIterable(
   yield* body;
 }
 
-/** A new directory entry survives a power failure only after the directory is synced. */
-async function syncDirectory(path: string): Promise<void> {
-  const directory = await open(path, 'r');
-  await closeAfter(directory, directory.sync());
+function toOutageError(cause: unknown): unknown {
+  const code = getErrorCode(cause) ?? '';
+  if (!OUTAGE_CODE.test(code)) return cause;
+  const message = `file storage is temporarily unavailable (${code})`;
+  return new ParleyError('BACKEND_UNAVAILABLE', message, {}, { cause, retryAfterMs: 1_000 });
 }
 
 function throwStorageError(error: unknown): never {

@@ -16,9 +16,9 @@ import {
   hkdfSync,
   randomBytes,
 } from 'node:crypto';
-import type { FileHandle } from 'node:fs/promises';
 import { ParleyError, fieldError } from '../../../core/errors.ts';
 import { freeBytes, sameBytes } from '../../../core/bytes.ts';
+import type { DriveFile } from '../../../platform/system/drives.ts';
 
 const MAGIC = Buffer.from('PMED\u0001\0\0\0', 'latin1');
 const HEAD_BYTES = 64;
@@ -122,7 +122,7 @@ async function writeAll(file: PartTarget, buffers: readonly Buffer[]): Promise<v
 }
 
 /** Reads a stored part's content metadata from its header. Returns undefined if the file is not a part file. */
-export async function readPartInfo(file: FileHandle): Promise<PartInfo | undefined> {
+export async function readPartInfo(file: Pick<DriveFile, 'read'>): Promise<PartInfo | undefined> {
   const head = await readHeader(file);
   return head === undefined
     ? undefined
@@ -134,7 +134,7 @@ export async function readPartInfo(file: FileHandle): Promise<PartInfo | undefin
 
 /** Yields the content from byte `from` (inclusive) to `until` (exclusive). Throws CORRUPT_ENTRY if the data was modified. */
 export async function* readPart(
-  file: FileHandle,
+  file: Pick<DriveFile, 'read'>,
   secret: Uint8Array,
   { from, until }: { readonly from: number; readonly until: number },
 ): AsyncGenerator<Uint8Array> {
@@ -257,7 +257,7 @@ function encodeHeader({ sizeBytes, sha256 }: PartInfo): Buffer {
   return head;
 }
 
-async function readHeader(file: FileHandle): Promise<Buffer | undefined> {
+async function readHeader(file: Pick<DriveFile, 'read'>): Promise<Buffer | undefined> {
   const head = Buffer.alloc(HEAD_BYTES);
   const { bytesRead } = await file.read(head, 0, HEAD_BYTES, 0);
   const isOurs = bytesRead === HEAD_BYTES && head.subarray(0, MAGIC.length).equals(MAGIC);

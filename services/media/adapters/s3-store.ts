@@ -31,7 +31,7 @@ import {
   countParts,
   type ByteRange,
   type FileRef,
-  type FileStore,
+  type ProbedStore,
   type Part,
   type PartLink,
   type ServeOptions,
@@ -39,6 +39,7 @@ import {
 import { ProxyError } from '../../../core/diagnosis.ts';
 import { parseS3Access } from '../../../platform/outbound/s3-access.ts';
 import { createS3Client } from '../../../platform/outbound/s3-client.ts';
+import { outboundFetch } from '../../../platform/outbound/outbound-fetch.ts';
 
 export interface S3StoreOptions {
   /** The timeout for each response, and for each chunk of a download. */
@@ -54,8 +55,9 @@ const DEADLINE_MS = 20_000;
 /** Allows for the library's three attempts and the pauses between them. */
 const DEADLINES_PER_CALL = 4;
 const RETRY_PAUSES_MS = 1_000;
+const PROBE_MS = 3_000;
 
-export class S3Store implements FileStore {
+export class S3Store implements ProbedStore {
   readonly #client: S3Client;
   readonly #bucket: string;
   readonly #now: () => number;
@@ -71,12 +73,31 @@ export class S3Store implements FileStore {
     this.#deadlineMs = options.deadlineMs ?? DEADLINE_MS;
     if (options.withoutChecksums === true) this.#hasChecksums = Promise.resolve(false);
     // An idle timeout would cut off slow readers of `read`.
-    this.#client = createS3Client(parseS3Access(parsed), { requestTimeout: this.#deadlineMs });
+    this.#client = createS3Client(parseS3Access(parsed), {
+      pool: 'files',
+      requestTimeout: this.#deadlineMs,
+    });
   }
 
   /** True once a deletion has left the object's content in the bucket, as an older version. */
   get isVersioned(): boolean {
     return this.#isVersioned;
+  }
+
+  /** Uses its own connection, so that a busy pool does not look like an outage. */
+  async probe(): Promise<void> {
+    const command = new HeadObjectCommand(this.#toObjectParams(OWNER_MARKER));
+    const request = async (): Promise<void> => {
+      const url = await getSignedUrl(this.#client, command);
+      const signal = AbortSignal.timeout(Math.min(PROBE_MS, this.#deadlineMs));
+      const { status } = await outboundFetch(url, { method: 'HEAD', redirect: 'manual', signal });
+      if (status >= 500) throw new DOMException('the probe failed', `HTTP ${status}`);
+    };
+    await request()
+      .catch(request)
+      .catch((error: unknown) => {
+        throw toStoreError(error instanceof TypeError ? error.cause : error);
+      });
   }
 
   async begin(key: string): Promise<string> {

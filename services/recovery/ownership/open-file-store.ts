@@ -1,6 +1,6 @@
 /** Opens the configured file store. No server needs to be running. */
 import { openDirectoryStore } from '../../media/file-directory.ts';
-import type { FileStore } from '../../media/ports.ts';
+import type { ProbedStore } from '../../media/ports.ts';
 import { REAL_CLOCK } from '../../../platform/system/real-time.ts';
 import type { Config } from '../../../platform/config/config-table.ts';
 import { buildDirectorySlice, hasFileStore } from '../../../platform/config/media-settings.ts';
@@ -10,7 +10,7 @@ export async function openFileStore(
   config: Config,
   secret: Uint8Array,
   freePercentMin?: number,
-): Promise<FileStore | undefined> {
+): Promise<ProbedStore | undefined> {
   if (!hasFileStore(config)) return undefined;
   if (config.mediaS3Url.isEmpty())
     return openDirectoryStore({ ...buildDirectorySlice(config, secret), freePercentMin }).files;

@@ -7,7 +7,7 @@ import { toErrorMessage, retryError } from '../../../core/errors.ts';
 import type { Logger } from '../../../core/observe.ts';
 import type { DatabaseTarget } from '../../../platform/database/database-target.ts';
 import { readDatabaseOwner, updateDatabaseOwner } from '../inventory/ownership.ts';
-import type { FileRef, FileStore } from '../../media/ports.ts';
+import type { FileRef, FileStore, ProbedStore } from '../../media/ports.ts';
 import { hasRole, type Config } from '../../../platform/config/config.ts';
 import { checkSnapshotStore, claimFileStore } from '../ownership/file-store-guard.ts';
 import { createSecretWrap } from '../../../platform/data-directory/key-wrap.ts';
@@ -22,6 +22,9 @@ import {
   recordUsedDatabase,
   withDatabase,
 } from './database-guard.ts';
+import { StoreHealth } from '../../media/store-health.ts';
+import { setDependencyLost } from '../../../platform/system/dependency-state.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../../platform/system/real-time.ts';
 
 interface StoreGuardOptions {
   readonly config: Config;
@@ -43,6 +46,7 @@ const FILES_WAIT_MS = 3000;
 export class StoreGuard {
   readonly #options: StoreGuardOptions;
   #files: FileStore | undefined;
+  #health: StoreHealth | undefined;
   #target: DatabaseTarget | undefined;
   /** Stays set once the check has passed. */
   #fileCheck: Promise<void> | undefined;
@@ -61,7 +65,7 @@ export class StoreGuard {
     );
     const hasSnapshots = hasRole(config, 'broker') && !config.logUrl.isEmpty();
     if (hasSnapshots || hasRole(config, 'gateway'))
-      this.#files = await openFileStore(config, secret, config.diskFreePercentMin);
+      this.#watchFiles(await openFileStore(config, secret, config.diskFreePercentMin));
     if (hasSnapshots && this.#files)
       await this.#waitBriefly(this.#exitIfWrong(checkSnapshotStore(this.#options, this.#files)));
   }
@@ -101,6 +105,25 @@ export class StoreGuard {
     );
   }
 
+  getFileHealth(): StoreHealth | undefined {
+    return this.#health;
+  }
+
+  #watchFiles(store: ProbedStore | undefined): void {
+    if (store === undefined) return;
+    const { log } = this.#options;
+    this.#health = new StoreHealth(store, REAL_CLOCK, REAL_TIMERS);
+    this.#files = this.#health.files;
+    this.#health.onChange((outage) => {
+      setDependencyLost('files', outage !== undefined);
+      if (outage === undefined) log.info('the file store is available again');
+      else
+        log.warn('the file store is unavailable: check its mount or bucket', {
+          cause: outage.message,
+        });
+    });
+  }
+
   async #claimDatabase(target: DatabaseTarget): Promise<void> {
     const { config, clusterId, secret } = this.#options;
     const wrap = createSecretWrap(secret);
@@ -128,6 +151,7 @@ export class StoreGuard {
   async #checkFiles(): Promise<void> {
     if (this.#target === undefined)
       throw retryError('BACKEND_UNAVAILABLE', 'the accounts database is unavailable');
+    if (this.#health?.outage !== undefined) throw this.#health.outage;
     this.#fileCheck ??= this.#exitIfWrong(
       withDatabase(this.#target, (database) =>
         claimFileStore(this.#options, this.#files, database),

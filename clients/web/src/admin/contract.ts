@@ -734,6 +734,7 @@ export type StartExportResponse = {
 
 export type ReadExportResponse = {
   readonly data?: string;
+  readonly omittedFiles?: number;
 };
 
 export type ListUserGroupsResponse = {

@@ -1,11 +1,11 @@
 /** Stores backups in a directory, such as on another disk or a network drive. */
 import { randomBytes } from 'node:crypto';
 import type { Dirent } from 'node:fs';
-import { mkdir, open, readFile, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { getErrorCode, wrapError, type ParleyError } from '../../../../core/errors.ts';
+import { getErrorCode, wrapError, ParleyError } from '../../../../core/errors.ts';
 import { type BackupLocation, OWNER_FILE, type StoredFile } from '../contract.ts';
 import { readStoredFile } from '../read-stored-file.ts';
+import { Drive } from '../../../../platform/system/drives.ts';
 
 /** The suffix of a file that is still being written. */
 const HALF = '.half';
@@ -14,6 +14,7 @@ const IO_ERROR = /^(EIO|EBADMSG|EUCLEAN|Unknown system error -(74|117))$/;
 
 export class DirectoryStorage implements BackupLocation {
   readonly label: string;
+  readonly #drive: Drive;
   readonly #contentLabel: string;
   /** Directories with new entries since the last `settle`. */
   readonly #dirtyFolders = new Set<string>();
@@ -21,11 +22,12 @@ export class DirectoryStorage implements BackupLocation {
   /** `kept` is what to call the files in error messages. */
   constructor(directory: string, kept = 'backups') {
     this.label = directory;
+    this.#drive = new Drive(directory);
     this.#contentLabel = kept;
   }
 
   read(name: string): Promise<Uint8Array | undefined> {
-    return readFile(join(this.label, name)).catch(async (error: unknown) => {
+    return this.#drive.readFile(join(this.label, name)).catch(async (error: unknown) => {
       if (getErrorCode(error) === 'ENOENT') return undefined;
       // Callers detect an outage by reading the owner file, so damage to that file must not look like an outage.
       if (name === OWNER_FILE && isIoError(error) && (await this.#canReadBackups()))
@@ -40,16 +42,16 @@ export class DirectoryStorage implements BackupLocation {
     const half = `${path}.${randomBytes(6).toString('hex')}${HALF}`;
     try {
       await this.#makeFolder(dirname(path));
-      const file = await open(half, 'w', 0o600);
+      const file = await this.#drive.open(half, 'w');
       try {
         await file.writeFile(bytes);
         await file.datasync();
       } finally {
         await file.close();
       }
-      await rename(half, path);
+      await this.#drive.rename(half, path);
     } catch (error) {
-      await rm(half, { force: true }).catch(() => undefined);
+      await this.#drive.rm(half).catch(() => undefined);
       throw this.#toStorageError('written to', error);
     }
     this.#dirtyFolders.add(dirname(path));
@@ -59,21 +61,14 @@ export class DirectoryStorage implements BackupLocation {
     const changed = [...this.#dirtyFolders];
     this.#dirtyFolders.clear();
     try {
-      for (const directory of changed) {
-        const handle = await open(directory, 'r');
-        try {
-          await handle.sync();
-        } finally {
-          await handle.close();
-        }
-      }
+      for (const directory of changed) await this.#drive.syncDirectory(directory);
     } catch (error) {
       throw this.#toStorageError('written to', error);
     }
   }
 
   async remove(name: string): Promise<void> {
-    await rm(join(this.label, name), { force: true }).catch((error: unknown) => {
+    await this.#drive.rm(join(this.label, name)).catch((error: unknown) => {
       throw this.#toStorageError('written to', error);
     });
   }
@@ -83,14 +78,16 @@ export class DirectoryStorage implements BackupLocation {
       const name = `${folder}/${entry.name}`;
       if (entry.isDirectory()) yield* this.list(name);
       else {
-        const found = await stat(join(this.label, name)).catch(async (error: unknown) => {
-          // The file may have just been renamed or removed. Skipping any other manifest would let pruning delete its parts.
-          if (getErrorCode(error) === 'ENOENT') return undefined;
-          if (!isIoError(error)) throw this.#toStorageError('read', error);
-          // One damaged inode must not hide the other files.
-          const bytes = await readStoredFile(this, name);
-          return bytes && { size: bytes.length };
-        });
+        const found = await this.#drive
+          .stat(join(this.label, name))
+          .catch(async (error: unknown) => {
+            // The file may have just been renamed or removed. Skipping any other manifest would let pruning delete its parts.
+            if (getErrorCode(error) === 'ENOENT') return undefined;
+            if (!isIoError(error)) throw this.#toStorageError('read', error);
+            // One damaged inode must not hide the other files.
+            const bytes = await readStoredFile(this, name);
+            return bytes && { size: bytes.length };
+          });
         if (found !== undefined) yield { name, bytes: found.size };
       }
     }
@@ -107,14 +104,14 @@ export class DirectoryStorage implements BackupLocation {
   }
 
   #readFolder(folder: string): Promise<readonly Dirent[]> {
-    return readdir(join(this.label, folder), { withFileTypes: true }).catch((error: unknown) => {
+    return this.#drive.readdir(join(this.label, folder)).catch((error: unknown) => {
       if (getErrorCode(error) === 'ENOENT') return [];
       throw this.#toStorageError('read', error);
     });
   }
 
   async #makeFolder(path: string): Promise<void> {
-    const first = await mkdir(path, { recursive: true, mode: 0o700 });
+    const first = await this.#drive.mkdir(path);
     // The directory entries for any newly created directories must be made durable too.
     for (let made = first === undefined ? '' : path; made !== ''; made = dirname(made)) {
       this.#dirtyFolders.add(dirname(made));
@@ -134,7 +131,7 @@ export class DirectoryStorage implements BackupLocation {
         : `${code}: check that it is mounted and ${check}`;
     return wrapError(
       'BACKEND_UNAVAILABLE',
-      `the ${this.#contentLabel} in ${this.label} cannot be ${what} (${advice})`,
+      `the ${this.#contentLabel} in ${this.label} cannot be ${what} (${error instanceof ParleyError ? `${error.message}: check its mount` : advice})`,
       cause,
     );
   }

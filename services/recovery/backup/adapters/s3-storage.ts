@@ -39,7 +39,7 @@ export class S3Storage implements BackupLocation {
     this.#prefix = folder === '' ? '' : `${folder}/`;
     this.label = `s3://${new URL(endpoint).host}/${bucket}${folder === '' ? '' : `/${folder}`}`;
     // Use an idle timeout so that slow uploads can still finish.
-    this.#client = createS3Client(to, { maxAttempts: TRIES, socketTimeout: idleMs });
+    this.#client = createS3Client(to, { pool: kept, maxAttempts: TRIES, socketTimeout: idleMs });
   }
 
   async read(name: string): Promise<Uint8Array | undefined> {

@@ -1,0 +1,62 @@
+/** Keeps an outage of the file store or the virus scanner from becoming a file's result. */
+import { computeBackoffMs } from '../../core/backoff.ts';
+import { BoundedMap } from '../../core/bounded-map.ts';
+import type { Clock } from '../../core/clock.ts';
+import { MINUTE } from '../../core/units.ts';
+import type { ProbedService } from '../../platform/outbound/probed-service.ts';
+import type { ProcessPort, ProcessResult, ProcessStep } from './processing.ts';
+
+interface OutageFilterOptions {
+  readonly run: ProcessPort;
+  readonly store: ProbedService | undefined;
+  readonly scanner: ProbedService | undefined;
+  readonly clock: Clock;
+}
+
+const SUSPECTS_MAX = 1_000;
+const SUSPECT: ProcessResult = {
+  outcome: 'postponed',
+  cause: 'the virus scanner stopped repeatedly while it scanned this file',
+  renditions: [],
+};
+
+export class OutageFilter {
+  readonly #options: OutageFilterOptions;
+  /** A file that crashes the scanner must not cause another outage right after each recovery. */
+  readonly #suspects = new BoundedMap<string, { outages: number; untilMs: number }>(SUSPECTS_MAX);
+
+  constructor(options: OutageFilterOptions) {
+    this.#options = options;
+  }
+
+  readonly isPaused = (step: ProcessStep): boolean => {
+    const { store, scanner } = this.#options;
+    return store?.outage !== undefined || (step !== 'renditions' && scanner?.outage !== undefined);
+  };
+
+  readonly run: ProcessPort = async (...job) => {
+    const result = await this.#attempt(...job);
+    // Some wrappers reject every file while their daemon is down, and the daemon may have returned just before the probe.
+    return result.outcome === 'rejected' ? this.#attempt(...job) : result;
+  };
+
+  readonly #attempt: ProcessPort = async (row, step, key) => {
+    const { run, store, scanner, clock } = this.#options;
+    const outage = { outcome: 'outage', cause: '', renditions: [] } as const;
+    if (this.isPaused(step)) return outage;
+    const { outages = 0, untilMs = -Infinity } = this.#suspects.get(row.mediaId) ?? {};
+    if (clock.monotonicMs() < untilMs) return SUSPECT;
+    const result = await run(row, step, key);
+    // ffmpeg does not distinguish a failed read from a file that it cannot convert.
+    if (step === 'renditions') return (await store?.check()) === undefined ? result : outage;
+    if (['done', 'unconverted', 'unreadable'].includes(result.outcome)) return result;
+    if ((await store?.check()) !== undefined) return outage;
+    if (result.outcome === 'postponed' || (await scanner?.check()) === undefined) return result;
+    const waitMs = outages === 0 ? 0 : computeBackoffMs(outages - 1, MINUTE, 60 * MINUTE);
+    this.#suspects.set(row.mediaId, {
+      outages: outages + 1,
+      untilMs: clock.monotonicMs() + waitMs,
+    });
+    return outage;
+  };
+}
