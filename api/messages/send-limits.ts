@@ -1,4 +1,4 @@
-/** Applies spam protection and the `@channel` setting to the sends that create a DM or mention someone. */
+/** Applies spam protection and the `@channel` setting to the sends that notify someone: new DMs, mentions and thread replies. */
 import { ParleyError } from '../../core/errors.ts';
 import { parseId } from '../../core/ids.ts';
 import type { Caller } from '../methods/caller.ts';
@@ -15,7 +15,13 @@ import {
   readStanding,
   type SpamContext,
 } from '../spam/outreach.ts';
-import { SMALL_GROUP_MEMBERS_MAX, type Standing } from '../validation/spam-limits.ts';
+import { listThreadAudience } from '../spam/thread-audience.ts';
+import {
+  DAILY_MAX,
+  dailyLimitError,
+  SMALL_GROUP_MEMBERS_MAX,
+  type Standing,
+} from '../validation/spam-limits.ts';
 
 interface Mentions {
   readonly all: boolean;
@@ -23,6 +29,9 @@ interface Mentions {
   /** The users who are mentioned through user groups. */
   readonly grouped: readonly string[];
 }
+
+/** Bounds the ledger's work for one reply. */
+const FOLLOWERS_MAX = 500;
 
 /** Returns false, without a lookup, for a plain send to an existing conversation. */
 export function needsSendLimits(send: PreparedSend, caller: Caller, context: SpamContext): boolean {
@@ -32,53 +41,87 @@ export function needsSendLimits(send: PreparedSend, caller: Caller, context: Spa
   if (send.peer !== undefined)
     return spamProtection === 'on' && !context.policyCache.counted.has(send.conversationId);
   const { all, named } = listMentions(send.content);
-  return all || (spamProtection === 'on' && (send.mentionsGroups || named.length > 0));
+  const notifies = send.mentionsGroups || named.length > 0 || getNotifiedThread(send.content) > 0;
+  return all || (spamProtection === 'on' && notifies);
 }
 
-/** `content` has the resolved user groups. Pass a rejection through the log, because this send may be a retry. */
+/**
+ * `content` has the resolved user groups. Returns a silent copy if the message must not notify its thread. Pass a
+ * rejection through the log, because this send may be a retry.
+ */
 export function* applySendLimits(
   send: PreparedSend,
   caller: Caller,
   context: SpamContext,
   content: Content | undefined = send.content,
-): Routine<void> {
-  if (!needsSendLimits(send, caller, context)) return;
+): Routine<Content | undefined> {
+  if (!needsSendLimits(send, caller, context)) return undefined;
   const { conversation, peer } = send;
-  if (peer !== undefined) return yield* countDirect({ conversation, peer }, caller, context);
+  if (peer !== undefined) {
+    yield* countDirect({ conversation, peer }, caller, context);
+    return undefined;
+  }
   // Without a view, the strictest rules apply, because the caller may join before the log applies the send.
   const view = yield* findOwnView(conversation, caller);
-  if (view !== undefined && (view.kind === 'direct' || view.groupDm || isManager(view))) return;
+  if (view !== undefined && (view.kind === 'direct' || view.groupDm || isManager(view)))
+    return undefined;
   const { spamProtection, channelMentions } = context.limits;
   const isSmall = view !== undefined && view.memberCount <= SMALL_GROUP_MEMBERS_MAX;
   const isCounted = spamProtection === 'on' && (!isSmall || view.channel);
   const { all, named, grouped } = yield* listAddedMentions(send, content, caller);
   if (all && channelMentions !== 'everyone')
     requireChannelMention(channelMentions, yield* findStanding(caller, context));
-  if (!isCounted) return;
-  const isNew = (all || grouped.length > 0) && (yield* findStanding(caller, context)) === 'new';
-  if (isNew && all && !isSmall) throw newAccountMentionError();
-  const audience = isNew ? (all ? yield* listMembers(send, caller) : grouped) : [];
-  yield* countMentions(send, new Set([...named, ...audience]), caller, context);
+  if (!isCounted) return undefined;
+  const countsAll = all && (yield* findStanding(caller, context)) === 'new';
+  if (countsAll && !isSmall) throw newAccountMentionError();
+  const mentioned = [...named, ...grouped, ...(countsAll ? yield* listMembers(send, caller) : [])];
+  try {
+    const followers = yield* listFollowers(send, caller, context);
+    yield* countNotified([...mentioned, ...followers], caller, context);
+    return undefined;
+  } catch (error) {
+    // A newcomer can still reply in a busy thread. A mention is rejected instead, so that it is never lost unnoticed.
+    const isOverLimit = error instanceof ParleyError && error.reason === 'MESSAGE_REFUSED';
+    if (!isOverLimit || all || mentioned.length > 0 || content?.message === undefined) throw error;
+    return { ...content, message: { ...content.message, silent: true } };
+  }
 }
 
-function* countMentions(
-  { conversation, content }: PreparedSend,
-  userIds: Set<string>,
+/** Returns the root of the thread whose followers the content notifies, or 0. */
+function getNotifiedThread(content: Content | undefined): number {
+  return content?.message?.silent ? 0 : ((content?.message ?? content?.sealed)?.threadRoot ?? 0);
+}
+
+function* listFollowers(
+  send: PreparedSend,
   caller: Caller,
-  { policyCache: { counted } }: SpamContext,
+  context: SpamContext,
+): Routine<string[]> {
+  const root = getNotifiedThread(send.content);
+  if (root === 0) return [];
+  const followers = yield* listThreadAudience(send, root, caller, (id) =>
+    isCached(id, caller, context),
+  );
+  if (followers.length <= FOLLOWERS_MAX) return followers;
+  const standing = yield* findStanding(caller, context);
+  if (standing === 'admin') return [];
+  throw dailyLimitError('contacts', DAILY_MAX[standing].contacts);
+}
+
+function isCached(userId: string, caller: Caller, { policyCache }: SpamContext): boolean {
+  return userId === caller.userId || policyCache.counted.has(caller.userId + userId);
+}
+
+function* countNotified(
+  notified: readonly string[],
+  caller: Caller,
+  context: SpamContext,
 ): Routine<void> {
-  for (const id of userIds)
-    if (id === caller.userId || counted.has(caller.userId + id)) userIds.delete(id);
-  // A reply can always mention the author whom it answers. Events do not qualify, because every join creates one.
-  for (const sequence of [content?.message?.replyTo, content?.message?.threadRoot]) {
-    if (!sequence || userIds.size === 0) continue;
-    const original = yield* readMessageAt(conversation, sequence, caller);
-    if (original?.content?.message !== undefined) userIds.delete(original.senderUserId);
-  }
+  const userIds = new Set(notified.filter((id) => !isCached(id, caller, context)));
   const users = [...userIds].map((id) => parseId('usr', id, 'userId'));
   try {
     yield* countContacts(users, caller);
-    for (const id of userIds) counted.set(caller.userId + id, true);
+    for (const id of userIds) context.policyCache.counted.set(caller.userId + id, true);
   } catch (error) {
     if (!isOutage(error)) throw error;
   }

@@ -26,6 +26,7 @@ const DENIALS: ReadonlySet<string> = new Set([
   'MESSAGE_REFUSED',
   'ROLE_REQUIRED',
   'NOT_A_MEMBER',
+  'MESSAGE_UNKNOWN',
   'CONVERSATION_UNKNOWN',
 ]);
 
@@ -71,8 +72,13 @@ export function* authorizeSend(
   });
   if (decision.veto !== undefined) return decision;
   try {
-    yield* applySendLimits(send, caller, context, decision.changed);
-    return decision;
+    const changed = yield* applySendLimits(send, caller, context, decision.changed);
+    if (changed === undefined) return decision;
+    return {
+      ...decision,
+      changed,
+      isTextKept: decision.isTextKept ?? decision.changed === undefined,
+    };
   } catch (error) {
     return toDenial(error);
   }

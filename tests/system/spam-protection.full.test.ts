@@ -78,7 +78,10 @@ describe('spam protection', () => {
     return [user, await user.create(fixture.listIds(0, 25))];
   }
 
-  before(() => fixture.start(102));
+  before(async () => {
+    await fixture.start(102);
+    await fixture.parley('user-group', 'create', 'crew', getPerson(30).name);
+  });
   after(() => fixture.server.remove());
 
   it('stops a script that messages everyone at once after 25 strangers, also after a crash', async () => {
@@ -104,9 +107,11 @@ describe('spam protection', () => {
     const direct = `direct:${userId}`;
     const small = await stranger.create([], { channel: true });
     await user.call('Channels.Join', { conversationId: small });
-    await fixture.parley('user-group', 'create', 'crew', stranger.name);
     const [userGroupId] = /ugr_\w+/.exec(JSON.stringify(await user.call('UserGroups.List'))) ?? [];
+    const { sequence } = await stranger.send(fixture.general);
     const routes = {
+      quote: () => user.send(fixture.general, { ...mention(userId), replyTo: sequence }),
+      thread: () => user.send(fixture.general, { ...mention(userId), threadRoot: sequence }),
       group: () => user.create([userId]),
       channel: () => user.create([userId], { channel: true }),
       add: () => user.add(group, [userId]),
@@ -140,6 +145,47 @@ describe('spam protection', () => {
     await assert.rejects(hook.send(direct), /unauthenticated/);
   });
 
+  it('makes a reply silent if it would notify too many strangers', async () => {
+    const { general } = fixture;
+    const user = await fixture.signUp();
+    await user.create(fixture.listIds(0, 24));
+    const post = async (person: number, message?: Json): Promise<unknown> =>
+      (await getPerson(person).send(general, message))['sequence'];
+    const isSilent = async (threadRoot: unknown): Promise<boolean> => {
+      const { sequence } = await user.send(general, { ...buildMessage(), threadRoot });
+      const page = await user.call('Messages.List', { conversationId: general, sequence });
+      return JSON.stringify(page).includes('"silent":true');
+    };
+    const known = await post(80);
+    assert.equal(await isSilent(known), false, 'the 25th stranger');
+    assert.equal(await isSilent(await post(81)), true, 'the 26th stranger');
+    assert.equal(await isSilent(known), false, 'a contact');
+    assert.equal(await isSilent(await post(80, mention(getPerson(82).userId))), true, 'mentioned');
+    await getPerson(83).call('Threads.Update', {
+      conversationId: general,
+      root: known,
+      following: true,
+    });
+    assert.equal(await isSilent(known), true, 'a follower');
+    const own = (await user.send(general))['sequence'];
+    await post(84, { ...buildMessage(), threadRoot: own });
+    assert.equal(await isSilent(own), false, 'someone who replied to the user');
+    const outsider = await new SpamUser(fixture.server.url, 'outsider').signUp();
+    await assert.rejects(
+      outsider.send(general, { ...buildMessage(), threadRoot: own }),
+      /CONVERSATION_UNKNOWN|NOT_A_MEMBER/,
+    );
+    await assert.rejects(isSilent(1_000_000), /MESSAGE_UNKNOWN/);
+  });
+
+  it('counts the members of a user group for an established account', async () => {
+    const user = await signUpEstablished();
+    await user.create([...fixture.listIds(0, 30), ...fixture.listIds(31, 101)]);
+    const [userGroupId] = /ugr_\w+/.exec(JSON.stringify(await user.call('UserGroups.List'))) ?? [];
+    const message = buildMessage({ type: 'mention_group', userGroupId });
+    await assert.rejects(user.send(fixture.general, message), /100 new people/);
+  });
+
   it('does not limit a new colleague’s first day', async () => {
     const user = await fixture.signUp();
     const team = fixture.listIds(0, 10);
@@ -163,9 +209,9 @@ describe('spam protection', () => {
     await user.send(`direct:${user.userId}`);
     await getPerson(71).send(fixture.general, mention(user.userId));
     await user.send(`direct:${getPerson(71).userId}`);
-    const { sequence } = await getPerson(72).send(fixture.general);
+    const { sequence } = await getPerson(71).send(fixture.general);
     for (const field of ['replyTo', 'threadRoot'])
-      await user.send(fixture.general, { ...mention(getPerson(72).userId), [field]: sequence });
+      await user.send(fixture.general, { ...mention(getPerson(71).userId), [field]: sequence });
     // An admin's DM leaves no count, like one from before the protection was turned on.
     await fixture.admin.send(`direct:${user.userId}`);
     await user.send(`direct:${fixture.admin.userId}`);
