@@ -3,6 +3,7 @@ import type { MetricSample } from '../../core/observe.ts';
 import type { ClusterMap } from '../placement/cluster-map.ts';
 import { countShardsAtRisk } from '../placement/topology.ts';
 import type { Residency } from './commands/residency.ts';
+import { REJECTIONS } from './commands/rejections.ts';
 import type { StoreBudget } from './commands/store-budget.ts';
 import type { Flusher } from './flush/flusher.ts';
 import type { Gateways } from './links/gateways.ts';
@@ -110,7 +111,9 @@ export function archiveMetrics({ archiver, blockReads }: StoreMetricsSource): Me
 }
 
 function rejectionMetrics({ refused }: StoreBudget): MetricSample[] {
-  return Object.entries(refused).map(([reason, value]) => ({
+  // An alert cannot see the first increase of a series that does not start at 0.
+  const zeros = Object.fromEntries(Object.keys(REJECTIONS).map((reason) => [reason, 0]));
+  return Object.entries({ ...zeros, ...refused }).map(([reason, value]) => ({
     ...counter('refused_total', 'Rejected commands and reads.', value),
     labels: { reason },
   }));

@@ -21,7 +21,7 @@ export interface HttpRequest {
   /** The origin of the edge that relayed the request, if any. Responses advertise it instead of this node. */
   readonly edgeOrigin?: string;
   /**
-   * The body's chunks. Unconsumed chunks apply backpressure to the client, and the iteration fails if the client
+   * The body's chunks. Unconsumed chunks apply backpressure to the client, and the iteration fails with CANCELED if the client
    * aborts. If the consumer stops early, the rest is discarded.
    */
   readonly body: AsyncIterable<Uint8Array>;

@@ -57,6 +57,27 @@ describe('a response and its client', () => {
     await waitFor(() => unfinished === 0);
   });
 
+  it('fails its request body with CANCELED if the client disconnects, over HTTP/1.1 and HTTP/2', async () => {
+    const reads: Promise<void>[] = [];
+    const listener = createListener(async ({ body }) => {
+      reads.push(assert.rejects(text(body), { reason: 'CANCELED' }));
+      await reads.at(-1);
+      return { status: 200 };
+    });
+    server.removeAllListeners('request').on('request', listener);
+    const http2 = createHttp2Server(listener).listen(0, '127.0.0.1');
+    await once(http2, 'listening');
+    const socket = createConnection((server.address() as AddressInfo).port, '127.0.0.1');
+    socket.write('POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 9\r\n\r\npart');
+    const session = connect(`http://127.0.0.1:${(http2.address() as AddressInfo).port}`);
+    session.on('error', String).request({ ':method': 'POST' }).on('error', String).write('part');
+    await waitFor(() => reads.length === 2);
+    socket.destroy();
+    session.destroy();
+    http2.close();
+    await Promise.all(reads);
+  });
+
   it('is routed by a path whose colons and unreserved characters are decoded', async () => {
     answer = ({ path }) => ({ status: 200, body: path });
     const paths = {

@@ -2,6 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
 import { finished, type Readable } from 'node:stream';
+import { ParleyError } from '../../core/errors.ts';
 import type { HttpHandler, HttpRequest, HttpResponse } from './exchange.ts';
 
 type Incoming = IncomingMessage | Http2ServerRequest;
@@ -90,11 +91,7 @@ class NodeRequest implements HttpRequest {
     this.query = url?.searchParams ?? new URLSearchParams();
     this.headers = readHeaders(incoming);
     this.peerAddress = incoming.socket.remoteAddress ?? '';
-    this.body = {
-      // Do not destroy the connection if the body is left unread, because we still need it for the response.
-      [Symbol.asyncIterator]: () =>
-        incoming.iterator({ destroyOnReturn: false }) as AsyncIterator<Uint8Array>,
-    };
+    this.body = { [Symbol.asyncIterator]: () => readBody(incoming) };
   }
 
   /** Created lazily, because most requests are handled immediately. */
@@ -119,6 +116,20 @@ class NodeRequest implements HttpRequest {
     // Do not abort a completed response, because the connection may already be in use for the next request.
     if (!isFlushed(this.#outgoing)) abortResponse(this.#outgoing);
   }
+}
+
+/** Throws CANCELED if the client disconnects, so that no reader mistakes that for an internal error. */
+async function* readBody(incoming: Incoming): AsyncGenerator<Uint8Array> {
+  let cause: unknown;
+  try {
+    // Do not destroy the connection if the body is left unread, because we still need it for the response.
+    yield* incoming.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>;
+    // The body of a canceled HTTP/2 stream ends without an error.
+    if (!('stream' in incoming && incoming.aborted)) return;
+  } catch (error) {
+    cause = error;
+  }
+  throw new ParleyError('CANCELED', 'the request body is incomplete', {}, { cause });
 }
 
 function readHeaders(incoming: Incoming): Partial<Record<string, string>> {

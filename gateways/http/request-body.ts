@@ -23,17 +23,11 @@ export async function readBytes(
   if (Number(request.headers['content-length'] ?? 0) > bytesMax) throw tooLarge;
   const chunks: Uint8Array[] = [];
   let size = 0;
-  let rejection: ParleyError | undefined;
-  try {
-    for await (const chunk of request.body) {
-      size += chunk.length;
-      rejection = size > bytesMax ? tooLarge : reserveBody(request, size);
-      if (rejection !== undefined) throw rejection;
-      chunks.push(chunk);
-    }
-  } catch (error) {
-    if (error === rejection) throw error;
-    throw new ParleyError('CANCELED', 'the request body is incomplete', {}, { cause: error });
+  for await (const chunk of request.body) {
+    size += chunk.length;
+    const rejection = size > bytesMax ? tooLarge : reserveBody(request, size);
+    if (rejection !== undefined) throw rejection;
+    chunks.push(chunk);
   }
   return Buffer.concat(chunks);
 }

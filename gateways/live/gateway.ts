@@ -417,6 +417,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
   }
 
   onInternalError(error: ParleyError): void {
+    this.quality.recordRejection('INVARIANT');
     this.#options.log.error('a request failed', { cause: String(error.cause) });
   }
 

@@ -97,6 +97,7 @@ export const REQUIREMENTS: Readonly<Record<string, Requirement>> = {
   openssl: createProgramRequirement('openssl version', 'apt-get install openssl'),
   pgbouncer: createProgramRequirement('pgbouncer --version', 'apt-get install pgbouncer'),
   postfix: createProgramRequirement('postconf -d mail_version', 'apt-get install postfix'),
+  prometheus: createProgramRequirement('prometheus --version', 'apt-get install prometheus'),
   promtool: createProgramRequirement('promtool --version', 'apt-get install prometheus'),
   python: {
     isMet: () => spawnSync('python3', ['-c', 'import ensurepip, venv']).status === 0,

@@ -34,7 +34,8 @@ export class QualityMetrics implements Metered, QualityObserver {
   readonly #toDevice = new Histogram(DELAY_BOUNDS_S);
   readonly #syncs = new Histogram(DELAY_BOUNDS_S);
   readonly #ackSampler = new AckSampler();
-  readonly #rejections = new Map<string, number>();
+  /** An alert cannot see the first increase of a series that does not start at 0. */
+  readonly #rejections = new Map<string, number>([['INVARIANT', 0]]);
   #missedPushes = 0;
   #lostMessages = 0;
   #outageMs = 0;

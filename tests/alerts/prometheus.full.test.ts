@@ -1,0 +1,160 @@
+// @requires prometheus
+// @covers deploy/monitoring gateways/http gateways/live/quality
+/** A real Prometheus scrapes a real server with the manual's configuration, and evaluates the alert rules. */
+import assert from 'node:assert/strict';
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { request } from 'node:http';
+import { connect } from 'node:http2';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'mocha';
+import { findFreePort } from '../../core/testing/free-port.ts';
+import { waitFor } from '../../core/testing/wait-for.ts';
+import { TestClient } from '../../gateways/testing/test-client.ts';
+import { Database } from '../../platform/database/database.ts';
+import {
+  findRunningPostgres,
+  formatPostgresUrl,
+} from '../../platform/postgres/embedded-postgres.ts';
+import { RestUser } from '../system/rest-user.ts';
+import { ServerUnderTest } from '../system/server-under-test.ts';
+
+const read = (path: string): string =>
+  readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
+const RULES = read('deploy/monitoring/alerts.yml');
+const WAIT = { timeoutMs: 60_000 };
+const PART_OF_FORM =
+  '--b\r\nContent-Disposition: form-data; name="file"; filename="a.txt"\r\n\r\npart';
+const PART_OF_ENVELOPE = '\0\0\0\0\x40part';
+
+describe('Prometheus with the alert rules', () => {
+  const server = new ServerUnderTest({ env: { PARLEY_RATE_LIMITS: 'off' } });
+  let prometheus: ChildProcess | undefined;
+  let address: string;
+  let ana: RestUser;
+
+  before(async () => {
+    await server.start();
+    const [, manual = ''] =
+      /# prometheus.yml\n(.*?)```/s.exec(read('docs/operate/monitoring.md')) ?? [];
+    const config = manual.replace(/targets: .*/, `targets: ['${new URL(server.url).host}']`);
+    assert.notEqual(config, manual);
+    const intervals = 'global: { scrape_interval: 1s, evaluation_interval: 1s }';
+    writeFileSync(join(server.root, 'prometheus.yml'), `${intervals}\n${config}`);
+    writeFileSync(join(server.root, 'alerts.yml'), RULES);
+    address = `127.0.0.1:${await findFreePort()}`;
+    const args = [
+      '--config.file=prometheus.yml',
+      '--storage.tsdb.path=tsdb',
+      `--web.listen-address=${address}`,
+    ];
+    prometheus = spawn('prometheus', args, { cwd: server.root, stdio: 'ignore' });
+    await waitFor(() => hasSeries('up == 1').catch(() => false), 'the first scrape', WAIT);
+    ana = await new RestUser(server.url, 'ana').signUp();
+  });
+  after(async () => {
+    if (prometheus?.kill()) await once(prometheus, 'exit');
+    await server.remove();
+  });
+
+  async function get<T>(path: string): Promise<T> {
+    return ((await (await fetch(`http://${address}/api/v1/${path}`)).json()) as { data: T }).data;
+  }
+
+  async function hasSeries(query: string): Promise<boolean> {
+    const { result } = await get<{ result: unknown[] }>(`query?query=${encodeURIComponent(query)}`);
+    return result.length > 0;
+  }
+
+  /** Waits until the rules have seen a new scrape. */
+  async function listFiringAlerts(): Promise<string[]> {
+    const query = `timestamp(up == 1) > ${Date.now() / 1000 + 2}`;
+    await waitFor(() => hasSeries(query), 'later scrapes', WAIT);
+    const { alerts } = await get<{ alerts: { state: string; labels: { alertname: string } }[] }>(
+      'alerts',
+    );
+    return alerts.filter(({ state }) => state === 'firing').map(({ labels }) => labels.alertname);
+  }
+
+  /** Sends the start of a body over HTTP/1.1 and HTTP/2, and disconnects. */
+  async function dropRequest(
+    method: string,
+    path: string,
+    type: string,
+    part: string,
+  ): Promise<void> {
+    const headers = {
+      authorization: `Bearer ${ana.token}`,
+      'content-type': type,
+      'content-length': 1000,
+    };
+    const session = connect(server.url);
+    const http1 = request(server.url + path, { method, headers, agent: false });
+    const http2 = session.request({ ':method': method, ':path': path, ...headers });
+    http1.on('error', () => undefined).write(part);
+    http2.on('error', () => undefined).write(part);
+    // These round trips let the server start to read the bodies.
+    for (let i = 0; i < 5; i++) await ana.sendText(`direct:${ana.userId}`, 'note');
+    http1.destroy();
+    session.destroy();
+  }
+
+  it('has every alerted counter before its first increase', async () => {
+    const counters = [...RULES.matchAll(/(?:rate|increase)\(([^[]+)\[/g)];
+    assert.ok(counters.length >= 10);
+    const missing: string[] = [];
+    for (const [, series = ''] of counters) if (!(await hasSeries(series))) missing.push(series);
+    assert.deepEqual(missing, []);
+  });
+
+  it('stays quiet when clients disconnect', async () => {
+    const file = await ana.request('POST', '/parley.client.v1.MediaService/Create', {
+      name: 'a.txt',
+      mimeType: 'text/plain',
+      sizeBytes: 1000,
+      requestId: crypto.randomUUID(),
+      parts: [{ number: 1, sha256: Buffer.alloc(32).toString('base64') }],
+    });
+    const [link] = file['parts'] as { url: string }[];
+    const { pathname, search } = new URL(link?.url ?? assert.fail(), server.url);
+    await dropRequest('PUT', pathname + search, 'application/octet-stream', 'part');
+    for (const [path, type, part] of [
+      ['/upload?name=a.txt', 'text/plain', 'part'],
+      ['/upload', 'multipart/form-data; boundary=b', PART_OF_FORM],
+      ['/v1/conversations', 'application/json', '{'],
+      ['/v1/session:open', 'application/json', '{'],
+      ['/parley.client.v1.MessagesService/Send', 'application/json', '{'],
+      ['/parley.client.v1.MessagesService/Send', 'application/grpc', PART_OF_ENVELOPE],
+      ['/parley.client.v1.SessionService/Stream', 'application/connect+json', PART_OF_ENVELOPE],
+      ['/parley.client.v1.SessionService/Connect', 'application/grpc', PART_OF_ENVELOPE],
+      [
+        '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo',
+        'application/grpc',
+        PART_OF_ENVELOPE,
+      ],
+    ] as const)
+      await dropRequest('POST', path, type, part);
+    const client = new TestClient({
+      url: `${server.url.replace('http', 'ws')}/v1/ws`,
+      format: 'json',
+    });
+    await client.hello(ana.token);
+    void client.call('Sync.ListConversations', {}).catch(() => undefined);
+    client.close();
+    const alerts = await listFiringAlerts();
+    assert.doesNotMatch(server.log, /a request failed/);
+    assert.deepEqual(alerts, []);
+    assert.ok(await hasSeries('parley_gateway_refusals_total{reason="CANCELED"} >= 8'));
+  });
+
+  it('fires on the first internal error', async () => {
+    const url = formatPostgresUrl(findRunningPostgres(server.dataDir) ?? assert.fail());
+    const database = new Database({ target: { url }, poolMax: 1 });
+    await database.query({ name: '', text: 'alter table scheduled_items rename to hidden' }, []);
+    await database.stop();
+    const { reason } = await ana.request('POST', '/parley.client.v1.ScheduleService/List', {});
+    assert.equal(reason, 'INVARIANT');
+    assert.deepEqual(await listFiringAlerts(), ['ParleyFaults']);
+  });
+});
