@@ -67,10 +67,11 @@ export interface GrpcFrontend {
   readonly serverApi: ServerApiPort;
   readonly work: ApplicationWork;
   metrics(): readonly MetricSample[];
+  endStreams(): void;
   stop(): Promise<void>;
 }
 
-const GRPC_KEEPALIVE_MS = 30_000;
+const GRPC_KEEPALIVE_MS = 10_000;
 
 export async function startGrpcFrontend(options: GrpcFrontendOptions): Promise<GrpcFrontend> {
   const { config, log, cluster } = options;
@@ -155,6 +156,7 @@ export async function startGrpcFrontend(options: GrpcFrontendOptions): Promise<G
     serverApi,
     work,
     metrics: () => [...broker.metrics(), ...(certificate?.metrics() ?? [])],
+    endStreams: () => server.endStreams(),
     stop: async () => {
       await server.stop();
       broker.stop();

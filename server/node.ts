@@ -489,6 +489,7 @@ export class ParleyNode {
     const [admin, grpc] = [this.#admin, this.#grpc];
     invariant(admin !== undefined && grpc !== undefined, 'node.admin-started');
     const own: NodeCalls = {
+      endGrpcStreams: async () => grpc.endStreams(),
       renderMetrics: () => this.#metricsPage.render(),
       connectStore: (port, node) => this.#connectStore(port, node),
       connectGateway: (port, place) => this.#gatewayLinks.connect(port, place),

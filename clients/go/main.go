@@ -15,12 +15,14 @@ import (
 	content "chat/parley/v1"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/metadata"
 )
 
 func main() {
 	ctx, waiting := context.Background(), grpc.WithDefaultCallOptions(grpc.WaitForReady(true))
-	channel := must(grpc.NewClient(os.Args[1], waiting, grpc.WithTransportCredentials(insecure.NewCredentials())))
+	pings := grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 3 * time.Second})
+	channel := must(grpc.NewClient(os.Args[1], waiting, pings, grpc.WithTransportCredentials(insecure.NewCredentials())))
 	auth, live := client.NewAuthServiceClient(channel), client.NewSessionServiceClient(channel)
 	tokens := must(auth.SignUp(ctx, &client.SignUpRequest{Username: os.Args[2], Password: os.Args[3]})).Tokens
 	fmt.Println("signed in as", tokens.UserId)

@@ -7,7 +7,8 @@ from parley.client.v1.session_pb2 import ClientFrame
 from parley.client.v1.users_pb2 import RefreshRequest, SignUpRequest
 
 address, username, password, *message = sys.argv[1:]
-channel = grpc.insecure_channel(address)  # with TLS: grpc.secure_channel
+pings = {"keepalive_time_ms": 1000, "keepalive_timeout_ms": 3000, "http2.ping_timeout_ms": 3000, "http2.max_pings_without_data": 0}
+channel = grpc.insecure_channel(address, [("grpc." + name, value) for name, value in pings.items()])  # with TLS: grpc.secure_channel
 auth = users_pb2_grpc.AuthServiceStub(channel)
 live = session_pb2_grpc.SessionServiceStub(channel)
 tokens = auth.SignUp(SignUpRequest(username=username, password=password)).tokens

@@ -7,7 +7,8 @@ process.on('uncaughtException', ({ message }) => {
 });
 const proto = loadSync('parley/broker/v1/broker.proto', { includeDirs: ['proto'], longs: Number });
 const { BrokerService } = loadPackageDefinition(proto).parley.broker.v1;
-const keepalive = { 'grpc.keepalive_time_ms': 30_000 }; // load balancers drop idle connections
+// Pings detect a vanished host, which does not close its connections.
+const keepalive = { 'grpc.keepalive_time_ms': 1000, 'grpc.keepalive_timeout_ms': 3000 };
 const broker = new BrokerService(address, credentials.createInsecure(), keepalive);
 const metadata = Metadata.fromHttp2Headers({ authorization: `Bearer ${token}` });
 const publish = broker.Publish(metadata).on('data', ({ commit, error }) => {

@@ -29,6 +29,7 @@ import {
   type HttpResponse,
   type HttpService,
 } from '../http/exchange.ts';
+import { drainError } from '../http/drain-error.ts';
 import { HttpError } from '../http/http-error.ts';
 import type { OperatorPort } from '../../api/routines/ports.ts';
 import type { GatewayContext } from '../../api/methods/contract.ts';
@@ -79,7 +80,7 @@ export class ConnectService implements HttpService {
   readonly #standard: StandardServices;
   readonly #methods = new Map<string, ServedMethod>();
   readonly #handlers = new Map<string, PathHandlers>();
-  readonly #stopping = new AbortController();
+  #draining = new AbortController();
 
   constructor(options: ConnectOptions) {
     this.#options = options;
@@ -87,7 +88,7 @@ export class ConnectService implements HttpService {
     const methods = [
       ...createUnaryMethods(calls),
       ...createSessionMethods(options.sessions),
-      ...createTopicMethods(calls, this.#stopping.signal),
+      ...createTopicMethods(calls, () => this.#draining.signal),
       ...createOperatorMethods(options.operators),
       ...createServerApiMethods(options.admission),
     ];
@@ -99,9 +100,15 @@ export class ConnectService implements HttpService {
   }
 
   /** Ends the streams that no session owns. A session's stream ends with its `close` frame. */
+  endStreams(): void {
+    this.#draining.abort(drainError());
+    this.#draining = new AbortController();
+  }
+
+  /** Also ends the streams that open later. */
   stop(): void {
     this.#standard.health.stop();
-    this.#stopping.abort(new ParleyError('DRAINING', 'the server is stopping: open a new stream'));
+    this.#draining.abort(drainError());
   }
 
   getMethods(path: string): readonly string[] {

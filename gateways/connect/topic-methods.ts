@@ -19,14 +19,13 @@ const responseCodec = getCodec(SubscribeTopicResponseSchema);
 
 export function createTopicMethods(
   calls: UnaryCalls,
-  stopping: AbortSignal,
+  getDrainSignal: () => AbortSignal,
 ): readonly ServedMethod[] {
-  setMaxListeners(0, stopping);
   return [
     {
       kind: 'server_streaming',
       descriptor: TopicsService.method.subscribe,
-      handle: (request, call) => subscribe(calls, request, call, stopping),
+      handle: (request, call) => subscribe(calls, request, call, getDrainSignal()),
     },
   ];
 }
@@ -35,8 +34,9 @@ async function* subscribe(
   calls: UnaryCalls,
   wrapped: Message,
   { encoding, passage: state, signal }: ServedCall,
-  stopping: AbortSignal,
+  draining: AbortSignal,
 ): AsyncIterable<Message> {
+  setMaxListeners(0, draining);
   let subscribeRequest: Plain<SubscribeTopicRequest>;
   try {
     subscribeRequest = encoding.read(requestCodec, wrapped) as Plain<SubscribeTopicRequest>;
@@ -45,7 +45,7 @@ async function* subscribe(
   }
   const pages = streamTopic(async (from) => {
     const read = calls.run('Topics.Read', { ...subscribeRequest, ...from }, state.context);
-    const { response } = await unlessAborted(read, stopping);
+    const { response } = await unlessAborted(read, draining);
     return response as Plain<ReadTopicResponse>;
   }, signal);
   for await (const page of pages) yield encoding.write(responseCodec, page);

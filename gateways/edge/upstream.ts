@@ -39,8 +39,9 @@ const RETRY_MS_MAX = 2000;
 /** Longer than a node waits for an unresponsive accounts database when it checks the token. */
 const CONNECT_DEADLINE_MS = 30_000;
 const CHANNEL_OPTIONS = {
-  'grpc.keepalive_time_ms': 10_000,
-  'grpc.keepalive_timeout_ms': 5000,
+  // An edge must notice a vanished node no later than its clients, or it would route them there again.
+  'grpc.keepalive_time_ms': 1000,
+  'grpc.keepalive_timeout_ms': 3000,
   'grpc.max_receive_message_length': 32 * MIB,
   // The default window of 64 KiB would limit all sessions together to 64 KiB per round trip.
   'grpc-node.flow_control_window': STREAM_WINDOW_BYTES,

@@ -84,6 +84,23 @@ describe('the gRPC port', () => {
     session.destroy();
   });
 
+  it('ends a backend’s stream on request, and receives the next one on a new connection', async () => {
+    const peers = new Set<string>();
+    const Subscribe = (stream: ServerWritableStream<Buffer, Uint8Array>): void => {
+      peers.add(stream.getPeer());
+      stream.write(Buffer.alloc(0));
+    };
+    const transport = await start([{ descriptor: BrokerService, handlers: { Subscribe } }]);
+    for (let round = 1; round <= 2; round++) {
+      const stream = createClient(BrokerService, transport).subscribe({}, BEARER);
+      const responses = stream[Symbol.asyncIterator]();
+      await responses.next();
+      assert.equal(peers.size, round);
+      port.endStreams();
+      await assert.rejects(responses.next(), { code: Code.Unavailable, message: /DRAINING/ });
+    }
+  });
+
   it('counts invalid tokens against the caller’s address, across services', async () => {
     let lookups = 0;
     const reject = (): Promise<never> =>

@@ -58,7 +58,9 @@ export class GrpcPort {
       'grpc.keepalive_time_ms': options.keepaliveMs,
       'grpc.keepalive_timeout_ms': KEEPALIVE_TIMEOUT_MS,
       'grpc.enable_channelz': 0,
-      interceptors: [createAdmissionInterceptor(gate, createTuningInterceptor())],
+      interceptors: [
+        createAdmissionInterceptor(gate, this.#streams.trackConnections(createTuningInterceptor())),
+      ],
     });
     for (const service of served) this.#server.addService(defineService(service), service.handlers);
   }
@@ -77,6 +79,11 @@ export class GrpcPort {
           reject(listenError({ ...LISTENER, host, port, code: extractErrorCode(error.message) }));
       });
     });
+  }
+
+  /** Makes backends reconnect, without waiting for their work in progress. The port stays open. */
+  endStreams(): void {
+    this.#streams.endBackendStreams();
   }
 
   /** Rejects new calls, ends streams with DRAINING, and gives running calls a short time to finish. */

@@ -1,6 +1,10 @@
-/** Ends the open streams with DRAINING before the port closes. A client would report a reset stream as INTERNAL. */
+/** Ends the open streams with DRAINING. A client would report a reset stream as INTERNAL. */
+import type { Http2Session, ServerHttp2Stream } from 'node:http2';
 import type { Writable } from 'node:stream';
-import { ParleyError } from '../../core/errors.ts';
+import type { ServerInterceptor } from '@grpc/grpc-js';
+import type { ParleyError } from '../../core/errors.ts';
+import { Sessions } from '../../proto/gen/parley/broker/v1/sessions_pb.ts';
+import { drainError } from '../http/drain-error.ts';
 import { rejectStream, type GrpcService } from './grpc-calls.ts';
 
 const DRAINING = Symbol('draining');
@@ -11,8 +15,10 @@ export function onDraining(stream: Writable, finish: (error: ParleyError) => voi
 }
 
 export class OpenStreams {
-  readonly #open = new Set<Writable>();
-  readonly #error = new ParleyError('DRAINING', 'the server is stopping: open a new stream');
+  readonly #open = new Map<Writable, { readonly isEdge: boolean }>();
+  /** The connections that have carried a backend's call. */
+  readonly #connections = new Set<Http2Session>();
+  readonly #error = drainError();
   #isDraining = false;
 
   /** Returns the service with handlers that register each of its streams. */
@@ -23,7 +29,7 @@ export class OpenStreams {
       if (handle === undefined || !proto.serverStreaming) continue;
       tracked[name] = (stream: Writable): void => {
         if (this.#isDraining) return rejectStream(stream, this.#error);
-        this.#open.add(stream);
+        this.#open.set(stream, { isEdge: descriptor === Sessions });
         stream.once('close', () => this.#open.delete(stream));
         handle(stream);
       };
@@ -31,10 +37,32 @@ export class OpenStreams {
     return { descriptor, codecs, handlers: tracked };
   }
 
+  /** Wraps an interceptor that receives the library's own call. */
+  trackConnections(inner: ServerInterceptor): ServerInterceptor {
+    return (method, call) => {
+      const { session } = Reflect.get(call, 'stream') as ServerHttp2Stream;
+      const isBackend =
+        method.path.startsWith('/parley.') && !method.path.includes(Sessions.typeName);
+      if (isBackend && session !== undefined && !this.#connections.has(session)) {
+        this.#connections.add(session);
+        session.once('close', () => this.#connections.delete(session));
+      }
+      return inner(method, call);
+    };
+  }
+
+  /** Edges keep their streams, because the gateway moves each of their clients. */
+  endBackendStreams(): void {
+    // Without GOAWAY, a client would open its next stream on the same connection, and bypass the load balancer.
+    for (const connection of this.#connections) connection.close();
+    for (const [stream, { isEdge }] of this.#open)
+      if (!isEdge && !stream.writableEnded) rejectStream(stream, this.#error);
+  }
+
   /** A second call also ends the streams whose handlers have not finished. */
   drain(): void {
     this.#isDraining = true;
-    for (const stream of this.#open)
+    for (const stream of this.#open.keys())
       if (!stream.writableEnded && !stream.emit(DRAINING, this.#error))
         rejectStream(stream, this.#error);
   }

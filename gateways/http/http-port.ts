@@ -73,12 +73,17 @@ export class HttpPort {
     return listenOn(this.#http, where);
   }
 
+  /** Sends GOAWAY, so that clients finish their requests and use a new connection for the next. */
+  closeHttp2Sessions(): void {
+    for (const session of this.#sessions) session.close();
+  }
+
   /** Stops accepting connections and gives in-flight requests a short time to finish. */
   async stop(): Promise<void> {
     const closed = new Promise<void>((done) => this.#http.close(() => done()));
     this.#http.closeIdleConnections();
     for (const socket of this.#undetected) socket.destroy();
-    for (const session of this.#sessions) session.close();
+    this.closeHttp2Sessions();
     const late = setTimeout(() => {
       this.#http.closeAllConnections();
       for (const session of this.#sessions) session.destroy();

@@ -133,6 +133,7 @@ interface MainCalls
     ServerApiPort,
     OperatorPort {
   renderMetrics(): Promise<string>;
+  endGrpcStreams(): Promise<void>;
   /** Passes the write to all gateway threads of this node. */
   onUserWrite(write: UserWrite): Promise<void>;
   /** Connects a new Link to the store. */
@@ -484,6 +485,11 @@ class GatewayThread implements AdminGateway {
       isIsolated: () => this.#gateway.stores.isCutOff,
       drain: (withinMs) => {
         if (!this.#isDraining) this.#gateway.drain(withinMs);
+      },
+      endStreams: () => {
+        this.#frontend.endStreams();
+        // The watch repeats a failed call.
+        this.#main.endGrpcStreams().catch(() => undefined);
       },
       undrain: () => {
         if (!this.#isDraining) this.#gateway.undrain();

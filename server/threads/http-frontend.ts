@@ -188,6 +188,12 @@ export class HttpFrontend {
     return this.#ports;
   }
 
+  /** Ends the topic subscriptions, and makes HTTP/2 clients reconnect. */
+  endStreams(): void {
+    this.#port?.closeHttp2Sessions();
+    this.#connect?.endStreams();
+  }
+
   async stop(): Promise<void> {
     this.#certificate?.stop();
     this.#fastPort?.stop();

@@ -1,6 +1,7 @@
 import io.grpc.*;
 import io.grpc.stub.MetadataUtils;
 import java.util.HashMap;
+import java.util.concurrent.TimeUnit;
 import parley.client.v1.*;
 import parley.client.v1.Messages.SendRequest;
 import parley.client.v1.Session.*;
@@ -9,7 +10,8 @@ import parley.client.v1.Users.*;
 /** Signs in, sends a message and streams updates. Arguments: <host:port> <username> <password> [<to> <text>] */
 public class Chat {
   public static void main(String[] args) throws Exception {
-    var channel = Grpc.newChannelBuilder(args[0], InsecureChannelCredentials.create()).build();
+    var channel = Grpc.newChannelBuilder(args[0], InsecureChannelCredentials.create())
+        .keepAliveTime(10, TimeUnit.SECONDS).keepAliveTimeout(3, TimeUnit.SECONDS).build();
     var auth = AuthServiceGrpc.newBlockingStub(channel).withWaitForReady();
     var tokens = auth.signUp(SignUpRequest.newBuilder().setUsername(args[1]).setPassword(args[2]).build()).getTokens();
     System.out.println("signed in as " + tokens.getUserId());

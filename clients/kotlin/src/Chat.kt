@@ -1,4 +1,5 @@
 import io.grpc.*
+import java.util.concurrent.TimeUnit
 import kotlinx.coroutines.channels.Channel
 import kotlinx.coroutines.delay
 import kotlinx.coroutines.flow.*
@@ -9,7 +10,8 @@ import parley.client.v1.Users.*
 
 /** Signs in, sends a message and streams updates. Arguments: <host:port> <username> <password> [<to> <text>] */
 suspend fun main(args: Array<String>) {
-    val channel = Grpc.newChannelBuilder(args[0], InsecureChannelCredentials.create()).build()
+    val channel = Grpc.newChannelBuilder(args[0], InsecureChannelCredentials.create())
+        .keepAliveTime(10, TimeUnit.SECONDS).keepAliveTimeout(3, TimeUnit.SECONDS).build()
     val auth = AuthServiceGrpcKt.AuthServiceCoroutineStub(channel).withWaitForReady()
     var tokens = auth.signUp(SignUpRequest.newBuilder().setUsername(args[1]).setPassword(args[2]).build()).tokens
     println("signed in as ${tokens.userId}")
