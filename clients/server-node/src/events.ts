@@ -23,9 +23,10 @@ export interface ConsumeOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-const WAIT_MS = 20_000;
-const READ_TIMEOUT_MS = WAIT_MS + 15_000;
-const COMMIT_TIMEOUT_MS = 10_000;
+/** A silent server is noticed only after this wait. */
+const WAIT_MS = 5_000;
+const READ_TIMEOUT_MS = 35_000;
+const COMMIT_TIMEOUT_MS = 15_000;
 
 export async function consumeEvents(
   client: ParleyOptions,

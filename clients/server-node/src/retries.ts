@@ -33,6 +33,10 @@ export const TIMEOUT_MS = 30_000;
 const TIMEOUT_MS_MAX = 300_000;
 const BACKOFF_MS_MIN = 100;
 const BACKOFF_MS_MAX = 2_000;
+/** HTTP/1.1 has no ping, so a silent attempt is repeated on another connection, in case its host has vanished. */
+const SILENCE_MS = 4_000;
+/** A large request takes longer to send and to run. */
+const BYTES_PER_MS = 10;
 
 export async function callWithRetries(
   client: ParleyOptions,
@@ -51,17 +55,22 @@ export async function callWithRetries(
     );
   const call = { method, body: encodeRequest(method.input, request), idempotencyKey, signal };
   const deadlineMs = performance.now() + timeoutMs;
+  const waitMs = 'waitMs' in request ? Number(request.waitMs ?? 0) : 0;
+  let patienceMs = SILENCE_MS + waitMs + call.body.length / BYTES_PER_MS;
   let partial: BatchError<ItemResult> | undefined;
   for (let attempt = 0; ; attempt++) {
     try {
       const remainingMs = deadlineMs - performance.now();
-      const response = await sendRequest(endpoint, { ...call, timeoutMs: remainingMs });
+      // The server may only be slow, so an attempt is abandoned only if the next can wait twice as long.
+      const silenceMs = remainingMs >= 3 * patienceMs ? patienceMs : remainingMs;
+      const response = await sendRequest(endpoint, { ...call, silenceMs, timeoutMs: remainingMs });
       return 'results' in response
         ? checkBatch(response.results as ItemResult[], partial)
         : response;
     } catch (error) {
       if (!(error instanceof ParleyError)) throw error;
       error.idempotencyKey = idempotencyKey;
+      if (error.reason === 'DEADLINE') patienceMs *= 2;
       if (error instanceof BatchError) partial = error as BatchError<ItemResult>;
       const delayMs = getDelayMs(error, attempt);
       // The next attempt needs some time too. Otherwise, DEADLINE would hide the cause.

@@ -15,6 +15,8 @@ interface Attempt {
   readonly body: Uint8Array<ArrayBuffer>;
   readonly idempotencyKey: string;
   readonly timeoutMs: number;
+  /** How long the response may take to start. */
+  readonly silenceMs: number;
   readonly signal: AbortSignal | undefined;
 }
 
@@ -55,6 +57,7 @@ export async function sendRequest({ url, token }: Endpoint, attempt: Attempt): P
   const controller = new AbortController();
   const abort = (): void => controller.abort();
   const timer = setTimeout(abort, timeoutMs);
+  const silence = setTimeout(abort, attempt.silenceMs);
   signal?.addEventListener('abort', abort);
   let response: Response;
   let bytes: Uint8Array;
@@ -73,6 +76,7 @@ export async function sendRequest({ url, token }: Endpoint, attempt: Attempt): P
       // Next.js can otherwise cache the response, even of a POST request.
       cache: 'no-store',
     });
+    clearTimeout(silence);
     bytes = new Uint8Array(await response.arrayBuffer());
   } catch (error) {
     signal?.throwIfAborted();
@@ -83,6 +87,7 @@ export async function sendRequest({ url, token }: Endpoint, attempt: Attempt): P
     );
   } finally {
     clearTimeout(timer);
+    clearTimeout(silence);
     signal?.removeEventListener('abort', abort);
   }
   if (response.ok && response.headers.get('content-type') === 'application/proto')

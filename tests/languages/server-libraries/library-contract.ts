@@ -230,6 +230,16 @@ export function describeContract(libraries: Libraries): void {
         assert.deepEqual(await readTexts(start, { conversation: 'slow' }), ['once']);
       }));
 
+    it('repeats a call that a vanished host never answers', () =>
+      libraries.runEach(async ({ library, proxy, backend, start }) => {
+        if (library.release) return;
+        await createGroup(backend, 'silent');
+        proxy.steps = [(_response, forward) => forward()];
+        const message = { conversation: 'silent', text: 'once' };
+        await start('sendMessage', message, { url: proxy.url }).result();
+        assert.deepEqual(await readTexts(start, { conversation: 'silent' }), ['once']);
+      }));
+
     it('retries a proxy’s temporary errors, but not before its Retry-After', () =>
       libraries.runEach(async ({ proxy, start }) => {
         proxy.steps = [

@@ -11,7 +11,7 @@ from .events.v1 import events_pb2 as pb
 
 # A read cannot be interrupted, so this is also how long an idle consumer can take to stop.
 _WAIT_MS = 5_000
-_TIMEOUT = 20
+_TIMEOUT = 30
 
 
 def consume_events(

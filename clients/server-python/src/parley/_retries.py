@@ -20,6 +20,10 @@ Response = TypeVar("Response", bound=Message)
 _TIMEOUT_MAX = 300
 _BACKOFF_MIN = 0.1
 BACKOFF_MAX = 2.0
+# HTTP/1.1 has no ping, so a silent attempt is repeated on another connection, in case its host has vanished.
+_SILENCE = 4
+# A large request takes longer to send and to run.
+_BYTES_PER_SECOND = 10_000
 
 logger = logging.getLogger("parley")
 
@@ -45,15 +49,20 @@ class Caller:
         key = self.idempotency_key or str(uuid.uuid4())
         deadline = time.monotonic() + self.timeout
         backoff = _BACKOFF_MIN
+        patience = _SILENCE + getattr(request, "wait_ms", 0) / 1000 + len(body) / _BYTES_PER_SECOND
         partial: BatchError | None = None
         while True:
             try:
                 remaining = max(0.001, deadline - time.monotonic())
-                response = response_type.FromString(self.transport.send(path, body, key, remaining))
+                # The server may only be slow, so an attempt is abandoned only if the next can wait twice as long.
+                silence = patience if remaining >= 3 * patience else remaining
+                response = response_type.FromString(self.transport.send(path, body, key, remaining, silence))
                 _check_batch(response, partial)
                 return response
             except ParleyError as error:
                 error.idempotency_key = key
+                if error.reason == "DEADLINE":
+                    patience *= 2
                 if isinstance(error, BatchError):
                     partial = error
                 delay = error.retry_after + backoff * random.uniform(0.5, 1)

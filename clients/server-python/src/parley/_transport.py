@@ -43,7 +43,7 @@ class Transport:
     def close(self) -> None:
         self._http.close()
 
-    def send(self, path: str, body: bytes, idempotency_key: str, timeout: float) -> bytes:
+    def send(self, path: str, body: bytes, idempotency_key: str, timeout: float, silence: float) -> bytes:
         # Forked workers that shared a connection could read each other's responses.
         if self._pid != os.getpid():
             self._http, self._pid = httpx.Client(), os.getpid()
@@ -55,7 +55,7 @@ class Transport:
         }
         deadline = time.monotonic() + timeout
         try:
-            with self._http.stream("POST", self._url + path, content=body, headers=headers, timeout=timeout) as reply:
+            with self._http.stream("POST", self._url + path, content=body, headers=headers, timeout=silence) as reply:
                 content = _read_body(reply, deadline)
         except httpx.TimeoutException as error:
             message = f"{self._url} did not respond to {path} in time; check the server, or raise timeout"
