@@ -39,7 +39,7 @@ import {
   encodeFrame,
   encodeResult,
   readMessage,
-  type Batch,
+  Batch,
   type FrameReader,
 } from './wire.ts';
 import type { Wakeable } from './timing-wheel.ts';
@@ -76,6 +76,9 @@ export interface ConnectionHost {
 
 /** A batch that reaches this size is sent without waiting for the end of the event loop iteration. */
 export const BATCH_BYTES_MAX: number = 128 * 1024;
+/** A browser sees nothing of a message until all of it has arrived, so a larger message is announced. */
+const UNANNOUNCED_BYTES_MAX = 16 * 1024;
+const HELD_PROGRESS_MS = 1000;
 const PINGS = { json: encodeFrame('json', PING_FRAME), proto: encodeFrame('proto', PING_FRAME) };
 
 export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipient {
@@ -86,6 +89,8 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
   /** The responses to calls that are in the current batch. */
   #results: Buffer[] | undefined;
   #held: HeldInput | undefined;
+  /** When to report progress next, because a ping in the held input gets no pong. */
+  #progressDueMs = Infinity;
   #unchargedFrames = 0;
   #isEnded = false;
   #isPerforming = false;
@@ -128,7 +133,7 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
 
   /** The next time at which `protocol.tick` and `onDrain` must be called. */
   get wakeAtMs(): number {
-    return Math.min(this.protocol.wakeAtMs, this.#spaceDueMs);
+    return Math.min(this.protocol.wakeAtMs, this.#spaceDueMs, this.#progressDueMs);
   }
 
   // ---- from the socket
@@ -145,6 +150,10 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
         read: this.#readMessage.bind(this),
         onEmpty: this.#stopHolding.bind(this),
       });
+      if (this.protocol.wantsProgress) {
+        this.#progressDueMs = this.#host.nowMs() + HELD_PROGRESS_MS;
+        this.#host.reschedule(this);
+      }
     }
     if (this.#held.add(data, isText)) return;
     this.protocol.close(
@@ -158,6 +167,7 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
     if (this.#held === undefined) return;
     this.#held.discard();
     this.#held = undefined;
+    this.#progressDueMs = Infinity;
     this.socket.setPaused?.(false);
   }
 
@@ -206,6 +216,10 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
 
   onDrain(): void {
     if (this.#isEnded) return;
+    if (this.#held !== undefined && this.#host.nowMs() >= this.#progressDueMs) {
+      this.#progressDueMs = this.#host.nowMs() + HELD_PROGRESS_MS;
+      this.protocol.push({ progress: {} });
+    }
     this.protocol.onBackpressure(this.#bufferedBytes());
     this.perform();
     this.#releaseWaiters();
@@ -246,11 +260,19 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
     this.#batch = undefined;
     this.#results = undefined;
     const untakenBytes = this.socket.bufferedBytes;
+    if (batch.size > UNANNOUNCED_BYTES_MAX) this.#announce(batch.size);
     this.socket.send(batch);
     for (const result of results ?? []) this.#host.stores.release(result);
     if (this.#isEnded) return;
     this.protocol.onBackpressure(this.#bufferedBytes(), untakenBytes);
     this.perform();
+  }
+
+  #announce(bytes: number): void {
+    // Clients of the HTTP transports can observe a response as it arrives.
+    if (!this.protocol.wantsProgress || this.socket.reply !== undefined) return;
+    const { format } = this.socket;
+    this.socket.send(Batch.root(format).append(encodeFrame(format, { progress: { bytes } })));
   }
 
   /**

@@ -790,12 +790,14 @@ ClientFrame.id: If this is greater than 0, the server sends exactly one reply.
 ServerFrame.id: The ID of the request, or 0 for a push.
 ServerFrame.unavailable: Replaces the previous \`unavailable\` frame. Empty once the connection has caught up. Requires \`partialSync\`.
 ServerFrame.hint: Requires \`hints\`.
+ServerFrame.progress: Requires \`progress\`.
 Hello.push: One of: full, heads.
-Hello.features: The optional protocol features that the client supports: partialSync, hints. Unknown names are ignored.
+Hello.features: The optional protocol features that the client supports: partialSync, hints, progress. Unknown names are ignored.
 Resume.cursors: At most 50 cursors.
 Ready.epoch: The cluster's epoch, for use in cursors.
 Ready.takesOutage: True if the server accepts \`outage\` frames.
 Ready.partialSync: True if \`hello\` requested \`partialSync\`. The server then sends \`unavailable\` frames and accepts \`allowPartial\`.
+Ready.progress: True if the client requested \`progress\` and the server supports it.
 Call: Calls a unary method by its short name, such as \`Messages.List\`. \`request\` uses the frame's own encoding: inline for JSON, and bytes for protobuf.
 Receipts: Contains one of peer, counts, me or thread.
 ThreadUpdate: A thread's current state as you see it. Your devices receive it after you call \`Threads.Update\`, when a thread that you follow gets a reply, and when a reply is deleted from any thread that you can read. It follows the row that caused it. It is not repeated after a disconnect, so call \`Threads.List\` when you reconnect.
@@ -812,6 +814,8 @@ Gap.scope: One of: conversation, all.
 Gap.reason: One of: BACKLOG, EXPIRED, RESYNC.
 Close.message: A human-readable message, as in errors. Absent if the reason needs no explanation.
 Outage: Reports how long the client was disconnected before this connection, while it was trying to connect and the device had network access. Servers track this value. Send it only to servers that set \`takesOutage\`.
+Progress: Shows that the server is alive although its next frame may be late.
+Progress.bytes: The size of the next WebSocket message, or 0 while the server has paused the connection's input.
 GetPresenceRequest.userIds: At most 200 IDs. A user is omitted from the response unless they have a direct conversation with the caller or are in one of \`conversations\`.
 GetPresenceRequest.conversations: At most 20 conversations whose members may be queried.
 SetPresenceRequest.status: One of: online, away, busy, invisible.

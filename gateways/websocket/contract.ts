@@ -13,11 +13,44 @@ export function webSocketSuite(name: string, start: StartTransport): void {
       afterEach(() => fixture.close());
       liveProtocolSuite(fixture);
       closeSuite(fixture);
+      progressSuite(fixture);
       shareSuite(fixture);
       handshakeSuite(fixture);
       abuseSuite(fixture);
     });
   }
+}
+
+function progressSuite(fixture: TransportFixture): void {
+  it('announces a large message, but only to a client that requested progress', async () => {
+    await fixture.open();
+    const { identity } = fixture.running;
+    const [ann, bob] = [identity.person('ann'), identity.person('bob')];
+    const [writer, reader] = [fixture.createClient(), fixture.createClient()];
+    await writer.hello(ann.token);
+    assert.ok((await reader.hello(bob.token, { features: ['progress'] })).ready?.progress);
+    for (const [length, announcements] of [
+      [5000, 0],
+      [6000, 1],
+    ] as const) {
+      const { commit } = await writer.sendText(`direct:${bob.userId}`, '語'.repeat(length));
+      assert.ok(commit);
+      await reader.waitForRow(commit.conversationId, commit.sequence);
+      assert.equal(reader.frames.filter(({ progress }) => progress).length, announcements);
+      await writer.call('Messages.List', { conversationId: commit.conversationId });
+    }
+    assert.ok(writer.frames.every(({ progress }) => progress === undefined));
+  });
+  if (fixture.format === 'json')
+    it('reports progress while the work budget delays a pong', async () => {
+      await fixture.open();
+      const ann = fixture.running.identity.person('ann');
+      const client = fixture.createClient();
+      await client.hello(ann.token, { features: ['progress'] });
+      fixture.running.gateway.work.charge(ann.userId, 32 * 1024 * 1024);
+      client.sendFrame({ ping: {} });
+      assert.ok((await client.waitFor(({ progress, pong }) => Boolean(progress ?? pong))).progress);
+    });
 }
 
 function closeSuite(fixture: TransportFixture): void {

@@ -4,10 +4,10 @@
  */
 import type { Credential, CredentialWhy } from './account-interface.ts';
 import { platformHost } from './host.ts';
-import type { DeviceId, InvitePreview, Tokens, User, WireError } from './protocol/contract.ts';
-import { ClientError, toClientError, getReason, getRetryAfterMs } from './protocol/errors.ts';
+import type { DeviceId, InvitePreview, Tokens, User } from './protocol/contract.ts';
+import { ClientError, getReason, getRetryAfterMs } from './protocol/errors.ts';
 import { parseInviteCode } from './protocol/invite-code.ts';
-import { REQUEST_MS, requestJson } from './protocol/rest-request.ts';
+import { requestJson } from './protocol/rest-request.ts';
 import { newUuid } from './protocol/uuid.ts';
 import type { AuthResponse, Entered } from './sign-in-step.ts';
 
@@ -163,13 +163,9 @@ export function botCredential(o: {
 }
 
 async function fetchUserId({ url, token }: { url: string; token: string }): Promise<string> {
-  const response = await fetch(`${url.replace(/\/$/, '')}/v1/users/me`, {
-    headers: { authorization: `Bearer ${token}` },
-    signal: AbortSignal.timeout(REQUEST_MS),
-  });
-  const answer = (await response.json()) as WireError & Pick<User, 'userId'>;
-  if (!response.ok) throw toClientError(answer);
-  return answer.userId;
+  const user = (await requestJson('GET', '/v1/users/me', { url, token })) as Partial<User>;
+  if (user.userId !== undefined) return user.userId;
+  throw new ClientError('BACKEND_UNAVAILABLE', `${url} did not return a user: check the URL`);
 }
 
 export function memorySessions(): SessionStore {

@@ -560,6 +560,10 @@ export class Engine implements ViewContext {
     return this.connection.isReady;
   }
 
+  trackTransfer<T>(transfer: Promise<T>): Promise<T> {
+    return this.connection.trackTransfer(transfer);
+  }
+
   call<T>(method: string, request: unknown): Promise<T> {
     return this.connection.call<T>(method, request);
   }

@@ -335,6 +335,7 @@ export class FakeConnection implements TransportConnection {
         deviceId: this.deviceId,
         features: this.#server.features,
         epoch: 7,
+        progress: true,
         partialSync: this.#server.partialSync && hello.features?.includes('partialSync') === true,
       },
     });

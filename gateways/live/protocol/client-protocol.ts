@@ -69,6 +69,7 @@ export class ClientProtocol {
   readonly #deadlines: ConnectionDeadlines;
   #effects: Effect[] = [];
   #wantsHints = false;
+  #wantsProgress = false;
   #phase: Phase = 'new';
   #admitted: AdmittedState | undefined;
   #earlyFrames: ClientFrame[] = [];
@@ -91,6 +92,10 @@ export class ClientProtocol {
   /** Undefined until a hello is accepted. */
   get caller(): Caller | undefined {
     return this.#admitted?.caller;
+  }
+
+  get wantsProgress(): boolean {
+    return this.#wantsProgress;
   }
 
   get isLive(): boolean {
@@ -363,6 +368,7 @@ export class ClientProtocol {
       return this.#rejectHello(id, toParleyError(error));
     }
     this.#wantsHints = hello.features.includes('hints');
+    this.#wantsProgress = hello.features.includes('progress');
     this.#admit(outcome, hello.features.includes('partialSync'), nowMs);
     const since = getUsablePosition(hello.resume?.syncToken ?? '', outcome.user, this.#context);
     if (since !== undefined || this.#context.canScopeRoute?.(outcome.user) !== true) {
@@ -394,6 +400,7 @@ export class ClientProtocol {
         connectionId: this.connectionId,
         resumed: since !== undefined,
         ...(partialSync ? { partialSync } : {}),
+        ...(this.#wantsProgress ? { progress: true } : {}),
       }),
     );
     if (since !== undefined) progress.resume(since, cursors);

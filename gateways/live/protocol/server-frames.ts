@@ -18,6 +18,7 @@ export function readyFrame(
     readonly connectionId: string;
     readonly resumed: boolean;
     readonly partialSync?: boolean;
+    readonly progress?: boolean;
   },
 ): ServerFrame {
   return {

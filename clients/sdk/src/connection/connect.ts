@@ -46,6 +46,7 @@ class ConnectConnection extends HttpConnection {
       if (value === undefined) throw noResponseError('the stream was interrupted');
       const { frames, end } = envelopes.take(value);
       if (frames.length > 0) this.receive(frames);
+      this.reportProgress(envelopes.bufferedBytes);
       if (end !== undefined) throw parseStreamError(end);
     }
   }
@@ -54,6 +55,10 @@ class ConnectConnection extends HttpConnection {
 /** Reassembles envelopes from chunks. */
 class EnvelopeDecoder {
   #buffer = new Uint8Array();
+
+  get bufferedBytes(): number {
+    return this.#buffer.length;
+  }
 
   take(piece: Uint8Array): { readonly frames: ServerFrame[]; readonly end?: EndOfStream } {
     const bytes = new Uint8Array(this.#buffer.length + piece.length);

@@ -13,29 +13,14 @@ import { toKnownReason } from '../protocol/errors.ts';
 import type { EventContext } from '../host.ts';
 import { REASONS, type Reason } from '../protocol/reasons.ts';
 
-export const SILENCE_MS_MAX = 30_000;
-const PONG_MS_MAX = 5_000;
-/** The pong timeout after the device wakes up or the app gains focus. It is shorter because the user is looking at the screen. */
-const PONG_WAKE_MS_MAX = 3_000;
 const SLOW_MS = 5_000;
 /** Once a connection has lasted this long, the failure count is reset. */
 const STABLE_MS = 5_000;
 const NUDGE_MS_MAX = 1_000;
-/** If a timer fires this late, the device must have been asleep. */
-const SLEPT_MS = 5_000;
 const BASE_MS = 500;
 const MAX_MS = 30_000;
 
-const TIMERS = [
-  'retry',
-  'ready',
-  'silence',
-  'pong',
-  'slow',
-  'stable',
-  'drain',
-  'credential',
-] as const;
+const TIMERS = ['retry', 'ready', 'slow', 'stable', 'drain', 'credential'] as const;
 
 export type TimerName = (typeof TIMERS)[number];
 
@@ -51,8 +36,8 @@ export type ConnectionEvent =
       readonly token?: string;
     }
   | { readonly is: 'opened' }
-  /** A frame of any kind arrived, so the server is alive. */
-  | { readonly is: 'heard' }
+  /** A ping got no response. */
+  | { readonly is: 'silent' }
   | { readonly is: 'ready'; readonly baseMs: number; readonly maxMs: number }
   | { readonly is: 'caught-up' }
   | { readonly is: 'refused'; readonly reason: Reason; readonly retryAfterMs: number }
@@ -104,7 +89,6 @@ export class ConnectionMachine {
   #rejections = 0;
   /** The earliest time at which the server allows a new attempt. */
   #notBeforeMs = 0;
-  #silenceDueMs = 0;
   #nextTryAtMs: number | undefined;
   #reason: Reason | undefined;
   #isSlow = false;
@@ -161,8 +145,9 @@ export class ConnectionMachine {
         this.#mode = 'greeting';
         this.#effects.push({ is: 'hello', token: this.#token });
         return;
-      case 'heard':
-        return this.#onActivity(moment);
+      case 'silent':
+        if (this.isReady) this.#backOff('PING_TIMEOUT', 0, moment);
+        return;
       case 'ready':
         return this.#onReady(event);
       case 'caught-up':
@@ -287,12 +272,6 @@ export class ConnectionMachine {
     this.#setTimer('stable', STABLE_MS);
   }
 
-  #onActivity(moment: EventContext): void {
-    this.#effects.push({ is: 'clear', name: 'pong' });
-    this.#silenceDueMs = moment.monotonicMs + SILENCE_MS_MAX;
-    this.#setTimer('silence', SILENCE_MS_MAX);
-  }
-
   #onClose(code: number, text: string, moment: EventContext): void {
     if (!this.#hasSocket()) return;
     const named = (Object.keys(REASONS) as Reason[]).find(
@@ -359,7 +338,7 @@ export class ConnectionMachine {
   /** Closes the current socket, if any. */
   #drop(): void {
     if (this.#hasSocket()) this.#effects.push({ is: 'close' });
-    for (const name of ['ready', 'silence', 'pong', 'stable', 'drain', 'credential'] as const)
+    for (const name of ['ready', 'stable', 'drain', 'credential'] as const)
       this.#effects.push({ is: 'clear', name });
     this.#mode = 'waiting';
   }
@@ -369,14 +348,9 @@ export class ConnectionMachine {
       const allowedInMs = Math.max(0, this.#notBeforeMs - moment.monotonicMs);
       this.#retryIn(allowedInMs + moment.chance * NUDGE_MS_MAX, moment);
     } else if (this.isReady) {
-      this.#ping(PONG_WAKE_MS_MAX);
+      this.#effects.push({ is: 'ping' });
       if (this.#fetchFailures > 0) this.#setTimer('credential', moment.chance * NUDGE_MS_MAX);
     }
-  }
-
-  #ping(withinMs: number): void {
-    this.#effects.push({ is: 'ping' });
-    this.#setTimer('pong', withinMs);
   }
 
   #onTimeout(name: TimerName, moment: EventContext): void {
@@ -387,14 +361,6 @@ export class ConnectionMachine {
       case 'ready':
         if (this.#mode === 'opening' || this.#mode === 'greeting')
           this.#backOff('HELLO_TIMEOUT', 0, moment);
-        return;
-      case 'silence': {
-        const hasSlept = moment.monotonicMs - this.#silenceDueMs > SLEPT_MS;
-        if (this.isReady) this.#ping(hasSlept ? PONG_WAKE_MS_MAX : PONG_MS_MAX);
-        return;
-      }
-      case 'pong':
-        if (this.isReady) this.#backOff('PING_TIMEOUT', 0, moment);
         return;
       case 'credential':
         if (this.isReady) this.#requestCredential('expiring');

@@ -18,6 +18,7 @@ import type { Reason } from '../protocol/reasons.ts';
 import { Cell, isShallowEqual } from '../store.ts';
 import { Gateways } from './gateways.ts';
 import { type Attempt, getAttemptTimeoutMs } from './attempt.ts';
+import { Liveness } from './liveness.ts';
 import { Race } from './race.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
 import type { StoredPair } from '../storage/store-port.ts';
@@ -55,6 +56,12 @@ export interface ConnectionOptions {
 
 type Reply = (answer: { readonly frame: ServerFrame } | { readonly error: ClientError }) => void;
 
+interface PendingRequest {
+  readonly frame: ClientFrame;
+  readonly sentMs: number;
+  readonly reply: Reply;
+}
+
 export class Connection {
   /** The server's feature level at the latest `ready`. */
   featureLevel = 0;
@@ -65,7 +72,9 @@ export class Connection {
   readonly #race: Race;
   readonly #gateways: Gateways;
   readonly #timers = new Map<TimerName, () => void>();
-  readonly #replies = new Map<number, Reply>();
+  readonly #pending = new Map<number, PendingRequest>();
+  readonly #liveness: Liveness;
+  #onPing: (() => void) | undefined;
   #socket: Attempt | undefined;
   #helloId = 0;
   #nextId = 1;
@@ -86,6 +95,15 @@ export class Connection {
     this.#race = new Race(options);
     this.#gateways = new Gateways(options.url);
     this.#listener = listener;
+    this.#liveness = new Liveness({
+      host: options.host,
+      pending: this.#pending,
+      ping: () => {
+        this.#socket?.send([{ ping: {} }]);
+        this.#onPing?.();
+      },
+      onDead: () => this.#step({ is: 'silent' }),
+    });
     this.state = new Cell<ConnectionState>(
       {
         phase: 'stopped',
@@ -131,6 +149,10 @@ export class Connection {
   /** Pings the server now, and reconnects if it does not respond. */
   probe(): void {
     this.#step({ is: 'signal', signal: 'wake' });
+  }
+
+  trackTransfer<T>(transfer: Promise<T>): Promise<T> {
+    return this.#liveness.trackTransfer(transfer);
   }
 
   /** Reconnects as if the network had failed. */
@@ -200,11 +222,9 @@ export class Connection {
       frames.forEach((_, i) => answered(i, { error: offlineError() }));
       return;
     }
-    const numbered = frames.map((frame, i) => {
-      const id = this.#nextId++;
-      this.#replies.set(id, (answer) => answered(i, answer));
-      return { id, ...frame };
-    });
+    const numbered = frames.map((frame, i) =>
+      this.#register(frame, (answer) => answered(i, answer)),
+    );
     this.#socket?.send(numbered);
   }
 
@@ -214,21 +234,34 @@ export class Connection {
       if (!this.isReady) return reject(offlineError());
       if (this.#calls >= CALLS_MAX) return reject(new ClientError('OVERLOADED', 'too many calls'));
       this.#calls += 1;
-      const id = this.#nextId++;
       const stopTimer = this.#options.host.after(CALL_MS_MAX, () =>
-        settle({ error: new ClientError('DEADLINE', `${method} timed out`) }),
+        this.#settle(frame.id, { error: new ClientError('DEADLINE', `${method} timed out`) }),
       );
-      const settle: Reply = (answer) => {
-        if (!this.#replies.delete(id)) return;
+      const frame = this.#register({ call: { method, request } }, (answer) => {
         stopTimer();
         this.#calls -= 1;
         if ('error' in answer) reject(answer.error);
         else if (answer.frame.error !== undefined) reject(toClientError(answer.frame.error));
         else resolve((answer.frame.result ?? {}) as T);
-      };
-      this.#replies.set(id, settle);
-      this.#socket?.send([{ id, call: { method, request } }]);
+      });
+      this.#socket?.send([frame]);
     });
+  }
+
+  /** Returns the frame with its ID. */
+  #register(frame: ClientFrame, reply: Reply): ClientFrame & { readonly id: number } {
+    const id = this.#nextId++;
+    this.#pending.set(id, { frame, reply, sentMs: this.#options.host.monotonicMs() });
+    this.#liveness.schedule();
+    return { id, ...frame };
+  }
+
+  #settle(id: number, answer: Parameters<Reply>[0]): void {
+    const request = this.#pending.get(id);
+    if (request === undefined) return;
+    this.#pending.delete(id);
+    if ('frame' in answer) this.#liveness.onResponse(request.sentMs);
+    request.reply(answer);
   }
 
   #step(event: ConnectionEvent): void {
@@ -248,7 +281,7 @@ export class Connection {
       case 'auth':
         return this.#socket?.send([{ auth: { token: effect.token } }]);
       case 'ping':
-        return this.#socket?.send([{ ping: {} }]);
+        return this.#liveness.probe();
       case 'close':
         return this.#close();
       case 'credential':
@@ -293,14 +326,14 @@ export class Connection {
     const hello = {
       token,
       push: 'full' as const,
-      features: ['partialSync', 'hints'],
+      features: ['partialSync', 'hints', 'progress'],
       ...(resume && { resume }),
     };
     this.#socket?.send([{ id: this.#helloId, hello }]);
   }
 
   #onFrames(frames: readonly ServerFrame[]): void {
-    this.#step({ is: 'heard' });
+    this.#liveness.onHeard();
     let pushes: ServerFrame[] = [];
     const flush = (): void => {
       if (pushes.length > 0) this.#listener.onPush(pushes);
@@ -321,6 +354,9 @@ export class Connection {
       const { baseMs = 0, maxMs = 0 } = frame.ready.reconnect ?? {};
       this.featureLevel = frame.ready.featureLevel ?? 0;
       this.#step({ is: 'ready', baseMs, maxMs });
+      // Over HTTP, a ping is a request of its own, which can wait for a new connection or for the work budget.
+      const isWebSocket = this.#socket?.transport?.name === 'websocket';
+      if (this.isReady) this.#liveness.start(isWebSocket && frame.ready.progress === true);
       // Report the outage duration, because the server tracks it but cannot measure it itself.
       if (this.#outageStartMs > 0 && frame.ready.takesOutage === true)
         this.#socket?.send([
@@ -330,7 +366,7 @@ export class Connection {
       this.#listener.ready(frame.ready);
       this.#discoverGateways(frame.ready).catch(() => undefined);
     } else if (id === this.#helloId && frame.error !== undefined) this.#onRejected(frame.error);
-    else this.#replies.get(id)?.({ frame });
+    else this.#settle(id, { frame });
   }
 
   async #discoverGateways({ features }: Ready): Promise<void> {
@@ -344,7 +380,8 @@ export class Connection {
     return watchGateways({
       host: this.#options.host,
       gateways,
-      pending: this.#replies,
+      pending: this.#pending,
+      onPing: (listener) => (this.#onPing = listener),
       isOpen: () => this.#socket === socket,
       reconnect: () => this.#step({ is: 'drain', reconnectAfterMs: 0 }),
     });
@@ -358,6 +395,7 @@ export class Connection {
   /** Handles connection control frames. Returns false for any other frame. */
   #handleControl(frame: ServerFrame): boolean {
     if (frame.ping !== undefined) this.#socket?.send([{ pong: {} }]);
+    else if (frame.progress !== undefined) this.#liveness.onProgress(frame.progress.bytes ?? 0);
     else if (frame.auth !== undefined) this.#step({ is: 'expiring' });
     else if (frame.drain !== undefined)
       this.#step({ is: 'drain', reconnectAfterMs: frame.drain.reconnectAfterMs ?? 0 });
@@ -386,9 +424,9 @@ export class Connection {
 
   #onLost(): void {
     this.#outageStartMs = this.#options.host.monotonicMs();
-    const replies = [...this.#replies.values()];
-    for (const reply of replies) reply({ error: offlineError() });
-    this.#replies.clear();
+    this.#liveness.stop();
+    this.#onPing = undefined;
+    for (const id of [...this.#pending.keys()]) this.#settle(id, { error: offlineError() });
     this.#listener.lost();
   }
 

@@ -16,6 +16,7 @@ function createNetwork(latencies: Record<string, number | undefined>, draining =
   const moves: string[] = [];
   const timers: { atMs: number; run: () => void }[] = [];
   let nowMs = 0;
+  let onPing: (() => void) | undefined;
   const after = (ms: number, run: () => void): (() => void) => {
     timers.push({ atMs: nowMs + ms, run });
     timers.sort((a, b) => a.atMs - b.atMs);
@@ -32,6 +33,7 @@ function createNetwork(latencies: Record<string, number | undefined>, draining =
       host: { after, monotonicMs: () => nowMs },
       gateways,
       pending,
+      onPing: (listener) => (onPing = listener),
       isOpen: () => true,
       reconnect: () => moves.push(gateways.url),
     });
@@ -47,7 +49,7 @@ function createNetwork(latencies: Record<string, number | undefined>, draining =
     return moves;
   };
   connect();
-  return { latencies, gateways, pending, connect, advance };
+  return { latencies, gateways, pending, connect, advance, ping: () => onPing?.() };
 }
 
 describe('gateway selection across regions', () => {
@@ -78,10 +80,11 @@ describe('gateway selection across regions', () => {
   });
 
   it('leaves a silent region when a request stalls', async () => {
-    const { latencies, pending, advance } = createNetwork({ a1: 5, a2: 5, b1: 160, c1: 80 });
+    const { latencies, pending, advance, ping } = createNetwork({ a1: 5, a2: 5, b1: 160, c1: 80 });
     await advance(5000);
     Object.assign(latencies, { a1: undefined, a2: undefined });
     pending.set(1, {});
+    ping();
     assert.deepEqual(await advance(3500), ['c1']);
   });
 

@@ -12,6 +12,8 @@ export interface SelectorOptions {
   readonly isOpen: () => boolean;
   /** The requests that await a response, by ID, oldest first. */
   readonly pending: ReadonlyMap<number, unknown>;
+  /** Registers a listener for the connection's pings, which it sends when a request stalls. */
+  readonly onPing: (listener: () => void) => void;
   readonly reconnect: () => void;
 }
 
@@ -22,8 +24,6 @@ interface Gateway {
 }
 
 const CHECK_MS = 500;
-/** A request is stalled if two checks in a row find it. The probes then repeat after this many checks. */
-const REPROBE_CHECKS = 4;
 const PROBE_MS_MAX = 1000;
 const LIST_MS_MAX = 10_000;
 const REGIONS_MAX = 8;
@@ -34,7 +34,7 @@ const MOVE_INTERVAL_MS = 600_000;
 const nextMoveMs = new WeakMap<Gateways, number>();
 const lastLists = new WeakMap<Gateways, readonly Gateway[]>();
 
-/** Runs until the connection closes. */
+/** Has no effect after the connection has closed. */
 export async function watchGateways(options: SelectorOptions): Promise<void> {
   const { host, gateways, isOpen, pending } = options;
   const current = gateways.url;
@@ -56,22 +56,27 @@ export async function watchGateways(options: SelectorOptions): Promise<void> {
   gateways.prefer([current, ...ranked]);
   const mayMove = host.monotonicMs() >= (nextMoveMs.get(gateways) ?? -Infinity);
   const nearer = ranked.find((url) => mayMove && getMs(url) + GAIN_MS_MIN < getMs(current));
-  let oldest: number | undefined;
-  for (let checks = 0; isOpen() && ranked.length > 0; await sleep(CHECK_MS)) {
-    const [first] = pending.keys();
-    checks = first === oldest ? checks + 1 : 0;
-    oldest = first;
-    // A reconnect would fail the pending calls.
-    if (first === undefined && nearer !== undefined) {
-      nextMoveMs.set(gateways, host.monotonicMs() + MOVE_INTERVAL_MS);
-      return moveTo(nearer, options);
-    }
-    if (first === undefined || checks % REPROBE_CHECKS !== 1) continue;
-    const [isUp, ...areUp] = await Promise.all([current, ...ranked].map(probe));
-    const fallback = ranked.find((_, i) => areUp[i]);
-    if (isUp === false && fallback !== undefined && pending.has(first) && isOpen())
-      return moveTo(fallback, options);
-  }
+  if (ranked.length > 0) options.onPing(() => void leaveIfDown(current, ranked, options));
+  if (nearer === undefined) return;
+  // A reconnect would fail the pending calls.
+  while (isOpen() && pending.size > 0) await sleep(CHECK_MS);
+  if (!isOpen()) return;
+  nextMoveMs.set(gateways, host.monotonicMs() + MOVE_INTERVAL_MS);
+  moveTo(nearer, options);
+}
+
+/** A response from another region shows that the device's network works, so the ping's timeout need not pass. */
+async function leaveIfDown(
+  current: string,
+  ranked: readonly string[],
+  options: SelectorOptions,
+): Promise<void> {
+  const [stalled] = options.pending.keys();
+  if (stalled === undefined) return;
+  const [isUp, ...areUp] = await Promise.all([current, ...ranked].map(probe));
+  const fallback = ranked.find((_, i) => areUp[i]);
+  if (isUp === false && fallback !== undefined && options.pending.has(stalled) && options.isOpen())
+    moveTo(fallback, options);
 }
 
 function moveTo(url: string, { gateways, reconnect }: SelectorOptions): void {

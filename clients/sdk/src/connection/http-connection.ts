@@ -20,11 +20,13 @@ export interface HttpTarget {
 const SUBMIT_MS_MAX = 20_000;
 /**
  * Each call gets its own request, so that it does not wait behind a slower call. Browsers allow six HTTP/1.1
- * connections per server, and two of those are used for incoming frames and ordered outgoing frames.
+ * connections per server, and the other three are used for incoming frames, ordered outgoing frames and pings.
  */
 const CALLS_AT_ONCE = 3;
 /** How long to wait for the final frame of a session. */
 const LAST_FRAME_MS = 2_000;
+/** A smaller response arrives in one packet. */
+const PROGRESS_BYTES_MIN = 1_500;
 
 export abstract class HttpConnection implements TransportConnection {
   protected readonly events: TransportEvents;
@@ -37,7 +39,9 @@ export abstract class HttpConnection implements TransportConnection {
   readonly #ordered: ClientFrame[] = [];
   readonly #calls: ClientFrame[] = [];
   #isSubmitting = false;
+  #isPinging = false;
   #callsRunning = 0;
+  #progressReports = 0;
   #token = '';
 
   constructor({ url, events, fetch }: HttpTarget) {
@@ -61,6 +65,7 @@ export abstract class HttpConnection implements TransportConnection {
       if (frame.hello !== undefined)
         this.follow(frame).catch((error: unknown) => this.#onError(error, frame.id));
       else if (frame.bye !== undefined) this.#leave();
+      else if (frame.ping !== undefined) this.#ping();
       else if (frame.send ?? frame.receipt ?? frame.typing ?? frame.focus)
         this.#ordered.push(frame);
       else this.#calls.push(frame);
@@ -80,10 +85,17 @@ export abstract class HttpConnection implements TransportConnection {
     this.events.frames(frames);
   }
 
+  /** Reports that part of a large response has arrived, so that a slow download is not mistaken for silence. */
+  protected reportProgress(receivedBytes: number): void {
+    if (receivedBytes < PROGRESS_BYTES_MIN || this.connectionId === '') return;
+    this.#progressReports += 1;
+    this.receive([{ progress: {} }]);
+  }
+
   protected async post<T>(path: string, body: string, ms: number): Promise<T> {
     const { response, done } = await this.request(path, { body, ms });
     try {
-      return (await response.json()) as T;
+      return JSON.parse(await this.#readText(response)) as T;
     } catch (cause) {
       throw noResponseError(cause);
     } finally {
@@ -101,8 +113,7 @@ export abstract class HttpConnection implements TransportConnection {
   ): Promise<{ readonly response: Response; readonly done: () => void }> {
     const abort = new AbortController();
     this.#running.add(abort);
-    if (o.ms !== undefined)
-      AbortSignal.timeout(o.ms).addEventListener('abort', () => abort.abort());
+    if (o.ms !== undefined) this.#abortWhenStalled(abort, o.ms);
     const done = (): void => {
       this.#running.delete(abort);
     };
@@ -110,11 +121,39 @@ export abstract class HttpConnection implements TransportConnection {
       const init = { ...this.#buildPost(o.body, o.type), signal: abort.signal };
       const response = await (this.#fetch ?? fetch)(this.#url + path, init);
       if (response.ok) return { response, done };
-      throw toClientError(await readError(response));
+      throw toClientError((await response.json()) as WireError);
     } catch (error) {
       done();
       throw error instanceof ClientError ? error : noResponseError(error);
     }
+  }
+
+  #abortWhenStalled(request: AbortController, ms: number): void {
+    const reports = this.#progressReports;
+    AbortSignal.timeout(ms).addEventListener('abort', () => {
+      if (reports === this.#progressReports) request.abort();
+      else if (this.#running.has(request)) this.#abortWhenStalled(request, ms);
+    });
+  }
+
+  async #readText(response: Response): Promise<string> {
+    const reader = response.body?.getReader?.();
+    // React Native cannot stream a response.
+    if (reader === undefined) return response.text();
+    const decoder = new TextDecoder();
+    for (let text = ''; ; ) {
+      const { value } = await reader.read();
+      if (value === undefined) return text;
+      this.reportProgress(text.length);
+      text += decoder.decode(value, { stream: true });
+    }
+  }
+
+  /** A ping must not wait behind the slow calls that caused it. */
+  #ping(): void {
+    if (this.#isPinging) return;
+    this.#isPinging = true;
+    this.#submit(['{"ping":{}}'], () => (this.#isPinging = false));
   }
 
   #buildPost(body: BodyInit, type = 'application/json'): RequestInit {
@@ -185,9 +224,4 @@ export abstract class HttpConnection implements TransportConnection {
  */
 export function noResponseError(cause: unknown): ClientError {
   return new ClientError('BACKEND_UNAVAILABLE', 'no response', { cause });
-}
-
-async function readError(response: Response): Promise<WireError> {
-  const error = (await response.json()) as WireError;
-  return error.reason === undefined ? { reason: 'BACKEND_UNAVAILABLE' } : error;
 }

@@ -48,6 +48,14 @@ describe('long-poll transport', () => {
     assert.deepEqual(await fixture.took(), [READY]);
   });
 
+  it('sends a ping ahead of waiting calls', async () => {
+    fixture.connection.send([CALL, CALL, CALL, CALL]);
+    for (let i = 0; i < 3; i++) await fixture.http.next('/v1/session:submit');
+    fixture.connection.send([{ ping: {} }]);
+    const { json } = await fixture.http.next('/v1/session:submit');
+    assert.deepEqual(json, { connectionId: 'con_1', frames: [{ ping: {} }] });
+  });
+
   it('acknowledges received frames with the next poll', async () => {
     poll.respond({ frames: [{ ping: {} }, { token: { syncToken: 't' } }], last: 2 });
     assert.equal((await fixture.http.next()).json['after'], 2);

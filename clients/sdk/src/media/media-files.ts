@@ -143,7 +143,7 @@ class LiveFiles implements MediaFiles {
     return new Uploads({
       server,
       shelf: this.#store,
-      put: this.#put,
+      put: (...args) => this.#track(this.#put(...args)),
       onUploaded: (mediaId, file) =>
         this.#addToCache(mediaId, toSafeBlob([file], file.type.split(';')[0])),
     });
@@ -165,6 +165,10 @@ class LiveFiles implements MediaFiles {
       }
   }
 
+  #track<T>(transfer: Promise<T>): Promise<T> {
+    return this.#server?.trackTransfer?.(transfer) ?? transfer;
+  }
+
   #resolveUrl(url: string): string {
     return new URL(url, this.#requireServer().url).href;
   }
@@ -184,7 +188,10 @@ class LiveFiles implements MediaFiles {
         `the download failed with HTTP ${answer.status}`,
       );
     const { key = '', mimeType = '' } = attachment;
-    const parts = key === '' ? [await answer.blob()] : await decryptStream(answer.body, attachment);
+    const parts =
+      key === ''
+        ? [await this.#track(answer.blob())]
+        : await this.#track(decryptStream(answer.body, attachment));
     const file = toSafeBlob(parts, mimeType);
     this.#addToCache(attachment.mediaId, file);
     return file;

@@ -37,6 +37,8 @@ export interface MediaServer {
     nowMs(): number;
   };
   isReady(): boolean;
+  /** Makes the connection tolerate delays until the transfer ends. */
+  trackTransfer?<T>(transfer: Promise<T>): Promise<T>;
   call<T>(method: string, request: unknown): Promise<T>;
 }
 

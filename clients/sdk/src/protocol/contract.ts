@@ -571,6 +571,7 @@ export interface Ready {
   readonly epoch?: number;
   readonly takesOutage?: boolean;
   readonly partialSync?: boolean;
+  readonly progress?: boolean;
 }
 
 export interface WireError {
@@ -651,6 +652,7 @@ export interface ServerFrame {
   readonly gap?: Gap;
   readonly unavailable?: UnavailableConversations;
   readonly flow?: { readonly scope?: string; readonly retryAfterMs?: number };
+  readonly progress?: { readonly bytes?: number };
   readonly drain?: { readonly reconnectAfterMs?: number };
   readonly auth?: { readonly expiresInMs?: number };
   readonly close?: { readonly code?: number; readonly reason?: Reason | (string & {}) };

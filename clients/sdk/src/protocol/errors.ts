@@ -60,7 +60,13 @@ export function toKnownReason(reason: string | undefined): Reason {
   return reason !== undefined && Object.hasOwn(REASONS, reason) ? (reason as Reason) : 'INVARIANT';
 }
 
+/** Every error from the server has a reason, so an error without one comes from a proxy. */
 export function toClientError(wire: WireError): ClientError {
+  if (wire.reason === undefined)
+    return new ClientError(
+      'BACKEND_UNAVAILABLE',
+      'a proxy responded instead of the server: try again',
+    );
   return new ClientError(toKnownReason(wire.reason), wire.message ?? wire.reason ?? '', wire);
 }
 

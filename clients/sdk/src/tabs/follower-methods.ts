@@ -41,6 +41,7 @@ export type FollowerEngine = ReplaceAllBut<
   | 'localGroup'
   | 'mayWrite'
   | 'isReady'
+  | 'trackTransfer'
   | 'call'
   | 'markRead'
   | 'checkRead'
@@ -65,6 +66,7 @@ export type FollowerConnection = ReplaceAllBut<
   | 'patchState'
   | 'callWhenReady'
   | 'untilReady'
+  | 'trackTransfer'
   | 'request'
 >;
 
