@@ -75,6 +75,7 @@ const MACHINE: ReadonlySet<string> = new Set([
   'CheckFiles',
   'ListLosses',
   'ReadStoreProbe',
+  'ProbeDependencies',
   'CheckHealth',
   'CheckServices',
   'GetNodeHealth',

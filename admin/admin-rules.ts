@@ -85,6 +85,7 @@ const RULES: Rules = {
   checkFiles: machineRule(readRule()),
   listLosses: machineRule(readRule()),
   readStoreProbe: machineRule(readRule()),
+  probeDependencies: machineRule(readRule()),
   acceptLosses: sensitiveRule('', ['lossIds', 'mediaIds']),
   listSlowNodes: machineRule(readRule()),
   drainNode: machineRule(writeRule('node')),

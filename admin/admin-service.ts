@@ -94,6 +94,7 @@ export type ClusterHandlers = Pick<
   | 'listLosses'
   | 'acceptLosses'
   | 'readStoreProbe'
+  | 'probeDependencies'
   | 'listSlowNodes'
 >;
 

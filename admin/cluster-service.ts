@@ -81,6 +81,8 @@ export interface ClusterServiceOptions extends LossSources {
   /** Returns undefined on a standalone node. */
   readonly links: () => AdminLinks | undefined;
   readonly storedData: () => StoredData | undefined;
+  /** Returns undefined unless this node serves clients. */
+  readonly canServe?: () => Promise<boolean> | undefined;
   readonly nowMs: () => number;
   /** The admin.v1 handler for listing settings. */
   readonly listSettings: AdminHandlers['listSettings'];
@@ -262,7 +264,7 @@ export class ClusterService implements ClusterHandlers {
   watchGateways(onAddresses: (others: readonly GatewayAddress[]) => Promise<void>): void {
     if (this.#options.config.clusterNodes.length === 0) return;
     this.#gateways = new GatewayDirectory({
-      listOtherNodes: () => this.#listOtherNodes(),
+      listOtherNodes: () => this.listOtherNodes(),
       listLinkedNodes: async () => (await this.#options.links()?.getLinkedNodes()) ?? [],
       fetchAddress: (node) => this.#fetchGatewayAddress(node),
       onAddresses,
@@ -279,13 +281,13 @@ export class ClusterService implements ClusterHandlers {
   async announceGateway(): Promise<void> {
     const links = this.#options.links();
     if (links === undefined || this.#options.gateway() === undefined) return;
-    await Promise.allSettled(this.#listOtherNodes().map((node) => links.notifyGatewayChange(node)));
+    await Promise.allSettled(this.listOtherNodes().map((node) => links.notifyGatewayChange(node)));
   }
 
   /** Delivers the hint to the user's connections on every node that is reachable. Never rejects. */
   async broadcastHint(hint: UserHint): Promise<void> {
     const links = this.#options.links();
-    const remote = this.#listOtherNodes().map(async (node) => links?.sendHint(node, hint));
+    const remote = this.listOtherNodes().map(async (node) => links?.sendHint(node, hint));
     await Promise.allSettled([this.deliverHint(hint), ...remote]);
   }
 
@@ -298,7 +300,7 @@ export class ClusterService implements ClusterHandlers {
   }
 
   /** Starts after this node, so that the nodes do not all poll the same node at once. */
-  #listOtherNodes(): readonly number[] {
+  listOtherNodes(): readonly number[] {
     const { nodes } = this.#options.membership;
     const { nodeId } = this.#options.config;
     return [...nodes.filter((node) => node > nodeId), ...nodes.filter((node) => node < nodeId)];
@@ -387,7 +389,7 @@ export class ClusterService implements ClusterHandlers {
 
   /** Fetches another node's view of the settings that were changed at runtime. Returns undefined if there is no response. */
   async fetchRemoteSettings(): Promise<readonly StoredSetting[] | undefined> {
-    const others = this.#listOtherNodes();
+    const others = this.listOtherNodes();
     const node = others[randomInt(Math.max(1, others.length))];
     if (node === undefined) return undefined;
     try {
@@ -461,6 +463,11 @@ export class ClusterService implements ClusterHandlers {
     this.#losses.accept(request);
   readonly readStoreProbe: ClusterHandlers['readStoreProbe'] = (request) =>
     this.#losses.readProbe(request);
+  readonly probeDependencies: ClusterHandlers['probeDependencies'] = async () => {
+    const canServe = await this.#options.canServe?.();
+    if (canServe !== undefined) return { canServe };
+    throw new ParleyError('BAD_FIELD', 'this node does not serve clients: use a gateway node');
+  };
   readonly checkFiles: ClusterHandlers['checkFiles'] = async ({ node, after }) =>
     this.#isLocalNode(node)
       ? this.health.checkFiles(after)

@@ -43,6 +43,7 @@ export function noClusterHandlers({
     listLosses: refuse,
     acceptLosses: refuse,
     readStoreProbe: refuse,
+    probeDependencies: refuse,
     listSlowNodes: refuse,
     addNode: refuse,
     decommissionNode: refuse,

@@ -57,6 +57,10 @@ export class FairPool {
     }
   }
 
+  rejectWaiting(error: Error): void {
+    for (const waiter of [...this.#queues.values()].flat()) waiter.reject(error);
+  }
+
   #waitForSlot(owner: string, signal: AbortSignal | undefined): Promise<void> {
     const queue = this.#queues.get(owner) ?? [];
     if (this.#waitingCount >= this.#options.waitingMax) this.#evictLongerThan(queue.length + 1);

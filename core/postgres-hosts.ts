@@ -24,6 +24,8 @@ export interface PrimarySearch<Client> {
   readonly isStopped: () => boolean;
   /** Resolves when the next host should be tried in parallel. By default, each attempt must fail before the next starts. */
   readonly waitHeadStart?: () => Promise<void>;
+  /** Resolves when a failed host should be tried again, while the search waits for others. By default, it is not. */
+  readonly waitRetry?: () => Promise<void>;
 }
 
 interface Primary<Client> {
@@ -106,35 +108,38 @@ export async function requireWritable(client: SqlClient): Promise<void> {
     throw Object.assign(new Error('the server is read-only'), { code: READ_ONLY });
 }
 
-/** Tries each host at most once, and returns the first connection that opens. All other connections are dropped. */
+/** Returns the first connection that opens, or the failures once every host has failed. All other connections are dropped. */
 export async function findPrimary<Client>(
   search: PrimarySearch<Client>,
 ): Promise<Primary<Client> | { readonly failures: readonly HostFailure<Client>[] }> {
-  const { hostCount, first, create, open, drop, isStopped, waitHeadStart } = search;
+  const { hostCount, first, create, open, drop, isStopped, waitHeadStart, waitRetry } = search;
   const clients: Client[] = [];
   const opened: Primary<Client>[] = [];
   const failures: HostFailure<Client>[] = [];
   const attempts: Promise<void>[] = [];
   let notifyOpened = (): void => undefined;
   const anyOpened = new Promise<void>((resolve) => (notifyOpened = resolve));
-  for (let tried = 0; tried < hostCount && opened.length === 0 && !isStopped(); tried++) {
-    const host = (first + tried) % hostCount;
+  let isOver = false;
+  const tryHost = async (host: number): Promise<void> => {
     const client = create(host);
-    const attempt = open(client).then(
-      () => {
-        opened.push({ client, host });
-        notifyOpened();
-      },
-      (cause: unknown) => {
-        drop(client);
-        failures.push({ client, cause });
-      },
-    );
     clients.push(client);
+    try {
+      await open(client);
+      opened.push({ client, host });
+      notifyOpened();
+    } catch (cause) {
+      drop(client);
+      failures.push({ client, cause });
+      void waitRetry?.().then(() => (isOver || isStopped() ? undefined : tryHost(host)));
+    }
+  };
+  for (let tried = 0; tried < hostCount && opened.length === 0 && !isStopped(); tried++) {
+    const attempt = tryHost((first + tried) % hostCount);
     attempts.push(attempt);
     await Promise.race([attempt, anyOpened, waitHeadStart?.() ?? attempt]);
   }
   await Promise.race([anyOpened, Promise.all(attempts)]);
+  isOver = true;
   const [primary] = opened;
   for (const client of clients) if (client !== primary?.client) drop(client);
   return primary ?? { failures };

@@ -6,6 +6,7 @@
  *   store-0   broker: shards, state (RocksDB)      store-0-sync  its log
  *   gateway   gateway: WebSockets, REST, the web client; a large machine also runs gateway-1 and so on
  */
+import { randomUUID } from 'node:crypto';
 import { listJobMetrics } from '../platform/jobs/job.ts';
 import {
   MessageChannel,
@@ -83,6 +84,8 @@ import { copyPolicies } from '../services/accounts/access/policies.ts';
 import { LossWatch } from '../services/recovery/losses/loss-watch.ts';
 import { createChannelNames } from './workers/service-context.ts';
 import type { ConversationFinder } from '../services/indexes/queries/contract.ts';
+import { isDependencyLost } from '../platform/system/dependency-state.ts';
+import { DependencyWatch } from './monitoring/dependency-watch.ts';
 
 export interface NodeOptions {
   readonly config: Config;
@@ -133,6 +136,7 @@ export class ParleyNode {
   readonly #probe = new WorkProbe(() => this.#accounts?.opened?.database, REAL_TIMERS);
   #storeWatch: StoreWatch | undefined;
   #losses: LossWatch | undefined;
+  #dependencies: DependencyWatch | undefined;
   #starting: Promise<unknown> | undefined;
   #isStopping = false;
 
@@ -175,6 +179,7 @@ export class ParleyNode {
       nowMs: () => REAL_CLOCK.nowMs(),
       backups: () => this.#backups,
       losses: () => this.#losses,
+      canServe: () => this.#gateway && this.#dependencies?.canServe(),
       listSettings: createListHandler(this.#settings.live),
     });
     this.#gatewayLinks = new GatewayLinks({
@@ -271,6 +276,7 @@ export class ParleyNode {
         : await this.#startHealth();
     if (keys !== undefined && !isServing) this.#connectWorkers(cluster, await stores(), guard);
     if (keys !== undefined) this.#workers.start();
+    if (keys !== undefined) this.#watchDependencies();
     this.#backups.start();
     links?.followMap();
     return this.#addresses;
@@ -303,6 +309,7 @@ export class ParleyNode {
       onTokenRevoked: (tokenId) => void this.#accountWatcher.backends.revokeToken(tokenId),
       propagateContact: (contact) => this.#accountWatcher.propagateContact(contact),
       chats: () => this.#grpc?.stores,
+      onOutage: (startMs) => this.#accountWatcher.grace.setOutage(startMs),
       countNodes: () => this.#options.membership.map?.members.length ?? 1,
       areNodesUpgraded: (level) => this.#clusterService.haveAllReached(level),
     });
@@ -322,6 +329,26 @@ export class ParleyNode {
     this.#losses.start(formatIdentity(cluster), this.#probe);
   }
 
+  #watchDependencies(): void {
+    const nodes = this.#clusterService;
+    this.#dependencies = new DependencyWatch({
+      isLost: isDependencyLost,
+      probe: async () => {
+        const [canCommit, { notReady }] = await Promise.all([
+          this.#requireAccounts().canCommit(),
+          this.#getState(),
+          this.#losses?.getProbe('files')?.has(randomUUID()),
+        ]);
+        return canCommit && notReady.length === 0;
+      },
+      listPeers: () => (this.#gateway === undefined ? [] : nodes.listOtherNodes()),
+      queryPeer: async (node) => (await nodes.getCalls(node).probeDependencies({})).canServe,
+      onChange: async (status) => this.#gateway?.calls.setDependencyStatus(status),
+      timers: REAL_TIMERS,
+      log: this.#options.log,
+    });
+  }
+
   async #startHealth(): Promise<Addresses> {
     const { config, log } = this.#options;
     // Import lazily, because this module pulls in the entire HTTP layer, which this thread does not otherwise need.
@@ -330,7 +357,10 @@ export class ParleyNode {
       config,
       log,
       notReady: () => this.#getNotReadyReasons(),
-      warnings: () => this.#storeWatch?.warnings ?? [],
+      warnings: () => [
+        ...(this.#storeWatch?.warnings ?? []),
+        ...(this.#dependencies?.status.problems ?? []),
+      ],
       metrics: () => this.#metricsPage.render(),
     });
     return { url: await this.#health.start(), webSocketUrl: '', grpc: '' };
@@ -362,6 +392,7 @@ export class ParleyNode {
     await this.#starting;
     this.#probe.stop();
     this.#storeWatch?.stop();
+    this.#dependencies?.stop();
     this.#clusterService.stop();
     this.#backups?.stop();
     const { config, log } = this.#options;
@@ -435,7 +466,13 @@ export class ParleyNode {
       this.#links?.metrics(),
       this.#accounts?.metrics(),
     ];
-    const parts = [this.#grpc, this.#workers, this.#options.audit, this.#backups];
+    const parts = [
+      this.#grpc,
+      this.#workers,
+      this.#options.audit,
+      this.#backups,
+      this.#dependencies,
+    ];
     const here = parts.flatMap((part) => part?.metrics() ?? []);
     return [
       ...(await collectWithTimeout(requests)),

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { describe, it } from 'mocha';
 import { DECLARATIONS, SERVICES, TABLES } from './service-list.ts';
+import { CONFIG_TABLE } from '../platform/config/config-table.ts';
 
 const ROOT = new URL('../', import.meta.url);
 const JOBS = DECLARATIONS.flatMap(({ jobs }) => jobs);
@@ -90,5 +91,12 @@ describe('the service list', () => {
       if (erasure === 'noUserIds')
         assert.ok(!isPublished && !cascades(name), `${name} has user IDs`);
     }
+  });
+
+  it('fits the 40 database connections that the manual allows a node', () => {
+    const pools = Object.values(SERVICES).map(({ pool }) => pool?.poolMax ?? 0);
+    // The outage probe, the host check, the epoch fence and the standbys' position query have one each.
+    const total = pools.reduce((sum, one) => sum + one, CONFIG_TABLE.postgresPoolMax.default + 4);
+    assert.ok(total <= 40, `${total} connections`);
   });
 });

@@ -32,6 +32,7 @@ import { listScaleAdvice } from './scale-advice.ts';
 import { SharedResult } from './shared-result.ts';
 import { listSignupAdvice } from './signup-advice.ts';
 import { probeStorage } from './storage-probe.ts';
+import { isDependencyLost } from '../../platform/system/dependency-state.ts';
 
 export interface StoredData {
   readonly database: Pick<Database, 'query'>;
@@ -101,6 +102,11 @@ export class NodeProbes {
         };
       }),
       runProbe(hasAccounts, async () => {
+        if (isDependencyLost('database'))
+          throw new ParleyError(
+            'BACKEND_UNAVAILABLE',
+            'it is unavailable or cannot commit: check its primary and synchronous standbys',
+          );
         await this.#requireData().database.query(
           { name: 'health_ping', text: 'select 1', isRead: true },
           [],

@@ -31,6 +31,7 @@ const POLLED_METHODS: ReadonlySet<string> = new Set([
   'ListSettings',
   'ListLosses',
   'ReadStoreProbe',
+  'ProbeDependencies',
   'GetBackupStatus',
   'StepBackup',
 ]);

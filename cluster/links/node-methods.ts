@@ -21,6 +21,7 @@ export const NODE_METHODS: readonly DescMethod[] = [
   AdminService.method.checkFiles,
   AdminService.method.listLosses,
   AdminService.method.readStoreProbe,
+  AdminService.method.probeDependencies,
   AdminService.method.syncClusterMap,
   AdminService.method.getBackupStatus,
   AdminService.method.stepBackup,

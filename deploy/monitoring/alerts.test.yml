@@ -313,6 +313,17 @@ tests:
       - expr: sum by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 55m
         exp_samples: [{ labels: '{alertname="ParleyDataLost"}', value: 1 }]
+  - name: ParleyDependencyLost
+    interval: 1m
+    input_series:
+      - series: 'parley_dependency_up{instance="a:8080",job="parley",dependency="database"}'
+        values: "0x60"
+      - series: 'parley_dependency_up{instance="b:8080",job="parley",dependency="database"}'
+        values: "1x60"
+    promql_expr_test:
+      - expr: sum by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{ labels: '{alertname="ParleyDependencyLost"}', value: 1 }]
   - name: ParleyDataAtRisk
     interval: 1m
     input_series:

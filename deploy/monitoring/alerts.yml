@@ -160,6 +160,13 @@ groups:
         annotations:
           summary: "Data was lost, or nodes use different copies of the database or file store"
           what_to_do: "Run `parley doctor`, and follow docs/operate/data-loss.md."
+      - alert: ParleyDependencyLost
+        expr: parley_dependency_up == 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} cannot use its {{ $labels.dependency }}"
+          what_to_do: "If only this node is affected, check its network and mounts. Otherwise, check the file store, or PostgreSQL's primary and synchronous standbys."
       - alert: ParleyDataAtRisk
         expr: max by (cluster, namespace, job, check) (parley_health_check{check=~"database|replicas|files",status="failed"}) > 0
         for: 15m

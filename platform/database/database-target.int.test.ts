@@ -30,6 +30,8 @@ UVqtyKBzJBTCEdeoojMGC7ujiT99QFz2PsXl+cCgVWbaqZd+w5J1J2OF
 const TLS_REQUEST = '0000000804d2162f';
 /** AuthenticationOk, ReadyForQuery. */
 const WELCOME = Buffer.from('5200000008000000005a0000000549', 'hex');
+/** EmptyQueryResponse, ReadyForQuery. */
+const NO_ROWS = Buffer.from('49000000045a0000000549', 'hex');
 
 /** A fake server that accepts every client and records whether it used TLS. */
 class FakeServer {
@@ -71,6 +73,10 @@ class FakeServer {
   #admit(socket: Socket, how: string): void {
     this.seen.push(how);
     socket.write(WELCOME);
+    socket.on(
+      'data',
+      (message: Buffer) => message.toString('latin1', 0, 1) === 'Q' && socket.write(NO_ROWS),
+    );
   }
 }
 

@@ -1,17 +1,19 @@
 /**
  * A small PostgreSQL pool with named prepared statements. All database errors are converted here. The server may go
  * down and come back: broken connections are replaced, reads are retried once, and writes fail with BACKEND_UNAVAILABLE
- * (their outcome is then unknown). If the URL lists several hosts, the pool follows the primary.
+ * (their outcome is then unknown). If the URL lists several hosts, the pool follows the primary. A statement that
+ * misses its deadline keeps its connection until the server has finished it.
  */
-import pg from 'pg';
+import type pg from 'pg';
 import { getErrorCode, ParleyError, retryError } from '../../core/errors.ts';
 import { isConnectionLoss, toDatabaseError } from './database-errors.ts';
-import { buildClientConfig, splitTarget, type DatabaseTarget } from './database-target.ts';
+import type { DatabaseTarget } from './database-target.ts';
 import { FailoverPool } from './failover-pool.ts';
 import { FairPool } from '../../core/fair-pool.ts';
 import { REAL_TIMERS } from '../system/real-time.ts';
 import { getWorkContext } from '../system/work-context.ts';
 import { listWrittenTables, publishWrites } from './write-channel.ts';
+import { ReservedConnection, StatementTimeout } from './reserved-connection.ts';
 
 export interface DatabaseOptions {
   readonly target: DatabaseTarget;
@@ -28,6 +30,8 @@ export interface DatabaseOptions {
   /** The setting to name if a file in the URL cannot be read. */
   readonly setting?: string;
   readonly standbys?: StandbyReader | undefined;
+  /** Runs statements even during a known outage. */
+  readonly isOutageProbe?: boolean;
 }
 
 export interface StandbyReader {
@@ -57,12 +61,15 @@ export interface DatabaseSession {
   run(statement: string | Statement, values?: readonly Value[]): Promise<readonly Row[]>;
 }
 
-type Pool = Pick<FailoverPool, 'ending' | 'connect' | 'query' | 'end'>;
+interface Use {
+  readonly deadlineMs: number;
+  readonly signal?: AbortSignal | undefined;
+  /** Repeats the work once if its connection is lost. */
+  readonly canRetry?: boolean;
+}
 
 const CONNECT_DEADLINE_MS = 5_000;
 const QUERY_DEADLINE_MS = 10_000;
-/** The longest possible timer delay (24 days). Passing 0 instead would make pg use the pool's timeout. */
-const UNLIMITED_MS = 2 ** 31 - 1;
 /** A statement in a short session may also have to wait for a lock held by another node. */
 const SHORT_SESSION_FACTOR = 3;
 const IDLE_MS = 10_000;
@@ -76,17 +83,18 @@ const LONG_TEXT = 512;
 const LONG_TEXT_FACTOR = 8;
 
 export class Database {
-  readonly #pool: Pool;
+  readonly pool: FailoverPool;
   /** The library's own queue is first come, first served, so queries wait here instead. */
   readonly #turns: FairPool;
-  readonly #target: DatabaseTarget;
+  readonly #options: DatabaseOptions;
   readonly #queryDeadlineMs: number;
   readonly #standbys: StandbyReader | undefined;
+  #abandonedCount = 0;
 
   constructor(options: DatabaseOptions) {
     const { target, poolMax } = options;
     this.#standbys = options.standbys;
-    this.#target = target;
+    this.#options = options;
     this.#queryDeadlineMs = options.queryDeadlineMs ?? QUERY_DEADLINE_MS;
     this.#turns = new FairPool({
       slots: poolMax,
@@ -98,49 +106,36 @@ export class Database {
         createError: () => toDatabaseError(new Error('timeout exceeded when trying to connect')),
       },
     });
-    this.#pool = createPool(options, {
+    const poolOptions = {
       max: poolMax,
       idleTimeoutMillis: options.idleMs ?? IDLE_MS,
       connectionTimeoutMillis: options.connectDeadlineMs ?? CONNECT_DEADLINE_MS,
-      query_timeout: this.#queryDeadlineMs,
       // TCP keepalive ends a session that has no deadline if the database host disappears. The OS default would take
       // two hours.
       keepAlive: true,
       keepAliveInitialDelayMillis: IDLE_MS,
       allowExitOnIdle: true,
       application_name: options.applicationName ?? 'parley',
-    });
+    };
+    this.pool = new FailoverPool(target, poolOptions, options.setting);
   }
 
   /** Returns all rows. Throws a UniqueViolation for a duplicate key, and a ParleyError for any other failure. */
   async query(statement: Statement, values: readonly Value[]): Promise<readonly Row[]> {
-    // Some work, such as recording last-seen times, can still arrive while the server is shutting down.
-    if (this.#pool.ending) throw new ParleyError('DRAINING', 'the server is stopping');
-    this.#assertReady();
+    const { text, isRead = false } = statement;
+    this.#assertUsable(text);
     if (statement.allowsStandby === true && this.#standbys !== undefined) {
       const rows = await this.#standbys.read(statement, values);
       if (rows !== undefined) return rows;
     }
-    return this.#turns.run(getWorkContext().owner, () => this.#query(statement, values));
-  }
-
-  async #query(statement: Statement, values: readonly Value[]): Promise<readonly Row[]> {
-    if (this.#pool.ending) throw new ParleyError('DRAINING', 'the server is stopping');
-    const { text } = statement;
     const name = statement.isReplanned === true ? '' : statement.name;
-    const run = async (): Promise<readonly Row[]> => {
-      const result = await this.#pool.query<Row>({ name, text, values: [...values] });
-      if (statement.isRead !== true) publishWrites(listWrittenTables(text, result.rowCount));
+    const run = async (connection: ReservedConnection): Promise<readonly Row[]> => {
+      this.#assertNoOutage(text);
+      const result = await connection.query<Row>({ name, text, values: [...values] });
+      if (!isRead) publishWrites(listWrittenTables(text, result.rowCount));
       return chargeFor(values, result.rows);
     };
-    try {
-      return await run();
-    } catch (cause) {
-      if (statement.isRead !== true || !isConnectionLoss(cause)) throw convertError(cause);
-    }
-    return run().catch((cause: unknown) => {
-      throw convertError(cause);
-    });
+    return this.#withConnection(run, { deadlineMs: this.#queryDeadlineMs, canRetry: isRead });
   }
 
   /**
@@ -148,67 +143,108 @@ export class Database {
    * the session mid-query, and uncommitted work is rolled back.
    */
   session<T>(work: (session: DatabaseSession) => Promise<T>, signal?: AbortSignal): Promise<T> {
-    return this.#turns.run(getWorkContext().owner, () =>
-      this.#withConnection(work, UNLIMITED_MS, signal),
-    );
+    return this.#runSession(work, { deadlineMs: Infinity, signal });
   }
 
   /** Reserves a connection with a deadline on each statement. Use this unless the running time depends on the amount of data. */
   shortSession<T>(work: (session: DatabaseSession) => Promise<T>): Promise<T> {
-    return this.#turns.run(getWorkContext().owner, () =>
-      this.#withConnection(work, SHORT_SESSION_FACTOR * this.#queryDeadlineMs),
-    );
+    return this.#runSession(work, { deadlineMs: SHORT_SESSION_FACTOR * this.#queryDeadlineMs });
   }
 
-  async #withConnection<T>(
-    work: (session: DatabaseSession) => Promise<T>,
-    statementDeadlineMs: number,
-    signal?: AbortSignal,
-  ): Promise<T> {
-    this.#assertReady();
-    const client = await this.#pool.connect().catch((cause: unknown) => {
-      throw convertError(cause);
-    });
-    let failure: Error | undefined;
+  async #runSession<T>(work: (session: DatabaseSession) => Promise<T>, use: Use): Promise<T> {
+    this.#assertUsable();
     const written = new Set<string>();
-    // A checked-out connection emits an error when it breaks, even if no query is running. Without a listener, that
-    // would crash the process.
-    const broke = (): void => undefined;
-    client.on('error', broke);
-    // If a query is in flight, pg closes the socket immediately, which fails the query.
-    const abort = (): void => void client.end().catch(broke);
-    signal?.addEventListener('abort', abort);
-    if (signal?.aborted === true) abort();
-    try {
-      return await work({
+    const run = (connection: ReservedConnection): Promise<T> =>
+      work({
         run: async (statement, values = []) => {
           const query = typeof statement === 'string' ? { text: statement } : statement;
-          const config = { ...query, values: [...values], query_timeout: statementDeadlineMs };
-          const result = await client.query<Row>(config);
+          // A backup or a migration that has begun can outlast a short outage.
+          if (use.deadlineMs < Infinity) this.#assertNoOutage(query.text);
+          const result = await connection.query<Row>({ ...query, values: [...values] });
           for (const table of listWrittenTables(query.text, result.rowCount)) written.add(table);
           return chargeFor(values, result.rows);
         },
       });
+    return this.#withConnection(run, use).finally(() => publishWrites(written));
+  }
+
+  /** The caller gets its result at once, but an abandoned statement keeps its slot. */
+  #withConnection<T>(work: (connection: ReservedConnection) => Promise<T>, use: Use): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const fail = (cause: unknown): void => {
+        const error = convertError(cause);
+        if (error instanceof ParleyError && error.reason === 'BACKEND_UNAVAILABLE')
+          this.pool.server.onSuspicion?.();
+        reject(error);
+      };
+      const runInSlot = async (): Promise<void> => {
+        let released: Promise<void> | undefined;
+        const attempt = (): Promise<T> => this.#attempt(work, use, (held) => (released = held));
+        const retry = (cause: unknown): Promise<T> => {
+          if (use.canRetry !== true || released !== undefined || !isConnectionLoss(cause))
+            throw cause;
+          return attempt();
+        };
+        await attempt().catch(retry).then(resolve, fail);
+        await released;
+      };
+      this.#turns.run(getWorkContext().owner, runInSlot).catch(fail);
+    });
+  }
+
+  async #attempt<T>(
+    work: (connection: ReservedConnection) => Promise<T>,
+    { deadlineMs, signal }: Use,
+    onAbandoned: (released: Promise<void>) => unknown,
+  ): Promise<T> {
+    this.#assertUsable();
+    const client = await this.pool.connect();
+    const connection = new ReservedConnection(client, this.pool.server, deadlineMs);
+    let failure: Error | undefined;
+    // If a query is in flight, pg closes the socket immediately, which fails the query.
+    const abort = (): void => void client.end().catch(() => undefined);
+    signal?.addEventListener('abort', abort);
+    if (signal?.aborted === true) abort();
+    try {
+      return await work(connection);
     } catch (cause) {
       failure = convertError(cause);
-      throw failure;
+      throw cause;
     } finally {
       signal?.removeEventListener('abort', abort);
       // After a failure the connection may still hold a lock or an open transaction, so it is closed.
-      client.release(failure);
-      if (failure === undefined) client.off('error', broke);
-      publishWrites(written);
+      if (connection.abandoned === undefined) client.release(failure);
+      else onAbandoned(this.#releaseAbandoned(client, connection.abandoned));
     }
   }
 
-  #assertReady(): void {
-    if ('url' in this.#target && this.#target.isReady?.() === false)
+  async #releaseAbandoned(client: pg.PoolClient, statement: Promise<unknown>): Promise<void> {
+    if (++this.#abandonedCount === this.#options.poolMax)
+      this.#turns.rejectWaiting(new StatementTimeout());
+    await this.pool.waitForAbandoned(client, statement);
+    this.#abandonedCount--;
+    client.release(true);
+  }
+
+  #assertUsable(text = ''): void {
+    const { target, poolMax } = this.#options;
+    // Some work, such as recording last-seen times, can still arrive while the server is shutting down.
+    if (this.pool.ending) throw new ParleyError('DRAINING', 'the server is stopping');
+    if ('url' in target && target.isReady?.() === false)
       throw retryError('BACKEND_UNAVAILABLE', 'the accounts database is unavailable');
+    this.#assertNoOutage(text);
+    if (this.#abandonedCount === poolMax) throw toDatabaseError(new StatementTimeout());
+  }
+
+  #assertNoOutage(text: string): void {
+    const { outage } = this.pool.server;
+    if (outage === undefined || this.#options.isOutageProbe === true) return;
+    if (!outage.allowsReads || listWrittenTables(text, undefined).length > 0) throw outage.error;
   }
 
   /** Closes all connections once running queries have finished. Idempotent. */
   async stop(): Promise<void> {
-    if (!this.#pool.ending) await this.#pool.end();
+    if (!this.pool.ending) await this.pool.end();
   }
 }
 
@@ -233,15 +269,6 @@ function countBytes(value: unknown): number {
   if (typeof value === 'string')
     return value.length * (value.length > LONG_TEXT ? LONG_TEXT_FACTOR : 1);
   return value instanceof Uint8Array ? value.length : 1;
-}
-
-function createPool({ target, setting }: DatabaseOptions, options: pg.PoolConfig): Pool {
-  const hosts = splitTarget(target).map((host) => buildClientConfig(host, setting));
-  if (hosts.length > 1) return new FailoverPool(hosts, options);
-  const pool = new pg.Pool({ ...hosts[0], ...options });
-  // A broken idle connection is removed from the pool, and the next query opens a new one.
-  pool.on('error', () => undefined);
-  return pool;
 }
 
 function convertError(cause: unknown): Error {

@@ -100,6 +100,10 @@ export class Job {
     this.#endPause?.();
   }
 
+  retryAfterOutage(): void {
+    if (this.#options.table !== undefined && this.#failures.has(TURN)) this.wake();
+  }
+
   /** Waits for the running turn. The caller is responsible for applying a timeout. */
   async stop(): Promise<void> {
     this.#isStopped = true;
@@ -196,6 +200,11 @@ export function describeJobError(thrown: unknown): string {
   // A frame from a bundle has no column.
   const origin = /^ +at .*[/\\]([\w.-]+\.[cm]?[jt]s:\d+)(?::\d+)?\)?$/m.exec(frames)?.[1];
   return `${error.message} (${[name, getErrorCode(thrown), origin].filter(Boolean).join(', ')})`;
+}
+
+/** Ends the backoff of this thread's jobs that use PostgreSQL, after an outage. */
+export function retryDatabaseJobs(): void {
+  for (const job of running) job.retryAfterOutage();
 }
 
 /** Maps the name of each stalled job on this thread to one cause. A job that is slow or idle is not stalled. */

@@ -11,6 +11,8 @@ import type { Duplex } from 'node:stream';
 import { ParleyError } from '../../core/errors.ts';
 import { findProxy, isDeclaredPublic, openTunnel } from './proxy.ts';
 import { stripBrackets } from './proxy-settings.ts';
+import { REAL_TIMERS } from '../system/real-time.ts';
+import { createBoundedLookup } from './bounded-lookup.ts';
 
 export interface DialTarget {
   readonly address: string;
@@ -35,7 +37,10 @@ export interface AddressRules {
 }
 
 export const REAL_NETWORK: Pick<AddressRules, 'resolve' | 'dial'> = {
-  resolve: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
+  resolve: createBoundedLookup(
+    async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
+    REAL_TIMERS,
+  ),
   dial: ({ address, port, tlsName }) =>
     tlsName === ''
       ? connectTcp({ host: address, port })

@@ -22,19 +22,29 @@ import {
   readCachedKeys,
   type KeyCacheOptions,
 } from '../../services/accounts/access/key-cache.ts';
+import { OutageMonitor } from '../../platform/database/outage-monitor.ts';
+import { retryDatabaseJobs } from '../../platform/jobs/job.ts';
+import { setDependencyLost } from '../../platform/system/dependency-state.ts';
+
+interface DeferredAccountsOptions extends AccountsOptions {
+  readonly countNodes: () => number;
+  /** Called with the start time when an outage of the open database starts, and with undefined when it ends. */
+  readonly onOutage: (startMs: number | undefined) => void;
+}
 
 /** The maximum time that an unresponsive host can delay startup. */
 const FIRST_MS_MAX = 5000;
-const AGAIN_MS = 2000;
+const AGAIN_MS = 1000;
 
 export class DeferredAccounts {
-  readonly #options: AccountsOptions;
+  readonly #options: DeferredAccountsOptions;
   readonly #isEmbedded: boolean;
   readonly #knownKeys: KeyCacheOptions;
   readonly #activeUsers: ActiveUsers;
   /** The latest attempt to open the accounts database. */
   #opening: Promise<unknown> = Promise.resolve();
   #isStopped = false;
+  #monitor: OutageMonitor | undefined;
   #stopCaching: (() => void) | undefined;
   /** Shared by all of the node's pools. */
   readonly standbys: StandbyReads | undefined;
@@ -45,7 +55,7 @@ export class DeferredAccounts {
   readonly signIn: SignInService = createDeferredProxy(SignIn, () => this.opened?.identity.signIn);
   readonly appUsers: AppUsers = createDeferredProxy(AppUsers, () => this.opened?.identity.appUsers);
 
-  constructor(options: AccountsOptions & { readonly countNodes: () => number }) {
+  constructor(options: DeferredAccountsOptions) {
     const { config, keyWrap } = options;
     this.#options = options;
     this.#activeUsers = new ActiveUsers(options.clock);
@@ -82,6 +92,7 @@ export class DeferredAccounts {
             cause: unavailable,
           },
         );
+        setDependencyLost('database', true);
         void this.#retryOpen(first);
         return known;
       }
@@ -92,6 +103,10 @@ export class DeferredAccounts {
   /** Saves the keys for a start during a database outage. */
   cacheKeys(keys: VerificationKeys): void {
     if (!this.#isEmbedded && !this.#isStopped) writeCachedKeys(this.#knownKeys, keys);
+  }
+
+  async canCommit(): Promise<boolean> {
+    return (await this.#monitor?.canCommit()) ?? false;
   }
 
   get applications(): ApplicationDirectory {
@@ -116,6 +131,7 @@ export class DeferredAccounts {
   async stop(postgresDeadlineMs?: number): Promise<void> {
     this.#isStopped = true;
     this.#stopCaching?.();
+    this.#monitor?.stop();
     await Promise.all([this.standbys?.stop(), this.opened?.stop(postgresDeadlineMs)]);
     // If an attempt is still in flight, it will close anything that it opens.
     await Promise.race([this.#opening, sleep(postgresDeadlineMs ?? 0, undefined, { ref: false })]);
@@ -124,8 +140,30 @@ export class DeferredAccounts {
   async #open(): Promise<void> {
     const opened = await startAccounts(this.#options, this.standbys);
     if (this.#isStopped) return opened.stop();
-    this.cacheKeys(await opened.identity.getVerificationKeys());
+    try {
+      this.cacheKeys(await opened.identity.getVerificationKeys());
+    } catch (thrown) {
+      // The next attempt opens another pool.
+      await opened.stop();
+      throw thrown;
+    }
     this.opened = opened;
+    this.#monitor = new OutageMonitor({
+      target: opened.target,
+      onChange: (outage) => this.#setOutage(outage),
+    });
+    this.#setOutage(undefined);
+  }
+
+  #setOutage(outage: { readonly startMs: number; readonly cause: string } | undefined): void {
+    const { log, onOutage } = this.#options;
+    setDependencyLost('database', outage !== undefined);
+    onOutage(outage?.startMs);
+    if (outage === undefined) retryDatabaseJobs();
+    else
+      log.warn('the accounts database cannot commit: check its primary and synchronous standbys', {
+        cause: outage.cause,
+      });
   }
 
   async #retryOpen(first: Promise<void>): Promise<void> {

@@ -38,6 +38,7 @@ export function combineGateways(threads: readonly NodeGateway[]): NodeGateway {
     configure: (settings) => toAll((thread) => thread.configure(settings)),
     setPolicies: (changes) => toAll((thread) => thread.setPolicies(changes)),
     setRemoteGateways: (gateways) => toAll((thread) => thread.setRemoteGateways(gateways)),
+    setDependencyStatus: (status) => toAll((thread) => thread.setDependencyStatus(status)),
     setStoreWarnings: (warnings) => toAll((thread) => thread.setStoreWarnings(warnings)),
     drain: () => toAll((thread) => thread.drain()),
     drainAndWait: (deadlineMs) => toAll((thread) => thread.drainAndWait(deadlineMs)),

@@ -74,6 +74,7 @@ import type { ApplicationWorkPort } from '../../api/admission/application-work.t
 import { UnaryCalls } from '../../api/runtime/unary-calls.ts';
 import { CUT_OFF } from '../../cluster/links/cut-off.ts';
 import type { TracedMessage, RecordedHops, AdminGateway } from '../../admin/contract.ts';
+import type { DependencyStatus } from '../monitoring/dependency-watch.ts';
 
 export interface GatewayThreadOptions extends CommonGatewayOptions {
   readonly name: `gateway${string}`;
@@ -184,6 +185,7 @@ class GatewayThread implements AdminGateway {
   #isDraining = false;
   #remoteGateways: readonly GatewayAddress[] = [];
   #storeWarnings: readonly string[] = [];
+  #dependencies: DependencyStatus = { problems: [], isAlone: false };
 
   constructor(options: GatewayThreadOptions) {
     this.#options = options;
@@ -366,6 +368,11 @@ class GatewayThread implements AdminGateway {
     return Promise.resolve();
   }
 
+  setDependencyStatus(status: DependencyStatus): Promise<void> {
+    this.#dependencies = status;
+    return Promise.resolve();
+  }
+
   setPolicies(changes: PolicyChanges): Promise<void> {
     for (const [id, policy] of changes) {
       this.#hookUsers.setPolicy(id, policy);
@@ -463,7 +470,7 @@ class GatewayThread implements AdminGateway {
 
   /** Returns problems that are not a reason to send users elsewhere, because other nodes would serve them no better. */
   #getWarnings(): readonly string[] {
-    const amiss = [...this.#storeWarnings];
+    const amiss = [...this.#storeWarnings, ...this.#dependencies.problems];
     if (this.#counts?.isUp === false)
       amiss.push('Redis is unavailable: rate limits apply per node');
     if (this.#gateway.stores.isEngineAway)
@@ -475,6 +482,7 @@ class GatewayThread implements AdminGateway {
     if (this.#isDraining) return ['draining'];
     const { stores, isReady } = this.#gateway;
     if (!stores.isUp) return ['the store cannot be reached'];
+    if (this.#dependencies.isAlone) return this.#dependencies.problems;
     // A gateway that was cut off keeps draining for a moment after the leaders have returned.
     return stores.isCutOff || !isReady ? [CUT_OFF] : [];
   }

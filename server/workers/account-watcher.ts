@@ -6,7 +6,6 @@ import type { Logger } from '../../core/observe.ts';
 import type { Stores } from '../../api/store-client/stores.ts';
 import { readChangeHorizon } from '../../platform/database/change-horizon.ts';
 import type { Database } from '../../platform/database/database.ts';
-import type { DatabaseTarget } from '../../platform/database/database-target.ts';
 import {
   type ContactChange,
   type Revocation,
@@ -18,7 +17,7 @@ import { REAL_TIMERS } from '../../platform/system/real-time.ts';
 import type { IdentityService } from '../../services/accounts/identity/identity.ts';
 import { BackendGrace } from '../../services/backend/server-api/backend-grace.ts';
 import { listRevokedSessions } from '../../services/accounts/access/grace-revocations.ts';
-import { OutageDetector, probeDatabase } from '../../services/accounts/access/outage-detector.ts';
+import { GraceSwitch } from '../../services/accounts/access/grace-switch.ts';
 import { UserWatcher } from '../../services/accounts/access/user-watcher.ts';
 import { Revocations, appendRevocation } from '../../services/accounts/access/revocations.ts';
 import type { GatewayCalls } from '../threads/gateway-thread.ts';
@@ -32,7 +31,6 @@ import type { NodeDirectory } from '../../services/accounts/applications/node-di
 interface AccountWatcherDependencies {
   readonly identity: () => IdentityService;
   readonly accounts: () => {
-    readonly target: DatabaseTarget;
     readonly database: Pick<Database, 'query'>;
   };
   readonly gateway: () =>
@@ -51,6 +49,7 @@ const SIGNING_KEY_COUNT = `select count(*) from identity_keys where kind = 'sign
 
 export class AccountWatcher {
   readonly backends: BackendGrace;
+  readonly grace: GraceSwitch;
   readonly #revocations: Revocations;
   readonly #users: UserWatcher;
   readonly #deps: AccountWatcherDependencies;
@@ -74,8 +73,7 @@ export class AccountWatcher {
         throw new ParleyError('BACKEND_UNAVAILABLE', 'the server is starting');
       },
     });
-    const outages = new OutageDetector({
-      probe: async () => probeDatabase(deps.accounts().target),
+    this.grace = new GraceSwitch({
       onChange: (startMs) => {
         this.backends.setOutage(startMs !== undefined);
         gateway()
@@ -89,7 +87,7 @@ export class AccountWatcher {
     const readHorizon = (): Promise<number> => readChangeHorizon(deps.accounts().database);
     this.#revocations = new Revocations({
       ...deps,
-      outages,
+      onPollSuccess: () => this.grace.onPollSuccess(),
       timers: REAL_TIMERS,
       readHorizon,
       listPending: (limit) => identity().listPendingRevocations(limit),

@@ -140,6 +140,13 @@ export class PostgresUnderTest {
     await this.start();
   }
 
+  async setStandbyNames(names: string): Promise<void> {
+    const name = 'synchronous_standby_names';
+    await this.query(`alter system set ${name} = '${names}'`);
+    await this.query('select pg_reload_conf()');
+    await waitFor(async () => (await this.query(`show ${name}`))[0]?.[name] === names);
+  }
+
   async promote(): Promise<void> {
     await this.query('select pg_promote(true, 100)');
   }

@@ -1,4 +1,4 @@
-/** Tests the grace period with the real verifier, outage detector and client protocol, on a virtual clock. */
+/** Tests the grace period with the real verifier and client protocol, on a virtual clock. */
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
@@ -9,11 +9,10 @@ import { NOOP_LOGGER } from '../../core/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import type { Caller } from '../../api/methods/caller.ts';
 import { ScriptedProtocol } from '../../gateways/testing/scripted-protocol.ts';
-import { toDatabaseError } from '../../platform/database/database-errors.ts';
 import { AccessTokenVerifier } from '../../services/accounts/identity/access-token-verifier.ts';
 import { AccessTokenIssuer } from '../../services/accounts/identity/access-tokens.ts';
 import { newDeviceId, newSessionId, newUserId } from '../../services/accounts/identity/new-ids.ts';
-import { OutageDetector } from '../../services/accounts/access/outage-detector.ts';
+import { GraceSwitch } from '../../services/accounts/access/grace-switch.ts';
 import { TokenGrace } from '../../services/accounts/access/token-grace.ts';
 import { LocalVerifier } from '../../services/accounts/access/token-verifier.ts';
 
@@ -23,17 +22,12 @@ const UNAVAILABLE = new ParleyError('BACKEND_UNAVAILABLE', 'connection refused')
 const EXPIRED = { reason: 'TOKEN_EXPIRED' };
 const REVOKED = { reason: 'SESSION_REVOKED' };
 
-function failWith(code: string, message: string): () => Promise<void> {
-  return () => Promise.reject(toDatabaseError(Object.assign(new Error(message), { code })));
-}
-
 class Fixture {
   readonly time = new VirtualTime();
   readonly ids = { userId: newUserId(1), deviceId: newDeviceId(1), sessionId: newSessionId(1) };
   readonly verifier: LocalVerifier;
-  readonly detector: OutageDetector;
+  readonly grace: GraceSwitch;
   readonly #issuer: AccessTokenIssuer;
-  probe: () => Promise<void> = () => Promise.reject(UNAVAILABLE);
   readLog: () => Promise<readonly Uint8Array[]> = () => Promise.resolve([]);
   logReads = 0;
 
@@ -57,8 +51,7 @@ class Fixture {
       },
       getBotSession: () => Promise.reject(UNAVAILABLE),
     });
-    this.detector = new OutageDetector({
-      probe: () => this.probe(),
+    this.grace = new GraceSwitch({
       onChange: (startMs) => this.verifier.setOutage(startMs),
       log: NOOP_LOGGER,
     });
@@ -73,10 +66,9 @@ class Fixture {
     return this.#issuer.issue({ ...this.ids, scope: 'chat', nowMs, ttlMs });
   }
 
-  /** Reports a successful poll followed by a failed one. */
-  failPoll(): Promise<void> {
-    this.detector.onPollSuccess();
-    return this.detector.onPollFailure(this.time.nowMs());
+  startOutage(): void {
+    this.grace.onPollSuccess();
+    this.grace.setOutage(this.time.nowMs());
   }
 
   connect(caller: Caller): ScriptedProtocol {
@@ -103,7 +95,7 @@ describe('the token grace period during a database outage', () => {
     const fixture = new Fixture();
     const token = fixture.issue();
     const script = fixture.connect(await fixture.verifier.verify(token));
-    await fixture.failPoll();
+    fixture.startOutage();
     fixture.advance(TTL_MS + 60 * MINUTE_MS - 10_000, script);
     assert.equal(script.closed, 0);
     assert.equal((await fixture.verifier.verify(token)).isInGrace, true);
@@ -119,7 +111,7 @@ describe('the token grace period during a database outage', () => {
     const fixture = new Fixture();
     const token = fixture.issue();
     fixture.time.advanceSync(TTL_MS);
-    await fixture.failPoll();
+    fixture.startOutage();
     await assert.rejects(fixture.verifier.verify(token), EXPIRED);
   });
 
@@ -130,7 +122,7 @@ describe('the token grace period during a database outage', () => {
       const token = fixture.issue();
       if (source === 'database') verifier.revoke({ ...fixture.ids, timeMs: time.nowMs() });
       else verifier.rejectSession((await verifier.verify(token)).session);
-      await fixture.failPoll();
+      fixture.startOutage();
       for (let minute = 0; minute < 80; minute++) {
         await assert.rejects(verifier.verify(token), minute < 70 ? REVOKED : EXPIRED);
         time.advanceSync(MINUTE_MS);
@@ -140,38 +132,18 @@ describe('the token grace period during a database outage', () => {
   it('is not granted by a node that has not read the revocations since it started', async () => {
     const fixture = new Fixture();
     const token = fixture.issue();
-    await fixture.detector.onPollFailure(fixture.time.nowMs());
+    fixture.grace.setOutage(fixture.time.nowMs());
     fixture.time.advanceSync(TTL_MS);
     await assert.rejects(fixture.verifier.verify(token), EXPIRED);
   });
 
-  it('is not granted if only load made the poll fail', async () => {
-    for (const probe of [
-      () => Promise.resolve(),
-      failWith('53300', 'too many clients already'),
-      failWith('08P01', 'no more connections allowed (max_client_conn)'),
-      failWith('08P01', 'client connections exceeded (max_db_client_connections)'),
-    ]) {
-      const fixture = new Fixture();
-      const token = fixture.issue();
-      fixture.probe = probe;
-      await fixture.failPoll();
-      fixture.time.advanceSync(TTL_MS);
-      await assert.rejects(fixture.verifier.verify(token), EXPIRED);
-    }
-  });
-
-  it('starts on other pooler errors, and continues until a poll succeeds', async () => {
-    for (const probe of [() => Promise.resolve(), failWith('53300', 'too many clients already')]) {
-      const fixture = new Fixture();
-      const token = fixture.issue();
-      fixture.probe = failWith('08P01', 'pgbouncer cannot connect to server');
-      await fixture.failPoll();
-      fixture.probe = probe;
-      await fixture.detector.onPollFailure(fixture.time.nowMs());
-      fixture.time.advanceSync(2 * TTL_MS);
-      assert.equal((await fixture.verifier.verify(token)).isInGrace, true);
-    }
+  it('continues while the database serves reads but cannot commit', async () => {
+    const fixture = new Fixture();
+    const token = fixture.issue();
+    fixture.startOutage();
+    fixture.grace.onPollSuccess();
+    fixture.time.advanceSync(2 * TTL_MS);
+    assert.equal((await fixture.verifier.verify(token)).isInGrace, true);
   });
 
   it('is not granted to a token that was shortened to end with its session', async () => {
@@ -180,7 +152,7 @@ describe('the token grace period during a database outage', () => {
     fixture.time.advanceSync(700);
     const [full, shortened] = [fixture.issue(ttlMs), fixture.issue(TTL_MS - 1)];
     const script = fixture.connect(await fixture.verifier.verify(shortened));
-    await fixture.failPoll();
+    fixture.startOutage();
     fixture.advance(TTL_MS + 5000, script);
     assert.equal(script.closed, 4005);
     await assert.rejects(fixture.verifier.verify(shortened), EXPIRED);
@@ -191,7 +163,7 @@ describe('the token grace period during a database outage', () => {
     const fixture = new Fixture();
     const { verifier, time } = fixture;
     const token = fixture.issue();
-    await fixture.failPoll();
+    fixture.startOutage();
     await verifier.verify(token);
     assert.equal(fixture.logReads, 0);
     time.advanceSync(TTL_MS);
@@ -206,7 +178,7 @@ describe('the token grace period during a database outage', () => {
 
   it('closes a connection that opened after a revocation that this node missed', async () => {
     const fixture = new Fixture();
-    await fixture.failPoll();
+    fixture.startOutage();
     fixture.revokeInLog();
     const script = fixture.connect(await fixture.verifier.verify(fixture.issue()));
     fixture.advance(TTL_MS + 5000, script);
@@ -219,7 +191,7 @@ describe('the token grace period during a database outage', () => {
     const fixture = new Fixture();
     const token = fixture.issue();
     const script = fixture.connect(await fixture.verifier.verify(token));
-    await fixture.failPoll();
+    fixture.startOutage();
     fixture.readLog = () => Promise.reject(new ParleyError('DEADLINE', 'no response'));
     fixture.advance(TTL_MS + 5000, script);
     await assert.rejects(fixture.verifier.verify(token), {
@@ -233,37 +205,28 @@ describe('the token grace period during a database outage', () => {
     assert.equal((await fixture.verifier.verify(token)).isInGrace, true);
   });
 
-  it('is not started by a probe that fails after a later poll succeeded', async () => {
-    const fixture = new Fixture();
-    const token = fixture.issue();
-    const probing = fixture.failPoll();
-    fixture.detector.onPollSuccess();
-    await probing;
-    fixture.time.advanceSync(TTL_MS);
-    await assert.rejects(fixture.verifier.verify(token), EXPIRED);
-  });
-
   it('ends one to two minutes after the outage, with a warning, and a later outage does not revive the token', async () => {
     const fixture = new Fixture();
     const token = fixture.issue();
     const script = fixture.connect(await fixture.verifier.verify(token));
-    await fixture.failPoll();
+    fixture.startOutage();
     fixture.advance(30 * MINUTE_MS, script);
-    fixture.detector.onPollSuccess();
+    fixture.grace.setOutage(undefined);
     fixture.advance(MINUTE_MS - 5000, script);
     assert.equal(script.closed, 0);
     fixture.advance(MINUTE_MS + 15_000, script);
     assert.deepEqual([countWarnings(script), script.closed], [2, 4005]);
-    await fixture.failPoll();
+    fixture.startOutage();
     await assert.rejects(fixture.verifier.verify(token), EXPIRED);
   });
 
   it('continues if the database fails again before clients could renew', async () => {
     const fixture = new Fixture();
     const token = fixture.issue();
-    await fixture.failPoll();
+    fixture.startOutage();
     fixture.time.advanceSync(20 * MINUTE_MS);
-    await fixture.failPoll();
+    fixture.grace.setOutage(undefined);
+    fixture.startOutage();
     fixture.time.advanceSync(20 * MINUTE_MS);
     assert.equal((await fixture.verifier.verify(token)).isInGrace, true);
   });
@@ -284,7 +247,7 @@ describe('the token grace period during a database outage', () => {
     const fixture = new Fixture();
     const token = fixture.issue();
     const staying = fixture.connect(await fixture.verifier.verify(token));
-    await fixture.failPoll();
+    fixture.startOutage();
     fixture.advance(20 * MINUTE_MS, staying);
     const returning = fixture.connect(await fixture.verifier.verify(token));
     fixture.advance(5000, returning);

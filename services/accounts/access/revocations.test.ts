@@ -52,7 +52,7 @@ class Fixture {
     },
     clock: this.clock,
     timers: this.clock,
-    outages: { onPollSuccess: () => void this.polls++, onPollFailure: async () => undefined },
+    onPollSuccess: () => void this.polls++,
     tokenTtlMs: 600_000,
     rejectSessions: async (ended) => {
       this.#fail('gateway');

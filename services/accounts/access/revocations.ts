@@ -16,7 +16,6 @@ import type { WorkProbe } from '../../../platform/database/work-probe.ts';
 import type { Stores } from '../../../api/store-client/stores.ts';
 import { type Revocation, REVOCATION_JOB } from '../identity/contract.ts';
 import { ChangeCursor } from './change-cursor.ts';
-import type { OutageDetector } from './outage-detector.ts';
 import { BrokerClient } from '../../../platform/broker-client/broker-client.ts';
 
 interface RevocationOptions {
@@ -30,8 +29,7 @@ interface RevocationOptions {
   readonly rejectSessions: (revocations: readonly Revocation[]) => Promise<void>;
   /** Returns false if the revocation might not have reached the account log. */
   readonly append: (revocation: Revocation) => Promise<boolean>;
-  /** Receives the result of each poll. */
-  readonly outages?: Pick<OutageDetector, 'onPollSuccess' | 'onPollFailure'>;
+  readonly onPollSuccess?: () => void;
   readonly clock: Clock;
   /** The access token lifetime. The first poll looks back this far. */
   readonly tokenTtlMs: number;
@@ -82,7 +80,7 @@ export class Revocations {
     this.#sweeper.wake();
     this.#jobs = [
       this.#sweeper,
-      new TriggeredJob(whenRecent, { ...shared, firstWait: 0, run: (job) => this.#poll(job) }),
+      new TriggeredJob(whenRecent, { ...shared, firstWait: 0, run: () => this.#poll() }),
       new TriggeredJob(whenSkewed, { ...shared, run: () => this.#pollSkewed() }),
     ];
     for (const job of this.#jobs) job.start();
@@ -98,17 +96,9 @@ export class Revocations {
    * Makes the gateway reject sessions that were revoked on other nodes. Runs independently of the sweep, which can
    * block on leaderless shards.
    */
-  async #poll(job: Job): Promise<void> {
-    const { clock, outages } = this.#options;
-    const startMs = clock.nowMs();
-    try {
-      await this.#cursor.advance((horizon) => this.#rejectNewlyRevoked(horizon));
-      outages?.onPollSuccess();
-    } catch (error) {
-      // Neither the next poll nor a shutdown waits for the probe.
-      if (!job.isStopped) void outages?.onPollFailure(startMs);
-      throw error;
-    }
+  async #poll(): Promise<void> {
+    await this.#cursor.advance((horizon) => this.#rejectNewlyRevoked(horizon));
+    this.#options.onPollSuccess?.();
   }
 
   /** Makes the gateway reject newly revoked sessions whose revocation times are too old for `#poll`. */

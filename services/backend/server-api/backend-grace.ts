@@ -38,7 +38,7 @@ type Resolved = readonly (ResolvedUser | ParleyError)[];
 const TOKENS_MAX = 10_000;
 const USERS_MAX = 50_000;
 const SLOW_MS = 1_000;
-/** Long enough for the outage detector to confirm that a frozen database is unavailable. */
+/** Long enough for the outage monitor to confirm that a frozen database is unavailable. */
 const UNCONFIRMED_MS = 30_000;
 /** Polls overlap by this much, to allow for a slow write and for another node's clock being behind. */
 const LATE_MS = 60_000;
@@ -170,7 +170,7 @@ export class BackendGrace {
     const { clock, timers } = this.#options;
     if (clock.nowMs() - this.#syncedMs >= (this.#isOutage ? GRACE_MS : UNCONFIRMED_MS))
       return lookUp();
-    if (this.#isOutage) return recall();
+    // A database that cannot commit may still serve the lookup.
     const found = await new Promise<T | undefined>((resolve, reject) => {
       const timer = timers.after(SLOW_MS, () => resolve(undefined));
       void lookUp()

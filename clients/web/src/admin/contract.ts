@@ -13,6 +13,7 @@ export interface AdminResponses {
   readonly ListLosses: LossReport;
   readonly AcceptLosses: AcceptLossesResponse;
   readonly ReadStoreProbe: ReadStoreProbeResponse;
+  readonly ProbeDependencies: ProbeDependenciesResponse;
   readonly ListSlowNodes: ListSlowNodesResponse;
   readonly DrainNode: DrainNodeResponse;
   readonly UndrainNode: UndrainNodeResponse;
@@ -229,6 +230,10 @@ export type AcceptLossesResponse = object;
 
 export type ReadStoreProbeResponse = {
   readonly found?: boolean;
+};
+
+export type ProbeDependenciesResponse = {
+  readonly canServe?: boolean;
 };
 
 export type ListSlowNodesResponse = {

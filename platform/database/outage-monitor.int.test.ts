@@ -2,10 +2,9 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server } from 'node:net';
 import { afterEach, describe, it } from 'mocha';
-import { NOOP_LOGGER } from '../../../core/observe.ts';
-import { OutageDetector, probeDatabase } from './outage-detector.ts';
+import { OutageMonitor } from './outage-monitor.ts';
 
-describe('the outage probe with several pooler hosts', () => {
+describe('the outage probe', () => {
   const servers: Server[] = [];
   afterEach(() => {
     for (const server of servers.splice(0)) server.close();
@@ -13,7 +12,8 @@ describe('the outage probe with several pooler hosts', () => {
 
   /** Starts a server that rejects every connection with an ErrorResponse, as PgBouncer does. Returns its address. */
   async function startPooler(message: string): Promise<string> {
-    const response = Buffer.from(`E....SFATAL\0C08P01\0M${message}\0\0`);
+    const code = message.startsWith('too many clients') ? '53300' : '08P01';
+    const response = Buffer.from(`E....SFATAL\0C${code}\0M${message}\0\0`);
     response.writeInt32BE(response.length - 1, 1);
     const server = createServer((socket) => {
       socket.on('error', () => undefined);
@@ -28,15 +28,21 @@ describe('the outage probe with several pooler hosts', () => {
     const hosts = await Promise.all(messages.map((message) => startPooler(message)));
     const url = `postgresql://parley:secret@${hosts.join(',')}/parley?sslmode=disable`;
     const changes: unknown[] = [];
-    const detector = new OutageDetector({
-      probe: () => probeDatabase({ url }),
-      onChange: (startMs) => void changes.push(startMs),
-      log: NOOP_LOGGER,
-    });
-    detector.onPollSuccess();
-    await detector.onPollFailure(1);
+    const monitor = new OutageMonitor({ target: { url }, onChange: (one) => changes.push(one) });
+    assert.equal(await monitor.canCommit(), false);
+    monitor.stop();
     return changes.length > 0;
   }
+
+  it('finds no outage if load has used up the connections', async () => {
+    assert.equal(await isOutage('pgbouncer cannot connect to server'), true);
+    for (const message of [
+      'too many clients already',
+      'no more connections allowed (max_client_conn)',
+      'client connections exceeded (max_db_client_connections)',
+    ])
+      assert.equal(await isOutage(message), false, message);
+  });
 
   it('finds no outage if one host has only reached its connection limit', async () => {
     const down = 'pgbouncer cannot connect to server';
