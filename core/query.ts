@@ -73,3 +73,5 @@ export function advancesSyncPosition(method: number): boolean {
  * older stores reject unknown fields.
  */
 export const LOGGED_WITH_APPLICATIONS: number = 1 << 30;
+/** Another such bit. The reader builds an event for each member, so a page has fewer rows of large groups. */
+export const LOGGED_PER_MEMBER: number = 1 << 29;

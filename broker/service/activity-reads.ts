@@ -1,7 +1,7 @@
 /** Finds the mentions, thread replies and reactions that concern the caller in a conversation's newest rows. */
 import { sameBytes } from '../../core/bytes.ts';
 import { encodeId } from '../../core/ids.ts';
-import { findMention } from '../../core/notification-rules.ts';
+import { findMention, isReadOnScreen } from '../../core/notification-rules.ts';
 import { BODY_KIND, ROW_FLAG, RowView } from '../../core/row.ts';
 import { getCodec, type Plain, type Fields } from '../../proto/codec.ts';
 import type { ActivityQuery } from '../../proto/gen/parley/broker/v1/link_pb.ts';
@@ -134,8 +134,9 @@ class ActivityScan {
       threadRoot > 0,
     );
     const kind = thread?.following === true && mention !== 'mention' ? 'reply' : mention;
-    const readThrough = Math.max(threadRoot > 0 ? 0 : this.#readThrough, thread?.readThrough ?? 0);
-    return kind && { kind, sequence, threadRoot, messageRead: sequence <= readThrough };
+    const markers = { timeline: this.#readThrough, thread: thread?.readThrough };
+    const messageRead = isReadOnScreen(sequence, threadRoot > 0, markers);
+    return kind && { kind, sequence, threadRoot, messageRead };
   }
 
   /** Only the newest row for each user, message and emoji counts, so a removal hides the earlier reaction. */

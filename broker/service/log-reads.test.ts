@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { NO_ID } from '../../core/command.ts';
 import { groupConversationRaw, getSlot } from '../../core/ids.ts';
+import { LOGGED_PER_MEMBER } from '../../core/query.ts';
 import { BODY_KIND, RowView } from '../../core/row.ts';
 import { getCodec, type Plain } from '../../proto/codec.ts';
 import {
@@ -10,7 +11,7 @@ import {
   type LoggedAnswer,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
-import { testId, buildMarkCommand } from '../conversation/test-kit.ts';
+import { testId, buildMarkCommand, buildSendCommand } from '../conversation/test-kit.ts';
 import {
   ANA,
   BO,
@@ -50,6 +51,25 @@ describe('shard log reads for other services', () => {
     more: { kinds?: number; epoch?: number; marks?: boolean } = {},
   ): Promise<Plain<LoggedAnswer>> =>
     queryStore(node, NO_ID, LOGGED, { shard: SHARD, after, kinds: MESSAGES, ...more });
+
+  it('end a page at 20,000 recipients for a reader that builds an event for each member', async () => {
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
+    const to = groupConversationRaw(ANA, testId(1, 6));
+    gateway.command(
+      createGroup(
+        testId(1, 6),
+        range(101, 299).map((n) => testId(n)),
+      ),
+    );
+    for (const n of range(1, 101))
+      gateway.command(buildSendCommand({ to, from: ANA, clientMessageId: testId(n, 9) }));
+    await node.time.settle();
+    const query = { shard: getSlot(to) % TEST_LIMITS.shards, kinds: MESSAGES | LOGGED_PER_MEMBER };
+    const first = await queryStore(node, NO_ID, LOGGED, query);
+    const second = await queryStore(node, NO_ID, LOGGED, { ...query, after: first.through });
+    assert.deepEqual([first, second].map(getSequences), [range(2, 101), [102]]);
+  });
 
   it('return each row once, whether it is flushed before, between or after the queries', async () => {
     const node = await TestNode.create();

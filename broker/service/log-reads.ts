@@ -4,7 +4,7 @@
  */
 import { BUILT_IN } from '../../core/application.ts';
 import { IdMap } from '../../core/id-map.ts';
-import { LOGGED_WITH_APPLICATIONS } from '../../core/query.ts';
+import { LOGGED_PER_MEMBER, LOGGED_WITH_APPLICATIONS } from '../../core/query.ts';
 import { BODY_KIND, redactRow, RowView } from '../../core/row.ts';
 import type { Plain, Sparse } from '../../proto/codec.ts';
 import type {
@@ -23,6 +23,7 @@ import { isErased } from './render.ts';
 import { requireServerCaller } from './mirror-reads.ts';
 
 const ROWS_AT_ONCE = 128;
+const RECIPIENTS_MAX = 20_000;
 
 export async function readLog(
   context: ReadContext,
@@ -48,6 +49,7 @@ class LogResponseBuilder {
   readonly #rowPositions: number[] = [];
   readonly #markers: Sparse<TellMark>[] = [];
   #bytes = 0;
+  #recipients = 0;
 
   constructor(reads: StoreReads, kinds: number) {
     this.#reads = reads;
@@ -61,7 +63,8 @@ class LogResponseBuilder {
       const some = rows.slice(at, at + ROWS_AT_ONCE);
       const found = await this.#read(some);
       for (const { index, conversation, sequence } of some) {
-        if (this.#bytes >= PAGE_BYTES_MAX && index !== last) return index;
+        const isFull = this.#bytes >= PAGE_BYTES_MAX || this.#recipients >= RECIPIENTS_MAX;
+        if (isFull && index !== last) return index;
         last = index;
         const row = found.get(conversation)?.get(sequence);
         if (row === undefined || (this.#kinds & (1 << new RowView(row).bodyKind)) === 0) continue;
@@ -70,6 +73,8 @@ class LogResponseBuilder {
         this.#rows.push(row);
         this.#rowPositions.push(place);
         this.#bytes += row.length;
+        if ((this.#kinds & LOGGED_PER_MEMBER) !== 0)
+          this.#recipients += (await this.#reads.loadConversation(conversation))?.memberCount ?? 0;
       }
     }
     return undefined;

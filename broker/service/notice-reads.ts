@@ -4,7 +4,7 @@
  */
 import { ParleyError } from '../../core/errors.ts';
 import { BODY_KIND, countsAsMessage, RowView } from '../../core/row.ts';
-import type { Plain, Sparse } from '../../proto/codec.ts';
+import type { Fields, Plain, Sparse } from '../../proto/codec.ts';
 import type {
   Notice,
   NoticeMember,
@@ -30,7 +30,8 @@ const ROWS_MAX = 64;
 const MESSAGES_MAX = 16;
 const MESSAGE_BYTES_MAX = 128 * 1024;
 const MEMBER_BYTES = 48;
-/** Limitation: if the changed messages do not fit in this many pages, the remaining deletions are not reported. */
+const SEQUENCE_BYTES = 4;
+/** Further deletions are not reported. After more than ROWS_MAX rows, push fetches its displayed messages again. */
 const CHANGED_PAGES_MAX = 16;
 const CHANGED_PAGE = 256;
 
@@ -80,7 +81,7 @@ async function buildNotice(
   const userIds = user.length > 0 ? [user] : listMemberIds(view);
   const members = userIds
     .filter((one) => hasRows || view.getUserChangeIndex(one) > sinceIndex)
-    .map((one) => toNoticeMember(view, one, sinceIndex, reads.hasRoute(one)))
+    .map((one) => toNoticeMember(view, one, { after, sinceIndex }, reads.hasRoute(one)))
     .filter((member) => member !== undefined);
   // Deleting a conversation removes its members without a member row, and its ID may have been reused since.
   const mayBeDeleted = hasRows && (userIds.length === 0 || view.firstKept > Math.max(1, after));
@@ -105,7 +106,8 @@ async function buildNotice(
       members.length + notice.left.length,
     ) * MEMBER_BYTES,
   );
-  return { notice, bytes };
+  const hiddenCount = members.reduce((sum, { hidden }) => sum + (hidden?.length ?? 0), 0);
+  return { notice, bytes: bytes + hiddenCount * SEQUENCE_BYTES };
 }
 
 function isDeletion({ row }: CurrentRow): boolean {
@@ -124,7 +126,7 @@ async function listDeletedSince(
     const changed = await reads.changed(raw, { above, ...bounds }).catch(ignoreArchiveError);
     if (changed === undefined) break;
     deleted.push(...changed.rows.filter(isErased).map(({ sequence }) => sequence));
-    if (changed.isWhole) break;
+    if (changed.isWhole || changed.through >= head) break;
     above = changed.through;
   }
   return deleted;
@@ -161,12 +163,13 @@ function mayHaveLeft(rows: readonly CurrentRow[], span: number): boolean {
 function toNoticeMember(
   view: ConversationView,
   user: Uint8Array,
-  sinceIndex: number,
+  { after, sinceIndex }: Pick<Plain<NoticeQuestion>, 'after' | 'sinceIndex'>,
   hasRoute: boolean,
-): Sparse<NoticeMember> | undefined {
+): Fields<NoticeMember> | undefined {
   const me = view.me(user);
   if (me === undefined) return undefined;
   const { notify, notifyOverride } = renderMe(me);
+  const hasChanged = view.getUserChangeIndex(user) > sinceIndex;
   return {
     user,
     readThrough: me.readThrough,
@@ -177,7 +180,8 @@ function toNoticeMember(
     notifyOverride,
     muteUntilMs: me.muteUntilMs,
     historyFrom: me.historyFrom,
-    mayHaveReadThread: view.overlayCount > 0 && view.getUserChangeIndex(user) > sinceIndex,
+    mayHaveReadThread: view.overlayCount > 0 && hasChanged,
+    hidden: me.hidden.filter((sequence) => hasChanged || sequence > after),
     hasRoute,
   };
 }

@@ -11,7 +11,7 @@ import { decide, type Decision } from './decision.ts';
 import { getNotified, type MemberUpdate } from './member-update.ts';
 import type { FetchedNotice } from './notice-fetcher.ts';
 import type { Delivery, Recipient } from './push-tables.ts';
-import { getReadMarker, getRelevance } from './relevance.ts';
+import { getRelevance, isThreadOnly, isUnread } from './relevance.ts';
 import type { Wait } from './waits.ts';
 
 /** A delivery to a device that is still registered. */
@@ -34,6 +34,8 @@ export interface DecidedCandidate extends Candidate {
   readonly decision: Decision;
   readonly isMention: boolean;
   readonly isOnline: boolean;
+  /** See `Extra`. */
+  readonly isExtra: boolean;
 }
 
 /** Omits the messages that were decided before a replay. */
@@ -80,7 +82,7 @@ export async function decideCandidates(
     const { settings } = one.person;
     const { user, device, sequence, timeMs } = delivery;
     const isOnline = present.has(user);
-    const { isMention, level } = getRelevance(
+    const { isMention, isAddressed, isCountedMention, level } = getRelevance(
       found.notice,
       message,
       { member, settings, isOnline },
@@ -88,14 +90,18 @@ export async function decideCandidates(
     );
     const reader = {
       level,
-      readThrough: getReadMarker(found.notice, message, member),
+      isUnread: isUnread(found.notice, message, member),
       deliveredThrough: member.deliveredThrough,
       snoozeUntilMs: settings.snoozeUntilMs,
       live: present.get(user) ?? [],
       isBlocked: blocked.has(one),
     };
     const decision = decide({ sequence, timeMs, isMention }, reader, device, nowMs);
-    return { ...one, decision, isMention, isOnline };
+    // In an encrypted main timeline, the device does the counting.
+    const isCounted =
+      isCountedMention || (message.content?.sealed !== undefined && !isThreadOnly(message));
+    const isExtra = isAddressed && !isCounted && reader.isUnread && !reader.isBlocked;
+    return { ...one, decision, isMention, isOnline, isExtra };
   });
 }
 

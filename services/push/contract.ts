@@ -28,11 +28,8 @@ export interface CallPusher {
   retractCall(conversationId: string, userId: string): Promise<void>;
 }
 
-/**
- * The user's unread conversations, by the last six characters of their IDs. `shownFrom` is set if the device has
- * notifications for the conversation. Those before it have been dismissed.
- */
-export type PushMarkers = Record<string, readonly [readThrough: number, shownFrom?: number]>;
+/** The user's unread conversations, by the last six characters of their IDs. Replies before `repliesFrom` are read. */
+export type PushMarkers = Record<string, readonly [readThrough: number, repliesFrom?: number]>;
 
 /** A notification in the form passed to every provider. */
 export interface PushMessage {
@@ -47,7 +44,9 @@ export interface PushMessage {
   readonly badge: number | undefined;
   /** The badge by the rule of the web client's title. Only Web Push sends it. */
   readonly titleCount?: number | undefined;
-  /** True if the title counts this message but `titleCount` omits it. */
+  /** The replies, keywords and `@here` that the title adds to `titleCount`. */
+  readonly extraCount?: number | undefined;
+  /** True if `extraCount` includes this message. Service workers of 0.5.0 count such messages themselves. */
   readonly isUncounted?: boolean;
   /** A function, because only browsers need the result. */
   readonly listMarkers?: (() => PushMarkers) | undefined;

@@ -7,7 +7,7 @@ const PHONE = 'phone';
 const LAPTOP = 'laptop';
 const MESSAGE = { sequence: 5, timeMs: T, isMention: false };
 const OFFLINE: RecipientState = {
-  readThrough: 0,
+  isUnread: true,
   deliveredThrough: 0,
   level: 'all',
   live: [],
@@ -34,8 +34,8 @@ describe('whether a message is pushed to a device', () => {
   });
 
   it('no one is notified of a message that was already read', () => {
-    assert.equal(describeDecision({ readThrough: 5 }), 'read');
-    assert.equal(describeDecision({ readThrough: 4 }), 'push');
+    assert.equal(describeDecision({ isUnread: false }), 'read');
+    assert.equal(describeDecision({ isUnread: true }), 'push');
   });
 
   it('a phone is notified even if a laptop is connected, unless the laptop is in active use', () => {

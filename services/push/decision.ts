@@ -14,7 +14,7 @@ export const IN_USE_MS = 30_000;
 export const ACK_WAIT_MS = 5_000;
 
 export interface RecipientState {
-  readonly readThrough: number;
+  readonly isUnread: boolean;
   readonly deliveredThrough: number;
   readonly level: NotifyLevel;
   readonly snoozeUntilMs?: number;
@@ -35,6 +35,7 @@ export type Decision =
   | { readonly is: 'wait'; readonly untilMs: number; readonly why: string }
   | { readonly is: 'drop'; readonly why: string };
 
+export const MENTIONS_ONLY = 'notifications are set to mentions only';
 const PUSH: Decision = { is: 'push' };
 
 export function decide(
@@ -43,13 +44,12 @@ export function decide(
   device: string,
   nowMs: number,
 ): Decision {
-  const { readThrough, deliveredThrough, level, live } = reader;
-  if (readThrough >= sequence) return { is: 'drop', why: 'read' };
+  const { isUnread, deliveredThrough, level, live } = reader;
+  if (!isUnread) return { is: 'drop', why: 'read' };
   if (reader.isBlocked) return { is: 'drop', why: 'one user has blocked the other' };
   if (nowMs < (reader.snoozeUntilMs ?? 0)) return { is: 'drop', why: 'notifications are paused' };
   if (level === 'none') return { is: 'drop', why: 'the conversation is muted' };
-  if (level === 'mentions' && !isMention)
-    return { is: 'drop', why: 'notifications are set to mentions only' };
+  if (level === 'mentions' && !isMention) return { is: 'drop', why: MENTIONS_ONLY };
   const own = live.find((one) => one.device === device);
   if (own !== undefined) {
     // Neither check is enough on its own. The delivery marker may have come from another device, and timestamps can be

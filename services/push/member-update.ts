@@ -4,7 +4,13 @@ import type { NoticeMember } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { FetchedNotice } from './notice-fetcher.ts';
 import type { Delivery, Recipient } from './push-tables.ts';
-import { NOT_NOTIFIED, type Member, type Notified, type UnreadState } from './unread-store.ts';
+import {
+  NOT_NOTIFIED,
+  type Extra,
+  type Member,
+  type Notified,
+  type UnreadState,
+} from './unread-store.ts';
 import type { Wait } from './waits.ts';
 
 /** A message that needs a decision. It comes from the journal, from a wait or from a claimed row. */
@@ -31,6 +37,9 @@ export interface MemberUpdate extends Member {
   stored?: UnreadState | undefined;
   person?: Recipient | undefined;
   shown: Notified['shown'];
+  extras: readonly Extra[];
+  /** True if the notified messages must be fetched again. */
+  needsRecheck?: boolean;
 }
 
 export function getNotified({ stored, found }: MemberUpdate): Notified {

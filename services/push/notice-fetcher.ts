@@ -1,5 +1,7 @@
 /** Queries the broker for new activity in conversations, using as many requests as needed. */
 import { BoundedMap } from '../../core/bounded-map.ts';
+import { groupBy } from '../../core/chunks.ts';
+import { NO_ID } from '../../core/command.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { Timers } from '../../core/clock.ts';
@@ -18,10 +20,10 @@ export interface FetchedNotice {
   readonly index: number;
   /** True if the query requested no rows. The head may then include a message that the journal has yet to report. */
   readonly skipsRows?: boolean;
-  /** Where the query started, if this worker has not scanned the conversation before. */
-  readonly replaysAfter?: number;
-  /** By user, an older message that still notifies. */
-  readonly omitted?: ReadonlyMap<string, FetchedMessage>;
+  /** Where the query for new rows started. */
+  readonly after?: number;
+  /** By user, the older new messages that concern them, oldest first. */
+  readonly omitted?: ReadonlyMap<string, readonly FetchedMessage[]>;
 }
 
 export interface FetchedMessage {
@@ -30,10 +32,8 @@ export interface FetchedMessage {
 }
 
 /** The broker scans this many rows for a notice, and leaves no gap among this many of the newest messages. */
-const NOTICE_ROWS = 64;
+export const NOTICE_ROWS = 64;
 const NOTICE_MESSAGES = 16;
-/** Bounds a replay after an outage or import. Waits are among its oldest rows, because they last at most a minute. */
-const REPLAYED_ROWS_MAX = 16_384;
 const QUESTIONS_AT_ONCE = 256;
 const REMEMBERED_MAX = 100_000;
 /** Time out and retry later, so that a shard without a leader does not block the others. */
@@ -51,6 +51,11 @@ export function findMember(
     memberIndexes.get(notice) ?? new Map(notice.members.map((one) => [encodeUuid(one.user), one]));
   memberIndexes.set(notice, index);
   return index.get(user);
+}
+
+export function findListed(found: FetchedNotice, sequence: number): FetchedMessage | undefined {
+  const message = found.notice.messages.find((one) => one.sequence === sequence);
+  return message && { found, message };
 }
 
 export class NoticeFetcher {
@@ -77,31 +82,48 @@ export class NoticeFetcher {
     const starts = new Map(questions.map((one) => [encodeUuid(one.conversation), one.after]));
     return (await this.query(shard, questions)).map((one) => {
       const after = starts.get(one.conversation) ?? NO_ROWS;
-      if (after === NO_ROWS) return { ...one, skipsRows: true };
-      return this.#through.get(one.conversation) === undefined
-        ? { ...one, replaysAfter: after }
-        : one;
+      return after === NO_ROWS ? { ...one, skipsRows: true } : { ...one, after };
     });
   }
 
-  /** Yields the messages above `after` that the notice may omit, newest page first. */
-  async *fetchOlder({ notice }: FetchedNotice, after: number): AsyncGenerator<FetchedNotice> {
-    const { conversation } = notice;
+  /**
+   * Returns the messages among these rows by sequence number, oldest first, except for deleted and silent ones. Their
+   * notices have the threads' markers, but no members.
+   */
+  async fetchMessages(
+    conversation: Uint8Array,
+    sequences: Iterable<number>,
+  ): Promise<ReadonlyMap<number, FetchedMessage>> {
     const shard = this.#conversations.getShard(conversation);
-    let through = Math.min(getLastOmitted(notice), after + REPLAYED_ROWS_MAX);
-    while (through > after) {
-      const range = { after: Math.max(after, through - NOTICE_ROWS), through };
-      const [page] = await this.query(shard, [{ conversation, ...range, sinceIndex: 0 }]).catch(
-        (thrown: unknown) => {
-          // A 0.2.0 broker rejects `through`.
-          if (toParleyError(thrown).reason === 'UNKNOWN_FIELD') return [];
-          throw thrown;
-        },
-      );
-      if (page === undefined) return;
-      if (page.notice.messages.length > 0) yield page;
-      through = getLastOmitted(page.notice);
+    const getPage = (sequence: number): number => Math.floor(sequence / NOTICE_MESSAGES);
+    const messages = new Map<number, FetchedMessage>();
+    for (let left = [...new Set(sequences)]; left.length > 0; ) {
+      const pages = groupBy(left, getPage);
+      const questions = [...pages.values()].map((page) => ({
+        conversation,
+        after: Math.min(...page) - 1,
+        through: Math.max(...page),
+        sinceIndex: 0,
+      }));
+      left = (await this.query(shard, questions, NO_ID)).flatMap((found) => {
+        const page: readonly number[] = pages.get(getPage(found.notice.head)) ?? [];
+        for (const message of found.notice.messages)
+          if (page.includes(message.sequence)) messages.set(message.sequence, { found, message });
+        // Large messages can fill a notice early.
+        return page.filter((sequence) => sequence <= getLastOmitted(found.notice));
+      });
     }
+    return new Map([...messages].sort(([a], [b]) => a - b));
+  }
+
+  /** Fetches those of the rows that the notice may omit. Its query must have started before them. */
+  fetchOmitted(
+    { notice }: FetchedNotice,
+    sequences: readonly number[],
+  ): Promise<ReadonlyMap<number, FetchedMessage>> {
+    const listed = new Set(notice.messages.map(({ sequence }) => sequence));
+    const omitted = sequences.filter((one) => one <= getLastOmitted(notice) && !listed.has(one));
+    return this.fetchMessages(notice.conversation, omitted);
   }
 
   /** Returns a notice that has no other message. */
@@ -157,8 +179,18 @@ export class NoticeFetcher {
   }
 }
 
+/** A 0.2.0 broker rejects `through`, so it can return only the newest messages. */
+export function ignoreOldBroker(thrown: unknown): ReadonlyMap<number, FetchedMessage> {
+  if (toParleyError(thrown).reason === 'UNKNOWN_FIELD') return new Map();
+  throw thrown;
+}
+
+export function listSequences(after: number, through: number): number[] {
+  return Array.from({ length: through - after }, (_, i) => after + 1 + i);
+}
+
 /** Returns the newest row that may hold a message that is not in the notice. */
-function getLastOmitted({ messages, head }: Plain<Notice>): number {
+export function getLastOmitted({ messages, head }: Plain<Notice>): number {
   const oldest = messages.at(-NOTICE_MESSAGES) ?? messages[0];
   return oldest === undefined ? head - NOTICE_ROWS : oldest.sequence - 1;
 }

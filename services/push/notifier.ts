@@ -4,7 +4,7 @@
  * member's waits release the journal position.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { groupBy } from '../../core/chunks.ts';
+import { groupBy, splitIntoChunks } from '../../core/chunks.ts';
 import type { Clock } from '../../core/clock.ts';
 import { isQuietTime } from '../../core/quiet-time.ts';
 import { LEASE_MS, RENEW_MS } from '../../platform/journal/contract.ts';
@@ -18,6 +18,7 @@ import {
   type DecidedCandidate,
 } from './candidates.ts';
 import type { LiveUsers, PushMessage, UserLookup } from './contract.ts';
+import { addExtras } from './extras.ts';
 import { getGroupTitle, listTitleUsers } from './group-dm-title.ts';
 import { getNotified, removeShown, type MemberUpdate } from './member-update.ts';
 import type { NoticeFetcher } from './notice-fetcher.ts';
@@ -26,15 +27,9 @@ import { buildPushMessage, buildReadPush } from './push-content.ts';
 import { getDeliveryKey, SUPERSEDED, type Delivery, type Ledger } from './push-tables.ts';
 import { countNotifyingMessages } from './relevance.ts';
 import { isReminder, loadReminderText } from './reminders.ts';
-import { findRetractions } from './retractions.ts';
+import { findRetractions, restoreEarlier } from './retractions.ts';
 import type { Round } from './round.ts';
-import {
-  addsToTitle,
-  hasSameCount,
-  toPushMarkers,
-  toUnreadState,
-  type UnreadCounts,
-} from './unread-counts.ts';
+import { hasSameCount, toPushMarkers, toUnreadState, type UnreadCounts } from './unread-counts.ts';
 import {
   getMemberKey,
   isEmptyState,
@@ -73,6 +68,7 @@ interface Plan {
 /** A longer wait gets a row, because a takeover replays the journal from the oldest wait in memory. */
 const MEMORY_WAIT_MS_MAX = 60_000;
 const RETRACTION_WAIT_MS = 500;
+const RESTORED_AT_ONCE = 64;
 const UNANSWERED_SHOWN_MAX = 64;
 
 export class Notifier {
@@ -81,6 +77,8 @@ export class Notifier {
   #savedLate: readonly UnreadState[] = [];
   /** The deliveries to devices that may display an earlier message or attempt, which only their retraction removes. */
   readonly #replacements = new WeakSet<Delivery>();
+  /** The retractions that display an earlier message. */
+  readonly #restorations = new WeakSet<Delivery>();
 
   constructor(deps: NotifierDependencies) {
     this.#deps = deps;
@@ -94,22 +92,28 @@ export class Notifier {
     const busy = new Set(
       outbox
         .listUnanswered()
-        .filter(({ kind }) => kind === 'message')
+        .filter((one) => one.kind === 'message' || this.#restorations.has(one))
         .map(getDisplayKey),
     );
     const plan: Plan = { sends: new Map(), deferred: [], skipped: [], busy, room: waits.room };
     const decided = await decideCandidates(this.#deps, updates.flatMap(findCandidates));
-    const retractions = await findRetractions(this.#deps, updates, decided);
     const byMember = groupBy(decided, ({ delivery }) => getMemberKey(delivery));
+    for (const update of updates)
+      addExtras(update, byMember.get(getMemberKey(update)) ?? [], clock.nowMs());
+    const retractions = await findRetractions(this.#deps, updates, decided);
     const states = updates.flatMap((update) => {
       const own = byMember.get(getMemberKey(update)) ?? [];
       for (const { delivery } of own)
-        if (getNotified(update).shown[delivery.device]) this.#replacements.add(delivery);
+        if (
+          getNotified(update).shown[delivery.device] ||
+          update.extras.some((one) => one.isThreadOnly && one.sequence < delivery.sequence)
+        )
+          this.#replacements.add(delivery);
       const deferredBefore = plan.deferred.length;
       planMessages(plan, update, own);
       return planState(plan, update, own, plan.deferred.length > deferredBefore) ?? [];
     });
-    await this.#planRetractions(plan, retractions, retries);
+    await this.#planRetractions(plan, round, retractions, retries);
     await outbox.defer(plan.deferred);
     const reserved = await outbox.reserve([...plan.sends.values()].map(({ delivery }) => delivery));
     try {
@@ -162,7 +166,8 @@ export class Notifier {
     const states = await this.#loadStates(updates);
     for (const update of updates) update.stored = states.get(getMemberKey(update));
     const wanted = updates.filter(({ member, person, stored, messages }) => {
-      if (member === undefined || person !== undefined) return false;
+      if (person !== undefined) return false;
+      if (member === undefined) return Object.keys(stored?.notified?.shown ?? {}).length > 0;
       return (
         messages.length + member.unreadCount + member.mentionCount > 0 ||
         (stored !== undefined && !isEmptyState(stored))
@@ -175,7 +180,8 @@ export class Notifier {
     if (people.size < users.length)
       await unread.markStale(users.filter((user) => !people.has(user)));
     for (const update of updates) {
-      const targets = (update.member && update.person?.targets) ?? [];
+      const targets = update.person?.targets ?? [];
+      update.extras = (update.person && getNotified(update).extras) ?? [];
       update.shown = removeShown(getNotified(update).shown, (device) =>
         targets.every((one) => one.device !== device),
       );
@@ -191,6 +197,7 @@ export class Notifier {
 
   async #planRetractions(
     plan: Plan,
+    round: Round,
     fresh: readonly Addressed[],
     retries: readonly Addressed[],
   ): Promise<void> {
@@ -210,6 +217,22 @@ export class Notifier {
         plan.deferred.push({ delivery, untilMs, why: 'the notification is in flight' });
       else plan.sends.set(key, one);
     }
+    const restore = async ([key, one]: [string, Addressed]): Promise<void> => {
+      const { delivery } = one;
+      const member = getMemberKey(delivery);
+      const notified = round.updates.get(member) ?? states.get(member)?.notified ?? NOT_NOTIFIED;
+      try {
+        const restored = await restoreEarlier(this.#deps, one, notified);
+        if (restored !== one) this.#restorations.add(delivery);
+        plan.sends.set(key, restored);
+      } catch {
+        plan.sends.delete(key);
+        plan.deferred.push({ delivery, untilMs, why: 'an earlier reply could not be fetched' });
+      }
+    };
+    const planned = [...plan.sends].filter(([, { delivery }]) => delivery.kind === 'read');
+    for (const some of splitIntoChunks(planned, RESTORED_AT_ONCE))
+      await Promise.all(some.map(restore));
   }
 
   async #buildMessages(
@@ -233,9 +256,13 @@ export class Notifier {
     );
     const nowMs = clock.nowMs();
     return sends.map((one) => {
-      const { conversation, sequence, user, device } = one.delivery;
-      const { badge, titleCount, states } = badges.get(user) ?? {};
-      const icon = { titleCount, listMarkers: states && (() => toPushMarkers(states, device)) };
+      const { conversation, sequence, kind, user, device } = one.delivery;
+      const { badge, titleCount, extras, states } = badges.get(user) ?? {};
+      const icon = {
+        titleCount,
+        extraCount: extras?.length,
+        listMarkers: states && (() => toPushMarkers(states, device)),
+      };
       if (!('decision' in one))
         return [one, { ...buildReadPush(conversation, sequence, badge), ...icon }];
       const { found, message, member, person, target, isMention } = one;
@@ -246,13 +273,15 @@ export class Notifier {
         sender: names.get(getShownSender(one)) ?? '',
         reminderText: reminders.get(message),
         language: person.language,
-        isQuiet: isQuietTime(person, nowMs),
+        isQuiet: kind === 'read' || isQuietTime(person, nowMs),
         count: countNotifyingMessages(found.notice, { member, settings: person.settings }, nowMs),
       };
       const push = {
         ...buildPushMessage(context, target),
         ...icon,
-        isUncounted: addsToTitle(one, nowMs),
+        isUncounted: (extras ?? []).some(
+          (each) => each.conversation === conversation && each.sequence === message.sequence,
+        ),
       };
       return [one, addIds(push, toSubject(one), target)];
     });
@@ -309,7 +338,7 @@ function planState(
   decided: readonly DecidedCandidate[],
   hasDeferred: boolean,
 ): UnreadState | undefined {
-  const { user, found, member, person, stored, shown, waits, countWait } = update;
+  const { user, found, member, person, stored, shown, extras, waits, countWait } = update;
   const before = getNotified(update);
   const newest = decided.reduce((max, { wait }) => Math.max(max, wait?.sequence ?? 0), 0);
   const decidedThrough = waits.reduce((min, { sequence }) => Math.min(min, sequence - 1), newest);
@@ -317,18 +346,21 @@ function planState(
     through: Math.max(before.through, decidedThrough),
     read: member?.readThrough ?? 0,
     shown,
+    ...(extras.length > 0 && { extras }),
   };
   const state = { ...toUnreadState(user, found, person && member), notified };
   // A replay must skip a message that waits in a row, or both could send it.
   if (hasDeferred && notified.through > before.through) return state;
   if (stored !== undefined && !isEmptyState(stored))
-    return hasSameCount(stored, state) && isDeepStrictEqual(shown, before.shown)
+    return hasSameCount(stored, state) &&
+      isDeepStrictEqual([shown, extras], [before.shown, before.extras ?? []])
       ? undefined
       : state;
   if (isEmptyState(state)) return undefined;
   // A connected member gets time to read, even if a mention or a missing route caused an early decision.
   const isConnected = member?.hasRoute === true || decided.some(({ isOnline }) => isOnline);
-  if (!countWait || !isConnected || Object.keys(shown).length > 0 || plan.room <= 0) return state;
+  if (!countWait || !isConnected || Object.keys(shown).length + extras.length > 0 || plan.room <= 0)
+    return state;
   if (waits.every(({ dueMs }) => dueMs > countWait.dueMs)) {
     update.waits = [...waits, countWait];
     plan.room--;

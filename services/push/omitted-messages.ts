@@ -1,12 +1,21 @@
-/** A notice has only a conversation's newest messages. After a takeover, an older one may have been waiting in memory. */
+/** A notice has only a conversation's newest messages. After a burst, an outage or a takeover, this checks all the others. */
 import { splitIntoChunks } from '../../core/chunks.ts';
 import type { Clock } from '../../core/clock.ts';
 import { encodeUuid } from '../../core/ids.ts';
-import { decideCandidates, getSenderUuid, type Candidate } from './candidates.ts';
+import { getSenderUuid, type Candidate } from './candidates.ts';
 import type { LiveUsers, UserLookup } from './contract.ts';
-import { findMember, type FetchedNotice, type NoticeFetcher } from './notice-fetcher.ts';
+import {
+  findMember,
+  getLastOmitted,
+  ignoreOldBroker,
+  listSequences,
+  type FetchedMessage,
+  type FetchedNotice,
+  type NoticeFetcher,
+} from './notice-fetcher.ts';
 import type { Ledger, Recipient } from './push-tables.ts';
-import { getRelevance } from './relevance.ts';
+import { getRelevance, getThreadRoot, hasMentionEntity, isUnread } from './relevance.ts';
+import { EXTRAS_MAX, SHOWN_MAX } from './unread-store.ts';
 
 interface SearchDependencies {
   readonly notices: NoticeFetcher;
@@ -16,72 +25,112 @@ interface SearchDependencies {
   readonly clock: Clock;
 }
 
-const SEARCHES_AT_ONCE = 32;
+type MessageKind = 'mention' | 'extra' | 'other';
 
-/** Adds each member's newest notifying message, if the notice omits it. That message supersedes the earlier ones. */
+interface Reader extends Pick<Candidate, 'member'>, Pick<Recipient, 'user' | 'settings'> {
+  readonly isOnline: boolean;
+  /** Newest first. */
+  readonly messages: FetchedMessage[];
+  /** How many more messages of each kind to keep. The newer ones supersede the rest. */
+  readonly room: Record<MessageKind, number>;
+  /** By sender. */
+  readonly isBlocked: Map<string, boolean>;
+}
+
+const SEARCHES_AT_ONCE = 16;
+const ROWS_AT_ONCE = 256;
+
 export async function addOmittedMessages(
   deps: SearchDependencies,
   notices: readonly FetchedNotice[],
 ): Promise<readonly FetchedNotice[]> {
-  const results: FetchedNotice[] = [];
-  for (const some of splitIntoChunks(notices, SEARCHES_AT_ONCE))
-    results.push(...(await Promise.all(some.map((found) => searchOlderRows(deps, found)))));
-  return results;
+  const partial = notices.filter(({ notice, after = Infinity }) => getLastOmitted(notice) > after);
+  const results = new Map<FetchedNotice, FetchedNotice>();
+  for (const some of splitIntoChunks(partial, SEARCHES_AT_ONCE))
+    await Promise.all(
+      some.map(async (found) => results.set(found, await searchOlderRows(deps, found))),
+    );
+  return notices.map((found) => results.get(found) ?? found);
 }
 
 async function searchOlderRows(
   deps: SearchDependencies,
   newest: FetchedNotice,
 ): Promise<FetchedNotice> {
-  if (newest.replaysAfter === undefined) return newest;
-  const omitted = new Map<string, Candidate>();
-  let wanted: Map<string, Recipient> | undefined;
-  for await (const page of deps.notices.fetchOlder(newest, newest.replaysAfter)) {
-    if (wanted === undefined) {
-      const users = newest.notice.members.map(({ user }) => encodeUuid(user));
-      wanted = new Map(await deps.tables.people(users));
-      for (const { person } of await findNotifying(deps, newest, wanted))
-        wanted.delete(person.user);
-    }
-    for (const one of await findNotifying(deps, page, wanted)) {
-      omitted.set(one.person.user, one);
-      wanted.delete(one.person.user);
-    }
-    if (wanted.size === 0) break;
+  const { notice, after = 0 } = newest;
+  let readers: readonly Reader[] | undefined;
+  for (let through = getLastOmitted(notice); through > after; through -= ROWS_AT_ONCE) {
+    const rows = listSequences(Math.max(after, through - ROWS_AT_ONCE), through);
+    const page = await deps.notices.fetchOmitted(newest, rows).catch(ignoreOldBroker);
+    if (page.size === 0) continue;
+    readers ??= await loadReaders(deps, newest);
+    if (readers.length === 0) break;
+    for (const one of [...page.values()].reverse()) await offerMessage(deps, readers, one);
   }
+  const omitted = new Map(readers?.map(({ user, messages }) => [user, messages.toReversed()]));
   return { ...newest, omitted };
 }
 
-/** Returns each recipient's messages oldest first. */
-async function findNotifying(
-  deps: SearchDependencies,
+async function loadReaders(
+  { tables, live }: SearchDependencies,
   found: FetchedNotice,
-  people: ReadonlyMap<string, Recipient>,
-): Promise<readonly Candidate[]> {
+): Promise<readonly Reader[]> {
   const { conversation, notice } = found;
-  const nowMs = deps.clock.nowMs();
-  const candidates = [...people].flatMap(([user, person]) => {
-    const [member, target] = [findMember(found, user), person.targets[0]];
-    if (member === undefined || target === undefined) return [];
-    const audience = { member, settings: person.settings, isOnline: true };
-    return notice.messages.flatMap((message): Candidate[] => {
-      const { sequence, timeMs } = message;
-      if (sequence <= member.readThrough || getSenderUuid(message) === user) return [];
-      const { level, isMention } = getRelevance(notice, message, audience, nowMs);
-      if (level === 'none' || (level === 'mentions' && !isMention)) return [];
-      // No connected device has an empty ID, so the decision is that for an offline device.
-      const delivery = {
-        device: '',
-        conversation,
-        sequence,
-        kind: 'message',
-        user,
-        timeMs,
-      } as const;
-      return [{ delivery, found, message, member, person, target, wait: undefined }];
-    });
-  });
-  return (await decideCandidates(deps, candidates)).filter(
-    ({ decision }) => decision.is !== 'drop',
+  const people = [
+    ...(await tables.people(notice.members.map(({ user }) => encodeUuid(user)))).values(),
+  ];
+  if (people.length === 0) return [];
+  const online = await live.getDevices(
+    people.map(({ user }) => ({ user, conversation, sequence: notice.head })),
   );
+  return people.flatMap(({ user, settings }) => {
+    const member = findMember(found, user);
+    if (member === undefined) return [];
+    const room = { mention: SHOWN_MAX, extra: EXTRAS_MAX, other: SHOWN_MAX };
+    return {
+      user,
+      member,
+      settings,
+      room,
+      isOnline: online.has(user),
+      messages: [],
+      isBlocked: new Map(),
+    };
+  });
+}
+
+/** Adds the message to the readers whom it concerns. A blocked sender's messages must not use up their room. */
+async function offerMessage(
+  { people, clock }: SearchDependencies,
+  readers: readonly Reader[],
+  fetched: FetchedMessage,
+): Promise<void> {
+  const [{ notice }, { message }] = [fetched.found, fetched];
+  const [sender, nowMs] = [getSenderUuid(message), clock.nowMs()];
+  const isPlain = getThreadRoot(message) === 0 && !hasMentionEntity(message);
+  const takers: (readonly [Reader, MessageKind])[] = [];
+  for (const reader of readers) {
+    const { user, member, settings, room } = reader;
+    if (isPlain && room.other === 0 && settings.keywords.length === 0) continue;
+    if (user === sender || !isUnread(notice, message, member)) continue;
+    const { isAddressed, isCountedMention, notifies } = getRelevance(
+      notice,
+      message,
+      reader,
+      nowMs,
+    );
+    const kind = isCountedMention ? 'mention' : isAddressed ? 'extra' : 'other';
+    if (room[kind] > 0 && (isAddressed || notifies)) takers.push([reader, kind]);
+  }
+  const unchecked = takers.filter(([{ isBlocked }]) => !isBlocked.has(sender));
+  if (notice.kind === 'group' && unchecked.length > 0) {
+    const results = await people.areBlocked(unchecked.map(([{ user }]) => [sender, user]));
+    for (const [i, [{ isBlocked }]] of unchecked.entries())
+      isBlocked.set(sender, results[i] === true);
+  }
+  for (const [{ isBlocked, room, messages }, kind] of takers) {
+    if (isBlocked.get(sender) === true) continue;
+    room[kind]--;
+    messages.push(fetched);
+  }
 }

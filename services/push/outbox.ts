@@ -181,9 +181,10 @@ export class Outbox {
     this.undelivered.delete(key);
     const own = this.#byDevice.get(target.device) ?? new Set();
     const earlier = [...own].filter(
-      ({ message: { badge, titleCount, collapseId } }) =>
+      ({ message: { badge, titleCount, extraCount, collapseId } }) =>
         badge !== message.badge ||
         titleCount !== message.titleCount ||
+        extraCount !== message.extraCount ||
         collapseId === message.collapseId,
     );
     const done = this.#waitFor(earlier.map((one) => one.done))

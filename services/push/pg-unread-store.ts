@@ -38,7 +38,7 @@ const selectStates = (query: string): string =>
 const LOAD = selectStates(`select ${STATE}, (select json_agg(json_build_array(device_id, sequence))
     from ${SCHEMA}.deliveries d where ${IS_ACCEPTED}) as accepted
   from unnest($1::uuid[], $2::uuid[]) as m (${KEY}) join ${SCHEMA}.unread t using (${KEY})`);
-const IS_USED = `(unread + mentions > 0 or notified -> 'shown' <> '{}')`;
+const IS_USED = `(unread + mentions > 0 or notified -> 'shown' <> '{}' or notified ? 'extras')`;
 const LOAD_USERS = `${selectStates(`select ${STATE} from ${SCHEMA}.unread t where user_id = any($1::uuid[]) and ${IS_USED}`)},
   array(select user_id::text from ${SCHEMA}.counted where user_id = any($1::uuid[])) as counted`;
 const LIST_USERS = selectStates(
@@ -60,12 +60,14 @@ function upsertStates(source: string, hasNotified: string): string {
 
 const MARK_RETRACTED = `retracted as (update ${SCHEMA}.deliveries d set state = 'read' from ${GIVEN} t
   where ${IS_ACCEPTED} and t.notified is not null and (d.sequence <= (t.notified ->> 'read')::bigint
-    or d.sequence > coalesce((t.notified -> 'shown' -> d.device_id::text ->> -1)::bigint, 0)))`;
+    or d.sequence > coalesce((t.notified -> 'shown' -> d.device_id::text ->> -1)::bigint, 0))
+    and not coalesce(t.notified -> 'shown' -> d.device_id::text, '[]') @> to_jsonb(d.sequence))`;
 const SAVE = `with ${MARK_RETRACTED} ${upsertStates(GIVEN, '(excluded.notified is not null and t.epoch <= excluded.epoch)')}`;
 /** Takes empty states. Returns the members whose stored state has a part that outlasts the merge. */
 const REMOVE = `with ${MARK_RETRACTED}, found as materialized (
     select ${KEY}, t.epoch < r.epoch or (t.epoch = r.epoch and (t.position <= r.position or t.unread + t.mentions = 0)
-      and coalesce(r.notified -> 'shown', ${NOTIFIED} -> 'shown', '{}') = '{}') as is_empty
+      and coalesce(r.notified -> 'shown', ${NOTIFIED} -> 'shown', '{}') = '{}'
+      and not coalesce(r.notified, ${NOTIFIED}, '{}') ? 'extras') as is_empty
     from ${GIVEN} r join ${SCHEMA}.unread t using (${KEY}) order by ${KEY} for update of t),
   removed as (delete from ${SCHEMA}.unread where (${KEY}) in (select ${KEY} from found where is_empty))
   select concat_ws(' ', ${KEY}) as key from found where not is_empty`;

@@ -77,6 +77,8 @@ export interface Recipient {
   readonly language?: string;
   readonly isGuest?: boolean;
   readonly isAppUser?: boolean;
+  /** The user has seen Activity up to this time. */
+  readonly activityReadMs?: number;
 }
 
 export interface TracedDelivery extends Delivery {
@@ -161,7 +163,7 @@ export class PushTables {
         allowsStandby: true,
         text: `select d.user_id, d.device_id, d.push_provider, d.push_token, d.push_sealed, d.push_preview,
          u.quiet_hours, notify_level, keywords, snooze_until_ms, layout, coalesce(email_language, '') as language,
-         u.kind = 'guest' as is_guest, u.external_key is not null as is_app_user
+         u.kind = 'guest' as is_guest, u.external_key is not null as is_app_user, activity_read_ms
        from devices d join users u using (user_id) left join notification_settings using (user_id)
        where d.user_id = any($1::uuid[]) and ${sessions === 'active' ? REACHED : EXPIRED}`,
       },
@@ -180,6 +182,7 @@ export class PushTables {
         language: readText(row, 'language'),
         isGuest: row['is_guest'] === true,
         isAppUser: row['is_app_user'] === true,
+        activityReadMs: Number(row['activity_read_ms'] ?? 0),
       };
       person.targets.push(readTarget(this.#sealer, row));
       found.set(user, person);

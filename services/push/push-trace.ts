@@ -3,7 +3,7 @@ import { encodeUuid } from '../../core/ids.ts';
 import { getSenderUuid } from './candidates.ts';
 import { findMember, type FetchedNotice } from './notice-fetcher.ts';
 import type { Ledger, TracedDelivery } from './push-tables.ts';
-import { getReadMarker } from './relevance.ts';
+import { isUnread } from './relevance.ts';
 import { NOT_NOTIFIED, type UnreadStore } from './unread-store.ts';
 
 /** `found` is a notice with only the traced message. */
@@ -30,7 +30,7 @@ export async function completeTrace(
   const byDevice = new Map(recorded.map((one) => [one.device, one]));
   for (const { user, targets } of people.values()) {
     const member = findMember(found, user);
-    const isRead = member !== undefined && getReadMarker(notice, message, member) >= sequence;
+    const isRead = member !== undefined && !isUnread(notice, message, member);
     const { shown, through } = notified.get(user) ?? NOT_NOTIFIED;
     for (const { device, provider } of targets) {
       const known = byDevice.get(device);

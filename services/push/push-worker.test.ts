@@ -38,6 +38,7 @@ interface Reader {
   notify?: string;
   deleted?: number[];
   historyFrom?: number;
+  hidden?: number[];
   /** When the user was last active on a connected laptop. */
   laptopUsedMs?: number;
   hasLeft?: boolean;
@@ -243,16 +244,18 @@ class Fixture {
   #buildNotice(reader: Reader, after: number, head = reader.writtenMs.length): Plain<Notice> {
     const senderUserId = encodeId('usr', this.#ann);
     const { conversation, user, writtenMs, readThrough, notify = 'all', historyFrom = 1 } = reader;
-    const messages = writtenMs.map((timeMs, i) => {
-      const content = { message: reader.special?.[i + 1] ?? { text: { body: `number ${i + 1}` } } };
-      return { sequence: i + 1, timeMs, senderUserId, content };
+    const first = Math.max(after, head - 64);
+    const messages = writtenMs.slice(first, head).map((timeMs, i) => {
+      const sequence = first + i + 1;
+      const message = reader.special?.[sequence] ?? { text: { body: `number ${sequence}` } };
+      return { sequence, timeMs, senderUserId, content: { message } };
     });
     const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
-    const unread = messages.slice(readThrough, head);
-    const mentionCount = unread.filter(
-      ({ sequence }) => reader.special?.[sequence] === MENTION,
+    const mentionCount = Object.entries(reader.special ?? {}).filter(
+      ([sequence, one]) =>
+        one === MENTION && Number(sequence) > readThrough && Number(sequence) <= head,
     ).length;
-    const counts = { unreadCount: unread.length, mentionCount };
+    const counts = { unreadCount: Math.max(0, head - readThrough), mentionCount };
     const hasRoute = reader.laptopUsedMs !== undefined;
     const users = Array.from({ length: reader.bystanders ?? 0 }, () => newRawId(this.time.nowMs()));
     if (!reader.hasLeft) users.push(user, ...(reader.members ?? []));
@@ -261,17 +264,14 @@ class Fixture {
       kind: 'direct',
       head,
       deleted: reader.deleted ?? [],
-      messages: messages
-        .slice(after, head)
-        .slice(-64)
-        .filter(({ content }) => content.message !== REACTION)
-        .slice(-16),
+      messages: messages.filter(({ content }) => content.message !== REACTION).slice(-16),
       members: users.map((id) => ({
         user: base64(id),
         readThrough,
         notify,
         historyFrom,
         hasRoute,
+        hidden: reader.hidden ?? [],
         mayHaveReadThread: reader.threadRead !== undefined,
         ...counts,
       })),
@@ -410,6 +410,55 @@ describe('the push notification worker', () => {
     [fixture.isAway, fixture.failingQueries] = [false, 1];
     for (let i = 0; i < 10; i++) await fixture.pass(5_000).catch(() => undefined);
     assert.deepEqual(fixture.list(reader), ['message 2 1', 'read 3 0']);
+  });
+
+  for (const lines of [16, 64, 17_000])
+    for (const isTakeover of [false, true])
+      it(`sends a mention that has ${lines} lines on each side${isTakeover ? ', after a takeover' : ''}`, async () => {
+        const [fixture, reader] = await sendOne({
+          notify: 'mentions',
+          special: { [lines + 2]: MENTION },
+        });
+        for (let i = 0; i <= 2 * lines; i++) fixture.write(reader);
+        if (isTakeover) fixture.replaceWorker();
+        await fixture.pass(1_000, [reader], 2);
+        assert.deepEqual(fixture.list(reader), [`message ${lines + 2} 1`]);
+      });
+
+  for (const [notify, expected] of [
+    ['mentions', ['message 2', 'read 2 quiet']],
+    ['all', ['message 3', 'message 2 quiet', 'read 2 quiet']],
+  ] as const)
+    it(`announces a reply until its thread is read, at the level ${notify}`, async () => {
+      const special = { 2: { text: { body: 'reply' }, threadRoot: 1 } };
+      const [fixture, reader] = await sendOne({ notify, readThrough: 1, threadRead: 0, special });
+      const list = () =>
+        fixture.got
+          .get(reader.device)
+          ?.map(
+            ({ kind, data, isQuiet }) => `${kind} ${data['sequence']}${isQuiet ? ' quiet' : ''}`,
+          );
+      for (let i = 0; i < 2; i++) fixture.write(reader);
+      for (const readThrough of [1, 3])
+        await fixture.pass(1_000, [Object.assign(reader, { readThrough })]);
+      assert.deepEqual(list(), expected.slice(0, -1));
+      assert.equal(fixture.got.get(reader.device)?.at(-1)?.extraCount, 1);
+      await fixture.pass(1_000, [Object.assign(reader, { threadRead: 2 })]);
+      assert.deepEqual([list(), fixture.unread.states.size], [expected, 0]);
+    });
+
+  for (const change of [{ hasLeft: true }, { hidden: [1] }, { historyFrom: 2 }])
+    it(`retracts a message that is no longer readable (${JSON.stringify(change)})`, async () => {
+      const [fixture, reader] = await sendOne();
+      await fixture.pass(1_000, [Object.assign(reader, change)]);
+      assert.equal(fixture.got.get(reader.device)?.at(-1)?.kind, 'read');
+    });
+
+  it('retracts a deleted message that the notice of a long range does not report', async () => {
+    const [fixture, reader] = await sendOne({ notify: 'mentions', special: { 1: MENTION } });
+    for (let i = 0; i < 65; i++) fixture.write(reader);
+    await fixture.pass(1_000, [Object.assign(reader, { special: { 1: REACTION } })]);
+    assert.deepEqual(fixture.list(reader), ['message 1 1', 'read 1 0']);
   });
 
   it('retracts nothing until the newest notified message is read', async () => {

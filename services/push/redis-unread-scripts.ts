@@ -68,7 +68,8 @@ for i = 2, #ARGV, 3 do
     if notified == '' then notified = oldNotified end
   end
   if old[1] <= new[1] then
-    if new[3] + new[4] > 0 or (notified ~= '' and next(cjson.decode(notified).shown)) then
+    local lists = new[3] + new[4] == 0 and notified ~= '' and cjson.decode(notified)
+    if new[3] + new[4] > 0 or (lists and (lists.extras or next(lists.shown))) then
       redis.call('HSET', KEYS[1], ARGV[i], counts .. '\\n' .. notified)
     else
       redis.call('HDEL', KEYS[1], ARGV[i])

@@ -3,6 +3,7 @@ import { sameBytes } from '../../core/bytes.ts';
 import { encodeId } from '../../core/ids.ts';
 import {
   findMention,
+  isReadOnScreen,
   resolveNotifyLevel,
   shouldNotify,
   type NotifyLevel,
@@ -20,15 +21,23 @@ interface Audience {
 
 interface Relevance {
   readonly isMention: boolean;
-  /** The level and the read marker that apply to this message, which differ for a thread reply. */
+  /** Whether the message is a mention, or a reply in a thread that the member follows. */
+  readonly isAddressed: boolean;
+  /** Whether the conversation's mention count includes the message. */
+  readonly isCountedMention: boolean;
+  /** The level that applies to this message, which differs for a thread reply. */
   readonly level: NotifyLevel;
-  readonly readThrough: number;
+  readonly notifies: boolean;
 }
 
 /** Whether the message is a reply that does not appear in the conversation's main timeline. */
 export function isThreadOnly({ content }: Plain<Message>): boolean {
   const body = content?.message ?? content?.sealed;
   return body !== undefined && body.threadRoot > 0 && !body.threadBroadcast;
+}
+
+export function hasMentionEntity({ content }: Plain<Message>): boolean {
+  return content?.message?.text?.entities.some(({ type }) => type.startsWith('mention')) === true;
 }
 
 export function getRelevance(
@@ -38,7 +47,7 @@ export function getRelevance(
   nowMs: number,
 ): Relevance {
   const { kind, groupDm } = notice;
-  const thread = getThreadPosition(notice, message, member.user);
+  const thread = getThreadPosition(notice, getThreadRoot(message), member.user);
   const isInThread = isThreadOnly(message);
   const mention = findMention(
     message.content?.message?.text ?? {},
@@ -51,25 +60,34 @@ export function getRelevance(
     isAddressed: thread.isFollowing,
     isThreadOnly: isInThread,
   });
-  // A thread reply ignores the conversation's read marker, but must not reveal history that the member cannot read.
-  const floor = isInThread ? member.historyFrom - 1 : member.readThrough;
+  const isMention = mention === 'here' ? isOnline : mention !== undefined;
+  const isAddressed = isMention || thread.isFollowing;
   return {
-    isMention: mention === 'here' ? isOnline : mention !== undefined,
+    isMention,
+    isAddressed,
+    isCountedMention: mention === 'mention' && !isInThread,
     level: needsNoMention ? 'all' : level === 'none' ? 'none' : 'mentions',
-    readThrough: Math.max(floor, thread.readThrough),
+    notifies: shouldNotify(level, { isAddressed, isThreadOnly: isInThread }),
   };
 }
 
-/** Returns the marker that dismisses the message's push. For a reply, reading the conversation past it also counts. */
-export function getReadMarker(
+export function isReadable(member: Plain<NoticeMember> | undefined, sequence: number): boolean {
+  return (
+    member !== undefined && sequence >= member.historyFrom && !member.hidden.includes(sequence)
+  );
+}
+
+/** Push, email and notification events all use this test. */
+export function isUnread(
   notice: Plain<Notice>,
   message: Plain<Message>,
   member: Plain<NoticeMember>,
-): number {
-  return Math.max(
-    member.readThrough,
-    member.historyFrom - 1,
-    getThreadPosition(notice, message, member.user).readThrough,
+): boolean {
+  const thread = getThreadPosition(notice, getThreadRoot(message), member.user).readThrough;
+  const markers = { timeline: member.readThrough, thread };
+  return (
+    isReadable(member, message.sequence) &&
+    !isReadOnScreen(message.sequence, isThreadOnly(message), markers)
   );
 }
 
@@ -83,13 +101,16 @@ export function countNotifyingMessages(
   return Math.max(1, level === 'all' ? member.unreadCount : member.mentionCount);
 }
 
-/** Returns the user's state in the thread that the message replies in, if any. */
+/** Returns 0 unless the message is a reply. */
+export function getThreadRoot({ content }: Plain<Message>): number {
+  return (content?.message ?? content?.sealed)?.threadRoot ?? 0;
+}
+
 export function getThreadPosition(
   { threads }: Plain<Notice>,
-  { content }: Plain<Message>,
+  root: number,
   user: Uint8Array,
 ): { readonly isFollowing: boolean; readonly readThrough: number } {
-  const root = (content?.message ?? content?.sealed)?.threadRoot;
   const thread = threads.find(({ threadRoot }) => threadRoot === root);
   const follower = thread?.followers.find((one) => sameBytes(one.user, user));
   const reader = follower ?? thread?.readers.find((one) => sameBytes(one.user, user));

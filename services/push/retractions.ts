@@ -1,30 +1,31 @@
-/** Finds the notifications to remove from devices, because their messages were read elsewhere, were deleted or have expired. */
+/** Finds the notifications to remove from devices, because their messages were read elsewhere or are no longer readable. */
 import { groupBy } from '../../core/chunks.ts';
 import type { Clock } from '../../core/clock.ts';
 import {
+  decideCandidates,
   supportsSilentPush,
   toRawId,
   type Addressed,
   type DecidedCandidate,
 } from './candidates.ts';
-import type { LiveUsers } from './contract.ts';
+import type { LiveUsers, UserLookup } from './contract.ts';
+import { MENTIONS_ONLY } from './decision.ts';
+import { findReplyBefore } from './extras.ts';
 import { removeShown, type MemberUpdate } from './member-update.ts';
-import type { FetchedNotice, NoticeFetcher } from './notice-fetcher.ts';
+import type { NoticeFetcher } from './notice-fetcher.ts';
+import { NotifiedStatus } from './notified-status.ts';
 import { getDeliveryKey } from './push-tables.ts';
-import { getThreadPosition } from './relevance.ts';
-import type { UnreadStore } from './unread-store.ts';
+import type { Notified, UnreadStore } from './unread-store.ts';
 
 interface RetractionDependencies {
   readonly unread: UnreadStore;
   readonly notices: NoticeFetcher;
   readonly live: LiveUsers;
+  readonly people: UserLookup;
   readonly clock: Clock;
 }
 
-/** By conversation and sequence number. A notice has every member's thread marker, so a group needs only one query. */
-type MessageQueries = Map<string, Promise<FetchedNotice | undefined>>;
-
-/** Also removes the notifications from each update's `shown`. */
+/** Also removes those messages from each update's `shown` and `extras`. */
 export async function findRetractions(
   { unread, notices, live, clock }: RetractionDependencies,
   updates: readonly MemberUpdate[],
@@ -36,59 +37,48 @@ export async function findRetractions(
       .filter(({ decision, wait }) => !wait && decision.is === 'drop')
       .map(({ delivery }) => getDeliveryKey(delivery)),
   );
-  const showing = updates.filter(({ shown }) => Object.keys(shown).length > 0);
-  const queries: MessageQueries = new Map();
-  const replies = await Promise.all(
-    showing.map((update) =>
-      findReadReplies(notices, queries, update).catch((thrown: unknown): readonly number[] => {
-        // An unavailable shard must not delay other notifications, so a wait repeats the check.
-        const [{ since, found }, timeMs] = [update, clock.nowMs()];
-        // A claimed row has no journal position to hold, so its claim must expire instead.
-        if (since === undefined) throw thrown;
-        update.waits = [
-          ...update.waits,
-          { sequence: found.notice.head, timeMs, since, dueMs: timeMs, devices: [] },
-        ];
-        return [];
-      }),
-    ),
+  const showing = updates.filter(
+    ({ shown, extras }) => Object.keys(shown).length + extras.length > 0,
   );
-  const [read, deleted]: [Addressed[], Addressed[]] = [[], []];
-  for (const [i, update] of showing.entries()) {
-    const { user, conversation, member, person, shown } = update;
-    if (member === undefined || person === undefined) continue;
-    const isRead = (sequence: number): boolean =>
-      sequence <= member.readThrough || replies[i]?.includes(sequence) === true;
-    const isWithdrawn = (device: string, sequence: number): boolean =>
-      update.deleted.includes(sequence) ||
-      (!isRead(sequence) &&
-        abandoned.has(getDeliveryKey({ device, conversation, sequence, kind: 'message' })));
-    const isDismissed = (device: string, sequence: number): boolean =>
-      isRead(sequence) || isWithdrawn(device, sequence);
+  const status = new NotifiedStatus(notices, clock);
+  await status.load(showing);
+  const [read, withdrawn]: [Addressed[], Addressed[]] = [[], []];
+  const restoring = new Set<Addressed>();
+  const timeMs = clock.nowMs();
+  for (const update of showing) {
+    const { user, conversation, person, shown } = update;
+    if (person === undefined) continue;
+    const extras = update.extras.filter(({ sequence }) => status.isStillExtra(update, sequence));
+    const getStatus = (device: string, sequence: number): ReturnType<NotifiedStatus['get']> => {
+      const current = status.get(update, sequence);
+      const key = getDeliveryKey({ device, conversation, sequence, kind: 'message' });
+      return current === 'unread' && abandoned.has(key) ? 'gone' : current;
+    };
     // Older messages stay listed, because the device still displays one of them if the newest fails.
-    update.shown = removeShown(
-      shown,
-      (device, one) =>
-        isWithdrawn(device, one) ||
-        (isRead(one) && isDismissed(device, shown[device]?.at(-1) ?? one)),
-    );
+    update.shown = removeShown(shown, (device, one) => {
+      const own = getStatus(device, one);
+      return own === 'read'
+        ? getStatus(device, shown[device]?.at(-1) ?? one) !== 'unread'
+        : own === 'gone';
+    });
     for (const target of person.targets.filter(supportsSilentPush)) {
       const { device } = target;
       // A device displays only the newest notification of a conversation.
       const sequence = shown[device]?.at(-1);
-      if (sequence === undefined || !isDismissed(device, sequence)) continue;
-      const delivery = {
-        device,
-        conversation,
-        sequence,
-        kind: 'read',
-        user,
-        timeMs: clock.nowMs(),
-      } as const;
-      (isWithdrawn(device, sequence) ? deleted : read).push({ delivery, person, target });
+      if (sequence === undefined || getStatus(device, sequence) === 'unread') continue;
+      const delivery = { device, conversation, sequence, kind: 'read', user, timeMs } as const;
+      const retraction = { delivery, person, target };
+      (getStatus(device, sequence) === 'gone' ? withdrawn : read).push(retraction);
+      const reply = findReplyBefore(extras, sequence, person, timeMs);
+      if (reply === undefined) continue;
+      restoring.add(retraction);
+      const kept = update.shown[device] ?? [];
+      if (reply > (kept.at(-1) ?? 0))
+        update.shown = { ...update.shown, [device]: [...kept, reply] };
     }
+    update.extras = extras;
   }
-  if (read.length === 0) return deleted;
+  if (read.length === 0) return withdrawn;
   // Skip connected clients, which are notified of the read over their connection.
   const connected = await live.getDevices(read.map(({ delivery }) => delivery));
   const offline = read.filter(
@@ -114,37 +104,36 @@ export async function findRetractions(
     );
   };
   return [
-    ...offline.filter((one) => one.target.provider !== 'webpush' || hasOthers(one)),
-    ...deleted,
+    ...offline.filter(
+      (one) => one.target.provider !== 'webpush' || restoring.has(one) || hasOthers(one),
+    ),
+    ...withdrawn,
   ];
 }
 
-/** Returns the notified replies that were read in their threads, provided that a device displays one of them. */
-async function findReadReplies(
-  notices: NoticeFetcher,
-  queries: MessageQueries,
-  { conversation, member, shown }: MemberUpdate,
-): Promise<readonly number[]> {
-  if (member?.mayHaveReadThread !== true) return [];
-  const selectRead = async (sequences: readonly number[]): Promise<readonly number[]> => {
-    const unread = [...new Set(sequences)].filter((sequence) => sequence > member.readThrough);
-    const checks = unread.map(async (sequence) => {
-      const key = `${conversation} ${sequence}`;
-      if (!queries.has(key))
-        queries.set(key, notices.fetchMessage(toRawId(conversation), sequence, member.user));
-      const found = await queries.get(key);
-      const message = found?.notice.messages[0];
-      return found &&
-        message &&
-        getThreadPosition(found.notice, message, member.user).readThrough >= sequence
-        ? [sequence]
-        : [];
-    });
-    return (await Promise.all(checks)).flat();
-  };
-  const lists = Object.values(shown);
-  const newest = await selectRead(lists.flatMap((list) => list.slice(-1)));
-  return newest.length === 0
-    ? []
-    : [...newest, ...(await selectRead(lists.flatMap((list) => list.slice(0, -1))))];
+/**
+ * A retraction would also remove the only sign of an unread reply that the notification had replaced. In that case, returns
+ * the retraction with the device's newest remaining message as its content: that reply, or a later unread message.
+ */
+export async function restoreEarlier(
+  deps: RetractionDependencies,
+  retraction: Addressed,
+  { shown, extras = [] }: Pick<Notified, 'shown' | 'extras'>,
+): Promise<Addressed | DecidedCandidate> {
+  const { delivery, person } = retraction;
+  const { user, conversation, device, sequence } = delivery;
+  const earlier = shown[device]?.at(-1) ?? sequence;
+  if (earlier >= sequence || !findReplyBefore(extras, earlier + 1, person, deps.clock.nowMs()))
+    return retraction;
+  const found = await deps.notices.fetchMessage(toRawId(conversation), earlier, toRawId(user));
+  const [message, member] = [found?.notice.messages[0], found?.notice.members[0]];
+  if (!found || !message || !member) return retraction;
+  const [decided] = await decideCandidates(deps, [
+    { ...retraction, found, message, member, wait: undefined },
+  ]);
+  if (decided === undefined) return retraction;
+  // The reply still notifies at the level `mentions`.
+  return decided.decision.is !== 'drop' || decided.decision.why === MENTIONS_ONLY
+    ? decided
+    : retraction;
 }

@@ -1,21 +1,22 @@
 /** Collects the members and messages that one round decides: new changes, due waits and claimed rows. */
 import type { Clock } from '../../core/clock.ts';
 import { encodeId, encodeUuid } from '../../core/ids.ts';
-import { findMention } from '../../core/notification-rules.ts';
+import { findMention, isReadOnScreen } from '../../core/notification-rules.ts';
 import type { Conversations } from '../../platform/broker-client/broker-queries.ts';
 import { getSenderUuid, type Addressed, type Candidate } from './candidates.ts';
 import { ACK_WAIT_MS } from './decision.ts';
-import { fetchDueNotices } from './due-notices.ts';
+import { fetchDueNotices, type DueNotice } from './due-notices.ts';
 import type { MemberUpdate } from './member-update.ts';
 import {
   findMember,
+  NOTICE_ROWS,
   type FetchedMessage,
   type FetchedNotice,
   type NoticeFetcher,
 } from './notice-fetcher.ts';
 import type { Outbox } from './outbox.ts';
-import { SUPERSEDED, type Ledger } from './push-tables.ts';
-import { getReadMarker, isThreadOnly } from './relevance.ts';
+import type { Ledger } from './push-tables.ts';
+import { isThreadOnly, isUnread } from './relevance.ts';
 import { getMemberKey, type Member, type UnreadStore } from './unread-store.ts';
 import type { Wait, WaitingMember, Waits } from './waits.ts';
 
@@ -55,20 +56,22 @@ export class Round {
       const dueMs = Math.min(timeMs, nowMs) + ACK_WAIT_MS;
       return {
         ...one,
-        wait: { sequence, timeMs, since, dueMs },
+        wait: { sequence, timeMs, since, dueMs, isThreadOnly: isThreadOnly(one.message) },
         sender: getSenderUuid(one.message),
       };
     };
     const messages = notice.messages.map((message) => addWait({ found, message }));
     const { waits, unread } = this.#deps;
+    // The notice of a long range may not list every deletion.
+    const needsRecheck = notice.head - (found.after ?? Infinity) > NOTICE_ROWS;
     for (const member of notice.members) {
       const key = { user: encodeUuid(member.user), conversation };
       const known = waits.get(key);
       const omitted = found.omitted?.get(key.user);
-      const fresh = (omitted ? [addWait(omitted), ...messages] : messages).filter(
-        ({ message, sender }) =>
+      const fresh = (omitted ? [...omitted.map(addWait), ...messages] : messages).filter(
+        ({ found: page, message, sender }) =>
           sender !== key.user &&
-          message.sequence > getReadMarker(notice, message, member) &&
+          isUnread(page.notice, message, member) &&
           !known.some((one) => one.sequence === message.sequence && one.devices?.length !== 0),
       );
       const mayWait =
@@ -77,12 +80,18 @@ export class Round {
         !fresh.some(({ message }) => isMentioned(message, member));
       if (mayWait && fresh.length > 0) waits.set(key, [...known, ...fresh.map(({ wait }) => wait)]);
       const all = waits.get(key);
-      const unreadWaits = all.filter((one) => one.sequence > member.readThrough);
-      const hasNews = unreadWaits.length < all.length || notice.deleted.length > 0;
+      const unreadWaits = all.filter(
+        (one) =>
+          one.isRecheck ||
+          !isReadOnScreen(one.sequence, one.isThreadOnly === true, {
+            timeline: member.readThrough,
+          }),
+      );
+      const hasNews = unreadWaits.length < all.length || notice.deleted.length > 0 || needsRecheck;
       // The end of the first wait brings the member's state up to date.
       if (mayWait && !hasNews && all.some(({ devices }) => devices === undefined)) continue;
       const update = this.#addMember(key, found);
-      Object.assign(update, { waits: unreadWaits, countWait, since });
+      Object.assign(update, { waits: unreadWaits, countWait, since, needsRecheck });
       if (!mayWait) update.messages.push(...fresh);
     }
     const stored = notice.whole ? await unread.listUsers?.(conversation) : undefined;
@@ -103,51 +112,44 @@ export class Round {
     if (due.length === 0) return;
     const people = await tables.people([...new Set(due.map(({ user }) => user))]);
     const requests = due.map((one) => ({ ...one, person: people.get(one.user) }));
-    for (const [request, found] of await fetchDueNotices(
-      notices,
-      conversations,
-      requests,
-      clock.nowMs(),
-    )) {
+    for (const [request, current] of await fetchDueNotices(notices, conversations, requests)) {
       const { user, conversation, sequence, wait, person } = request;
-      if (found === undefined) {
+      if (current === undefined) {
         this.#deps.waits.set(request, []);
         continue;
       }
-      const update = this.#addMember(request, found);
+      const update = this.#addMember(request, current.found);
+      update.needsRecheck ||= wait.isRecheck === true;
       Object.assign(update, {
         person,
         countWait: undefined,
         waits: update.waits.filter((one) => one !== wait),
       });
       update.since = Math.min(wait.since, update.since ?? Infinity);
-      const message = findMessage(found, request);
-      if (!Array.isArray(message)) update.messages.push({ found, message, wait });
+      const fetched = findMessage(current, request);
+      if (typeof fetched !== 'string') update.messages.push({ ...fetched, wait });
       else
         for (const device of wait.devices ?? person?.targets.map((one) => one.device) ?? [])
           outbox.finish(
             { device, conversation, sequence, kind: 'message', user, timeMs: wait.timeMs },
-            ...message,
+            'dropped',
+            fetched,
           );
     }
   }
 
   /** If a shard has no leader, its deliveries become due again when their claim expires. */
   async addClaimed(claimed: readonly Addressed[]): Promise<void> {
-    const { notices, conversations, outbox, clock } = this.#deps;
+    const { notices, conversations, outbox } = this.#deps;
     const requests = claimed.map((one) => ({ ...one.delivery, ...one }));
-    for (const [{ delivery, person }, found] of await fetchDueNotices(
-      notices,
-      conversations,
-      requests,
-      clock.nowMs(),
-    )) {
-      const message = findMessage(found, delivery);
-      if (Array.isArray(message)) outbox.finish(delivery, ...message);
-      else if (found !== undefined) {
-        const update = this.#addMember(delivery, found);
+    const due = await fetchDueNotices(notices, conversations, requests);
+    for (const [{ delivery, person }, current] of due) {
+      const fetched = findMessage(current, delivery);
+      if (typeof fetched === 'string') outbox.finish(delivery, 'dropped', fetched);
+      else if (current !== undefined) {
+        const update = this.#addMember(delivery, current.found);
         update.person = person;
-        update.messages.push({ found, message, claimed: delivery });
+        update.messages.push({ ...fetched, claimed: delivery });
       }
     }
   }
@@ -156,7 +158,7 @@ export class Round {
     const key = getMemberKey({ user, conversation });
     const current = { found, member: findMember(found, user) };
     const update: MemberUpdate = this.updates.get(key) ?? {
-      ...{ user, conversation, ...current, messages: [], deleted: [], shown: {} },
+      ...{ user, conversation, ...current, messages: [], deleted: [], shown: {}, extras: [] },
       ...{ countWait: undefined, waits: this.#deps.waits.get({ user, conversation }) },
     };
     if (found.index >= update.found.index) Object.assign(update, current);
@@ -175,17 +177,9 @@ function isMentioned(message: Candidate['message'], { user }: Candidate['member'
   return findMention(text, encodeId('usr', user), [], isThreadOnly(message)) !== undefined;
 }
 
-/** Returns the message, or the outcome of its deliveries if it can no longer be sent. */
-function findMessage(
-  found: FetchedNotice | undefined,
-  { user, sequence }: { readonly user: string; readonly sequence: number },
-): Candidate['message'] | ['dropped' | 'joined', string] {
-  if (found === undefined || findMember(found, user) === undefined)
-    return ['dropped', 'the user is no longer a member'];
-  const { messages, deleted } = found.notice;
-  const isOlder = sequence < (messages.at(-1)?.sequence ?? 0) && !deleted.includes(sequence);
-  return (
-    messages.find((one) => one.sequence === sequence) ??
-    (isOlder ? ['joined', SUPERSEDED] : ['dropped', 'the message was deleted'])
-  );
+/** Returns the message, or the reason why it can no longer be sent. */
+function findMessage(current: DueNotice | undefined, { user }: Member): FetchedMessage | string {
+  if (current === undefined || findMember(current.found, user) === undefined)
+    return 'the user is no longer a member';
+  return current.fetched ?? 'the message was deleted';
 }

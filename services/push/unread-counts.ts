@@ -6,18 +6,17 @@ import { groupBy } from '../../core/chunks.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
 import { encodeId, encodeUuid } from '../../core/ids.ts';
 import {
-  findMention,
   isDirectMessage,
   resolveNotifyLevel,
   type NotifyLevel,
 } from '../../core/notification-rules.ts';
 import type { Conversations } from '../../platform/broker-client/broker-queries.ts';
-import { toRawId, type Candidate, type DecidedCandidate } from './candidates.ts';
+import { toRawId, type Candidate } from './candidates.ts';
 import type { PushMarkers } from './contract.ts';
+import { isInActivity } from './extras.ts';
 import { NO_ROWS, type FetchedNotice, type NoticeFetcher } from './notice-fetcher.ts';
 import type { Recipient } from './push-tables.ts';
-import { getThreadPosition, isThreadOnly } from './relevance.ts';
-import { NOT_NOTIFIED, SHOWN_MAX, type UnreadState, type UnreadStore } from './unread-store.ts';
+import { NOT_NOTIFIED, type UnreadState, type UnreadStore } from './unread-store.ts';
 
 interface UnreadCountsOptions {
   readonly unread: UnreadStore;
@@ -30,6 +29,8 @@ interface UnreadCountsOptions {
 interface Badges {
   readonly badge: number;
   readonly titleCount: number;
+  /** The messages that the title adds to `titleCount`. */
+  readonly extras: readonly { conversation: string; sequence: number }[];
   /** The states of the conversations that are not muted. */
   readonly states: readonly UnreadState[];
 }
@@ -183,13 +184,19 @@ function toStoredLevel(
 }
 
 export function hasSameCount(stored: UnreadState | undefined, state: UnreadState): boolean {
-  if (state.unread + state.mentions === 0) return !stored || stored.unread + stored.mentions === 0;
+  if (state.unread + state.mentions === 0 && !state.notified?.extras)
+    return !stored || stored.unread + stored.mentions === 0;
   const fields = ['epoch', 'unread', 'mentions', 'notify', 'muteUntilMs'] as const;
   return fields.every((field) => stored?.[field] === state[field]);
 }
 
 function sumStates(states: readonly UnreadState[], person: Recipient, nowMs: number): Badges {
-  const sums = { badge: 0, titleCount: 0, states: [] as UnreadState[] };
+  const sums = {
+    badge: 0,
+    titleCount: 0,
+    extras: [] as Badges['extras'][number][],
+    states: [] as UnreadState[],
+  };
   for (const state of states) {
     const { muteUntilMs, unread, mentions, notify: stored } = state;
     const kind = stored.startsWith('direct') ? 'direct' : 'group';
@@ -199,22 +206,24 @@ function sumStates(states: readonly UnreadState[], person: Recipient, nowMs: num
     if (level === 'none') continue;
     sums.states.push(state);
     sums.badge += level === 'all' ? unread : mentions;
-    sums.titleCount += titleCountsAll(level, kind === 'direct', person) ? unread : mentions;
+    const countsAll = titleCountsAll(level, kind === 'direct', person);
+    sums.titleCount += countsAll ? unread : mentions;
+    for (const extra of state.notified?.extras ?? [])
+      if ((extra.isThreadOnly || !countsAll) && isInActivity(extra, person, nowMs))
+        sums.extras.push({ conversation: state.conversation, sequence: extra.sequence });
   }
   return sums;
 }
 
-/** A browser counts the messages that the stored counts omit, and uses the markers to find those that were read. */
+/** A browser counts encrypted mentions itself, and uses the markers to find those that were read. */
 export function toPushMarkers(states: readonly UnreadState[], device: string): PushMarkers {
   const rank = ({ notified }: UnreadState): number => (notified?.shown[device] ? 0 : 1);
   const listed = states.toSorted((a, b) => rank(a) - rank(b)).slice(0, MARKERS_MAX);
   const markers: PushMarkers = {};
   for (const { conversation, notified = NOT_NOTIFIED } of listed) {
-    const shown = notified.shown[device] ?? [];
-    // A full list may have lost older notifications.
-    const shownFrom = shown.length < SHOWN_MAX ? shown[0] : 0;
+    const reply = notified.extras?.find(({ isThreadOnly }) => isThreadOnly);
     const key = encodeId('cnv', toRawId(conversation)).slice(-6);
-    markers[key] = shownFrom === undefined ? [notified.read] : [notified.read, shownFrom];
+    markers[key] = reply === undefined ? [notified.read] : [notified.read, reply.sequence];
   }
   return markers;
 }
@@ -222,18 +231,4 @@ export function toPushMarkers(states: readonly UnreadState[], device: string): P
 /** In the workspace layout, the title omits the ordinary messages of groups and channels. */
 function titleCountsAll(level: NotifyLevel, isDirect: boolean, person: Recipient): boolean {
   return level === 'all' && (isDirect || person.hasWorkspaceLayout !== true);
-}
-
-/** Whether the title counts a notified message that the stored counts omit: a thread reply, a keyword or `@here`. */
-export function addsToTitle(
-  { found: { notice }, message, member, person, isMention }: DecidedCandidate,
-  nowMs: number,
-): boolean {
-  if (isThreadOnly(message)) return true;
-  const { kind, groupDm } = notice;
-  const level = resolveNotifyLevel({ ...member, kind, groupDm }, person.settings.level, nowMs);
-  if (titleCountsAll(level, isDirectMessage(notice), person)) return false;
-  const text = message.content?.message?.text ?? {};
-  if (findMention(text, encodeId('usr', member.user), []) === 'mention') return false;
-  return isMention || getThreadPosition(notice, message, member.user).isFollowing;
 }

@@ -9,6 +9,17 @@ export interface Member {
   readonly conversation: string;
 }
 
+/** An unread message that addresses the member, but that the broker's mention count omits: a reply, a keyword or `@here`. */
+export interface Extra {
+  readonly sequence: number;
+  readonly timeMs: number;
+  /** 0 unless the message is a reply. */
+  readonly root: number;
+  readonly isThreadOnly: boolean;
+}
+
+export const EXTRAS_MAX = 50;
+
 export interface Notified {
   /** Every message up to this sequence number has a decision, so a replay skips it. */
   readonly through: number;
@@ -16,6 +27,8 @@ export interface Notified {
   readonly read: number;
   /** For each device, the newest messages that were sent and not retracted, oldest first. No list is empty. */
   readonly shown: Readonly<Record<string, readonly number[]>>;
+  /** Oldest first, and never empty. A 0.5.0 worker discards them. */
+  readonly extras?: readonly Extra[];
 }
 
 /** A device displays only the newest message. The others matter if that one fails or is deleted. */
@@ -81,7 +94,9 @@ export interface UnreadStore {
 }
 
 export function isEmptyState({ unread, mentions, notified }: UnreadState): boolean {
-  return unread + mentions === 0 && Object.keys(notified?.shown ?? {}).length === 0;
+  return (
+    unread + mentions === 0 && !notified?.extras && Object.keys(notified?.shown ?? {}).length === 0
+  );
 }
 
 export function getMemberKey({ user, conversation }: Member): string {

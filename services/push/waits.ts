@@ -11,6 +11,9 @@ export interface Wait {
   readonly dueMs: number;
   /** The devices that still need a decision. Undefined means all devices, and empty means that only the count waits. */
   readonly devices?: readonly string[];
+  readonly isThreadOnly?: boolean;
+  /** True if the wait repeats a failed check of the member's notified messages. */
+  readonly isRecheck?: boolean;
 }
 
 export interface WaitingMember extends Member {

@@ -45,6 +45,12 @@ describe('a closed web app', () => {
     await ana.client.stop();
     const { url, token, deviceId } = await logIn(fixture.server.url, ana.username);
     await call(`POST ${url}/v1/notification-settings`, { keywords: { words: ['deploy'] } }, token);
+    const push = {
+      provider: 'webpush',
+      token: JSON.stringify(service.subscribe()),
+      preview: 'full',
+    };
+    await call(`PATCH ${url}/v1/devices/${deviceId}`, { push }, token);
     const team = ben.client.createGroup({ name: 'ops', members: [ana.userId] });
     const dm = ben.client.direct(ana.userId);
     const thread = openThread(dm, await post(dm, 'Lunch?'));
@@ -63,7 +69,7 @@ describe('a closed web app', () => {
     await waitFor(
       () =>
         page.evaluate<boolean>(
-          `caches.match('/counts').then((r) => r?.json()).then((all) => all?.length === 2)`,
+          `caches.match('/counts').then((r) => r?.json()).then((all) => all?.length === 1)`,
         ),
       'the stored counts',
     );
@@ -80,12 +86,6 @@ describe('a closed web app', () => {
     await debug.send('ServiceWorker.enable');
     const { origin } = new URL(page.url());
     await page.close();
-    const push = {
-      provider: 'webpush',
-      token: JSON.stringify(service.subscribe()),
-      preview: 'full',
-    };
-    await call(`PATCH ${url}/v1/devices/${deviceId}`, { push }, token);
     /** Returns the badge after the message's push. As in Safari, retractions do not arrive. */
     const notify = async (to: Conversation, body: string): Promise<unknown> => {
       await post(to, body);

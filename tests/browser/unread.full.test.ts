@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-1
-// @covers clients/web/src/unread clients/web/src/pages clients/web/src/later clients/web/src/sidebar services/push/reminders
+// @covers clients/web/src/unread clients/web/src/pages clients/web/src/later clients/web/src/sidebar services/push/reminders clients/react/src/chat/attention
 /** Tests that DMs, mentions and reminders are visible from every screen, and can be answered from Unread and Threads. */
 import assert from 'node:assert/strict';
 import {
@@ -218,6 +218,32 @@ describe('unread DMs, mentions and reminders', () => {
     await click('Chats');
     await page.locator('[data-section=channels]').press('End');
     assert.equal(await page.locator('.side-row', { hasText: 'Reminders' }).count(), 0);
+  });
+
+  it('marks nothing as read in a window that nobody has touched for three minutes', async () => {
+    const skip = (ms: number): Promise<unknown> =>
+      page.evaluate(`{ const now = Date.now; Date.now = () => now() + ${ms}; undefined; }`);
+    await page.evaluate(`location.hash = '#/c/${dm.id}'`);
+    await page.mouse.move(100, 300);
+    await skip(150_000);
+    const seen = await post(dm, 'Still there?');
+    const { info } = ana.client.conversation(dm.id);
+    await waitFor(() => info.get().readThrough === seen, 'the read marker');
+    await skip(30_000);
+    const entities = [{ type: 'mention', offset: 0, length: 4, userId: ana.userId } as const];
+    const { sequence } = await dm.send({ text: { body: '@Ana hello?', entities } }).accepted;
+    await waitFor(
+      () => page.evaluate<boolean>('shown.some((one) => one.includes("hello?"))'),
+      'the notification',
+    );
+    await waitForPush('@Ana hello?');
+    // A timer in the page fires after the one that would mark the row as read.
+    await page.evaluate('new Promise((done) => setTimeout(done, 1500))');
+    await waitForTitleAndIcon(1);
+    assert.equal(info.get().readThrough, seen);
+    await page.mouse.move(120, 320);
+    await waitFor(() => info.get().readThrough === sequence, 'the read marker after input');
+    await skip(-180_000);
   });
 
   it('calls groups channels in the console', async () => {

@@ -40,7 +40,7 @@ class EmailRun {
   readonly #repeatable = new Set<string>();
   /** The worker may have read the store just before the latest action. */
   #missedBefore = new Set<string>();
-  #readBefore: readonly number[] = [];
+  #seenBefore: readonly (readonly number[])[] = [];
   #away: readonly ('quiet' | 'snooze' | undefined)[] = [];
   #failure: MailFailure | undefined;
 
@@ -135,8 +135,9 @@ class EmailRun {
   }
 
   async #act(): Promise<void> {
-    const message = this.#scenario.act();
-    if (message !== undefined) {
+    const scenario = this.#scenario;
+    const sent = [scenario.act() ?? [], scenario.chance(0.01) ? scenario.sendBurst() : []];
+    for (const message of sent.flat()) {
       this.#sentMs.set(message.sequence, this.#nowMs);
       for (const user of USERS.keys()) this.#owed.add(`${user} ${message.sequence}`);
     }
@@ -144,7 +145,9 @@ class EmailRun {
     for (const key of this.#owed) if (!missed.has(key)) this.#owed.delete(key);
     await this.#scenario.settle(20);
     this.#missedBefore = missed;
-    this.#readBefore = this.#scenario.model.users.map(({ readThrough }) => readThrough);
+    this.#seenBefore = this.#scenario.model.users.map(({ seenInTimeline }) =>
+      [...seenInTimeline].map(({ sequence }) => sequence),
+    );
   }
 
   async #pass(ms: number): Promise<void> {
@@ -185,7 +188,7 @@ class EmailRun {
         `${sequence} was stored before the delay ended`,
       );
       this.#expect(
-        sequence > (this.#readBefore[UUIDS.indexOf(user)] ?? 0),
+        !this.#seenBefore[UUIDS.indexOf(user)]?.includes(sequence),
         `${sequence} was stored after it was read`,
       );
     }

@@ -5,7 +5,11 @@
 import assert from 'node:assert/strict';
 import { followedThreads, openNotifications, type Client, type Notifications } from '@parley/sdk';
 import { describe, it } from 'mocha';
-import { countActivity, getTitleCount } from '../../clients/web/src/unread/counts.ts';
+import {
+  countActivity,
+  getTitleCount,
+  selectHeldCounts,
+} from '../../clients/web/src/unread/counts.ts';
 import { applyPush } from '../../clients/web/src/worker/push-badge.ts';
 import { sameBytes } from '../../core/bytes.ts';
 import { NO_ID } from '../../core/command.ts';
@@ -24,7 +28,7 @@ import {
 } from '../../proto/gen/parley/client/v1/threads_pb.ts';
 import { DEFAULT_SETTINGS } from '../../services/push/account-settings.ts';
 import { decide } from '../../services/push/decision.ts';
-import { getRelevance } from '../../services/push/relevance.ts';
+import { getRelevance, isUnread } from '../../services/push/relevance.ts';
 import { isInTimeline, OBSERVER } from './reference-model.ts';
 import { getProbeDm, getRawId, KEYWORDS, Scenario, USERS } from './scenario.ts';
 import { checkScreenCounts } from './screen-counts.ts';
@@ -109,17 +113,22 @@ function checkNotices(
   assert.ok(member !== undefined);
   const counts = { unread: member.unreadCount, mentions: member.mentionCount };
   assert.deepEqual(counts, model.countUnread(user, 'server'), `the counts of user ${user}`);
-  const { accountLevel: level, hidden } = model.getUser(user);
+  const { accountLevel: level } = model.getUser(user);
   const settings = { ...DEFAULT_SETTINGS, level, keywords: getKeywords(scenario, user) };
   const audience = { member, settings, isOnline: user === OBSERVER };
   const nowMs = world.node.time.nowMs();
   const pushed = notices.flatMap((notice) =>
     notice.messages.filter((message) => {
       const { sequence, timeMs, senderUserId } = message;
-      // A user hides a message only after seeing it, which is too late for its push.
-      if (senderUserId === encodeId('usr', member.user) || hidden.has(sequence)) return false;
+      if (senderUserId === encodeId('usr', member.user)) return false;
       const { isMention, ...state } = getRelevance(notice, message, audience, nowMs);
-      const reader = { ...state, deliveredThrough: 0, live: [], isBlocked: false };
+      const reader = {
+        ...state,
+        isUnread: isUnread(notice, message, member),
+        deliveredThrough: 0,
+        live: [],
+        isBlocked: false,
+      };
       return decide({ sequence, timeMs, isMention }, reader, 'phone', nowMs).is === 'push';
     }),
   );
@@ -210,7 +219,7 @@ function checkDevice(
   });
   const found = notifications.activity
     .get()
-    .items.filter(({ kind, isUnread }) => isUnread && kind !== 'reaction');
+    .items.filter((item) => item.isUnread && item.kind !== 'reaction');
   assert.deepEqual(
     found.map(({ sequence, kind }) => `${sequence} ${kind}`).sort(),
     items.map(({ sequence, reason }) => `${sequence} ${reason}`).sort(),
@@ -240,7 +249,13 @@ function checkDevice(
     const mentions = model.getLevel(OBSERVER) === 'none' ? 0 : stored.mentions;
     const countsAll = model.titleCountsAll(OBSERVER, title === 'addressedCount');
     const marker = [model.getUser(OBSERVER).readThrough] as const;
-    const { badge } = applyPush(notifications.listLocalCounts(title), {
+    const held = selectHeldCounts(notifications.listLocalCounts(title), () => model.isEncrypted);
+    const extras = items.filter(
+      (item) =>
+        !isInTimeline(item) || (!countsAll && !model.isEncrypted && item.reason !== 'mention'),
+    );
+    const { badge } = applyPush(held, {
+      extraCount: model.getLevel(OBSERVER) === 'none' ? 0 : extras.length,
       kind: 'message',
       badge: (countsAll ? stored.unread : mentions) + dms,
       markers: stored.unread > 0 ? { [encodeId('cnv', id).slice(-6)]: marker } : {},

@@ -1,9 +1,5 @@
 /** Each user's phone and tablet. They compare what they receive with the reference model and docs/administer/push.md. */
-import {
-  applyPush,
-  type HeldCount,
-  type PushCounts,
-} from '../../clients/web/src/worker/push-badge.ts';
+import { applyPush, type PushCounts } from '../../clients/web/src/worker/push-badge.ts';
 import type { Clock } from '../../core/clock.ts';
 import { encodeId, encodeUuid } from '../../core/ids.ts';
 import { testId } from '../../broker/conversation/test-kit.ts';
@@ -25,15 +21,12 @@ const QUEUED_MS_MAX = 5_500;
 /** The notifications that are correct for a user from a given time on. */
 interface Expectation {
   readonly atMs: number;
-  readonly head: number;
   readonly badge: number;
-  /** The server's part of the web app's badge. The device adds the `uncounted` sequence numbers that are pushed. */
+  /** The messages and mentions in the web app's badge. */
   readonly icon: number;
-  readonly uncounted: readonly number[];
-  readonly messages: readonly ModelMessage[];
-  /** The messages in threads that the user follows. */
-  readonly followed: readonly ModelMessage[];
-  readonly isMember: boolean;
+  readonly messages: ReadonlySet<ModelMessage>;
+  /** Empty while the conversation is muted. */
+  readonly unseen: ReadonlySet<ModelMessage>;
 }
 
 interface Device {
@@ -50,13 +43,11 @@ interface Device {
   /** The messages that have called for a notification ever since they were sent. */
   readonly owed: Set<ModelMessage>;
   displayed: ModelMessage | undefined;
-  /** A new follow also moves a thread's marker, but dismisses nothing. */
-  isFollowed: boolean;
   lastProbe: number;
-  /** The state of a service worker that, as in Safari, receives no retractions. */
-  held: readonly HeldCount[];
-  /** The pushed messages that the server's count omits. */
-  readonly uncounted: Set<number>;
+  /** The messages that were read, unreadable or of no concern to the user at some time. */
+  readonly released: Set<ModelMessage>;
+  /** The replies, keywords and `@here` that Activity has shown as new, either ever since they were sent or for some time. */
+  readonly extras: Map<ModelMessage, 'always' | 'once'>;
   readonly expectations: Expectation[];
   /** When the push service answers the device's last slow request. */
   answeredMs: number;
@@ -75,9 +66,14 @@ export class PushDevices {
   readonly #devices: readonly Device[] = [...USERS.keys()].flatMap((user) =>
     ['phone', 'tablet'].map((kind, i) => ({
       ...{ id: encodeUuid(testId(2 * user + i + 1, 7)), name: `${kind} ${user}`, user },
-      ...{ expectations: [], answeredMs: -Infinity, held: [], uncounted: new Set<number>() },
+      ...{
+        expectations: [],
+        answeredMs: -Infinity,
+        released: new Set<ModelMessage>(),
+        extras: new Map(),
+      },
       ...{ isConnected: user === OBSERVER && kind === 'phone', displayed: undefined, lastProbe: 0 },
-      ...{ received: [], repeats: [], rejected: [], newest: 0, isFollowed: false, owed: new Set() },
+      ...{ received: [], repeats: [], rejected: [], newest: 0, owed: new Set() },
     })),
   );
   #observedCount = 0;
@@ -123,20 +119,29 @@ export class PushDevices {
   observe(): void {
     const { model } = this.#scenario;
     for (const device of this.#devices) {
-      const { user, owed } = device;
+      const { user, owed, released, extras } = device;
       for (const message of model.messages.slice(this.#observedCount)) owed.add(message);
-      const messages = this.#listNotifying(user);
+      const incoming = new Set(model.listIncoming(user));
+      const messages = new Set([...incoming].filter((one) => model.notifies(user, one, 'server')));
       device.expectations.push({
         atMs: this.#clock.nowMs(),
-        head: this.#scenario.head,
         badge: this.#computeBadge(user),
-        ...this.#computeIcon(user),
+        icon: this.#computeIcon(user),
         messages,
-        followed: model.messages.filter(({ root }) => model.isFollowing(user, root)),
-        isMember: model.getUser(user).isMember,
+        unseen: new Set(
+          [...incoming].filter(
+            (one) => model.getLevel(user) !== 'none' && !model.isRead(user, one),
+          ),
+        ),
       });
-      for (const message of owed) if (!messages.includes(message)) owed.delete(message);
-      device.isFollowed &&= model.isFollowing(user, device.displayed?.root ?? 0);
+      for (const [i, message] of model.messages.entries()) {
+        const isUnread = incoming.has(message) && !model.isRead(user, message);
+        const isExtra = isUnread && this.#isExtra(user, message);
+        if (!messages.has(message)) owed.delete(message);
+        if (!isUnread || (!isExtra && !isInTimeline(message))) released.add(message);
+        if (isExtra !== extras.has(message))
+          extras.set(message, i < this.#observedCount ? 'once' : 'always');
+      }
       this.#dismissLocally(device);
     }
     this.#observedCount = model.messages.length;
@@ -160,7 +165,8 @@ export class PushDevices {
     const { kind, badge, collapseId, data } = push;
     const sequence = Number(data['sequence']);
     const isProbe = data['conversationId'] !== encodeId('cnv', id);
-    const text = `${isProbe ? 'probe' : kind} ${sequence} with badge ${badge}`;
+    const isRestored = kind === 'message' && push.isQuiet;
+    const text = `${isProbe ? 'probe' : isRestored ? 'restored' : kind} ${sequence} with badge ${badge}`;
     if (!isProbe)
       history.push(
         `  ${this.#clock.monotonicMs()} ms, ${device.name}: ${text}${isRejected ? ' (rejected)' : ''}`,
@@ -171,7 +177,8 @@ export class PushDevices {
     this.#expect(device, collapseId === data['conversationId'], `${text} has no collapse key`);
     if (kind === 'read') {
       this.#expect(device, this.#mayRemove(device, sequence), `${text} retracts an unread message`);
-      if (sequence >= (device.displayed?.sequence ?? 0)) device.displayed = undefined;
+      const shown = device.displayed?.sequence ?? 0;
+      if (sequence >= shown || this.#mayRemove(device, shown)) device.displayed = undefined;
       return;
     }
     // After a crash, a probe can be repeated while a connected user's new count still waits to be stored.
@@ -181,13 +188,13 @@ export class PushDevices {
     this.#expect(device, isExact, `${text} should have badge ${expected.join(' or ')}`);
     this.#checkIcon(device, push, isProbe ? 0 : sequence, mayLag);
     if (isProbe) device.lastProbe = sequence;
-    else this.#display(device, sequence);
+    else this.#display(device, sequence, isRestored);
   }
 
   /** Call this once every wait, claim and retry has ended. */
   checkSettled(): void {
     for (const device of this.#devices) {
-      const { user, owed, newest, received, displayed, isFollowed } = device;
+      const { user, owed, newest, received, displayed, isConnected } = device;
       // A later notification supersedes the earlier ones.
       for (const { sequence } of owed)
         this.#expect(
@@ -195,12 +202,14 @@ export class PushDevices {
           sequence < newest || received.includes(sequence),
           `message ${sequence} was lost`,
         );
-      if (displayed === undefined) continue;
-      const { sequence, isDeleted } = displayed;
-      const isRead = isFollowed
-        ? this.#isDismissed(user, sequence)
-        : sequence <= this.#scenario.model.getUser(user).readThrough;
-      this.#expect(device, !isDeleted && !isRead, `message ${sequence} was not retracted`);
+      const isOver = displayed !== undefined && this.#scenario.model.isOver(user, displayed);
+      this.#expect(device, !isOver, `message ${displayed?.sequence} was not retracted`);
+      const reply = [...owed].find((one) => !isInTimeline(one));
+      this.#expect(
+        device,
+        !reply || isConnected || displayed !== undefined,
+        `nothing announces the unseen reply ${reply?.sequence}`,
+      );
     }
     this.#decidedThrough = this.#scenario.head;
     this.mayOmitBadge = false;
@@ -212,35 +221,45 @@ export class PushDevices {
       this.#expect(device, device.lastProbe === this.#countProbes(device.user), 'a probe was lost');
   }
 
-  #display(device: Device, sequence: number): void {
+  #display(device: Device, sequence: number, isRestored: boolean): void {
     const { model } = this.#scenario;
-    const { user, received, repeats, displayed } = device;
+    const { received, repeats, displayed } = device;
     const message = model.messages.find((one) => one.sequence === sequence) as ModelMessage;
     const expect = (isTrue: boolean, problem: string): void =>
       this.#expect(device, isTrue, `message ${sequence} ${problem}`);
-    // A user hides a message only after seeing it, which is too late for its push.
     expect(
-      this.#listExpectations(device).some(({ messages }) => messages.includes(message)) ||
-        model.getUser(user).hidden.has(sequence),
+      this.#listExpectations(device).some((one) =>
+        (isRestored ? one.unseen : one.messages).has(message),
+      ),
       'should not notify',
     );
-    expect(sequence > this.#decidedThrough, 'was decided long ago');
-    const count = (list: number[]): number => list.filter((one) => one === sequence).length;
-    expect(count(received) <= count(repeats), 'was repeated');
+    if (!isRestored) {
+      expect(sequence > this.#decidedThrough, 'was decided long ago');
+      const count = (list: number[]): number => list.filter((one) => one === sequence).length;
+      expect(count(received) <= count(repeats), 'was repeated');
+      received.push(sequence);
+    }
     const shown = displayed?.sequence ?? 0;
     expect(sequence >= shown || this.#mayRemove(device, shown), 'replaced a newer one');
-    received.push(sequence);
-    const sinceDecision = this.#listExpectations(device).filter(({ head }) => head >= sequence);
-    device.isFollowed = sinceDecision.every(({ followed }) => followed.includes(message));
-    device.displayed = sinceDecision.every(({ isMember }) => isMember) ? message : undefined;
+    if (isRestored)
+      device.newest = Math.max(device.newest, this.#findLastReleased(device), sequence + 1);
+    device.displayed = message;
     this.#dismissLocally(device);
   }
 
-  /** A connected device learns of reads over its connection. The manual promises no retraction to a former member. */
+  /** A restored reply does not name the message whose notification it removes. */
+  #findLastReleased({ released }: Device): number {
+    return Math.max(0, ...[...released].map(({ sequence }) => sequence));
+  }
+
+  /** A connected device learns of reads over its connection. */
   #dismissLocally(device: Device): void {
-    const { user, displayed, isConnected } = device;
-    const isRead = isConnected && displayed !== undefined && this.#isRead(user, displayed);
-    if (isRead || !this.#scenario.model.getUser(user).isMember) device.displayed = undefined;
+    const { user, displayed, isConnected, released } = device;
+    if (!isConnected || displayed === undefined) return;
+    const { model } = this.#scenario;
+    const isPassed =
+      released.has(displayed) && displayed.sequence <= model.getUser(user).readThrough;
+    if (isPassed || model.isRead(user, displayed)) device.displayed = undefined;
   }
 
   /** Returns only the current expectation, unless the count may lag or the request may have waited behind a slow one. */
@@ -250,30 +269,11 @@ export class PushDevices {
     return expectations.filter((_, i) => (expectations[i + 1]?.atMs ?? Infinity) >= sinceMs);
   }
 
-  /** Reading the conversation past a reply dismisses the reply's push. */
-  #listNotifying(user: number): ModelMessage[] {
-    const { model } = this.#scenario;
-    const { readThrough } = model.getUser(user);
-    return model
-      .listIncoming(user)
-      .filter((one) => one.sequence > readThrough && model.notifies(user, one, 'server'));
-  }
-
   /** A retry that is no longer wanted also removes its notification. */
-  #mayRemove({ user, rejected, owed }: Device, sequence: number): boolean {
+  #mayRemove({ released, rejected, owed }: Device, sequence: number): boolean {
     const mayBeRetried = this.hadFault || rejected.includes(sequence);
     const isOwed = [...owed].some((one) => one.sequence === sequence);
-    return (mayBeRetried && !isOwed) || this.#isDismissed(user, sequence);
-  }
-
-  #isDismissed(user: number, sequence: number): boolean {
-    const message = this.#scenario.model.messages.find((one) => one.sequence === sequence);
-    return message !== undefined && (message.isDeleted || this.#isRead(user, message));
-  }
-
-  #isRead(user: number, { sequence, root }: ModelMessage): boolean {
-    const { readThrough, markers } = this.#scenario.model.getUser(user);
-    return sequence <= Math.max(readThrough, markers.get(root) ?? 0);
+    return (mayBeRetried && !isOwed) || [...released].some((one) => one.sequence === sequence);
   }
 
   #computeBadge(user: number): number {
@@ -282,34 +282,27 @@ export class PushDevices {
     return { all: unread, mentions, none: 0 }[model.getLevel(user)] + this.#countProbes(user);
   }
 
-  #computeIcon(user: number): Pick<Expectation, 'icon' | 'uncounted'> {
+  #computeIcon(user: number): number {
     const { model } = this.#scenario;
     const { unread, mentions } = model.countUnread(user, 'server');
     const countsAll = model.titleCountsAll(user, hasWorkspaceLayout(user));
     const addressed = model.getLevel(user) === 'none' ? 0 : mentions;
-    const uncounted = model.messages.filter((message) => {
-      const reason = model.getReason(user, message, 'server');
-      if (!isInTimeline(message)) return true;
-      if (countsAll || reason === undefined || reason === 'mention') return false;
-      return reason !== 'here' || model.online.has(user);
-    });
-    return {
-      icon: (countsAll ? unread : addressed) + this.#countProbes(user),
-      uncounted: uncounted.map(({ sequence }) => sequence),
-    };
+    return (countsAll ? unread : addressed) + this.#countProbes(user);
+  }
+
+  #isExtra(user: number, message: ModelMessage): boolean {
+    const { model } = this.#scenario;
+    const reason = model.getReason(user, message, 'server');
+    if (reason === undefined || (reason === 'here' && !model.online.has(user))) return false;
+    return !isInTimeline(message) || (reason !== 'mention' && !model.isEncrypted);
   }
 
   #checkIcon(device: Device, push: PushMessage, sequence: number, mayLag: boolean): void {
-    const payload = JSON.parse(encodePayload(push, true)) as PushCounts;
-    const { held, badge } = applyPush(device.held, payload);
-    device.held = held;
-    if (payload.uncounted) device.uncounted.add(sequence);
+    const { badge } = applyPush([], JSON.parse(encodePayload(push, true)) as PushCounts);
     if (badge === undefined) return;
     if (sequence === 0 && !mayLag) this.#checkSettledIcon(device, badge);
-    const found = applyPush([], payload).badge ?? -1;
-    const expected = this.#listExpectations(device, mayLag).map(
-      ({ icon, uncounted }) => icon + Number(uncounted.includes(sequence)),
-    );
+    const found = push.titleCount ?? -1;
+    const expected = this.#listExpectations(device, mayLag).map(({ icon }) => icon);
     this.#expect(
       device,
       expected.includes(found),
@@ -317,22 +310,19 @@ export class PushDevices {
     );
   }
 
-  /** The range covers the cases that docs/concepts/notifications.md lists as unknown to a closed app. */
+  /** The count is exact, except after the edits, follows and rejoins that docs/concepts/notifications.md lists. */
   #checkSettledIcon(device: Device, badge: number): void {
     const { model } = this.#scenario;
-    const { user, uncounted, owed, received, rejected } = device;
-    const pushed = model.messages.filter(({ sequence }) => uncounted.has(sequence));
-    const hasAll =
-      rejected.length === 0 &&
-      [...received, device.newest].every((sequence) =>
-        [...owed].some((one) => one.sequence === sequence),
-      );
-    const certain = pushed.filter((one) => owed.has(one) && (isInTimeline(one) || hasAll));
-    const isAllRead =
-      model.getUser(user).readThrough >= device.newest &&
-      model.countUnread(user, 'server').unread === 0;
-    const added = badge - this.#computeIcon(user).icon;
-    const [min, max] = [certain.length, isAllRead ? 0 : pushed.length];
+    const { user, extras } = device;
+    const countsAll = model.titleCountsAll(user, hasWorkspaceLayout(user));
+    const counted = [...extras].filter(
+      ([one]) =>
+        model.getLevel(user) !== 'none' &&
+        !model.isOver(user, one) &&
+        !(countsAll && isInTimeline(one)),
+    );
+    const added = badge - this.#computeIcon(user);
+    const [min, max] = [counted.filter(([, when]) => when === 'always').length, counted.length];
     this.#expect(
       device,
       min <= added && added <= max,

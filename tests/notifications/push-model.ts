@@ -1,5 +1,5 @@
 /**
- * Compares the push worker with the reference model. Each phase mixes random actions with faults, lets the workers
+ * Compares push and events with the reference model. Each phase mixes random actions, bursts and faults, lets the workers
  * finish, and then sends every user a DM, whose badge reveals the stored count of the scenario's conversation.
  */
 import assert from 'node:assert/strict';
@@ -8,12 +8,12 @@ import type { Clock } from '../../core/clock.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import { deriveSeeds } from '../../core/testing/test-seed.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
+import { checkEvents } from './event-check.ts';
 import { DESKTOP_USER, PushDevices } from './push-devices.ts';
 import { PushWorkers, type PushStores } from './push-workers.ts';
 import { getRawId, Scenario, USERS } from './scenario.ts';
 
 const PHASES = 3;
-/** A notice may omit messages before the newest 16. */
 const ACTIONS = 15;
 /** A round makes about half as many calls, and a fault comes before or after one. */
 const FAULT_PLACES = [...Array(40).keys()];
@@ -60,7 +60,8 @@ class PushRun {
       world.addRoutes([...model.online].filter(() => scenario.chance(0.8)).map(getRawId));
       this.#devices.observe();
       for (let phase = 0; phase < PHASES; phase++) await this.#runPhase();
-      scenario.readAll();
+      await world.node.until(checkEvents(scenario));
+      scenario.end();
       this.#devices.observe();
       await this.#pass(PROBE_MS);
       this.#devices.checkSettled();
@@ -69,7 +70,7 @@ class PushRun {
         user: encodeUuid(user),
         conversation: encodeUuid(scenario.id),
       }));
-      assert.deepEqual(await this.#stores.unread.load(members), [], 'the states after every read');
+      assert.deepEqual(await this.#stores.unread.load(members), [], 'the states at the end');
     } catch (error) {
       throw new Error(`${String(error)}\n${scenario.history.join('\n')}`, { cause: error });
     } finally {
@@ -83,6 +84,7 @@ class PushRun {
     workers.rejectedShare = scenario.pick([0, 0, 0.3]);
     for (let i = 0; i < ACTIONS; i++) {
       scenario.act();
+      if (scenario.chance(0.03)) scenario.sendBurst();
       devices.observe();
       if (scenario.chance(0.1)) devices.usedMs = this.#time.nowMs();
       if (scenario.chance(faultShare)) this.#injectFault();

@@ -1,5 +1,6 @@
 /** Two real push workers on virtual time. They take turns with the world's shard, and can fail at any outside call. */
 import assert from 'node:assert/strict';
+import type { QueryDescriptor } from '../../broker/service/testing/query-store.ts';
 import { NO_ID } from '../../core/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
@@ -17,11 +18,11 @@ import type { UnreadStore } from '../../services/push/unread-store.ts';
 import type { Notification, PushDevices } from './push-devices.ts';
 import { getProbeDm, type Scenario } from './scenario.ts';
 
-const NOTICES = {
+export const NOTICES: QueryDescriptor<link.NoticesQuery, link.NoticesAnswer> = {
   method: 'Link.Notices',
   request: link.NoticesQuerySchema,
   response: link.NoticesAnswerSchema,
-} as const;
+};
 const JOURNAL = {
   method: 'Link.Journal',
   request: link.JournalQuerySchema,

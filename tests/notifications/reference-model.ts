@@ -1,6 +1,6 @@
 /**
  * The table in docs/concepts/notifications.md, for one conversation. The model keeps plain lists, recomputes everything
- * on each read, and shares no code with the product.
+ * on each read, and shares no code with the product. A message is read once a view on the user's screen has displayed it.
  */
 export type ConversationType = 'dm' | 'groupDm' | 'group' | 'channel';
 export type Level = 'all' | 'mentions' | 'none';
@@ -32,7 +32,11 @@ export interface ModelUser {
   readonly usesKeyword: boolean;
   isMember: boolean;
   historyFrom: number;
+  /** The marker that the user's client reports. */
   readThrough: number;
+  readonly seenInTimeline: Set<ModelMessage>;
+  /** The replies before a new follow are `skipped`: the screen shows them as read. */
+  readonly seenInThread: Map<ModelMessage, 'seen' | 'skipped'>;
   level: Level | undefined;
   /** When the conversation's level ends. */
   until: 'never' | 'past' | 'future';
@@ -104,12 +108,21 @@ export class NotificationModel {
 
   follow(user: number, root: number, readThrough: number = Infinity): void {
     const { follows } = this.getUser(user);
-    if (follows.get(root) !== true) this.readThread(user, root, readThrough);
+    if (follows.get(root) !== true) this.readThread(user, root, readThrough, 'skipped');
     follows.set(root, true);
   }
 
-  readThread(user: number, root: number, through: number): void {
-    const { markers } = this.getUser(user);
+  readTimeline(user: number, through: number): void {
+    const state = this.getUser(user);
+    for (const message of this.messages.filter(isInTimeline))
+      if (message.sequence <= through) state.seenInTimeline.add(message);
+    state.readThrough = Math.max(state.readThrough, through);
+  }
+
+  readThread(user: number, root: number, through: number, how: 'seen' | 'skipped' = 'seen'): void {
+    const { markers, seenInThread } = this.getUser(user);
+    for (const reply of this.listReplies(root))
+      if (reply.sequence <= through && !seenInThread.has(reply)) seenInThread.set(reply, how);
     const last = this.listReplies(root).at(-1)?.sequence ?? 0;
     markers.set(root, Math.max(markers.get(root) ?? 0, Math.min(through, last)));
   }
@@ -153,9 +166,20 @@ export class NotificationModel {
   }
 
   isRead(user: number, message: ModelMessage): boolean {
-    const { readThrough, markers } = this.getUser(user);
-    const inThread = this.canSee(user, message.root) ? (markers.get(message.root) ?? 0) : 0;
-    return message.sequence <= Math.max(inThread, isInTimeline(message) ? readThrough : 0);
+    const { seenInTimeline, seenInThread } = this.getUser(user);
+    return (
+      seenInTimeline.has(message) || (seenInThread.has(message) && this.canSee(user, message.root))
+    );
+  }
+
+  /** Whether the user has seen the message or can no longer see it, so that nothing may still announce it. */
+  isOver(user: number, message: ModelMessage): boolean {
+    const { seenInTimeline, seenInThread } = this.getUser(user);
+    if (message.isDeleted || !this.canSee(user, message.sequence)) return true;
+    return (
+      seenInTimeline.has(message) ||
+      (seenInThread.get(message) === 'seen' && this.canSee(user, message.root))
+    );
   }
 
   /** Whether an incoming message causes a push (on the server) or a sound (on a device). */
@@ -171,16 +195,14 @@ export class NotificationModel {
   listMissed(user: number): ModelMessage[] {
     return this.listIncoming(user).filter((message) => {
       const [level, reason] = [this.getLevel(user), this.getReason(user, message, 'server')];
-      const isRead =
-        this.isRead(user, message) || message.sequence <= this.getUser(user).readThrough;
       const isDm = this.isDm && (reason === 'reply' || (level === 'all' && isInTimeline(message)));
-      return level !== 'none' && !isRead && (reason === 'mention' || isDm);
+      return level !== 'none' && !this.isRead(user, message) && (reason === 'mention' || isDm);
     });
   }
 
   countUnread(user: number, viewer: Viewer): { unread: number; mentions: number } {
     const unread = this.listIncoming(user).filter(
-      (message) => isInTimeline(message) && message.sequence > this.getUser(user).readThrough,
+      (message) => isInTimeline(message) && !this.getUser(user).seenInTimeline.has(message),
     );
     const mentions = unread.filter((each) => this.getReason(user, each, viewer) === 'mention');
     return { unread: unread.length, mentions: mentions.length };

@@ -6,6 +6,7 @@ import { COMMAND_KIND, encodeSend, NO_ID, SEND_FLAG } from '../../core/command.t
 import { encodeCommand } from '../../core/command-codec.ts';
 import { deriveGroupDm } from '../../core/group-dm.ts';
 import { directConversationRaw, encodeId, groupConversationRaw } from '../../core/ids.ts';
+import { SYSTEM_USER } from '../../core/system-user.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { getCodec, type Fields, type Sparse } from '../../proto/codec.ts';
 import {
@@ -31,6 +32,16 @@ export const USERS: readonly Uint8Array[] = [0, 1, 2, 3, 4].map((user) =>
 
 const WITH_KEYWORD = ['Pour L’EQUIPE', 'who is on call?', 'oncall', 'on\u2011call!'];
 const WITHOUT_KEYWORD = ['hello', 'équipement', 'neon call', 'on calls'];
+const LOG_LINE: ModelText = {
+  names: [],
+  group: [],
+  channel: false,
+  here: false,
+  body: 'log',
+  hasKeyword: false,
+};
+/** On both sides of a notice's 16 messages and 64 rows, and above the push worker's 256 rows. */
+const BURST_LINES = [15, 16, 20, 63, 64, 70, 300];
 const LEVELS = ['all', 'mentions', 'none'] as const;
 const STORED_LEVEL = { default: 0, mentions: 1, none: 2, all: 3 } as const;
 const OWNER = 0;
@@ -156,9 +167,31 @@ export class Scenario {
       );
   }
 
-  readAll(): void {
-    for (const [user, { isMember }] of this.model.users.entries())
-      if (isMember) this.#read(user, 0);
+  /** Buries the latest messages under lines that address nobody. */
+  sendBurst(): ModelMessage[] {
+    const length = this.pick(BURST_LINES);
+    this.history.push(`burst of ${length} after ${this.head}`);
+    return Array.from({ length }, () => this.#send(OWNER, 0, LOG_LINE));
+  }
+
+  /** Leaves nothing unread: the conversation is deleted, or each member clears its history. */
+  end(): void {
+    const isDeleted = this.chance(0.5);
+    this.history.push(isDeleted ? 'delete the conversation' : 'clear the history');
+    const deletion = {
+      kind: COMMAND_KIND.setLifecycle,
+      caller: SYSTEM_USER,
+      state: 'deleted',
+    } as const;
+    if (isDeleted) this.world.submit(encodeCommand({ ...this.#getHeader(OWNER), ...deletion }));
+    for (const [user, state] of this.model.users.entries()) {
+      state.isMember &&= !isDeleted;
+      if (!state.isMember) continue;
+      this.#read(user, 0);
+      const change = { kind: COMMAND_KIND.setMyState, clearedThrough: this.head };
+      this.world.submit(encodeCommand({ ...this.#getHeader(user), ...change }));
+      state.historyFrom = this.head + 1;
+    }
   }
 
   #openGroupDm(): void {
@@ -184,17 +217,17 @@ export class Scenario {
     this.head++;
   }
 
-  #send(sender: number, root: number): ModelMessage {
+  #send(sender: number, root: number, line?: ModelText): ModelMessage {
     const message = {
       sequence: this.head + 1,
       sender,
       root,
       isBroadcast: root > 0 && this.chance(0.2),
-      isSilent: this.chance(0.08),
-      text: this.#createText(),
+      isSilent: !line && this.chance(0.08),
+      text: line ?? this.#createText(),
       isDeleted: false,
     };
-    this.history.push(`send ${JSON.stringify(message)}`);
+    if (!line) this.history.push(`send ${JSON.stringify(message)}`);
     const thread = root === 0 ? {} : { threadRoot: root, threadBroadcast: message.isBroadcast };
     const content = { message: { ...toMessageFields(message.text, message), ...thread } };
     this.#append(sender, content, { ...thread, countable: !message.isSilent });
@@ -257,11 +290,10 @@ export class Scenario {
   }
 
   #read(user: number, unreadRows: number): void {
-    const state = this.model.getUser(user);
     const read = Math.max(0, this.#settledHead - unreadRows);
     this.history.push(`read ${JSON.stringify({ user, read })}`);
     this.world.submit(buildMarkCommand(this.id, getRawId(user), { read }));
-    state.readThrough = Math.max(state.readThrough, read);
+    this.model.readTimeline(user, read);
   }
 
   #setLevel(user: number): void {
@@ -304,11 +336,11 @@ export class Scenario {
     this.history.push(`${state.isMember ? 'leave' : 'join'} ${user} at ${this.head + 1}`);
     const raw = getRawId(user);
     const command = state.isMember
-      ? { ...this.#getHeader(user), kind: COMMAND_KIND.removeMember, user: raw }
+      ? { ...this.#getHeader(this.pick([user, OWNER])), kind: COMMAND_KIND.removeMember, user: raw }
       : { ...this.#getHeader(OWNER), kind: COMMAND_KIND.addMembers, users: [raw], role: 0 };
     this.world.submit(encodeCommand(command));
     state.isMember = !state.isMember;
-    state.readThrough = ++this.head;
+    model.readTimeline(user, ++this.head);
     state.historyFrom = this.#showsHistory ? 1 : this.head;
     this.#mlsEpoch = this.head;
     this.#commitKeys();
@@ -372,6 +404,8 @@ export class Scenario {
       isMember,
       historyFrom: 1,
       readThrough: 0,
+      seenInTimeline: new Set(),
+      seenInThread: new Map(),
       level: undefined,
       until: 'never',
       hidden: new Set(),

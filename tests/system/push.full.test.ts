@@ -106,7 +106,7 @@ describe('push notifications', () => {
       conversationId: sent['conversationId'],
       sequence: 1,
       badge: 1,
-      markers: { [String(sent['conversationId']).slice(-6)]: [0, 1] },
+      markers: { [String(sent['conversationId']).slice(-6)]: [0] },
       title: ana.name,
       body: 'are you there?',
     });
@@ -225,7 +225,7 @@ describe('push notifications', () => {
       conversationId,
       sequence: 1,
       badge: 1,
-      markers: { [String(conversationId).slice(-6)]: [0, 1] },
+      markers: { [String(conversationId).slice(-6)]: [0] },
     });
     await ben.request('PATCH', `/v1/conversations/${String(conversationId)}/me`, {
       notify: 'none',

@@ -83,6 +83,18 @@ describe('the push for a thread reply', () => {
     await expectPushes('message 2', 'message 3');
   });
 
+  it('returns when the message that replaced it is read', async () => {
+    const { ana, ben, reply, readThread } = await createDirect();
+    await reply();
+    await expectPushes('message 2');
+    const { conversationId } = await ana.sendText(`direct:${ben.userId}`, 'Lunch?');
+    await expectPushes('message 2', 'message 3');
+    await ben.request('POST', '/v1/receipts', { read: [{ conversationId, sequence: 3 }] });
+    await expectPushes('message 2', 'message 3', 'message 2');
+    await readThread(2);
+    await expectPushes('message 2', 'message 3', 'message 2', 'read 2');
+  });
+
   it('is dismissed if the thread was read before the push service responded', async () => {
     const { ana, reply, readThread } = await createDirect();
     let respond = (): void => undefined;

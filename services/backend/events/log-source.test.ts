@@ -12,7 +12,13 @@ describe('a reader that waits for log events', () => {
     let hint: (() => void) | undefined;
     const source = new LogSource({
       logs: { readLogged: async () => codec.decode(codec.encode({ through: ++queries })) },
-      conversations: { queryNotices: () => assert.fail(), listen: (listener) => (hint = listener) },
+      conversations: {
+        queryNotices: () => assert.fail(),
+        getConversation: () => assert.fail(),
+        getShard: () => assert.fail(),
+        listConversations: () => assert.fail(),
+        listen: (listener) => (hint = listener),
+      },
       shards: 1,
       clock: time,
       timers: time,

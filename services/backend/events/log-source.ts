@@ -3,9 +3,10 @@
  * up. A position is an index in a shard's log.
  */
 import type { Clock, Timers } from '../../../core/clock.ts';
-import { LOGGED_WITH_APPLICATIONS } from '../../../core/query.ts';
+import { LOGGED_PER_MEMBER, LOGGED_WITH_APPLICATIONS } from '../../../core/query.ts';
 import { countShards, type ShardCount } from '../../../core/shard-count.ts';
 import type { Journal } from '../../../platform/journal/contract.ts';
+import { NoticeFetcher } from '../../push/notice-fetcher.ts';
 import type { EventSource, GroupPosition, ShardLogs, SourcePage } from './contract.ts';
 import { buildEvents, toKindMask, LOG_TOPICS } from './log-events.ts';
 import { NOTIFICATION_TOPIC, buildNotifications, NOTIFYING_ROWS } from './notification-events.ts';
@@ -13,7 +14,7 @@ import type { Conversations } from '../../../platform/broker-client/broker-queri
 
 interface LogSourceOptions {
   readonly logs: ShardLogs;
-  readonly conversations: Pick<Conversations, 'queryNotices'> & Pick<Journal, 'listen'>;
+  readonly conversations: Conversations & Pick<Journal, 'listen'>;
   readonly shards: ShardCount;
   readonly initialShards?: number | undefined;
   readonly clock: Clock;
@@ -30,6 +31,7 @@ const NOW = Number.MAX_SAFE_INTEGER;
 export class LogSource implements EventSource {
   readonly topics: readonly string[] = [...Object.keys(LOG_TOPICS), NOTIFICATION_TOPIC];
   readonly #options: LogSourceOptions;
+  readonly #notices: NoticeFetcher;
   #ends: Promise<ReadonlyMap<number, number>> | undefined;
   #hintMs = -Infinity;
   #fetchedMs = -Infinity;
@@ -37,6 +39,7 @@ export class LogSource implements EventSource {
 
   constructor(options: LogSourceOptions) {
     this.#options = options;
+    this.#notices = new NoticeFetcher(options.conversations, options.timers);
     options.conversations.listen?.(() => {
       this.#hintMs = options.clock.monotonicMs();
       this.#wake?.();
@@ -52,10 +55,13 @@ export class LogSource implements EventSource {
   }
 
   async read(topic: string, at: GroupPosition): Promise<SourcePage> {
-    const { logs, conversations, clock } = this.#options;
+    const { logs, clock } = this.#options;
     const { shard, epoch, position: after } = at;
     const logTopic = LOG_TOPICS[topic];
-    const kinds = toKindMask(logTopic ?? NOTIFYING_ROWS) | LOGGED_WITH_APPLICATIONS;
+    const kinds =
+      toKindMask(logTopic ?? NOTIFYING_ROWS) |
+      LOGGED_WITH_APPLICATIONS |
+      (logTopic ? 0 : LOGGED_PER_MEMBER);
     const answer = await logs.readLogged(shard, {
       after,
       epoch,
@@ -64,7 +70,7 @@ export class LogSource implements EventSource {
     });
     const events =
       logTopic === undefined
-        ? await buildNotifications(shard, answer, conversations, clock.nowMs())
+        ? await buildNotifications(shard, answer, this.#notices, clock.nowMs())
         : buildEvents(topic, answer);
     const next = { shard, epoch: answer.epoch, position: answer.through };
     return { events, next, hasMore: answer.hasMore };

@@ -4,7 +4,7 @@ import type { Plain } from '../../../proto/codec.ts';
 import type { Notice, NoticeMember } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Message } from '../../../proto/gen/parley/v1/types_pb.ts';
 import type { AccountSettings } from '../account-settings.ts';
-import { getReadMarker, getRelevance } from '../relevance.ts';
+import { getRelevance, isUnread } from '../relevance.ts';
 
 /** Whether a message from another user is an unread DM or mention that notifies the member. */
 export function isMissed(
@@ -13,7 +13,7 @@ export function isMissed(
   member: Plain<NoticeMember>,
   settings: AccountSettings,
 ): boolean {
-  if (message.sequence <= getReadMarker(notice, message, member)) return false;
+  if (!isUnread(notice, message, member)) return false;
   const audience = { member, settings: { ...settings, keywords: [] }, isOnline: false };
   // A timed mute still covers the messages that arrived before it ended.
   const { level, isMention } = getRelevance(notice, message, audience, message.timeMs);

@@ -42,6 +42,7 @@ export async function fetchSection(
     .query('Conversations.Get', raw, { conversationId }, rawUser)
     .catch(ignoreReason('NOT_A_MEMBER', 'CONVERSATION_UNKNOWN'));
   if (view?.me === undefined) return undefined;
+  // The notices of a 0.5.0 broker do not list hidden messages.
   const { hidden } = view.me;
   const questions = sequences
     .filter((sequence) => !hidden.includes(sequence))

@@ -14,11 +14,13 @@ import type { Consumer, ShardChanges, ShardFailures } from '../../../platform/jo
 import { DEFAULT_SETTINGS } from '../account-settings.ts';
 import { toRawId } from '../candidates.ts';
 import {
+  listSequences,
   NO_ROWS,
   NoticeFetcher,
   type FetchedMessage,
   type FetchedNotice,
 } from '../notice-fetcher.ts';
+import { hasMentionEntity } from '../relevance.ts';
 import type { EmailSettings, EmailStore } from './contract.ts';
 import { isMissed } from './email-rule.ts';
 
@@ -169,24 +171,13 @@ export class MissedScanner implements Consumer {
 
   /** Returns the range's DMs and messages with mentions, oldest first. */
   async #fetchCandidates(conversation: Uint8Array, range: RowRange): Promise<FetchedMessage[]> {
-    const shard = this.#options.conversations.getShard(conversation);
-    const [newest] = await this.#withoutMembers.query(shard, [
-      { conversation, ...range, sinceIndex: 0 },
-    ]);
-    if (newest === undefined) return [];
-    const pages = [newest];
-    for await (const page of this.#withoutMembers.fetchOlder(newest, range.after)) pages.push(page);
-    const candidates = new Map<number, FetchedMessage>();
-    for (const found of pages)
-      for (const message of found.notice.messages) {
-        const entities = message.content?.message?.text?.entities ?? [];
-        if (
-          isDirectMessage(found.notice) ||
-          entities.some(({ type }) => type.startsWith('mention'))
-        )
-          candidates.set(message.sequence, { found, message });
-      }
-    return [...candidates.values()].sort((a, b) => a.message.sequence - b.message.sequence);
+    const messages = await this.#withoutMembers.fetchMessages(
+      conversation,
+      listSequences(range.after, range.through),
+    );
+    return [...messages.values()].filter(
+      ({ found, message }) => isDirectMessage(found.notice) || hasMentionEntity(message),
+    );
   }
 }
 

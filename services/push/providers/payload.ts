@@ -15,6 +15,7 @@ export function encodePayload(message: PushMessage, isBrowser = false): string {
     ...data,
     ...(badge === undefined ? {} : { badge }),
     ...(titleCount === undefined || titleCount === badge ? {} : { titleCount }),
+    ...(message.extraCount ? { extraCount: message.extraCount } : {}),
     ...(message.isUncounted ? { uncounted: 1 } : {}),
     ...(title === '' ? {} : { title }),
     ...(body === '' ? {} : { body }),

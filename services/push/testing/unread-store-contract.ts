@@ -6,6 +6,10 @@ import type { Notified, UnreadState, UnreadStore } from '../unread-store.ts';
 
 const SHOWN: Notified = { through: 7, read: 2, shown: { [randomUUID()]: [6, 7] } };
 const NOT_SHOWN: Notified = { through: 7, read: 7, shown: {} };
+const REPLY: Notified = {
+  ...NOT_SHOWN,
+  extras: [{ sequence: 3, timeMs: 1_800_000_000_123, root: 1, isThreadOnly: true }],
+};
 
 export function createUnreadState(fields: Partial<UnreadState> = {}): UnreadState {
   const counts = { unread: 1, mentions: 0, notify: 'all', muteUntilMs: 0, epoch: 2, position: 10 };
@@ -35,6 +39,19 @@ export function testUnreadStore(getStore: () => UnreadStore): void {
       'keeps the notifications in a recount',
       [{ notified: SHOWN }, { unread: 0 }],
       { unread: 0, notified: SHOWN },
+    ],
+    [
+      'keeps an unread reply in a recount',
+      [{ notified: REPLY }, { unread: 0 }],
+      { unread: 0, notified: REPLY },
+    ],
+    [
+      'deletes a state whose reply was read',
+      [
+        { unread: 0, notified: REPLY },
+        { unread: 0, notified: NOT_SHOWN },
+      ],
+      undefined,
     ],
     ['ignores an older epoch', [{}, { epoch: 1, position: 99, notified: SHOWN }], {}],
     [

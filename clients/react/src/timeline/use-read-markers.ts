@@ -1,8 +1,9 @@
 /**
- * A row is considered read once half of it has been visible for 500 ms while the window has focus.
+ * A row is considered read once half of it has been visible for 500 ms while someone is using the page.
  */
 import type { Conversation } from '@parley/sdk';
 import { type RefObject, useEffect, useRef } from 'react';
+import { isPageAttended, onPageAttended } from '../chat/attention.ts';
 import { SeenRows } from './seen-rows.ts';
 
 const HALF = 0.5;
@@ -30,7 +31,7 @@ export function useReadMarkers(
       timer = undefined;
       // Do not mark anything as read while the user is not looking at the page. `again` restarts the timer when they
       // come back.
-      if (!isPageActive() || !isOnScreen) return;
+      if (!isPageAttended() || !isOnScreen) return;
       markReadThrough(conversation, seen.readThrough(performance.now()));
       wait();
     };
@@ -64,16 +65,14 @@ export function useReadMarkers(
       ({ readThrough } = conversation.info.get());
       if (readThrough < before) again();
     });
-    addEventListener('focus', again);
-    document.addEventListener('visibilitychange', again);
+    const stopWatching = onPageAttended(again);
     return () => {
       observer.disconnect();
       onScreen.disconnect();
       unsubscribe();
       watch.current = null;
       clearTimeout(timer);
-      removeEventListener('focus', again);
-      document.removeEventListener('visibilitychange', again);
+      stopWatching();
     };
   }, [conversation, box, isPaused]);
   useEffect(() => {
@@ -89,10 +88,6 @@ function markReadThrough(conversation: Conversation, sequence: number): void {
   const { readThrough, markedUnread, unreadFrom } = conversation.info.get();
   const isMarked = markedUnread || unreadFrom !== undefined;
   if (sequence > readThrough || (sequence > 0 && isMarked)) conversation.markRead(sequence);
-}
-
-function isPageActive(): boolean {
-  return document.hasFocus() && document.visibilityState === 'visible';
 }
 
 /** A row that is taller than the viewport is considered visible once it fills half of the viewport. */

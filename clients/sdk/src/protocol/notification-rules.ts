@@ -54,6 +54,15 @@ export function isDirectMessage({ kind, groupDm, memberUserIds }: ConversationKi
   return kind === 'direct' || groupDm === true || Boolean(memberUserIds?.length);
 }
 
+/** A marker covers only what its view displays, so reading the main timeline leaves a thread's replies unread. */
+export function isReadOnScreen(
+  sequence: number,
+  isThreadOnly: boolean,
+  markers: { readonly timeline: number; readonly thread?: number | undefined },
+): boolean {
+  return sequence <= Math.max(isThreadOnly ? 0 : markers.timeline, markers.thread ?? 0);
+}
+
 export function shouldNotify(
   level: NotifyLevel,
   { isAddressed, isThreadOnly }: MessageAudience,

@@ -9,6 +9,7 @@ import type { ConversationId, Sequence, UserId } from '../protocol/contract.ts';
 import {
   findMention,
   isDirectMessage,
+  isReadOnScreen,
   type NotifyLevel,
   resolveNotifyLevel,
   shouldNotify,
@@ -299,8 +300,9 @@ class LiveNotifications implements Notifications {
     threadRoot = 0,
     messageRead = false,
   }: ActivityItem): boolean {
-    const isInTimeline = kind !== 'reaction' && threadRoot === 0;
-    return messageRead || (isInTimeline && sequence <= this.#getInfo(conversationId).readThrough);
+    if (messageRead || kind === 'reaction') return messageRead;
+    const timeline = this.#getInfo(conversationId).readThrough;
+    return isReadOnScreen(sequence, threadRoot > 0, { timeline });
   }
 
   #isBlocked(userId: UserId): boolean {

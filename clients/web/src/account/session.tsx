@@ -78,6 +78,7 @@ export function Session({ auth, userId, onOpen, onEnd }: SessionProps): ReactNod
         clearSnapshot();
         void closeNotifications(conversationId);
       });
+      client.on('removed', ({ conversationId }) => void closeNotifications(conversationId));
       const restart = (): void => setTurn((now) => now + 1);
       over.signal.addEventListener('abort', () => {
         off();

@@ -3,6 +3,7 @@ import { isQuietTime } from '@parley/sdk';
 import type { Calls, CallState } from '@parley/sdk/calls';
 import { useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect } from 'react';
+import { isPageAttended } from '@parley/react/internal/chat/attention.ts';
 import { Icon } from '@parley/react/internal/art/icons.tsx';
 import { useName } from '@parley/react/internal/chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
@@ -85,7 +86,7 @@ function useAlert(tag: string, title: string, isRingingTab: boolean): void {
     !isQuietTime(settings, Date.now());
   useRingtone('incoming', isAllowed && readSound() !== 'off');
   useEffect(() => {
-    if (!isAllowed || document.hasFocus() || getNotificationState() !== 'on') return undefined;
+    if (!isAllowed || isPageAttended() || getNotificationState() !== 'on') return undefined;
     try {
       const notification = new Notification(title, { tag, icon: getNotificationIcon() });
       trackNotification(notification);

@@ -2,13 +2,14 @@
 import { electTab } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { useEffect, useState } from 'react';
+import { isPageAttended } from '@parley/react/internal/chat/attention.ts';
 import { canPlayAudio } from '../notifications/sounds.ts';
 
 export function useIsRingingTab(callId: string): boolean {
   const client = useClient();
   const [electedFor, setElectedFor] = useState<string>();
   useEffect(() => {
-    const priority = 2 * Number(canPlayAudio()) + Number(document.hasFocus());
+    const priority = 2 * Number(canPlayAudio()) + Number(isPageAttended());
     void electTab(client, `call/${callId}`, priority).then((isElected) => {
       if (isElected) setElectedFor(callId);
     });

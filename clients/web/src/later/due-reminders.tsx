@@ -2,6 +2,7 @@
 import { type Conversation, type MessageRow, parseReminder } from '@parley/sdk';
 import { useClient, useStore, useTimeline } from '@parley/sdk/react';
 import { type ReactNode, type RefObject, useEffect, useMemo, useRef } from 'react';
+import { isPageAttended, onPageAttended } from '@parley/react/internal/chat/attention.ts';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
 import { useRetainFocus } from '@parley/react/internal/chat/use-retain-focus.ts';
 import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
@@ -98,12 +99,11 @@ function useMarkRead(
   const selected = useRoute();
   useEffect(() => {
     const mark = (): void => {
-      if (!isLoaded || unread === 0 || !box.current?.clientWidth || !document.hasFocus()) return;
+      if (!isLoaded || unread === 0 || !box.current?.clientWidth || !isPageAttended()) return;
       conversation.markRead(head);
       void closeNotifications(conversation.id);
     };
     mark();
-    addEventListener('focus', mark);
-    return () => removeEventListener('focus', mark);
+    return onPageAttended(mark);
   }, [conversation, box, isLoaded, head, unread, selected]);
 }

@@ -2,6 +2,7 @@
 import type { ActivityEntry } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useMemo, useState } from 'react';
+import { isPageAttended, onPageAttended } from '@parley/react/internal/chat/attention.ts';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { useLayout } from '@parley/react/internal/chat/layout.ts';
 import { openConversation } from '../chat/route.ts';
@@ -88,14 +89,18 @@ function useMarkRead(items: readonly ActivityEntry[], isEnabled: boolean): Reado
     const mark = (): void => {
       // On a phone, an open conversation hides the sidebar.
       const isVisible = Boolean(document.querySelector('.activity')?.clientWidth);
-      if (!isEnabled || keys.length === 0 || !isVisible || !document.hasFocus()) return;
+      if (!isEnabled || keys.length === 0 || !isVisible || !isPageAttended()) return;
       setFresh(new Set([...fresh, ...keys]));
       // After a failure the items stay unread until the next visit.
       notifications?.markActivityRead().catch(() => undefined);
     };
     mark();
     addEventListener('focus', mark, true);
-    return () => removeEventListener('focus', mark, true);
+    const stopWatching = onPageAttended(mark);
+    return () => {
+      removeEventListener('focus', mark, true);
+      stopWatching();
+    };
   }, [notifications, items, isEnabled, fresh]);
   return fresh;
 }

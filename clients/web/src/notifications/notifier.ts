@@ -2,6 +2,7 @@
 import { type Client, electTab, type MessageAlert, openNotifications } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { useEffect } from 'react';
+import { isPageAttended, onPageAttended } from '@parley/react/internal/chat/attention.ts';
 import { openConversation, useRoute } from '../chat/route.ts';
 import { getTitle } from '@parley/react/internal/chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
@@ -18,10 +19,10 @@ import { getNotificationIcon, useWorkerState } from './worker-state.ts';
 
 export function Notifier(): null {
   const client = useClient();
-  const selected = useRoute();
   usePush(client);
   useNotificationLanguage();
   useWorkerState();
+  useCloseOnOpen();
   useEffect(() => {
     const watchers = new Map<string, () => void>();
     const notifications = openNotifications(client, {
@@ -34,10 +35,6 @@ export function Notifier(): null {
       setCurrentNotifications(undefined);
     };
   }, [client]);
-  useEffect(() => {
-    // The server never dismisses a browser's last notification, so close it here.
-    if (selected !== undefined) void closeNotifications(selected);
-  }, [selected]);
   useEffect(() => {
     // The service worker reports which notification was clicked.
     const worker = 'serviceWorker' in navigator ? navigator.serviceWorker : undefined;
@@ -53,6 +50,24 @@ export function Notifier(): null {
     return () => worker?.removeEventListener('message', open);
   }, []);
   return null;
+}
+
+/** The server never dismisses a browser's last notification, so the open conversation closes it, unless it is for an unread reply. */
+function useCloseOnOpen(): void {
+  const selected = useRoute();
+  const items = useStore(useNotifications()?.activity)?.items ?? [];
+  const replies = items
+    .filter((one) => one.conversationId === selected && one.isUnread && one.threadRoot)
+    .map(({ conversationId, sequence }) => `${conversationId}/${sequence}`)
+    .join();
+  useEffect(() => {
+    if (selected === undefined) return undefined;
+    const close = (): void => {
+      if (isPageAttended()) void closeNotifications(selected, replies.split(','));
+    };
+    close();
+    return onPageAttended(close);
+  }, [selected, replies]);
 }
 
 /**
@@ -132,7 +147,7 @@ function toAlertSource(client: Client, alert: MessageAlert): AlertSource {
 
 function isOnScreen({ conversationId, threadRoot }: MessageAlert): boolean {
   const route = `#/c/${conversationId}/${threadRoot ? `t/${threadRoot}/` : ''}`;
-  if (!`${location.hash}/`.startsWith(route) || !document.hasFocus()) return false;
+  if (!`${location.hash}/`.startsWith(route) || !isPageAttended()) return false;
   // In a narrow window, an open thread hides the conversation.
   const region = document.querySelector(threadRoot ? '.region-thread' : '.region-main');
   return region !== null && getComputedStyle(region).visibility === 'visible';

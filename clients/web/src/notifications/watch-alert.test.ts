@@ -4,7 +4,7 @@ import { watchAlert } from './watch-alert.ts';
 
 function countCloses(
   threadRoot: number,
-  state: { readThrough: number; deleted?: boolean; threadMarker?: number },
+  state: { readThrough: number; first?: number; deleted?: boolean; threadMarker?: number },
 ): number {
   const listeners = new Set<() => void>();
   const store = {
@@ -38,6 +38,11 @@ describe('a shown notification', () => {
   it('closes for a thread reply when the thread is read', () => {
     assert.equal(countCloses(2, { readThrough: 0, threadMarker: 4 }), 0);
     assert.equal(countCloses(2, { readThrough: 0, threadMarker: 5 }), 1);
+  });
+
+  it('closes for a thread reply when the history is cleared', () => {
+    assert.equal(countCloses(2, { readThrough: 9, first: 5 }), 0);
+    assert.equal(countCloses(2, { readThrough: 9, first: 6 }), 1);
   });
 
   it('stays for a thread reply when the channel is read', () => {

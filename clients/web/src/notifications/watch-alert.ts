@@ -2,13 +2,13 @@
 import type { MessageAlert, Store } from '@parley/sdk';
 
 export interface AlertSource {
-  readonly info: Store<{ readonly readThrough: number }>;
+  readonly info: Store<{ readonly readThrough: number; readonly first?: number }>;
   quote(sequence: number): Store<{ readonly deleted?: boolean }>;
   /** Reports the user's marker in the message's thread. Returns a function that stops reporting. */
   onThreadRead(fn: (readThrough: number) => void): () => void;
 }
 
-/** Calls `onOutdated` once the message is deleted, or read in the main timeline or its thread. Returns a function that stops watching. */
+/** Calls `onOutdated` once the message is deleted or cleared, or read in the main timeline or its thread. Returns a function that stops watching. */
 export function watchAlert(
   conversation: AlertSource,
   { sequence, threadRoot }: Pick<MessageAlert, 'sequence' | 'threadRoot'>,
@@ -19,9 +19,9 @@ export function watchAlert(
   const stop = (): void => stops.splice(0).forEach((unsubscribe) => unsubscribe());
   let threadMarker = 0;
   const check = (): void => {
-    const isRead =
-      sequence <= Math.max(threadMarker, threadRoot ? 0 : conversation.info.get().readThrough);
-    if (!isRead && quote.get().deleted !== true) return;
+    const { readThrough, first = 1 } = conversation.info.get();
+    const isRead = sequence <= Math.max(threadMarker, threadRoot ? 0 : readThrough);
+    if (!isRead && sequence >= first && quote.get().deleted !== true) return;
     stop();
     onOutdated();
   };

@@ -4,6 +4,7 @@ import { useClient } from '@parley/sdk/react';
 import { useEffect } from 'react';
 import { readWorkspace, useWorkspace, type Workspace } from '../account/workspace.ts';
 import { useCachedLayout } from '../settings/layout-cache.ts';
+import { selectHeldCounts } from '../unread/counts.ts';
 import { STATE_CACHE } from '../unread/icon-badge.ts';
 import { useNotifications } from './current.ts';
 
@@ -23,7 +24,11 @@ export function useWorkerState(): void {
     const save = (): void => {
       // Pushes are newer than the counts of a disconnected page.
       if (client.connection.get().phase !== 'live') return;
-      const counts = JSON.stringify(notifications.listLocalCounts(title));
+      const held = selectHeldCounts(
+        notifications.listLocalCounts(title),
+        (id) => client.conversation(id).info.get().encrypted,
+      );
+      const counts = JSON.stringify(held);
       if (counts !== saved) void writeState('/counts', counts);
       saved = counts;
     };

@@ -8,10 +8,10 @@ export function trackNotification(notification: Notification): void {
   pageNotifications.set(notification.tag, notification);
 }
 
-/** Closes the notification with the given tag, or all notifications if the tag is omitted. */
-export async function closeNotifications(tag = ''): Promise<void> {
+/** Closes the notification with the given tag, or all notifications if the tag is omitted. `kept` lists the `data` of exceptions. */
+export async function closeNotifications(tag = '', kept: readonly unknown[] = []): Promise<void> {
   for (const notification of pageNotifications.values())
-    if (tag === '' || notification.tag === tag) {
+    if ((tag === '' || notification.tag === tag) && !kept.includes(notification.data)) {
       notification.close();
       pageNotifications.delete(notification.tag);
     }
@@ -19,7 +19,7 @@ export async function closeNotifications(tag = ''): Promise<void> {
   try {
     const registration = await navigator.serviceWorker.getRegistration();
     for (const notification of (await registration?.getNotifications({ tag })) ?? [])
-      notification.close();
+      if (!kept.includes(notification.data)) notification.close();
   } catch {
     // Some browsers support service workers but not notifications.
   }

@@ -1,6 +1,7 @@
 /** Computes the unread counts of the sidebar, the tabs and the title. tests/notifications compares them with a model. */
 import {
   type ActivityEntry,
+  type LocalCount,
   type Notifications,
   notifyLevel,
   type Store,
@@ -82,6 +83,17 @@ export function countActivity(items: readonly ActivityEntry[]): number {
 /** The title, the app icon and a phone's Back button show this count. */
 export function getTitleCount(notifications: Notifications, isWorkspace: boolean): Store<number> {
   return isWorkspace ? notifications.addressedCount : notifications.count;
+}
+
+/** Returns the counts that the server cannot know: marked messages, and encrypted mentions and keywords. */
+export function selectHeldCounts(
+  counts: readonly LocalCount[],
+  isEncrypted: (conversationId: string) => boolean,
+): readonly LocalCount[] {
+  return counts.filter(
+    ({ kind, conversationId }) =>
+      kind === 'marked' || (kind === 'timeline' && isEncrypted(conversationId)),
+  );
 }
 
 export function formatCount(count: number): string {

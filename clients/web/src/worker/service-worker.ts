@@ -2,8 +2,9 @@
  * Caches the web client's static files so that it can start offline. Messages are cached separately, in the SDK's
  * store. Pages are fetched from the network whenever it is available. The list of files is injected at build time.
  */
+import type { LocalCount } from '@parley/sdk';
 import { findLocalName } from './local-name.ts';
-import { applyPush, type HeldCount, type PushCounts } from './push-badge.ts';
+import { applyPush, type PushCounts } from './push-badge.ts';
 
 interface ExtendableEvent {
   waitUntil(work: Promise<unknown>): void;
@@ -131,7 +132,7 @@ async function handlePush(payload: PushPayload): Promise<void> {
 
 /** A connected page then replaces the badge with its own count, which is newer and more complete. */
 async function updateBadge(payload: PushPayload): Promise<void> {
-  const before = (await readState<HeldCount[]>('/counts')) ?? [];
+  const before = (await readState<LocalCount[]>('/counts')) ?? [];
   const { held, badge: count } = applyPush(before, payload);
   if (before.length + held.length > 0)
     await caches
