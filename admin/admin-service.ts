@@ -124,9 +124,8 @@ export function createAdminHandlers(options: AdminServiceOptions): AdminHandlers
     ...createUserGroupHandlers(() => requireGateway(options.userGroups)()),
     ...reportHandlers(options),
     ...privacyHandlers(options),
-    matchImportedPeople: async (request) => ({
-      matches: await (await options.administration()).matchImportedUsers(request),
-    }),
+    matchImportedPeople: async (request) =>
+      (await options.administration()).matchImportedUsers(request),
     importPeople: async (request) => (await options.administration()).importUsers(request),
     ...claimHandlers(options.administration, options.workspace),
     startExport: async (request) =>

@@ -50,6 +50,7 @@ import { PROVIDER_CHECKS } from './migrations/0050-provider-checks.ts';
 import { INVITATION_TERMS } from './migrations/0051-invitation-terms.ts';
 import { KEY_GENERATIONS } from './migrations/0054-key-generations.ts';
 import { LONG_SESSIONS_AND_ADMIN_NOTICES } from './migrations/0056-long-sessions-and-admin-notices.ts';
+import { IMPORT_SOURCES } from './migrations/0060-import-sources.ts';
 
 export const MIGRATIONS: readonly Migration[] = [
   ACCOUNTS,
@@ -102,4 +103,5 @@ export const MIGRATIONS: readonly Migration[] = [
   MEDIA_POSITIONS,
   KEY_GENERATIONS,
   LONG_SESSIONS_AND_ADMIN_NOTICES,
+  IMPORT_SOURCES,
 ];

@@ -124,16 +124,19 @@ class MattermostReader {
       full || getString(user, 'nickname') || getString(user, 'display_name') || username;
     this.#users.set(username, displayName);
     const isGone = getNumber(user, 'delete_at') > 0;
-    const isGuest = [user, ...getObjects(user, 'teams')].some((each) =>
-      GUEST.test(getString(each, 'roles')),
-    );
+    const teams = getObjects(user, 'teams');
+    // Like a guest, a user without a team cannot read public channels. Converters may omit the field.
+    const isOutsider =
+      'teams' in user && teams.length === 0 && !isBot && !ADMIN.test(getString(user, 'roles'));
+    const isGuest =
+      isOutsider || [user, ...teams].some((each) => GUEST.test(getString(each, 'roles')));
     const photo = this.#parseFile(user, 'profile_image');
     this.#sink.person({
       ...{ key: username, username, displayName, isBot, isGone, isGuest },
       ...(!isGone && { email: getString(user, 'email'), title: getString(user, 'position') }),
       ...(!isGone && photo.path !== '' && { photo }),
     });
-    for (const team of getObjects(user, 'teams'))
+    for (const team of teams)
       for (const channel of getObjects(team, 'channels')) {
         const key = `${getString(team, 'name')}/${getString(channel, 'name')}`;
         const role = ADMIN.test(getString(channel, 'roles')) ? 'admin' : 'member';

@@ -33,6 +33,7 @@ import {
   matchUsers,
   type ImportUsersResult,
   type ImportRequest,
+  type MatchRequest,
 } from './imported-users.ts';
 import { PrivacyActions } from './privacy-actions.ts';
 import type { Mailer } from './sign-in/email.ts';
@@ -306,7 +307,7 @@ export class Administration {
   }
 
   /** Creates accounts for imported users. See ImportUsersResult. */
-  matchImportedUsers(request: Omit<ImportRequest, 'existing'>): ReturnType<typeof matchUsers> {
+  matchImportedUsers(request: MatchRequest): ReturnType<typeof matchUsers> {
     return matchUsers(this.#options.stores, request);
   }
 

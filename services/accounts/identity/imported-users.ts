@@ -11,7 +11,10 @@ import { encodeId, type UserId } from '../../../core/ids.ts';
 import { truncateLine } from '../../../core/truncate-line.ts';
 import { normalizeUnicode } from '../../../core/normalize-unicode.ts';
 import type { Plain } from '../../../proto/codec.ts';
-import type { ImportedMatch } from '../../../proto/gen/parley/admin/v1/import_access_pb.ts';
+import type {
+  ImportedMatch,
+  MatchImportedPeopleResponse,
+} from '../../../proto/gen/parley/admin/v1/import_access_pb.ts';
 import { buildAccountRow } from './accounts.ts';
 import type { PgAccounts } from './adapters/pg-accounts.ts';
 import type { PgAdministration } from './adapters/pg-administration.ts';
@@ -45,6 +48,10 @@ export interface ImportRequest {
   readonly existing: string;
 }
 
+export interface MatchRequest extends Omit<ImportRequest, 'existing'> {
+  readonly accountsAfter?: string | undefined;
+}
+
 export interface ImportUsersResult {
   readonly accounts: readonly ImportedAccount[];
   readonly taken: readonly string[];
@@ -63,7 +70,7 @@ interface ImportedAccount {
 interface ImportDependencies {
   readonly accounts: PgAccounts;
   readonly administration: PgAdministration;
-  readonly claims: Pick<PgClaims, 'register'>;
+  readonly claims: Pick<PgClaims, 'register' | 'setSource'>;
   readonly clock: Clock;
 }
 
@@ -110,14 +117,15 @@ export async function importUsers(
     await deps.claims.register(account.userId, isEmail(email) ? email : '');
     accounts.push({ ...account, needsPhoto: isFillable && needsPhoto(row) });
   }
+  if (existing !== '') await deps.claims.setSource(ids, source);
   return { accounts, taken, ...(existing === '' && known.size > 0 && { known: known.size }) };
 }
 
 /** Changes nothing. */
 export async function matchUsers(
-  deps: { readonly accounts: PgAccounts; readonly claims: Pick<PgClaims, 'hasOtherEmail'> },
-  { source, people: users }: Omit<ImportRequest, 'existing'>,
-): Promise<readonly Plain<ImportedMatch>[]> {
+  deps: { readonly accounts: PgAccounts; readonly claims: PgClaims },
+  { source, people: users, accountsAfter }: MatchRequest,
+): Promise<Plain<MatchImportedPeopleResponse>> {
   if (users.length > USERS_MAX)
     throw fieldError('people', `people has more than ${USERS_MAX} entries`);
   const ids = users.map(({ key }) => deriveImportedUserId(source, key));
@@ -135,7 +143,9 @@ export async function matchUsers(
       namesakeUserId: (await findMatchingAccount(deps, user))?.userId ?? '',
     });
   }
-  return matches;
+  if (accountsAfter === undefined) return { matches, activeUserIds: [] };
+  const after = accountsAfter === '' ? undefined : parseUserId(accountsAfter, 'accountsAfter');
+  return { matches, activeUserIds: await deps.claims.listBySource(source, after, USERS_MAX) };
 }
 
 /** Returns a version 7 UUID with a timestamp of 0, which is only used for imported accounts. */

@@ -99,6 +99,7 @@ export class AccountPlan {
   async listAccountsToDisable(): Promise<readonly string[]> {
     const { people, conversations } = this.#options.history;
     const ids: string[] = [];
+    await this.#findOmitted();
     // Without a public channel, an account can read only the conversations that list it.
     if (![...conversations.values()].some(({ isChannel }) => isChannel)) this.#omitted.clear();
     for (const person of people.values()) {
@@ -116,6 +117,20 @@ export class AccountPlan {
     for (const username of this.#merged)
       this.#differences.note(`${INACTIVE} (kept, because they were created in Parley)`, username);
     return ids;
+  }
+
+  /** Finds omitted people who have no membership. Slack omits nobody, and its workspaces may share the default source. */
+  async #findOmitted(): Promise<void> {
+    const { admin, history, source } = this.#options;
+    if (source === 'slack' || history.existingGroups.size === 0) return;
+    for (let accountsAfter: string | undefined = ''; accountsAfter !== undefined; ) {
+      const page: Plain<pb.MatchImportedPeopleResponse> = await admin.matchImportedPeople({
+        source,
+        accountsAfter,
+      });
+      for (const userId of page.activeUserIds) this.recordUnlisted(userId);
+      accountsAfter = page.activeUserIds.at(-1);
+    }
   }
 
   async #shouldDisable(person: SourceUser, match: Plain<pb.ImportedMatch>): Promise<boolean> {

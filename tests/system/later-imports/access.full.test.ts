@@ -32,6 +32,10 @@ function mutate(workspace: Workspace, seed: number, steps: number): void {
       () => Object.assign(chat, { members: [...others, person.id], banned: [] }),
       () => (chat.kind = chat.kind === 'private' ? 'public' : 'private'),
       () => (person.state = pick(['active', 'guest', 'deactivated', 'erased'] as const)),
+      () => {
+        for (const each of chats.filter(({ id }) => id !== 'pair'))
+          each.members = each.members.filter((id) => id !== person.id);
+      },
       () => (chat.admins = [person.id]),
       () => Object.assign(chat, { members: others, banned: [person.id] }),
       () => (chat.returned = [person.id]),
@@ -168,6 +172,27 @@ describe('a later import', () => {
       false,
     ]);
     assert.equal(await migration.getRole('cid', 'hr'), 'guest');
+  });
+
+  it('disables someone who has left the Mattermost team', async () => {
+    const { migration, people, sees } = await startTrial('mattermost');
+    change(people, 'bob', { state: 'teamless' });
+    await migration.run();
+    assert.deepEqual(
+      [await sees('bob', 'new-general'), await sees('cid', 'new-general')],
+      [false, true],
+    );
+  });
+
+  it('stops for an erased person who was in no group', async () => {
+    const migration = new Migration(server, 'parley');
+    const { people } = migration.workspace;
+    people.push({ id: 'eve', username: 'eve', state: 'active' });
+    await migration.run();
+    change(people, 'eve', { state: 'erased' });
+    await assert.rejects(migration.run(), /eve \(active accounts of people whom/);
+    await migration.run({ unclearAccess: 'remove' });
+    assert.equal((await migration.read('eve')).size, 0);
   });
 
   it('stops for a deactivated admin, a missing member list and an older export', async () => {

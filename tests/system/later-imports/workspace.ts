@@ -5,7 +5,7 @@ export interface Person {
   /** Never changes. Only the display name carries it in a Mattermost export. */
   readonly id: string;
   username: string;
-  state: 'active' | 'guest' | 'deactivated' | 'erased';
+  state: 'active' | 'guest' | 'deactivated' | 'erased' | 'teamless';
 }
 
 export interface Chat {
@@ -113,7 +113,7 @@ function toMattermost({ people, chats, hasSecondTeam }: Workspace): object[] {
       ...{ username, first_name: id, email: `${id}@example.org` },
       roles: state === 'guest' ? 'system_guest' : 'system_user',
       delete_at: state === 'deactivated' ? NEW_MS : 0,
-      teams: [{ name: 'a', channels: joined }],
+      teams: state === 'teamless' ? null : [{ name: 'a', channels: joined }],
     });
   }
   for (const { name, kind, members, messages } of chats)

@@ -147,6 +147,17 @@ const REGISTER: Statement = {
       email_hash = coalesce(excluded.email_hash, c.email_hash), is_confirmed = false
       where c.encrypted_email is null`,
 };
+const SET_SOURCE: Statement = {
+  name: 'claims_set_source',
+  text: 'update account_claims set source_hash = sha256($2) where user_id = any($1::uuid[]) and source_hash is null',
+};
+const LIST_BY_SOURCE: Statement = {
+  name: 'claims_by_source',
+  text: `select user_id from account_claims join users using (user_id)
+    where source_hash = sha256($1) and ${CAN_SIGN_IN} and ($2::uuid is null or user_id > $2)
+    order by user_id limit $3`,
+  isRead: true,
+};
 const OLDEST_CODES = `select code_hash from signup_codes join target using (user_id, is_mailed)
   where mail_due_at is null order by created_at desc offset ${CODES_MAX - 1}`;
 const ADD_CODE: Statement = {
@@ -221,6 +232,17 @@ export class PgClaims {
   async register(userId: UserId, email: string): Promise<void> {
     const values = [toUuid('usr', userId), this.#encrypt(userId, email), this.#hash(email)];
     await this.#database.query(REGISTER, values);
+  }
+
+  async setSource(userIds: readonly UserId[], source: string): Promise<void> {
+    const ids = userIds.map((id) => toUuid('usr', id));
+    await this.#database.query(SET_SOURCE, [ids, Buffer.from(source)]);
+  }
+
+  /** Lists the active accounts that imports of this source created. */
+  async listBySource(source: string, after: UserId | undefined, limit: number): Promise<UserId[]> {
+    const values = [Buffer.from(source), toOptionalUuid(after), limit];
+    return (await this.#database.query(LIST_BY_SOURCE, values)).map((row) => readUserId(row));
   }
 
   async hasOtherEmail(userId: UserId, email: string): Promise<boolean> {
