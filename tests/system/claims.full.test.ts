@@ -470,6 +470,18 @@ describe('the invitations of imported accounts on PostgreSQL', () => {
       assert.equal(await signIn(VERIFIED, code), 'refused');
     });
 
+    it('refuses an emailed link that was forwarded to a colleague without an account', async () => {
+      await mail();
+      assert.equal(
+        await signIn({ ...VERIFIED, sub: '2', email: 'bob@example.org' }, readCode(0)),
+        'refused',
+      );
+      assert.equal(
+        await signIn({ ...VERIFIED, email: 'ann@renamed.example' }, readCode(0)),
+        'imported',
+      );
+    });
+
     it('reports a possible second account, whose erasure lets the link open the right one', async () => {
       const stranger = { ...GOOGLE, email: 'lee@new.example', name: 'A. Lee' };
       const { claims } = administration;

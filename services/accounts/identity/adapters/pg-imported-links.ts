@@ -11,7 +11,9 @@ import { decryptClaimEmail, HAS_IMPORTED_ID, IS_UNCLAIMED } from './pg-claims.ts
 import { hashEmail, IS_OPEN } from './pg-invite-queue.ts';
 
 /** The account's invitation code, or an address that the provider has verified. */
-export type ClaimProof = { readonly codeHash: Uint8Array } | { readonly email: string };
+export type ClaimProof =
+  | { readonly codeHash: Uint8Array; readonly verifiedEmail: string }
+  | { readonly email: string };
 
 const IS_UNLINKED = `kind = 'person' and external_key is null
   and (${HAS_IMPORTED_ID} or exists (select from account_claims c where c.user_id = users.user_id))
@@ -51,7 +53,7 @@ const HAS_NO_CREDENTIALS = `select user_id from users where user_id = $1 and ${I
   and not exists (select from user_mails m where m.user_id = $1)`;
 const LOCK_CLAIM =
   'select encrypted_email, is_confirmed from account_claims where user_id = $1 for update';
-const LOCK_CODES = `select uses_left = 0 as is_used, code_hash = $2 and revoked_at is null as is_given
+const LOCK_CODES = `select uses_left = 0 as is_used, is_mailed, code_hash = $2 and revoked_at is null as is_given
   from signup_codes where user_id = $1 for update`;
 
 export class PgImportedLinks {
@@ -83,8 +85,13 @@ export class PgImportedLinks {
     const codes = await session.run(LOCK_CODES, [id, 'codeHash' in proof ? proof.codeHash : null]);
     // Someone is setting the first password, and would share the account.
     if (codes.some((code) => code['is_used'] === true)) return false;
-    if ('codeHash' in proof) return codes.some((code) => code['is_given'] === true);
     const email = decryptClaimEmail(this.#cipher, userId, claim);
+    if ('codeHash' in proof) {
+      const code = codes.find((each) => each['is_given'] === true);
+      const isForwarded =
+        code?.['is_mailed'] === true && areColleagues(email ?? '', proof.verifiedEmail);
+      return code !== undefined && !isForwarded;
+    }
     if (email === undefined || claim?.['is_confirmed'] !== true) return false;
     return lowercaseAscii(email) === lowercaseAscii(proof.email);
   }
@@ -102,6 +109,12 @@ export class PgImportedLinks {
       ]);
     }
   }
+}
+
+/** An address in another domain may be the same person's former one. */
+function areColleagues(...emails: [string, string]): boolean {
+  const [first, second] = emails.map((email) => lowercaseAscii(email).split('@'));
+  return first?.at(-1) === second?.at(-1) && first?.[0] !== second?.[0];
 }
 
 /** Unicode case folding would turn the Kelvin sign into a k. */

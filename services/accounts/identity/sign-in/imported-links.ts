@@ -40,7 +40,10 @@ export async function linkImportedAccount(
   const invited = readClaimedUser(inviteCode);
   // A colleague's forwarded link must not separate users from their own accounts.
   if (invited !== undefined && (matches.length === 0 || matches.includes(invited)))
-    return link(invited, { codeHash: hashClaimCode(invited, inviteCode) });
+    return link(invited, {
+      codeHash: hashClaimCode(invited, inviteCode),
+      verifiedEmail: isVerified ? email : '',
+    });
   const [match, other] = matches;
   if (match === undefined) return (await hasNamesake(deps, user, inviteCode)) ? 'unproven' : 'none';
   const canLink = rules.oidcLink === 'email' && isVerified && other === undefined;
