@@ -114,11 +114,9 @@ export class CallScheduler {
       await setImmediate();
       if (this.#work.activity.isAlone(application)) return;
       const isAtBaseRate = waitMsMax === Infinity || this.#work.isInDebt(application);
-      const wantedMs = isAtBaseRate ? fullMs * PEAK_FACTOR : fullMs;
-      const pauseMs = Math.max(
-        fullMs / HURRY_FACTOR,
-        Math.min(wantedMs, untilMs - performance.now()),
-      );
+      const pauseMs = isAtBaseRate
+        ? fullMs * PEAK_FACTOR
+        : Math.max(fullMs / HURRY_FACTOR, Math.min(fullMs, untilMs - performance.now()));
       await sleep(Math.min(pauseMs, PAUSE_MS_MAX));
     });
   }

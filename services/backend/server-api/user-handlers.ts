@@ -309,10 +309,13 @@ async function settleEach<T, R>(
   const outcomes: (R | ParleyError)[] = [];
   const pending = items.entries();
   let outage: ParleyError | undefined;
+  let pause: Promise<void> | undefined;
   const work = async (): Promise<void> => {
     for (const [i, item] of pending) {
       if (i % ITEMS_PER_PAUSE === ITEMS_PER_PAUSE - 1)
-        await pauseAfter(PAUSE_COST, (items.length - i) / ITEMS_PER_PAUSE + 1);
+        pause = pauseAfter(PAUSE_COST, (items.length - i) / ITEMS_PER_PAUSE + 1);
+      // If only one worker waited, the others would keep the database busy.
+      await pause;
       try {
         outcomes[i] = outage ?? (await run(item, i));
       } catch (thrown) {
