@@ -187,6 +187,27 @@ describe('checks with the identity provider', () => {
     assert.equal(await isSignedIn(tokens), false);
   });
 
+  it('applies the limit if only one user’s checks keep failing', async () => {
+    const tokens = await signIn();
+    const failRefresh = (): Promise<void> => {
+      let requests = 0;
+      return check({
+        fetch: async (url, options) =>
+          url.endsWith('/token') && requests++ === 0
+            ? Response.json({ error: 'user_suspended' }, { status: 400 })
+            : fetch(url, options as RequestInit),
+      });
+    };
+    for (let i = 0; i < 2; i++) await assertRejected(failRefresh(), 'BACKEND_UNAVAILABLE');
+    await updateLinks(`limited_since = limited_since - interval '1 day'`);
+    sso.isDown = true;
+    await assertRejected(check(), 'BACKEND_UNAVAILABLE');
+    assert.ok(await isSignedIn(tokens));
+    sso.isDown = false;
+    await failRefresh();
+    assert.equal(await isSignedIn(tokens), false);
+  });
+
   it('exempts a user from the default limit until their first sign-in after the upgrade', async () => {
     limitMs = defaultConfig().oidcSessionTtlMs;
     const tokens = await signIn({ grant: undefined });

@@ -84,7 +84,7 @@ export class ProviderChecks {
   async #renew(check: DueCheck, row: AccountRow, grant: ProviderGrant): Promise<void> {
     const { provider, accounts, stores, syncGroups } = this.#options;
     const result = await provider.renew(grant, check);
-    if (result.outcome === 'unavailable') return this.#fail(check, { error: result.cause });
+    if (result.outcome === 'unavailable') return this.#retry(check, row, result.cause);
     if (result.outcome === 'rejected') return this.#endAccess(check, row, 'revoked');
     if (result.outcome === 'unknown') {
       await check.saveGrant(undefined);
@@ -106,11 +106,22 @@ export class ProviderChecks {
     return check.reschedule(this.#intervalMs);
   }
 
+  /** An unknown error may be a rejection. If it persists while the provider is up, the session limit applies. */
+  #retry(check: DueCheck, row: AccountRow, error: string): Promise<void> {
+    return this.#getTimeLeftMs(check) > 0
+      ? this.#fail(check, { error, isLimited: check.hasFailed })
+      : this.#applyLimit(check, row);
+  }
+
+  #getTimeLeftMs({ limitedMs }: DueCheck): number {
+    return (this.#options.config.oidcSessionTtlMs || DEFAULT_SESSION_LIMIT_MS) - limitedMs;
+  }
+
   async #applyLimit(check: DueCheck, row: AccountRow): Promise<void> {
     const { provider, config } = this.#options;
     // An upgrade signs nobody out, unless the operator sets a limit.
     if (check.isLegacy && config.oidcSessionTtlMs === 0) return check.reschedule(this.#intervalMs);
-    const leftMs = (config.oidcSessionTtlMs || DEFAULT_SESSION_LIMIT_MS) - check.limitedMs;
+    const leftMs = this.#getTimeLeftMs(check);
     if (leftMs > 0)
       return check.reschedule(Math.min(leftMs, this.#intervalMs), { isLimited: true });
     // During an outage, the user could not sign in again.
