@@ -622,6 +622,7 @@ export type EndImportResponse = object;
 
 export type MatchImportedPeopleResponse = {
   readonly matches?: readonly ImportedMatch[];
+  readonly activeUserIds?: readonly string[];
 };
 
 export type ImportedGroup = {
