@@ -18,6 +18,8 @@ interface AuthFormProps {
   readonly submit: (form: HTMLFormElement) => Promise<void>;
   /** Undefined if the user cannot go back. */
   readonly onBack?: () => void;
+  /** Replaces "Back to sign in". */
+  readonly backLabel?: string;
   readonly children?: ReactNode;
 }
 
@@ -69,7 +71,7 @@ export function AuthForm(props: AuthFormProps): ReactNode {
           {props.onBack !== undefined && (
             <p className="gate-swap">
               <button type="button" className="link-button" onClick={props.onBack}>
-                {strings.backToSignIn}
+                {props.backLabel ?? strings.backToSignIn}
               </button>
             </p>
           )}

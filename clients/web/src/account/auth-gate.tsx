@@ -1,7 +1,7 @@
 /** Everything shown before sign-in: the form, an invitation, and additional sign-in steps. */
 import type { User } from '@parley/sdk';
 import type { Auth, SignUp } from '@parley/sdk/auth';
-import { lazy, type ReactNode, Suspense, useState } from 'react';
+import { lazy, type ReactNode, Suspense, useRef, useState } from 'react';
 import { Splash } from '../art/splash.tsx';
 import { loadRareStrings, loadChatStrings } from '../i18n/strings.ts';
 import type { SignInValues } from './form-validation.ts';
@@ -29,6 +29,10 @@ const NextStep = lazy(async () => {
   const [screen] = await Promise.all([import('./next-step.tsx'), loadAuthStrings()]);
   return { default: screen.NextStep };
 });
+const VerifyEmail = lazy(async () => {
+  const [screen] = await Promise.all([import('./verify-email.tsx'), loadAuthStrings()]);
+  return { default: screen.VerifyEmail };
+});
 const ForgotPassword = lazy(async () => {
   const [screen] = await Promise.all([import('./forgot-password.tsx'), loadAuthStrings()]);
   return { default: screen.ForgotPassword };
@@ -53,6 +57,7 @@ type Screen =
   | { readonly is: 'form' | 'forgotten' | 'setup' | 'link' }
   | { readonly is: 'invited'; readonly code: string }
   | { readonly is: 'step'; readonly step: SignInStep }
+  | { readonly is: 'email'; readonly user: User; readonly email: string; readonly password: string }
   | { readonly is: 'new-password'; readonly ticket: string };
 
 export function AuthGate({ auth, notice, onSignedIn }: AuthGateProps): ReactNode {
@@ -60,6 +65,8 @@ export function AuthGate({ auth, notice, onSignedIn }: AuthGateProps): ReactNode
   const [screen, setScreen] = useState<Screen>(
     readInviteParam(location.search) ? { is: 'link' } : getInitialScreen,
   );
+  // The form's values outlast a 2FA step.
+  const submitted = useRef<SignInValues>(undefined);
   if (terms === undefined) return <Splash />;
   const onBack = (): void => {
     leaveResetPage();
@@ -69,7 +76,9 @@ export function AuthGate({ auth, notice, onSignedIn }: AuthGateProps): ReactNode
     leaveResetPage();
     clearUsedInvitation();
     if (user.username !== undefined) saveUsername(user.username);
-    onSignedIn(user);
+    const { optionalEmail: email, username, password = '' } = submitted.current ?? {};
+    if (email === undefined || username !== user.username) onSignedIn(user);
+    else setScreen({ is: 'email', user, email, password });
   };
   const onNextStep = (step: SignInStep): void => {
     leaveResetPage();
@@ -87,12 +96,14 @@ export function AuthGate({ auth, notice, onSignedIn }: AuthGateProps): ReactNode
     prefersSignUp: isInvited && readUsername() === undefined,
     onSignedIn: enter,
     forgotten: () => setScreen({ is: 'forgotten' }),
-    onSubmit: (entry) =>
-      handleSignIn(authenticate(auth, entry), enter, (step) => {
+    onSubmit: (entry) => {
+      submitted.current = entry;
+      return handleSignIn(authenticate(auth, entry), enter, (step) => {
         // An applicant returns to the sign-in form, even on a page that would otherwise offer sign-up.
         if (terms.check === 'approval') saveUsername(entry.username);
         onNextStep(step);
-      }),
+      });
+    },
   };
   if (screen.is === 'form') return <SignIn {...form} />;
   return (
@@ -110,7 +121,10 @@ export function AuthGate({ auth, notice, onSignedIn }: AuthGateProps): ReactNode
         />
       )}
       {screen.is === 'link' && <LinkCheck terms={terms} onDone={onBack} />}
-      {screen.is === 'setup' && <SetupPage onSubmit={form.onSubmit} />}
+      {screen.is === 'setup' && <SetupPage offersEmail={terms.emails} onSubmit={form.onSubmit} />}
+      {screen.is === 'email' && (
+        <VerifyEmail {...screen} auth={auth} onDone={() => onSignedIn(screen.user)} />
+      )}
       {screen.is === 'step' && (
         <NextStep
           key={screen.step.ticket}

@@ -19,6 +19,8 @@ export interface SignInValues {
   /** Undefined if the form does not have this field. */
   readonly inviteCode?: string | undefined;
   readonly email?: string | undefined;
+  /** An address that is verified after the account exists, so that a lost email cannot prevent the sign-up. */
+  readonly optionalEmail?: string | undefined;
 }
 
 export interface FormError {
@@ -28,7 +30,7 @@ export interface FormError {
 
 const USERNAME = /^[a-z0-9._-]{3,50}$/;
 /** This only catches typos. The server does the real validation. */
-const EMAIL = /^[^\s@]+@[^\s@]+$/;
+export const EMAIL: RegExp = /^[^\s@]+@[^\s@]+$/;
 const PASSWORD_MIN = 8;
 const PASSWORD_MAX = 128;
 
@@ -46,7 +48,8 @@ export function validateForm({
   username,
   password,
   inviteCode,
-  email,
+  optionalEmail,
+  email = optionalEmail,
 }: SignInValues): FormError | undefined {
   if (mode === 'sign-up' && inviteCode === '')
     return { field: 'inviteCode', text: strings.typeCode };

@@ -12,11 +12,12 @@ import {
 } from '@parley/react/internal/text/reason-text.ts';
 import { AuthForm } from './auth-form.tsx';
 import { Field } from '@parley/react/internal/account/field.tsx';
-import type { SignInValues } from './form-validation.ts';
+import { EMAIL, type SignInValues } from './form-validation.ts';
 import { LogoField, toBase64 } from './logo-field.tsx';
 import { refreshWorkspace, SETUP_KEY } from './workspace.ts';
 
 interface SetupPageProps {
+  readonly offersEmail: boolean;
   readonly onSubmit: (entry: SignInValues) => Promise<void>;
 }
 
@@ -34,7 +35,7 @@ type FieldErrors = Readonly<Partial<Record<string, string>>>;
 
 const DEADLINE_MS = 30_000;
 
-export function SetupPage({ onSubmit }: SetupPageProps): ReactNode {
+export function SetupPage({ offersEmail, onSubmit }: SetupPageProps): ReactNode {
   const [link, setLink] = useState<LinkState>();
   useEffect(() => {
     const check = (): void =>
@@ -68,6 +69,7 @@ export function SetupPage({ onSubmit }: SetupPageProps): ReactNode {
   return (
     <SetupForm
       link={link}
+      offersEmail={offersEmail}
       onSubmit={onSubmit}
       onExpired={() => setLink({ failure: 'STEP_EXPIRED' })}
     />
@@ -79,7 +81,7 @@ interface SetupFormProps extends SetupPageProps {
   readonly onExpired: () => void;
 }
 
-function SetupForm({ link, onSubmit, onExpired }: SetupFormProps): ReactNode {
+function SetupForm({ link, offersEmail, onSubmit, onExpired }: SetupFormProps): ReactNode {
   const [logo, setLogo] = useState('');
   const [willImport, setWillImport] = useState(false);
   const [errors, setErrors] = useState<FieldErrors>({});
@@ -95,6 +97,12 @@ function SetupForm({ link, onSubmit, onExpired }: SetupFormProps): ReactNode {
       workspaceType: readField(form, 'workspaceType'),
       logo: toBase64(logo),
     };
+    const reject = (field: string, text: string): void => {
+      setErrors({ [field]: text });
+      form.querySelector<HTMLElement>(`[name="${field}"]`)?.focus();
+    };
+    const optionalEmail = readField(form, 'email').trim() || undefined;
+    if (optionalEmail && !EMAIL.test(optionalEmail)) return reject('email', strings.badEmail);
     setErrors({});
     try {
       const { userId } = await post<{ userId: string }>('/v1/setup', { ...account, ...workspace });
@@ -102,14 +110,12 @@ function SetupForm({ link, onSubmit, onExpired }: SetupFormProps): ReactNode {
       if (!willImport) localStorage.setItem(SETUP_KEY, userId);
     } catch (error) {
       if (getReason(error) === 'STEP_EXPIRED') return onExpired();
-      const [field, text] = toFieldError(error);
-      setErrors({ [field]: text });
-      return form.querySelector<HTMLElement>(`[name="${field}"]`)?.focus();
+      return reject(...toFieldError(error));
     }
     history.replaceState(null, '', willImport ? '/#/admin/import' : '/');
     await refreshWorkspace();
     // The account exists now, so after a failure the ordinary sign-in page takes over.
-    return onSubmit({ mode: 'sign-in', ...account }).catch(() => location.reload());
+    return onSubmit({ mode: 'sign-in', ...account, optionalEmail }).catch(() => location.reload());
   };
   return (
     <AuthForm
@@ -134,12 +140,18 @@ function SetupForm({ link, onSubmit, onExpired }: SetupFormProps): ReactNode {
         isOn={willImport}
         onChange={setWillImport}
       />
-      <AccountFields errors={errors} />
+      <AccountFields errors={errors} offersEmail={offersEmail} />
     </AuthForm>
   );
 }
 
-function AccountFields({ errors }: { readonly errors: FieldErrors }): ReactNode {
+function AccountFields({
+  errors,
+  offersEmail,
+}: {
+  readonly errors: FieldErrors;
+  readonly offersEmail: boolean;
+}): ReactNode {
   return (
     <>
       <Field
@@ -148,6 +160,16 @@ function AccountFields({ errors }: { readonly errors: FieldErrors }): ReactNode 
         autoComplete="name"
         error={errors['displayName']}
       />
+      {offersEmail && (
+        <Field
+          label={strings.emailAddress}
+          name="email"
+          type="email"
+          autoComplete="email"
+          note={strings.emailNotes.optional}
+          error={errors['email']}
+        />
+      )}
       <Field
         label={strings.username}
         name="username"

@@ -107,11 +107,12 @@ function PasswordSignIn(props: SignInProps): ReactNode {
   const suggested = useRef('');
   const isNew = mode === 'sign-up';
   const isAwaited = isNew && props.isAwaited === true;
+  const checkNote = isAwaited ? undefined : getEmailNote(terms, invite !== undefined && !needsCode);
 
   const submit = async (e: SubmitEvent<HTMLFormElement>): Promise<void> => {
     e.preventDefault();
     if (isBusy) return;
-    const entry = readForm(e.currentTarget, mode, terms);
+    const entry = readForm(e.currentTarget, mode, terms, checkNote === undefined);
     const found = validateForm(entry) ?? (await trySubmit(props.onSubmit, entry, setBusy));
     // The code field must be rendered before it can be focused.
     flushSync(() => {
@@ -149,7 +150,7 @@ function PasswordSignIn(props: SignInProps): ReactNode {
           <Fields
             emailNote={
               isNew
-                ? getEmailNote(terms, invite !== undefined && formError === undefined)
+                ? (checkNote ?? (terms.emails ? strings.emailNotes.optional : undefined))
                 : undefined
             }
             isNew={isNew}
@@ -213,7 +214,10 @@ function Heading(props: SignInProps & { readonly isNew: boolean }): ReactNode {
   );
 }
 
-/** An invitation replaces the sign-up check, but not the rule about domains. */
+/**
+ * Returns undefined unless the address is verified before the account is created. An invitation replaces the sign-up
+ * check, but not the rule about domains.
+ */
 function getEmailNote(terms: SignupPolicy, isInvited: boolean): string | undefined {
   if (terms.signupDomains.length > 0) return strings.emailOf(terms.signupDomains);
   if (terms.emails && readEmailParam(location.search)) return strings.emailNotes.email;
@@ -290,7 +294,7 @@ function Fields(props: FieldsProps): ReactNode {
           isFirst={invite !== ''}
         />
       )}
-      {emailNote !== undefined && !isAwaited && (
+      {emailNote !== undefined && (
         <Field
           label={strings.emailAddress}
           name="email"
@@ -335,17 +339,19 @@ function readForm(
   form: HTMLFormElement,
   mode: SignInValues['mode'],
   terms: SignupPolicy,
+  isEmailOptional: boolean,
 ): SignInValues {
   // With a sign-up check, either field may stay empty, and the server reports what is missing.
   const has = (name: string): boolean =>
     form.elements.namedItem(name) !== null &&
     (terms.check === undefined || readField(form, name).trim() !== '');
+  const email = has('email') ? readField(form, 'email').trim() : undefined;
   return {
     mode,
     username: readField(form, 'username').trim().toLowerCase(),
     password: readField(form, 'password'),
     displayName: readField(form, 'displayName').trim(),
-    email: has('email') ? readField(form, 'email').trim() : undefined,
+    ...(isEmailOptional ? { optionalEmail: email || undefined } : { email }),
     inviteCode: has('inviteCode') ? extractInviteCode(readField(form, 'inviteCode')) : undefined,
   };
 }

@@ -9,6 +9,12 @@ export const deAccount: typeof enAccount = {
     how: 'Melde dich dafür ab und öffne deinen Einladungslink, den dein Admin erneut senden kann. Bei Single Sign-on muss dein Admin zuerst dieses Konto löschen.',
     stay: 'Mit diesem Konto fortfahren',
   },
+  verifyEmail: 'Bestätige deine E-Mail-Adresse',
+  sendingCode: 'Code wird gesendet …',
+  resendCode: 'Erneut senden oder Adresse ändern',
+  codeNotSent:
+    'Die E-Mail konnte nicht gesendet werden. Versuche es erneut oder trage deine Adresse später in den Einstellungen ein.',
+  skipEmail: 'Vorerst überspringen',
   checkMail: 'Prüfe dein Postfach',
   codeSent: (email) => `Wir haben einen Code an ${email} geschickt.`,
   linkSent:

@@ -77,6 +77,7 @@ export const de: Strings = {
   emailOf: (domains) => `Verwende deine Adresse bei ${domains.join(' oder ')}.`,
   badEmail: 'Diese E-Mail-Adresse ist ungültig oder nicht erreichbar.',
   emailNotes: {
+    optional: 'Optional. Für Benachrichtigungen und zum Zurücksetzen deines Passworts.',
     email: 'Wir senden dir einen Bestätigungscode.',
     approval: 'Optional. Nach der Freigabe erhältst du eine E-Mail.',
   },

@@ -40,6 +40,7 @@ export const en = {
   emailOf: (domains: readonly string[]) => `Use your ${domains.join(' or ')} address.`,
   badEmail: 'This email address is invalid or can’t receive mail.',
   emailNotes: {
+    optional: 'Optional. Used for password resets and notifications.',
     email: 'We’ll send you a verification code.',
     approval: 'Optional. We’ll email you when you’re approved.',
   },
