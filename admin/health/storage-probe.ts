@@ -2,14 +2,10 @@
 import type { Application } from '../../services/accounts/applications/contract.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { getReservedBytes } from '../../services/media/storage-limits.ts';
-import { sumFileBytes } from '../../services/media/storage-usage.ts';
+import { APPLICATIONS_MAX, measureStorage } from '../../services/media/storage-space.ts';
 import type { Config } from '../../platform/config/config-table.ts';
 import { acceptsUploads } from '../../platform/config/media-settings.ts';
 import type { Finding } from './contract.ts';
-import { openFileDisk } from '../../services/media/file-disk.ts';
-
-/** Each application needs a query. */
-const APPLICATIONS_MAX = 1000;
 
 /** A full application is only a note, because the server works as configured for everyone else. */
 export async function probeStorage(
@@ -36,22 +32,17 @@ export async function probeStorage(
       troubles.push({ node: 0, what: `uploads ${what}`, advice });
     else notes.push(`Uploads ${what}; ${advice}.`);
   };
-  const disk = await openFileDisk(config)?.measure();
-  if (disk !== undefined) {
-    const space = { leftBytes: disk.uploadBytes, bytesMax: disk.totalBytes };
-    check('the disk', space, 'free up disk space, or move the files with "parley migrate"');
-  }
-  const total = config.mediaTotalBytesMax;
-  if (total > 0) {
-    const space = { leftBytes: total - (await sumFileBytes(database, 'server')), bytesMax: total };
-    check('the server’s storage total', space, 'raise PARLEY_MEDIA_TOTAL_BYTES_MAX');
+  for (const { limit, name, ...space } of await measureStorage(config, database, applications)) {
+    if (limit === 'disk')
+      check('the disk', space, 'free up disk space, or move the files with "parley migrate"');
+    else if (limit === 'server')
+      check('the server’s storage total', space, 'raise PARLEY_MEDIA_TOTAL_BYTES_MAX');
+    else {
+      const advice = `raise its total with "parley app update ${name} --storage"`;
+      check(`application ${name}`, { ...space, isNote: true }, advice);
+    }
   }
   const limited = applications.filter(({ storageBytesMax = 0 }) => storageBytesMax > 0);
-  for (const { id, name, storageBytesMax: bytesMax = 0 } of limited.slice(0, APPLICATIONS_MAX)) {
-    const leftBytes = bytesMax - (await sumFileBytes(database, id));
-    const advice = `raise its total with "parley app update ${name} --storage"`;
-    check(`application ${name}`, { leftBytes, bytesMax, isNote: true }, advice);
-  }
   if (limited.length > APPLICATIONS_MAX)
     notes.push(`The storage of only ${APPLICATIONS_MAX} applications was checked.`);
   return { troubles, notes };

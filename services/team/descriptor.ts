@@ -1,7 +1,12 @@
 /** The team features that share one pool. */
 import type { ServiceDescriptor } from '../../platform/service/descriptor.ts';
 import { durable, temporary } from '../../platform/service/tables.ts';
-import { CALL_PRUNING_JOB, DEFAULT_CHANNELS_JOB, SCHEDULE_JOB } from './contract.ts';
+import {
+  ADMIN_NOTICES_JOB,
+  CALL_PRUNING_JOB,
+  DEFAULT_CHANNELS_JOB,
+  SCHEDULE_JOB,
+} from './contract.ts';
 import { USER_GROUPS_JOB } from './user-groups/contract.ts';
 
 export const TEAM = {
@@ -20,7 +25,7 @@ export const TEAM = {
     user_group_members: durable('custom', 'exported', 'cascade'),
     workspace_profile: durable('rewind', 'administration', 'noUserIds'),
   },
-  jobs: [SCHEDULE_JOB, CALL_PRUNING_JOB, DEFAULT_CHANNELS_JOB, USER_GROUPS_JOB],
+  jobs: [SCHEDULE_JOB, CALL_PRUNING_JOB, DEFAULT_CHANNELS_JOB, USER_GROUPS_JOB, ADMIN_NOTICES_JOB],
   pool: { poolMax: 4 },
   gatewayCalls: ['handleWorkspaceCall', 'handleChannelCall', 'countOutreach'],
   adminCalls: [],

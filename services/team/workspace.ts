@@ -3,6 +3,9 @@ import { hkdfSync } from 'node:crypto';
 import type { UserGateways } from '../../api/store-client/user-gateways.ts';
 import { FieldCipher } from '../../platform/database/field-cipher.ts';
 import type { SendHint, WorkspaceCalls, WorkspaceHandlers, WorkspaceService } from './contract.ts';
+import { createAdminNoticeService } from './admin-notices/admin-notices.ts';
+import { sendAdminNotice } from './admin-notices/notice-message.ts';
+import { measureStorage } from '../media/storage-space.ts';
 import { EmojiService } from './emoji/emoji-service.ts';
 import { DefaultChannels } from './channels/default-channels.ts';
 import type { CallPusher } from '../push/contract.ts';
@@ -75,12 +78,19 @@ export class Workspace implements WorkspaceCalls {
       sendHook: options.services.sendHooks,
     };
     const calls = new CallService({ ...shared, getPush: () => options.running.push });
+    const store = new ConversationStore(options.stores);
+    const context = createSendContext(options.config, options.cluster);
     const schedule = new ScheduleService({
       ...shared,
       limits: options.config,
       policyCache: new PolicyCache(),
-      store: new ConversationStore(options.stores),
-      context: createSendContext(options.config, options.cluster),
+      store,
+      context,
+    });
+    const adminNotices = createAdminNoticeService({
+      ...options,
+      measureStorage: () => measureStorage(options.config, database, options.applications.list()),
+      send: (notice) => sendAdminNotice(notice, { store, context, config: options.config }),
     });
     this.listVisibleUsers = (...args) => listVisibleUsers(shared, ...args);
     const { postgresUrl, dataDir, diskFreePercentMin } = options.config;
@@ -104,7 +114,7 @@ export class Workspace implements WorkspaceCalls {
       userData,
       userGroups,
     ] as const;
-    this.#services = services;
+    this.#services = [...services, adminNotices];
     this.#handlers = mergeHandlers(services);
   }
 

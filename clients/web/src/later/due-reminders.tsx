@@ -21,11 +21,12 @@ const PAGE_ROWS = 50;
 export function Reminders(): ReactNode {
   const client = useClient();
   const id = useRemindersId();
+  const canSchedule = useHasFeature()('scheduling');
   const conversation = useMemo(() => client.conversation(id), [client, id]);
   return (
     <>
       {useStore(conversation.info).onServer && <DueReminders conversation={conversation} />}
-      <ReminderList />
+      {canSchedule && <ReminderList />}
     </>
   );
 }
@@ -36,7 +37,8 @@ function DueReminders({ conversation }: { readonly conversation: Conversation })
   useRetainFocus(box);
   useMarkRead(conversation, box, !loading && !failed);
   const isReadOnly = useIsReadOnly();
-  const canDismiss = useHasFeature()('hide') && !isReadOnly;
+  const hasFeature = useHasFeature();
+  const canDismiss = hasFeature('hide') && !isReadOnly;
   const due = rows.filter((row): row is MessageRow => row.is === 'message' && !row.deleted);
   const [oldest] = rows;
   const hasOlder =
@@ -54,7 +56,7 @@ function DueReminders({ conversation }: { readonly conversation: Conversation })
           const pointer = row.mine ? undefined : parseReminder(row.content ?? {});
           return (
             <li key={row.key}>
-              {/* Other clients list the group, so the user may have written in it. */}
+              {/* A notice to an admin has no pointer, nor has a message that the user wrote here in another client. */}
               {pointer ? (
                 <MessagePointer {...pointer} hasAvatar />
               ) : (
@@ -84,7 +86,9 @@ function DueReminders({ conversation }: { readonly conversation: Conversation })
           </button>
         </div>
       )}
-      {due.length > 0 && <h2 className="list-title">{strings.dueReminders.upcoming}</h2>}
+      {due.length > 0 && hasFeature('scheduling') && (
+        <h2 className="list-title">{strings.dueReminders.upcoming}</h2>
+      )}
     </div>
   );
 }

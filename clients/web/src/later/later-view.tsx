@@ -35,13 +35,16 @@ const SECTIONS: readonly Section[] = [
 
 export function LaterView(): ReactNode {
   const hasFeature = useHasFeature();
-  const isGuest = useClient().me.get().kind === 'guest';
-  const sections = SECTIONS.filter(
-    ({ feature }) => hasFeature(feature) && !(isGuest && feature === 'scheduling'),
-  );
-  const chosen = useStore(laterSection);
+  const { kind, role } = useStore(useClient().me);
   const { later } = useUnreadCounts();
   const [opensReminders] = useState(later > 0);
+  // An admin's notices arrive as reminders, even if scheduling is off.
+  const sections = SECTIONS.filter(
+    ({ id, feature }) =>
+      (id === 'reminders' && (role === 'admin' || opensReminders)) ||
+      (hasFeature(feature) && !(kind === 'guest' && feature === 'scheduling')),
+  );
+  const chosen = useStore(laterSection);
   useLayoutEffect(() => {
     if (opensReminders) laterSection.set('reminders');
   }, [opensReminders]);

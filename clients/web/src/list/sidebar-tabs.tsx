@@ -68,7 +68,8 @@ interface CountedTab extends Tab {
 export function useTabs(): readonly CountedTab[] {
   const client = useClient();
   const features = useStore(client.features);
-  const isGuest = useStore(client.me).kind === 'guest';
+  const { kind, role } = useStore(client.me);
+  const isGuest = kind === 'guest';
   const omitted = useLayout() === 'workspace' ? 'channels' : 'dms';
   const hasThreads = features?.has('threads') === true;
   const threadCounts = useThreadCounts(hasThreads);
@@ -86,7 +87,8 @@ export function useTabs(): readonly CountedTab[] {
   };
   return TABS.filter(
     ({ view, needsOneOf }) =>
-      (needsOneOf?.some((feature) => features?.has(feature) !== false) ?? true) &&
+      ((needsOneOf?.some((feature) => features?.has(feature) !== false) ?? true) ||
+        (view === 'later' && role === 'admin')) &&
       view !== omitted &&
       !(isGuest && view === 'channels'),
   ).map((tab) => ({

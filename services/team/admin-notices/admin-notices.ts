@@ -1,0 +1,145 @@
+/** Notifies admins, in batches, about waiting sign-ups, open reports and full storage. */
+import { groupBy } from '../../../core/chunks.ts';
+import type { Clock, Timers } from '../../../core/clock.ts';
+import type { Logger } from '../../../core/observe.ts';
+import { DAY, MINUTE } from '../../../core/units.ts';
+import type { Database, Statement } from '../../../platform/database/database.ts';
+import {
+  readNumber,
+  readOptionalTime,
+  readText,
+  readTime,
+  readUserId,
+} from '../../../platform/database/rows.ts';
+import { Job } from '../../../platform/jobs/job.ts';
+import { runEach } from '../../../platform/jobs/run-each.ts';
+import { getReservedBytes } from '../../media/storage-limits.ts';
+import type { StorageSpace } from '../../media/storage-space.ts';
+import { ADMIN_NOTICES_JOB, type WorkspaceService } from '../contract.ts';
+import type { AdminNotice, Topic } from './notice-message.ts';
+
+interface AdminNoticesOptions {
+  readonly database: Pick<Database, 'query'>;
+  readonly clock: Clock;
+  readonly measureStorage: () => Promise<readonly StorageSpace[]>;
+  readonly send: (notice: AdminNotice) => Promise<void>;
+}
+
+interface Backlog {
+  readonly topic: Topic;
+  readonly count: number;
+  /** When the newest item arrived. */
+  readonly newestMs: number;
+}
+
+/** The shortest time between two notices about new items. */
+const BATCH_MS = 60 * MINUTE;
+/** Unchanged work is repeated after this time, which is well before a sign-up expires. */
+const REPEAT_MS = 7 * DAY;
+/** A storage total needs a scan of the files' table. */
+const STORAGE_CHECK_MS = 10 * MINUTE;
+const ADMINS_AT_ONCE = 1_000;
+
+const WAITING: Statement = {
+  name: 'admin_notices_waiting',
+  text: `select 'signups' as topic, count(*), max(created_at) as newest_at from signup_requests
+      where not is_rejected and expires_at > $1 having count(*) > 0
+    union all select 'reports', count(*), max(created_at) from reports
+      where closed_at is null having count(*) > 0`,
+  isRead: true,
+};
+const DUE: Statement = {
+  name: 'admin_notices_due',
+  text: `select u.user_id, n.sent_at, coalesce(email_language, '') as language
+    from users u left join notification_settings using (user_id)
+      left join admin_notices n on n.user_id = u.user_id and n.topic = $1
+    where u.role = 'admin' and u.kind = 'person' and u.suspended_at is null
+      and (n.sent_at is null or (n.newest_at < $2 and n.sent_at <= $3) or n.sent_at <= $4)
+    limit ${ADMINS_AT_ONCE}`,
+  isRead: true,
+};
+/** The row lock ensures that no write follows an erasure. */
+const RECORD: Statement = {
+  name: 'admin_notices_record',
+  text: `insert into admin_notices (user_id, topic, sent_at, newest_at)
+    select user_id, $2, $3, $4 from users where user_id = $1 and kind <> 'deleted' for share
+    on conflict (user_id, topic) do update set sent_at = excluded.sent_at, newest_at = excluded.newest_at`,
+};
+
+export class AdminNotices {
+  readonly #options: AdminNoticesOptions;
+
+  constructor(options: AdminNoticesOptions) {
+    this.#options = options;
+  }
+
+  /** Sends the notices that are due. A failure does not affect other admins or topics. */
+  async sendBacklogs(): Promise<void> {
+    const { database, clock } = this.#options;
+    const rows = await database.query(WAITING, [new Date(clock.nowMs())]);
+    await runEach(rows, (row) => {
+      const topic = row['topic'] === 'signups' ? 'signups' : 'reports';
+      const [count, newestMs] = [readNumber(row, 'count'), readTime(row, 'newest_at')];
+      return this.#notifyAdmins({ topic, count, newestMs }, REPEAT_MS);
+    });
+  }
+
+  /** Storage counts as full once it rejects some uploads. */
+  async sendStorage(): Promise<void> {
+    const full = (await this.#options.measureStorage()).filter(
+      ({ leftBytes, bytesMax }) => leftBytes < getReservedBytes(bytesMax),
+    );
+    await runEach([...groupBy(full, ({ limit }) => limit)], ([topic, { length: count }]) =>
+      this.#notifyAdmins({ topic, count, newestMs: 0 }, DAY),
+    );
+  }
+
+  async #notifyAdmins({ topic, count, newestMs }: Backlog, repeatMs: number): Promise<void> {
+    const { database, clock, send } = this.#options;
+    const nowMs = clock.nowMs();
+    const times = [newestMs, nowMs - BATCH_MS, nowMs - repeatMs].map((ms) => new Date(ms));
+    await runEach(await database.query(DUE, [topic, ...times]), async (row) => {
+      const key = `${topic} ${readOptionalTime(row, 'sent_at') ?? Math.floor(nowMs / DAY)}`;
+      await send({
+        topic,
+        count,
+        key,
+        userId: readUserId(row),
+        language: readText(row, 'language'),
+      });
+      await database.query(RECORD, [
+        readText(row, 'user_id'),
+        topic,
+        new Date(nowMs),
+        new Date(newestMs),
+      ]);
+    });
+  }
+}
+
+/** Storage has its own job, so that a hung disk does not delay the other notices. */
+export function createAdminNoticeService(
+  options: AdminNoticesOptions & { readonly timers: Timers; readonly log: Logger },
+): WorkspaceService {
+  const notices = new AdminNotices(options);
+  const shared = {
+    ...ADMIN_NOTICES_JOB,
+    timers: options.timers,
+    log: options.log,
+    firstWait: MINUTE,
+  };
+  const jobs = [
+    new Job({ ...shared, everyMs: MINUTE, run: () => notices.sendBacklogs() }),
+    new Job({ ...shared, everyMs: STORAGE_CHECK_MS, run: () => notices.sendStorage() }),
+  ];
+  return {
+    handlers: {},
+    start: () => {
+      for (const job of jobs) job.start();
+    },
+    // A notice that is interrupted is sent again, so shutdown does not wait for it.
+    stop: () => {
+      for (const job of jobs) void job.stop();
+    },
+  };
+}
