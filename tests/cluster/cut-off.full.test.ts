@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { Code, createClient } from '@connectrpc/connect';
 import { createGrpcTransport } from '@connectrpc/connect-node';
-import { after, describe, it } from 'mocha';
+import { after, before, describe, it } from 'mocha';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
@@ -18,10 +18,10 @@ const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 
 describe('a gateway that is cut off from its brokers', () => {
   const nodes = new SeparateNodes();
+  before(() => nodes.start());
   after(() => nodes.remove());
 
   it('ends every kind of stream, and serves streams again when the brokers return', async () => {
-    await nodes.start();
     const gateway = nodes.gateways[0] ?? assert.fail();
     const port = String(await findFreePort());
     await gateway.stop();
