@@ -99,12 +99,9 @@ class Side {
       });
     });
     this.#stops.push(
-      await startPushService(
-        server.url,
-        this.#users,
-        (i) => this.#record('push', i),
-        (i) => this.#pickFailure('push', i, PUSH_FAILURES),
-      ),
+      await startPushService(server.url, this.#users, (i) => this.#record('push', i), {
+        getFailureStatus: (i) => this.#pickFailure('push', i, PUSH_FAILURES),
+      }),
     );
   }
 

@@ -24,7 +24,13 @@ import { runNodeShare, type NodeShareOptions } from './node-share.ts';
 import { ONLINE_SETTINGS } from './online.ts';
 import type { BenchOptions, Report, Scenario } from './options.ts';
 import { getNatsVersion } from './nats-server.ts';
-import { runBackupScale, runMigration, runRegions } from './test-programs.ts';
+import {
+  runAvailability,
+  runBackupScale,
+  runMigration,
+  runRegions,
+  type AvailabilityOptions,
+} from './test-programs.ts';
 import { NATS_SETUPS } from './nats-setups.ts';
 import { finishProfiles, prepareProfiles, setRecording } from './profiles.ts';
 import { SCENARIOS, SEND_LOADS, type SendLoadName } from './scenarios.ts';
@@ -71,6 +77,7 @@ function print(line: string): void {
 }
 
 type RunOptions = NodeShareOptions &
+  AvailabilityOptions &
   VersusOptions &
   AgainstOptions & {
     readonly runs: number;
@@ -308,6 +315,7 @@ const program: Command = new Command('bench')
       'import-growth',
       'failing-recipients',
       'regions',
+      'availability',
       'full-disk',
       'node-share',
       'k6',
@@ -391,6 +399,12 @@ const program: Command = new Command('bench')
     ),
   )
   .addOption(createNumberOption('kills', 20, 'number of times to kill a leader (failover)'))
+  .option('--faults <names...>', 'faults to apply (availability; default: all)')
+  .option(
+    '--checkout <folder>',
+    'measure the server and SDK of another checkout (availability)',
+    parseCheckout,
+  )
   .option('--drain', 'drain the leader instead of killing it (failover)', false)
   .addOption(createNumberOption('members', 500, 'members online (group, versus)'))
   .addOption(
@@ -505,11 +519,19 @@ const program: Command = new Command('bench')
       program.error(`${name} starts its own server: remove --url, --log-url, --nodes and --tls`);
     if (name === 'regions' && ['url', 'logUrl', 'nodes', 'tls'].some(isGiven))
       program.error('regions starts its own six nodes: remove --url, --log-url, --nodes and --tls');
+    if (
+      name === 'availability' &&
+      ['url', 'logUrl', 'nodes', 'tls', 'against', 'library'].some(isGiven)
+    )
+      program.error('availability builds its own hosts: use only --faults, --runs and --checkout');
+    if (name !== 'availability' && ['faults', 'checkout'].some(isGiven))
+      program.error('only availability takes --faults and --checkout: remove them');
     if (name === 'decode-budget' && ['url', 'against'].some(isGiven))
       program.error('decode-budget runs without a server: remove --url and --against');
     if (['team', 'node-share'].includes(name) && options.rate === 0)
       program.error('--rate must be at least 1');
     if (name === 'k6') process.exitCode = await runK6(script, options, isGiven);
+    else if (name === 'availability') process.exitCode = await runAvailability(options);
     else if (['failover', 'resize', 'regions'].includes(name))
       await run(name, { ...options, nodes: 3 });
     else {

@@ -2,8 +2,29 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
-import { getNodeArguments } from './checkout.ts';
+import { getLaunch, getNodeArguments } from './checkout.ts';
 import type { BenchOptions, Report } from './options.ts';
+
+export interface AvailabilityOptions {
+  readonly runs: number;
+  readonly faults?: readonly string[];
+  readonly checkout?: string;
+}
+
+/** Returns the exit code. The program prints its own report, which has the worst of the runs instead of medians. */
+export async function runAvailability(options: AvailabilityOptions): Promise<number> {
+  const { runs, checkout = getLaunch().root, faults = [] } = options;
+  const args = [
+    ...getNodeArguments('tests/availability/bench.ts'),
+    String(runs),
+    checkout,
+    ...faults,
+  ];
+  const child = spawn(process.execPath, args, { stdio: 'inherit' });
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => child.kill(signal));
+  await once(child, 'exit');
+  return child.exitCode ?? 1;
+}
 
 export function runRegions({ warm, seconds }: BenchOptions): Promise<Report> {
   return runProgram('tests/regions/bench.ts', [warm, seconds]);

@@ -36,6 +36,10 @@ export const REQUIREMENTS: Readonly<Record<string, Requirement>> = {
     isMet: () => existsSync(process.env['ASSISTANT_GGUF'] ?? ''),
     fix: 'set ASSISTANT_GGUF as services/team/assistant/README.md describes',
   },
+  bindfs: {
+    isMet: () => succeeds('bindfs --version') && existsSync('/dev/fuse'),
+    fix: 'apt-get install bindfs, on a machine that has /dev/fuse',
+  },
   buildah: createProgramRequirement('buildah --version', 'apt-get install buildah'),
   caddy: createProgramRequirement('caddy version', 'apt-get install caddy'),
   cc: { isMet: () => COMPILERS.some(existsSync), fix: 'apt-get install gcc libc6-dev' },
@@ -47,6 +51,8 @@ export const REQUIREMENTS: Readonly<Record<string, Requirement>> = {
     'install docker-compose from conda-forge',
   ),
   dpkg: createProgramRequirement('dpkg-deb --version', 'use Debian or Ubuntu'),
+  envsubst: createProgramRequirement('envsubst --version', 'apt-get install gettext-base'),
+  etcd: createProgramRequirement('etcd --version', 'apt-get install etcd-server'),
   ffmpeg: createProgramRequirement('ffmpeg -version', 'apt-get install ffmpeg'),
   firefox: createProgramRequirement('firefox --version', 'apt-get install firefox-esr'),
   'git-history': {
@@ -58,12 +64,14 @@ export const REQUIREMENTS: Readonly<Record<string, Requirement>> = {
     'install the Go version in clients/go/go.mod',
   ),
   grpcurl: createProgramRequirement('grpcurl -version', 'install grpcurl from conda-forge'),
+  haproxy: createProgramRequirement('haproxy -v', 'apt-get install haproxy'),
   helm: createProgramRequirement('helm version', 'install kubernetes-helm from conda-forge'),
   hermes: {
     isMet: () =>
       process.platform === 'darwin' || (process.platform === 'linux' && process.arch === 'x64'),
     fix: 'use x86-64 Linux or macOS, for which Hermes has binaries',
   },
+  iptables: createProgramRequirement('iptables --version', 'apt-get install iptables'),
   'java-17': {
     isMet: () => findJava17() !== undefined,
     fix: 'apt-get install openjdk-17-jre-headless, or set JAVA_HOME to Java 17',
