@@ -17,6 +17,8 @@ interface SharedPositionsOptions {
   readonly worker: string;
   /** A helper only takes on work when there is no dedicated worker. */
   readonly isHelper: boolean;
+  /** A worker that reaches no shard leader holds no leases, because it would keep the others from its work. */
+  readonly isCutOff?: () => boolean;
   readonly shards: ShardCount;
 }
 
@@ -107,6 +109,12 @@ export class SharedPositions implements PositionStore {
 
   async acquire(): Promise<readonly (ShardPosition | number)[]> {
     await this.#addShards();
+    if (this.#options.isCutOff?.() === true) {
+      await this.release();
+      this.#heldCount = 0;
+      this.#floors.clear();
+      return [];
+    }
     const rows = await this.#transaction(async (session) => {
       const fair = await this.#computeFairShare(session);
       const { consumer, worker } = this.#options;
@@ -183,6 +191,7 @@ export class SharedPositions implements PositionStore {
   }
 
   async renewIfSettled(): Promise<boolean> {
+    if (this.#options.isCutOff?.() === true) return false;
     await this.#addShards();
     const { consumer, worker } = this.#options;
     const held = this.#heldCount;
@@ -219,6 +228,7 @@ export class SharedPositions implements PositionStore {
 
   /** Whether calling `acquire` would leave this worker's set of shards unchanged. Intended for workers that stay busy for a long time. */
   async isSettled(held: number): Promise<boolean> {
+    if (this.#options.isCutOff?.() === true) return false;
     const { consumer, worker } = this.#options;
     return this.#transaction(async (session) => {
       const fair = await this.#computeFairShare(session);

@@ -76,6 +76,8 @@ export interface NodeContext {
   readonly worker: string;
   /** True if this node takes background work only when no worker node does. */
   readonly isHelper: boolean;
+  /** Returns true while this node reaches no shard leader. */
+  readonly isCutOff: () => boolean;
   readonly stores: Stores;
   readonly broker: BrokerClient;
   readonly probe: WorkProbe;

@@ -43,8 +43,8 @@ export interface PushReport {
 export interface HostCalls extends StandbyReader, Pick<PushNode, 'getNames' | 'getCredentials'> {
   /** Also returns the shard count, which must change before any response that depends on a split. */
   query(header: Query[0], request: Uint8Array): Promise<readonly [Parameters<Query[2]>[0], number]>;
-  /** Returns the shard count, for a worker that holds no shard and therefore sends no query. */
-  report(report: PushReport): Promise<number>;
+  /** Returns the node's state, for a worker that holds no shard and therefore sends no query. */
+  report(report: PushReport): Promise<{ readonly shards: number; readonly isCutOff: boolean }>;
 }
 
 const REPORT_MS = 1_000;
@@ -57,6 +57,7 @@ const host = createRpcClient<HostCalls & PushNode['ids'] & PushNode['live']>(dat
 });
 const log = createLogger(data.logLevel, data.name);
 let { shards } = data;
+let isCutOff = false;
 let onChanged: (() => void) | undefined;
 
 const stores: Pick<Stores, 'query'> & Pick<Journal, 'listen'> = {
@@ -82,6 +83,7 @@ const runtime = new PushRuntime(
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a worker only queries and listens
     broker: new BrokerClient(stores as Stores),
     shards: () => shards,
+    isCutOff: () => isCutOff,
     ids: host,
     live: host,
     getNames: host.getNames,
@@ -97,13 +99,14 @@ const runtime = new PushRuntime(
 );
 
 async function sendReport(): Promise<void> {
-  const count = await host.report({
+  const node = await host.report({
     isReady: runtime.sender !== undefined,
     samples: [...runtime.metrics(), ...sampleThreadTime(data.name)],
     problem: listStalls(0).get(PUSH_JOB.name),
     failures: listJobMetrics().find(({ kind }) => kind === 'counter')?.value ?? 0,
   });
-  shards = Math.max(shards, count);
+  shards = Math.max(shards, node.shards);
+  isCutOff = node.isCutOff;
 }
 
 parentPort?.on('message', (signal: PushSignal) => {

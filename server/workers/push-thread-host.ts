@@ -130,7 +130,7 @@ export class PushThreadHost {
 
   #createCalls(): HostCalls {
     const { stores, accounts } = this.#options;
-    const { shards, getNames, getCredentials } = this.#node;
+    const { shards, isCutOff, getNames, getCredentials } = this.#node;
     return {
       getNames,
       getCredentials,
@@ -145,7 +145,7 @@ export class PushThreadHost {
         ),
       report: async (report) => {
         this.#onReport(report);
-        return shards();
+        return { shards: shards(), isCutOff: isCutOff() };
       },
     };
   }

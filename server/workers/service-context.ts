@@ -42,6 +42,7 @@ export function createServiceContext(options: WorkersOptions, host: ServiceHost<
     server: formatIdentity(cluster),
     worker: `node ${config.nodeId} of ${encodeUuid(cluster.clusterId)}`,
     isHelper: !hasRole(config, 'worker'),
+    isCutOff: () => options.stores.isCutOff,
     broker,
     gateways,
     live: new GatewayLiveUsers(gateways, REAL_CLOCK),

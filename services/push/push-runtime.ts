@@ -50,7 +50,8 @@ type PushSettings = Pick<Config, (typeof SETTINGS)[number]> & {
 };
 
 /** The parts of its node that a worker uses. */
-export interface PushNode extends Pick<NodeContext, 'shards' | 'worker' | 'isHelper' | 'log'> {
+export interface PushNode
+  extends Pick<NodeContext, 'shards' | 'worker' | 'isHelper' | 'isCutOff' | 'log'> {
   readonly settings: PushSettings;
   readonly keyWrap: KeyWrap;
   readonly broker: Pick<BrokerClient, 'createEventSource' | 'requireLevel'>;
@@ -188,13 +189,14 @@ export class PushRuntime {
   }
 
   #createWorker(sender: Sender): PushWorker {
-    const { broker, shards, worker, isHelper, live, keyWrap, settings, log } = this.#node;
+    const { broker, shards, worker, isHelper, isCutOff, live, keyWrap, settings, log } = this.#node;
     const changes = broker.createEventSource(shards);
     const positions: PositionStore = new SharedPositions({
       database: this.#database,
       consumer: 'push',
       worker,
       isHelper,
+      isCutOff,
       shards,
     });
     const canary = settings.pushCanary === '' ? undefined : decodeId('dev', settings.pushCanary);

@@ -98,6 +98,26 @@ describe('workers that share shards', () => {
     assert.equal(new Set([...left, ...taken]).size, SHARDS);
   });
 
+  it('take over from a worker that reaches the database but no shard, until it returns', async () => {
+    let isCutOff = false;
+    const healthy = await worker('healthy', true);
+    const database = new Database({ target, poolMax: 1 });
+    databases.push(database);
+    const options = { database, consumer: 'test', worker: 'one', isHelper: false, shards: SHARDS };
+    const one = new SharedPositions({ ...options, isCutOff: () => isCutOff });
+    const saved = (await acquireShards(one)).map((shard) => at(shard, 9));
+    await one.save(saved);
+    isCutOff = true;
+    assert.equal(await one.renewIfSettled(), false);
+    assert.deepEqual(await one.acquire(), []);
+    assert.deepEqual(await healthy.acquire(), saved);
+    isCutOff = false;
+    assert.equal(await one.renewIfSettled(), false);
+    await one.acquire();
+    await healthy.acquire();
+    assert.deepEqual(await one.acquire(), saved);
+  });
+
   it('take over from a dead worker after the clock was set back', async () => {
     const [one, two] = [await worker('one'), await worker('two')];
     await one.acquire();

@@ -37,7 +37,7 @@ export class ServiceTopics implements TopicCalls {
   readonly topics: Topics;
 
   constructor(options: ServiceTopicsOptions) {
-    const { database, broker, shards, cluster, worker, probe, log } = options;
+    const { database, broker, shards, cluster, worker, isCutOff, probe, log } = options;
     const tables = new EventTables(database);
     const lease = { database, isHelper: false };
     this.#options = options;
@@ -72,7 +72,7 @@ export class ServiceTopics implements TopicCalls {
     });
     this.#recorder = new StatusRecorder({
       tables,
-      lease: new SharedPositions({ ...lease, consumer: 'statuses', worker, shards: 1 }),
+      lease: new SharedPositions({ ...lease, consumer: 'statuses', worker, isCutOff, shards: 1 }),
       whenFollowed: probe.whenExists(`${ACTIVE_GROUPS} and name like '${STATUS_TOPIC} %'`),
       board: new LeaderPresenceBoard(broker),
       clock: REAL_CLOCK,

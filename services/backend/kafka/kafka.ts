@@ -14,7 +14,7 @@ interface KafkaExportOptions extends ServiceOptions {
 export class KafkaExport {
   readonly #sink: KafkaSink;
 
-  constructor({ config, database, services, worker, isHelper, log }: KafkaExportOptions) {
+  constructor({ config, database, services, worker, isHelper, isCutOff, log }: KafkaExportOptions) {
     const kafka = parseKafkaUrl(config.kafkaUrl.reveal());
     this.#sink = new KafkaSink({
       // Kafka belongs to the operator, so it receives every application's events.
@@ -26,7 +26,7 @@ export class KafkaExport {
         return new TcpProducer(kafka);
       },
       positions: new SharedPositions({
-        ...{ database, consumer: 'kafka', worker, isHelper, shards: 1 },
+        ...{ database, consumer: 'kafka', worker, isHelper, isCutOff, shards: 1 },
       }),
       ...{ prefix: kafka.prefix, source: config.publicUrl || '/parley', timers: REAL_TIMERS, log },
     });

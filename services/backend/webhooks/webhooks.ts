@@ -40,7 +40,7 @@ export class Webhooks {
   readonly #prepare: () => Promise<void>;
 
   constructor(options: WebhooksOptions) {
-    const { config, database, keyWrap, worker, isHelper, probe, log } = options;
+    const { config, database, keyWrap, worker, isHelper, isCutOff, probe, log } = options;
     const { topics } = options.services.events;
     const allowsPrivate = config.webhookPrivate === 'on';
     const rules = { ...REAL_NETWORK, allowsPrivate, setting: 'PARLEY_WEBHOOK_PRIVATE' };
@@ -73,7 +73,7 @@ export class Webhooks {
       ledger: this.#tables,
       whenConfigured: probe.whenExists(`${SCHEMA}.webhooks`),
       positions: new SharedPositions({
-        ...{ database, consumer: 'webhooks', worker, isHelper },
+        ...{ database, consumer: 'webhooks', worker, isHelper, isCutOff },
         shards: SLOTS,
       }),
       ...{ timers: REAL_TIMERS, random: REAL_RANDOM, log },

@@ -17,7 +17,7 @@ export class Projections {
   readonly #projector: Projector;
   readonly #shards: ShardCount;
 
-  constructor({ database, broker, identity, shards, worker, log }: ProjectionsOptions) {
+  constructor({ database, broker, identity, shards, isCutOff, worker, log }: ProjectionsOptions) {
     this.#tables = new ProjectedTables(database, worker);
     this.#shards = shards;
     this.#projector = new Projector({
@@ -25,6 +25,7 @@ export class Projections {
       journal: broker.journal,
       getProfiles: (users) => identity.getUsers(ANONYMOUS_CALLER, users),
       shards,
+      isCutOff,
       clock: REAL_CLOCK,
       timers: REAL_TIMERS,
       log,

@@ -29,6 +29,7 @@ interface ProjectorOptions {
   /** Decrypts the names of up to 200 users. */
   readonly getProfiles: (users: readonly UserId[]) => Promise<readonly UserProfile[]>;
   readonly shards: ShardCount;
+  readonly isCutOff?: () => boolean;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: Logger;
@@ -81,6 +82,8 @@ export class Projector implements Consumer, PositionStore {
     const { tables, shards } = this.#options;
     const before = this.#generations;
     this.#generations = undefined;
+    // The lease expires, and a node that reaches the shards takes over.
+    if (this.#options.isCutOff?.() === true) return [];
     const held = await tables.hold(this.#completeTimeMs);
     this.#completeTimeMs = undefined;
     if (held === undefined) return [];

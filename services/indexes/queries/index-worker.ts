@@ -20,6 +20,7 @@ export interface IndexWorkerOptions {
   readonly shards: ShardCount;
   readonly worker: string;
   readonly isHelper: boolean;
+  readonly isCutOff: () => boolean;
   readonly log: Logger;
 }
 

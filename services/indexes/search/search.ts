@@ -39,8 +39,18 @@ export class Search implements SearchPort {
   readonly #prepare: () => Promise<void>;
 
   constructor(options: SearchOptions) {
-    const { config, database, secret, broker, shards, worker, isHelper, getRowCount, log } =
-      options;
+    const {
+      config,
+      database,
+      secret,
+      broker,
+      shards,
+      worker,
+      isHelper,
+      isCutOff,
+      getRowCount,
+      log,
+    } = options;
     this.#prepare = options.prepare;
     this.#broker = broker.search;
     this.#tailSupport = new TailSupport(broker);
@@ -57,7 +67,7 @@ export class Search implements SearchPort {
       ...{ database, broker, shards, log },
       prepare: options.prepare,
       createPositions: (consumer) =>
-        new SharedPositions({ database, consumer, worker, isHelper, shards }),
+        new SharedPositions({ database, consumer, worker, isHelper, isCutOff, shards }),
       hashes: new TokenHashes(new Uint8Array(key)),
       throttle: this.#throttle,
       lazyRate: config.searchLazyRate,

@@ -71,9 +71,16 @@ export class Bots {
   }
 
   #start(): void {
-    const { database, broker, shards, worker, isHelper, log } = this.#options;
+    const { database, broker, shards, worker, isHelper, isCutOff, log } = this.#options;
     const events = broker.createEventSource(shards);
-    const positions = new SharedPositions({ database, consumer: 'bots', worker, isHelper, shards });
+    const positions = new SharedPositions({
+      database,
+      consumer: 'bots',
+      worker,
+      isHelper,
+      isCutOff,
+      shards,
+    });
     const follower: JournalFollower = new JournalFollower({
       ...{ ...BOT_JOB, journal: events, positions },
       consumer: (this.#dispatcher = new BotDispatcher({
