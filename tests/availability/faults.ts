@@ -65,7 +65,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   },
   switchover: {
     promotes: true,
-    apply: async ({ site, host }) => void (await site.database.switchOver(host)),
+    apply: ({ site, host }) => site.database.switchOver(host).then(() => undefined),
   },
   'packet-loss': {
     apply: ({ site, host }) =>

@@ -1,7 +1,7 @@
 /** Users who sign in and connect with the SDK of the measured checkout. */
 import type * as Sdk from '@parley/sdk';
 import type * as SdkAuth from '@parley/sdk/auth';
-import type * as SdkNode from '@parley/sdk/node';
+import WebSocket from 'ws';
 import { getModuleUrl } from '../../bench/checkout.ts';
 import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
 import { PATIENT } from './hosts.ts';
@@ -27,9 +27,8 @@ export interface User {
 export async function signUp(onSignedOut: (message: string) => void): Promise<User> {
   const load = (name: string): Promise<unknown> =>
     import(getModuleUrl(`clients/sdk/dist/${name}.js`));
-  const { createClient } = (await load('index')) as typeof Sdk;
+  const { createClient, webSocketTransport } = (await load('index')) as typeof Sdk;
   const { createAuth, memorySessions } = (await load('auth')) as typeof SdkAuth;
-  const { nodeWebSocket } = (await load('node')) as typeof SdkNode;
   const sessions = memorySessions();
   const auth = createAuth({ url: PUBLIC_URL, sessions });
   const account = { username: `user${++userCount}`, password: PASSWORD };
@@ -37,7 +36,8 @@ export async function signUp(onSignedOut: (message: string) => void): Promise<Us
   const loadSession = async () => (await sessions.load()) as SdkAuth.StoredSession;
   const firstSession = await loadSession();
   const connect = async (url = PUBLIC_URL): Promise<Sdk.Client> => {
-    const transport = await nodeWebSocket();
+    // Like a browser, `ws` opens a new connection each time. Node's own WebSocket can reuse one from `fetch`.
+    const transport = webSocketTransport(WebSocket);
     // The list of gateways would lead Caddy's clients to HAProxy.
     const transports = [
       url === PUBLIC_URL
@@ -60,7 +60,11 @@ export async function signUp(onSignedOut: (message: string) => void): Promise<Us
     signIn: () => auth.logIn(account),
     connect,
     openApp: async () => {
-      await sessions.save({ ...firstSession, refreshToken: (await loadSession()).refreshToken });
+      await sessions.save({
+        ...firstSession,
+        expireTimeMs: 0,
+        refreshToken: (await loadSession()).refreshToken,
+      });
       await (await connect()).stop();
     },
     request: async (path, init) => {

@@ -59,6 +59,13 @@ export class Workload {
     const accounts = this.#offline.map(({ firstSession }) => firstSession);
     const onPush = (i: number): void => this.#arrive(accounts[i]?.userId ?? '');
     await startPushService(PUBLIC_URL, accounts, onPush, { host: PROXY_ADDRESS });
+    // An account without any conversation cannot open the app during a database outage.
+    const service = new GrpcService(this.#serviceToken);
+    for (const user of this.#closedApps) {
+      await service.publish(this.#strangers[0]?.id ?? '', user.id, 'hello');
+      await user.openApp();
+    }
+    service.close();
     await waitFor(() =>
       this.#closedApps.every((user) => user.firstSession.expireTimeMs < Date.now()),
     );
@@ -98,14 +105,15 @@ export class Workload {
     const chats = [...new Set(this.#messages.values())];
     const texts = await mapParallel(chats.length, (i) => service.readTexts(chats[i] ?? ''));
     service.close();
-    const copies = Map.groupBy(texts.flat(), (text) => text);
+    const copies = new Map<string, number>();
+    for (const text of texts.flat()) copies.set(text, (copies.get(text) ?? 0) + 1);
     for (const [text, chat] of this.#messages) {
-      const count = copies.get(text)?.length ?? 0;
+      const count = copies.get(text) ?? 0;
       if (count !== 1) this.problems.push(`${chat} has ${count} copies of the message ${text}`);
     }
-    for (const [owner, files] of Map.groupBy(this.#files, (file) => file.owner)) {
+    for (const owner of new Set(this.#files.map((file) => file.owner))) {
       await owner.signIn();
-      for (const { id, text } of files) {
+      for (const { id, text } of this.#files.filter((file) => file.owner === owner)) {
         const stored = await owner.request(`/media/${id}`).catch(String);
         if (stored !== text) this.problems.push(`the file ${id} is lost: ${stored}`);
       }
