@@ -50,10 +50,18 @@ describe('the limit on calls to a drive', () => {
     const { time, blocked, block, one } = createDrive();
     const slow = one.run(block, { probe: respond });
     time.skip(60_000);
-    await time.advance(60_000);
+    await time.advance(48_000);
     blocked.pop()?.();
     await slow;
     assert.equal(one.isHung, false);
+  });
+
+  it('fails a call that never returns, while the drive serves others', async () => {
+    const { time, block, one } = createDrive();
+    const stuck = assert.rejects(one.run(block, { probe: respond }), HUNG);
+    await time.advance(50_000);
+    await stuck;
+    await one.run(respond, { probe: respond });
   });
 
   it('serves another thread before the backlog of a busy thread', async () => {

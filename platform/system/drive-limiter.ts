@@ -27,6 +27,7 @@ export interface CallOptions<T> {
 interface Call extends Pick<CallOptions<never>, 'probe' | 'isCleanup'> {
   readonly start: () => Promise<void>;
   readonly reject: (error: Error) => void;
+  ageMs: number;
 }
 
 /** Threads take numbered tickets, so that a busy thread cannot keep all slots. */
@@ -35,6 +36,8 @@ const RETURNED = 1;
 /** The value of RETURNED when a hang was detected, so the next call that returns ends the hang. */
 const HUNG_AT = 2;
 const TICK_MS = 1_000;
+/** A single call fails after this many times `hangMs`, even if other calls return. */
+const CALL_DEADLINE_FACTOR = 5;
 const WAITING_MAX = 10_000;
 
 export function createDriveMemory(): SharedArrayBuffer {
@@ -93,7 +96,7 @@ export class DriveLimiter {
         this.#returnTicket();
         this.#startWaiting();
       };
-      const call: Call = { probe, isCleanup, start, reject };
+      const call: Call = { probe, isCleanup, start, reject, ageMs: 0 };
       this.#unsettled.add(call);
       this.#waiting.add(call);
       this.#watchdog ??= this.#startWatchdog();
@@ -141,8 +144,12 @@ export class DriveLimiter {
       silentMs = returned === seen ? silentMs + TICK_MS : 0;
       seen = returned;
       if (silentMs >= this.#limits.hangMs) Atomics.store(this.#counters, HUNG_AT, returned);
-      if (this.isHung) this.#rejectAll();
-      else if (silentMs > 0 && !this.#isProbing) void this.#probe(oldest);
+      const ageMsMax = this.isHung ? 0 : CALL_DEADLINE_FACTOR * this.#limits.hangMs;
+      for (const call of this.#unsettled) {
+        call.ageMs += TICK_MS;
+        if (call.ageMs >= ageMsMax) this.#abandon(call);
+      }
+      if (silentMs > 0 && !this.#isProbing) void this.#probe(oldest);
     });
   }
 
@@ -153,14 +160,12 @@ export class DriveLimiter {
     this.#isProbing = false;
   }
 
-  #rejectAll(): void {
+  #abandon(call: Call): void {
     const error = this.#createHangError();
     this.#onHang?.(error);
-    for (const call of this.#unsettled) {
-      if (call.isCleanup !== true) this.#waiting.delete(call);
-      call.reject(error);
-    }
-    this.#unsettled.clear();
+    if (call.isCleanup !== true) this.#waiting.delete(call);
+    this.#unsettled.delete(call);
+    call.reject(error);
   }
 
   #createHangError(): Error {
