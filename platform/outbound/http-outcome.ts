@@ -2,9 +2,9 @@
 import { causeChain } from '../../core/diagnosis.ts';
 import type { CallOutcome } from './circuit-breaker.ts';
 
-/** One request can make a working service hang, or close the connection. */
+/** One request can make a working service hang, close the connection or return invalid HTTP. */
 const INTERRUPTED =
-  /^(DEADLINE|TimeoutError|ECONNRESET|EPIPE|UND_ERR_(SOCKET|(HEADERS|BODY)_TIMEOUT))$/;
+  /^(DEADLINE|TimeoutError|ECONNRESET|EPIPE|HPE_\w+|UND_ERR_(SOCKET|(HEADERS|BODY)_TIMEOUT))$/;
 
 export function classifyStatus(status: number): CallOutcome {
   if (status >= 200 && status < 300) return 'ok';

@@ -116,6 +116,18 @@ describe('the send hook', () => {
     assert.deepEqual(await hook.moderate(MESSAGE), { is: 'refuse', text: 'no' });
   });
 
+  it('is still called after a response that is not valid HTTP', async () => {
+    const rules = new HookFixture();
+    const hook = rules.hook();
+    const cause = Object.assign(new Error('Parse Error'), { code: 'HPE_HEADER_OVERFLOW' });
+    rules.answer = () => {
+      throw new ParleyError('BACKEND_UNAVAILABLE', cause.code, {}, { cause });
+    };
+    await hook.moderate(MESSAGE);
+    rules.respondWith({ action: 'refuse', text: 'no' });
+    assert.deepEqual(await hook.moderate(MESSAGE), { is: 'refuse', text: 'no' });
+  });
+
   it('rejects a message that is too large for the receiver', async () => {
     const rules = new HookFixture();
     rules.answer = () => ({ status: 413 });
