@@ -19,13 +19,14 @@ describe('an email that fails for one of five users', () => {
   let scenario: Scenario;
   let worker: EmailWorker;
   let store: ReturnType<typeof createMemoryStore>;
+  let delayMs: number;
   let sent: string[];
   let answer: (email: Email) => MailFailure | undefined;
 
-  async function passDays(days: number): Promise<void> {
+  async function passDays(days: number, stepMs = DAY): Promise<void> {
     worker.start();
     for (let day = 0; day < days; day++) {
-      scenario.world.node.time.skip(DAY);
+      scenario.world.node.time.skip(stepMs);
       await scenario.settle(10_000);
     }
   }
@@ -41,6 +42,7 @@ describe('an email that fails for one of five users', () => {
     scenario = new Scenario(1, false);
     store = createMemoryStore(scenario.world.node.time);
     sent = [];
+    delayMs = DAY;
     await scenario.start();
     scenario.sendProbes();
     await scenario.settle(20);
@@ -49,7 +51,9 @@ describe('an email that fails for one of five users', () => {
       ...{ world: scenario.world, rangesMax: 100, onFault: () => undefined },
       config: {
         mailNotifications: 'on',
-        mailNotificationDelayMs: DAY,
+        get mailNotificationDelayMs() {
+          return delayMs;
+        },
         publicUrl: 'https://chat.example',
       },
       people: { getNames: async () => new Map(), areBlocked: async () => [] },
@@ -103,6 +107,17 @@ describe('an email that fails for one of five users', () => {
       await passDays(5);
       assert.ok(sent.includes(FIRST));
     });
+
+  it('is still sent after hours of deferrals that end in one rejection', async () => {
+    delayMs = DAY / 24;
+    let attempts = 0;
+    answer = () => (++attempts <= 6 ? 'deferred' : 'rejected');
+    await passDays(10, delayMs);
+    assert.equal(attempts, 7);
+    answer = () => undefined;
+    await passDays(2);
+    assert.deepEqual(sent.slice(4), [FIRST]);
+  });
 
   it('collects every message of a burst during an outage', async () => {
     answer = () => 'unavailable';

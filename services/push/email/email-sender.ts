@@ -106,7 +106,10 @@ export class EmailSender {
       const { publicUrl } = config;
       checkpoint();
       const email = buildEmail(sections, { recipient, publicUrl, workspaceName, includesText });
-      const outcome = await this.#send(due, email);
+      const oldestMs = Math.min(
+        ...sections.map(({ messages }) => messages[0]?.message.timeMs ?? 0),
+      );
+      const outcome = await this.#send(due, email, clock.nowMs() - oldestMs);
       if (outcome === 'abandoned') await store.remove(fetched);
       if (outcome !== 'sent') return due.postpone(DAY, due.deferrals + 1);
     }
@@ -115,7 +118,11 @@ export class EmailSender {
   }
 
   /** Returns if the email was sent, or its address seems to be dead. After any other failure, schedules a retry and throws. */
-  async #send(due: DueEmail, email: Email): Promise<'sent' | 'refused' | 'abandoned'> {
+  async #send(
+    due: DueEmail,
+    email: Email,
+    ageMs: number,
+  ): Promise<'sent' | 'refused' | 'abandoned'> {
     const { mailer, config, log } = this.#options;
     const delayMs = config.mailNotificationDelayMs;
     const end = this.#breaker.begin(due.user);
@@ -129,7 +136,8 @@ export class EmailSender {
       return this.#retry(due, 0, due.deferrals);
     const days = due.deferrals - (failure === 'deferred' ? DEFERRED_MS_MAX / delayMs : 0);
     if (days < 0) return this.#retry(due, delayMs, due.deferrals + 1);
-    const isRetried = days < DAILY_RETRIES[failure];
+    // The count includes the deferrals before a rejection, which are only minutes apart.
+    const isRetried = days < DAILY_RETRIES[failure] || ageMs < DAILY_RETRIES.rejected * DAY;
     log.warn('cannot deliver an email notification: check the user’s address', {
       user: due.user,
       cause: explanation,
