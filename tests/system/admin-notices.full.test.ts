@@ -17,7 +17,8 @@ describe('notices to admins', () => {
 
   const sql = (text: string): Promise<unknown> =>
     fixture.stores.database.query({ name: '', text }, []);
-  const now = (): string => `to_timestamp(${fixture.node.clock.nowMs() / 1000})`;
+  /** Just old enough for a notice. */
+  const now = (): string => `to_timestamp(${fixture.node.clock.nowMs() / 1000 - 10})`;
   const addSignup = (): Promise<unknown> =>
     sql(`insert into signup_requests values (gen_random_uuid(), uuid_send(gen_random_uuid()), null, '', false,
       ${now()}, ${now()} + interval '30 days')`);

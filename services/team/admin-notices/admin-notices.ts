@@ -32,6 +32,8 @@ interface Backlog {
   readonly newestMs: number;
 }
 
+/** Newer items wait, so that a late commit or another node's fast clock cannot hide an item behind `newest_at`. */
+const SETTLE_MS = 10_000;
 /** The shortest time between two notices about new items. */
 const BATCH_MS = 60 * MINUTE;
 /** Unchanged work is repeated after this time, which is well before a sign-up expires. */
@@ -43,9 +45,9 @@ const ADMINS_AT_ONCE = 1_000;
 const WAITING: Statement = {
   name: 'admin_notices_waiting',
   text: `select 'signups' as topic, count(*), max(created_at) as newest_at from signup_requests
-      where not is_rejected and expires_at > $1 having count(*) > 0
+      where not is_rejected and expires_at > $1 and created_at <= $1 having count(*) > 0
     union all select 'reports', count(*), max(created_at) from reports
-      where closed_at is null having count(*) > 0`,
+      where closed_at is null and created_at <= $1 having count(*) > 0`,
   isRead: true,
 };
 const DUE: Statement = {
@@ -76,7 +78,7 @@ export class AdminNotices {
   /** Sends the notices that are due. A failure does not affect other admins or topics. */
   async sendBacklogs(): Promise<void> {
     const { database, clock } = this.#options;
-    const rows = await database.query(WAITING, [new Date(clock.nowMs())]);
+    const rows = await database.query(WAITING, [new Date(clock.nowMs() - SETTLE_MS)]);
     await runEach(rows, (row) => {
       const topic = row['topic'] === 'signups' ? 'signups' : 'reports';
       const [count, newestMs] = [readNumber(row, 'count'), readTime(row, 'newest_at')];
