@@ -5,6 +5,7 @@ import type { Logger, MetricSample } from '../core/observe.ts';
 import { BrokerCalls } from '../gateways/grpc/broker-service.ts';
 import { DisabledSenders } from '../api/runtime/disabled-senders.ts';
 import { GrpcPort } from '../gateways/grpc/grpc-port.ts';
+import { watchInternalErrors } from '../gateways/grpc/internal-errors.ts';
 import { createServerService } from '../gateways/grpc/server-service.ts';
 import { SessionsService } from '../gateways/grpc/sessions-service.ts';
 import { createRowReader } from '../gateways/grpc/read-rows.ts';
@@ -148,6 +149,7 @@ export async function startGrpcFrontend(options: GrpcFrontendOptions): Promise<G
     stores.stop();
     throw thrown;
   });
+  const errors = watchInternalErrors(log);
   broker.start();
   certificate?.start();
   return {
@@ -155,10 +157,11 @@ export async function startGrpcFrontend(options: GrpcFrontendOptions): Promise<G
     stores,
     serverApi,
     work,
-    metrics: () => [...broker.metrics(), ...(certificate?.metrics() ?? [])],
+    metrics: () => [...broker.metrics(), ...errors.metrics(), ...(certificate?.metrics() ?? [])],
     endStreams: () => server.endStreams(),
     stop: async () => {
       await server.stop();
+      errors.stop();
       broker.stop();
       sessions.stop();
       certificate?.stop();

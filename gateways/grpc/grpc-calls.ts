@@ -20,6 +20,7 @@ import { DecodeError } from '../../proto/decode-error.ts';
 import { StatusSchema } from '../../proto/gen/google/rpc/status_pb.ts';
 import type { PublishResponse } from '../../proto/gen/parley/broker/v1/broker_pb.ts';
 import { ErrorInfoSchema } from '../../proto/gen/parley/v1/errors_pb.ts';
+import { reportIfInternal } from './internal-errors.ts';
 import { ClientAddresses } from '../../core/client-addresses.ts';
 import { toErrorDetails, toMetadata } from '../http/error-details.ts';
 import { checkProtobufBudget } from '../../api/codecs/decode-request.ts';
@@ -133,6 +134,7 @@ export function rejectStream(stream: EventEmitter, error: ParleyError): void {
 
 /** Builds the gRPC error that ends a call. */
 export function toServiceError(error: ParleyError): ServiceError {
+  reportIfInternal(error);
   const metadata = new Metadata();
   metadata.set('parley-reason', error.reason);
   metadata.set(
@@ -183,5 +185,6 @@ export function readTraceparent(metadata: Metadata): string {
 
 /** Builds the error response for a single send on the stream. */
 export function toPublishError(error: ParleyError): Fields<PublishResponse> {
+  reportIfInternal(error);
   return { error: { code: error.code, message: error.message, info: toErrorInfo(error) } };
 }

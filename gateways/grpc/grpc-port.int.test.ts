@@ -9,6 +9,7 @@ import { createGrpcTransport } from '@connectrpc/connect-node';
 import type { ServerWritableStream } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { ErrorInfoSchema, RetryInfoSchema } from '../../proto/gen/google/rpc/error_details_pb.ts';
@@ -24,6 +25,7 @@ import { createBackendAdmission } from '../testing/test-admission.ts';
 import type { Timers } from '../../core/clock.ts';
 import type { GrpcService } from './grpc-calls.ts';
 import { GrpcPort } from './grpc-port.ts';
+import { watchInternalErrors } from './internal-errors.ts';
 import { createServerService } from './server-service.ts';
 
 const REFLECTION = '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo';
@@ -114,6 +116,22 @@ describe('the gRPC port', () => {
     assert.equal(await callRaw(`/${BrokerService.typeName}/Subscribe`), 'RATE_LIMITED');
     assert.equal(await callRaw(`/${ServerService.typeName}/UpsertUser`), 'RATE_LIMITED');
     assert.equal(lookups, 2);
+  });
+
+  it('logs and counts an internal error, but not a rejection', async () => {
+    const logged: unknown[] = [];
+    const errors = watchInternalErrors({
+      ...NOOP_LOGGER,
+      error: (_, fields) => void logged.push(fields),
+    });
+    const thrown = [new ParleyError('USER_UNKNOWN', 'no such user'), new TypeError('a bug')];
+    await start([createServerService({ handleServerCall: () => Promise.reject(thrown.shift()) })]);
+    for (const expected of [0, 1]) {
+      await callRaw(`/${ServerService.typeName}/GetUser`);
+      assert.equal(errors.metrics()[0]?.value, expected);
+    }
+    errors.stop();
+    assert.deepEqual(logged, [{ cause: 'TypeError: a bug' }]);
   });
 
   it('accepts server-side API requests up to the size limit', async () => {
