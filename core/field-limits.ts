@@ -76,3 +76,6 @@ export const BACKEND_FILE_BYTES_MAX: number = 5 * 1024 * 1024;
 
 /** The page size of an account's session and device lists. */
 export const ACCOUNT_PAGE_SIZE = 200;
+
+/** An account log keeps this many of its user's latest revocations. */
+export const LOGGED_REVOCATIONS_MAX = 64;

@@ -310,6 +310,7 @@ export class ParleyNode {
       propagateContact: (contact) => this.#accountWatcher.propagateContact(contact),
       chats: () => this.#grpc?.stores,
       onOutage: (startMs) => this.#accountWatcher.grace.setOutage(startMs),
+      isAlone: () => this.#dependencies?.status.isAlone === true,
       countNodes: () => this.#options.membership.map?.members.length ?? 1,
       areNodesUpgraded: (level) => this.#clusterService.haveAllReached(level),
     });
@@ -522,7 +523,7 @@ export class ParleyNode {
 
   async #startGateway(cluster: Cluster, keys: VerificationKeys): Promise<GatewayThreads> {
     const { config, log } = this.#options;
-    const { identity, signIn, opened } = this.#requireAccounts();
+    const { identity, signIn, opened, refresh } = this.#requireAccounts();
     const [admin, grpc] = [this.#admin, this.#grpc];
     invariant(admin !== undefined && grpc !== undefined, 'node.admin-started');
     const own: NodeCalls = {
@@ -541,7 +542,7 @@ export class ParleyNode {
     return GatewayThreads.create({
       config,
       log,
-      services: [own, this.#files, identity, signIn, admin.setup],
+      services: [own, this.#files, { refresh }, identity, signIn, admin.setup],
       activity: grpc.work.activity.memory,
       common: buildGatewayOptions({
         config,

@@ -16,8 +16,10 @@ export interface Caller {
   readonly appRole?: string | undefined;
   /** The wall-clock time at which the connection is closed, unless the client has sent a new token by then. */
   readonly expiresAtMs: number;
-  /** True if the token has expired but is still accepted for chat, because a database outage prevented its renewal. */
+  /** True if the token is accepted only for chat, because it expired or was issued during a database outage. */
   readonly isInGrace?: boolean;
+  /** True if the token was issued during an outage. Unlike an expired token, it can renew a connection. */
+  readonly isOutageToken?: boolean;
   /** True if the token was shortened to end with its session. Such a token gets no grace period. */
   readonly isLastToken?: boolean;
 }

@@ -30,10 +30,11 @@
 import { EMPTY, readU53, toDataView, writeU53 } from '../../core/bytes.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { DirectoryPage, DirectoryView } from './contract.ts';
+import { LOGGED_REVOCATIONS_MAX } from '../../core/field-limits.ts';
 
 const DIRECTORY_VERSION = 1;
 const PAGE_ENTRIES = 256;
-export const REVOKED_MAX = 64;
+export const REVOKED_MAX: number = LOGGED_REVOCATIONS_MAX;
 const ENTRY_BYTES = 32;
 const PAGE_FIXED_BYTES = 8;
 const HEAD_FIXED_BYTES = 16;

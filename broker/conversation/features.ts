@@ -78,6 +78,8 @@ export const FEATURE_LEVEL = {
   knownSequence: 11,
   /** Rotation of the token signing keys. Older nodes know only one refresh token key, and never retire a key. */
   signingKeyRotation: 11,
+  /** Refresh tokens can have claims for a database outage. */
+  outageRefresh: 11,
   /** Notifications about expired sessions, which an older worker would drop. */
   expiryNotices: 11,
 } as const;

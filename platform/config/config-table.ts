@@ -294,7 +294,7 @@ export const CONFIG_TABLE = {
     4,
     'connections',
     { min: 1, max: 8 },
-    'Maximum PostgreSQL connections per node for accounts. Files, search, push and events use separate pools, so allow 40 per node in `max_connections`, plus three per push thread.',
+    'Maximum PostgreSQL connections per node for accounts. Files, search, push and events use separate pools, so allow [40 per node](../concepts/database-outages.md#connections) in `max_connections` with the default value.',
   ),
   postgresStandbyUrl: secret({
     unit: 'postgresql:// URL',
@@ -829,6 +829,10 @@ export const CONFIG_TABLE = {
     'ms',
     { min: MINUTE, max: 3650 * DAY },
     'Maximum session lifetime, regardless of refreshes. See [Session lifetime](../concepts/sessions.md).',
+  ),
+  outageRefresh: choice(
+    ['off', 'on'],
+    'Whether signed-in users can open the app while PostgreSQL cannot commit. During an outage, a superseded refresh token or a session that was revoked seconds earlier can then read and send messages, so [review the risk](../concepts/database-outages.md#open-the-app-during-an-outage).',
   ),
   refreshGraceMs: integer(
     10_000,

@@ -73,8 +73,9 @@ import type { StandbyReads } from '../../platform/database/standby-reads.ts';
 import { Job } from '../../platform/jobs/job.ts';
 import { runEach } from '../../platform/jobs/run-each.ts';
 import type { AdminAccounts } from '../../admin/contract.ts';
+import type { SessionOutageOptions } from '../../services/accounts/identity/sessions.ts';
 
-export interface AccountsOptions {
+export interface AccountsOptions extends SessionOutageOptions {
   readonly config: Config;
   readonly origins: Pick<ConfigOrigins, 'refreshTtlMs' | 'refreshTotalTtlMs'>;
   readonly keyWrap: KeyWrap;
@@ -98,6 +99,7 @@ export interface AccountsOptions {
 export interface Accounts extends AdminAccounts {
   readonly target: DatabaseTarget;
   readonly applicationTable: PgStores['applications'];
+  readonly sessionStore: PgStores['sessions'];
   readonly keyedRequests: PgStores['keyedRequests'];
   /** The single sign-on provider, or undefined if none is configured. */
   readonly provider: { readonly failure: ProviderFailure | undefined } | undefined;
@@ -198,10 +200,8 @@ export async function startAccounts(
       supportsClaimQueue: () => options.areNodesUpgraded(FEATURE_LEVEL.claimQueue),
     });
     return {
-      target,
+      ...{ target, identity, administration },
       database: opened.database,
-      identity,
-      administration,
       registry: createRegistry(options, opened),
       applicationTable: opened.applications,
       audit: opened.audit,
@@ -209,6 +209,7 @@ export async function startAccounts(
       setup: opened.setup,
       userGroups,
       accountStore: opened.accounts,
+      sessionStore: opened.sessions,
       keyedRequests: opened.keyedRequests,
       provider,
       providerChecks,

@@ -10,7 +10,7 @@ import type { MetricSample } from '../../core/observe.ts';
 import { StandbyReads } from '../../platform/database/standby-reads.ts';
 import type { ApplicationDirectory } from '../../services/accounts/applications/contract.ts';
 import { AppUsers } from '../../services/accounts/identity/app-users/app-users.ts';
-import type { VerificationKeys } from '../../services/accounts/identity/contract.ts';
+import type { RefreshResult, VerificationKeys } from '../../services/accounts/identity/contract.ts';
 import { Identity, type IdentityService } from '../../services/accounts/identity/identity.ts';
 import { SignIn, type SignInService } from '../../services/accounts/identity/sign-in/sign-in.ts';
 import { startAccounts, type Accounts, type AccountsOptions } from './accounts.ts';
@@ -20,14 +20,18 @@ import { ActiveUsers } from '../../services/accounts/access/active-users.ts';
 import {
   writeCachedKeys,
   readCachedKeys,
+  readCachedPrivateKeys,
   type KeyCacheOptions,
 } from '../../services/accounts/access/key-cache.ts';
 import { OutageMonitor } from '../../platform/database/outage-monitor.ts';
 import { retryDatabaseJobs } from '../../platform/jobs/job.ts';
 import { setDependencyLost } from '../../platform/system/dependency-state.ts';
+import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
+import { OutageRefresh, queryLoggedState } from './outage-refresh.ts';
 
 interface DeferredAccountsOptions extends AccountsOptions {
   readonly countNodes: () => number;
+  readonly isAlone: () => boolean;
   /** Called with the start time when an outage of the open database starts, and with undefined when it ends. */
   readonly onOutage: (startMs: number | undefined) => void;
 }
@@ -45,6 +49,8 @@ export class DeferredAccounts {
   #opening: Promise<unknown> = Promise.resolve();
   #isStopped = false;
   #monitor: OutageMonitor | undefined;
+  readonly #outageRefresh: OutageRefresh | undefined;
+  #addsOutageClaims = false;
   #stopCaching: (() => void) | undefined;
   /** Shared by all of the node's pools. */
   readonly standbys: StandbyReads | undefined;
@@ -57,11 +63,22 @@ export class DeferredAccounts {
 
   constructor(options: DeferredAccountsOptions) {
     const { config, keyWrap } = options;
-    this.#options = options;
+    this.#options = {
+      ...options,
+      addsOutageClaims: () => this.#addsOutageClaims,
+      isRevokedInLog: async (session) => (await queryLoggedState(options, session)) === 'revoked',
+    };
     this.#activeUsers = new ActiveUsers(options.clock);
     this.#isEmbedded = config.postgresUrl.isEmpty();
     const url = config.postgresUrl.reveal();
     this.#knownKeys = { dataDir: config.dataDir, wrap: keyWrap, url };
+    if (config.outageRefresh === 'on') {
+      const cachedKeys = readCachedPrivateKeys(this.#knownKeys);
+      // The keys are saved only after all nodes have been upgraded.
+      this.#addsOutageClaims = cachedKeys !== undefined;
+      const live = { opened: () => this.opened, probe: () => this.canCommit() };
+      this.#outageRefresh = new OutageRefresh({ ...options, ...live, cachedKeys });
+    }
     const standbyUrl = config.postgresStandbyUrl.reveal();
     if (!this.#isEmbedded && standbyUrl !== '')
       this.standbys = new StandbyReads(
@@ -101,9 +118,13 @@ export class DeferredAccounts {
   }
 
   /** Saves the keys for a start during a database outage. */
-  cacheKeys(keys: VerificationKeys): void {
-    if (!this.#isEmbedded && !this.#isStopped) writeCachedKeys(this.#knownKeys, keys);
+  cacheKeys(keys: VerificationKeys, opened: Accounts | undefined = this.opened): void {
+    const stored = this.#addsOutageClaims ? opened?.identity.signingKeys.stored : undefined;
+    if (!this.#isEmbedded && !this.#isStopped) writeCachedKeys(this.#knownKeys, keys, stored);
   }
+
+  readonly refresh = (token: string): Promise<RefreshResult> =>
+    (this.#outageRefresh ?? this.identity).refresh(token);
 
   async canCommit(): Promise<boolean> {
     return (await this.#monitor?.canCommit()) ?? false;
@@ -141,7 +162,7 @@ export class DeferredAccounts {
     const opened = await startAccounts(this.#options, this.standbys);
     if (this.#isStopped) return opened.stop();
     try {
-      this.cacheKeys(await opened.identity.getVerificationKeys());
+      this.cacheKeys(await opened.identity.getVerificationKeys(), opened);
     } catch (thrown) {
       // The next attempt opens another pool.
       await opened.stop();
@@ -153,17 +174,31 @@ export class DeferredAccounts {
       onChange: (outage) => this.#setOutage(outage),
     });
     this.#setOutage(undefined);
+    if (this.#outageRefresh !== undefined) void this.#enableOutageClaims(opened);
+  }
+
+  /** Older nodes reject a refresh token that has claims. */
+  async #enableOutageClaims({ identity }: Accounts): Promise<void> {
+    for (; !this.#isStopped; await sleep(AGAIN_MS, undefined, { ref: false }))
+      try {
+        this.#addsOutageClaims ||= await this.#options.areNodesUpgraded(
+          FEATURE_LEVEL.outageRefresh,
+        );
+        if (this.#addsOutageClaims) return this.cacheKeys(await identity.getVerificationKeys());
+      } catch {
+        // The outage monitor and the disk check report the cause.
+      }
   }
 
   #setOutage(outage: { readonly startMs: number; readonly cause: string } | undefined): void {
     const { log, onOutage } = this.#options;
     setDependencyLost('database', outage !== undefined);
     onOutage(outage?.startMs);
-    if (outage === undefined) retryDatabaseJobs();
-    else
-      log.warn('the accounts database cannot commit: check its primary and synchronous standbys', {
-        cause: outage.cause,
-      });
+    if (outage === undefined) return retryDatabaseJobs();
+    this.#outageRefresh?.onOutage();
+    log.warn('the accounts database cannot commit: check its primary and synchronous standbys', {
+      cause: outage.cause,
+    });
   }
 
   async #retryOpen(first: Promise<void>): Promise<void> {

@@ -10,7 +10,10 @@ import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
 import { buildUrl, PostgresUnderTest } from '../log-engines/postgres-under-test.ts';
 import { RestUser, type Json } from '../system/rest-user.ts';
 import type { ServerUnderTest } from '../system/server-under-test.ts';
-import { DoctorFixture, fetchProblems } from './doctor-fixture.ts';
+import { callAdmin, DoctorFixture, fetchProblems } from './doctor-fixture.ts';
+import { createClient, memoryStore } from '@parley/sdk';
+import { createAuth } from '@parley/sdk/auth';
+import { nodeWebSocket } from '@parley/sdk/node';
 
 const WAIT = { timeoutMs: 60_000, intervalMs: 100 };
 const HEALTHY = /^200 ready\n$/;
@@ -83,6 +86,7 @@ describe('a cluster during database outages', () => {
     const env = {
       PARLEY_ACCESS_TOKEN_TTL_MS: '10000',
       PARLEY_PUSH_PRIVATE: 'on',
+      PARLEY_OUTAGE_REFRESH: 'on',
       PARLEY_MEDIA_DIR: `${fixture.root}/media`,
       PARLEY_CLUSTER_NODES: `1=127.0.0.1:${await findFreePort()}`,
       PARLEY_CLUSTER_GATEWAYS: `2=127.0.0.1:${await findFreePort()}`,
@@ -137,6 +141,61 @@ describe('a cluster during database outages', () => {
     assert.match(metrics, /^parley_dependency_up\{.*"database".*\} 0/m);
     address.moveTo(primary.port);
     await expectRecovery();
+  });
+
+  it('lets only live sessions open the app on a node that restarted without the database', async () => {
+    const { url } = two;
+    const signUp = async (username: string) => {
+      const auth = createAuth({ url });
+      await auth.signUp({ username, password: 'a long password' });
+      const user = new RestUser(url, username);
+      user.token = (await auth.credential('start')).token;
+      assert.equal((await user.sendText(`direct:${ana.userId}`, 'hello'))['status'], 201);
+      return auth;
+    };
+    const live = await signUp('live');
+    const ended = await Promise.all([signUp('gone'), signUp('disabled'), signUp('erased')]);
+    await ended[0].askSignedIn('DELETE', '/v1/auth/sessions/current');
+    await callAdmin(one, (admin) => admin.disableUser({ user: 'disabled' }));
+    await ended[2].deleteAccount({ password: 'a long password' });
+    const pending = `select from sessions where revoked_at is not null and announced_at is null
+      union all select from erasures where stage in ('chats', 'account')`;
+    await waitFor(async () => (await primary.query(pending)).length === 0, 'the erasure', WAIT);
+    await primary.kill();
+    await live.credential('expiring');
+    await two.stop();
+    await two.start({}, WAIT.timeoutMs);
+    const { token } = await live.credential('refused');
+    for (const auth of ended)
+      await assert.rejects(auth.credential('refused'), {
+        reason: /SESSION_REVOKED|BACKEND_UNAVAILABLE/,
+      });
+    assert.equal((await ana.request('POST', '/v1/export', {}, token))['status'], 401);
+    const transports = [await nodeWebSocket()];
+    const sdk = createClient({
+      url,
+      credential: live.credential,
+      store: memoryStore(),
+      transports,
+    });
+    try {
+      await sdk.start();
+      const send = () => sdk.direct(ana.userId).send({ text: { body: 'opened' } }).accepted;
+      assert.equal((await send()).sequence, 2);
+      const phases = new Set(['live']);
+      sdk.connection.subscribe(() => phases.add(sdk.connection.get().phase));
+      const isExpired = async (): Promise<boolean> =>
+        (await ana.request('GET', '/v1/conversations', undefined, token))['status'] === 401;
+      await waitFor(isExpired, 'the first token to expire', WAIT);
+      assert.equal((await send()).sequence, 3);
+      assert.deepEqual([...phases], ['live']);
+    } finally {
+      await sdk.stop();
+    }
+    await primary.start();
+    await expectRecovery();
+    await live.credential('refused');
+    await live.askSignedIn('GET', '/v1/auth/sessions');
   });
 
   it('resumes sign-ins and push after a silent primary is replaced', async () => {

@@ -28,6 +28,7 @@ import type {
 import { Identity } from '../../services/accounts/identity/identity.ts';
 import type { Mailer } from '../../services/accounts/identity/sign-in/email.ts';
 import type { ProviderUser } from '../../services/accounts/identity/sign-in/provider.ts';
+import type { SessionOutageOptions } from '../../services/accounts/identity/sessions.ts';
 
 export type IdentitySlice = ReturnType<typeof identitySlice>;
 
@@ -138,6 +139,7 @@ export class IdentityFixture {
     stores: PgStores,
     settings: Partial<IdentitySlice> = {},
     secret: Uint8Array = new Uint8Array(32).fill(7),
+    outages: SessionOutageOptions = {},
   ): Promise<Node> {
     const clock = new VirtualTime();
     const revoked: Revocation[] = [];
@@ -145,6 +147,7 @@ export class IdentityFixture {
     const applications = new NodeDirectory();
     await applications.open(stores.applications);
     const identity = await Identity.open({
+      ...outages,
       applications,
       supportsProviderLocks: () => Promise.resolve(true),
       supportsAppUsers: () => Promise.resolve(true),

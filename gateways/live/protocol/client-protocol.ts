@@ -479,7 +479,8 @@ export class ClientProtocol {
         this.close(outcome.reason);
       return;
     }
-    if (outcome.isInGrace === true) return this.push(errorFrame(id, tokenExpiredError()));
+    if (outcome.isInGrace === true && outcome.isOutageToken !== true)
+      return this.push(errorFrame(id, tokenExpiredError()));
     const parts = this.#parts();
     const before = parts.caller;
     if (outcome.userId !== before.userId || outcome.deviceId !== before.deviceId)

@@ -275,7 +275,10 @@ export class Sessions {
       throw new ParleyError('MEDIA_TYPE', 'the session was opened with a different encoding');
     // If a request carries a newer token, switch the session to it, so that the session can outlive the token it was
     // opened with.
-    if (caller.expiresAtMs > owner.expiresAtMs && caller.isInGrace !== true)
+    if (
+      caller.expiresAtMs > owner.expiresAtMs &&
+      (caller.isInGrace !== true || caller.isOutageToken === true)
+    )
       session.connection.receive((reader) => reader.frame({ id: 0, auth: { token } }));
     return session;
   }

@@ -5,7 +5,7 @@ import type { Caller as SessionCaller, CallerContext } from '../../../api/method
 import type { Fields, Plain } from '../../../proto/codec.ts';
 import type * as pb from '../../../proto/gen/parley/client/v1/users_pb.ts';
 import type * as types from '../../../proto/gen/parley/v1/types_pb.ts';
-import type { Caller, SignInResult, User } from '../identity/contract.ts';
+import type { Caller, RefreshResult, User } from '../identity/contract.ts';
 
 /** Converts the caller to the identity service's type. */
 export function toIdentityCaller(
@@ -44,8 +44,8 @@ export function toDeviceInput(device: Plain<pb.DeviceInput> | undefined): {
   return { device: omitEmpty({ deviceId, name, platform }) };
 }
 
-export function toAuthResponse({ tokens, user }: SignInResult): Fields<pb.AuthResponse> {
-  return { tokens, user: toApiUser(user) };
+export function toAuthResponse({ tokens, user }: RefreshResult): Fields<pb.AuthResponse> {
+  return { tokens, user: user && toApiUser(user) };
 }
 
 export function toApiUser(user: User): Fields<types.User> {

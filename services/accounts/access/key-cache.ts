@@ -2,7 +2,9 @@
  * The public keys for verifying access tokens, as last read from the accounts database. They let a node keep serving
  * signed-in users while that database is unavailable. The file is encrypted to prevent anyone from adding a key.
  *
- *   known-keys.json {version, sealed}: base64 of JSON {database, keys}; `database` = hash of its URL
+ *   known-keys.json {version, sealed}: base64 of JSON {database, keys, privateKeys}; `database` = hash of its URL
+ *
+ * `privateKeys` is stored only with PARLEY_OUTAGE_REFRESH.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
@@ -10,6 +12,7 @@ import { join } from 'node:path';
 import type { VerificationKeys } from '../identity/contract.ts';
 import type { SecretWrap } from '../../../platform/data-directory/key-wrap.ts';
 import { writeFileAtomic } from '../../../platform/system/atomic-write.ts';
+import type { StoredKey } from '../identity/ports.ts';
 
 const FILE = 'known-keys.json';
 const VERSION = 1;
@@ -32,9 +35,29 @@ export function hasCachedKeys(dataDir: string): boolean {
   return existsSync(join(dataDir, FILE));
 }
 
-export function writeCachedKeys(options: KeyCacheOptions, keys: VerificationKeys): void {
-  if (JSON.stringify(readCachedKeys(options)) !== JSON.stringify(keys))
-    writeCacheFile(FILE, options, { keys });
+export function readCachedPrivateKeys(options: KeyCacheOptions): readonly StoredKey[] | undefined {
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+  const keys = readCacheFile(FILE, options)?.['privateKeys'] as
+    | readonly (Omit<StoredKey, 'wrapped'> & { wrapped: string })[]
+    | undefined;
+  return keys?.map((key) => ({ ...key, wrapped: Buffer.from(key.wrapped, 'base64') }));
+}
+
+export function writeCachedKeys(
+  options: KeyCacheOptions,
+  keys: VerificationKeys,
+  stored?: readonly StoredKey[],
+): void {
+  const privateKeys = stored?.map((key) => ({
+    ...key,
+    wrapped: Buffer.from(key.wrapped).toString('base64'),
+  }));
+  const known = readCacheFile(FILE, options);
+  if (
+    JSON.stringify([known?.['keys'], known?.['privateKeys']]) !==
+    JSON.stringify([keys, privateKeys])
+  )
+    writeCacheFile(FILE, options, { keys, privateKeys });
 }
 
 /** Returns undefined if the file is missing or damaged, or describes another database. */

@@ -100,6 +100,7 @@ export class LocalVerifier implements TokenVerifier, HookVerifier {
       appRole: claims.appRole,
       expiresAtMs,
       isLastToken: claims.expireTimeMs - claims.issueTimeMs < fullLifeMs,
+      ...(claims.isOutageToken && { isOutageToken: true, isInGrace: true, isLastToken: true }),
     };
     if (expiresAtMs > nowMs) return caller;
     if (this.#grace.getRemainingMs(caller) === 0) throw tokenExpiredError();

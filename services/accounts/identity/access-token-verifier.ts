@@ -140,6 +140,7 @@ function parseClaims(
     // oxlint-enable typescript/no-unsafe-type-assertion
     scope: text('scope'),
     ...(text('rol') !== '' && { appRole: text('rol') }),
+    ...(claims['otg'] === true && { isOutageToken: true }),
     tokenId: text('jti'),
     issueTimeMs: iat * 1000,
     expireTimeMs: exp * 1000,

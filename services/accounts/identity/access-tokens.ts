@@ -15,6 +15,8 @@ export interface AccessClaims extends Caller {
   readonly scope: string;
   /** An application user's role when the token was issued. Older versions omit it. */
   readonly appRole?: string;
+  /** Set if the token was issued without the database. */
+  readonly isOutageToken?: true;
   readonly tokenId: string;
   readonly issueTimeMs: number;
   readonly expireTimeMs: number;
@@ -31,6 +33,7 @@ export interface SigningKey {
 interface AccessTokenRequest extends Caller {
   readonly scope: string;
   readonly appRole?: string | undefined;
+  readonly isOutageToken?: true;
   readonly nowMs: number;
   readonly ttlMs: number;
 }
@@ -64,6 +67,7 @@ export class AccessTokenIssuer {
       sid: request.sessionId,
       scope: request.scope,
       ...(request.appRole !== undefined && { rol: request.appRole }),
+      ...(request.isOutageToken && { otg: true }),
       iat: issued,
       exp: issued + Math.max(1, Math.floor(request.ttlMs / 1000)),
       jti: randomBytes(12).toString('base64url'),
@@ -80,6 +84,6 @@ function createSigner({ keyId, privateKey }: SigningKey): Signer {
   return { header: encode({ alg: 'EdDSA', typ: ACCESS_TOKEN_TYPE, kid: keyId }), key };
 }
 
-function encode(part: Readonly<Record<string, string | number>>): string {
+function encode(part: Readonly<Record<string, string | number | boolean>>): string {
   return Buffer.from(JSON.stringify(part)).toString('base64url');
 }

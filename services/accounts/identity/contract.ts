@@ -266,6 +266,9 @@ export interface SignInResult {
   readonly user: User;
 }
 
+/** A refresh during a database outage returns no user. */
+export type RefreshResult = Pick<SignInResult, 'tokens'> & Partial<SignInResult>;
+
 /**
  * Includes the ID that the device was assigned at an earlier sign-in. If the ID is absent, unknown or belongs to
  * another user, a new device is created.

@@ -79,7 +79,7 @@ import { Profiles } from './profiles.ts';
 import { PublicKeys } from './public-keys.ts';
 import { Reports } from './reports.ts';
 import { ServiceTokens } from './service-tokens.ts';
-import { Sessions, type SessionLimits } from './sessions.ts';
+import { Sessions, type SessionLimits, type SessionOutageOptions } from './sessions.ts';
 import type { Mailer } from './sign-in/email.ts';
 import { ProviderAccounts } from './sign-in/provider-accounts.ts';
 import type { SyncGroups, Provider } from './sign-in/provider.ts';
@@ -96,7 +96,7 @@ import type { TimePosition } from '../../../core/time-pages.ts';
  */
 export type IdentityService = Omit<
   Identity,
-  'signIn' | 'providerAccounts' | 'appUsers' | 'clearFailures' | 'findReport'
+  'signIn' | 'signingKeys' | 'providerAccounts' | 'appUsers' | 'clearFailures' | 'findReport'
 >;
 
 /** Some of these settings can change at runtime. */
@@ -108,7 +108,7 @@ interface IdentitySettings extends SessionLimits, ThrottleLimits, SignInRules {
   readonly erasedMs: number;
 }
 
-interface IdentityOptions {
+interface IdentityOptions extends SessionOutageOptions {
   readonly stores: PgStores;
   readonly passwords: PasswordHasher;
   readonly keyWrap: KeyWrap;
@@ -149,7 +149,7 @@ const EXPIRED_KEPT_MS = 24 * 60 * 60_000;
 
 export class Identity {
   readonly #options: IdentityOptions;
-  readonly #keys: SigningKeys;
+  readonly signingKeys: SigningKeys;
   readonly #sessions: Sessions;
   readonly #devices: Devices;
   readonly #accounts: Accounts;
@@ -189,7 +189,7 @@ export class Identity {
     this.#options = options;
     this.#throttle = throttle;
     this.#actions = new AccountAudit({ audit: options.audit, accounts: stores.accounts, clock });
-    this.#keys = made.keys;
+    this.signingKeys = made.keys;
     this.#sessions = this.#createSessions(made.keys);
     this.#devices = new Devices(stores.devices, this.#sessions, clock);
     // 2FA failures are counted separately, and a password reset does not clear them.
@@ -297,6 +297,8 @@ export class Identity {
       onTokenReuse: (session) => this.#actions.recordTokenReuse(session),
       hasLongSessions: this.#options.hasLongSessions,
       limits: settings,
+      addsOutageClaims: this.#options.addsOutageClaims,
+      isRevokedInLog: this.#options.isRevokedInLog,
     });
   }
 
@@ -344,7 +346,7 @@ export class Identity {
    * successor.
    */
   async refresh(refreshToken: string): Promise<SignInResult> {
-    if (this.#keys.refreshTokens.needsNewerKey(refreshToken)) await this.#keys.reload();
+    if (this.signingKeys.refreshTokens.needsNewerKey(refreshToken)) await this.signingKeys.reload();
     const result = await this.#accounts.refresh(refreshToken);
     const { userId, externalId } = result.user;
     if (
@@ -607,12 +609,12 @@ export class Identity {
 
   /** Every node must have reached `FEATURE_LEVEL.signingKeyRotation`. */
   rotateSigningKey(): ReturnType<SigningKeys['rotate']> {
-    return this.#keys.rotate();
+    return this.signingKeys.rotate();
   }
 
   /** Reads the keys again. From then on, this node signs with the newest. */
   async getVerificationKeys(): Promise<VerificationKeys> {
-    const keys = await this.#keys.reload();
+    const keys = await this.signingKeys.reload();
     return { issuer: this.#options.settings.tokenIssuer, audience: ACCESS_TOKEN_AUDIENCE, keys };
   }
 

@@ -16,13 +16,20 @@ import { LONG_SESSION } from './long-sessions.ts';
 import { newSessionId, parseSessionId } from './new-ids.ts';
 import type { RevokeMatch, SessionRow } from './ports.ts';
 import { isRecentSignIn } from './recent-sign-in.ts';
-import type { RefreshTokens } from './refresh-tokens.ts';
+import { RefreshTokens } from './refresh-tokens.ts';
 import type { TimePosition } from '../../../core/time-pages.ts';
 import type { Config } from '../../../platform/config/config-table.ts';
 
 export type SessionLimits = Pick<Config, 'accessTokenTtlMs' | 'refreshTtlMs' | 'refreshTotalTtlMs'>;
 
-interface SessionOptions {
+export interface SessionOutageOptions {
+  /** Whether new refresh tokens also work during a database outage. */
+  readonly addsOutageClaims?: (() => boolean) | undefined;
+  /** Rejects if the account log cannot be read. Without it, a token that is ahead of the database is invalid. */
+  readonly isRevokedInLog?: ((session: Caller) => Promise<boolean>) | undefined;
+}
+
+interface SessionOptions extends SessionOutageOptions {
   readonly store: PgSessions;
   readonly clock: Clock;
   readonly limits: SessionLimits;
@@ -53,6 +60,8 @@ const GUEST_SCOPE = 'guest';
  * or by a retried request.
  */
 const TOGETHER_MS = 10_000;
+/** A failover loses seconds of writes, which can include a refresh (one token number) and a password change (two). */
+const AHEAD_MAX = 3;
 
 export class Sessions {
   readonly #options: SessionOptions;
@@ -115,7 +124,19 @@ export class Sessions {
     };
     const rotated = await store.rotate(rotation);
     if (rotated !== undefined) return this.issueTokens(rotated);
-    return this.issueTokens(await this.#checkOldToken(sessionId, refreshCount, keyGeneration));
+    let row = await this.#requireLive(sessionId);
+    const { isRevokedInLog } = this.#options;
+    // At 0, a concurrent request has just caught up.
+    const ahead = refreshCount - row.refreshCount;
+    if (isRevokedInLog !== undefined && ahead >= 0 && ahead <= AHEAD_MAX) {
+      // The failover that lost the rotation may also have lost a revocation.
+      if (await isRevokedInLog(row)) throw revokedError();
+      await store.catchUp(rotation);
+      const caughtUp = await store.rotate(rotation);
+      if (caughtUp !== undefined) return this.issueTokens(caughtUp);
+      row = await this.#requireLive(sessionId);
+    }
+    return this.issueTokens(await this.#checkOldToken(row, refreshCount, keyGeneration));
   }
 
   /**
@@ -153,7 +174,13 @@ export class Sessions {
     const { userId, deviceId, sessionId, expiresInMs: ttlMs } = tokens;
     const nowMs = this.#options.clock.nowMs();
     const request = { userId, deviceId, sessionId, scope, appRole, nowMs, ttlMs };
-    return { ...tokens, accessToken: this.#options.issuer.issue(request) };
+    const { issuer, refreshTokens } = this.#options;
+    const claims = refreshTokens.readClaims(tokens.refreshToken);
+    const refreshToken =
+      claims === undefined
+        ? RefreshTokens.removeClaims(tokens.refreshToken)
+        : refreshTokens.addClaims(tokens.refreshToken, { ...claims, scope, appRole });
+    return { ...tokens, accessToken: issuer.issue(request), refreshToken };
   }
 
   count(userId: UserId): ReturnType<PgSessions['countSessions']> {
@@ -198,12 +225,8 @@ export class Sessions {
    * Returns the session row if this token immediately precedes the current one. Otherwise throws, and revokes the
    * session if the token was copied.
    */
-  async #checkOldToken(
-    sessionId: SessionId,
-    count: number,
-    keyGeneration: number,
-  ): Promise<SessionRow> {
-    const row = await this.#requireLive(sessionId);
+  async #checkOldToken(row: SessionRow, count: number, keyGeneration: number): Promise<SessionRow> {
+    const { sessionId } = row;
     // If the next token had already been used, the current token number would be higher.
     // A retry also has the same key as the first attempt.
     const isRetry = count === row.refreshCount - 1 && keyGeneration >= (row.keyGeneration ?? 0);
@@ -240,9 +263,14 @@ export class Sessions {
     const ttlMs = Math.min(limits.accessTokenTtlMs, Math.max(0, row.expireTimeMs - nowMs));
     const { userId, deviceId, sessionId } = row;
     const scope = PERSON_SCOPE;
+    const token = refreshTokens.create(sessionId, row.refreshCount);
+    const untilMs = Math.min(row.refreshExpireTimeMs, row.expireTimeMs);
     return {
       accessToken: issuer.issue({ userId, deviceId, sessionId, scope, appRole, nowMs, ttlMs }),
-      refreshToken: refreshTokens.create(sessionId, row.refreshCount),
+      refreshToken:
+        this.#options.addsOutageClaims?.() === true
+          ? refreshTokens.addClaims(token, { userId, deviceId, scope, appRole, untilMs })
+          : token,
       expiresInMs: ttlMs,
       userId,
       deviceId,
@@ -251,6 +279,6 @@ export class Sessions {
   }
 }
 
-function revokedError(): ParleyError {
+export function revokedError(): ParleyError {
   return new ParleyError('SESSION_REVOKED', 'this session was signed out: sign in again');
 }

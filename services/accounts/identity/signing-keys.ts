@@ -50,6 +50,11 @@ export class SigningKeys {
     this.#adopt(stored);
   }
 
+  /** The private parts are wrapped. */
+  get stored(): readonly StoredKey[] {
+    return this.#stored;
+  }
+
   /** Concurrent rotations choose the same IDs, so only one of them adds its keys. */
   async rotate(): Promise<Pick<StoredKey, 'keyId' | 'createTimeMs'>> {
     const { store } = this.#options;

@@ -108,7 +108,11 @@ const CUSTOM_RULES: Readonly<Record<CustomMergedTable, MergeRule>> = {
   users: WITH_USERS,
   erasures: WITH_USERS,
 
-  sessions: keepNewest(({ startAt }) => [buildReplays(startAt).sessions]),
+  sessions: keepNewest(({ startAt }) => [
+    buildReplays(startAt).sessions,
+    // A session that was used after the backup may also have been revoked, which the restored log does not record.
+    'update sessions set restored_count = refresh_count where revoked_at is null',
+  ]),
   account_claims: merge(mergeAccountClaims),
   signup_codes: keepNewest(stopInvitationEmails),
   applications: merge(mergeApplications),

@@ -68,6 +68,11 @@ const SKIP: Statement = {
     where session_id = $1 and revoked_at is null and refresh_expires_at > $2 and expires_at > $2
     returning ${SESSION_COLUMNS}`,
 };
+const CATCH_UP: Statement = {
+  name: 'sessions_catch_up',
+  text: `update sessions set refresh_count = $2 where session_id = $1 and refresh_count < $2
+    and coalesce(key_generation, 0) <= $3 and restored_count is distinct from refresh_count`,
+};
 const FIND: Statement = {
   name: 'sessions_find',
   text: `select ${SESSION_COLUMNS}, key_generation from sessions where session_id = $1`,
@@ -211,6 +216,11 @@ export class PgSessions {
     ];
     const [row] = await this.#database.query(SKIP, values);
     return row === undefined ? undefined : toSession(row);
+  }
+
+  /** Makes the presented token current, unless a restore set the session back. */
+  async catchUp({ sessionId, refreshCount, keyGeneration }: Rotation): Promise<void> {
+    await this.#database.query(CATCH_UP, [toUuid('ses', sessionId), refreshCount, keyGeneration]);
   }
 
   async findSession(sessionId: SessionId): Promise<SessionRow | undefined> {

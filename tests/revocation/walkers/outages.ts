@@ -1,0 +1,104 @@
+/** Refreshes during a database outage and after a failover, with a real identity service and the broker's account directory. */
+import assert from 'node:assert/strict';
+import { Directory } from '../../../broker/account/directory.ts';
+import { toParleyError } from '../../../core/errors.ts';
+import { newRawId, parseId } from '../../../core/ids.ts';
+import {
+  issueOutageTokens,
+  toLoggedState,
+} from '../../../services/accounts/access/outage-tokens.ts';
+import type { Caller, Tokens } from '../../../services/accounts/identity/contract.ts';
+import { CLIENT_ORIGIN, PASSWORD, type FreshIdentity } from '../../system/identity-setup.ts';
+import type { Walker } from '../walker.ts';
+import { TTL_MS } from './key-rotation.ts';
+
+const ROW = 'Refresh during an outage';
+
+export async function createOutageSubject({
+  bench,
+  stores,
+  target,
+}: Pick<FreshIdentity, 'bench' | 'stores' | 'target'>) {
+  const log = new Directory();
+  log.applyMembership(newRawId(1), 1, true);
+  const readLog = async ({ sessionId }: Caller) =>
+    toLoggedState({ open: log.open(), revokedSessions: log.revokedSessions() }, sessionId);
+  const node = await bench.createNodeOnPool(stores, {}, undefined, {
+    addsOutageClaims: () => true,
+    isRevokedInLog: async (session) => (await readLog(session)) === 'revoked',
+  });
+  const { identity, clock } = node;
+  const { tokens } = await identity.signUp({ username: 'ann', password: PASSWORD }, CLIENT_ORIGIN);
+  return {
+    node,
+    log,
+    tokens,
+    revokeInLog: () => log.revoke(parseId('ses', tokens.sessionId, 'sid')),
+    loseRefreshes: () => bench.query(target, 'update sessions set refresh_count = 1'),
+    async refresh(times: number, from: Tokens = tokens): Promise<Tokens> {
+      let last = from;
+      for (let i = 0; i < times; i++) last = (await identity.refresh(last.refreshToken)).tokens;
+      return last;
+    },
+    refreshInOutage: (token: string = tokens.refreshToken, isReadable = false) =>
+      issueOutageTokens(
+        {
+          ...{ keys: identity.signingKeys, readLog, clock, accessTokenTtlMs: TTL_MS },
+          findSession: async (id) =>
+            isReadable ? stores.sessions.findSession(id) : assert.fail('unreachable'),
+          hasApplication: () => true,
+        },
+        token,
+      ),
+  };
+}
+
+type Subject = Awaited<ReturnType<typeof createOutageSubject>>;
+
+function createWalker(
+  event: string,
+  trigger: (subject: Subject) => unknown,
+): Walker<FreshIdentity> {
+  return {
+    event,
+    rows: [ROW],
+    async prepare(fixture) {
+      await fixture.bench.clearAccounts(fixture.target);
+      const subject = await createOutageSubject(fixture);
+      const toEnd = (error: unknown) => {
+        assert.match(toParleyError(error).reason, /SESSION_REVOKED|BACKEND_UNAVAILABLE/);
+        return 'ends' as const;
+      };
+      return {
+        probes: { [ROW]: () => subject.refreshInOutage().then(() => 'keeps' as const, toEnd) },
+        trigger: async () => trigger(subject),
+      };
+    },
+  };
+}
+
+export const OUTAGE_WALKERS: readonly Walker<FreshIdentity>[] = [
+  createWalker('Logged revocation', (subject) => subject.revokeInLog()),
+  createWalker('Erasure', (subject) => subject.revokeInLog() && subject.log.erase()),
+  createWalker('Key rotation', ({ node }) => node.identity.rotateSigningKey()),
+  createWalker('Later refreshes', (subject) => subject.refresh(2)),
+  {
+    event: 'Lost refresh',
+    rows: ['Session'],
+    async prepare({ bench }) {
+      // The shared database is emptied before each test.
+      const target = await bench.createDatabase();
+      const subject = await createOutageSubject({
+        bench,
+        target,
+        ...(await bench.createNode(target)),
+      });
+      let { tokens } = subject;
+      const probe = async () => {
+        tokens = await subject.refresh(1, tokens);
+        return 'keeps' as const;
+      };
+      return { probes: { Session: probe }, trigger: subject.loseRefreshes };
+    },
+  },
+];
