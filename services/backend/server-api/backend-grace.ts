@@ -37,7 +37,8 @@ type Resolved = readonly (ResolvedUser | ParleyError)[];
 
 const TOKENS_MAX = 10_000;
 const USERS_MAX = 50_000;
-const SLOW_MS = 1_000;
+/** A send looks up a token and then its users, so it waits at most twice this long. */
+const SLOW_MS = 400;
 /** Long enough for the outage monitor to confirm that a frozen database is unavailable. */
 const UNCONFIRMED_MS = 30_000;
 /** Polls overlap by this much, to allow for a slow write and for another node's clock being behind. */
