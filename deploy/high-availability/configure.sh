@@ -21,6 +21,7 @@ done
 for name in HOST1 HOST2 HOST3 PROXY; do
   printenv $name | grep -Eqx '([0-9]+\.){3}[0-9]+' || fail "Set $name in $1 to an IPv4 address."
 done
+printenv OUTAGE_REFRESH | grep -Eqx 'on|off' || fail "Set OUTAGE_REFRESH in $1 to on or off."
 
 umask 077
 mkdir -p "$2"

@@ -40,6 +40,7 @@ export class Hosts {
       `DOMAIN=${PROXY_ADDRESS}`,
       `PROXY=${PROXY_ADDRESS}`,
       'PROXY_CERTIFICATE=proxy.pem',
+      'OUTAGE_REFRESH=on',
       'FILES_DIR=/run/files',
       `CONFIG_DIR=${HOST_DIR}`,
       `POSTGRES_HOME=${HOST_DIR}`,
