@@ -1,5 +1,5 @@
 /** Applies the access rules of the method table. These checks need no request body, so they run before it is read. */
-import { ParleyError } from '../../core/errors.ts';
+import { ParleyError, retryError } from '../../core/errors.ts';
 import { authorizeRead } from './bots.ts';
 import type { Caller } from '../methods/caller.ts';
 import type { GatewayContext } from '../methods/contract.ts';
@@ -27,7 +27,7 @@ export function authorizeCall(
   const rule = METHOD_RULES[method];
   if (caller === undefined && rule.callers === 'signed-in')
     throw new ParleyError('TOKEN_INVALID', 'an access token is required');
-  if (caller !== undefined && needsRenewal(caller, method)) throw tokenExpiredError();
+  if (caller !== undefined && needsRenewal(caller, method)) throw renewalError(caller, method);
   if (rule.feature !== 'none') requireFeature(rule.feature, context);
   if (caller === undefined || ignoresToken(rule)) return;
   if (!rule.guests && isGuest(caller)) throw guestDeniedError(method);
@@ -69,6 +69,15 @@ export function needsRenewal(caller: Caller, method: AnyMethodName): boolean {
   if (caller.isInGrace !== true) return false;
   const rule = METHOD_RULES[method];
   return rule.outage === 'renew' && !ignoresToken(rule);
+}
+
+/** TOKEN_EXPIRED for a fresh token would ask the user to sign in again. A sign-out needs it, because SDKs then refresh and retry. */
+function renewalError({ isOutageToken }: Caller, method: AnyMethodName): ParleyError {
+  if (isOutageToken !== true || method === 'Auth.RevokeSession') return tokenExpiredError();
+  return retryError(
+    'BACKEND_UNAVAILABLE',
+    'the access token was issued during a database outage and allows only chat: retry once it is renewed',
+  );
 }
 
 export function tokenExpiredError(): ParleyError {

@@ -107,5 +107,5 @@ export async function queryLoggedState(
   const directory = await runRoutine(read, { broker: new BrokerClient(stores) }).catch(() => {
     throw uncheckedSessionError();
   });
-  return toLoggedState(directory, session.sessionId);
+  return toLoggedState(directory, session);
 }

@@ -3,6 +3,7 @@
 // @no-rerun
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import { authorizeCall } from '../../api/roles/authorize.ts';
 import { newRawId } from '../../core/ids.ts';
 import { CLIENT_ORIGIN, useFreshIdentity } from '../system/identity-setup.ts';
 import { assertRejected } from '../system/rejection.ts';
@@ -28,6 +29,32 @@ describe('sessions during database outages', () => {
     await refreshInOutage();
     node.clock.skip(401 * 86_400_000);
     await assertRejected(refreshInOutage(), WAIT);
+  });
+
+  it('must wait after 30 days without a refresh, even if the session lasts longer', async () => {
+    const subject = await createOutageSubject(fixture);
+    const { node, refreshInOutage } = subject;
+    await subject.refresh(1);
+    await fixture.bench.query(
+      fixture.target,
+      'update sessions set refresh_expires_at = expires_at',
+    );
+    const { refreshToken } = await subject.refresh(1);
+    node.clock.skip(29 * 86_400_000);
+    await refreshInOutage(refreshToken);
+    node.clock.skip(86_400_000);
+    await assertRejected(refreshInOutage(refreshToken), WAIT);
+  });
+
+  it('are asked to retry an account change, not to sign in again', async () => {
+    const { node, refreshInOutage } = await createOutageSubject(fixture);
+    const verifier = await createVerifier(node);
+    const caller = await verifier.verify((await refreshInOutage()).accessToken);
+    const context = { features: [], getPolicy: () => undefined };
+    assert.throws(() => authorizeCall('Auth.ChangePassword', caller, context), { reason: WAIT });
+    assert.throws(() => authorizeCall('Auth.RevokeSession', caller, context), {
+      reason: 'TOKEN_EXPIRED',
+    });
   });
 
   it('keep a guest a guest, and reject missing, changed or borrowed claims', async () => {

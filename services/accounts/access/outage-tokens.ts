@@ -57,11 +57,13 @@ export async function issueOutageTokens(
 
 export function toLoggedState(
   { open, revokedSessions }: Pick<Directory, 'open' | 'revokedSessions'>,
-  sessionId: SessionId,
+  { userId, sessionId }: Caller,
 ): LoggedState {
   const [revoked, session] = [splitRawIds(revokedSessions), parseId('ses', sessionId, 'sessionId')];
   if (revoked.some((id) => sameBytes(id, session))) return 'revoked';
-  // Erasure removes an account's revocations together with its conversations.
+  // Erasure empties the directory, and then records the user's ID, because a later DM adds a conversation again.
+  const user = parseId('usr', userId, 'userId');
+  if (revoked.some((id) => sameBytes(id, user))) return 'unknown';
   return revoked.length >= LOGGED_REVOCATIONS_MAX || open.length === 0 ? 'unknown' : 'live';
 }
 

@@ -29,7 +29,7 @@ interface OutageClaims {
   readonly deviceId: DeviceId;
   readonly scope: string;
   readonly appRole?: string | undefined;
-  /** When the session ends unless it is refreshed. */
+  /** When the claims expire, which is no later than the session. */
   readonly untilMs: number;
 }
 

@@ -264,7 +264,12 @@ export class Sessions {
     const { userId, deviceId, sessionId } = row;
     const scope = PERSON_SCOPE;
     const token = refreshTokens.create(sessionId, row.refreshCount);
-    const untilMs = Math.min(row.refreshExpireTimeMs, row.expireTimeMs);
+    // A superseded token also works during an outage, so it does not get a long session's lifetime.
+    const untilMs = Math.min(
+      row.refreshExpireTimeMs,
+      row.expireTimeMs,
+      nowMs + limits.refreshTtlMs,
+    );
     return {
       accessToken: issuer.issue({ userId, deviceId, sessionId, scope, appRole, nowMs, ttlMs }),
       refreshToken:

@@ -98,6 +98,12 @@ export class LoggedChats implements UserConversations {
     // A release could add the user or their messages to a conversation that the directory does not list yet.
     if (await this.#deps.broker.hasQuarantinedCommands(key)) throw quarantinedError('conversation');
     await this.#submitChange({ ...commandBase(key, NO_ID), kind: COMMAND_KIND.accountForgotten });
+    // The user's own ID replaces the revocations, so that a refresh during a database outage recognizes the erasure.
+    await this.#submitChange({
+      ...commandBase(key, NO_ID),
+      kind: COMMAND_KIND.accountSessionRevoked,
+      session: key,
+    });
   }
 
   /**

@@ -1,6 +1,8 @@
 /** Refreshes during a database outage and after a failover, with a real identity service and the broker's account directory. */
 import assert from 'node:assert/strict';
 import { Directory } from '../../../broker/account/directory.ts';
+import { COMMAND_KIND } from '../../../core/command.ts';
+import { decodeCommand } from '../../../core/command-codec.ts';
 import { toParleyError } from '../../../core/errors.ts';
 import { newRawId, parseId } from '../../../core/ids.ts';
 import {
@@ -8,6 +10,7 @@ import {
   toLoggedState,
 } from '../../../services/accounts/access/outage-tokens.ts';
 import type { Caller, Tokens } from '../../../services/accounts/identity/contract.ts';
+import { LoggedChats } from '../../../services/accounts/privacy/personal-chats.ts';
 import { CLIENT_ORIGIN, PASSWORD, type FreshIdentity } from '../../system/identity-setup.ts';
 import type { Walker } from '../walker.ts';
 import { TTL_MS } from './key-rotation.ts';
@@ -21,8 +24,8 @@ export async function createOutageSubject({
 }: Pick<FreshIdentity, 'bench' | 'stores' | 'target'>) {
   const log = new Directory();
   log.applyMembership(newRawId(1), 1, true);
-  const readLog = async ({ sessionId }: Caller) =>
-    toLoggedState({ open: log.open(), revokedSessions: log.revokedSessions() }, sessionId);
+  const readLog = async (session: Caller) =>
+    toLoggedState({ open: log.open(), revokedSessions: log.revokedSessions() }, session);
   const node = await bench.createNodeOnPool(stores, {}, undefined, {
     addsOutageClaims: () => true,
     isRevokedInLog: async (session) => (await readLog(session)) === 'revoked',
@@ -55,6 +58,22 @@ export async function createOutageSubject({
 
 type Subject = Awaited<ReturnType<typeof createOutageSubject>>;
 
+/** During an outage, anyone can start a DM with an erased user's ID. */
+async function eraseAndMessage({ log, tokens, revokeInLog }: Subject): Promise<void> {
+  const broker = {
+    requireLevel: async () => undefined,
+    hasQuarantinedCommands: async () => false,
+    propose: async (bytes: Uint8Array) => {
+      const command = decodeCommand(bytes);
+      if (command.kind === COMMAND_KIND.accountForgotten) log.erase();
+      if (command.kind === COMMAND_KIND.accountSessionRevoked) log.revoke(command.session);
+    },
+  };
+  revokeInLog();
+  await new LoggedChats({ broker } as never).deleteDirectory(tokens.userId);
+  log.applyMembership(newRawId(2), 1, true);
+}
+
 function createWalker(
   event: string,
   trigger: (subject: Subject) => unknown,
@@ -79,7 +98,7 @@ function createWalker(
 
 export const OUTAGE_WALKERS: readonly Walker<FreshIdentity>[] = [
   createWalker('Logged revocation', (subject) => subject.revokeInLog()),
-  createWalker('Erasure', (subject) => subject.revokeInLog() && subject.log.erase()),
+  createWalker('Erasure', eraseAndMessage),
   createWalker('Key rotation', ({ node }) => node.identity.rotateSigningKey()),
   createWalker('Later refreshes', (subject) => subject.refresh(2)),
   {
