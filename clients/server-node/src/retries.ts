@@ -35,6 +35,9 @@ const BACKOFF_MS_MIN = 100;
 const BACKOFF_MS_MAX = 2_000;
 /** HTTP/1.1 has no ping, so a silent attempt is repeated on another connection, in case its host has vanished. */
 const SILENCE_MS = 4_000;
+/** Other methods can take most of the deadline, and repeating them would only add load. */
+const QUICK_METHOD =
+  /^(Get(User|Conversation|Message)|SendMessage|ListMessages|IssueTokens|Read|Commit)$/;
 /** A large request takes longer to send and to run. */
 const BYTES_PER_MS = 10;
 
@@ -56,7 +59,9 @@ export async function callWithRetries(
   const call = { method, body: encodeRequest(method.input, request), idempotencyKey, signal };
   const deadlineMs = performance.now() + timeoutMs;
   const waitMs = 'waitMs' in request ? Number(request.waitMs ?? 0) : 0;
-  let patienceMs = SILENCE_MS + waitMs + call.body.length / BYTES_PER_MS;
+  let patienceMs = QUICK_METHOD.test(method.name)
+    ? SILENCE_MS + waitMs + call.body.length / BYTES_PER_MS
+    : Infinity;
   let partial: BatchError<ItemResult> | undefined;
   for (let attempt = 0; ; attempt++) {
     try {
@@ -70,7 +75,7 @@ export async function callWithRetries(
     } catch (error) {
       if (!(error instanceof ParleyError)) throw error;
       error.idempotencyKey = idempotencyKey;
-      if (error.reason === 'DEADLINE') patienceMs *= 2;
+      if (error.reason === 'DEADLINE') patienceMs = Infinity;
       if (error instanceof BatchError) partial = error as BatchError<ItemResult>;
       const delayMs = getDelayMs(error, attempt);
       // The next attempt needs some time too. Otherwise, DEADLINE would hide the cause.

@@ -1,6 +1,7 @@
 """Repeats a call with one idempotency key until it succeeds, fails permanently or reaches its deadline."""
 
 import logging
+import math
 import random
 import re
 import threading
@@ -22,6 +23,8 @@ _BACKOFF_MIN = 0.1
 BACKOFF_MAX = 2.0
 # HTTP/1.1 has no ping, so a silent attempt is repeated on another connection, in case its host has vanished.
 _SILENCE = 4
+# Other methods can take most of the deadline, and repeating them would only add load.
+_QUICK_METHOD = re.compile(r"/(Get(User|Conversation|Message)|SendMessage|ListMessages|IssueTokens|Read|Commit)$")
 # A large request takes longer to send and to run.
 _BYTES_PER_SECOND = 10_000
 
@@ -50,6 +53,8 @@ class Caller:
         deadline = time.monotonic() + self.timeout
         backoff = _BACKOFF_MIN
         patience = _SILENCE + getattr(request, "wait_ms", 0) / 1000 + len(body) / _BYTES_PER_SECOND
+        if not _QUICK_METHOD.search(path):
+            patience = math.inf
         partial: BatchError | None = None
         while True:
             try:
@@ -62,7 +67,7 @@ class Caller:
             except ParleyError as error:
                 error.idempotency_key = key
                 if error.reason == "DEADLINE":
-                    patience *= 2
+                    patience = math.inf
                 if isinstance(error, BatchError):
                     partial = error
                 delay = error.retry_after + backoff * random.uniform(0.5, 1)
