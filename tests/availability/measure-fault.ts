@@ -10,7 +10,7 @@ import type { FaultResult, Seconds } from './report.ts';
 import type { Workload } from './workload.ts';
 
 const FAULT_MS_MIN = 8000;
-/** A fault that the clients do not recover from is repaired this long after its start, or after the promotion. */
+/** A fault that the clients do not recover from is repaired this long after it was applied, or after the promotion. */
 const FAULT_MS_MAX = 20_000;
 /** An operation has recovered when it has worked for this long. */
 const STABLE_MS = 2000;
@@ -51,8 +51,9 @@ export async function measureFault(
   const fromMs = performance.now();
   const repair = await fault.apply({ site, workload, host });
   if (fault.promotes) await waitFor(() => seen.promotedMs, 'a promotion', PATIENT);
+  const appliedMs = performance.now();
   const canEnd = (): boolean =>
-    performance.now() - (seen.promotedMs ?? fromMs) > FAULT_MS_MAX ||
+    performance.now() - appliedMs > FAULT_MS_MAX ||
     (performance.now() - fromMs > (fault.durationMsMin ?? FAULT_MS_MIN) &&
       listFailing(probes, STABLE_MS).every((operation) => fault.disables?.includes(operation)));
   await waitFor(canEnd, 'the end of the fault', PATIENT);

@@ -180,7 +180,7 @@ export class Workload {
     const { user, sender } = this.#getClients(0);
     probes.repeat('open', INTERVAL_MS, () => borrow(this.#closedApps, (one) => one.openApp()));
     probes.repeat('signIn', INTERVAL_MS, () => borrow(this.#signingIn, (one) => one.signIn()));
-    probes.repeat('search', INTERVAL_MS, () => user.request('/v1/search/messages?query=hello'));
+    probes.repeat('search', 2 * INTERVAL_MS, () => user.request('/v1/search/messages?query=hello'));
     probes.repeat('upload', INTERVAL_MS, () => this.#upload(user));
     probes.repeat('push', INTERVAL_MS, () =>
       borrow(this.#offline, ({ id }) =>
@@ -189,7 +189,7 @@ export class Workload {
     );
     // The numbers of hosts and strangers are coprime, so the first 96 pairs are new.
     let turn = 0;
-    probes.repeat('newDm', INTERVAL_MS, () => {
+    probes.repeat('newDm', 2 * INTERVAL_MS, () => {
       const { id } = this.#strangers[++turn % this.#strangers.length] as User;
       return this.#send(this.#getClients(turn).sender.direct(id));
     });
