@@ -85,6 +85,8 @@ export interface PushResult {
   readonly retryAfterMs?: number;
   /** The cause of `later`. Undefined if the notification only waits for its turn. */
   readonly failure?: Exclude<CallOutcome, 'ok'>;
+  /** True if the service throttled the request, and may ban a server that keeps retrying. */
+  readonly isThrottled?: boolean;
   /** True if the application's own credentials apply. */
   readonly isOwn?: boolean;
 }

@@ -72,6 +72,34 @@ describe('sending to push services', () => {
     assert.equal((await sender.send(createTarget('good'), TEST_MESSAGE)).is, 'taken');
   });
 
+  it('keeps the retries of throttled devices below ntfy’s ban threshold, and serves the others', async () => {
+    const time = new VirtualTime();
+    const devices = Array.from({ length: 20 }, (_, i) => `busy ${i}`);
+    const throttled = new Set(devices);
+    let errors = 0;
+    const provider: Provider = {
+      getFailureDomain: () => '',
+      send: async ({ device }) => {
+        if (!throttled.has(device)) return { is: 'taken', text: '201' };
+        errors++;
+        return { is: 'later', failure: 'unclear', text: '429', isThrottled: true };
+      },
+      stop: async () => undefined,
+    };
+    const sender = new Sender({ providers: { webpush: provider }, clock: time, random });
+    const send = async (device: string): Promise<string> =>
+      (await sender.send(createTarget(device), TEST_MESSAGE)).is;
+    for (let seconds = 0; seconds < 600; seconds += 10) {
+      assert.equal(await send('good'), 'taken');
+      await Promise.all(devices.map(send));
+      time.skip(10_000);
+    }
+    assert.ok(errors < 100, `${errors} errors in 10 minutes`);
+    throttled.clear();
+    time.skip(300_000);
+    for (const device of devices) assert.equal(await send(device), 'taken');
+  });
+
   it('rings a phone that has just come back, although its messages still wait', async () => {
     const answers: PushResult[] = [{ is: 'later', failure: 'item', text: '507' }];
     const provider: Provider = {

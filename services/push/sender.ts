@@ -6,6 +6,7 @@ import { CircuitBreaker } from '../../platform/outbound/circuit-breaker.ts';
 import type { PushProvider } from '../accounts/identity/contract.ts';
 import type { Provider, PushResult, PushMessage, PushTarget } from './contract.ts';
 import type { ApplicationProviders } from './application-providers.ts';
+import { ThrottleBudget } from './throttle-budget.ts';
 
 interface SenderOptions {
   /** The configured providers. */
@@ -28,6 +29,7 @@ interface Lane {
 
 interface Destination {
   readonly breaker: CircuitBreaker;
+  readonly budget: ThrottleBudget;
   readonly healthy: Lane;
   /** Devices whose last request failed wait separately, because their requests may hang. */
   readonly failing: Lane;
@@ -150,11 +152,13 @@ export class Sender implements Metered {
   async #sendNext(provider: Provider, destination: Destination, lane: Lane): Promise<void> {
     const next = lane.queue.shift();
     if (next === undefined) return;
-    const { breaker } = destination;
+    const { breaker, budget } = destination;
     const { target, message, user } = next.push;
     // A call is never retried, so it does not wait for its device's backoff.
     const waitMs =
-      message.kind === 'call' ? breaker.getWaitMs() : breaker.getWaitMs(target.device, user);
+      message.kind === 'call'
+        ? breaker.getWaitMs()
+        : Math.max(breaker.getWaitMs(target.device, user), budget.getWaitMs(target.device));
     if (waitMs > 0)
       return next.done(
         breaker.isOpen || breaker.getWaitMs() > 0
@@ -169,6 +173,7 @@ export class Sender implements Metered {
     const answer = await provider.send(target, message);
     lane.inFlight--;
     end(answer.failure ?? 'ok', answer.retryAfterMs);
+    budget.record(target.device, answer.isThrottled === true);
     destination.limit = breaker.isOpen ? 1 : Math.min(LIMIT_MAX, destination.limit + 1);
     const key = `${target.provider} ${answer.is}`;
     this.#responseCounts.set(key, (this.#responseCounts.get(key) ?? 0) + 1);
@@ -179,6 +184,7 @@ export class Sender implements Metered {
   #createDestination(): Destination {
     return {
       breaker: new CircuitBreaker(this.#options.clock),
+      budget: new ThrottleBudget(this.#options.clock),
       healthy: { queue: [], inFlight: 0 },
       failing: { queue: [], inFlight: 0 },
       limit: LIMIT_FIRST,

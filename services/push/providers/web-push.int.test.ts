@@ -93,6 +93,30 @@ describe('browser notifications', () => {
       retryAfterMs: 900_000,
     }));
 
+  it('reports status 429 as throttling', () =>
+    expectResult([429, {}, ''], {
+      is: 'later',
+      failure: 'unclear',
+      text: '429',
+      retryAfterMs: 0,
+      isThrottled: true,
+    }));
+
+  it('sends a notification again without the topic that Apple rejected', async () => {
+    const topics: unknown[] = [];
+    await withService(
+      (request, response) => {
+        const { topic } = request.headers;
+        topics.push(topic);
+        const [status, body] =
+          topic === undefined ? [201, ''] : [400, '{"reason":"BadWebPushTopic"}'];
+        request.resume().once('end', () => response.writeHead(status).end(body));
+      },
+      async (send) => assert.equal((await send()).is, 'taken'),
+    );
+    assert.deepEqual(topics, [TEST_MESSAGE.collapseId, undefined]);
+  });
+
   // https://github.com/web-push-libs/pywebpush/issues/162
   it('sends Edge’s push service a cache policy that matches the TTL', () =>
     withService(

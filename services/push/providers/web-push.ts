@@ -69,7 +69,17 @@ export class WebPush implements Provider {
     return new URL(parseSubscription(token).endpoint).host;
   }
 
-  async send({ token, provider }: PushTarget, message: PushMessage): Promise<PushResult> {
+  async send(target: PushTarget, message: PushMessage): Promise<PushResult> {
+    const result = await this.#post(target, message, { topic: message.collapseId });
+    // Apple's rules for this optional header are stricter than RFC 8030's: https://github.com/AltanS/collie/pull/90
+    return result.text === '400 BadWebPushTopic' ? this.#post(target, message, {}) : result;
+  }
+
+  async #post(
+    { token, provider }: PushTarget,
+    message: PushMessage,
+    collapsing: { readonly topic?: string },
+  ): Promise<PushResult> {
     const subscription = parseSubscription(token);
     const { endpoint } = subscription;
     const ttl = Math.floor(message.lifeMs / 1000);
@@ -78,7 +88,7 @@ export class WebPush implements Provider {
       const { headers, body } = generateRequestDetails(subscription, payload, {
         TTL: ttl,
         urgency: message.isQuiet ? 'low' : 'high',
-        topic: message.collapseId,
+        ...collapsing,
         headers: {
           Authorization: this.#getAuthHeader(new URL(endpoint).origin),
           // Edge's push service rejects a TTL of 0 without this header.
@@ -137,7 +147,9 @@ function toResult(answer: PublicResponse): PushResult {
   // ntfy returns 507 for a phone that is offline: https://github.com/binwiederhier/ntfy/issues/664
   if (isThrottled || status === 507) return { is: 'later', failure: 'item', text, retryAfterMs };
   // Each device has its own URL, so no status proves an outage.
-  const isLate = status === 408 || status === 429 || status >= 500;
+  if (status === 429)
+    return { is: 'later', failure: 'unclear', text, retryAfterMs, isThrottled: true };
+  const isLate = status === 408 || status >= 500;
   return isLate ? { is: 'later', failure: 'unclear', text, retryAfterMs } : { is: 'refused', text };
 }
 
