@@ -35,7 +35,7 @@ interface Scan {
   readonly id: string;
   readonly mediaId: string;
   readonly finished: Promise<unknown>;
-  outcome: Rejection | 'clean' | 'pending';
+  outcome: Rejection | 'clean' | 'pending' | 'unconfirmed';
   expiresMs: number;
 }
 
@@ -114,11 +114,12 @@ export class AttachmentScans {
     if (!isRetry || purpose === 'download') await this.#waitFor(scans, waitMs);
     for (const { mediaId, outcome } of scans) {
       if (outcome === 'clean' || outcome === 'pending') continue;
+      if (outcome === 'unconfirmed' && purpose === 'send') continue;
       // The next attempt scans again, because the scanner may have recovered.
       for (const scan of scans) if (scan.outcome !== 'pending') this.#scans.delete(scan.id);
-      throw rejectionError(outcome, mediaId, purpose);
+      throw rejectionError(outcome === 'unconfirmed' ? 'scan_failed' : outcome, mediaId, purpose);
     }
-    const pending = scans.find(({ outcome }) => outcome === 'pending');
+    const pending = scans.find(({ outcome }) => outcome !== 'clean');
     if (pending === undefined) return;
     this.#throwIfPaused(pending.mediaId, purpose);
     throw retryError('MEDIA_NOT_READY', 'a file is waiting for its virus scan: retry in a second');
@@ -131,7 +132,7 @@ export class AttachmentScans {
     throw retryError('MEDIA_NOT_READY', 'files cannot be scanned at the moment: retry later');
   }
 
-  async #findOutcome({ row, key }: KeyedFile): Promise<Scan['outcome']> {
+  async #findOutcome({ row, key }: KeyedFile): Promise<Rejection | 'clean' | 'pending'> {
     const verdict = await this.#options.tables.getScanVerdict(row.mediaId);
     if (verdict === INFECTED) {
       const untilMs = this.#rejectedUntilMs.get(row.mediaId) ?? -Infinity;
@@ -157,7 +158,7 @@ export class AttachmentScans {
       .then((outcome) => {
         scan.outcome = outcome;
         scan.expiresMs = clock.monotonicMs() + UNREPORTED_MS;
-        if (outcome === 'clean' || outcome === 'pending') this.#scans.delete(id);
+        if (!(outcome in REJECTIONS)) this.#scans.delete(id);
       });
     const scan: Scan = { id, mediaId, finished, outcome: 'pending', expiresMs: Infinity };
     this.#scans.set(id, scan);
@@ -171,6 +172,7 @@ export class AttachmentScans {
     for (let attempt = 0; attempt < ATTEMPTS && !this.#isStopped; attempt++) {
       const { outcome, cause } = await run(row, 'scan', key);
       if (outcome === 'outage') return 'pending';
+      if (outcome === 'unconfirmed') return outcome;
       if (outcome === 'unreadable') return 'file_unreadable';
       if (outcome === 'done') {
         await tables.setScanVerdict(mediaId, toCleanVerdict(key), wasRejected ? INFECTED : CLEAN);

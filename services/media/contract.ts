@@ -15,6 +15,8 @@ export type MediaSettings = Pick<
 /** A rejected file can be scanned again after this long, or after a restart. */
 export const RESCAN_MS: number = 10 * 60_000;
 
+export const SAMPLES_REJECTED = 'the virus scanner rejected a harmless sample';
+
 export const COLLECTION_JOB: JobKind = {
   name: 'removing unreferenced files',
   formerWarning: 'removing unreferenced files failed and will be retried',

@@ -81,10 +81,12 @@ export class MediaRuntime {
     const tables = new MediaTables(database, this.#names, limits);
     const shared = { tables, files, settings: config, clock: REAL_CLOCK };
     this.#uses = new ReferenceTracker({ ...shared, messages: createMessageReader(broker), log });
-    this.#scanner = watchScanner(config.mediaScanCommand, log);
+    const { scanner, rejectsSamples } = watchScanner(config.mediaScanCommand, log);
+    this.#scanner = scanner;
     const { run, isPaused } = new OutageFilter({
       store: options.fileHealth,
-      scanner: this.#scanner,
+      scanner,
+      rejectsSamples,
       run: createProcessRunner(
         { store: describeStore(config, secret), scan: config.mediaScanCommand },
         getMediaPriority(config),
@@ -150,10 +152,20 @@ export class MediaRuntime {
   }
 }
 
-function watchScanner(command: string, log: Logger): ProbedService | undefined {
-  if (command === '') return undefined;
+function watchScanner(
+  command: string,
+  log: Logger,
+): { readonly scanner?: ProbedService; readonly rejectsSamples: () => boolean } {
+  let isRejecting = false;
+  const rejectsSamples = (): boolean => isRejecting;
+  if (command === '') return { rejectsSamples };
   const scanner = new ProbedService({
-    probe: () => probeScanner(command),
+    async probe() {
+      const cause = await probeScanner(command);
+      if (cause !== undefined && !isRejecting)
+        log.warn('the virus scanner is unavailable, or accepts only some file types', { cause });
+      isRejecting = cause !== undefined;
+    },
     waitMsMax: SCANNER_PROBE_MS_MAX,
     clock: REAL_CLOCK,
     timers: REAL_TIMERS,
@@ -162,7 +174,7 @@ function watchScanner(command: string, log: Logger): ProbedService | undefined {
     if (outage === undefined) log.info('the virus scanner is available again');
     else log.warn('the virus scanner is unavailable, so new files wait', { cause: outage.message });
   });
-  return scanner;
+  return { scanner, rejectsSamples };
 }
 
 /** Describes the same file store for a child process. */

@@ -12,7 +12,11 @@ const ROW = { mediaId: 'med_1', encrypted: true } as MediaRow;
 const BLOCKED = { message: 'The virus scanner blocked this file.' };
 
 /** The scanner returns `results` in order. A crash lasts until the next probe. */
-function createScans(verdict: string, results: ('done' | 'rejected' | 'crash')[]) {
+function createScans(
+  verdict: string,
+  results: ('done' | 'rejected' | 'crash')[],
+  rejectsSamples = false,
+) {
   const time = new VirtualTime();
   const times = { clock: time, timers: time };
   const crashes: Error[] = [];
@@ -20,6 +24,7 @@ function createScans(verdict: string, results: ('done' | 'rejected' | 'crash')[]
   const { run, isPaused } = new OutageFilter({
     clock: time,
     store: undefined,
+    rejectsSamples: () => rejectsSamples,
     scanner: new ProbedService({ ...times, probe, waitMsMax: 1_000 }),
     async run() {
       const result = results.shift() ?? assert.fail('an unexpected scan');
@@ -35,7 +40,8 @@ function createScans(verdict: string, results: ('done' | 'rejected' | 'crash')[]
   };
   const scans = new AttachmentScans({ ...times, tables, run, isPaused, log: NOOP_LOGGER });
   const send = (key = Uint8Array.of(1)) => scans.requireClean('ana', [{ row: ROW, key }], 'send');
-  return { time, send };
+  const upload = async (mediaId: string) => (await run({ ...ROW, mediaId }, 'first')).outcome;
+  return { time, send, upload, tables };
 }
 
 describe('the verdict on an attachment', () => {
@@ -66,6 +72,50 @@ describe('the verdict on an attachment', () => {
     }
     await assert.rejects(send(), /The virus scan failed/);
     await time.advance(60_000);
+    await send();
+  });
+});
+
+describe('a rejection by a scanner that also rejects the samples', () => {
+  const WAITING = { reason: 'MEDIA_NOT_READY' };
+
+  it('pauses no other file, whose acceptance confirms it', async () => {
+    const { send, upload } = createScans(
+      '',
+      ['rejected', 'done', 'rejected', 'done', 'rejected', 'done'],
+      true,
+    );
+    for (let i = 0; i < 2; i++) await assert.rejects(send(), WAITING);
+    assert.equal(await upload('pdf'), 'done');
+    await assert.rejects(send(), BLOCKED);
+  });
+
+  it('ends without a verdict if no file is ever accepted', async () => {
+    const { time, send, upload, tables } = createScans(
+      '',
+      Array<'rejected'>(5).fill('rejected'),
+      true,
+    );
+    await assert.rejects(send(), WAITING);
+    assert.equal(await upload('text'), 'unconfirmed');
+    time.skip(60_000);
+    await assert.rejects(send(), /The virus scan failed/);
+    assert.deepEqual([await upload('text'), await tables.getScanVerdict()], ['unconfirmed', '']);
+    time.skip(12 * 3_600_000);
+    assert.equal(await upload('text'), 'unscanned');
+  });
+
+  it('waits for as long as the scanner rejects a file that it had accepted', async () => {
+    const { time, send, upload } = createScans(
+      '',
+      ['done', ...Array<'rejected'>(4).fill('rejected'), 'done'],
+      true,
+    );
+    await upload('pdf');
+    for (let i = 0; i < 2; i++) {
+      await assert.rejects(send(), WAITING);
+      time.skip(24 * 3_600_000);
+    }
     await send();
   });
 });

@@ -5,11 +5,14 @@ import type { Clock } from '../../core/clock.ts';
 import { MINUTE } from '../../core/units.ts';
 import type { ProbedService } from '../../platform/outbound/probed-service.ts';
 import type { ProcessPort, ProcessResult, ProcessStep } from './processing.ts';
+import { UnconfirmedRejections } from './unconfirmed-rejections.ts';
 
 interface OutageFilterOptions {
   readonly run: ProcessPort;
   readonly store: ProbedService | undefined;
   readonly scanner: ProbedService | undefined;
+  /** Whether the scanner rejected the samples of its last probe, which does not count as an outage. */
+  readonly rejectsSamples: () => boolean;
   readonly clock: Clock;
 }
 
@@ -24,9 +27,11 @@ export class OutageFilter {
   readonly #options: OutageFilterOptions;
   /** A file that crashes the scanner must not cause another outage right after each recovery. */
   readonly #suspects = new BoundedMap<string, { outages: number; untilMs: number }>(SUSPECTS_MAX);
+  readonly #unconfirmed: UnconfirmedRejections;
 
   constructor(options: OutageFilterOptions) {
     this.#options = options;
+    this.#unconfirmed = new UnconfirmedRejections(options.run, options.clock);
   }
 
   readonly isPaused = (step: ProcessStep): boolean => {
@@ -41,17 +46,25 @@ export class OutageFilter {
   };
 
   readonly #attempt: ProcessPort = async (row, step, key) => {
-    const { run, store, scanner, clock } = this.#options;
+    const { run, store, scanner, rejectsSamples, clock } = this.#options;
     const outage = { outcome: 'outage', cause: '', renditions: [] } as const;
     if (this.isPaused(step)) return outage;
     const { outages = 0, untilMs = -Infinity } = this.#suspects.get(row.mediaId) ?? {};
     if (clock.monotonicMs() < untilMs) return SUSPECT;
+    const waiting = step === 'renditions' ? undefined : this.#unconfirmed.findResult(row, step);
+    if (waiting !== undefined) return waiting;
     const result = await run(row, step, key);
     // ffmpeg does not distinguish a failed read from a file that it cannot convert.
     if (step === 'renditions') return (await store?.check()) === undefined ? result : outage;
+    if (scanner !== undefined && result.outcome === 'done')
+      this.#unconfirmed.recordAcceptance(row, key);
     if (['done', 'unconverted', 'unreadable'].includes(result.outcome)) return result;
     if ((await store?.check()) !== undefined) return outage;
-    if (result.outcome === 'postponed' || (await scanner?.check()) === undefined) return result;
+    if (result.outcome === 'postponed') return result;
+    if ((await scanner?.check()) === undefined) {
+      if (result.outcome !== 'rejected' || !rejectsSamples()) return result;
+      return (await this.#unconfirmed.check(row, step)) ?? result;
+    }
     const waitMs = outages === 0 ? 0 : computeBackoffMs(outages - 1, MINUTE, 60 * MINUTE);
     this.#suspects.set(row.mediaId, {
       outages: outages + 1,

@@ -31,6 +31,7 @@ export interface ProcessResult {
   /**
    * - `unconverted`: the file can be delivered, but only as a plain file.
    * - `rejected`: the scanner flagged the file.
+   * - `unconfirmed`: the scanner flagged the file, but may be unavailable (unconfirmed-rejections.ts).
    * - `unscanned`: the scanner failed on this file.
    * - `unreadable`: the key does not decrypt the file.
    * - `interrupted`: the process timed out, hit the memory limit or crashed.
@@ -41,6 +42,7 @@ export interface ProcessResult {
     | 'done'
     | 'unconverted'
     | 'rejected'
+    | 'unconfirmed'
     | 'unscanned'
     | 'unreadable'
     | 'interrupted'
@@ -187,6 +189,11 @@ export class MediaProcessing {
     this.#counted.delete(claim);
     const { outcome, cause, renditions } = result;
     if (outcome === 'outage') return claim.postpone();
+    if (outcome === 'unconfirmed') {
+      await claim.postpone();
+      // The job skips a failed file until its next round, so the files behind it continue.
+      throw new ParleyError('BACKEND_UNAVAILABLE', cause);
+    }
     if (outcome === 'interrupted') {
       if (attempt < INTERRUPTIONS_MAX) return;
       log.warn('a file failed after repeated processing attempts', { mediaId, cause });

@@ -1,6 +1,7 @@
 /** A standalone program that scans harmless samples with the command on its standard input. It prints the problem, or an empty line. */
 import { hash } from 'node:crypto';
 import { text } from 'node:stream/consumers';
+import { SAMPLES_REJECTED } from './contract.ts';
 import { runScanner } from './scan-command.ts';
 
 const SAMPLE = Buffer.from('Parley checks its scanner with this harmless text.\n');
@@ -18,6 +19,6 @@ let result = await runScanner(command, [SAMPLE]);
 for (const sample of OTHER_SAMPLES)
   if (result.outcome === 'rejected') result = await runScanner(command, [sample]);
 const { outcome, cause, output } = result;
-const problem = outcome === 'rejected' ? 'the virus scanner rejected a harmless sample' : cause;
+const problem = outcome === 'rejected' ? SAMPLES_REJECTED : cause;
 const line = problem === '' || output === '' ? problem : `${problem} (${output})`;
 process.stdout.write(`${line}\n`, () => process.exit(0));

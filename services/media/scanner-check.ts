@@ -5,6 +5,7 @@ import type { Diagnosis } from '../../core/diagnosis.ts';
 import { retryError } from '../../core/errors.ts';
 import { resolveThreadFile } from '../../core/thread-file.ts';
 import { runProgram } from '../../platform/system/launcher-client.ts';
+import { SAMPLES_REJECTED } from './contract.ts';
 
 const PROGRAM = fileURLToPath(resolveThreadFile('./scan-sample', import.meta.url));
 /** As long as for a small file, because a scanner without a daemon loads its signatures for each scan. */
@@ -15,11 +16,15 @@ export async function checkScanner(command: string): Promise<Diagnosis | undefin
   const priority = constants.priority.PRIORITY_NORMAL;
   const { lines } = await runProgram({ path: PROGRAM, input: command, msMax: SAMPLE_MS, priority });
   const [cause = 'the virus scanner did not respond'] = lines;
-  const fix = 'start the scanner, and check that the server’s user can run the command';
+  const fix = cause.startsWith(SAMPLES_REJECTED)
+    ? 'start the scanner, or ignore this result if the command accepts only some file types'
+    : 'start the scanner, and check that the server’s user can run the command';
   return cause === '' ? undefined : { cause, fix };
 }
 
-export async function probeScanner(command: string): Promise<void> {
+/** Throws if the scanner fails. Returns its report if it rejects the samples, which a working file type filter also does. */
+export async function probeScanner(command: string): Promise<string | undefined> {
   const found = await checkScanner(command);
-  if (found !== undefined) throw retryError('BACKEND_UNAVAILABLE', found.cause);
+  if (found === undefined || found.cause.startsWith(SAMPLES_REJECTED)) return found?.cause;
+  throw retryError('BACKEND_UNAVAILABLE', found.cause);
 }

@@ -9,3 +9,7 @@ for (const [title, service, failure] of [
   ['a file store that hangs', 'store', 'interrupted'],
 ] as const)
   describeFailureContract(title, (scenario) => startFiles(scenario, service, failure));
+
+describeFailureContract('a file type filter that also reports errors as threats', (scenario) =>
+  startFiles(scenario, 'scanner', 'rejected', true),
+);

@@ -14,16 +14,18 @@ export function startFiles(
   scenario: Scenario,
   name: 'store' | 'scanner',
   failure: ProcessResult['outcome'],
+  isTypeFilter = false,
 ): Driver {
   const { time } = scenario;
   const times = { clock: time, timers: time };
   const probe = async (): Promise<void> => {
-    if (scenario.isDown) throw new Error('no response');
+    if (scenario.isDown && failure !== 'rejected') throw new Error('no response');
   };
   const service = new ProbedService({ ...times, probe, waitMsMax: 8_000 });
   const { run, isPaused } = new OutageFilter({
     store: name === 'store' ? service : undefined,
     scanner: name === 'scanner' ? service : undefined,
+    rejectsSamples: () => scenario.isDown || isTypeFilter,
     clock: time,
     run: async ({ mediaId }) => ({
       outcome: scenario.isDown || scenario.badItems.has(mediaId) ? failure : 'done',
