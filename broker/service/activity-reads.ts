@@ -124,7 +124,9 @@ class ActivityScan {
         : this.#decode(current).content;
     const { threadRoot: root = 0, threadBroadcast = false } =
       content?.message ?? content?.sealed ?? {};
-    const thread = (await this.#loadTarget(root))?.thread;
+    const rootMessage = await this.#loadTarget(root);
+    const thread = rootMessage?.thread;
+    const canOpenThread = rootMessage !== undefined && !this.#readable.hidden.has(root);
     const threadRoot = threadBroadcast ? 0 : root;
     const { keywords } = this.#query;
     const mention = findMention(
@@ -133,16 +135,17 @@ class ActivityScan {
       keywords,
       threadRoot > 0,
     );
-    const kind = thread?.following === true && mention !== 'mention' ? 'reply' : mention;
+    const kind =
+      canOpenThread && thread?.following === true && mention !== 'mention' ? 'reply' : mention;
     const markers = { timeline: this.#readThrough, thread: thread?.readThrough };
-    const messageRead = isReadOnScreen(sequence, threadRoot > 0, markers);
+    const messageRead = isReadOnScreen(sequence, threadRoot > 0 && canOpenThread, markers);
     return kind && { kind, sequence, threadRoot, messageRead };
   }
 
   /** Only the newest row for each user, message and emoji counts, so a removal hides the earlier reaction. */
   async #matchReaction(row: RowView): Promise<Fields<ActivityItem> | undefined> {
     // Imported reactions are silent.
-    if (row.has(ROW_FLAG.silent)) return undefined;
+    if (row.has(ROW_FLAG.silent) || this.#readable.hidden.has(row.target)) return undefined;
     const target = await this.#loadTarget(row.target);
     if (target?.senderUserId !== this.#userId || target.deleted) return undefined;
     const { emoji = '', op } = contentCodec.decodeResponse(row.body).reaction ?? {};
@@ -156,8 +159,8 @@ class ActivityScan {
   }
 
   async #loadTarget(sequence: number): Promise<Plain<Message> | undefined> {
-    const { raw, first, hidden } = this.#readable;
-    if (sequence < first || hidden.has(sequence)) return undefined;
+    const { raw, first } = this.#readable;
+    if (sequence < first) return undefined;
     if (!this.#targets.has(sequence)) {
       const current = await readRow(this.#context.reads, raw, sequence);
       this.#bytes += current === undefined ? 0 : getRowBytes(current);

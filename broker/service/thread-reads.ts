@@ -181,8 +181,10 @@ export async function readNoticeThreads(
     const [followers, readers]: [Plain<NoticeFollower>[], Plain<NoticeFollower>[]] = [[], []];
     for (const { user, follow, readThrough } of state.members.values()) {
       const { historyFrom = Infinity, hidden = [] } = view?.me(user) ?? {};
-      if (threadRoot < historyFrom || hidden.includes(threadRoot)) continue;
-      (follow === FOLLOW.on ? followers : readers).push({ user, readThrough });
+      if (threadRoot < historyFrom) continue;
+      // Hiding the root ends a follow, but the replies that were read stay read.
+      const isFollowing = follow === FOLLOW.on && !hidden.includes(threadRoot);
+      (isFollowing ? followers : readers).push({ user, readThrough });
     }
     threads.push({ threadRoot, followers, readers });
   }

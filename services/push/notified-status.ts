@@ -44,7 +44,9 @@ export class NotifiedStatus {
       timeline: member.readThrough,
       thread: this.#getThread(update, root)?.readThrough,
     };
-    return isReadOnScreen(sequence, isThreadOnly, markers) ? 'read' : 'unread';
+    return isReadOnScreen(sequence, isThreadOnly && isReadable(member, root), markers)
+      ? 'read'
+      : 'unread';
   }
 
   /** An unfollow or an edit can end this too. */

@@ -77,17 +77,18 @@ export function isReadable(member: Plain<NoticeMember> | undefined, sequence: nu
   );
 }
 
-/** Push, email and notification events all use this test. */
+/** Push, email and notification events all use this test. The timeline's marker covers a thread that the member cannot open. */
 export function isUnread(
   notice: Plain<Notice>,
   message: Plain<Message>,
   member: Plain<NoticeMember>,
 ): boolean {
-  const thread = getThreadPosition(notice, getThreadRoot(message), member.user).readThrough;
+  const root = getThreadRoot(message);
+  const thread = getThreadPosition(notice, root, member.user).readThrough;
   const markers = { timeline: member.readThrough, thread };
   return (
     isReadable(member, message.sequence) &&
-    !isReadOnScreen(message.sequence, isThreadOnly(message), markers)
+    !isReadOnScreen(message.sequence, isThreadOnly(message) && isReadable(member, root), markers)
   );
 }
 

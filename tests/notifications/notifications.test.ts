@@ -215,7 +215,7 @@ function checkDevice(
   const items = model.listIncoming(OBSERVER).flatMap((message) => {
     const reason = model.getReason(OBSERVER, message, 'device');
     const isAddressed = reason === 'here' ? liveHere.has(message.sequence) : reason !== undefined;
-    return isAddressed && !model.isRead(OBSERVER, message) ? { ...message, reason } : [];
+    return isAddressed && !model.isRead(OBSERVER, message, 'device') ? { ...message, reason } : [];
   });
   const found = notifications.activity
     .get()

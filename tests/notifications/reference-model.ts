@@ -165,10 +165,17 @@ export class NotificationModel {
     return isBroad && text.here ? 'here' : undefined;
   }
 
-  isRead(user: number, message: ModelMessage): boolean {
+  isRead(user: number, message: ModelMessage, viewer: Viewer = 'server'): boolean {
     const { seenInTimeline, seenInThread } = this.getUser(user);
+    // A device finds encrypted mentions itself, and loses a thread's marker with its hidden root.
+    const hasMarker =
+      viewer === 'device' && this.isEncrypted
+        ? this.canSee(user, message.root)
+        : this.#mayFollow(user, message.root);
     return (
-      seenInTimeline.has(message) || (seenInThread.has(message) && this.canSee(user, message.root))
+      seenInTimeline.has(message) ||
+      this.#isPassed(user, message) ||
+      (seenInThread.has(message) && hasMarker)
     );
   }
 
@@ -178,14 +185,15 @@ export class NotificationModel {
     if (message.isDeleted || !this.canSee(user, message.sequence)) return true;
     return (
       seenInTimeline.has(message) ||
-      (seenInThread.get(message) === 'seen' && this.canSee(user, message.root))
+      this.#isPassed(user, message) ||
+      (seenInThread.get(message) === 'seen' && this.#mayFollow(user, message.root))
     );
   }
 
   /** Whether an incoming message causes a push (on the server) or a sound (on a device). */
   notifies(user: number, message: ModelMessage, viewer: Viewer): boolean {
     const level = this.getLevel(user);
-    if (level === 'none' || this.isRead(user, message)) return false;
+    if (level === 'none' || this.isRead(user, message, viewer)) return false;
     const reason = this.getReason(user, message, viewer);
     if (reason !== undefined && (reason !== 'here' || this.online.has(user))) return true;
     return level === 'all' && isInTimeline(message);
@@ -235,6 +243,11 @@ export class NotificationModel {
           incoming.filter((each) => each.root === root && each.sequence > marker).length,
         ];
       });
+  }
+
+  /** Whether the user has scrolled past a reply whose thread they cannot open. */
+  #isPassed(user: number, { root, sequence }: ModelMessage): boolean {
+    return root > 0 && !this.canSee(user, root) && sequence <= this.getUser(user).readThrough;
   }
 
   #mayFollow(user: number, root: number): boolean {

@@ -24,6 +24,7 @@ import {
   SyncedSettings,
 } from './notification-settings.ts';
 import { type UnreadConversation, unreadConversations } from './unread-conversations.ts';
+import { getVisibility } from './visibility.ts';
 
 export interface ActivityEntry extends ActivityItem {
   readonly key: string;
@@ -302,7 +303,9 @@ class LiveNotifications implements Notifications {
   }: ActivityItem): boolean {
     if (messageRead || kind === 'reaction') return messageRead;
     const timeline = this.#getInfo(conversationId).readThrough;
-    return isReadOnScreen(sequence, threadRoot > 0, { timeline });
+    const { first, hidden = [] } = getVisibility(this.#client.conversation(conversationId));
+    const canOpenThread = threadRoot >= Math.max(1, first) && !hidden.includes(threadRoot);
+    return isReadOnScreen(sequence, canOpenThread, { timeline });
   }
 
   #isBlocked(userId: UserId): boolean {

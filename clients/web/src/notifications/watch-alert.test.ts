@@ -41,8 +41,13 @@ describe('a shown notification', () => {
   });
 
   it('closes for a thread reply when the history is cleared', () => {
-    assert.equal(countCloses(2, { readThrough: 9, first: 5 }), 0);
-    assert.equal(countCloses(2, { readThrough: 9, first: 6 }), 1);
+    assert.equal(countCloses(2, { readThrough: 4, first: 5 }), 0);
+    assert.equal(countCloses(2, { readThrough: 4, first: 6 }), 1);
+  });
+
+  it('closes for a reply that the timeline displays because its thread predates the history', () => {
+    assert.equal(countCloses(2, { readThrough: 5, first: 2 }), 0);
+    assert.equal(countCloses(2, { readThrough: 5, first: 3 }), 1);
   });
 
   it('stays for a thread reply when the channel is read', () => {

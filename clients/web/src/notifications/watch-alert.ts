@@ -20,7 +20,8 @@ export function watchAlert(
   let threadMarker = 0;
   const check = (): void => {
     const { readThrough, first = 1 } = conversation.info.get();
-    const isRead = sequence <= Math.max(threadMarker, threadRoot ? 0 : readThrough);
+    const isThreadOnly = threadRoot && threadRoot >= first;
+    const isRead = sequence <= Math.max(threadMarker, isThreadOnly ? 0 : readThrough);
     if (!isRead && sequence >= first && quote.get().deleted !== true) return;
     stop();
     onOutdated();
