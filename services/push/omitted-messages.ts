@@ -6,9 +6,7 @@ import { getSenderUuid, type Candidate } from './candidates.ts';
 import type { LiveUsers, UserLookup } from './contract.ts';
 import {
   findMember,
-  getLastOmitted,
   ignoreOldBroker,
-  listSequences,
   type FetchedMessage,
   type FetchedNotice,
   type NoticeFetcher,
@@ -17,7 +15,7 @@ import type { Ledger, Recipient } from './push-tables.ts';
 import { getRelevance, getThreadRoot, hasMentionEntity, isUnread } from './relevance.ts';
 import { EXTRAS_MAX, SHOWN_MAX } from './unread-store.ts';
 
-interface SearchDependencies {
+export interface SearchDependencies {
   readonly notices: NoticeFetcher;
   readonly tables: Ledger;
   readonly live: LiveUsers;
@@ -37,30 +35,16 @@ interface Reader extends Pick<Candidate, 'member'>, Pick<Recipient, 'user' | 'se
   readonly isBlocked: Map<string, boolean>;
 }
 
-const SEARCHES_AT_ONCE = 16;
 const ROWS_AT_ONCE = 256;
 
+/** `sequences` is in ascending order. */
 export async function addOmittedMessages(
   deps: SearchDependencies,
-  notices: readonly FetchedNotice[],
-): Promise<readonly FetchedNotice[]> {
-  const partial = notices.filter(({ notice, after = Infinity }) => getLastOmitted(notice) > after);
-  const results = new Map<FetchedNotice, FetchedNotice>();
-  for (const some of splitIntoChunks(partial, SEARCHES_AT_ONCE))
-    await Promise.all(
-      some.map(async (found) => results.set(found, await searchOlderRows(deps, found))),
-    );
-  return notices.map((found) => results.get(found) ?? found);
-}
-
-async function searchOlderRows(
-  deps: SearchDependencies,
   newest: FetchedNotice,
+  sequences: readonly number[],
 ): Promise<FetchedNotice> {
-  const { notice, after = 0 } = newest;
   let readers: readonly Reader[] | undefined;
-  for (let through = getLastOmitted(notice); through > after; through -= ROWS_AT_ONCE) {
-    const rows = listSequences(Math.max(after, through - ROWS_AT_ONCE), through);
+  for (const rows of splitIntoChunks(sequences.toReversed(), ROWS_AT_ONCE)) {
     const page = await deps.notices.fetchOmitted(newest, rows).catch(ignoreOldBroker);
     if (page.size === 0) continue;
     readers ??= await loadReaders(deps, newest);

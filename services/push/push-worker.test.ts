@@ -422,8 +422,44 @@ describe('the push notification worker', () => {
         for (let i = 0; i <= 2 * lines; i++) fixture.write(reader);
         if (isTakeover) fixture.replaceWorker();
         await fixture.pass(1_000, [reader], 2);
+        await fixture.wait(Math.floor(lines / 1_000));
         assert.deepEqual(fixture.list(reader), [`message ${lines + 2} 1`]);
       });
+
+  for (const isRead of [false, true])
+    it(`serves others during a backlog${isRead ? ' that is read meanwhile' : ''}, and resumes after a failed query`, async () => {
+      const fixture = new Fixture(2, { workers: 1, hasCanary: false });
+      const [busy = assert.fail(), other = assert.fail()] = fixture.readers;
+      Object.assign(busy, { notify: 'mentions', special: { 5: MENTION } });
+      for (let i = 0; i < 3_000; i++) fixture.write(busy);
+      for (const failingQueries of [0, 1]) {
+        fixture.failingQueries = failingQueries;
+        fixture.write(other);
+        await fixture.pass(1_000, fixture.readers, 1);
+        assert.deepEqual(
+          [fixture.list(other).length, fixture.deferredSince],
+          [failingQueries + 1, 0],
+        );
+      }
+      if (isRead) busy.readThrough = 5;
+      fixture.singleQueries = 0;
+      await fixture.wait(1);
+      assert.deepEqual(
+        [fixture.list(busy), fixture.deferredSince, fixture.singleQueries],
+        [isRead ? [] : ['message 5 1'], undefined, 4],
+      );
+    });
+
+  for (const access of [{ hidden: [1] }, { historyFrom: 2 }])
+    it(`retracts a mention in an inaccessible thread once the timeline is read (${JSON.stringify(access)})`, async () => {
+      const [fixture, reader] = await sendOne({ ...access, readThrough: 1 });
+      const entities = [{ type: 'mention', length: 3, userId: encodeId('usr', reader.user) }];
+      reader.special = { 2: { text: { body: '@Bo', entities }, threadRoot: 1 } };
+      fixture.write(reader);
+      for (const readThrough of [1, 2])
+        await fixture.pass(1_000, [Object.assign(reader, { readThrough })]);
+      assert.deepEqual(fixture.list(reader), ['message 2 1', 'read 2 0']);
+    });
 
   for (const [notify, expected] of [
     ['mentions', ['message 2', 'read 2 quiet']],

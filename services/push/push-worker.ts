@@ -19,13 +19,13 @@ import type {
 import { JournalFollower } from '../../platform/journal/journal-follower.ts';
 import type { KeyWrap } from '../accounts/identity/ports.ts';
 import type { PushIds } from './application-ids.ts';
+import { Backlogs } from './backlogs.ts';
 import { toRawId, type Addressed } from './candidates.ts';
 import { PUSH_JOB, type LiveUsers, type PushMessage, type UserLookup } from './contract.ts';
 import { buildExpiryNotice } from './expired-sessions.ts';
 import { NoticeFetcher } from './notice-fetcher.ts';
 import { toNoticeMessage, TEST_MESSAGE } from './notice-text.ts';
 import { Notifier } from './notifier.ts';
-import { addOmittedMessages } from './omitted-messages.ts';
 import { Outbox, type OutboxOptions } from './outbox.ts';
 import type { ClaimedDelivery, Recipient } from './push-tables.ts';
 import { Round } from './round.ts';
@@ -69,6 +69,7 @@ export class PushWorker implements Consumer, Metered {
   readonly #options: PushWorkerOptions;
   readonly #notices: NoticeFetcher;
   readonly #waits: Waits;
+  readonly #backlogs: Backlogs;
   readonly #outbox: Outbox;
   readonly #notifier: Notifier;
   #follower: JournalFollower | undefined;
@@ -91,6 +92,7 @@ export class PushWorker implements Consumer, Metered {
     this.#waits = new Waits((conversation) => conversations.getShard(conversation));
     this.#outbox = new Outbox(options);
     const shared = { ...options, notices: this.#notices, waits: this.#waits, outbox: this.#outbox };
+    this.#backlogs = new Backlogs(shared);
     this.#notifier = new Notifier({ ...shared, counts: new UnreadCounts(shared) });
   }
 
@@ -125,7 +127,7 @@ export class PushWorker implements Consumer, Metered {
     this.#dueTimer?.cancel();
     await Promise.all([this.#follower?.stop(), this.#pruning?.stop()]);
     this.#outbox.handOver(() => false);
-    this.#waits.retain(() => false);
+    this.#retainDeferred(() => false);
     this.#notices.clear();
   }
 
@@ -151,7 +153,11 @@ export class PushWorker implements Consumer, Metered {
   }
 
   getDeferredSince(shard: number): number | undefined {
-    return this.#waits.getOldestSince(shard);
+    const [wait, backlog] = [
+      this.#waits.getOldestSince(shard),
+      this.#backlogs.getOldestSince(shard),
+    ];
+    return wait === undefined ? backlog : Math.min(wait, backlog ?? wait);
   }
 
   async process(changes: readonly ShardChanges[]): Promise<ShardFailures> {
@@ -162,7 +168,7 @@ export class PushWorker implements Consumer, Metered {
     if (!this.#hasTargets) {
       if (!this.#isAllStale) await unread.markStale();
       this.#isAllStale = true;
-      this.#waits.retain(() => false);
+      this.#retainDeferred(() => false);
       this.#notices.clear();
       return new Map();
     }
@@ -171,21 +177,17 @@ export class PushWorker implements Consumer, Metered {
     const round = await this.#startRound();
     const failed = new Map<number, string>();
     const requests = changes.map((change) =>
-      this.#notices
-        .fetchChanged(change)
-        .then((newest) => addOmittedMessages({ ...this.#options, notices: this.#notices }, newest))
-        .catch((thrown: unknown) => {
-          failed.set(change.shard, describeJobError(thrown));
-          return [];
-        }),
+      this.#backlogs.fetchComplete(change).catch((thrown: unknown) => {
+        failed.set(change.shard, describeJobError(thrown));
+        return [];
+      }),
     );
-    const found = await Promise.all(requests);
-    for (const [i, { since }] of changes.entries())
-      for (const one of found[i] ?? []) await round.addChanges(one, since);
+    const found = (await Promise.all(requests)).flat();
+    for (const one of found) await round.addChanges(one, one.since);
     const available = new Set(changes.flatMap(({ shard }) => (failed.has(shard) ? [] : shard)));
     await round.addDue(this.#waits.listDue(available, clock.nowMs()));
     await this.#notifier.run(round);
-    this.#notices.markProcessed(found.flat());
+    this.#backlogs.markProcessed(found);
     return failed;
   }
 
@@ -214,7 +216,7 @@ export class PushWorker implements Consumer, Metered {
   }
 
   async onEpochChange(shard: number): Promise<void> {
-    this.#waits.retain((other) => other !== shard);
+    this.#retainDeferred((other) => other !== shard);
     this.#notices.clear();
     await this.#options.tables.clearMessages();
     await this.#options.unread.markStale();
@@ -227,7 +229,13 @@ export class PushWorker implements Consumer, Metered {
   /** After a takeover or a split, the shard's next worker replays the messages. That worker may be this one. */
   #discardForeignWork(): void {
     this.#outbox.handOver((conversation) => this.#isHeld(toRawId(conversation)));
-    if (this.#waits.retain((shard) => this.#shards.has(shard))) this.#notices.clear();
+    if (this.#retainDeferred((shard) => this.#shards.has(shard))) this.#notices.clear();
+  }
+
+  /** Returns whether any waits were discarded. */
+  #retainDeferred(isKept: (shard: number) => boolean): boolean {
+    this.#backlogs.retain(isKept);
+    return this.#waits.retain(isKept);
   }
 
   async #startRound(): Promise<Round> {
