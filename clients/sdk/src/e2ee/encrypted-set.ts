@@ -78,8 +78,8 @@ export class EncryptedSet {
   }
 
   /**
-   * Whether any of the account's devices recorded the conversation as encrypted. Rejects if the vault is unavailable
-   * and the conversation has never been checked.
+   * Whether any of the account's devices recorded the conversation as encrypted. Rejects if the conversation has never
+   * been checked, and neither the vault nor its log can answer.
    */
   check(id: ConversationId): Promise<boolean> {
     return this.#checks.run(async () => {
@@ -90,12 +90,24 @@ export class EncryptedSet {
         if (await this.#hasSecrets(found.get(`c/${id}`))) this.add(id);
       } catch (error) {
         // Guests do not have a vault, and an outage should not interrupt a conversation that has already been checked.
-        if (!isPermanentError(error) && !this.#checkedAtMs.has(id)) throw error;
+        if (!isPermanentError(error) && !this.#checkedAtMs.has(id)) await this.#checkLog(id, error);
       }
       if (this.#checkedAtMs.size >= CHECKED_MAX) this.#checkedAtMs.clear();
       this.#checkedAtMs.set(id, this.#dependencies.client().host.monotonicMs());
       return this.has(id);
     });
+  }
+
+  /**
+   * The vault needs the server's database, and a conversation's log does not. A dishonest server gains nothing by
+   * claiming an outage, because it could also return an empty vault.
+   */
+  async #checkLog(id: ConversationId, error: unknown): Promise<void> {
+    const client = this.#dependencies.client();
+    const isOutage = getReason(error) === 'BACKEND_UNAVAILABLE' && client.isReady();
+    const conversation = isOutage ? await client.refresh(id) : undefined;
+    if (conversation === undefined) throw error;
+    if (conversation.encryption === 'mls') this.add(id);
   }
 
   /** Performs a two-way merge between the local set and the vault. */

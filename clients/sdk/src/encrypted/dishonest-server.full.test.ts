@@ -107,6 +107,20 @@ describe('a client on a dishonest server', () => {
     for (const client of fixture.clients) await client.stop();
   });
 
+  it('sends during a database outage, but never plaintext to an encrypted group', async () => {
+    const [ana, bo] = await twoUsers();
+    const [group] = await fixture.group(ana);
+    const cy = await fixture.startDevice(CY);
+    fixture.clients.push(cy.client);
+    await fixture.sent(cy.client.direct(BO).send(textContent('anyone there?')));
+    fixture.tamper = ({ call }) =>
+      call?.method.startsWith('Keys.') ? { error: { reason: 'BACKEND_UNAVAILABLE' } } : undefined;
+    await fixture.sent(bo.client.direct(CY).send(textContent('still here')));
+    await fixture.sent(group.send(textContent('a secret')));
+    assert.match(fixture.received, /still here/);
+    assert.doesNotMatch(fixture.received, /a secret/);
+  });
+
   it('reports each member that the server adds without a row, and remembers them', async () => {
     const [ana, bo] = await twoUsers();
     await fixture.device(CY);
