@@ -68,7 +68,7 @@ describe('a bucket that never responds', () => {
 describe('a bucket that hangs and recovers', () => {
   const file = { key: 'file', uploadId: '', sizeBytes: 1 };
   const held: ServerResponse[] = [];
-  let [probeStatus, isHolding, sockets] = [403, true, 0];
+  let [probeStatus, isHolding, sockets] = [404, true, 0];
   const bucket = createServer(({ url = '' }, response) => {
     if (url.includes('X-Amz-Signature')) response.writeHead(probeStatus).end();
     else if (isHolding) sockets = held.push(response);
@@ -86,6 +86,8 @@ describe('a bucket that hangs and recovers', () => {
     );
     await waitFor(() => sockets >= 50, 'a full pool');
     assert.equal(await health.check(), undefined, 'a busy pool is not an outage');
+    probeStatus = 403;
+    await new S3Store(url, Date.now, { deadlineMs: 500 }).probe();
     probeStatus = 504;
     time.skip(1_000);
     await waitFor(() => health.outage !== undefined, 'the outage');

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'mocha';
+import { waitFor } from '../../core/testing/wait-for.ts';
 import { S3Store } from './adapters/s3-store.ts';
 import { checkBucket } from './bucket-check.ts';
 
@@ -15,9 +16,13 @@ describe('a bucket with incomplete permissions', function () {
   const { env } = process;
   const denied = '<Error><Code>AccessDenied</Code></Error>';
   let [content, host, directory] = ['', '', ''];
+  const deletions: string[] = [];
   const respond = (method: string, url: string, body: string): [number, string] => {
     if (url.startsWith('/sts')) return [403, `<ErrorResponse>${denied}</ErrorResponse>`];
     if (url.startsWith('/denied')) return [403, denied];
+    if (url.startsWith('/revoked')) return [403, '<Error><Code>InvalidAccessKeyId</Code></Error>'];
+    if (url.startsWith('/expired')) return [400, '<Error><Code>ExpiredToken</Code></Error>'];
+    if (method === 'DELETE') deletions.push(url);
     if (method === 'HEAD') return [url.startsWith('/unlistable') ? 403 : 404, ''];
     if (method === 'PUT') content = body;
     if (method === 'GET' && !url.includes('uploadId')) return [200, content];
@@ -58,6 +63,23 @@ describe('a bucket with incomplete permissions', function () {
     await assert.rejects(new S3Store(url, Date.now).readMarker(), /\(RoleNotAssumed\)/);
     assert.match((await checkBucket(url, ''))?.fix ?? '', /trust policy/);
     assert.match((await checkBucket(`http://k:s@${host}/denied`, ''))?.fix ?? '', /allow the key/);
+  });
+
+  const probe = (bucket: string): Promise<void> =>
+    new S3Store(`http://k:s@${host}/${bucket}`, Date.now).probe();
+
+  it('fails the probe if the key has lost its access', async () => {
+    await assert.rejects(probe('revoked'), /unavailable \(InvalidAccessKeyId\)/);
+    await assert.rejects(probe('expired'), /unavailable \(ExpiredToken\)/);
+    await assert.rejects(probe('denied'), /unavailable \(AccessDenied\)/);
+  });
+
+  it('passes the probe without a marker, and leaves no upload behind', async () => {
+    deletions.length = 0;
+    await probe('files');
+    await probe('unlistable');
+    await waitFor(() => deletions.length > 0, 'the end of the upload');
+    assert.match(deletions.join(), /^\/unlistable\/probe-.*uploadId=1/);
   });
 
   it('notes a key that gets 403 for missing objects', async () => {

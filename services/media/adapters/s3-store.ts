@@ -92,6 +92,7 @@ export class S3Store implements ProbedStore {
       const signal = AbortSignal.timeout(Math.min(PROBE_MS, this.#deadlineMs));
       const { status } = await outboundFetch(url, { method: 'HEAD', redirect: 'manual', signal });
       if (status >= 500) throw new DOMException('the probe failed', `HTTP ${status}`);
+      if (status >= 300 && status !== 404) await this.#checkAccess();
     };
     await request()
       .catch(request)
@@ -254,6 +255,22 @@ export class S3Store implements ProbedStore {
       ContentMD5,
     });
     await this.#call((options) => this.#client.send(command, options));
+  }
+
+  /**
+   * A revoked key gets 403 for the marker, but so does a key that may not list the bucket if the marker is missing. Only
+   * the second key can start an upload. A timeout proves nothing here, because this request waits for the shared pool.
+   */
+  async #checkAccess(): Promise<void> {
+    const key = `probe-${randomUUID()}`;
+    const command = new CreateMultipartUploadCommand(this.#toObjectParams(key));
+    const abortSignal = AbortSignal.timeout(Math.min(PROBE_MS, this.#deadlineMs));
+    try {
+      const { UploadId: uploadId = '' } = await this.#client.send(command, { abortSignal });
+      this.#abort({ key, uploadId, sizeBytes: 0 }).catch(() => undefined);
+    } catch (error) {
+      if (!abortSignal.aborted) throw error;
+    }
   }
 
   async #createUpload(key: string, hasChecksums: boolean): Promise<string> {
