@@ -110,6 +110,13 @@ describe('processing a file', () => {
     assert.match((await processFile('image', down))[0], /fallback, failed/);
   });
 
+  it('stores no result if the store rejects a rendition', async () => {
+    assert.deepEqual(await processFile('video', { first: 'done', renditions: 'postponed' }), [
+      'first, released, renditions',
+      'the renditions of a file are postponed: cause of renditions',
+    ]);
+  });
+
   it('releases a video before ffmpeg runs, and keeps its cleaned copy if ffmpeg fails', async () => {
     assert.deepEqual(await processFile('video', { first: 'done' }), [
       'first, released, renditions, ready with first+renditions',

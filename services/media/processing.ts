@@ -241,7 +241,7 @@ export class MediaProcessing {
     if (this.#isStopped) throw new ParleyError('DRAINING', 'the server is stopping');
   }
 
-  /** A video is playable without renditions, so any finished renditions are kept and only an outage causes a retry. */
+  /** A video is playable without renditions, so any finished renditions are kept and only a store error causes a retry. */
   async #addRenditions(claim: MediaClaim): Promise<void> {
     const { log } = this.#options;
     const { row } = claim;
@@ -249,6 +249,9 @@ export class MediaProcessing {
     if (!isPlayable(row)) return claim.markProcessed('ready', row.renditions);
     const { outcome, cause, renditions } = await this.#run(row, 'renditions');
     if (outcome === 'outage') return claim.postpone();
+    // A store can pass its probe and still reject writes. The file is claimed again when the claim expires.
+    if (outcome === 'postponed')
+      return log.warn('the renditions of a file are postponed', { mediaId, cause });
     if (outcome !== 'done') log.info('a file is delivered without renditions', { mediaId, cause });
     await claim.markProcessed('ready', [...row.renditions, ...renditions]);
   }
