@@ -23,7 +23,7 @@ import {
   type MediaTables,
   type ReferenceRow,
 } from './media-tables.ts';
-import { toFileRef, toRenditionRef } from './file-names.ts';
+import { listRenditionRefs, toFileRef } from './file-names.ts';
 import type { FileStore } from './ports.ts';
 
 /** Reads messages from the log for the server's own use. */
@@ -127,7 +127,7 @@ export class ReferenceTracker {
   async remove(row: MediaRow): Promise<boolean> {
     const { files, tables, log } = this.#options;
     try {
-      for (const rendition of row.renditions) await files.remove(toRenditionRef(row, rendition));
+      for (const rendition of listRenditionRefs(row)) await files.remove(rendition);
       await files.remove(toFileRef(row));
       await tables.remove(row.mediaId);
       return true;
