@@ -57,6 +57,7 @@ export {
   type SummarySource,
   toSummaryParts,
 } from './protocol/message-summary.ts';
+export { isReadOnScreen } from './protocol/notification-rules.ts';
 export { matchesName } from './protocol/name-search.ts';
 export { notifyLevel } from './views/notify-level.ts';
 export {

@@ -1,5 +1,5 @@
 /** Detects when a notification is out of date. */
-import type { MessageAlert, Store } from '@parley/sdk';
+import { isReadOnScreen, type MessageAlert, type Store } from '@parley/sdk';
 
 export interface AlertSource {
   readonly info: Store<{ readonly readThrough: number; readonly first?: number }>;
@@ -20,8 +20,11 @@ export function watchAlert(
   let threadMarker = 0;
   const check = (): void => {
     const { readThrough, first = 1 } = conversation.info.get();
-    const isThreadOnly = threadRoot && threadRoot >= first;
-    const isRead = sequence <= Math.max(threadMarker, isThreadOnly ? 0 : readThrough);
+    const isThreadOnly = Boolean(threadRoot && threadRoot >= first);
+    const isRead = isReadOnScreen(sequence, isThreadOnly, {
+      timeline: readThrough,
+      thread: threadMarker,
+    });
     if (!isRead && sequence >= first && quote.get().deleted !== true) return;
     stop();
     onOutdated();
