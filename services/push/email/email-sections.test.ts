@@ -10,7 +10,9 @@ import { fetchSection, type SectionSources } from './email-sections.ts';
 const USER = new Uint8Array(16).fill(1);
 const USER_ID = encodeId('usr', USER);
 const CHAT_ID = encodeId('cnv', deriveKeyedGroup('chat', getApplication(USER)));
-const MEMBERS = [{ user: USER, readThrough: 0, historyFrom: 1, notify: 'all', muteUntilMs: 0 }];
+const MEMBERS = [
+  { user: USER, readThrough: 0, historyFrom: 1, notify: 'all', muteUntilMs: 0, hidden: [] },
+];
 
 function createNotice(message: object, senderUserId = USER_ID): object {
   const messages = [{ sequence: 1, senderUserId, timeMs: 1, content: { message } }];

@@ -32,7 +32,15 @@ describe('languages', () => {
         .filter((file) => /\.tsx?$/.test(file) && !file.startsWith('i18n'))
         .map((file) => readFileSync(join(folder, file), 'utf8')),
     ).join('\n');
-    const unused = Object.keys(de).filter((name) => !new RegExp(`strings\\.${name}\\b`).test(code));
+    // The SDK's message summary receives the strings as its labels.
+    const summary = readFileSync(
+      new URL('../../../../core/message-summary.ts', import.meta.url),
+      'utf8',
+    );
+    const readers = code + summary.replaceAll('labels.', 'strings.');
+    const unused = Object.keys(de).filter(
+      (name) => !new RegExp(`strings\\.${name}\\b`).test(readers),
+    );
     assert.deepEqual(unused, []);
     const unusedAdmin = Object.keys(enAdmin).filter(
       (name) => !new RegExp(`adminStrings\\.${name}\\b`).test(code),
