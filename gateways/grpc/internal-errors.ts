@@ -25,6 +25,6 @@ export function watchInternalErrors(log: Logger): Metered & { stop(): void } {
         labels: { reason: 'INVARIANT' },
       },
     ],
-    stop: () => void INTERNAL_ERRORS.unsubscribe(record),
+    stop: () => INTERNAL_ERRORS.unsubscribe(record),
   };
 }
