@@ -125,7 +125,8 @@ const HAS_CHECKED: Statement = {
 };
 const COUNT: Statement = {
   name: 'provider_accounts_count',
-  text: `select count(*) as total, count(encrypted_grant) filter (where limited_since is null) as checked,
+  text: `select count(*) as total,
+      count(encrypted_grant) filter (where limited_since is null or check_error is not null) as checked,
       count(encrypted_grant) filter (where check_due_at < now() - interval '10 minutes') as overdue,
       count(*) filter (where is_legacy) as legacy,
       count(check_error) as failed, coalesce(max(check_error), '') as error
