@@ -16,3 +16,13 @@ export function groupBy<T, K>(items: readonly T[], getKey: (item: T) => K): Map<
   }
   return groups;
 }
+
+/** Returns at most `count` items, without copying the rest. */
+export function takeFirst<T>(items: Iterable<T>, count: number): T[] {
+  const taken: T[] = [];
+  for (const item of items) {
+    if (taken.length >= count) break;
+    taken.push(item);
+  }
+  return taken;
+}

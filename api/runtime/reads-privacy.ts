@@ -6,6 +6,7 @@
  * assumed setting that turns out to be wrong, a second marker corrects it.
  */
 import { hex } from '../../core/bytes.ts';
+import { takeFirst } from '../../core/chunks.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
 import { commandCaller, commandKey, hideReads } from '../../core/command.ts';
 import { IdMap } from '../../core/id-map.ts';
@@ -151,7 +152,7 @@ export class ReadsPrivacy {
 
   /** Runs one lookup at a time. Users added in the meantime are batched into the next lookup. */
   async #lookUp(): Promise<void> {
-    const users = [...this.#pendingLookups.values()].slice(0, LOOKUP_BATCH_MAX);
+    const users = takeFirst(this.#pendingLookups.values(), LOOKUP_BATCH_MAX);
     const hiding = await this.#options.identity.findHidingReads(users).then(
       (hidden) => new Set(hidden.map(hex)),
       () => undefined,

@@ -35,10 +35,12 @@ interface PresenceEntry {
 }
 
 interface Heartbeat {
+  /** The key in the map of heartbeats. */
+  readonly name: string;
   readonly key: string;
   readonly server: string;
-  readonly atMs: number;
-  readonly timeMs: number;
+  atMs: number;
+  timeMs: number;
 }
 
 /** A gateway that polls only when it is notified. */
@@ -56,6 +58,8 @@ export class PresenceTracker {
   readonly #entries = new Map<string, PresenceEntry>();
   /** The latest report from each gateway for each user, oldest first. */
   readonly #heartbeats = new Map<string, Heartbeat>();
+  /** No heartbeat expires before this time. Finding the oldest one is slow, because a Map scans past deleted entries. */
+  #nextExpiryMs = 0;
   readonly #interests: PresenceInterests;
   /** Keyed by the function that notifies the gateway, oldest first. */
   readonly #subscribers = new Map<() => void, Subscriber>();
@@ -96,8 +100,10 @@ export class PresenceTracker {
       if (atMs > nowMs - INTEREST_MS) break;
       this.#subscribers.delete(notify);
     }
-    for (const [name, { key, server, atMs, timeMs }] of this.#heartbeats) {
-      if (atMs > nowMs - PRESENCE_TTL_MS) break;
+    if (nowMs < this.#nextExpiryMs) return;
+    for (const { name, key, server, atMs, timeMs } of this.#heartbeats.values()) {
+      this.#nextExpiryMs = atMs + PRESENCE_TTL_MS;
+      if (nowMs < this.#nextExpiryMs) break;
       this.#heartbeats.delete(name);
       this.#removeServer(key, server, timeMs);
     }
@@ -155,8 +161,12 @@ export class PresenceTracker {
     const { state, servers } = present;
     if (here) {
       servers.add(server);
+      // A new object and key for each report would live long enough to fill the old generation.
+      const heartbeat = this.#heartbeats.get(beat) ?? { name: beat, key, server, atMs: 0, timeMs };
+      heartbeat.atMs = this.#clock.monotonicMs();
+      heartbeat.timeMs = timeMs;
       this.#heartbeats.delete(beat);
-      this.#heartbeats.set(beat, { key, server, atMs: this.#clock.monotonicMs(), timeMs });
+      this.#heartbeats.set(heartbeat.name, heartbeat);
     }
     if (version > (state.version ?? 0) || state.status === 'offline')
       this.#updateState(present, { ...state, status: report.status, version, server });

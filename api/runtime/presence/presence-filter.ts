@@ -3,8 +3,8 @@
  * other as offline, with no last-seen time. A user who only shares presence with friends appears the same way to
  * everyone else. Clients are not notified of changes that the filter hides.
  */
-import { hex } from '../../../core/bytes.ts';
 import type { Timers } from '../../../core/clock.ts';
+import { IdMap } from '../../../core/id-map.ts';
 import { encodeId } from '../../../core/ids.ts';
 import type { Relationship, IdentityPort } from '../../routines/ports.ts';
 import type { VisiblePresence } from '../../methods/contract.ts';
@@ -28,7 +28,7 @@ const NO_USERS: readonly Uint8Array[] = [];
 export class PresenceFilter {
   readonly #deps: PresenceFilterDependencies;
   readonly #views = new Map<Viewer, View>();
-  readonly #byUser = new Map<string, Set<View>>();
+  readonly #byUser = new IdMap<readonly View[]>();
 
   constructor(deps: PresenceFilterDependencies) {
     this.#deps = deps;
@@ -40,14 +40,14 @@ export class PresenceFilter {
    */
   watch(client: Viewer, user: Uint8Array, users: readonly Uint8Array[], isReset = false): void {
     const view = this.#views.get(client) ?? this.#open(client, user);
-    view.asked = { users, isAnew: isReset || view.asked.isAnew };
+    view.request = { users, isReset: isReset || view.request?.isReset === true };
     view.retainSent(users);
     if (users.length > 0) return this.#loadRelationships(view, users);
     this.#deps.presence.watch(view, NO_USERS);
     this.#views.delete(client);
-    const others = this.#byUser.get(hex(user));
-    others?.delete(view);
-    if (others?.size === 0) this.#byUser.delete(hex(user));
+    const others = this.#byUser.get(user)?.filter((other) => other !== view) ?? [];
+    if (others.length === 0) this.#byUser.delete(user);
+    else this.#byUser.set(user, others);
   }
 
   /** Reads the current presence of these users, as seen by `user`. */
@@ -73,15 +73,13 @@ export class PresenceFilter {
       [user, other],
       [other, user],
     ] as const)
-      for (const view of this.#byUser.get(hex(viewer)) ?? [])
-        this.#loadRelationships(view, [watched]);
+      for (const view of this.#byUser.get(viewer) ?? []) this.#loadRelationships(view, [watched]);
   }
 
   #open(client: Viewer, user: Uint8Array): View {
     const view = new View(client, user);
     this.#views.set(client, view);
-    const others = this.#byUser.get(hex(user)) ?? new Set();
-    this.#byUser.set(hex(user), others.add(view));
+    this.#byUser.set(user, this.#byUser.get(user)?.concat(view) ?? [view]);
     return view;
   }
 
@@ -91,7 +89,7 @@ export class PresenceFilter {
       (known) => this.#onRelationships(view, users, known),
       () =>
         this.#deps.timers.after(AGAIN_MS, () => {
-          if (this.#isOpen(view)) this.#loadRelationships(view, view.asked.users);
+          if (this.#isOpen(view)) this.#loadRelationships(view, view.request?.users ?? users);
         }),
     );
   }
@@ -99,13 +97,14 @@ export class PresenceFilter {
   #onRelationships(view: View, users: readonly Uint8Array[], known: readonly Relationship[]): void {
     if (!this.#isOpen(view)) return;
     view.setRelationships(users, known);
-    const { asked: requested } = view;
+    const { request } = view;
+    if (request === undefined) return;
     // The client has requested different users in the meantime, and a separate response will follow for them.
-    if (!requested.users.every((user) => view.hasRelationship(user))) return;
-    view.asked = { users: requested.users, isAnew: false };
-    if (requested.isAnew) view.clearSent();
-    view.retainWatched(requested.users);
-    this.#deps.presence.watch(view, requested.users, requested.isAnew);
+    if (!request.users.every((user) => view.hasRelationship(user))) return;
+    view.request = undefined;
+    if (request.isReset) view.retainSent(NO_USERS);
+    view.retainWatched(request.users);
+    this.#deps.presence.watch(view, request.users, request.isReset);
   }
 
   #isOpen(view: View): boolean {
@@ -113,19 +112,21 @@ export class PresenceFilter {
   }
 }
 
+interface ViewedUser {
+  /** Undefined if the two users have no relationship. */
+  relationship: Relationship | undefined;
+  unfiltered: UserPresence | undefined;
+  sent: VisiblePresence | undefined;
+}
+
 /** One client's view of the users that it watches. */
 class View implements Watcher {
   readonly client: Viewer;
   readonly user: Uint8Array;
-  asked: { readonly users: readonly Uint8Array[]; readonly isAnew: boolean } = {
-    users: NO_USERS,
-    isAnew: false,
-  };
-  /** Keyed by user ID. Undefined if the two users have no relationship. */
-  readonly #relationships = new Map<string, Relationship | undefined>();
-  /** The unfiltered presence. */
-  readonly #unfiltered = new Map<string, UserPresence>();
-  readonly #sent = new Map<string, VisiblePresence>();
+  /** The client's latest list, until the relationships with its users are known. */
+  request: { readonly users: readonly Uint8Array[]; readonly isReset: boolean } | undefined;
+  /** The users whose relationship is known, keyed by user ID. */
+  readonly #users = new Map<string, ViewedUser>();
 
   constructor(client: Viewer, user: Uint8Array) {
     this.client = client;
@@ -133,57 +134,63 @@ class View implements Watcher {
   }
 
   hasRelationship(user: Uint8Array): boolean {
-    return this.#relationships.has(encodeId('usr', user));
+    return this.#users.has(encodeId('usr', user));
   }
 
   setRelationships(users: readonly Uint8Array[], known: readonly Relationship[]): void {
-    const userIds = users.map((user) => encodeId('usr', user));
-    for (const userId of userIds) this.#relationships.set(userId, undefined);
-    for (const one of known) this.#relationships.set(encodeId('usr', one.user), one);
-    this.#sendChanges(userIds.flatMap((userId) => this.#unfiltered.get(userId) ?? []));
-  }
-
-  /** Forgets what was sent to the client, so that the presence of all users is sent again. */
-  clearSent(): void {
-    this.#sent.clear();
+    const relationships = new Map(known.map((one) => [encodeId('usr', one.user), one]));
+    const states: UserPresence[] = [];
+    for (const userId of encodeUserIds(users)) {
+      const relationship = relationships.get(userId);
+      const viewed = this.#users.get(userId);
+      if (viewed !== undefined) viewed.relationship = relationship;
+      else if (this.request !== undefined)
+        this.#users.set(userId, { relationship, unfiltered: undefined, sent: undefined });
+      if (viewed?.unfiltered !== undefined) states.push(viewed.unfiltered);
+    }
+    this.onPresence(states);
   }
 
   /** The client has discarded its state for all users except these, so the others are resent if it requests them again. */
   retainSent(users: readonly Uint8Array[]): void {
-    retainOnly(this.#sent, users);
+    if (this.#users.size === 0) return;
+    const kept = encodeUserIds(users);
+    for (const [userId, viewed] of this.#users) if (!kept.has(userId)) viewed.sent = undefined;
   }
 
   /** Stops watching all users except these. No more updates are sent for the others. */
   retainWatched(users: readonly Uint8Array[]): void {
-    retainOnly(this.#unfiltered, users);
-    retainOnly(this.#relationships, users);
+    const kept = encodeUserIds(users);
+    for (const userId of this.#users.keys()) if (!kept.has(userId)) this.#users.delete(userId);
   }
 
   onPresence(users: readonly UserPresence[]): void {
-    for (const user of users) this.#unfiltered.set(user.userId, user);
-    this.#sendChanges(users);
-  }
-
-  #sendChanges(users: readonly UserPresence[]): void {
-    const changes = users
-      .map((user) => applyVisibility(this.#relationships.get(user.userId), user))
-      .filter((shown) => !isSame(this.#sent.get(shown.userId), shown));
-    for (const shown of changes) this.#sent.set(shown.userId, shown);
+    const changes: VisiblePresence[] = [];
+    for (const user of users) {
+      const viewed = this.#users.get(user.userId);
+      if (viewed === undefined) continue;
+      const shown = applyVisibility(viewed.relationship, user);
+      if (!isSame(viewed.sent, shown)) changes.push(shown);
+      viewed.unfiltered = user;
+      viewed.sent = shown;
+    }
     if (changes.length > 0) this.client.onPresence(changes);
   }
 }
 
-function retainOnly(byUser: Map<string, unknown>, users: readonly Uint8Array[]): void {
-  const kept = new Set(users.map((user) => encodeId('usr', user)));
-  for (const userId of byUser.keys()) if (!kept.has(userId)) byUser.delete(userId);
+function encodeUserIds(users: readonly Uint8Array[]): ReadonlySet<string> {
+  return new Set(users.map((user) => encodeId('usr', user)));
 }
 
 function applyVisibility(
   acquaintance: Relationship | undefined,
-  { friendsOnly, ...user }: UserPresence,
+  presence: UserPresence,
 ): VisiblePresence {
-  const isOpen = friendsOnly !== true || acquaintance?.isFriend === true;
-  if (isOpen && acquaintance?.isBlocked !== true) return user;
+  const isBlocked = acquaintance?.isBlocked === true;
+  // In the usual case, all viewers share one object.
+  if (presence.friendsOnly === undefined && !isBlocked) return presence;
+  const { friendsOnly: _, ...user } = presence;
+  if (!isBlocked && acquaintance?.isFriend === true) return user;
   return { ...user, status: 'offline', lastSeenTimeMs: 0 };
 }
 

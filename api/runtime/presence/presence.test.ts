@@ -304,6 +304,31 @@ describe('presence (R050, R053, R054, R055)', () => {
     assert.equal(bob.last, 'online');
   });
 
+  it('does not visit other users for a connect or a round', async () => {
+    const { cluster, near, bob } = createFixture();
+    let reads = 0;
+    for (let i = 0; i < 100; i++) {
+      const id = newRawId(3);
+      const user = new Proxy(id, {
+        get: (target, key): unknown => {
+          reads++;
+          const value: unknown = Reflect.get(target, key);
+          return typeof value === 'function' ? value.bind(target) : value;
+        },
+      });
+      cluster.set(id, 'online', 1);
+      near.onUserConnect(id);
+      near.watch(new Watcher(), [user]);
+    }
+    await cluster.time.advance(2_000);
+    reads = 0;
+    near.onUserConnect(ANN);
+    near.watch(bob, [ANN]);
+    await cluster.time.advance(1_000);
+    assert.equal(bob.last, 'online');
+    assert.ok(reads < 100, `${reads} reads of other users' IDs`);
+  });
+
   it('ends a read with all known users, and watches or queries nothing afterwards', async () => {
     const { cluster, near, far } = createFixture();
     near.onUserConnect(ANN);

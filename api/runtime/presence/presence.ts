@@ -9,6 +9,7 @@
  * two cannot be distinguished by the response or its timing.
  */
 import { hex } from '../../../core/bytes.ts';
+import { takeFirst } from '../../../core/chunks.ts';
 import type { Clock, Timer, Timers } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { getSlot } from '../../../core/ids.ts';
@@ -82,8 +83,8 @@ export class Presence {
   constructor(options: PresenceOptions) {
     this.#options = options;
     this.#getShard = (user) => getSlot(user) % options.stores.shardCount;
-    this.#local = new LocalUsers(options.clock, this.#getShard);
-    this.#watched = new WatchedUsers(options.clock, this.#getShard);
+    this.#local = new LocalUsers(options.clock, options.stores);
+    this.#watched = new WatchedUsers(options.clock, options.stores);
     this.#leaders = Array.from({ length: options.stores.shardCount }, () => -1);
   }
 
@@ -178,27 +179,26 @@ export class Presence {
   #poll(stores: 'all' | 'due'): void {
     this.#followLeaders();
     const questions = new Map<number, StoreQuery>();
-    const of = (key: Uint8Array, shard: number): StoreQuery | undefined => {
-      const store = this.#leaders[shard] ?? -1;
-      if (store < 0 || this.#inFlight.has(store)) return undefined;
-      let question = questions.get(store);
-      if (question === undefined)
-        questions.set(store, (question = { key, reports: [], users: [] }));
-      return question;
-    };
-    this.#local.forEachDue((user, shard) => {
-      const question = of(user, shard);
-      if (question !== undefined && question.reports.length < TOGETHER_MAX)
-        question.reports.push(user);
-    });
-    this.#watched.forEach((user, shard, isDue) => {
-      if (!isDue && (stores === 'due' || this.#quiet.has(this.#leaders[shard] ?? -1))) return;
-      const question = of(user, shard);
-      if (isDue && question !== undefined && question.users.length < TOGETHER_MAX)
-        question.users.push(user);
-    });
+    const nowMs = this.#options.clock.monotonicMs();
+    for (const [shard, store] of this.#leaders.entries()) {
+      if (store < 0 || this.#inFlight.has(store)) continue;
+      const key = this.#findQueryKey(shard, nowMs, stores === 'all' && !this.#quiet.has(store));
+      if (key === undefined) continue;
+      const question = questions.get(store) ?? { key, reports: [], users: [] };
+      questions.set(store, question);
+      this.#local.schedule.collectDue(shard, nowMs, question.reports, TOGETHER_MAX);
+      this.#watched.schedule.collectDue(shard, nowMs, question.users, TOGETHER_MAX);
+    }
     for (const [store, question] of questions) this.#queryStore(store, question);
     this.#watched.flush();
+  }
+
+  /** Returns a user whose ID routes a query to the shard, or undefined if the shard needs no query. */
+  #findQueryKey(shard: number, nowMs: number, readsChanges: boolean): Uint8Array | undefined {
+    const local = this.#local.schedule.peek(shard);
+    if (local !== undefined && local.dueMs <= nowMs) return local.user;
+    const watched = this.#watched.schedule.peek(shard);
+    return watched && (readsChanges || watched.dueMs <= nowMs) ? watched.user : undefined;
   }
 
   #followLeaders(): void {
@@ -316,7 +316,7 @@ export class Presence {
 
   /** Runs one lookup at a time. Users added in the meantime are batched into the next lookup. */
   async #runLookup(): Promise<void> {
-    const users = [...this.#pendingLookups.values()].slice(0, LOOKUP_BATCH_MAX);
+    const users = takeFirst(this.#pendingLookups.values(), LOOKUP_BATCH_MAX);
     for (const user of users) this.#pendingLookups.delete(hex(user));
     const { identity, timers } = this.#options;
     const found = await identity.getPresenceSettings(users).catch(() => undefined);

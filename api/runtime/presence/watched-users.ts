@@ -2,13 +2,13 @@
  * Tracks which of this gateway's clients watch which users, and what they have been sent. Changes accumulate until
  * `flush`, so each watcher is notified at most once per round, with only the latest state of each user.
  */
-import { hex } from '../../../core/bytes.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { encodeId } from '../../../core/ids.ts';
 import type { Plain } from '../../../proto/codec.ts';
 import type { PresenceState } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { VisiblePresence } from '../../methods/contract.ts';
 import { HEARTBEAT_MS } from './local-users.ts';
+import { UserSchedule, type ScheduledUser, type ShardLayout } from './user-schedule.ts';
 
 /** A user's presence before visibility rules are applied. */
 export interface UserPresence extends VisiblePresence {
@@ -20,14 +20,11 @@ export interface Watcher {
   onPresence(users: readonly UserPresence[]): void;
 }
 
-interface WatchedUser {
-  readonly user: Uint8Array;
+interface WatchedUser extends ScheduledUser {
   readonly userId: string;
   readonly watchers: Set<Watcher>;
   /** Watchers that have not been sent anything yet. */
-  newcomers: Set<Watcher>;
-  /** The time at which to query the leader of the user's shard. Infinity if no further query is needed. */
-  askMs: number;
+  newcomers: Set<Watcher> | undefined;
   /** A new leader may lack the user's report until this time. 0 once a later query has been sent. */
   settleMs: number;
   /** The account version of the last state that was applied. */
@@ -54,14 +51,18 @@ export function encodeStatus(status: string, friendsOnly: boolean): string {
 
 export class WatchedUsers {
   readonly #clock: Clock;
-  readonly #getShard: (user: Uint8Array) => number;
-  readonly #users = new Map<string, WatchedUser>();
-  readonly #watching = new Map<Watcher, ReadonlySet<string>>();
-  #pending = new Map<Watcher, Map<string, UserPresence>>();
+  readonly #users: UserSchedule<WatchedUser>;
+  readonly #watching = new Map<Watcher, readonly WatchedUser[]>();
+  #pending: Map<Watcher, Map<string, UserPresence>> | undefined;
 
-  constructor(clock: Clock, shardOf: (user: Uint8Array) => number) {
+  constructor(clock: Clock, layout: ShardLayout) {
     this.#clock = clock;
-    this.#getShard = shardOf;
+    this.#users = new UserSchedule(layout);
+  }
+
+  /** A user is due when the leader must be queried. */
+  get schedule(): Pick<UserSchedule<ScheduledUser>, 'peek' | 'collectDue'> {
+    return this.#users;
   }
 
   /**
@@ -70,20 +71,19 @@ export class WatchedUsers {
    */
   watch(watcher: Watcher, users: readonly Uint8Array[], isReset: boolean): readonly Uint8Array[] {
     const before = this.#watching.get(watcher);
-    const keys = new Set(users.map(hex));
-    for (const key of before ?? []) if (!keys.has(key)) this.#unwatch(watcher, key);
-    if (keys.size === 0) this.#watching.delete(watcher);
-    else this.#watching.set(watcher, keys);
+    const wanted = new Set(users.map((user) => this.#getOrCreate(user)));
+    for (const watched of before ?? []) if (!wanted.has(watched)) this.#unwatch(watcher, watched);
+    if (wanted.size === 0) this.#watching.delete(watcher);
+    else this.#watching.set(watcher, [...wanted]);
     const absent: Uint8Array[] = [];
-    for (const user of users) {
-      const watched = this.#getOrCreate(user);
+    for (const watched of wanted) {
       if (watched.watchers.has(watcher) && !isReset) continue;
       watched.watchers.add(watcher);
       if (watched.shown !== undefined && THERE.has(watched.shown.status))
         this.#enqueue(watcher, watched.shown);
       else {
-        watched.newcomers.add(watcher);
-        if (watched.shown !== undefined) absent.push(user);
+        (watched.newcomers ??= new Set()).add(watcher);
+        if (watched.shown !== undefined) absent.push(watched.user);
       }
     }
     return absent;
@@ -95,26 +95,19 @@ export class WatchedUsers {
    */
   onLeaderChange(isMoved: (shard: number) => boolean): void {
     const laterMs = this.#clock.monotonicMs() + RETOLD_MS;
-    for (const watched of this.#users.values()) {
-      if (!isMoved(this.#getShard(watched.user))) continue;
-      watched.askMs = 0;
+    for (const watched of this.#users.listByShard(isMoved)) {
+      this.#users.reschedule(watched, 0);
       if (watched.isKnown) watched.settleMs = laterMs;
     }
-  }
-
-  forEach(visit: (user: Uint8Array, shard: number, isDue: boolean) => void): void {
-    const nowMs = this.#clock.monotonicMs();
-    for (const { user, askMs: queryDueMs } of this.#users.values())
-      visit(user, this.#getShard(user), queryDueMs <= nowMs);
   }
 
   scheduleQuery(users: readonly Uint8Array[], afterMs: number): void {
     const nowMs = this.#clock.monotonicMs();
     for (const user of users) {
-      const watched = this.#users.get(hex(user));
+      const watched = this.#users.get(user);
       if (watched === undefined) continue;
       if (watched.settleMs <= nowMs) watched.settleMs = 0;
-      watched.askMs = Math.min(nowMs + afterMs, watched.settleMs || Infinity);
+      this.#users.reschedule(watched, Math.min(nowMs + afterMs, watched.settleMs || Infinity));
     }
   }
 
@@ -126,7 +119,7 @@ export class WatchedUsers {
     user: Uint8Array,
     state: Pick<Plain<PresenceState>, 'status' | 'timeMs' | 'version'> | undefined,
   ): boolean {
-    const watched = this.#users.get(hex(user));
+    const watched = this.#users.get(user);
     if (watched === undefined || (watched.settleMs > 0 && this.#mayBeUnreported(state)))
       return false;
     const version = state?.version ?? watched.version;
@@ -143,7 +136,7 @@ export class WatchedUsers {
       this.#update(watched, { status, lastSeenTimeMs: 0, friendsOnly });
       return false;
     }
-    if (!wasThere || state === undefined) return wasThere || watched.newcomers.size > 0;
+    if (!wasThere || state === undefined) return wasThere || (watched.newcomers?.size ?? 0) > 0;
     const lastSeenTimeMs = status === 'hidden' ? 0 : state.timeMs;
     this.#update(watched, {
       status: 'offline',
@@ -155,7 +148,7 @@ export class WatchedUsers {
 
   /** Records when an offline user was last seen. 0 means that the time is hidden. */
   lastSeen(user: Uint8Array, storedMs: number, friendsOnly: boolean): void {
-    const watched = this.#users.get(hex(user));
+    const watched = this.#users.get(user);
     if (watched === undefined || !watched.isKnown || watched.isThere) return;
     // The stored time can be older than the one that the leader reported (PARLEY_LAST_SEEN_STEP_MS).
     const lastSeenTimeMs =
@@ -165,20 +158,20 @@ export class WatchedUsers {
 
   /** Called when the user's profile changes, so that watchers refetch it. */
   onProfileChange(user: Uint8Array, updateTimeMs: number): void {
-    const watched = this.#users.get(hex(user));
+    const watched = this.#users.get(user);
     if (watched === undefined) return;
     watched.updateTimeMs = updateTimeMs;
     const { shown } = watched;
     if (shown === undefined) return;
     watched.shown = { ...shown, updateTimeMs };
     for (const watcher of watched.watchers)
-      if (!watched.newcomers.has(watcher)) this.#enqueue(watcher, watched.shown);
+      if (watched.newcomers?.has(watcher) !== true) this.#enqueue(watcher, watched.shown);
   }
 
   flush(): void {
     const pending = this.#pending;
-    this.#pending = new Map();
-    for (const [watcher, users] of pending) watcher.onPresence([...users.values()]);
+    this.#pending = undefined;
+    for (const [watcher, users] of pending ?? []) watcher.onPresence([...users.values()]);
   }
 
   /** A store that leads a shard again also returns the users who expired while another store received their reports. */
@@ -194,7 +187,7 @@ export class WatchedUsers {
       ...state
     }: Omit<UserPresence, 'userId' | 'friendsOnly'> & { friendsOnly: boolean },
   ): void {
-    const { shown: before, newcomers, userId, updateTimeMs } = watched;
+    const { shown: before, newcomers = [], userId, updateTimeMs } = watched;
     const shown: UserPresence = {
       userId,
       ...state,
@@ -205,35 +198,36 @@ export class WatchedUsers {
       before?.status === shown.status &&
       before.lastSeenTimeMs === shown.lastSeenTimeMs &&
       before.friendsOnly === shown.friendsOnly;
-    for (const watcher of isSame ? newcomers : watched.watchers) this.#enqueue(watcher, shown);
-    watched.shown = shown;
-    if (newcomers.size > 0) watched.newcomers = new Set();
+    // Watchers keep the object that they were sent, so an unchanged state is shared.
+    watched.shown = isSame ? before : shown;
+    for (const watcher of isSame ? newcomers : watched.watchers)
+      this.#enqueue(watcher, watched.shown);
+    watched.newcomers = undefined;
   }
 
   #enqueue(watcher: Watcher, shown: UserPresence): void {
+    this.#pending ??= new Map();
     const users = this.#pending.get(watcher) ?? new Map<string, UserPresence>();
     this.#pending.set(watcher, users.set(shown.userId, shown));
   }
 
-  #unwatch(watcher: Watcher, key: string): void {
-    const watched = this.#users.get(key);
-    if (watched === undefined) return;
+  #unwatch(watcher: Watcher, watched: WatchedUser): void {
     watched.watchers.delete(watcher);
-    watched.newcomers.delete(watcher);
-    this.#pending.get(watcher)?.delete(watched.userId);
-    if (watched.watchers.size === 0) this.#users.delete(key);
+    watched.newcomers?.delete(watcher);
+    this.#pending?.get(watcher)?.delete(watched.userId);
+    if (watched.watchers.size === 0) this.#users.delete(watched);
   }
 
   #getOrCreate(user: Uint8Array): WatchedUser {
-    const key = hex(user);
-    let watched = this.#users.get(key);
+    let watched = this.#users.get(user);
     if (watched === undefined) {
       watched = {
         user,
         userId: encodeId('usr', user),
         watchers: new Set(),
-        newcomers: new Set(),
-        askMs: 0,
+        newcomers: undefined,
+        dueMs: 0,
+        heapIndex: 0,
         settleMs: 0,
         version: 0,
         isKnown: false,
@@ -241,7 +235,7 @@ export class WatchedUsers {
         shown: undefined,
         updateTimeMs: 0,
       };
-      this.#users.set(key, watched);
+      this.#users.add(watched);
     }
     return watched;
   }
