@@ -1,5 +1,5 @@
 export { signOutBrowser } from '@parley/sdk';
-export type { MessageAction } from './chat/host.ts';
+export type { MessageAction } from './ui/host.ts';
 export { Chat, type ChatProps } from './components/chat.tsx';
 export { ChatProvider, type ChatProviderProps, useChat } from './components/chat-provider.tsx';
 export {

@@ -10,7 +10,7 @@ import { watchInstallOffer } from './status/install-offer.ts';
 import { loadStrings, strings } from './i18n/strings.ts';
 import { startServiceWorker } from './worker/register.ts';
 import { watchHistory } from './chat/back-stack.ts';
-import { HostContext } from '@parley/react/internal/chat/host.ts';
+import { HostContext } from '@parley/react/internal/ui/host.ts';
 import { PAGE_HOST } from './chat/page-host.ts';
 
 performance.mark('parley:start');

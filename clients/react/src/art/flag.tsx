@@ -1,7 +1,7 @@
 /** Avatars, drawn as signal flags with initials. The pattern and color are derived from the ID. A group's flag has a notch. */
 import { useClient, useStore } from '@parley/sdk/react';
 import { type CSSProperties, type ReactNode, useEffect, useState } from 'react';
-import { useHost } from '../chat/host.ts';
+import { useHost } from '../ui/host.ts';
 import { getPartner } from '../chat/use-title.ts';
 import { getDisplayName, getInitials } from '../text/names.ts';
 import { deriveFlag, type Pattern } from './flag-pattern.ts';

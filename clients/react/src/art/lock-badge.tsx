@@ -1,7 +1,7 @@
 /** The lock icon shown next to an encrypted conversation's name. */
 import type { ReactNode } from 'react';
 import { strings } from '../i18n/strings.ts';
-import { Icon } from './icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 
 export function LockBadge(): ReactNode {
   return (

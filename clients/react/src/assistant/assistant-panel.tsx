@@ -2,9 +2,9 @@
 import type { AssistantResult, Conversation } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import { type ReactNode, useId } from 'react';
-import { Icon } from '../art/icons.tsx';
-import { useHost } from '../chat/host.ts';
-import { useBack } from '../chat/use-back.ts';
+import { Icon } from '../ui/icons.tsx';
+import { useHost } from '../ui/host.ts';
+import { useBack } from '../ui/use-back.ts';
 import { strings } from '../i18n/strings.ts';
 import { describeReason, getMetadata, getReason } from '../text/reason-text.ts';
 import { type Generation, type Task, useGeneration } from './use-generation.ts';

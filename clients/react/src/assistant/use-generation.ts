@@ -9,7 +9,7 @@ import {
 } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { useEffect, useRef, useState } from 'react';
-import { useEffectEvent } from '../chat/use-effect-event.ts';
+import { useEffectEvent } from '../ui/use-effect-event.ts';
 
 export type Task = 'summary' | 'replies';
 

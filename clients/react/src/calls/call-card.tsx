@@ -2,7 +2,7 @@
 import type { MessageRow } from '@parley/sdk';
 import { formatCallDuration, parseCallMessage } from '@parley/sdk/calls';
 import { type ReactNode, useContext, useEffect } from 'react';
-import { Icon } from '../art/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import { CallContext } from './call-context.ts';
 

@@ -14,7 +14,7 @@ import { FlagAvatar } from '../art/flag.tsx';
 import { insertText } from '../composer/mentions.ts';
 import { strings } from '../i18n/strings.ts';
 import { getKnownChannels } from './channel-links.ts';
-import { useRequest } from './use-request.tsx';
+import { useRequest } from '../ui/use-request.tsx';
 
 export interface ChannelSuggestionsProps {
   readonly conversation: Conversation;

@@ -3,11 +3,11 @@ import type { Conversation } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { forwardRef, type ReactNode, type Ref, useImperativeHandle, useRef, useState } from 'react';
 import { flushSync } from 'react-dom';
-import { Icon, type IconName } from '../art/icons.tsx';
+import { Icon, type IconName } from '../ui/icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import { FolderMenuSlot } from '../user-data/slots.tsx';
-import { useLayout } from './layout.ts';
-import { handleMenuKey, type MenuAnchor, openMenuAt } from './menu.ts';
+import { useLayout } from '../ui/layout.ts';
+import { handleMenuKey, type MenuAnchor, openMenuAt } from '../ui/menu.ts';
 import { useIsReadOnly } from './use-title.ts';
 
 export interface ConversationMenuHandle {

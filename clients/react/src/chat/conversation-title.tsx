@@ -4,13 +4,13 @@ import { useClient, useMembers, usePresence, useStore } from '@parley/sdk/react'
 import type { ReactNode } from 'react';
 import { BotBadge } from '../art/bot-badge.tsx';
 import { FlagAvatar } from '../art/flag.tsx';
-import { Icon } from '../art/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { LockBadge } from '../art/lock-badge.tsx';
 import { strings } from '../i18n/strings.ts';
 import { StatusEmoji } from '../people/status-emoji.tsx';
 import { formatTimer } from '../text/message-timer.ts';
 import { getFirstName } from '../text/names.ts';
-import { useLayout } from './layout.ts';
+import { useLayout } from '../ui/layout.ts';
 import { Topic } from './topic.tsx';
 import {
   formatPresence,

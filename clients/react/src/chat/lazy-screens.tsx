@@ -4,7 +4,7 @@
  */
 import { type ComponentType, lazy, type ReactNode, Suspense, useEffect, useState } from 'react';
 import { loadRareStrings, strings } from '../i18n/strings.ts';
-import { Sheet } from './sheet.tsx';
+import { Sheet } from '../ui/sheet.tsx';
 
 const loaders: (() => Promise<unknown>)[] = [];
 

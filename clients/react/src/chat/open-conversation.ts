@@ -1,7 +1,7 @@
 /** The state that a conversation's timeline and composer share, even if the host renders them far apart. */
 import type { Conversation, Timeline } from '@parley/sdk';
 import { type RefObject, useLayoutEffect, useState } from 'react';
-import { ValueStore } from './value-store.ts';
+import { ValueStore } from '../ui/value-store.ts';
 
 export interface OpenConversation {
   readonly conversation: Conversation;

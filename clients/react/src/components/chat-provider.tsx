@@ -3,10 +3,10 @@ import { type Client, connectionProblem, type ConnectUserOptions, sharedTabs } f
 import { indexedDbFiles, mediaFiles } from '@parley/sdk/media';
 import { ClientProvider, useConnectUser, type UserConnection, useStore } from '@parley/sdk/react';
 import { createContext, type ReactNode, useContext, useEffect, useMemo } from 'react';
-import type { Host } from '../chat/host.ts';
+import type { Host } from '../ui/host.ts';
 import { isOffline, logMissingPermission, logProblem } from './log-problem.ts';
 import { type LanguageOptions, useLanguage } from './use-language.ts';
-import { useEffectEvent } from '../chat/use-effect-event.ts';
+import { useEffectEvent } from '../ui/use-effect-event.ts';
 
 type Renderers = Pick<
   Host,

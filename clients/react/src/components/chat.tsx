@@ -1,8 +1,8 @@
 import type { Conversation } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
-import { useRoot } from '../chat/host.ts';
-import { HostOverride } from '../chat/host-override.tsx';
+import { useRoot } from '../ui/host.ts';
+import { HostOverride } from '../ui/host-override.tsx';
 import { ConversationView, type ViewOptions } from './conversation-view.tsx';
 import { InboxView, type ListOptions } from './inbox.tsx';
 import { type ConversationRef, Resolved, useResolved } from './resolve-conversation.tsx';

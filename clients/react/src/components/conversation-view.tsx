@@ -10,12 +10,12 @@ import {
   useRef,
   useState,
 } from 'react';
-import { Icon } from '../art/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { ConversationBody } from '../chat/conversation-body.tsx';
 import { ConversationMenu, type ConversationMenuHandle } from '../chat/conversation-menu.tsx';
 import { ConversationTitle } from '../chat/conversation-title.tsx';
-import type { Host } from '../chat/host.ts';
-import { HostOverride } from '../chat/host-override.tsx';
+import type { Host } from '../ui/host.ts';
+import { HostOverride } from '../ui/host-override.tsx';
 import { ThreadPanel } from '../chat/lazy-screens.tsx';
 import { useTitle } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';

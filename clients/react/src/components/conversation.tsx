@@ -2,7 +2,7 @@
 import type { Conversation as SdkConversation } from '@parley/sdk';
 import type { ReactNode } from 'react';
 import { ConversationBody } from '../chat/conversation-body.tsx';
-import { HostOverride } from '../chat/host-override.tsx';
+import { HostOverride } from '../ui/host-override.tsx';
 import { ThreadPanel as Thread } from '../chat/lazy-screens.tsx';
 import { useTitle } from '../chat/use-title.ts';
 import { ConnectionStatus, ConversationView, type ViewOptions } from './conversation-view.tsx';

@@ -1,7 +1,7 @@
 import type { Conversation, Filter } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
-import { Icon } from '../art/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import { ConversationList } from '../list/conversation-list.tsx';
 import { ConnectionStatus } from './conversation-view.tsx';

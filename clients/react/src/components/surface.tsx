@@ -14,10 +14,10 @@ import {
   useState,
 } from 'react';
 import { createPortal } from 'react-dom';
-import { type Host, HostContext, useRoot } from '../chat/host.ts';
+import { type Host, HostContext, useRoot } from '../ui/host.ts';
 import { TimesProvider } from '../chat/use-times.tsx';
-import { ErrorBoundary, RenderError } from '../status/error-boundary.tsx';
-import { ToastProvider } from '../status/toasts.tsx';
+import { ErrorBoundary, RenderError } from '../ui/error-boundary.tsx';
+import { ToastProvider } from '../ui/toasts.tsx';
 import { useChatState } from './chat-provider.tsx';
 import { preloadForOffline } from './preload.ts';
 import { NotConnected } from './problems.tsx';

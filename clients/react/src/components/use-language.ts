@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'react';
 import { enChat } from '../i18n/en-chat.ts';
 import { addEnglish, setLanguage, type Translation } from '../i18n/strings.ts';
-import { useEffectEvent } from '../chat/use-effect-event.ts';
+import { useEffectEvent } from '../ui/use-effect-event.ts';
 
 export interface LanguageOptions {
   /** English and German are built in. Any other language uses English, except for its `strings`. */

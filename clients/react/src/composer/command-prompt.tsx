@@ -1,7 +1,7 @@
 /** Handles a draft that starts with a command that no bot accepts. The draft stays until the command is done. */
 import type { Conversation } from '@parley/sdk';
 import type { ReactNode } from 'react';
-import { Sheet } from '../chat/sheet.tsx';
+import { Sheet } from '../ui/sheet.tsx';
 import { strings } from '../i18n/strings.ts';
 import { RemindCommand } from '../schedule/remind-command.tsx';
 import { getCommandName } from './command-text.ts';

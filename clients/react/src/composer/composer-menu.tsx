@@ -2,12 +2,12 @@
 import type { Conversation, LinkCard, Timeline } from '@parley/sdk';
 import { useClient, usePermissions } from '@parley/sdk/react';
 import { type ReactNode, useLayoutEffect, useRef, useState } from 'react';
-import { Icon, type IconName } from '../art/icons.tsx';
+import { Icon, type IconName } from '../ui/icons.tsx';
 import type { OpenTask } from '../assistant/assistant-bar.tsx';
 import { useAssistantTasks } from '../assistant/use-assistant-tasks.ts';
-import { handleMenuKey, openMenuAt } from '../chat/menu.ts';
-import { useBack } from '../chat/use-back.ts';
-import { useToggle } from '../chat/use-toggle.ts';
+import { handleMenuKey, openMenuAt } from '../ui/menu.ts';
+import { useBack } from '../ui/use-back.ts';
+import { useToggle } from '../ui/use-toggle.ts';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { strings } from '../i18n/strings.ts';
 import type { Staging } from '../media/add-files.tsx';

@@ -2,9 +2,9 @@
 import type { Conversation, ScheduledItem, User } from '@parley/sdk';
 import { useClient, usePerson, useStore } from '@parley/sdk/react';
 import { type ReactNode, useCallback, useState } from 'react';
-import { Icon } from '../art/icons.tsx';
-import { useRequest } from '../channels/use-request.tsx';
-import { Sheet } from '../chat/sheet.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { useRequest } from '../ui/use-request.tsx';
+import { Sheet } from '../ui/sheet.tsx';
 import { getAvailability, useUserPresence } from '../chat/use-presence.ts';
 import { strings } from '../i18n/strings.ts';
 import { formatDueTime } from '../schedule/schedule-text.ts';

@@ -1,7 +1,7 @@
 /** The composer's controls: the "+" menu, the text field, the toolbar, and the microphone or Send. */
 import type { Conversation, OutgoingFile } from '@parley/sdk';
 import { type ReactNode, type RefObject, useRef, useState } from 'react';
-import { Icon } from '../art/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { lazyScreen } from '../chat/lazy-screens.tsx';
 import { strings } from '../i18n/strings.ts';
 import type { Staging } from '../media/add-files.tsx';

@@ -24,7 +24,7 @@ import {
   useLayoutEffect,
   useState,
 } from 'react';
-import { useLayout } from '../chat/layout.ts';
+import { useLayout } from '../ui/layout.ts';
 import { ChannelSuggestions, lazyScreen } from '../chat/lazy-screens.tsx';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { EmojiCompletion } from '../emoji/lazy-emoji.tsx';
@@ -33,9 +33,9 @@ import { getReason, describeReason } from '../text/reason-text.ts';
 import { useStaging } from '../media/add-files.tsx';
 import type { StagedFiles } from '../media/staged-files.ts';
 import { cleanField, hasVisibleText } from '../text/clean-text.ts';
-import { useToast } from '../status/toasts.tsx';
+import { useToast } from '../ui/toasts.tsx';
 import { rememberWritten } from '../timeline/written-mentions.ts';
-import { lazyModule } from '../chat/lazy-module.ts';
+import { lazyModule } from '../ui/lazy-module.ts';
 import { loadRareStrings, strings } from '../i18n/strings.ts';
 import type { OpenTask } from '../assistant/assistant-bar.tsx';
 import { type Commands, isLocalCommand, trySendHidden, useCommands } from './commands.ts';

@@ -1,7 +1,7 @@
 /** Opens the emoji picker for the composer. */
 import type { Conversation } from '@parley/sdk';
 import { type ReactNode, type RefObject, useRef, useState } from 'react';
-import { Icon } from '../art/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import { EmojiPopover, type EmojiPopoverHandle } from './emoji-popover.tsx';
 import { insertText } from './mentions.ts';

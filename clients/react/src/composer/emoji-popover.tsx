@@ -1,11 +1,11 @@
 /** A popover that shows the emoji picker next to its anchor. */
 import { forwardRef, type ReactNode, type Ref, useImperativeHandle, useRef, useState } from 'react';
 import { EmojiPanel, EmojiSheet } from '../chat/lazy-screens.tsx';
-import { openMenuAt } from '../chat/menu.ts';
-import { useBack } from '../chat/use-back.ts';
-import { useToggle } from '../chat/use-toggle.ts';
+import { openMenuAt } from '../ui/menu.ts';
+import { useBack } from '../ui/use-back.ts';
+import { useToggle } from '../ui/use-toggle.ts';
 import { strings } from '../i18n/strings.ts';
-import { getFocused } from '../chat/focus.ts';
+import { getFocused } from '../ui/focus.ts';
 
 export interface EmojiPopoverHandle {
   readonly open: (near: Element | undefined) => void;

@@ -8,7 +8,7 @@ import {
   useDeferredValue,
   useState,
 } from 'react';
-import { Icon } from '../art/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import { FormattedText } from '../timeline/formatted-text.tsx';
 import { EmojiButton } from './emoji-button.tsx';

@@ -4,7 +4,7 @@ import { useStore, useMe } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { strings } from '../i18n/strings.ts';
 import { canSetTimer } from '../info/roles.ts';
-import { useToast } from '../status/toasts.tsx';
+import { useToast } from '../ui/toasts.tsx';
 import { formatTimer } from '../text/message-timer.ts';
 import { describeReason, getReason } from '../text/reason-text.ts';
 

@@ -2,7 +2,7 @@
 import type { UserGroup } from '@parley/sdk';
 import type { ReactNode } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
-import { Icon } from '../art/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { UserLabel } from '../list/user-label.tsx';
 import { getDisplayName } from '../text/names.ts';
 import { strings } from '../i18n/strings.ts';

@@ -1,7 +1,7 @@
 /** Shows the draft's link preview above the text field. */
 import type { LinkCard } from '@parley/sdk';
 import { type ReactNode, useEffect, useState } from 'react';
-import { Icon } from '../art/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import { useFiles } from '../media/files.tsx';
 import { LinkPreviewText } from '../media/link-preview.tsx';

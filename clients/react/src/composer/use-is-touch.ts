@@ -1,6 +1,6 @@
 /** Adapts the composer to touch screens. */
 import { useSyncExternalStore } from 'react';
-import { useLayout } from '../chat/layout.ts';
+import { useLayout } from '../ui/layout.ts';
 
 function subscribe(fn: () => void): () => void {
   const query = matchMedia('(pointer: coarse)');

@@ -1,6 +1,6 @@
 import { type RefObject, useEffect } from 'react';
-import { getFocused } from '../chat/focus.ts';
-import { useEffectEvent } from '../chat/use-effect-event.ts';
+import { getFocused } from '../ui/focus.ts';
+import { useEffectEvent } from '../ui/use-effect-event.ts';
 
 /** Calls `onChange` when the caret moves in the focused field. React's `onSelect` does not fire inside a shadow root. */
 export function useSelectionChange(

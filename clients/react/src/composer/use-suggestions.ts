@@ -1,7 +1,7 @@
 import type { Conversation } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { useEffect, useState } from 'react';
-import { lazyModule } from '../chat/lazy-module.ts';
+import { lazyModule } from '../ui/lazy-module.ts';
 import { isLargeGroup, useKnownMembers } from './known-members.ts';
 
 const useModule = lazyModule(() => import('./suggestions.ts'));

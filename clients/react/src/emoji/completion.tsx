@@ -5,8 +5,8 @@ import { strings } from '../i18n/strings.ts';
 import { useCustomEmoji } from './catalog.ts';
 import { renderEmojiNames } from './named-emoji.tsx';
 import { type NamedEmoji, searchNames } from './short-names.ts';
-import { getFocused } from '../chat/focus.ts';
-import { useEffectEvent } from '../chat/use-effect-event.ts';
+import { getFocused } from '../ui/focus.ts';
+import { useEffectEvent } from '../ui/use-effect-event.ts';
 
 export interface CompletionProps {
   readonly field: RefObject<HTMLTextAreaElement | null>;

@@ -8,7 +8,7 @@ import { useCustomEmoji } from './catalog.ts';
 import { renderEmojiNames } from './named-emoji.tsx';
 import { loadStandardEmoji, type StandardEmoji } from './picker-data.ts';
 import { type NamedEmoji, searchNames } from './short-names.ts';
-import { useHost } from '../chat/host.ts';
+import { useHost } from '../ui/host.ts';
 
 export interface EmojiPanelProps {
   readonly onSelect: (emoji: string) => void;

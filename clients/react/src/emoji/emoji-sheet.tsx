@@ -2,11 +2,11 @@
 import { createCustomEmoji, type CustomEmoji, deleteCustomEmoji } from '@parley/sdk';
 import { useClient, useConnection, useMe } from '@parley/sdk/react';
 import { type ReactNode, useId, useRef, useState } from 'react';
-import { Field } from '../account/field.tsx';
-import { Icon } from '../art/icons.tsx';
-import { InlineConfirm } from '../chat/inline-confirm.tsx';
-import { Sheet } from '../chat/sheet.tsx';
-import { useRetainFocus } from '../chat/use-retain-focus.ts';
+import { Field } from '../ui/field.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { InlineConfirm } from '../ui/inline-confirm.tsx';
+import { Sheet } from '../ui/sheet.tsx';
+import { useRetainFocus } from '../ui/use-retain-focus.ts';
 import { useName } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { describeReason, getReason } from '../text/reason-text.ts';

@@ -1,6 +1,6 @@
 /** Entry points that load the emoji names and custom emoji only when some text needs them. */
 import type { ReactNode } from 'react';
-import { lazyModule } from '../chat/lazy-module.ts';
+import { lazyModule } from '../ui/lazy-module.ts';
 import { EMOJI_RUN, type EmojiResolver } from '../markup/emoji-syntax.ts';
 import type { CompletionProps } from './completion.tsx';
 

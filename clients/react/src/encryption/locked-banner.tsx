@@ -2,7 +2,7 @@
 import type { Conversation } from '@parley/sdk';
 import { useInfo } from '@parley/sdk/react';
 import { type ReactNode, useContext } from 'react';
-import { Icon } from '../art/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import { EncryptionContext, useEncryption } from './use-encryption.ts';
 import { useEncryptionSheet } from './use-encryption-sheet.ts';

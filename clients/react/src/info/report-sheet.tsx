@@ -1,7 +1,7 @@
 /** Reports a user or message to the server's operators. */
 import { type SubmitEvent, type ReactNode, useId, useState } from 'react';
-import { Sheet } from '../chat/sheet.tsx';
-import { useToast } from '../status/toasts.tsx';
+import { Sheet } from '../ui/sheet.tsx';
+import { useToast } from '../ui/toasts.tsx';
 import { readField } from '../text/form-text.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';

@@ -15,8 +15,8 @@ import {
   useRef,
   useState,
 } from 'react';
-import { Icon } from '../art/icons.tsx';
-import { useHost } from '../chat/host.ts';
+import { Icon } from '../ui/icons.tsx';
+import { useHost } from '../ui/host.ts';
 import { getKeyName } from '../keys/keys.ts';
 import { strings } from '../i18n/strings.ts';
 import { HostRow } from './host-row.tsx';

@@ -1,7 +1,7 @@
 /** An inbox row whose content comes from the host. */
 import type { ComponentProps, ReactNode } from 'react';
-import { useHost } from '../chat/host.ts';
-import { ErrorBoundary } from '../status/error-boundary.tsx';
+import { useHost } from '../ui/host.ts';
+import { ErrorBoundary } from '../ui/error-boundary.tsx';
 import { ListRow } from './list-row.tsx';
 
 type RowProps = ComponentProps<typeof ListRow>;

@@ -3,11 +3,11 @@ import type { Info } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ClipboardEvent, useEffect } from 'react';
 import { useHasFeature } from '../chat/use-feature.ts';
-import { useToast } from '../status/toasts.tsx';
+import { useToast } from '../ui/toasts.tsx';
 import { strings } from '../i18n/strings.ts';
 import { useConversationScope } from './files.tsx';
 import { type StagedFiles, getStagedFiles } from './staged-files.ts';
-import { useRoot } from '../chat/host.ts';
+import { useRoot } from '../ui/host.ts';
 
 export interface Staging {
   readonly staged: StagedFiles;

@@ -10,15 +10,15 @@ import {
   useRef,
   useState,
 } from 'react';
-import { Icon } from '../art/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { lazyScreen } from '../chat/lazy-screens.tsx';
-import { useToast } from '../status/toasts.tsx';
+import { useToast } from '../ui/toasts.tsx';
 import { describeFileError } from './file-error.ts';
 import { strings } from '../i18n/strings.ts';
 import { getFileKind, getPreviewKind, formatSize } from './file-kind.ts';
 import { type FileRef, useFiles, useOpenedFile, useConversationScope } from './files.tsx';
 import { saveBlob } from './save.ts';
-import { useHost } from '../chat/host.ts';
+import { useHost } from '../ui/host.ts';
 
 interface AttachmentsProps {
   readonly row: MessageRow;

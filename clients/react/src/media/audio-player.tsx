@@ -1,7 +1,7 @@
 /** A voice message or other audio file, with its waveform and playback progress. */
 import type { Attachment } from '@parley/sdk';
 import { type ReactNode, type RefObject, useMemo, useRef, useState } from 'react';
-import { Icon } from '../art/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import { formatDuration } from './file-kind.ts';
 import { type FileRef, useOpenedFile } from './files.tsx';

@@ -1,6 +1,6 @@
 /** Takes a photo with the computer's camera. Phones offer their own camera through the file picker. */
 import { type ReactNode, useEffect, useRef, useState } from 'react';
-import { FooterButton, Sheet } from '../chat/sheet.tsx';
+import { FooterButton, Sheet } from '../ui/sheet.tsx';
 import { strings } from '../i18n/strings.ts';
 
 interface CameraProps {

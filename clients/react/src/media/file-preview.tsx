@@ -1,12 +1,12 @@
 /** Shows a text file or a PDF in a dialog. Markup such as HTML and SVG is shown as its source text. */
 import type { Attachment } from '@parley/sdk';
 import { type ReactNode, useEffect, useState } from 'react';
-import { Sheet } from '../chat/sheet.tsx';
+import { Sheet } from '../ui/sheet.tsx';
 import { strings } from '../i18n/strings.ts';
 import { describeFileError } from './file-error.ts';
 import { decodeText, ENCODINGS, guessEncoding } from './decode-text.ts';
 import { formatSize, getPreviewKind } from './file-kind.ts';
-import { useHost } from '../chat/host.ts';
+import { useHost } from '../ui/host.ts';
 import { divideClusters } from '../text/long-clusters.ts';
 import './file-preview.css';
 

@@ -1,7 +1,7 @@
 /** The files attached to the next message, shown above its text. */
 import { useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useId, useState } from 'react';
-import { Icon } from '../art/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import { getCameraKind, getFileKind, formatSize } from './file-kind.ts';
 import type { StagedFile, StagedFiles } from './staged-files.ts';

@@ -1,9 +1,9 @@
 /** Only the poster is loaded at first. The video itself is loaded when the user plays it. */
 import type { Attachment } from '@parley/sdk';
 import { type ReactNode, useState } from 'react';
-import { Icon } from '../art/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { strings } from '../i18n/strings.ts';
-import { useToast } from '../status/toasts.tsx';
+import { useToast } from '../ui/toasts.tsx';
 import { describeFileError } from './file-error.ts';
 import { formatDuration } from './file-kind.ts';
 import { type FileRef, useConversationScope, useFiles, useOpenedFile } from './files.tsx';

@@ -3,8 +3,8 @@ import type { MessageRow } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import { type KeyboardEvent, type ReactNode, useLayoutEffect, useRef, useState } from 'react';
 import { createPortal } from 'react-dom';
-import { Icon, type IconName } from '../art/icons.tsx';
-import { useBack } from '../chat/use-back.ts';
+import { Icon, type IconName } from '../ui/icons.tsx';
+import { useBack } from '../ui/use-back.ts';
 import { useTimes } from '../chat/use-times.tsx';
 import { useName } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
@@ -12,7 +12,7 @@ import { getFileKind } from './file-kind.ts';
 import { saveUrl } from './save.ts';
 import { type FileRef, useOpenedFile, useConversationScope } from './files.tsx';
 import { type PanZoom, usePanZoom } from './use-pan-zoom.ts';
-import { useRoot } from '../chat/host.ts';
+import { useRoot } from '../ui/host.ts';
 import { divideClusters } from '../text/long-clusters.ts';
 
 interface ViewerProps extends FileRef {

@@ -1,8 +1,8 @@
 /** The voice message recorder, shown in place of the text field. */
 import type { OutgoingFile } from '@parley/sdk';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
-import { Icon } from '../art/icons.tsx';
-import { useBack } from '../chat/use-back.ts';
+import { Icon } from '../ui/icons.tsx';
+import { useBack } from '../ui/use-back.ts';
 import { strings } from '../i18n/strings.ts';
 import { formatDuration } from './file-kind.ts';
 

@@ -10,7 +10,7 @@ import {
 } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
-import { Icon } from '../art/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { useName, useIsReadOnly } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';

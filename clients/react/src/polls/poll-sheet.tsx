@@ -1,7 +1,7 @@
 /** The dialog that creates a poll. */
 import { type Conversation, createPoll } from '@parley/sdk';
 import { type ReactNode, useId, useState } from 'react';
-import { Sheet, FooterButton } from '../chat/sheet.tsx';
+import { Sheet, FooterButton } from '../ui/sheet.tsx';
 import { strings } from '../i18n/strings.ts';
 import { hasVisibleText, cleanField } from '../text/clean-text.ts';
 

@@ -2,7 +2,7 @@
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useMemo } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
-import { useHost } from '../chat/host.ts';
+import { useHost } from '../ui/host.ts';
 import { useTitle } from '../chat/use-title.ts';
 import { describeReason } from '../text/reason-text.ts';
 import { QuoteText } from '../timeline/inline-text.tsx';

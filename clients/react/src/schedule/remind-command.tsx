@@ -5,11 +5,11 @@
 import type { Conversation, MessageRef } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useId, useRef, useState } from 'react';
-import { Sheet } from '../chat/sheet.tsx';
+import { Sheet } from '../ui/sheet.tsx';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { parseDraft } from '../composer/parse-draft.ts';
 import { strings } from '../i18n/strings.ts';
-import { useToast } from '../status/toasts.tsx';
+import { useToast } from '../ui/toasts.tsx';
 import { cleanField, hasVisibleText } from '../text/clean-text.ts';
 import { getReason } from '../text/reason-text.ts';
 import { parseRemind } from './remind-syntax.ts';

@@ -1,7 +1,7 @@
 /** The "Remind me" item in the message menu. */
 import { useClient } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
-import { Icon } from '../art/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { strings } from '../i18n/strings.ts';
 import { useConversationScope } from '../media/files.tsx';

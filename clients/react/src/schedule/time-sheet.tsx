@@ -1,9 +1,9 @@
 /** The dialog that picks a due time, from presets or a date and time field. */
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useId, useState } from 'react';
-import { Sheet, FooterButton } from '../chat/sheet.tsx';
+import { Sheet, FooterButton } from '../ui/sheet.tsx';
 import { strings } from '../i18n/strings.ts';
-import { useToast } from '../status/toasts.tsx';
+import { useToast } from '../ui/toasts.tsx';
 import { getReason } from '../text/reason-text.ts';
 import { getPresets, parseLocalTime, toLocalTime } from './due-times.ts';
 import { formatDueTime, describeScheduleError } from './schedule-text.ts';

@@ -3,7 +3,7 @@ import type { MessageRow } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
-import { useHost } from '../chat/host.ts';
+import { useHost } from '../ui/host.ts';
 import { useTimes } from '../chat/use-times.tsx';
 import { useName } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';

@@ -2,7 +2,7 @@
 import type { Conversation, Row, Timeline } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import { useEffect, useState } from 'react';
-import { type Host, useHost } from '../chat/host.ts';
+import { type Host, useHost } from '../ui/host.ts';
 import type { HasFeature } from '../chat/use-feature.ts';
 
 interface ThreadContext {

@@ -2,16 +2,16 @@
 import { type Conversation, openThread, type Thread } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import { type ReactNode, useMemo } from 'react';
-import { Icon } from '../art/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { LockBadge } from '../art/lock-badge.tsx';
 import { ConversationBody } from '../chat/conversation-body.tsx';
-import { useBack } from '../chat/use-back.ts';
+import { useBack } from '../ui/use-back.ts';
 import { useIsReadOnly, useTitle } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
-import { ErrorBoundary, RenderError } from '../status/error-boundary.tsx';
-import { useToast } from '../status/toasts.tsx';
+import { ErrorBoundary, RenderError } from '../ui/error-boundary.tsx';
+import { useToast } from '../ui/toasts.tsx';
 import { describeReason, getReason } from '../text/reason-text.ts';
-import { useRoot } from '../chat/host.ts';
+import { useRoot } from '../ui/host.ts';
 
 export interface ThreadPanelProps {
   readonly conversation: Conversation;

@@ -2,7 +2,7 @@
 import type { MessageRow } from '@parley/sdk';
 import { type ReactNode, useState } from 'react';
 import { useIsReadOnly } from '../chat/use-title.ts';
-import { useToast } from '../status/toasts.tsx';
+import { useToast } from '../ui/toasts.tsx';
 import { getReason, describeReason } from '../text/reason-text.ts';
 
 interface ButtonsProps {

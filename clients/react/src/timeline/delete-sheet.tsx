@@ -1,6 +1,6 @@
 /** Asks whether to delete a message for this user or for everyone. Neither can be undone. */
 import type { ReactNode } from 'react';
-import { Sheet } from '../chat/sheet.tsx';
+import { Sheet } from '../ui/sheet.tsx';
 import { strings } from '../i18n/strings.ts';
 
 export interface DeleteSheetProps {

@@ -1,11 +1,11 @@
 /** Dividers between the rows of a timeline. */
 import type { HoleRow, Timeline } from '@parley/sdk';
 import { type ReactNode, useEffect, useState } from 'react';
-import { useLayout } from '../chat/layout.ts';
+import { useLayout } from '../ui/layout.ts';
 import { useTimes } from '../chat/use-times.tsx';
 import { strings } from '../i18n/strings.ts';
 import type { FeedItemProps } from './message-row.tsx';
-import { useDelay } from './use-delay.ts';
+import { useDelay } from '../ui/use-delay.ts';
 
 export function DayDivider({ timeMs }: { timeMs: number }): ReactNode {
   return (

@@ -6,12 +6,12 @@ import type { Conversation, Info, Timeline, TimelineState } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
-import { Icon } from '../art/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { useName } from '../chat/use-title.ts';
 import { wouldStartPlaintext } from '../encryption/plaintext-status.ts';
 import { describeReason } from '../text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
-import { useDelay } from './use-delay.ts';
+import { useDelay } from '../ui/use-delay.ts';
 import { hasOlder } from './use-viewport.ts';
 
 interface EdgeProps {

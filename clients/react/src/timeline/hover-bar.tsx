@@ -1,9 +1,9 @@
 /** The most common actions for the message under the pointer or, in the workspace layout, the focused message. */
 import type { Conversation, MessageRow } from '@parley/sdk';
 import { type MouseEvent, type ReactNode, useLayoutEffect, useRef } from 'react';
-import { Icon, type IconName } from '../art/icons.tsx';
-import { useLayout } from '../chat/layout.ts';
-import type { MenuAnchor } from '../chat/menu.ts';
+import { Icon, type IconName } from '../ui/icons.tsx';
+import { useLayout } from '../ui/layout.ts';
+import type { MenuAnchor } from '../ui/menu.ts';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { useIsReadOnly } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';

@@ -12,10 +12,10 @@ import {
 } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { memo, type MouseEvent, type ReactNode, useContext, useState } from 'react';
-import { Icon, Tick } from '../art/icons.tsx';
-import type { MenuAnchor } from '../chat/menu.ts';
-import { useLayout } from '../chat/layout.ts';
-import { lazyModule } from '../chat/lazy-module.ts';
+import { Icon, Tick } from '../ui/icons.tsx';
+import type { MenuAnchor } from '../ui/menu.ts';
+import { useLayout } from '../ui/layout.ts';
+import { lazyModule } from '../ui/lazy-module.ts';
 import { useDistinctName } from '../chat/duplicate-names.tsx';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { useIsReadOnly } from '../chat/use-title.ts';
@@ -36,7 +36,7 @@ import { getRowText, useSpokenText } from './row-text.ts';
 import { Byline, getHueStyle, SenderAvatar, SenderName } from './sender.tsx';
 import { LinkContext } from './text-link.tsx';
 import { writtenMentions } from './written-mentions.ts';
-import { useHost } from '../chat/host.ts';
+import { useHost } from '../ui/host.ts';
 import { useConversationScope } from '../media/files.tsx';
 
 export interface FeedItemProps {

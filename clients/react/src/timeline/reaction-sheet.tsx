@@ -2,7 +2,7 @@
 import type { Conversation, MessageRow, Reactor } from '@parley/sdk';
 import { type ReactNode, useEffect, useState } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
-import { Sheet } from '../chat/sheet.tsx';
+import { Sheet } from '../ui/sheet.tsx';
 import { useName } from '../chat/use-title.ts';
 import { EmojiText } from '../emoji/lazy-emoji.tsx';
 import { getReason, describeReason } from '../text/reason-text.ts';

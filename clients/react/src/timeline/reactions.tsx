@@ -1,8 +1,8 @@
 /** The reactions section of a message's menu: shortcuts for common emoji, and a button for all other emoji. */
 import type { MessageRow } from '@parley/sdk';
 import type { ReactNode } from 'react';
-import { Icon } from '../art/icons.tsx';
-import { useLayout } from '../chat/layout.ts';
+import { Icon } from '../ui/icons.tsx';
+import { useLayout } from '../ui/layout.ts';
 import { chooseReactionForm } from '../text/emoji-forms.ts';
 import { strings } from '../i18n/strings.ts';
 

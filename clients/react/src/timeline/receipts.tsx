@@ -3,7 +3,7 @@ import type { Conversation, MessageRow, Receipt } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
-import { Sheet } from '../chat/sheet.tsx';
+import { Sheet } from '../ui/sheet.tsx';
 import { useName } from '../chat/use-title.ts';
 import { useTimes } from '../chat/use-times.tsx';
 import { getReason, describeReason } from '../text/reason-text.ts';

@@ -1,13 +1,13 @@
 /** The actions available for a message, in menu order. */
 import type { Conversation, MessageRow, User } from '@parley/sdk';
-import type { IconName } from '../art/icons.tsx';
+import type { IconName } from '../ui/icons.tsx';
 import type { HasFeature } from '../chat/use-feature.ts';
 import { strings } from '../i18n/strings.ts';
 import { getThreadOpener } from '../threads/thread-navigation.ts';
 import { getFailure, isEditable } from './failure.ts';
 import { getRowText } from './row-text.ts';
 import { hasRight } from '../info/roles.ts';
-import type { Host } from '../chat/host.ts';
+import type { Host } from '../ui/host.ts';
 
 export interface Action {
   readonly does:

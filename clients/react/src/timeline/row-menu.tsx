@@ -14,9 +14,9 @@ import {
   useState,
 } from 'react';
 import { flushSync } from 'react-dom';
-import { Icon } from '../art/icons.tsx';
-import { handleMenuKey, type MenuAnchor, openMenuAt } from '../chat/menu.ts';
-import { lazyModule } from '../chat/lazy-module.ts';
+import { Icon } from '../ui/icons.tsx';
+import { handleMenuKey, type MenuAnchor, openMenuAt } from '../ui/menu.ts';
+import { lazyModule } from '../ui/lazy-module.ts';
 import {
   DeleteSheet,
   ReactionSheet,
@@ -24,12 +24,12 @@ import {
   RemindSheet,
   ReportSheet,
 } from '../chat/lazy-screens.tsx';
-import { useBack } from '../chat/use-back.ts';
-import { useToggle } from '../chat/use-toggle.ts';
+import { useBack } from '../ui/use-back.ts';
+import { useToggle } from '../ui/use-toggle.ts';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { useIsReadOnly } from '../chat/use-title.ts';
 import { EmojiPopover, type EmojiPopoverHandle } from '../composer/emoji-popover.tsx';
-import { useCopy } from '../status/toasts.tsx';
+import { useCopy } from '../ui/toasts.tsx';
 import { loadRareStrings, strings } from '../i18n/strings.ts';
 import { MessageSlot } from '../user-data/slots.tsx';
 import { RemindItem } from '../schedule/remind-item.tsx';
@@ -38,7 +38,7 @@ import { hasReacted, QuickReactions } from './reactions.tsx';
 import { ReceiptSummary } from './receipt-summary.tsx';
 import { type Action, getActions, getDeleteScopes } from './row-actions.ts';
 import { useMe } from '@parley/sdk/react';
-import { useHost } from '../chat/host.ts';
+import { useHost } from '../ui/host.ts';
 
 export interface RowMenuHandle {
   readonly open: (key: string, near: MenuAnchor) => void;

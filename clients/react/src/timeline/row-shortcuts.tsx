@@ -2,11 +2,11 @@
 import type { MessageRow, Row } from '@parley/sdk';
 import { type ReactNode, type RefObject, useEffect, useState } from 'react';
 import { createPortal } from 'react-dom';
-import { useLayout } from '../chat/layout.ts';
+import { useLayout } from '../ui/layout.ts';
 import { HoverBar, type HoverBarActions } from './hover-bar.tsx';
 import { ReactionTooltip } from './reaction-tooltip.tsx';
 import { watchSwipes } from './swipe.ts';
-import { useEffectEvent } from '../chat/use-effect-event.ts';
+import { useEffectEvent } from '../ui/use-effect-event.ts';
 
 interface RowShortcutsProps extends HoverBarActions {
   /** The message menu, whose parent element contains the rows. */

@@ -5,7 +5,7 @@ import { type MouseEvent, type ReactNode, useEffect, useState } from 'react';
 import { useIsReadOnly } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { useConversationScope } from '../media/files.tsx';
-import { useToast } from '../status/toasts.tsx';
+import { useToast } from '../ui/toasts.tsx';
 import { getDisplayName } from '../text/names.ts';
 import { findUnreached, type Unreached } from './unreached-users.ts';
 import { writtenMentions } from './written-mentions.ts';

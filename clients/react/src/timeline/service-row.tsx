@@ -2,9 +2,9 @@
 import type { ServiceRow } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { memo, type ReactNode } from 'react';
-import { Icon } from '../art/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { useDistinctName } from '../chat/duplicate-names.tsx';
-import { useHost } from '../chat/host.ts';
+import { useHost } from '../ui/host.ts';
 import { ReaderNames } from '../encryption/reader-names.tsx';
 import { useEncryptionSheet } from '../encryption/use-encryption-sheet.ts';
 import { strings } from '../i18n/strings.ts';

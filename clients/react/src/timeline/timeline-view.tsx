@@ -15,15 +15,15 @@ import {
   useState,
 } from 'react';
 import { DuplicateNamesProvider } from '../chat/duplicate-names.tsx';
-import { isCalledChannel, type Layout, useLayout } from '../chat/layout.ts';
-import type { MenuAnchor } from '../chat/menu.ts';
-import { type Host, useHost } from '../chat/host.ts';
+import { isCalledChannel, type Layout, useLayout } from '../ui/layout.ts';
+import type { MenuAnchor } from '../ui/menu.ts';
+import { type Host, useHost } from '../ui/host.ts';
 import { type HasFeature, useHasFeature } from '../chat/use-feature.ts';
-import { useLongPress } from '../chat/use-long-press.ts';
+import { useLongPress } from '../ui/use-long-press.ts';
 import { useIsReadOnly } from '../chat/use-title.ts';
 import { useTimes } from '../chat/use-times.tsx';
 import { getKeyName } from '../keys/keys.ts';
-import { ErrorBoundary } from '../status/error-boundary.tsx';
+import { ErrorBoundary } from '../ui/error-boundary.tsx';
 import { getDayKey } from '../text/times.ts';
 import { strings } from '../i18n/strings.ts';
 import { getThreadOpener, useShowMessage } from '../threads/thread-navigation.ts';

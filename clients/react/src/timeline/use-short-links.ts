@@ -1,5 +1,5 @@
 /** Loads the detection of addresses without a scheme when a text may contain one. Until then, they are plain text. */
-import { lazyModule } from '../chat/lazy-module.ts';
+import { lazyModule } from '../ui/lazy-module.ts';
 import type { LinkFinder } from '../markup/links.ts';
 
 const useModule = lazyModule(() => import('../markup/short-links.ts'));

@@ -5,7 +5,7 @@ import { useState } from 'react';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { useIsReadOnly } from '../chat/use-title.ts';
 import { useUserData } from '../user-data/slots.tsx';
-import { useHost } from '../chat/host.ts';
+import { useHost } from '../ui/host.ts';
 
 interface UnreadMarkOptions {
   readonly conversation: Conversation;

@@ -3,7 +3,7 @@ import { listUserGroups, type UserGroup } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
-import { Sheet } from '../chat/sheet.tsx';
+import { Sheet } from '../ui/sheet.tsx';
 import { useName } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { describeReason, getReason } from '../text/reason-text.ts';

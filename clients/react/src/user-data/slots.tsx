@@ -1,8 +1,8 @@
 /** Mount points for saved messages and folders, which the host provides. */
 import { useStore } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
-import { useHost } from '../chat/host.ts';
-import type { LoadedUserData, SaveControl } from './loaded.ts';
+import { useHost } from '../ui/host.ts';
+import type { LoadedUserData, SaveControl } from '../ui/host-user-data.ts';
 
 /** Returns undefined until the code and the device's copy of the data have loaded. */
 export function useUserData(): LoadedUserData | undefined {

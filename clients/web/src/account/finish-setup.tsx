@@ -2,7 +2,7 @@
 import { createChannel } from '@parley/sdk';
 import { useClient, useMe, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
-import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { strings } from '../i18n/strings.ts';
 import { InviteOptions } from './invite-people.tsx';
 import { SETUP_KEY } from './workspace.ts';

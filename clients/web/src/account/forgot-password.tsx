@@ -4,7 +4,7 @@ import type { Auth } from '@parley/sdk/auth';
 import { type ReactNode, useState } from 'react';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { strings } from '../i18n/strings.ts';
-import { Field } from '@parley/react/internal/account/field.tsx';
+import { Field } from '@parley/react/internal/ui/field.tsx';
 import { AuthForm } from './auth-form.tsx';
 import { handleSignIn, type SignInStep } from './sign-in-result.ts';
 

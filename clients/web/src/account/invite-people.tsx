@@ -1,7 +1,7 @@
 /** The "Invite people" row and its dialog. */
 import { type ReactNode, useState } from 'react';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
-import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
+import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { lazyScreen } from '@parley/react/internal/chat/lazy-screens.tsx';
 import { strings } from '../i18n/strings.ts';
 import { ServerInvite } from './server-invite.tsx';

@@ -6,7 +6,7 @@ import { readField } from '@parley/react/internal/text/form-text.ts';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { TotpSecret } from './totp-secret.tsx';
-import { Field } from '@parley/react/internal/account/field.tsx';
+import { Field } from '@parley/react/internal/ui/field.tsx';
 import { AuthForm } from './auth-form.tsx';
 import { handleSignIn, type SignInStep } from './sign-in-result.ts';
 import { requestPasskey } from './passkey.ts';

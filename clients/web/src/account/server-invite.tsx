@@ -1,7 +1,7 @@
 /** Offers the way to invite someone that the server's sign-up policy allows. */
 import type { ReactNode } from 'react';
 import { strings } from '../i18n/strings.ts';
-import { useCopy } from '@parley/react/internal/status/toasts.tsx';
+import { useCopy } from '@parley/react/internal/ui/toasts.tsx';
 import { useSignupPolicy } from './use-signup-policy.ts';
 
 const LOCALHOST = /^(localhost|.+\.localhost|127(\.\d+){3}|\[::1\])$/;

@@ -22,7 +22,7 @@ import { clearSnapshot } from '../list/snapshot.ts';
 import { SHARE_CACHE } from '@parley/react/internal/media/cache-names.ts';
 import { clearStagedFiles } from '@parley/react/internal/media/staged-files.ts';
 import { readLayout } from '../settings/layout-cache.ts';
-import { ErrorBoundary, RenderError } from '@parley/react/internal/status/error-boundary.tsx';
+import { ErrorBoundary, RenderError } from '@parley/react/internal/ui/error-boundary.tsx';
 import { closeNotifications } from '../status/shown-notifications.ts';
 import { AuthContext } from './auth-context.ts';
 import { cleanUpEndedSession, signOutAndWipe } from './end-session.ts';

@@ -1,7 +1,7 @@
 /** The page that the setup link opens: `/setup#CODE`. It creates the first admin and signs them in. */
 import { type ReactNode, useEffect, useState } from 'react';
 import { Splash } from '../art/splash.tsx';
-import { SettingSwitch } from '../chat/setting-switch.tsx';
+import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import { strings } from '../i18n/strings.ts';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import {
@@ -11,7 +11,7 @@ import {
   getReason,
 } from '@parley/react/internal/text/reason-text.ts';
 import { AuthForm } from './auth-form.tsx';
-import { Field } from '@parley/react/internal/account/field.tsx';
+import { Field } from '@parley/react/internal/ui/field.tsx';
 import { EMAIL, type SignInValues } from './form-validation.ts';
 import { LogoField, toBase64 } from './logo-field.tsx';
 import { refreshWorkspace, SETUP_KEY } from './workspace.ts';

@@ -1,6 +1,6 @@
 /** Shows a sign-up link as a QR code and as text, with buttons to share and copy it. */
 import type { ReactNode, Ref } from 'react';
-import { useCopy } from '@parley/react/internal/status/toasts.tsx';
+import { useCopy } from '@parley/react/internal/ui/toasts.tsx';
 import { strings } from '../i18n/strings.ts';
 import { QrCode } from './qr-code.tsx';
 import { LocalhostNote } from './server-invite.tsx';

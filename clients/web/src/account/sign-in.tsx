@@ -13,7 +13,7 @@ import {
   type FormError,
   toFormError,
 } from './form-validation.ts';
-import { Field } from '@parley/react/internal/account/field.tsx';
+import { Field } from '@parley/react/internal/ui/field.tsx';
 import { extractInviteCode, readEmailParam, type SignupPolicy } from './signup-policy.ts';
 import { useWorkspace } from './workspace.ts';
 

@@ -1,7 +1,7 @@
 /** Verifies the optional address from a sign-up form. The user is already signed in, and can skip this step. */
 import { type Auth, signInWays } from '@parley/sdk/auth';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
-import { Field } from '@parley/react/internal/account/field.tsx';
+import { Field } from '@parley/react/internal/ui/field.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { getInvalidField } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';

@@ -1,9 +1,9 @@
 /** The admin console: a list of pages, and the page selected by the URL. */
 import type { Auth } from '@parley/sdk/auth';
 import type { ReactNode } from 'react';
-import { Icon, type IconName } from '@parley/react/internal/art/icons.tsx';
+import { Icon, type IconName } from '@parley/react/internal/ui/icons.tsx';
 import { TimesProvider } from '@parley/react/internal/chat/use-times.tsx';
-import { ToastProvider } from '@parley/react/internal/status/toasts.tsx';
+import { ToastProvider } from '@parley/react/internal/ui/toasts.tsx';
 import './admin.css';
 import { Applications } from './applications.tsx';
 import { Audit } from './audit.tsx';

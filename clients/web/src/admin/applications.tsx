@@ -1,7 +1,7 @@
 /** The applications page: lists and creates applications, and manages their tokens and staff. */
 import { type ReactNode, useState } from 'react';
 import { Flag } from '@parley/react/internal/art/flag.tsx';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useAdmin, useList, useQuery } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
 import { ApplicationSettings } from './application-settings.tsx';

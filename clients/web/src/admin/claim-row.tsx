@@ -1,7 +1,7 @@
 /** An imported user with the state of their invitation. */
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { Flag } from '@parley/react/internal/art/flag.tsx';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import { getErrorText, useAdmin } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';

@@ -1,8 +1,8 @@
 /** Components shared by all console pages. */
 import { type ReactNode, useId, useState } from 'react';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
-import { InlineConfirm } from '@parley/react/internal/chat/inline-confirm.tsx';
-import { useCopy } from '@parley/react/internal/status/toasts.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
+import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
+import { useCopy } from '@parley/react/internal/ui/toasts.tsx';
 import type { ListResult } from './admin-client.ts';
 import { getErrorText } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';

@@ -1,6 +1,6 @@
 /** The groups page: lists groups and their members. It does not show messages. */
 import { type ReactNode, useEffect, useState } from 'react';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { Flag } from '@parley/react/internal/art/flag.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import { strings } from '../i18n/strings.ts';

@@ -1,6 +1,6 @@
 /** The import page: upload an export, review the dry run, and follow the import. */
 import { type ReactNode, useEffect, useRef, useState } from 'react';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { getErrorText, useAdmin } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
 import { ActionButton, ErrorMessage, formatBytes, Section } from './components.tsx';

@@ -5,7 +5,7 @@ import { readUsername } from '../account/session-store.ts';
 import { requestPasskey } from '../account/passkey.ts';
 import { ProviderButton } from '../account/provider-button.tsx';
 import { useSignupPolicy } from '../account/use-signup-policy.ts';
-import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';

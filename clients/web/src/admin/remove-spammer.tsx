@@ -1,6 +1,6 @@
 /** Removes a spammer after showing what will be deleted, and reports the progress. */
 import { type ReactNode, useState } from 'react';
-import { InlineConfirm } from '@parley/react/internal/chat/inline-confirm.tsx';
+import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { getErrorText, useAdmin, useQuery } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
 import { ActionButton, ErrorMessage } from './components.tsx';

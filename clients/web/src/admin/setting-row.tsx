@@ -1,7 +1,7 @@
 /** A row of the settings page, with the control that fits the setting's type. */
 import { type ReactNode, type RefObject, useRef, useState } from 'react';
-import { InlineConfirm } from '@parley/react/internal/chat/inline-confirm.tsx';
-import { useToast } from '@parley/react/internal/status/toasts.tsx';
+import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
+import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import { getErrorText, useAdmin } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
 import { ErrorMessage, Switch } from './components.tsx';

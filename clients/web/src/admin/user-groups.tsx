@@ -1,7 +1,7 @@
 /** The user groups page: lists and creates user groups, and edits their members and settings. */
 import { type ReactNode, useState } from 'react';
 import { Flag } from '@parley/react/internal/art/flag.tsx';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useAdmin, useQuery } from './admin-client.ts';
 import { adminStrings } from './admin-strings.ts';
 import { ActionButton, ErrorMessage, Rows, Section, TextField } from './components.tsx';

@@ -1,6 +1,6 @@
 /** An account row in a list, which links to the account's page. */
 import type { ReactNode } from 'react';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { Flag } from '@parley/react/internal/art/flag.tsx';
 import type { User } from './contract.ts';
 import { buildLink } from './route.ts';

@@ -2,9 +2,9 @@
 import type { Call } from '@parley/sdk/calls';
 import { useStore } from '@parley/sdk/react';
 import { type ReactNode, useRef } from 'react';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { strings } from '../i18n/strings.ts';
-import { useToast } from '@parley/react/internal/status/toasts.tsx';
+import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import { MainControls } from './call-controls.tsx';
 import { describeCallError } from './call-errors.ts';
 import { Video } from './call-tiles.tsx';

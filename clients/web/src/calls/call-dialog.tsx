@@ -2,7 +2,7 @@
 import { useClient, useInfo } from '@parley/sdk/react';
 import { type ReactNode, useLayoutEffect, useRef } from 'react';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
-import { useBack } from '@parley/react/internal/chat/use-back.ts';
+import { useBack } from '@parley/react/internal/ui/use-back.ts';
 import { useTitle } from '@parley/react/internal/chat/use-title.ts';
 
 interface CallDialogProps {

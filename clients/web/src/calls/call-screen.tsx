@@ -2,10 +2,10 @@
 import { type Call, type CallEnd, formatCallDuration } from '@parley/sdk/calls';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useEffectEvent, useState } from 'react';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useTitle } from '@parley/react/internal/chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
-import { useToast } from '@parley/react/internal/status/toasts.tsx';
+import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import { CallBar } from './call-bar.tsx';
 import { CallControls } from './call-controls.tsx';
 import { CallDialog, CallSummary } from './call-dialog.tsx';

@@ -4,7 +4,7 @@ import type { Calls, CallState } from '@parley/sdk/calls';
 import { useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect } from 'react';
 import { isPageAttended } from '@parley/react/internal/chat/attention.ts';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useName } from '@parley/react/internal/chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
 import { useNotifications } from '../notifications/current.ts';

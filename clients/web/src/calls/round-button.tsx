@@ -1,5 +1,5 @@
 import type { ReactNode } from 'react';
-import { Icon, type IconName } from '@parley/react/internal/art/icons.tsx';
+import { Icon, type IconName } from '@parley/react/internal/ui/icons.tsx';
 
 interface RoundButtonProps {
   readonly icon: IconName;

@@ -2,11 +2,11 @@
 import { type Conversation, type Info, watchHints } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, use, useEffect, useMemo, useReducer, useState } from 'react';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
 import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
 import { loadRareStrings, strings } from '../i18n/strings.ts';
-import { useToast } from '@parley/react/internal/status/toasts.tsx';
+import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import {
   CallContext,
   type CallRequest,

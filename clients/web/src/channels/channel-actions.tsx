@@ -2,17 +2,17 @@
 import { type Conversation, previewChannel, setDefaultChannel } from '@parley/sdk';
 import { useClient, useInfo, useMe } from '@parley/sdk/react';
 import { type ReactNode, type SubmitEvent, useCallback, useState } from 'react';
-import { InlineConfirm } from '@parley/react/internal/chat/inline-confirm.tsx';
-import { SettingSwitch } from '../chat/setting-switch.tsx';
-import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
+import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
+import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
-import { useLayout } from '@parley/react/internal/chat/layout.ts';
+import { useLayout } from '@parley/react/internal/ui/layout.ts';
 import { strings } from '../i18n/strings.ts';
-import { ActionRow } from '../info/action-row.tsx';
+import { ActionRow } from '@parley/react/internal/ui/action-row.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { describeChannelError } from '@parley/react/internal/channels/channel-errors.ts';
 import { TopicField } from './new-channel.tsx';
-import { useRequest } from '@parley/react/internal/channels/use-request.tsx';
+import { useRequest } from '@parley/react/internal/ui/use-request.tsx';
 import { canManage, hasRight } from '@parley/react/internal/info/roles.ts';
 import { useRestrictions } from '@parley/react/internal/channels/use-restrictions.ts';
 

@@ -3,11 +3,11 @@ import { type Channel, listChannels } from '@parley/sdk';
 import { useClient, useInfo } from '@parley/sdk/react';
 import { type ReactNode, useCallback, useMemo, useState } from 'react';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { openConversation, useRoute } from '../chat/route.ts';
 import { strings } from '../i18n/strings.ts';
 import { NewChannel } from './new-channel.tsx';
-import { RequestStatus, useRequest } from '@parley/react/internal/channels/use-request.tsx';
+import { RequestStatus, useRequest } from '@parley/react/internal/ui/use-request.tsx';
 import { useRestrictions } from '@parley/react/internal/channels/use-restrictions.ts';
 import '../pages/pages.css';
 

@@ -8,8 +8,8 @@ import {
 import { useClient, useMe } from '@parley/sdk/react';
 import { type ReactNode, useCallback, useEffect, useRef, useState } from 'react';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
-import { useLayout } from '@parley/react/internal/chat/layout.ts';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
+import { useLayout } from '@parley/react/internal/ui/layout.ts';
 import { closeConversation, useLinkedSequence } from '../chat/route.ts';
 import { Topic } from '@parley/react/internal/chat/topic.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
@@ -20,7 +20,7 @@ import { getReason } from '@parley/react/internal/text/reason-text.ts';
 import { FormattedText } from '@parley/react/internal/timeline/formatted-text.tsx';
 import { Byline, SenderAvatar } from '@parley/react/internal/timeline/sender.tsx';
 import { describeChannelError } from '@parley/react/internal/channels/channel-errors.ts';
-import { RequestStatus, useRequest } from '@parley/react/internal/channels/use-request.tsx';
+import { RequestStatus, useRequest } from '@parley/react/internal/ui/use-request.tsx';
 
 const UNAVAILABLE = ['CONVERSATION_UNKNOWN', 'SCOPE_REQUIRED', 'FEATURE_DISABLED', 'BAD_ID'];
 

@@ -2,8 +2,8 @@
 import { createChannel } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, type SubmitEvent, useState } from 'react';
-import { SettingSwitch } from '../chat/setting-switch.tsx';
-import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
+import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
 import { strings } from '../i18n/strings.ts';
 import { readField } from '@parley/react/internal/text/form-text.ts';

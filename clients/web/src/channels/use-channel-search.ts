@@ -3,7 +3,7 @@ import { type Channel, listChannels } from '@parley/sdk';
 import { useClient, useMe } from '@parley/sdk/react';
 import { useCallback } from 'react';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
-import { useRequest } from '@parley/react/internal/channels/use-request.tsx';
+import { useRequest } from '@parley/react/internal/ui/use-request.tsx';
 
 const TYPING_PAUSE_MS = 200;
 

@@ -1,7 +1,7 @@
 /** Connects the chat components to the web client's routes and screens. */
 import { downscaler } from '@parley/react/internal/media/downscaler.ts';
 import { userDataStore } from '../user-data/loader.tsx';
-import type { Host } from '@parley/react/internal/chat/host.ts';
+import type { Host } from '@parley/react/internal/ui/host.ts';
 import { PAGE_HOST } from './page-host.ts';
 import { getMessageLink, openConversation, openThreadPanel, watchLinks } from './route.ts';
 import { ForwardSheet, PdfPages } from './web-screens.tsx';

@@ -5,17 +5,17 @@ import type { Auth } from '@parley/sdk/auth';
 import { type ReactNode, useCallback, useEffect, useRef, useState } from 'react';
 import { parseJoinCode, leaveJoinPage } from '../account/join-link.ts';
 import { useIsConsole } from '../admin/route.ts';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { CallProvider } from '../calls/slots.tsx';
 import { useOpenConversation } from '../channels/use-open-conversation.tsx';
 import { EncryptionSheets } from '../encryption/encryption-sheets.tsx';
 import { Welcome } from '../list/welcome.tsx';
 import { ProfileProvider } from '../people/profile-provider.tsx';
 import { useLayoutChoice } from '../settings/layout-choice.ts';
-import { ErrorBoundary, RenderError } from '@parley/react/internal/status/error-boundary.tsx';
+import { ErrorBoundary, RenderError } from '@parley/react/internal/ui/error-boundary.tsx';
 import { LiveRegion } from '@parley/react/internal/status/live-region.tsx';
 import { ListPrompt, PhonePrompt } from '../status/prompt-slots.tsx';
-import { ToastProvider } from '@parley/react/internal/status/toasts.tsx';
+import { ToastProvider } from '@parley/react/internal/ui/toasts.tsx';
 import { ReminderRoute } from '../later/reminder-route.ts';
 import { UnreadTitle } from '../unread/unread-title.tsx';
 import { NotifierSlot } from '../notifications/slots.tsx';
@@ -29,7 +29,7 @@ import { SETUP_KEY } from '../account/workspace.ts';
 import { GuestStart } from './guest-start.tsx';
 import { Landing } from './landing.tsx';
 import { resolveInternalLink } from './internal-links.ts';
-import { LayoutContext, useLayout } from '@parley/react/internal/chat/layout.ts';
+import { LayoutContext, useLayout } from '@parley/react/internal/ui/layout.ts';
 import {
   FinishSetup,
   Help,
@@ -40,7 +40,7 @@ import {
   ShareSheet,
 } from './web-screens.tsx';
 import { ThreadPanel, usePreloadScreens } from '@parley/react/internal/chat/lazy-screens.tsx';
-import { HostContext } from '@parley/react/internal/chat/host.ts';
+import { HostContext } from '@parley/react/internal/ui/host.ts';
 import { CHAT_HOST } from './chat-host.ts';
 import { type ListedConversation, useListModule } from './list-modules.ts';
 import {
@@ -52,8 +52,8 @@ import {
   useRoute,
   useThreadRoute,
 } from './route.ts';
-import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
-import { useBack } from '@parley/react/internal/chat/use-back.ts';
+import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
+import { useBack } from '@parley/react/internal/ui/use-back.ts';
 import { hasMinWidth, TWO_REGIONS_PX, useMinWidth } from './use-min-width.ts';
 import { useShellKeys } from './use-shell-keys.ts';
 import { TimesProvider } from '@parley/react/internal/chat/use-times.tsx';

@@ -2,15 +2,15 @@
 import type { Conversation } from '@parley/sdk';
 import { usePerson, useStore } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { CallBanner, CallButtons } from '../calls/slots.tsx';
 import { strings } from '../i18n/strings.ts';
 import { requestSearch } from '../list/search-request.ts';
 import { ConversationBody } from '@parley/react/internal/chat/conversation-body.tsx';
 import { ConversationTitle } from '@parley/react/internal/chat/conversation-title.tsx';
-import { useLayout } from '@parley/react/internal/chat/layout.ts';
+import { useLayout } from '@parley/react/internal/ui/layout.ts';
 import { useTitle } from '@parley/react/internal/chat/use-title.ts';
-import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { openConversation } from './route.ts';
 import { lazyWebScreen } from './web-screens.tsx';
 

@@ -1,7 +1,7 @@
 /** Each layout has its own list pane. Only the active layout's code is part of the first load. */
 import type { Auth } from '@parley/sdk/auth';
 import { type ComponentType, type ReactNode, type RefObject, useEffect, useState } from 'react';
-import type { Layout } from '@parley/react/internal/chat/layout.ts';
+import type { Layout } from '@parley/react/internal/ui/layout.ts';
 
 export interface ListedConversation {
   readonly id: string;

@@ -1,9 +1,9 @@
 /** Links a new device from an existing one, either by scanning a QR code on one of the devices or by typing a code. */
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
-import { InlineConfirm } from '@parley/react/internal/chat/inline-confirm.tsx';
-import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
-import { useToast } from '@parley/react/internal/status/toasts.tsx';
+import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
+import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
+import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { CodeForm } from './code-form.tsx';

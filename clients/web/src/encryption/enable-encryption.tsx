@@ -5,7 +5,7 @@
 import type { Conversation } from '@parley/sdk';
 import { useInfo, usePerson } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
-import { InlineConfirm } from '@parley/react/internal/chat/inline-confirm.tsx';
+import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
 import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
 import { getDisplayName } from '@parley/react/internal/text/names.ts';

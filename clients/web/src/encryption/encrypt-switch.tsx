@@ -1,7 +1,7 @@
 /** The toggle that enables encryption for a new group, along with an explanation. */
 import type { User } from '@parley/sdk';
 import { type ReactNode, useState } from 'react';
-import { SettingSwitch } from '../chat/setting-switch.tsx';
+import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import { strings } from '../i18n/strings.ts';
 import {
   useEncryption,

@@ -6,7 +6,7 @@ import { useMe } from '@parley/sdk/react';
 import { type ReactNode, useContext, useEffect, useRef, useState } from 'react';
 import { ApproveSheet, RecoverySheet, SafetySheet, UnlockSheet } from '../chat/web-screens.tsx';
 import { useRoute } from '../chat/route.ts';
-import { useToast } from '@parley/react/internal/status/toasts.tsx';
+import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import { strings } from '../i18n/strings.ts';
 import { rotateKeys, isRotationPending } from './key-rotation.ts';
 import { takeDeviceLink } from './link-url.ts';

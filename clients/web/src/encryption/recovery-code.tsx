@@ -4,9 +4,9 @@
  */
 import { useMe } from '@parley/sdk/react';
 import { type ReactNode, useCallback, useEffect, useState } from 'react';
-import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { saveBlob } from '@parley/react/internal/media/save.ts';
-import { useCopy } from '@parley/react/internal/status/toasts.tsx';
+import { useCopy } from '@parley/react/internal/ui/toasts.tsx';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { GroupedCode, splitIntoGroups } from './grouped-code.tsx';

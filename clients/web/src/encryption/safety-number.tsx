@@ -1,9 +1,9 @@
 /** The safety number that two users compare to rule out a man-in-the-middle attack. */
 import type { SafetyNumber as Known } from '@parley/sdk';
 import { type ReactNode, useCallback, useEffect, useState } from 'react';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useRoute } from '../chat/route.ts';
-import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useName } from '@parley/react/internal/chat/use-title.ts';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';

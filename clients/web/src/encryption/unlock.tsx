@@ -3,9 +3,9 @@
  * code, or create new keys.
  */
 import { type ReactNode, useCallback, useEffect, useState } from 'react';
-import { InlineConfirm } from '@parley/react/internal/chat/inline-confirm.tsx';
-import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
-import { ActionRow } from '../info/action-row.tsx';
+import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
+import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
+import { ActionRow } from '@parley/react/internal/ui/action-row.tsx';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { CodeForm } from './code-form.tsx';

@@ -1,5 +1,5 @@
 /** The console's English strings for each layout. The workspace layout calls groups channels. */
-import type { Layout } from '@parley/react/internal/chat/layout.ts';
+import type { Layout } from '@parley/react/internal/ui/layout.ts';
 import { enAdmin } from './en-admin.ts';
 
 const workspace: typeof enAdmin = {

@@ -2,7 +2,7 @@
 import type { Conversation, User } from '@parley/sdk';
 import { useInfo } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
-import { FooterButton, Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { FooterButton, Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useMissingKeys } from '../encryption/use-missing-keys.ts';
 import { strings } from '../i18n/strings.ts';
 import type { ActionRunner } from './member-menu.tsx';

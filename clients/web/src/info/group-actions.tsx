@@ -2,14 +2,14 @@
 import type { Conversation } from '@parley/sdk';
 import { useInfo, useMe } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
-import { InlineConfirm } from '@parley/react/internal/chat/inline-confirm.tsx';
+import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
 import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
-import { useToast } from '@parley/react/internal/status/toasts.tsx';
+import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { useGroupLabels } from './use-group-labels.ts';
-import { ActionRow } from './action-row.tsx';
+import { ActionRow } from '@parley/react/internal/ui/action-row.tsx';
 import { GroupSettings } from './group-settings.tsx';
 import { InviteSheet } from './invite-sheet.tsx';
 import { WebhookSheet } from './webhook-sheet.tsx';

@@ -5,8 +5,8 @@
 import type { Conversation, ConversationSettings } from '@parley/sdk';
 import { useInfo } from '@parley/sdk/react';
 import { type SubmitEvent, type ReactNode, useState } from 'react';
-import { InlineConfirm } from '@parley/react/internal/chat/inline-confirm.tsx';
-import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
+import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';

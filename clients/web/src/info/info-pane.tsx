@@ -7,7 +7,7 @@ import { useClient, useStore, useMe } from '@parley/sdk/react';
 import { type ReactNode, useRef, useEffect } from 'react';
 import { BotBadge } from '@parley/react/internal/art/bot-badge.tsx';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { LockBadge } from '@parley/react/internal/art/lock-badge.tsx';
 import {
   ConversationMenu,
@@ -16,7 +16,7 @@ import {
 } from '@parley/react/internal/chat/conversation-menu.tsx';
 import { Topic } from '@parley/react/internal/chat/topic.tsx';
 import { ChannelActions, ChannelSwitches } from '../channels/channel-actions.tsx';
-import { useRetainFocus } from '@parley/react/internal/chat/use-retain-focus.ts';
+import { useRetainFocus } from '@parley/react/internal/ui/use-retain-focus.ts';
 import { useIsReadOnly, useTitle } from '@parley/react/internal/chat/use-title.ts';
 import { EncryptionStatus } from '../encryption/encryption-status.tsx';
 import { PhotoButton } from '../media/photo-button.tsx';

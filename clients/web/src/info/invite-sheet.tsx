@@ -3,16 +3,16 @@ import type { Conversation, Invitation } from '@parley/sdk';
 import { useInfo, useMe } from '@parley/sdk/react';
 import { type SubmitEvent, type ReactNode, useCallback, useEffect, useState } from 'react';
 import { useSignupPolicy } from '../account/use-signup-policy.ts';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
-import { InlineConfirm } from '@parley/react/internal/chat/inline-confirm.tsx';
-import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
+import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
+import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
-import { useCopy } from '@parley/react/internal/status/toasts.tsx';
+import { useCopy } from '@parley/react/internal/ui/toasts.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
 import { canManage } from '@parley/react/internal/info/roles.ts';
-import { SettingSwitch } from '../chat/setting-switch.tsx';
+import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import { strings } from '../i18n/strings.ts';
 
 interface InviteSheetProps {

@@ -6,8 +6,8 @@ import { GroupPreview } from '../account/invite-page.tsx';
 import { takePendingJoin } from '../account/pending-join.ts';
 import { useInvitation } from '../account/use-invitation.ts';
 import { getInvitedGroupId } from '@parley/react/internal/art/flag-pattern.ts';
-import { useLayout } from '@parley/react/internal/chat/layout.ts';
-import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { useLayout } from '@parley/react/internal/ui/layout.ts';
+import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
 

@@ -4,7 +4,7 @@ import { useClient, useStore, useMe } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { BotBadge } from '@parley/react/internal/art/bot-badge.tsx';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import {
   getAvailability,
   PRESENCE_MEMBERS_MAX,

@@ -1,9 +1,9 @@
 /** A native popover with the member actions that the current user's role allows. */
 import type { Conversation, Role } from '@parley/sdk';
 import { type ReactNode, useRef, useState } from 'react';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
-import { handleMenuKey, openMenuAt } from '@parley/react/internal/chat/menu.ts';
-import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
+import { handleMenuKey, openMenuAt } from '@parley/react/internal/ui/menu.ts';
+import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { strings } from '../i18n/strings.ts';
 import { useGroupLabels } from './use-group-labels.ts';
 import { type RoleChoices, getRoleChoices } from '@parley/react/internal/info/roles.ts';

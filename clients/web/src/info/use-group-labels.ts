@@ -1,7 +1,7 @@
 /** The labels that name a conversation as either a channel or a group. */
 import type { Conversation } from '@parley/sdk';
 import { useInfo } from '@parley/sdk/react';
-import { isCalledChannel, useLayout } from '@parley/react/internal/chat/layout.ts';
+import { isCalledChannel, useLayout } from '@parley/react/internal/ui/layout.ts';
 import { strings } from '../i18n/strings.ts';
 
 type GroupLabels = Record<'name' | 'settings' | 'leave' | 'remove' | 'close', string>;

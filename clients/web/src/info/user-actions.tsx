@@ -4,12 +4,12 @@
  */
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
-import { InlineConfirm } from '@parley/react/internal/chat/inline-confirm.tsx';
+import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
-import { useToast } from '@parley/react/internal/status/toasts.tsx';
+import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
-import { ActionRow } from './action-row.tsx';
+import { ActionRow } from '@parley/react/internal/ui/action-row.tsx';
 import { ReportSheet } from '@parley/react/internal/info/report-sheet.tsx';
 
 export function UserActions({ userId, name }: { userId: string; name: string }): ReactNode {

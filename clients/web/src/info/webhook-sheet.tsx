@@ -2,10 +2,10 @@
 import type { Conversation, Webhook } from '@parley/sdk';
 import { useClient, useMe } from '@parley/sdk/react';
 import { type SubmitEvent, type ReactNode, useCallback, useEffect, useState } from 'react';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
-import { InlineConfirm } from '@parley/react/internal/chat/inline-confirm.tsx';
-import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
-import { useCopy } from '@parley/react/internal/status/toasts.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
+import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
+import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
+import { useCopy } from '@parley/react/internal/ui/toasts.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';

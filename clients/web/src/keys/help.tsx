@@ -1,6 +1,6 @@
 /** The keyboard shortcut help (Ctrl+/). */
 import type { ReactNode } from 'react';
-import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { strings } from '../i18n/strings.ts';
 
 export function ShortcutHelp({ close }: { close: () => void }): ReactNode {

@@ -1,7 +1,7 @@
 /** Reminders arrive in a group that the web client does not list. Notifications and links to it open Later. */
 import { useLayoutEffect } from 'react';
-import { useLayout } from '@parley/react/internal/chat/layout.ts';
-import { ValueStore } from '@parley/react/internal/chat/value-store.ts';
+import { useLayout } from '@parley/react/internal/ui/layout.ts';
+import { ValueStore } from '@parley/react/internal/ui/value-store.ts';
 import { replaceWithPage, useRoute } from '../chat/route.ts';
 import { showSidebarView } from '../list/sidebar-view.ts';
 import { useRemindersId } from '../unread/use-counts.ts';

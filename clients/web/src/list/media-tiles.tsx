@@ -1,7 +1,7 @@
 /** The photos and videos of a search hit, as tiles of the media gallery. */
 import type { Attachment, FoundMessage } from '@parley/sdk';
 import { type ReactNode, useRef } from 'react';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import { strings } from '../i18n/strings.ts';
 import { useNearViewport } from '@parley/react/internal/media/attachments.tsx';

@@ -2,7 +2,7 @@
 import type { Conversation } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { QuoteText } from '@parley/react/internal/timeline/inline-text.tsx';
 
 interface PinListProps {

@@ -3,7 +3,7 @@
  * report with `data-settled` that it belongs to the current text.
  */
 import { type KeyboardEvent, type ReactNode, useLayoutEffect, useRef, useState } from 'react';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import type { SearchScope } from './search-request.ts';
 

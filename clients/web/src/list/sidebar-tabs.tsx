@@ -2,10 +2,10 @@
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ComponentType, type MouseEvent, type ReactNode, useId, useState } from 'react';
 import { flushSync } from 'react-dom';
-import { useLayout } from '@parley/react/internal/chat/layout.ts';
-import { lazyModule } from '@parley/react/internal/chat/lazy-module.ts';
+import { useLayout } from '@parley/react/internal/ui/layout.ts';
+import { lazyModule } from '@parley/react/internal/ui/lazy-module.ts';
 import { useUserData } from '@parley/react/internal/user-data/slots.tsx';
-import { Icon, type IconName } from '@parley/react/internal/art/icons.tsx';
+import { Icon, type IconName } from '@parley/react/internal/ui/icons.tsx';
 import { lazyWebScreen } from '../chat/web-screens.tsx';
 import { strings } from '../i18n/strings.ts';
 import { countActivity, formatCount } from '../unread/counts.ts';

@@ -4,7 +4,7 @@
  * localStorage so that the page can read it synchronously.
  */
 
-import type { Layout } from '@parley/react/internal/chat/layout.ts';
+import type { Layout } from '@parley/react/internal/ui/layout.ts';
 
 /** A text node, or an element with its attributes and children. */
 export type SerializedNode =

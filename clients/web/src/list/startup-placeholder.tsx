@@ -4,7 +4,7 @@
  */
 import { type ReactNode, useLayoutEffect, useRef, useState } from 'react';
 import { Splash } from '../art/splash.tsx';
-import type { Layout } from '@parley/react/internal/chat/layout.ts';
+import type { Layout } from '@parley/react/internal/ui/layout.ts';
 import { openConversation, usePageRoute, useRoute } from '../chat/route.ts';
 import { readLayout } from '../settings/layout-cache.ts';
 import { renderSnapshot } from './snapshot.ts';

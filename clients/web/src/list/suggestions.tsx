@@ -10,7 +10,7 @@ import { ServerInvite } from '../account/server-invite.tsx';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { getDisplayName } from '@parley/react/internal/text/names.ts';
 import { strings } from '../i18n/strings.ts';
-import { useLayout } from '@parley/react/internal/chat/layout.ts';
+import { useLayout } from '@parley/react/internal/ui/layout.ts';
 import { openPage } from '../chat/route.ts';
 import { lazyWebScreen } from '../chat/web-screens.tsx';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';

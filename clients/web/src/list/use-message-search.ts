@@ -2,7 +2,7 @@
 import { type Found, type FoundStore, listChannels } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { useCallback, useEffect, useMemo, useState } from 'react';
-import { useRequest } from '@parley/react/internal/channels/use-request.tsx';
+import { useRequest } from '@parley/react/internal/ui/use-request.tsx';
 import { useEncryption } from '@parley/react/internal/encryption/use-encryption.ts';
 import { strings } from '../i18n/strings.ts';
 import { parseSearch } from './search-filters.ts';

@@ -1,7 +1,7 @@
 /** Shown when no conversation is open. An empty list means nothing until the first sync has finished. */
 import { useConversations } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
-import { lazyModule } from '@parley/react/internal/chat/lazy-module.ts';
+import { lazyModule } from '@parley/react/internal/ui/lazy-module.ts';
 import { loadRareStrings, strings } from '../i18n/strings.ts';
 import type { WelcomeProps } from './suggestions.tsx';
 

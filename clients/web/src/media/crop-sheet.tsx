@@ -1,6 +1,6 @@
 /** Lets the user choose the square part of a photo to use as an avatar. */
 import { type ReactNode, useEffect, useRef, useState } from 'react';
-import { FooterButton, Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { FooterButton, Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { strings } from '../i18n/strings.ts';
 
 interface CropSheetProps {

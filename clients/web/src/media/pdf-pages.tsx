@@ -1,9 +1,9 @@
 /** Shows a PDF one page at a time, so that memory use does not depend on its length. */
 import { type ReactNode, useEffect, useEffectEvent, useRef, useState } from 'react';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import { openPdf, type PdfDocument, ViewerError } from './pdf-document.ts';
-import type { PdfPagesProps } from '@parley/react/internal/chat/host.ts';
+import type { PdfPagesProps } from '@parley/react/internal/ui/host.ts';
 import './pdf-pages.css';
 
 export function PdfPages({ blob, onError }: PdfPagesProps): ReactNode {

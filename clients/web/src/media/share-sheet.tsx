@@ -3,7 +3,7 @@ import type { Conversation } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
 import { openConversation } from '../chat/route.ts';
-import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
 import { strings } from '../i18n/strings.ts';
 import { SearchResults } from '../list/search-results.tsx';

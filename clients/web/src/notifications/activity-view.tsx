@@ -4,7 +4,7 @@ import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useMemo, useState } from 'react';
 import { isPageAttended, onPageAttended } from '@parley/react/internal/chat/attention.ts';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
-import { useLayout } from '@parley/react/internal/chat/layout.ts';
+import { useLayout } from '@parley/react/internal/ui/layout.ts';
 import { openConversation } from '../chat/route.ts';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import { useName } from '@parley/react/internal/chat/use-title.ts';

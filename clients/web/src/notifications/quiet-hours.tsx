@@ -1,7 +1,7 @@
 /** The quiet hours settings: one range for every day, or a range for each weekday. Every valid change is saved at once. */
 import type { NotificationSettings, QuietDay } from '@parley/sdk';
 import { type ReactNode, useId, useState } from 'react';
-import { SettingSwitch } from '../chat/setting-switch.tsx';
+import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import { strings } from '../i18n/strings.ts';
 import './quiet-hours.css';
 

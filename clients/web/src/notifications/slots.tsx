@@ -1,7 +1,7 @@
 /** Loads the notification code after the first paint. */
 import type { ReactNode } from 'react';
 import { useClient, useStore } from '@parley/sdk/react';
-import { lazyModule } from '@parley/react/internal/chat/lazy-module.ts';
+import { lazyModule } from '@parley/react/internal/ui/lazy-module.ts';
 import { loadRareStrings } from '../i18n/strings.ts';
 
 const useNotifierModule = lazyModule(

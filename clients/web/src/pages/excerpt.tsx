@@ -3,7 +3,7 @@ import type { Conversation, MessageRow, Row } from '@parley/sdk';
 import { usePermissions, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
 import { flushSync } from 'react-dom';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { ConversationBody } from '@parley/react/internal/chat/conversation-body.tsx';
 import {
   type OpenConversation,
@@ -12,7 +12,7 @@ import {
 import { useEdits } from '@parley/react/internal/chat/use-edits.ts';
 import { useTitle } from '@parley/react/internal/chat/use-title.ts';
 import { ConversationScopeProvider } from '@parley/react/internal/media/files.tsx';
-import { ErrorBoundary, RenderError } from '@parley/react/internal/status/error-boundary.tsx';
+import { ErrorBoundary, RenderError } from '@parley/react/internal/ui/error-boundary.tsx';
 import { openConversation, openThreadPanel } from '../chat/route.ts';
 import { strings } from '../i18n/strings.ts';
 import { ExcerptRows } from './excerpt-rows.tsx';

@@ -3,7 +3,7 @@ import type { Conversation, Message } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import { type MouseEvent, type ReactNode, useEffect, useState } from 'react';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import { useName, useTitle } from '@parley/react/internal/chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';

@@ -1,7 +1,7 @@
 /** The workspace layout shows search, Unread, Threads, Activity, Later, channels and the archive in the main pane. */
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { FindResults, lazyWebScreen } from '../chat/web-screens.tsx';
 import {
   closeConversation,

@@ -2,9 +2,9 @@
 import { unreadConversations } from '@parley/sdk';
 import { useClient, useConnection, useStore } from '@parley/sdk/react';
 import { type ReactNode, useMemo, useRef, useState } from 'react';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { openConversation } from '../chat/route.ts';
-import { useRetainFocus } from '@parley/react/internal/chat/use-retain-focus.ts';
+import { useRetainFocus } from '@parley/react/internal/ui/use-retain-focus.ts';
 import { strings } from '../i18n/strings.ts';
 import { needsAttention } from '../sidebar/sections.ts';
 import { isDm } from '../unread/counts.ts';

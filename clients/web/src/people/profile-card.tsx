@@ -12,10 +12,10 @@ import {
 } from 'react';
 import { BotBadge } from '@parley/react/internal/art/bot-badge.tsx';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { CallContext } from '@parley/react/internal/calls/call-context.ts';
 import { openConversation } from '../chat/route.ts';
-import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
 import {
   formatPresence,

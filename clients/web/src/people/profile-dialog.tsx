@@ -1,6 +1,6 @@
 /** The profile card, the status editor and the profile editor, which load on demand. */
 import type { ReactNode } from 'react';
-import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { strings } from '../i18n/strings.ts';
 import { PauseNotifications } from '../notifications/settings-page.tsx';
 import { Profile } from '../settings/profile.tsx';

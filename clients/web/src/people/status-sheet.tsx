@@ -2,8 +2,8 @@
 import type { User } from '@parley/sdk';
 import { useClient, useConnection, useMe } from '@parley/sdk/react';
 import { type ReactNode, useId, useRef, useState } from 'react';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
-import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
+import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import {
   EmojiPopover,
   type EmojiPopoverHandle,

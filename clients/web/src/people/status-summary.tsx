@@ -1,7 +1,7 @@
 /** A user's whole status: the emoji, the text and when it ends. */
 import type { User } from '@parley/sdk';
 import type { ReactNode } from 'react';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import { EmojiText } from '@parley/react/internal/emoji/lazy-emoji.tsx';
 import { strings } from '../i18n/strings.ts';

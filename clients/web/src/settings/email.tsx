@@ -1,7 +1,7 @@
 /** The account's email address, used to reset a forgotten password. */
 import { type Auth, type OwnSignIn, signInWays } from '@parley/sdk/auth';
 import { type ReactNode, type SubmitEvent, useState } from 'react';
-import { Field } from '@parley/react/internal/account/field.tsx';
+import { Field } from '@parley/react/internal/ui/field.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import {
   getInvalidField,

@@ -1,7 +1,7 @@
 /** This browser's copy of the user's layout, which the first paint uses. */
 import { useSyncExternalStore } from 'react';
 import { readSession } from '../account/session-store.ts';
-import type { Layout } from '@parley/react/internal/chat/layout.ts';
+import type { Layout } from '@parley/react/internal/ui/layout.ts';
 
 const KEY = 'parley.layout';
 /** The splash screen stays until then. A new device has nothing else to show before the server responds. */

@@ -1,7 +1,7 @@
 /** The layout that this user sees. The server stores it with the notification settings. */
 import { useStore } from '@parley/sdk/react';
 import { useEffect } from 'react';
-import type { Layout } from '@parley/react/internal/chat/layout.ts';
+import type { Layout } from '@parley/react/internal/ui/layout.ts';
 import { useNotifications } from '../notifications/current.ts';
 import { cacheLayout, useCachedLayout } from './layout-cache.ts';
 

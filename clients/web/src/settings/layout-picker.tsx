@@ -1,7 +1,7 @@
 /** The choice between the two layouts. */
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
-import { type Layout, useLayout } from '@parley/react/internal/chat/layout.ts';
+import { type Layout, useLayout } from '@parley/react/internal/ui/layout.ts';
 import { strings } from '../i18n/strings.ts';
 import { useNotifications } from '../notifications/current.ts';
 import { cacheLayout } from './layout-cache.ts';

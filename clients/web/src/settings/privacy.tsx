@@ -3,7 +3,7 @@ import type { Privacy as PrivacyChoices } from '@parley/sdk';
 import { useClient, useMe, useStore } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
-import { SettingSwitch } from '../chat/setting-switch.tsx';
+import { SettingSwitch } from '@parley/react/internal/ui/setting-switch.tsx';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
 import { useName } from '@parley/react/internal/chat/use-title.ts';
 import {

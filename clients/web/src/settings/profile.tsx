@@ -13,7 +13,7 @@ import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { PhotoButton } from '../media/photo-button.tsx';
 import { StatusSheet } from '../people/status-sheet.tsx';
 import { StatusSummary } from '../people/status-summary.tsx';
-import { useToast } from '@parley/react/internal/status/toasts.tsx';
+import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import { readField } from '@parley/react/internal/text/form-text.ts';
 import { getDisplayName } from '@parley/react/internal/text/names.ts';
 import { getReason, describeReason } from '@parley/react/internal/text/reason-text.ts';

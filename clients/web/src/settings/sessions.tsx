@@ -2,7 +2,7 @@
 import type { Devices, EndToEnd, Session } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useCallback, useContext, useEffect, useState } from 'react';
-import { InlineConfirm } from '@parley/react/internal/chat/inline-confirm.tsx';
+import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
 import {
   EncryptionContext,

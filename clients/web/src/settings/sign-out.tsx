@@ -1,6 +1,6 @@
 /** Signs out of this device. Shows a warning first if signing out could delete the only copy of the encryption keys. */
 import { type ReactNode, useState } from 'react';
-import { InlineConfirm } from '@parley/react/internal/chat/inline-confirm.tsx';
+import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
 import {
   useEncryption,
   useHasEncryptedChats,

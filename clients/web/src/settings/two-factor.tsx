@@ -2,7 +2,7 @@
 import { type Auth, type Factor, type NewFactor, signInWays } from '@parley/sdk/auth';
 import { type ReactNode, type RefObject, useRef, useState } from 'react';
 import { TotpSecret } from '../account/totp-secret.tsx';
-import { Field } from '@parley/react/internal/account/field.tsx';
+import { Field } from '@parley/react/internal/ui/field.tsx';
 import { hasPasskeys, createPasskey } from '../account/passkey.ts';
 import { RecoveryCodes } from '../account/recovery-codes.tsx';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';

@@ -11,7 +11,7 @@ import {
   useState,
 } from 'react';
 import { flushSync } from 'react-dom';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import { getKeyName } from '@parley/react/internal/keys/keys.ts';
 import { useRowMenu } from '@parley/react/internal/list/use-row-menu.tsx';

@@ -3,7 +3,7 @@ import { type Info, notifyLevel } from '@parley/sdk';
 import { useClient, usePerson, useStore } from '@parley/sdk/react';
 import { memo, type ReactNode, useMemo } from 'react';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
-import { Icon, type IconName } from '@parley/react/internal/art/icons.tsx';
+import { Icon, type IconName } from '@parley/react/internal/ui/icons.tsx';
 import { useHasCall } from '../calls/slots.tsx';
 import { getAvailability, useUserPresence } from '@parley/react/internal/chat/use-presence.ts';
 import { useTitle } from '@parley/react/internal/chat/use-title.ts';

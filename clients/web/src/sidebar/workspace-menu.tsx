@@ -2,9 +2,9 @@
 import { type ReactNode, useLayoutEffect, useRef, useState } from 'react';
 import { InviteSheet } from '../account/invite-people.tsx';
 import { useIsAdmin } from '../account/use-is-admin.ts';
-import { Icon, type IconName } from '@parley/react/internal/art/icons.tsx';
+import { Icon, type IconName } from '@parley/react/internal/ui/icons.tsx';
 import type { ListPaneProps } from '../chat/list-modules.ts';
-import { handleMenuKey, openMenuAt } from '@parley/react/internal/chat/menu.ts';
+import { handleMenuKey, openMenuAt } from '@parley/react/internal/ui/menu.ts';
 import { openPage } from '../chat/route.ts';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
 import { strings } from '../i18n/strings.ts';

@@ -4,7 +4,7 @@ import { useClient, useMe, usePresence, useStore } from '@parley/sdk/react';
 import { type ReactNode, use, useLayoutEffect, useMemo, useRef, useState } from 'react';
 import { useWorkspace } from '../account/workspace.ts';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { lazyWebScreen } from '../chat/web-screens.tsx';
 import type { ListPaneProps } from '../chat/list-modules.ts';
 import { openPage, usePageRoute } from '../chat/route.ts';

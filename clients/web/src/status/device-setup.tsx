@@ -3,7 +3,7 @@ import './device-setup.css';
 import type { Client } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useReducer, useState } from 'react';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { describeReason, getReason } from '@parley/react/internal/text/reason-text.ts';
 import { readSession } from '../account/session-store.ts';
 import { useWorkspace } from '../account/workspace.ts';

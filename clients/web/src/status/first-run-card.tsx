@@ -1,6 +1,6 @@
 /** Offers notifications. A phone gets its setup steps at once, and a desktop a single question after the first message. */
 import { type ReactNode, useState, useSyncExternalStore } from 'react';
-import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { TWO_REGIONS_PX, useMinWidth } from '../chat/use-min-width.ts';
 import { LinkPrompt } from '../encryption/link-prompt.tsx';
 import { RecoveryPrompt } from '../encryption/recovery-prompt.tsx';

@@ -1,7 +1,7 @@
 /** Mount points for the offers to link a device, create a recovery key and turn on notifications, which load after the first sync. */
 import { useConnection } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
-import { lazyModule } from '@parley/react/internal/chat/lazy-module.ts';
+import { lazyModule } from '@parley/react/internal/ui/lazy-module.ts';
 import { loadRareStrings } from '../i18n/strings.ts';
 
 const useCards = lazyModule(

@@ -2,14 +2,14 @@
 import type { Conversation } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type KeyboardEvent, type ReactNode, useState } from 'react';
-import { InlineConfirm } from '@parley/react/internal/chat/inline-confirm.tsx';
-import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
+import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { isKnownPlaintext } from '@parley/react/internal/encryption/plaintext-status.ts';
 import { useEncryption } from '@parley/react/internal/encryption/use-encryption.ts';
 import { SearchResults } from '../list/search-results.tsx';
-import { useToast } from '@parley/react/internal/status/toasts.tsx';
+import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import { strings } from '../i18n/strings.ts';
-import type { ForwardSheetProps } from '@parley/react/internal/chat/host.ts';
+import type { ForwardSheetProps } from '@parley/react/internal/ui/host.ts';
 
 export function ForwardSheet(props: ForwardSheetProps): ReactNode {
   const { conversation, messageKey, close } = props;

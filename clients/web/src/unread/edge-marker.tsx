@@ -1,6 +1,6 @@
 /** Points to the unread counts that are scrolled out of view. */
 import type { ReactNode } from 'react';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import { type EdgeCount, formatCount } from './counts.ts';
 

@@ -2,7 +2,7 @@
 import { type ActivityEntry, remindersConversationId, unreadConversations } from '@parley/sdk';
 import { useClient, useMe, useStore } from '@parley/sdk/react';
 import { useMemo } from 'react';
-import { useLayout } from '@parley/react/internal/chat/layout.ts';
+import { useLayout } from '@parley/react/internal/ui/layout.ts';
 import { useNotifications } from '../notifications/current.ts';
 import { countUnread, getTitleCount, type UnreadCounts } from './counts.ts';
 

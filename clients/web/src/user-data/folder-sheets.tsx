@@ -3,11 +3,11 @@ import { type Folder, FOLDER_NAME_MAX, FOLDERS_MAX, type UserData } from '@parle
 import { useStore } from '@parley/sdk/react';
 import { type ReactNode, useRef, useState } from 'react';
 import { flushSync } from 'react-dom';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
-import { InlineConfirm } from '@parley/react/internal/chat/inline-confirm.tsx';
-import { Sheet } from '@parley/react/internal/chat/sheet.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
+import { InlineConfirm } from '@parley/react/internal/ui/inline-confirm.tsx';
+import { Sheet } from '@parley/react/internal/ui/sheet.tsx';
 import { strings } from '../i18n/strings.ts';
-import { useToast } from '@parley/react/internal/status/toasts.tsx';
+import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 
 type Folders = UserData['folders'];
 

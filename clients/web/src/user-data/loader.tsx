@@ -4,7 +4,7 @@ import { type ReactNode, useEffect, useState } from 'react';
 import { useHasFeature } from '@parley/react/internal/chat/use-feature.ts';
 import { loadRareStrings } from '../i18n/strings.ts';
 import type { LoadedComponents, UserDataSync } from './user-data-sync.tsx';
-import { ValueStore } from '@parley/react/internal/chat/value-store.ts';
+import { ValueStore } from '@parley/react/internal/ui/value-store.ts';
 
 const LOAD_AFTER_MS = 1_000;
 

@@ -1,11 +1,11 @@
 /** The menu item and the button that save a message, and the mark on a saved message. */
 import { useStore } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
-import { useToast } from '@parley/react/internal/status/toasts.tsx';
-import type { SaveProps } from '@parley/react/internal/user-data/loaded.ts';
+import { useToast } from '@parley/react/internal/ui/toasts.tsx';
+import type { SaveProps } from '@parley/react/internal/ui/host-user-data.ts';
 
 export function SavedMark(props: SaveProps): ReactNode {
   return (

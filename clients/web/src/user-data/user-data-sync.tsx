@@ -3,15 +3,15 @@ import { syncUserData, type UserData } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
 import { createPortal } from 'react-dom';
-import { Icon } from '@parley/react/internal/art/icons.tsx';
+import { Icon } from '@parley/react/internal/ui/icons.tsx';
 import { useIsReadOnly } from '@parley/react/internal/chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
-import { useToast } from '@parley/react/internal/status/toasts.tsx';
+import { useToast } from '@parley/react/internal/ui/toasts.tsx';
 import { describeReason } from '@parley/react/internal/text/reason-text.ts';
 import { FolderBar } from './folder-bar.tsx';
 import { MoveSheet } from './folder-sheets.tsx';
 import { SaveButton, SavedMark, SaveItem } from './save-controls.tsx';
-import type { LoadedUserData } from '@parley/react/internal/user-data/loaded.ts';
+import type { LoadedUserData } from '@parley/react/internal/ui/host-user-data.ts';
 
 interface MoveItemProps {
   readonly conversationId: string;

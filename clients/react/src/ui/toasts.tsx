@@ -8,7 +8,7 @@ import {
   useRef,
   useState,
 } from 'react';
-import { copyText } from '../text/copy.ts';
+import { copyText } from './copy.ts';
 import { strings } from '../i18n/strings.ts';
 
 const SHOWN_MS = 4_000;

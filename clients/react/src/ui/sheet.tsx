@@ -1,6 +1,6 @@
 /** Native modal dialogs. They close on Esc, Back or a backdrop click, and focus is restored automatically. */
 import { type ReactNode, useId, useLayoutEffect, useRef } from 'react';
-import { Icon } from '../art/icons.tsx';
+import { Icon } from './icons.tsx';
 import { strings } from '../i18n/strings.ts';
 import { useBack } from './use-back.ts';
 

@@ -1,7 +1,7 @@
 /** Catches errors thrown during rendering. Without a boundary, React blanks the whole page. */
 import { Component, type ReactNode } from 'react';
 import { strings } from '../i18n/strings.ts';
-import { useHost } from '../chat/host.ts';
+import { useHost } from './host.ts';
 
 interface ErrorBoundaryProps {
   readonly fallback: ReactNode;

@@ -2,7 +2,7 @@
 import { useConnection } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
 import { strings } from '../i18n/strings.ts';
-import { describeChannelError } from './channel-errors.ts';
+import { describeChannelError } from '../channels/channel-errors.ts';
 
 interface Request<T> {
   readonly value?: T;

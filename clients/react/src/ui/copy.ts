@@ -1,4 +1,4 @@
-import { getFocused } from '../chat/focus.ts';
+import { getFocused } from './focus.ts';
 
 /**
  * Copies text to the clipboard. `navigator.clipboard` is missing on plain HTTP and may be denied elsewhere. The legacy

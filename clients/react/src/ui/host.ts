@@ -4,7 +4,7 @@
  */
 import type { Conversation, ConversationRow, MessageRow, ServiceRow, Store } from '@parley/sdk';
 import { type ComponentType, createContext, type ReactNode, useContext } from 'react';
-import type { LoadedUserData } from '../user-data/loaded.ts';
+import type { LoadedUserData } from './host-user-data.ts';
 import type { Layout } from './layout.ts';
 
 export interface MessageAction {

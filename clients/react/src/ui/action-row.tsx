@@ -1,6 +1,6 @@
 /** An action row in the details panel for a user or conversation. */
 import type { ReactNode } from 'react';
-import { Icon, type IconName } from '@parley/react/internal/art/icons.tsx';
+import { Icon, type IconName } from './icons.tsx';
 
 interface ActionRowProps {
   readonly icon: IconName;
