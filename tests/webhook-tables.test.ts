@@ -12,7 +12,7 @@ interface Parser {
 }
 
 /** The client belongs to another TypeScript project. */
-const PARSER = new URL('../clients/react/src/markup/blocks.ts', import.meta.url).href;
+const PARSER = new URL('../clients/sdk/src/markup/blocks.ts', import.meta.url).href;
 const UNITS = ['a', '|', '\\', '\n', ' ', '---', '# ', '- ', '`', '👍', 'https://a.example/'];
 const EMOJI = new EmojiNames();
 

@@ -38,7 +38,7 @@ const PAGE_DEFAULT = 50;
 /** Reading a profile costs about as much as comparing 20 names. */
 const PROFILE_BATCH_COST = 20 * USER_IDS_MAX;
 const POSITION_BYTES = 2 * (1 + SORT_KEY_UNITS);
-/** These two rules are also those of the composer (clients/react/src/markup/markup.ts). */
+/** These two rules are also those of the composer (clients/sdk/src/markup/markup.ts). */
 const MENTION_UNITS_MAX = 50;
 const NAME_CONTINUES = /^(?:[._-]*[\p{L}\p{N}]|\p{M})/u;
 

@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-1
-// @covers clients/web/src/chat clients/react/src/chat clients/react/src/timeline clients/web/src/list clients/react/src/list
+// @covers clients/web/src/chat clients/react/src/chat clients/react/src/ui clients/react/src/timeline clients/web/src/list clients/react/src/list
 /** Tests message and conversation features beyond basic sending: replies, formatting, mentions, menus and settings. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

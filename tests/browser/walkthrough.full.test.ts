@@ -1,7 +1,7 @@
 // @requires chromium
 // @group browser-2
 // @no-rerun
-// @covers clients/web/src/chat clients/react/src/chat clients/react/src/timeline clients/sdk/src/outbox clients/sdk/src/sync
+// @covers clients/web/src/chat clients/react/src/chat clients/react/src/ui clients/react/src/timeline clients/sdk/src/outbox clients/sdk/src/sync
 /**
  * The full walkthrough. Users find each other, chat in a direct conversation and in a group of three, and see the sent,
  * delivered and read states. One user goes offline while everyone keeps sending, and then reconnects. This is then

@@ -1,5 +1,5 @@
 // @requires chromium
-// @covers clients/react/src/composer clients/react/src/markup clients/web/src/media/pdf- clients/react/src/media/file-preview clients/react/src/schedule/remind- core/markup
+// @covers clients/react/src/composer clients/sdk/src/markup clients/web/src/media/pdf- clients/react/src/media/file-preview clients/react/src/schedule/remind- core/markup
 /** Tests the formatting toolbar, block formatting, cards, commands and file previews. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

@@ -1,6 +1,6 @@
 /** Turns `#name` in an outgoing message into a link to the channel. */
 import type { Client, Text } from '@parley/sdk';
-import type { ParsedMarkup } from '../markup/markup.ts';
+import type { ParsedMarkup } from '@parley/sdk/markup';
 
 const known = new WeakMap<Client, Map<string, string>>();
 

@@ -1,6 +1,6 @@
 /** A conversation's topic, which is plain text whose URLs are links. */
 import { Fragment, type ReactNode } from 'react';
-import { findLinks } from '../markup/links.ts';
+import { findLinks } from '@parley/sdk/markup';
 import { TextLink } from '../timeline/text-link.tsx';
 import { useShortLinks } from '../timeline/use-short-links.ts';
 

@@ -1,6 +1,6 @@
 import type { Conversation, MessageRow, Timeline } from '@parley/sdk';
 import { useCallback } from 'react';
-import { toMarkup } from '../markup/markup.ts';
+import { toMarkup } from '@parley/sdk/markup';
 import { isEditable } from '../timeline/failure.ts';
 
 interface EditActions {

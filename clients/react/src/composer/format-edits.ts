@@ -1,5 +1,5 @@
 /** The toolbar's edits of the text field. Each is one step in the field's undo history. */
-import { LINE_MARKERS } from '../markup/parser.ts';
+import { LINE_MARKERS } from '@parley/sdk/markup';
 import { replaceRange, toggleMarker } from './format-keys.ts';
 
 type LineFormat = keyof typeof LINE_MARKERS;

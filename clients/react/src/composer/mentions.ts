@@ -2,7 +2,7 @@
 import type { Client, Conversation, User, UserGroup } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type RefObject, useEffect, useState } from 'react';
-import { type MentionResolver, foldName, MENTION_START, parseMarkup } from '../markup/markup.ts';
+import { type MentionResolver, foldName, MENTION_START, parseMarkup } from '@parley/sdk/markup';
 import {
   getGroupNames,
   getKnownMembers,

@@ -2,7 +2,7 @@
 import type { Client, Conversation, Text } from '@parley/sdk';
 import { getKnownChannels, linkChannels } from '../channels/channel-links.ts';
 import { findLoadedEmoji } from '../emoji/lazy-emoji.tsx';
-import { parseMarkup } from '../markup/markup.ts';
+import { parseMarkup } from '@parley/sdk/markup';
 import { getKnownMembers } from './known-members.ts';
 import { createMentionResolver } from './mentions.ts';
 import { createUserGroupResolver, getUserGroups } from './user-groups.ts';

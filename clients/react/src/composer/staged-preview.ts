@@ -5,7 +5,7 @@ import { useCallback, useEffect, useMemo, useState } from 'react';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { isKnownPlaintext } from '../encryption/plaintext-status.ts';
 import { useEncryption } from '../encryption/use-encryption.ts';
-import { findLinks, type LinkFinder } from '../markup/links.ts';
+import { findLinks, type LinkFinder } from '@parley/sdk/markup';
 import { useShortLinks } from '../timeline/use-short-links.ts';
 import { areLinkPreviewsOn } from '../media/link-preview-setting.ts';
 import { useFiles } from '../media/files.tsx';

@@ -7,7 +7,7 @@ import {
   type User,
   type UserGroup,
 } from '@parley/sdk';
-import { foldName } from '../markup/markup.ts';
+import { foldName } from '@parley/sdk/markup';
 import { getDisplayName, hasGeneratedUsername } from '../text/names.ts';
 import { getReason } from '../text/reason-text.ts';
 import { foundMembers, getGroupNames, getKnownMembers, isLargeGroup } from './known-members.ts';

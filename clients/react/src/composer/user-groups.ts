@@ -2,7 +2,7 @@
 import { type Client, listUserGroups, type Text, type UserGroup } from '@parley/sdk';
 import { useClient, useMe, useStore } from '@parley/sdk/react';
 import { useEffect, useState } from 'react';
-import { foldName, type MentionResolver } from '../markup/markup.ts';
+import { foldName, type MentionResolver } from '@parley/sdk/markup';
 
 const MAX_AGE_MS = 300_000;
 const SUGGESTING_MAX_AGE_MS = 5_000;

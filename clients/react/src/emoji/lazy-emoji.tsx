@@ -1,7 +1,7 @@
 /** Entry points that load the emoji names and custom emoji only when some text needs them. */
 import type { ReactNode } from 'react';
 import { lazyModule } from '../ui/lazy-module.ts';
-import { EMOJI_RUN, type EmojiResolver } from '../markup/emoji-syntax.ts';
+import { EMOJI_RUN, type EmojiResolver } from '@parley/sdk/markup';
 import type { CompletionProps } from './completion.tsx';
 
 let resolver: EmojiResolver | undefined;

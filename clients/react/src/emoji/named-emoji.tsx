@@ -1,7 +1,7 @@
 /** Renders `:name:` as a standard or custom emoji. Unknown names stay text. */
 import type { CustomEmoji } from '@parley/sdk';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
-import { EMOJI_NAME, EMOJI_RUN } from '../markup/emoji-syntax.ts';
+import { EMOJI_NAME, EMOJI_RUN } from '@parley/sdk/markup';
 import { useNearViewport } from '../media/attachments.tsx';
 import { useCatalog, useCustomEmoji } from './catalog.ts';
 import { findStandardEmoji } from './short-names.ts';

@@ -7,7 +7,7 @@ import { describeFileError } from './file-error.ts';
 import { decodeText, ENCODINGS, guessEncoding } from './decode-text.ts';
 import { formatSize, getPreviewKind } from './file-kind.ts';
 import { useHost } from '../ui/host.ts';
-import { divideClusters } from '../text/long-clusters.ts';
+import { divideClusters } from '@parley/sdk/markup';
 import './file-preview.css';
 
 interface FilePreviewProps {

@@ -1,7 +1,7 @@
 /** A link preview. The image is included in the message, so the site is contacted only when a user follows the link. */
 import type { LinkCard, MessageRow } from '@parley/sdk';
 import { type CSSProperties, type ReactNode, useRef } from 'react';
-import { toSafeHref } from '../markup/links.ts';
+import { toSafeHref } from '@parley/sdk/markup';
 import { BlurredPreview, useNearViewport } from './attachments.tsx';
 import { LINK_PREVIEW_INDEX, useOpenedFile } from './files.tsx';
 

@@ -13,7 +13,7 @@ import { saveUrl } from './save.ts';
 import { type FileRef, useOpenedFile, useConversationScope } from './files.tsx';
 import { type PanZoom, usePanZoom } from './use-pan-zoom.ts';
 import { useRoot } from '../ui/host.ts';
-import { divideClusters } from '../text/long-clusters.ts';
+import { divideClusters } from '@parley/sdk/markup';
 
 interface ViewerProps extends FileRef {
   readonly onClose: () => void;

@@ -17,7 +17,7 @@ import { Sheet } from '../ui/sheet.tsx';
 import { useKnownMembers } from '../composer/known-members.ts';
 import { parseDraft } from '../composer/parse-draft.ts';
 import { strings } from '../i18n/strings.ts';
-import { toMarkup } from '../markup/markup.ts';
+import { toMarkup } from '@parley/sdk/markup';
 import { useFiles, useConversationScope } from '../media/files.tsx';
 import { getStagedFiles } from '../media/staged-files.ts';
 import { hasVisibleText, cleanField } from '../text/clean-text.ts';

@@ -1,6 +1,6 @@
 /** Syntax highlighting. The syntax tree is rendered as React elements, so code is never parsed as HTML. */
 import type { ReactNode } from 'react';
-import { type Code, parseCode, type SyntaxNode } from '../markup/syntax-tree.ts';
+import { type Code, parseCode, type SyntaxNode } from './syntax-tree.ts';
 import './highlight.css';
 
 export function highlightCode(code: Code): ReactNode {

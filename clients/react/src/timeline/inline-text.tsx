@@ -2,7 +2,7 @@
 import { type Quote, type SummarySource, toSummaryParts } from '@parley/sdk';
 import { type ReactNode, useMemo } from 'react';
 import { useName } from '../chat/use-title.ts';
-import { divideClusters } from '../text/long-clusters.ts';
+import { divideClusters } from '@parley/sdk/markup';
 import { strings } from '../i18n/strings.ts';
 
 export function MessageSummary({ source }: { readonly source: SummarySource }): ReactNode {

@@ -15,7 +15,7 @@ import {
 } from 'react';
 import { useName, useTitle } from '../chat/use-title.ts';
 import { strings } from '../i18n/strings.ts';
-import { toBlocks } from '../markup/blocks.ts';
+import { toBlocks } from '@parley/sdk/markup';
 import { useNearViewport } from '../media/attachments.tsx';
 import { useConversationScope } from '../media/files.tsx';
 import { QuoteText } from './inline-text.tsx';

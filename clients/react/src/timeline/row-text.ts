@@ -1,9 +1,8 @@
 /** A message's plain text, for displaying, copying or announcing it without formatting. */
 import { type Client, type MessageRow, type SummarySource, toSummaryParts } from '@parley/sdk';
 import { useEffect, useState } from 'react';
-import { toInlineSegments, toPlainLine } from '../markup/inline.ts';
+import { divideClusters, toInlineSegments, toPlainLine } from '@parley/sdk/markup';
 import { describeFiles } from '../media/file-kind.ts';
-import { divideClusters } from '../text/long-clusters.ts';
 import { getDisplayName } from '../text/names.ts';
 import { strings } from '../i18n/strings.ts';
 

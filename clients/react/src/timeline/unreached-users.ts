@@ -1,6 +1,6 @@
 /** Finds the users whom a message mentions but did not notify. */
 import { type Client, type Conversation, listUserGroups, type Text, type User } from '@parley/sdk';
-import { foldName, parseMarkup, toMarkup } from '../markup/markup.ts';
+import { foldName, parseMarkup, toMarkup } from '@parley/sdk/markup';
 import { searchEveryone } from '../people/search-everyone.ts';
 
 export interface Unreached {

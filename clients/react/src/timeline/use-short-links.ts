@@ -1,8 +1,8 @@
 /** Loads the detection of addresses without a scheme when a text may contain one. Until then, they are plain text. */
 import { lazyModule } from '../ui/lazy-module.ts';
-import type { LinkFinder } from '../markup/links.ts';
+import type { LinkFinder } from '@parley/sdk/markup';
 
-const useModule = lazyModule(() => import('../markup/short-links.ts'));
+const useModule = lazyModule(() => import('@parley/sdk/short-links'));
 
 export function useShortLinks(text: string): LinkFinder | undefined {
   const isNeeded = /\.\S|@/.test(text);

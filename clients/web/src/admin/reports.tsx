@@ -19,7 +19,7 @@ import { DeletedAccount, RemoveSpammer } from './remove-spammer.tsx';
 import { getDisplayName } from './user-row.tsx';
 import { buildLink, replaceRoute, useAdminRoute } from './route.ts';
 import { adminStrings } from './admin-strings.ts';
-import { divideClusters } from '@parley/react/internal/text/long-clusters.ts';
+import { divideClusters } from '@parley/sdk/markup';
 
 export function Reports(): ReactNode {
   const { id } = useAdminRoute();

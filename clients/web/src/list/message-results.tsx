@@ -8,7 +8,7 @@ import { type ReactNode, useEffect, useMemo, useRef, useState } from 'react';
 import { FlagAvatar } from '@parley/react/internal/art/flag.tsx';
 import { useName, useTitle } from '@parley/react/internal/chat/use-title.ts';
 import { useTimes } from '@parley/react/internal/chat/use-times.tsx';
-import { divideClusters } from '@parley/react/internal/text/long-clusters.ts';
+import { divideClusters } from '@parley/sdk/markup';
 import { getFirstName } from '@parley/react/internal/text/names.ts';
 import { strings } from '../i18n/strings.ts';
 import { MessageItem, PlaceName } from '../pages/message-item.tsx';

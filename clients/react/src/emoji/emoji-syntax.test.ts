@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { deriveSeed } from '../../../sdk/test/test-seed.ts';
-import { findStandardEmoji, searchNames } from '../emoji/short-names.ts';
-import { parseMarkup, toMarkup } from './markup.ts';
+import { findStandardEmoji, searchNames } from './short-names.ts';
+import { parseMarkup, toMarkup } from '@parley/sdk/markup';
 
 const convert = (source: string): string => parseMarkup(source, undefined, findStandardEmoji).body;
 

@@ -2,11 +2,15 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { deriveSeed } from '../../../sdk/test/test-seed.ts';
-import { createMemberResolver } from '../composer/mentions.ts';
-import { toBlocks } from './blocks.ts';
-import { findLinks } from './links.ts';
-import { type MentionResolver, parseMarkup, toMarkup } from './markup.ts';
-import { findShortLinks } from './short-links.ts';
+import { createMemberResolver } from './mentions.ts';
+import {
+  findLinks,
+  type MentionResolver,
+  parseMarkup,
+  toBlocks,
+  toMarkup,
+} from '@parley/sdk/markup';
+import { findShortLinks } from '@parley/sdk/short-links';
 
 const mentionResolver: MentionResolver = (name) =>
   name === 'bo.l' ? { type: 'mention', userId: 'usr_bo', name: 'Bo.L Lind' } : undefined;

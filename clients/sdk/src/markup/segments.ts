@@ -1,5 +1,5 @@
 /** Splits text into pieces that each have a single style, within the message's rendering budget. */
-import type { Entity } from '@parley/sdk';
+import type { Entity } from '../protocol/contract.ts';
 import { EMOJI_NAME, EMOJI_RUN } from './emoji-syntax.ts';
 import { type EntityIndex, type Span, STYLES } from './entity-index.ts';
 import { findLinks, type LinkFinder, type LinkMatch } from './links.ts';

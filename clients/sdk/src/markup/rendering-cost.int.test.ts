@@ -1,11 +1,11 @@
 /** Bounds the work that any message causes, by counting elements and reads of entities. */
 import assert from 'node:assert/strict';
-import type { Entity, Text } from '@parley/sdk';
+import type { Entity, Text } from '../protocol/contract.ts';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
-import { deriveSeed } from '../../../sdk/test/test-seed.ts';
+import { deriveSeed } from '../../test/test-seed.ts';
 import { type Block, toBlocks } from './blocks.ts';
-import { toSummaryParts } from '@parley/sdk';
+import { toSummaryParts } from '../protocol/message-summary.ts';
 import { parseMarkup, toMarkup } from './markup.ts';
 import type { Segment } from './segments.ts';
 

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { deriveSeed } from '../../../sdk/test/test-seed.ts';
-import { createMemberResolver } from '../composer/mentions.ts';
-import { parseMarkup, toMarkup } from './markup.ts';
+import { createMemberResolver } from './mentions.ts';
+import { parseMarkup, toMarkup } from '@parley/sdk/markup';
 
 const resolver = createMemberResolver([{ userId: 'usr_ana', username: 'ana' }]);
 const NAMES = ['@channel', '@here', '@all', '@everyone', '@Here', '＠all'];

@@ -2,8 +2,8 @@
  * Splits formatted text into blocks for display. Each block contains whole lines and is made up of pieces that each
  * have a single style. The work is linear in the message's size, and a budget bounds the result.
  */
-import type { Entity } from '@parley/sdk';
-import { divideFormattedClusters } from '../text/long-clusters.ts';
+import type { Entity } from '../protocol/contract.ts';
+import { divideFormattedClusters } from './long-clusters.ts';
 import { EntityIndex, type Layer, type Span } from './entity-index.ts';
 import type { LinkFinder } from './links.ts';
 import { LINE_MARKERS } from './parser.ts';

@@ -5,7 +5,7 @@
  * Line prefixes (`# `, `> `, `- `, `1. `) are kept in the text, so that clients that do not support these entities still
  * display them.
  */
-import type { Entity } from '@parley/sdk';
+import type { Entity } from '../protocol/contract.ts';
 import { EMOJI_NAME, EMOJI_RUN, type EmojiResolver } from './emoji-syntax.ts';
 import { EntityIndex } from './entity-index.ts';
 import {

@@ -1,5 +1,5 @@
 /** Looks up entities by position in constant time, however many there are and however they overlap. */
-import type { Entity, Text } from '@parley/sdk';
+import type { Entity, Text } from '../protocol/contract.ts';
 import { HEADING_MARKER } from './parser.ts';
 
 export interface Span {

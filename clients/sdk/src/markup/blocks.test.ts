@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
-import { deriveSeed } from '../../../sdk/test/test-seed.ts';
+import { deriveSeed } from '../../test/test-seed.ts';
 import { type FormattedText, toBlocks } from './blocks.ts';
 import { parseMarkup, toMarkup } from './markup.ts';
 import type { Segment } from './segments.ts';
