@@ -355,6 +355,7 @@ export class LiveConversation implements Conversation, TimelineOwner {
 
   onErased(span: Span): void {
     for (const timeline of this.#timelines) timeline.erase(span);
+    this.#quotes.eraseHidden();
   }
 
   /** Drops every copy of the conversation's content from memory. */

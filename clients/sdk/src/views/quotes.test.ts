@@ -71,6 +71,19 @@ describe('quotes', () => {
     assert.equal(notifications, 2);
   });
 
+  it('lose their content once the user hides the message', async () => {
+    const fixture = new ClientFixture();
+    const id = fixture.server.direct(ANA, BO);
+    for (const text of ['hidden', 'kept']) fixture.server.postMessage(id, BO, text);
+    const conversation = (await fixture.startDevice(ANA)).client.direct(BO);
+    const [hidden, kept] = [conversation.quote(1), conversation.quote(2)];
+    conversation.timeline();
+    await fixture.advance(300);
+    conversation.remove(hidden.get().key ?? assert.fail(), 'me');
+    await fixture.advance(300);
+    assert.deepEqual([hidden.get(), kept.get().text], [{ sequence: 1, deleted: true }, 'kept']);
+  });
+
   it('stay deleted if requested before the message was deleted and returned afterwards (S7)', async () => {
     const fixture = new ClientFixture();
     const conversation = fixture.server.direct(ANA, BO);

@@ -8,6 +8,7 @@ import type { Quote } from '../message-interface.ts';
 import type { ConversationId, Message, Sequence } from '../protocol/contract.ts';
 import type { ViewContext } from './view-context.ts';
 import { isPermanentError, getRetryAfterMs } from '../protocol/errors.ts';
+import { isHidden } from '../log/hidden-messages.ts';
 import { getVersion } from '../log/message-merge.ts';
 import { toQuote } from './timeline-rows.ts';
 import { Cell, type Store, type Watch } from '../store.ts';
@@ -101,6 +102,18 @@ export class Quotes {
   onOnline(): void {
     for (const sequence of [...this.#waiting]) this.#remove(sequence);
     this.#refresh();
+  }
+
+  /** Removes the content of the messages that the user has hidden or cleared. */
+  eraseHidden(): void {
+    const resource = this.#context.getLog(this.#id)?.resource;
+    const hidden = [...this.#quotes].filter(
+      ([sequence, { quote }]) =>
+        quote.key !== undefined && resource && isHidden(resource, sequence),
+    );
+    for (const [sequence, { change }] of hidden)
+      this.#quotes.set(sequence, { quote: { sequence, deleted: true }, change });
+    if (hidden.length > 0) this.#onChange();
   }
 
   erase(): void {
