@@ -7,6 +7,7 @@ import { describeProviderStatus } from '../../admin/provider-status.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { DAY, MINUTE } from '../../core/units.ts';
+import { toUuid } from '../../platform/database/rows.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../platform/system/real-time.ts';
 import { defaultConfig } from '../../server/testing/default-config.ts';
 import {
@@ -16,6 +17,7 @@ import {
 import type { Tokens } from '../../services/accounts/identity/contract.ts';
 import { ProviderChecks } from '../../services/accounts/identity/sign-in/provider-checks.ts';
 import type { ProviderIdentity } from '../../services/accounts/identity/sign-in/provider.ts';
+import { EXPIRED } from '../../services/push/push-tables.ts';
 import { toCaller, type Node } from '../system/identity-fixture.ts';
 import { CLIENT_ORIGIN, useFreshIdentity } from '../system/identity-setup.ts';
 import { assertRejected } from '../system/rejection.ts';
@@ -206,6 +208,25 @@ describe('checks with the identity provider', () => {
     sso.isDown = false;
     await failRefresh();
     assert.equal(await isSignedIn(tokens), false);
+  });
+
+  it('asks for a new sign-in by push at the limit, except after a sign-out or a rejection', async () => {
+    const [phone, stolen] = [
+      await signIn({ grant: undefined }),
+      await signIn({ grant: undefined }),
+    ];
+    const query = (text: string) => fresh.bench.query(fresh.target, text);
+    const expired = `select d.device_id from devices d join users u using (user_id) where ${EXPIRED}`;
+    for (const caller of [phone, stolen].map(toCaller))
+      await node.identity.updateDevice(caller, caller.deviceId, {
+        push: { provider: 'fcm', token: caller.deviceId },
+      });
+    await node.identity.revokeSession(toCaller(stolen), 'current');
+    await updateLinks(`limited_since = now() - interval '2 days'`);
+    await check();
+    assert.deepEqual(await query(expired), [{ device_id: toUuid('dev', phone.deviceId) }]);
+    await fresh.stores.providerLinks.lock(phone.userId);
+    assert.deepEqual(await query(expired), []);
   });
 
   it('exempts a user from the default limit until their first sign-in after the upgrade', async () => {

@@ -92,6 +92,10 @@ const LOCK: Statement = {
   name: 'provider_accounts_lock',
   text: `update provider_accounts set ${REJECTED}, check_due_at = clock_timestamp() where user_id = $1`,
 };
+const EXPIRE_SESSIONS: Statement = {
+  name: 'provider_accounts_expire_sessions',
+  text: 'update sessions set expires_at = $2 where user_id = $1 and revoked_at is null and expires_at > $2',
+};
 const REVOKE_INVITATIONS: Statement = {
   name: 'provider_accounts_revoke_invitations',
   text: `update signup_codes set revoked_at = now(), ${CLEAR_MAIL}
@@ -173,6 +177,11 @@ export class PgProviderLinks {
   /** A locked account can sign in only through the provider. */
   async lock(userId: UserId): Promise<void> {
     await this.#database.query(LOCK, [toUuid('usr', userId)]);
+  }
+
+  /** Precedes the revocation at the session limit, so that the devices get the last push of an expired session. */
+  async expireSessions(userId: UserId, timeMs: number): Promise<void> {
+    await this.#database.query(EXPIRE_SESSIONS, [toUuid('usr', userId), new Date(timeMs)]);
   }
 
   /** Otherwise, a locked admin could use their own link to create another account. */

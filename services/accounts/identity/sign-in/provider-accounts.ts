@@ -129,11 +129,12 @@ export class ProviderAccounts {
 
   /** Call this after locking the account. Push and email notifications end with the sessions. */
   async endAccess(row: AccountRow, cause: SignOutCause): Promise<void> {
-    const { revokeSessions, onSessionsRevoked } = this.#options;
+    const { links, clock, revokeSessions, onSessionsRevoked } = this.#options;
+    if (cause === 'expired') await links.expireSessions(row.userId, clock.nowMs());
     if ((await revokeSessions(row.userId)) > 0) onSessionsRevoked(row.userId, cause);
     if (cause === 'expired') return this.withholdRole(row);
     await this.syncRole(row, []);
-    return this.#options.links.revokeInvitations(row.userId);
+    return links.revokeInvitations(row.userId);
   }
 
   /** Removes a role that the provider can no longer confirm. The user was not rejected, so their invitations stay. */
