@@ -24,6 +24,7 @@ import { ExternalPostgres, query } from '../migration/external-postgres.ts';
 import { ApplicationsFixture } from './applications/fixture.ts';
 import { Inbox } from './inbox.ts';
 import { RestUser } from './rest-user.ts';
+import { SsoProvider } from './sso-provider.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const JOBS = DECLARATIONS.flatMap(({ jobs }) => jobs);
@@ -32,6 +33,7 @@ const WAIT = { timeoutMs: 120_000 };
 describe('parley doctor', () => {
   const postgres = new ExternalPostgres();
   const inbox = new Inbox();
+  const sso = new SsoProvider();
   /** A mock endpoint for the webhook, the bot, Kafka and OpenSearch. The server has no messages to send there. */
   const receiver = createServer((_, response) => response.end());
   const started = new Set<string>();
@@ -88,6 +90,7 @@ describe('parley doctor', () => {
   before(async () => {
     await once(receiver.listen(0, '127.0.0.1'), 'listening');
     await inbox.start();
+    await sso.start();
     address = `127.0.0.1:${(receiver.address() as AddressInfo).port}`;
     superuserUrl = await postgres.create('jobs');
     await runSql(`create role server login password 'secret'`);
@@ -97,6 +100,7 @@ describe('parley doctor', () => {
       PARLEY_POSTGRES_URL: superuserUrl.replace(/\/\/[^@]*@/, '//server:secret@'),
       PARLEY_PROJECTIONS: 'on',
       ...inbox.settings,
+      ...sso.settings,
       PARLEY_PUBLIC_URL: `http://${address}`,
       PARLEY_MAIL_NOTIFICATIONS: 'on',
       PARLEY_KAFKA_URL: `kafka://${address}`,
@@ -114,6 +118,7 @@ describe('parley doctor', () => {
     receiver.close();
     await fixture?.stop();
     await inbox.stop();
+    await sso.stop();
     await postgres.remove();
   });
 
