@@ -38,6 +38,9 @@ export interface MemberUpdate extends Member {
   person?: Recipient | undefined;
   shown: Notified['shown'];
   extras: readonly Extra[];
+  superseded: NonNullable<Notified['superseded']>;
+  /** The claimed deliveries whose messages were deleted. */
+  readonly deletedRetries: Delivery[];
   /** True if the notified messages must be fetched again. */
   needsRecheck?: boolean;
 }

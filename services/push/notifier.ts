@@ -28,7 +28,8 @@ import { getDeliveryKey, SUPERSEDED, type Delivery, type Ledger } from './push-t
 import { countNotifyingMessages } from './relevance.ts';
 import { isReminder, loadReminderText } from './reminders.ts';
 import { findRetractions, restoreEarlier } from './retractions.ts';
-import type { Round } from './round.ts';
+import { DELETED, type Round } from './round.ts';
+import { addSuperseded, takeSuperseded } from './superseded.ts';
 import { hasSameCount, toPushMarkers, toUnreadState, type UnreadCounts } from './unread-counts.ts';
 import {
   getMemberKey,
@@ -58,6 +59,8 @@ interface Plan {
   /** At most one for each device and conversation, by `getDisplayKey`. */
   readonly sends: Map<string, Addressed | DecidedCandidate>;
   readonly deferred: { delivery: Delivery; why: string; untilMs: number }[];
+  /** The superseded deliveries whose replacements were dropped. */
+  readonly reopened: Delivery[];
   readonly skipped: [Delivery, 'dropped' | 'joined', string][];
   /** The display keys of the requests that are in flight. */
   readonly busy: ReadonlySet<string>;
@@ -95,7 +98,14 @@ export class Notifier {
         .filter((one) => one.kind === 'message' || this.#restorations.has(one))
         .map(getDisplayKey),
     );
-    const plan: Plan = { sends: new Map(), deferred: [], skipped: [], busy, room: waits.room };
+    const plan: Plan = {
+      sends: new Map(),
+      deferred: [],
+      reopened: [],
+      skipped: [],
+      busy,
+      room: waits.room,
+    };
     const decided = await decideCandidates(this.#deps, updates.flatMap(findCandidates));
     const byMember = groupBy(decided, ({ delivery }) => getMemberKey(delivery));
     for (const update of updates)
@@ -115,6 +125,7 @@ export class Notifier {
     });
     await this.#planRetractions(plan, round, retractions, retries);
     await outbox.defer(plan.deferred);
+    await outbox.reopen(plan.reopened);
     const reserved = await outbox.reserve([...plan.sends.values()].map(({ delivery }) => delivery));
     try {
       if (states.length > 0) await unread.save(states);
@@ -182,6 +193,7 @@ export class Notifier {
     for (const update of updates) {
       const targets = update.person?.targets ?? [];
       update.extras = (update.person && getNotified(update).extras) ?? [];
+      update.superseded = getNotified(update).superseded ?? {};
       update.shown = removeShown(getNotified(update).shown, (device) =>
         targets.every((one) => one.device !== device),
       );
@@ -224,6 +236,11 @@ export class Notifier {
       try {
         const restored = await restoreEarlier(this.#deps, one, notified);
         if (restored !== one) this.#restorations.add(delivery);
+        // A retry has no update, and a connected member's new count may still wait to be stored.
+        if ('decision' in restored && !round.updates.has(member))
+          await this.#deps.unread.save([
+            toUnreadState(delivery.user, restored.found, restored.member),
+          ]);
         plan.sends.set(key, restored);
       } catch {
         plan.sends.delete(key);
@@ -310,16 +327,22 @@ function planMessages(
   update: MemberUpdate,
   decided: readonly DecidedCandidate[],
 ): void {
+  const dropped = [...update.deletedRetries];
+  for (const delivery of dropped) plan.skipped.push([delivery, 'dropped', DELETED]);
   for (const one of decided.toSorted(byNewest)) {
     const { delivery, decision, wait } = one;
     const { device, sequence, timeMs } = delivery;
     const [key, shown] = [getDisplayKey(delivery), update.shown[device] ?? []];
+    const newest = shown.at(-1) ?? 0;
     if (decision.is === 'drop') {
+      if (wait === undefined) dropped.push(delivery);
       // The read marker already explains a message that was read in time.
       if (decision.why !== 'read' || wait === undefined)
         plan.skipped.push([delivery, 'dropped', decision.why]);
-    } else if (sequence < (shown.at(-1) ?? 0)) plan.skipped.push([delivery, 'joined', SUPERSEDED]);
-    else if (decision.is === 'push') {
+    } else if (sequence < newest) {
+      plan.skipped.push([delivery, 'joined', SUPERSEDED]);
+      addSuperseded(update, one, newest);
+    } else if (decision.is === 'push') {
       const kept = [...new Set([...shown, sequence])].slice(
         plan.busy.has(key) ? -UNANSWERED_SHOWN_MAX : -SHOWN_MAX,
       );
@@ -329,6 +352,7 @@ function planMessages(
       update.waits = [...update.waits, { ...wait, dueMs: decision.untilMs, devices: [device] }];
     else plan.deferred.push({ delivery, ...decision });
   }
+  plan.reopened.push(...takeSuperseded(update, dropped));
 }
 
 /** Returns the state to store, if it has changed. */
@@ -338,7 +362,8 @@ function planState(
   decided: readonly DecidedCandidate[],
   hasDeferred: boolean,
 ): UnreadState | undefined {
-  const { user, found, member, person, stored, shown, extras, waits, countWait } = update;
+  const { user, found, member, person, stored, shown, extras, superseded, waits, countWait } =
+    update;
   const before = getNotified(update);
   const newest = decided.reduce((max, { wait }) => Math.max(max, wait?.sequence ?? 0), 0);
   const decidedThrough = waits.reduce((min, { sequence }) => Math.min(min, sequence - 1), newest);
@@ -347,13 +372,17 @@ function planState(
     read: member?.readThrough ?? 0,
     shown,
     ...(extras.length > 0 && { extras }),
+    ...(Object.keys(superseded).length > 0 && { superseded }),
   };
   const state = { ...toUnreadState(user, found, person && member), notified };
   // A replay must skip a message that waits in a row, or both could send it.
   if (hasDeferred && notified.through > before.through) return state;
   if (stored !== undefined && !isEmptyState(stored))
     return hasSameCount(stored, state) &&
-      isDeepStrictEqual([shown, extras], [before.shown, before.extras ?? []])
+      isDeepStrictEqual(
+        [shown, extras, superseded],
+        [before.shown, before.extras ?? [], before.superseded ?? {}],
+      )
       ? undefined
       : state;
   if (isEmptyState(state)) return undefined;

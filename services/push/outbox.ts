@@ -153,6 +153,18 @@ export class Outbox {
     await this.#options.tables.settle(writes.filter(({ tries }) => tries !== undefined));
   }
 
+  /** Makes superseded deliveries due again, whether or not they have a row. */
+  async reopen(deliveries: readonly Delivery[]): Promise<void> {
+    if (deliveries.length === 0) return;
+    const { tables, clock } = this.#options;
+    const why = 'the notification that superseded it was dropped';
+    const writes = deliveries.map((one) => this.#toOutcome(one, 'waiting', why, clock.nowMs()));
+    // An outcome that is still unrecorded would close the row again.
+    await this.#serialize(() => this.#flush());
+    const added = await tables.add(writes);
+    await tables.settle(writes.filter((one) => !added.has(getDeliveryKey(one))));
+  }
+
   /** Records deliveries before they are sent. Returns those that no other worker has, each for `send` or `finish`. */
   async reserve(deliveries: readonly Delivery[]): Promise<ReadonlySet<Delivery>> {
     const { unread, usesRounds, clock } = this.#options;

@@ -529,6 +529,32 @@ describe('the push notification worker', () => {
       assert.deepEqual(fixture.list(reader), ['message 1 1', 'read 2 0']);
     });
 
+  for (const isBurst of [true, false])
+    for (const change of [
+      { deleted: [6], hidden: [2, 3, 4, 5], special: { 1: MENTION, 6: REACTION } },
+      { hidden: [2, 3, 4, 5, 6] },
+      { notify: 'mentions' },
+    ])
+      it(`sends a superseded mention if its replacement is dropped (${Object.keys(change)[0]}${isBurst ? ', in a burst' : ''})`, async () => {
+        const fixture = new Fixture(1, { workers: 1, hasCanary: false });
+        const reader = Object.assign(fixture.readers[0] as Reader, { special: { 1: MENTION } });
+        fixture.isAway = true;
+        for (let sequence = 1; sequence <= 6; sequence++) {
+          fixture.write(reader);
+          if (!isBurst || sequence === 6)
+            await fixture.pass(1_000, [reader], isBurst ? 1 : sequence);
+        }
+        await fixture.wait(20);
+        await fixture.pass(1_000, [Object.assign(reader, change)]);
+        fixture.isAway = false;
+        await fixture.wait(120);
+        const messages = fixture.got.get(reader.device)?.filter(({ kind }) => kind === 'message');
+        assert.deepEqual(
+          messages?.map(({ data }) => data['sequence']),
+          [1],
+        );
+      });
+
   it('records each outcome once while the in-flight list cannot be saved', async () => {
     const fixture = new Fixture(1, { workers: 1, hasCanary: true });
     const { unread, ledger, readers, time } = fixture;

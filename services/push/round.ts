@@ -30,6 +30,8 @@ interface RoundDependencies {
   readonly clock: Clock;
 }
 
+export const DELETED = 'the message was deleted';
+
 export class Round {
   readonly updates: Map<string, MemberUpdate> = new Map();
   readonly startedMs: number;
@@ -145,11 +147,16 @@ export class Round {
     const due = await fetchDueNotices(notices, conversations, requests);
     for (const [{ delivery, person }, current] of due) {
       const fetched = findMessage(current, delivery);
-      if (typeof fetched === 'string') outbox.finish(delivery, 'dropped', fetched);
+      if (typeof fetched === 'string' && fetched !== DELETED)
+        outbox.finish(delivery, 'dropped', fetched);
       else if (current !== undefined) {
         const update = this.#addMember(delivery, current.found);
         update.person = person;
-        update.messages.push({ ...fetched, claimed: delivery });
+        if (typeof fetched !== 'string') update.messages.push({ ...fetched, claimed: delivery });
+        else {
+          update.deletedRetries.push(delivery);
+          update.deleted = [...update.deleted, delivery.sequence];
+        }
       }
     }
   }
@@ -159,6 +166,7 @@ export class Round {
     const current = { found, member: findMember(found, user) };
     const update: MemberUpdate = this.updates.get(key) ?? {
       ...{ user, conversation, ...current, messages: [], deleted: [], shown: {}, extras: [] },
+      ...{ superseded: {}, deletedRetries: [] },
       ...{ countWait: undefined, waits: this.#deps.waits.get({ user, conversation }) },
     };
     if (found.index >= update.found.index) Object.assign(update, current);
@@ -181,5 +189,5 @@ function isMentioned(message: Candidate['message'], { user }: Candidate['member'
 function findMessage(current: DueNotice | undefined, { user }: Member): FetchedMessage | string {
   if (current === undefined || findMember(current.found, user) === undefined)
     return 'the user is no longer a member';
-  return current.fetched ?? 'the message was deleted';
+  return current.fetched ?? DELETED;
 }

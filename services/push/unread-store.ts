@@ -20,6 +20,13 @@ export interface Extra {
 
 export const EXTRAS_MAX = 50;
 
+/** A message that got no notification of its own, because the device was sent the later message `by`. */
+export interface Superseded {
+  readonly sequence: number;
+  readonly by: number;
+  readonly isMention?: true;
+}
+
 export interface Notified {
   /** Every message up to this sequence number has a decision, so a replay skips it. */
   readonly through: number;
@@ -29,6 +36,8 @@ export interface Notified {
   readonly shown: Readonly<Record<string, readonly number[]>>;
   /** Oldest first, and never empty. A 0.5.0 worker discards them. */
   readonly extras?: readonly Extra[];
+  /** By device. A 0.5.0 worker discards these too. */
+  readonly superseded?: Readonly<Record<string, readonly Superseded[]>>;
 }
 
 /** A device displays only the newest message. The others matter if that one fails or is deleted. */

@@ -38,8 +38,6 @@ interface Device {
   readonly received: number[];
   readonly repeats: number[];
   readonly rejected: number[];
-  /** The newest message that the push service was asked to display or remove, even if it rejected the request. */
-  newest: number;
   /** The messages that have called for a notification ever since they were sent. */
   readonly owed: Set<ModelMessage>;
   displayed: ModelMessage | undefined;
@@ -73,7 +71,7 @@ export class PushDevices {
         extras: new Map(),
       },
       ...{ isConnected: user === OBSERVER && kind === 'phone', displayed: undefined, lastProbe: 0 },
-      ...{ received: [], repeats: [], rejected: [], newest: 0, owed: new Set() },
+      ...{ received: [], repeats: [], rejected: [], owed: new Set() },
     })),
   );
   #observedCount = 0;
@@ -150,8 +148,6 @@ export class PushDevices {
   allowRepeat({ device, sequence }: Notification): void {
     const found = this.#devices.find(({ id }) => id === device) as Device;
     found.repeats.push(sequence);
-    // If the message is read before its retry, no retraction tells a connected device that it superseded others.
-    if (found.isConnected) found.newest = Math.max(found.newest, sequence);
   }
 
   delayResponse(target: PushTarget, delayMs: number): void {
@@ -171,7 +167,6 @@ export class PushDevices {
       history.push(
         `  ${this.#clock.monotonicMs()} ms, ${device.name}: ${text}${isRejected ? ' (rejected)' : ''}`,
       );
-    if (!isProbe) device.newest = Math.max(device.newest, sequence);
     if (isRejected && !isProbe && kind === 'message') device.rejected.push(sequence);
     if (isRejected) return;
     this.#expect(device, collapseId === data['conversationId'], `${text} has no collapse key`);
@@ -194,12 +189,12 @@ export class PushDevices {
   /** Call this once every wait, claim and retry has ended. */
   checkSettled(): void {
     for (const device of this.#devices) {
-      const { user, owed, newest, received, displayed, isConnected } = device;
-      // A later notification supersedes the earlier ones.
+      const { user, owed, received, displayed, isConnected } = device;
+      // A later notification supersedes the earlier ones, but only if it arrives.
       for (const { sequence } of owed)
         this.#expect(
           device,
-          sequence < newest || received.includes(sequence),
+          received.some((one) => one >= sequence),
           `message ${sequence} was lost`,
         );
       const isOver = displayed !== undefined && this.#scenario.model.isOver(user, displayed);
@@ -241,15 +236,8 @@ export class PushDevices {
     }
     const shown = displayed?.sequence ?? 0;
     expect(sequence >= shown || this.#mayRemove(device, shown), 'replaced a newer one');
-    if (isRestored)
-      device.newest = Math.max(device.newest, this.#findLastReleased(device), sequence + 1);
     device.displayed = message;
     this.#dismissLocally(device);
-  }
-
-  /** A restored reply does not name the message whose notification it removes. */
-  #findLastReleased({ released }: Device): number {
-    return Math.max(0, ...[...released].map(({ sequence }) => sequence));
   }
 
   /** A connected device learns of reads over its connection. */
