@@ -1,4 +1,5 @@
 /** Process resource usage as reported by Linux: CPU, memory and disk space. */
+import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -89,6 +90,12 @@ export function readResidentBytes(pids: readonly number[]): number {
     }
   }
   return kib * 1024;
+}
+
+/** Keeps owners and modes, which PostgreSQL checks. The copy is synced, so that its writes do not delay a measurement. */
+export function copyFolder(from: string, to: string): void {
+  execFileSync('cp', ['--archive', '--reflink=auto', '--no-target-directory', from, to]);
+  execFileSync('sync', ['--file-system', to]);
 }
 
 /** Returns the disk usage of the files under a directory, in bytes. */

@@ -36,6 +36,9 @@ import { finishProfiles, prepareProfiles, setRecording } from './profiles.ts';
 import { SCENARIOS, SEND_LOADS, type SendLoadName } from './scenarios.ts';
 import { SLICE_SECONDS } from './slices.ts';
 import { waitForBalance, startCluster } from './cluster-process.ts';
+import { WORKLOADS } from './sizing-workloads.ts';
+import { COMMUNITY_USERS } from './sustained/dataset.ts';
+import { runSustained, type SustainedOptions } from './sustained/sustained.ts';
 import { setUpTls } from './tls.ts';
 import { runVersus, type VersusOptions } from './versus.ts';
 import { attachServer, startServer, type ServerUnderLoad } from './server-process.ts';
@@ -79,6 +82,7 @@ function print(line: string): void {
 type RunOptions = NodeShareOptions &
   AvailabilityOptions &
   VersusOptions &
+  SustainedOptions &
   AgainstOptions & {
     readonly runs: number;
     readonly profile?: string;
@@ -175,6 +179,7 @@ async function runScenario(
 
 async function runOnce(name: string, options: RunOptions): Promise<Report> {
   if (name === 'decode-budget') return runDecodeBudget(options);
+  if (name === 'sustained') return runSustained(options);
   if (name === 'clone') return runClone();
   if (name === 'full-disk') return runFullDisk(options);
   // These scenarios start several servers in sequence.
@@ -273,7 +278,7 @@ function checkComparison(name: string, options: RunOptions): void {
     program.error('only versus takes several libraries: use --against-library');
   if (options.turns === 0 && (name === 'versus' || isSendLoad(name, options)))
     program.error('--turns must be at least 1');
-  if (options.profile !== undefined && !Object.hasOwn(ALL_SCENARIOS, name))
+  if (options.profile !== undefined && name !== 'sustained' && !Object.hasOwn(ALL_SCENARIOS, name))
     program.error(`${name} cannot be profiled: remove --profile`);
 }
 
@@ -283,6 +288,7 @@ function getDefaults(
   options: RunOptions,
   hasSeconds: boolean,
 ): Partial<BenchOptions> {
+  if (name === 'sustained') return { rate: options.users / WORKLOADS.chat.usersPerRate, warm: 10 };
   const isCompared = name === 'versus' || (hasOtherSide(options) && isSendLoad(name, options));
   if (!isCompared || !options.slices) return SCENARIO_DEFAULTS[name] ?? {};
   const turns = hasSeconds ? Math.ceil(options.seconds / SLICE_SECONDS) || 1 : SLICED_TURNS;
@@ -293,6 +299,12 @@ function parseCheckout(given: string): string {
   if (['server/main.ts', 'node_modules'].every((name) => existsSync(join(given, name))))
     return resolve(given);
   throw new InvalidArgumentError('It must be a Parley checkout in which "npm run build" has run.');
+}
+
+function parseUserCount(given: string): number {
+  const users = parseWholeNumber(given);
+  if (users > 0 && users % COMMUNITY_USERS === 0) return users;
+  throw new InvalidArgumentError(`It must be a positive multiple of ${COMMUNITY_USERS}.`);
 }
 
 function parseNodeCount(given: string): number {
@@ -318,6 +330,7 @@ const program: Command = new Command('bench')
       'availability',
       'full-disk',
       'node-share',
+      'sustained',
       'k6',
     ].join(', '),
   )
@@ -380,6 +393,10 @@ const program: Command = new Command('bench')
       `warm-up duration in seconds (push: ${PUSH_WARM}; in slices: ${SLICED_WARM})`,
     ),
   )
+  .option('--users <n>', 'users online (sustained)', parseUserCount, 14_400)
+  .addOption(createNumberOption('minutes', 8, 'minutes of load, or 0 to only connect (sustained)'))
+  .option('--dataset <folder>', 'keep the accounts and conversations for later runs (sustained)')
+  .option('--heap-snapshot <folder>', 'write each gateway thread’s heap at the end (sustained)')
   .addOption(createNumberOption('pairs', 100, 'pairs of users online'))
   .addOption(createNumberOption('window', 8, 'messages in flight per sender'))
   .addOption(
@@ -517,6 +534,8 @@ const program: Command = new Command('bench')
       ['url', 'logUrl', 'nodes', 'tls'].some(isGiven)
     )
       program.error(`${name} starts its own server: remove --url, --log-url, --nodes and --tls`);
+    if (name === 'sustained' && ['url', 'logUrl', 'nodes'].some(isGiven))
+      program.error('sustained starts its own node: remove --url, --log-url and --nodes');
     if (name === 'regions' && ['url', 'logUrl', 'nodes', 'tls'].some(isGiven))
       program.error('regions starts its own six nodes: remove --url, --log-url, --nodes and --tls');
     if (

@@ -13,6 +13,7 @@ const FAILURE_COUNTS = new Set([
   'notPushed',
   'notFound',
   'failedSends',
+  'failedRequests',
 ]);
 
 /** The result has the same shape as the reports. Non-numeric values come from the first report. Requires at least one report. */

@@ -12,7 +12,7 @@ import { dial } from './tls.ts';
 const MASK = 0x15;
 
 export interface RawSocket {
-  /** Queues one binary message, which `tail` continues. All messages queued in the same event loop iteration are sent in a single write. */
+  /** Queues one message, which `tail` continues. All messages queued in the same event loop iteration are sent in a single write. */
   send(payload: Buffer, tail?: Buffer): void;
   close(): void;
 }
@@ -38,12 +38,14 @@ class Connection implements RawSocket {
   readonly opened: Promise<void>;
   readonly #socket: Socket;
   readonly #events: RawSocketEvents;
+  readonly #opcode: number;
   #pendingUpgrade: { done: () => void; fail: (error: unknown) => void } | undefined;
   #queue: Buffer[] = [];
   #closeCode = 1006;
 
   constructor(url: URL, protocol: string, events: RawSocketEvents) {
     this.#events = events;
+    this.#opcode = protocol.endsWith('.json') ? 1 : 2;
     const socket = dial(
       url,
       () => {
@@ -64,7 +66,7 @@ class Connection implements RawSocket {
   }
 
   send(payload: Buffer, tail?: Buffer): void {
-    this.#queueFrame(2, payload, tail);
+    this.#queueFrame(this.#opcode, payload, tail);
   }
 
   close(): void {

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { getLaunch, getNodeArguments } from './checkout.ts';
-import { measureDiskBytes } from './machine.ts';
+import { copyFolder, measureDiskBytes } from './machine.ts';
 
 const READY_DEADLINE_MS = 180_000;
 
@@ -82,6 +82,12 @@ export interface ServerUnderLoad {
   stop(): Promise<void>;
 }
 
+interface StartedServer extends ServerUnderLoad {
+  readonly dataDir: string;
+  /** Stops the server but keeps its files until `stop`. */
+  shutDown(): Promise<void>;
+}
+
 export async function attachServer(url: string): Promise<ServerUnderLoad> {
   return {
     url,
@@ -109,14 +115,16 @@ export function rejectCommand(): Promise<never> {
 
 /**
  * `env` overrides the default settings. Password hashing is set to a low cost, because the benchmark does not measure
- * account operations.
+ * account operations. `template` is a folder with the data directory and key file to start from.
  */
 export async function startServer(
   env: Readonly<Record<string, string>> = {},
   parent: string = tmpdir(),
-): Promise<ServerUnderLoad> {
+  template?: string,
+): Promise<StartedServer> {
   const root = mkdtempSync(join(parent, 'parley-bench-'));
   const directory = join(root, 'data');
+  if (template !== undefined) copyFolder(template, root);
   let running = await spawnServer(directory, env);
   const end = async (signal: 'SIGTERM' | 'SIGKILL'): Promise<void> => {
     if (running.child.exitCode !== null || running.child.signalCode !== null) return;
@@ -154,6 +162,7 @@ export async function startServer(
       return (await runJsonCommand<{ readonly text: string }>(made)).text;
     },
     runJsonCommand,
+    shutDown: () => end('SIGTERM'),
     stop: async () => {
       await end('SIGTERM');
       rmSync(root, { recursive: true, force: true });

@@ -44,6 +44,11 @@ export function collectStoreMetrics(store: StoreMetricsSource): readonly MetricS
       'Rows appended to conversations.',
       sum(units, (u) => u.effects.rows),
     ),
+    gauge(
+      'applied_entries',
+      'Sum of the applied log positions of this node’s shards.',
+      sum(units, (u) => u.shard.applied),
+    ),
     counter('frames_total', 'WAL frames written, one sync each.', loop.frames),
     counter('frame_bytes_total', 'Bytes written in WAL frames.', loop.frameBytes),
     counter('sync_ms_total', 'Total time until WAL frames were durable, in ms.', loop.syncMs),

@@ -1,0 +1,141 @@
+/**
+ * The accounts and conversations of `sustained`, in a data directory that every run copies. Users form communities
+ * without contact between them, so a dataset also serves any smaller number of users.
+ */
+import { randomUUID } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { call, createGroup, createUsers, mapParallel, type Account } from '../accounts.ts';
+import { fetchSearchLag } from '../fleet.ts';
+import { copyFolder } from '../machine.ts';
+import { listenForPushes, registerDevices } from '../push-service.ts';
+import { toDirectTarget } from '../send-load.ts';
+import { startServer, type ServerUnderLoad } from '../server-process.ts';
+
+/** The online users of a community. */
+export const COMMUNITY_USERS = 100;
+const OFFLINE_USERS = 25;
+const DIRECTS = 150;
+const GROUPS = 50;
+const GROUP_MEMBERS = 10;
+/** Access tokens last for a day. */
+const AGE_MS_MAX = 12 * 3_600_000;
+const SETTLE_MS = 3000;
+const INDEXING_MS_MAX = 120_000;
+const SETTINGS = { PARLEY_PUSH_PRIVATE: 'on' };
+/** Version 0.5.0 would leave the first messages to be indexed during a run. */
+const CREATION_SETTINGS = { PARLEY_RATE_LIMITS: 'off', PARLEY_SEARCH_LAZY_RATE: '10000000' };
+
+export interface Conversation {
+  readonly id: string;
+  /** Indexes into the community's online users. */
+  readonly online: readonly number[];
+  readonly offlineMembers: number;
+}
+
+export interface Community {
+  readonly online: readonly Account[];
+  readonly offline: readonly Account[];
+  readonly directs: readonly Conversation[];
+  readonly groups: readonly Conversation[];
+}
+
+export interface Dataset {
+  readonly createdMs: number;
+  /** The port in the devices' push subscriptions. */
+  readonly pushPort: number;
+  readonly communities: readonly Community[];
+}
+
+/** Reuses the folder's dataset if it is large and recent enough. */
+export async function prepareDataset(folder: string, users: number): Promise<Dataset> {
+  const file = join(folder, 'dataset.json');
+  const count = users / COMMUNITY_USERS;
+  const saved = existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as Dataset) : undefined;
+  if (saved && saved.communities.length >= count && Date.now() - saved.createdMs < AGE_MS_MAX)
+    return { ...saved, communities: saved.communities.slice(0, count) };
+  process.stderr.write(`Creating a dataset for ${users} online users ...\n`);
+  mkdirSync(folder, { recursive: true });
+  for (const path of [file, getTemplate(folder)]) rmSync(path, { recursive: true, force: true });
+  const server = await startServer({ ...SETTINGS, ...CREATION_SETTINGS });
+  try {
+    const dataset = await createDataset(server, count);
+    await server.shutDown();
+    copyFolder(dirname(server.dataDir), getTemplate(folder));
+    writeFileSync(file, JSON.stringify(dataset));
+    return dataset;
+  } finally {
+    await server.stop();
+  }
+}
+
+export function startOnDataset(
+  folder: string,
+  settings: Readonly<Record<string, string>>,
+): Promise<ServerUnderLoad> {
+  return startServer({ ...SETTINGS, ...settings }, undefined, getTemplate(folder));
+}
+
+export function listAccounts(communities: readonly Community[]): Account[] {
+  return communities.flatMap(({ online, offline }) => [...online, ...offline]);
+}
+
+function getTemplate(folder: string): string {
+  return join(folder, 'dataset-server');
+}
+
+async function createDataset(server: ServerUnderLoad, count: number): Promise<Dataset> {
+  const createdMs = Date.now();
+  const communities = await mapParallel(count, (i) => createCommunity(server.url, i), 1);
+  await sleep(SETTLE_MS);
+  const service = await listenForPushes(() => undefined);
+  await registerDevices(server.url, listAccounts(communities), service.url).finally(service.stop);
+  const deadline = AbortSignal.timeout(INDEXING_MS_MAX);
+  while ((await fetchSearchLag(server)) > SETTLE_MS / 1000) {
+    if (deadline.aborted) throw new TypeError('the search index did not catch up with the dataset');
+    await sleep(SETTLE_MS);
+  }
+  return { createdMs, pushPort: Number(new URL(service.url).port), communities };
+}
+
+/** A fifth of the recipients are offline, in both DMs and groups. */
+async function createCommunity(url: string, index: number): Promise<Community> {
+  const online = await createUsers(url, `online${index}_`, COMMUNITY_USERS);
+  const offline = await createUsers(url, `offline${index}_`, OFFLINE_USERS);
+  const create = async (places: number[], offlinePlaces: number[]): Promise<Conversation> => {
+    const indexes = places.map((i) => i % COMMUNITY_USERS);
+    const members = [
+      ...indexes.map((i) => online[i]),
+      ...offlinePlaces.map((i) => offline[i % OFFLINE_USERS]),
+    ] as Account[];
+    const id = await (members.length === 2 ? createDirect : createGroup)(url, members);
+    return { id, online: indexes, offlineMembers: offlinePlaces.length };
+  };
+  const directs = await mapParallel(DIRECTS, (i) =>
+    i % 5 === 0 ? create([i], [i / 5]) : create([i, i + 1 + Math.floor(i / COMMUNITY_USERS)], []),
+  );
+  const groups = await mapParallel(GROUPS, (i) => {
+    const offlinePlaces = i % 5 === 0 ? [i] : [i, i + 1];
+    const length = GROUP_MEMBERS - offlinePlaces.length;
+    return create(
+      Array.from({ length }, (_, k) => 2 * i + k),
+      offlinePlaces,
+    );
+  });
+  return { online, offline, directs, groups };
+}
+
+async function createDirect(url: string, [from, to]: readonly Account[]): Promise<string> {
+  const { status, body } = await call(
+    url,
+    'POST',
+    `/v1/conversations/${toDirectTarget(to)}/messages`,
+    {
+      token: from?.accessToken ?? '',
+      body: { clientMessageId: randomUUID(), body: { message: { text: { body: 'Hello' } } } },
+    },
+  );
+  if (status !== 201) throw new TypeError(`cannot create a DM: ${status} ${JSON.stringify(body)}`);
+  return String(body['conversationId']);
+}

@@ -1,0 +1,93 @@
+/** Samples the server's CPU time, memory and counters. */
+import { readFileSync } from 'node:fs';
+import { getProcessTree, readCpuSeconds } from '../machine.ts';
+import type { ServerUnderLoad } from '../server-process.ts';
+
+/** `rest` is the node's other threads, such as garbage collection, compilation and RocksDB. */
+export type CpuTimes = Readonly<
+  Record<'gateway' | 'store' | 'main' | 'push' | 'rest' | 'database', number>
+>;
+
+export interface Sample {
+  readonly atMs: number;
+  readonly cpuSeconds: CpuTimes;
+  readonly generatorSeconds: number;
+  /** Excludes PostgreSQL. */
+  readonly rssBytes: number;
+  /** 0 before version 0.6.0. */
+  readonly logEntries: number;
+  readonly searchLagSeconds: number;
+  readonly gatewayPauseMs: number;
+  readonly storePauseMs: number;
+  readonly slowestSyncMs: number;
+}
+
+const TRIES_MAX = 10;
+
+export async function takeSample({ url, pid = 0 }: ServerUnderLoad): Promise<Sample> {
+  for (let tries = 0; tries < TRIES_MAX; tries++) {
+    const lines = (await (await fetch(new URL('/metrics', url))).text()).split('\n');
+    const list = (prefix: string): number[] =>
+      lines
+        .filter((line) => line.startsWith(`parley_${prefix}`))
+        .map((line) => Number(line.slice(line.lastIndexOf(' ') + 1)));
+    const [gateway = 0, store = 0, main = 0, push = 0] = ['gateway', 'store', 'main', 'push'].map(
+      (thread) => sum(list(`thread_cpu_seconds_total{thread="${thread}`)),
+    );
+    // A scrape omits a thread that is too busy to respond.
+    if (gateway * store * main === 0) continue;
+    const rest = readCpuSeconds([pid]) - gateway - store - main - push;
+    const { user, system } = process.cpuUsage();
+    return {
+      atMs: performance.now(),
+      cpuSeconds: {
+        gateway,
+        store,
+        main,
+        push,
+        rest,
+        database: readCpuSeconds(getProcessTree(pid).slice(1)),
+      },
+      generatorSeconds: (user + system) / 1e6,
+      rssBytes: readRssBytes(pid),
+      logEntries: sum(list('store_applied_entries')),
+      searchLagSeconds: Math.max(0, ...list('search_lag_seconds')),
+      gatewayPauseMs: Math.max(0, ...list('gateway_loop_delay_longest_ms')),
+      storePauseMs: Math.max(0, ...list('store_loop_delay_longest_ms')),
+      slowestSyncMs: Math.max(0, ...list('store_sync_longest_ms')),
+    };
+  }
+  throw new TypeError('the server is too busy to report its metrics: use fewer users');
+}
+
+/** Reading the PSS would lock the server's address space, and delay deliveries. */
+function readRssBytes(pid: number): number {
+  return 1024 * Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
+}
+
+export function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
+}
+
+export function toThreeDigits(value: number): number {
+  return Math.abs(value) >= 100 ? Math.round(value) : Number(value.toPrecision(3));
+}
+
+/** Returns the increase of each field, divided by `per`. */
+export function computeIncrease<K extends string>(
+  before: Readonly<Record<K, number>>,
+  after: Readonly<Record<K, number>>,
+  per = 1,
+): Record<K, number> {
+  const entries = (Object.keys(after) as K[]).map((key) => [
+    key,
+    toThreeDigits((after[key] - before[key]) / per),
+  ]);
+  return Object.fromEntries(entries) as Record<K, number>;
+}
+
+export function addTotal<K extends string>(
+  parts: Readonly<Record<K, number>>,
+): Record<K | 'total', number> {
+  return { total: toThreeDigits(sum(Object.values(parts))), ...parts };
+}
