@@ -179,7 +179,10 @@ async function runScenario(
 
 async function runOnce(name: string, options: RunOptions): Promise<Report> {
   if (name === 'decode-budget') return runDecodeBudget(options);
-  if (name === 'sustained') return runSustained(options);
+  if (name === 'sustained')
+    return withLaunch(options.checkout === undefined ? {} : { root: options.checkout }, () =>
+      runSustained(options),
+    );
   if (name === 'clone') return runClone();
   if (name === 'full-disk') return runFullDisk(options);
   // These scenarios start several servers in sequence.
@@ -419,7 +422,7 @@ const program: Command = new Command('bench')
   .option('--faults <names...>', 'faults to apply (availability; default: all)')
   .option(
     '--checkout <folder>',
-    'measure the server and SDK of another checkout (availability)',
+    'measure the server and SDK of another checkout (availability, sustained)',
     parseCheckout,
   )
   .option('--drain', 'drain the leader instead of killing it (failover)', false)
@@ -543,8 +546,15 @@ const program: Command = new Command('bench')
       ['url', 'logUrl', 'nodes', 'tls', 'against', 'library'].some(isGiven)
     )
       program.error('availability builds its own hosts: use only --faults, --runs and --checkout');
-    if (name !== 'availability' && ['faults', 'checkout'].some(isGiven))
-      program.error('only availability takes --faults and --checkout: remove them');
+    if (name !== 'availability' && isGiven('faults'))
+      program.error('only availability takes --faults: remove it');
+    if (
+      isGiven('checkout') &&
+      (!['availability', 'sustained'].includes(name) || isGiven('against'))
+    )
+      program.error(
+        'only availability and sustained take --checkout, and not with --against: remove it',
+      );
     if (name === 'decode-budget' && ['url', 'against'].some(isGiven))
       program.error('decode-budget runs without a server: remove --url and --against');
     if (['team', 'node-share'].includes(name) && options.rate === 0)
