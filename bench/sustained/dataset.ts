@@ -77,8 +77,9 @@ export function startOnDataset(
   return startServer({ ...SETTINGS, ...settings }, undefined, getTemplate(folder));
 }
 
-export function listAccounts(communities: readonly Community[]): Account[] {
-  return communities.flatMap(({ online, offline }) => [...online, ...offline]);
+/** Online users need no push device, because the server does not look one up for a recipient who reads in time. */
+export function listPushAccounts(communities: readonly Community[]): Account[] {
+  return communities.flatMap(({ offline }) => offline);
 }
 
 function getTemplate(folder: string): string {
@@ -87,10 +88,12 @@ function getTemplate(folder: string): string {
 
 async function createDataset(server: ServerUnderLoad, count: number): Promise<Dataset> {
   const createdMs = Date.now();
-  const communities = await mapParallel(count, (i) => createCommunity(server.url, i), 1);
+  const communities = await mapParallel(count, (i) => createCommunity(server.url, i), 2);
   await sleep(SETTLE_MS);
   const service = await listenForPushes(() => undefined);
-  await registerDevices(server.url, listAccounts(communities), service.url).finally(service.stop);
+  await registerDevices(server.url, listPushAccounts(communities), service.url).finally(
+    service.stop,
+  );
   const deadline = AbortSignal.timeout(INDEXING_MS_MAX);
   while ((await fetchSearchLag(server)) > SETTLE_MS / 1000) {
     if (deadline.aborted) throw new TypeError('the search index did not catch up with the dataset');

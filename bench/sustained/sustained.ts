@@ -14,7 +14,7 @@ import { listenForPushes, registerDevices, type PushService } from '../push-serv
 import type { ServerUnderLoad } from '../server-process.ts';
 import { WORKLOADS } from '../sizing-workloads.ts';
 import { setUpTls } from '../tls.ts';
-import { listAccounts, prepareDataset, startOnDataset, type Dataset } from './dataset.ts';
+import { listPushAccounts, prepareDataset, startOnDataset, type Dataset } from './dataset.ts';
 import { getProbeFlag, measureHeaps, type Heaps } from './heap-probe.ts';
 import { addTotal, computeIncrease, takeSample, toThreeDigits, type Sample } from './samples.ts';
 import { Workload } from './workload.ts';
@@ -87,7 +87,7 @@ async function receivePushes(
   } catch {
     process.stderr.write(`Port ${pushPort} is in use. Registering the push devices again ...\n`);
     const service = await listenForPushes(onPush);
-    await registerDevices(server.url, listAccounts(communities), service.url);
+    await registerDevices(server.url, listPushAccounts(communities), service.url);
     return service;
   }
 }
