@@ -43,7 +43,7 @@ export interface DeviceEvents {
   onMessage(device: Device, text: string, cursor: Cursor): void;
   onPresence(users: number): void;
   /** Called when the server closes the connection. */
-  onClosed(): void;
+  onClosed(code: number): void;
 }
 
 export class Device {
@@ -136,10 +136,10 @@ export class Device {
           | ServerFrame[];
         for (const frame of Array.isArray(parsed) ? parsed : [parsed]) this.#handleFrame(frame);
       },
-      closed: () => {
+      closed: (code) => {
         if (!isCurrent()) return;
         this.close();
-        this.#events.onClosed();
+        this.#events.onClosed(code);
       },
     });
     this.#socket = socket;

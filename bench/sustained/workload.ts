@@ -44,7 +44,7 @@ export class Workload implements DeviceEvents {
     closed: 0,
     failedRequests: 0,
   };
-  /** Failed requests by action and reason. */
+  /** Failed requests and closed connections, by cause. */
   readonly failures: Record<string, number> = {};
   readonly #communities: readonly Community[];
   readonly #devices: readonly Device[];
@@ -119,8 +119,14 @@ export class Workload implements DeviceEvents {
     this.counts.presenceUpdates += users;
   }
 
-  onClosed(): void {
+  onClosed(code: number): void {
     this.counts.closed++;
+    this.#countFailure(`closed: ${code}`);
+  }
+
+  #countFailure(cause: string): void {
+    const key = cause.replace(/usr_\w+/, 'a user').slice(0, 120);
+    this.failures[key] = (this.failures[key] ?? 0) + 1;
   }
 
   #getDevice(turn: number): Device {
@@ -137,8 +143,7 @@ export class Workload implements DeviceEvents {
       else await this.#search(this.#lastCommitted.device, this.#lastCommitted.word);
       this.counts[action]++;
     } catch (error) {
-      const key = `${action}: ${(error as Error).message.replace(/usr_\w+/, 'a user').slice(0, 100)}`;
-      this.failures[key] = (this.failures[key] ?? 0) + 1;
+      this.#countFailure(`${action}: ${(error as Error).message}`);
       this.counts.failedRequests++;
     } finally {
       this.#inFlight--;
