@@ -48,6 +48,7 @@ type Hello = NonNullable<ClientFrame['hello']>;
  * count by one.
  */
 const REFUSED_FRAMES_MAX = 1000;
+const NO_EFFECTS: readonly Effect[] = [];
 
 interface ClientProtocolOptions {
   readonly surroundings: GatewayContext;
@@ -67,7 +68,7 @@ export class ClientProtocol {
   readonly #context: GatewayContext;
   readonly #frames: bounds.TokenBucket;
   readonly #deadlines: ConnectionDeadlines;
-  #effects: Effect[] = [];
+  #effects: Effect[] | undefined;
   #wantsHints = false;
   #wantsProgress = false;
   #phase: Phase = 'new';
@@ -117,13 +118,13 @@ export class ClientProtocol {
   }
 
   get hasEffects(): boolean {
-    return this.#effects.length > 0;
+    return this.#effects !== undefined;
   }
 
   /** Removes and returns the pending effects, in order. */
   takeEffects(): readonly Effect[] {
-    const effects = this.#effects;
-    if (effects.length > 0) this.#effects = [];
+    const effects = this.#effects ?? NO_EFFECTS;
+    this.#effects = undefined;
     return effects;
   }
 
@@ -321,6 +322,8 @@ export class ClientProtocol {
     for (const who of this.#typing?.takeExpired(nowMs) ?? [])
       this.push({ typing: { ...who, state: 'stopped' } });
     this.#admitted?.progress.tick(nowMs);
+    if (this.#typing?.isIdle(nowMs) === true) this.#typing = undefined;
+    this.#admitted?.requests.dropIdleLanes();
   }
 
   #extendIfInGrace(nowMs: number): void {
@@ -458,7 +461,7 @@ export class ClientProtocol {
   #emit(effect: Effect): void {
     if (this.#phase === 'closed' && effect.is !== 'mark') return;
     // Pushing to an empty array would allocate space for 17 effects.
-    if (this.#effects.length === 0) this.#effects = [effect];
+    if (this.#effects === undefined) this.#effects = [effect];
     else this.#effects.push(effect);
   }
 
@@ -485,7 +488,10 @@ export class ClientProtocol {
     const before = parts.caller;
     if (outcome.userId !== before.userId || outcome.deviceId !== before.deviceId)
       return this.close('TOKEN_INVALID');
-    parts.caller = outcome;
+    // Other objects keep the first token's IDs, so a second copy would stay in memory too.
+    const { userId, user, deviceId, device } = before;
+    const { sessionId, session } = outcome.sessionId === before.sessionId ? before : outcome;
+    parts.caller = { ...outcome, userId, user, deviceId, device, sessionId, session };
     this.#deadlines.onRenewed(outcome.expiresAtMs - this.#context.wallMs(), nowMs);
     this.#acknowledge(id);
   }

@@ -20,8 +20,9 @@ const NOTHING = { conversations: [], users: [] } as const;
 
 export class Focus {
   readonly #options: FocusOptions;
-  #conversations: ReadonlySet<string> = new Set();
-  #users: readonly Uint8Array[] = [];
+  #conversations: readonly string[] = NOTHING.conversations;
+  /** Separated by spaces. A parsed ID would take seven times the memory. */
+  #userIds = '';
   #isWatching = false;
   #isChecking = false;
   /** True if the users, or the client's permission to see them, changed during a check. */
@@ -37,7 +38,7 @@ export class Focus {
   }
 
   has(conversationId: string): boolean {
-    return this.#conversations.has(conversationId);
+    return this.#conversations.includes(conversationId);
   }
 
   /** Replaces the focus. Throws BAD_ID or BAD_FIELD. */
@@ -45,9 +46,9 @@ export class Focus {
     const { caller, surroundings: context } = this.#options;
     const { conversations, users } = frame ?? NOTHING;
     const ids = parseConversations(conversations, caller(), 'focus.conversations');
-    const people = parseUsers(users, 'focus.users');
-    this.#conversations = new Set(ids);
-    this.#users = context.features.includes('presence') ? people : [];
+    parseUsers(users, 'focus.users');
+    this.#conversations = [...new Set(ids)];
+    this.#userIds = context.features.includes('presence') ? users.join(' ') : '';
     // The result of the check for the previous focus will be discarded, so resend presence for all users. Otherwise,
     // the client would never get presence again for the users that it dropped when it set that focus.
     if (this.#isChecking) this.#hasMissed = true;
@@ -56,7 +57,7 @@ export class Focus {
 
   /** Called when the client is notified of a conversation change, which may affect the users that it can see. */
   check(): void {
-    if (this.#users.length === 0 && !this.#isWatching) return;
+    if (this.#userIds === '' && !this.#isWatching) return;
     if (this.#isChecking) {
       this.#isStale = true;
       return;
@@ -65,7 +66,8 @@ export class Focus {
     const { caller, surroundings: context, emit } = this.#options;
     const skipShards = listUnavailableShards(context);
     this.#hasSkipped = skipShards.length > 0;
-    const among = { users: this.#users, conversations: [...this.#conversations], skipShards };
+    const users = this.#userIds === '' ? [] : parseUsers(this.#userIds.split(' '), 'focus.users');
+    const among = { users, conversations: this.#conversations, skipShards };
     emit({
       is: 'run',
       routine: findVisibleUsers(among, caller(), context),

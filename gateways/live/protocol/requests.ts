@@ -69,7 +69,7 @@ export class Requests {
    * cannot grow indefinitely.
    */
   #queuedPages: (() => void)[] | undefined;
-  readonly #lanes = new TransientMap<string, Lane>();
+  #lanes: TransientMap<string, Lane> | undefined;
   #markers: MarkerCoalescer | undefined;
   #markerRate: bounds.TokenBucket | undefined;
   /** When to next resend unconfirmed markers. */
@@ -189,6 +189,12 @@ export class Requests {
     if (this.#markers === undefined) return;
     for (const command of this.#markers.getUnconfirmed(this.#caller().user))
       this.#emit({ is: 'mark', command });
+  }
+
+  /** Frees the state of completed sends, because most connections send rarely. */
+  dropIdleLanes(): void {
+    if (this.#lanes?.size === 0) this.#lanes = undefined;
+    this.#lastRecipient = undefined;
   }
 
   /** Whether this connection sent the row, and therefore has its body. */
@@ -351,6 +357,7 @@ export class Requests {
   }
 
   #getLane(conversationId: string): Lane {
+    this.#lanes ??= new TransientMap();
     let lane = this.#lanes.get(conversationId);
     if (lane === undefined) {
       lane = { inFlight: 0, waiting: undefined };
@@ -360,10 +367,10 @@ export class Requests {
   }
 
   #releaseLane(conversationId: string): void {
-    const lane = this.#lanes.get(conversationId);
+    const lane = this.#lanes?.get(conversationId);
     if (lane === undefined) return;
     lane.inFlight--;
-    if (lane.inFlight === 0) this.#lanes.delete(conversationId);
+    if (lane.inFlight === 0) this.#lanes?.delete(conversationId);
   }
 
   #trackOwnSend(send: PreparedSend): void {

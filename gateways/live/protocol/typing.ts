@@ -72,6 +72,14 @@ export class TypingTracker {
     return gone;
   }
 
+  /** True once every indicator that the client sent or received has expired. */
+  isIdle(nowMs: number): boolean {
+    // The recipients' indicators started later, so a `stopped` may still matter just after the expiry.
+    for (const { atMs } of this.#sent.values())
+      if (nowMs - atMs < 2 * TYPING_EXPIRY_MS) return false;
+    return this.#typingUsers.size === 0;
+  }
+
   get nextLapseMs(): number {
     let next = Infinity;
     for (const typer of this.#typingUsers.values()) next = Math.min(next, typer.lapseMs);

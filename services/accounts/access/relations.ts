@@ -16,6 +16,7 @@ interface CacheEntry {
 /** Entries expire after this long, so a change still takes effect if its notification is lost. */
 const FRESH_MS = 300_000;
 const REMEMBERED_MAX = 200_000;
+const PRUNE_MS = 1000;
 const BATCH_MAX = 500;
 
 export class Relations {
@@ -24,6 +25,7 @@ export class Relations {
   /** Oldest first. */
   readonly #cache = new BoundedMap<string, CacheEntry>(REMEMBERED_MAX);
   #generation = 0;
+  #pruneDueMs = 0;
 
   constructor(identity: Pick<IdentityService, 'getRelations'>, clock: Clock) {
     this.#identity = identity;
@@ -33,6 +35,7 @@ export class Relations {
   /** Returns the viewer's relationship with each of the given users. Users who are not related to the viewer are omitted. */
   async get(viewer: UserId, userIds: readonly UserId[]): Promise<readonly Relation[]> {
     const nowMs = this.#clock.monotonicMs();
+    if (nowMs >= this.#pruneDueMs) this.#dropExpired(nowMs);
     const found: Relation[] = [];
     const missing: UserId[] = [];
     for (const userId of new Set(userIds)) {
@@ -51,6 +54,14 @@ export class Relations {
     this.#cache.delete(`${userId} ${ownerId}`);
   }
 
+  #dropExpired(nowMs: number): void {
+    this.#pruneDueMs = nowMs + PRUNE_MS;
+    for (const [key, { sinceMs }] of this.#cache) {
+      if (nowMs - sinceMs < FRESH_MS) break;
+      this.#cache.delete(key);
+    }
+  }
+
   async #fetch(
     viewer: UserId,
     userIds: readonly UserId[],
@@ -61,9 +72,14 @@ export class Relations {
     // A change arrived while the query was running, so the result may be stale. Do not cache it.
     if (changes !== this.#generation) return relations;
     const byUser = new Map(relations.map((relation) => [relation.userId, relation]));
+    const unrelated = { relation: undefined, sinceMs: nowMs };
     for (const userId of userIds) {
-      const key = `${viewer} ${userId}`;
-      this.#cache.set(key, { relation: byUser.get(userId), sinceMs: nowMs });
+      const relation = byUser.get(userId);
+      // Unlike a template, `join` returns a flat string, which does not keep its parts alive.
+      this.#cache.set(
+        [viewer, userId].join(' '),
+        relation ? { relation, sinceMs: nowMs } : unrelated,
+      );
     }
     return relations;
   }

@@ -21,6 +21,12 @@ const TOKEN_CHARACTERS_MAX = 2_000;
 /** If there are more revoked sessions than this, the oldest are evicted before their tokens expire. */
 const REVOKED_MAX = 1_000_000;
 
+interface CachedToken {
+  readonly claims: AccessClaims;
+  /** True if the cache has returned the token since the last prune. */
+  isReused: boolean;
+}
+
 interface PublicKey {
   readonly key: KeyObject;
   readonly replaceTimeMs: number;
@@ -36,7 +42,7 @@ export class UnknownKeyError extends ParleyError {
 export class AccessTokenVerifier {
   #keys: VerificationKeys;
   #publicKeys: ReadonlyMap<string, PublicKey>;
-  readonly #cache = new BoundedMap<string, AccessClaims>(REMEMBERED_MAX);
+  readonly #cache = new BoundedMap<string, CachedToken>(REMEMBERED_MAX);
   /** Maps each revoked session to the time by which all of its tokens will have expired. */
   readonly #revoked = new BoundedMap<string, number>(REVOKED_MAX);
 
@@ -63,8 +69,12 @@ export class AccessTokenVerifier {
     return this.#revoked.has(sessionId);
   }
 
-  /** Removes revocations whose tokens have all expired. Call this periodically. */
+  /** Removes revocations whose tokens have all expired, and cached tokens that are not in use. Call this periodically. */
   prune(nowMs: number): void {
+    // A live connection presents each token only once.
+    for (const [token, cached] of this.#cache)
+      if (cached.isReused) cached.isReused = false;
+      else this.#cache.delete(token);
     for (const [sessionId, untilMs] of this.#revoked)
       if (untilMs <= nowMs) this.#revoked.delete(sessionId);
   }
@@ -74,7 +84,9 @@ export class AccessTokenVerifier {
    * `leewayMs` ago is accepted.
    */
   verify(token: string, nowMs: number, leewayMs: number = 0): AccessClaims {
-    const claims = this.#cache.get(token) ?? this.#verifyAndCache(token);
+    const cached = this.#cache.get(token);
+    if (cached !== undefined) cached.isReused = true;
+    const claims = cached?.claims ?? this.#verifyAndCache(token);
     if (claims.expireTimeMs + leewayMs <= nowMs) {
       this.#cache.delete(token);
       throw new ParleyError('TOKEN_EXPIRED', 'the access token has expired: refresh it');
@@ -86,7 +98,7 @@ export class AccessTokenVerifier {
 
   #verifyAndCache(token: string): AccessClaims {
     const claims = this.#verifyUncached(token);
-    this.#cache.set(token, claims);
+    this.#cache.set(token, { claims, isReused: false });
     return claims;
   }
 
